@@ -263,7 +263,7 @@ test("a put goes through the log of a majority into the state, and its reply bac
   assert.deepEqual(it.replies, ["a: reply of entry 2", "b: reply of entry 3"]);
 });
 
-test("a vote is told when it is durable, not before (thesis §3.8)", async () => {
+test("a vote is sent when it is durable, not before (thesis §3.8)", async () => {
   const it = new Bench();
   it.receive(message({ type: MESSAGE_TYPE.vote, to: 1n, from: 2n, term: 5, index: 9, logTerm: 4 }));
   await settled();
@@ -408,7 +408,7 @@ test("a tail that another leader replaces is not acknowledged to it by the write
   );
 });
 
-test("a write that fails stops the member, and nothing is told any more", async () => {
+test("a write that fails stops the member, and nothing is sent any more", async () => {
   const it = new Bench();
   it.receive(app({ entries: [entry(1)] }));
   it.writes[0]!.done.reject(new Error("the disk is gone"));
@@ -580,7 +580,7 @@ test("a member hears of each of its proposals at once, though more are under way
   );
 });
 
-test("a message for which there is no room is told to be dropped", () => {
+test("a message for which there is no space is reported as dropped", () => {
   const it = new Bench();
   const beat = message({ type: MESSAGE_TYPE.heartbeat, to: 1n, from: 2n, term: 1 });
   for (let i = 0; i < 10_000; i++) it.loop.receive(beat);

@@ -105,7 +105,7 @@ async function linked(from: Node, to: Node): Promise<void> {
 
 const OPENED = /^established TCP streaming connection .*stream-writer-type/;
 
-test("a peer whose process is gone is told of once, and found again when it is back", async () => {
+test("a peer whose process is gone is reported once, and found again when it is back", async () => {
   const [a, b] = await pair();
   await linked(a, b);
   const { port } = b.server.address() as AddressInfo;
@@ -445,7 +445,7 @@ async function sendSnapshot(from: Node, to: Node, sink: SnapshotSink | Failure, 
   return from.inbox.snapshots[0];
 }
 
-test("a page file arrives whole behind its message", async () => {
+test("a page file arrives whole after its message", async () => {
   const [a, b] = await pair();
   const file = Buffer.from(Array.from({ length: 1_000_003 }, (_, i) => i % 251));
   const parts: Buffer[] = [];
@@ -455,7 +455,7 @@ test("a page file arrives whole behind its message", async () => {
   assert.deepEqual([...b.transport.metrics.snapshotsReceived], [["a", 1]]);
 });
 
-test("a snapshot that is refused, or cannot be kept, is told to have failed", async () => {
+test("a snapshot that is refused, or cannot be kept, is reported as failed", async () => {
   const [a, b] = await pair();
   const file = Buffer.alloc(300_000);
   assert.equal(await sendSnapshot(a, b, fail("tooManyRequests"), file), false);
@@ -547,7 +547,7 @@ test("a peer that knows no batches is asked for one once, and again when it has 
   assert.deepEqual(await renew(), b.inbox.ttls);
 });
 
-test("a question that nobody answers is told to be that", async () => {
+test("a question that nobody answers is reported as unanswered", async () => {
   const [a, b] = await pair();
   b.inbox.ttl = { kind: "refused", failure: fail("notLeader") };
   const refused = await a.transport.renewLease(b.id, 1n, 1000);

@@ -24,7 +24,7 @@ const change = {
   context: Uint8Array.of(0x63),
 };
 
-test("an entry is told by its place, kind and content", () => {
+test("an entry is described by its place, kind and content", () => {
   assert.equal(describeEntry(entry), '1/12 EntryNormal "say \\"hi\\"\\n"');
   const changing = { ...entry, type: ENTRY_TYPE.confChangeV2, data: encodeConfChangeV2(change) };
   assert.equal(describeEntry(changing), "1/12 EntryConfChangeV2 v1 r2 u3 l4");
@@ -34,7 +34,7 @@ test("an entry is told by its place, kind and content", () => {
   assert.equal(broken, "1/12 EntryConfChangeV2 unexpected end of message");
 });
 
-test("a change is told in full where it is refused", () => {
+test("a change is described in full where it is refused", () => {
   assert.equal(
     describeConfChange(change),
     "transition:ConfChangeTransitionJointExplicit " +
@@ -44,7 +44,7 @@ test("a change is told in full where it is refused", () => {
   );
 });
 
-test("a message is told by its way, kind, places and what it carries", () => {
+test("a message is described by its direction, kind, places and what it carries", () => {
   const response = message({ type: MESSAGE_TYPE.appResp, from: 0xabn, to: 2n, term: 3, index: 9 });
   const fields = { from: 0xabn, term: 3, vote: 2n, commit: 8, entries: [entry, entry] };
   const m = {
@@ -66,7 +66,7 @@ test("a message is told by its way, kind, places and what it carries", () => {
   );
 });
 
-test("a Ready is told by what it asks for, and an empty one says so", () => {
+test("a Ready is described by what it asks for, and an empty one says so", () => {
   const empty = {
     softState: undefined,
     hardState: undefined,

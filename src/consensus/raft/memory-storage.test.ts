@@ -54,7 +54,7 @@ test("compacted entries are not there, entries past the end are a fault of the c
   assert.throws(() => storage.append(entries(8, 7)), /missing log entry \[last: 6, append at: 8\]/);
 });
 
-test("an append replaces what stands at its first index and behind", () => {
+test("an append replaces what stands at its first index and after it", () => {
   // appended -> terms from 4 on
   const table: [Entry[], number[]][] = [
     [entries(7, 7), [4, 5, 6, 7]],

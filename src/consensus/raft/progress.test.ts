@@ -46,7 +46,7 @@ test("an acknowledgement is news only above the match, and never takes anything 
   }
 });
 
-test("probing starts behind the match, or behind a snapshot that went through", () => {
+test("probing starts after the match, or after a snapshot that went through", () => {
   // state, match, pending snapshot -> next
   const table: [ProgressState, number, number, number][] = [
     ["replicate", 1, 0, 2],

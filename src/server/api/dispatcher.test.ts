@@ -77,7 +77,7 @@ test("a stream that asks for a leader ends after three periods in a row without 
   assert.deepEqual([other.ended, canceled], [undefined, 1]);
 });
 
-test("unary calls, streams and the requests behind a lock all carry their caller", () => {
+test("unary calls, streams and the requests made for a lock all carry their caller", () => {
   const callers: unknown[] = [];
   const keep = (call: Pick<ServerCall, "caller">) => callers.push(call.caller);
   const member = {

@@ -123,7 +123,7 @@ describe("with room for one more long body", () => {
   });
 
   for (const path of ["/v3/lock/lock", "/v3/election/campaign", "/v3/election/observe"]) {
-    test(`a call of ${path}, which may wait for ever, holds no room`, async (t) => {
+    test(`a call of ${path}, which may wait for ever, holds no capacity`, async (t) => {
       const call = plainCall();
       t.after(() => call.onCancel());
       await callOf(new Http2Exchange(call), path, () => (call.onData(PADDED), call.onEnd()));
@@ -142,7 +142,7 @@ describe("with room for one more long body", () => {
     assert.deepEqual(released, ["/v3/lock/lock"]);
   });
 
-  test("a stream over HTTP/1.1 that has no answer yet holds no room", async (t) => {
+  test("a stream over HTTP/1.1 that has no answer yet holds no capacity", async (t) => {
     const head = { method: "POST", target: "/", fields: [] };
     const request = { head, read: ignore, bufferedBytes: 0 } as unknown as Http1Request;
     const exchange = new Http1Exchange(request, { peer: "", whenCapacity: ignore });
@@ -156,7 +156,7 @@ describe("with room for one more long body", () => {
     assert.ok(hasCapacity());
   });
 
-  test("the first message of a WebSocket holds its room until the answer begins", async (t) => {
+  test("the first message of a WebSocket holds its capacity until the answer begins", async (t) => {
     const request = { head: { method: "GET", target: "/", fields: [] } } as unknown as Http1Request;
     const socket = Object.assign(new PassThrough(), { write: ignore }) as unknown as Socket;
     t.after(() => socket.emit("close"));

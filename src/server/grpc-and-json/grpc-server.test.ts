@@ -316,7 +316,7 @@ test("of what a client sends at once a few dozen calls are begun in a turn", asy
   await Promise.all(calls);
 });
 
-test("nothing gets lost of what comes while a connection waits for its turn", async () => {
+test("nothing gets lost of what comes while a connection waits in the queue", async () => {
   const next: (() => void)[] = [];
   const intake = new Intake({ turnIsSpent: () => true, soon: (work) => next.push(work) });
   const { listener } = await serve(

@@ -64,7 +64,7 @@ test("lengths of every form are read back", () => {
   );
 });
 
-test("a ping between the frames of a message is told at once", () => {
+test("a ping between the frames of a message is reported at once", () => {
   const frames = [
     frame(OPCODE.text, Buffer.from("a"), false),
     frame(OPCODE.ping, Buffer.from("p")),
@@ -94,7 +94,7 @@ for (const [reason, bytes] of BAD) {
   });
 }
 
-test("a goodbye is told with its code, and ends the reading", () => {
+test("a closing frame is reported with its code, and ends the reading", () => {
   assert.deepEqual(read([frame(OPCODE.close, EMPTY), frame(OPCODE.ping, EMPTY)]), ["close 1005"]);
   assert.deepEqual(read([frame(OPCODE.close, Uint8Array.of(3, 0xe8, 65))]), ["close 1000"]);
 });

@@ -146,7 +146,7 @@ test("a read of many quick slices is stopped by the memory it takes, not by thei
   assert.equal(held, 108 * MIB);
 });
 
-test("a read that has waited is served while there is room below the bound for all", async () => {
+test("a read that has waited is served while there is space below the bound for all", async () => {
   let now = 0;
   const heldBytes = () => 98 * MIB;
   const gauge = new MemoryGauge({ limitBytes: 128 * MIB, heldBytes, now: () => (now += 500) });

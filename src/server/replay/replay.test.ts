@@ -77,7 +77,7 @@ test("no lease expires, however long ago it was granted (etcd-backup-restore#104
   assert.deepEqual(replay.counts, { keys: 1, leases: 1, users: 0 });
 });
 
-test("a replay stops right behind the entry that makes the revision", async (t) => {
+test("a replay stops right after the entry that makes the revision", async (t) => {
   const { original, replay } = await begin(t);
   original.put("a", "1");
   const then = original.fingerprint();

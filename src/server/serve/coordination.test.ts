@@ -151,7 +151,7 @@ test("the lock goes on when the lease of its holder is revoked", async () => {
   assert.deepEqual(await waiting("orphan"), [bytesToText((await next).key)]);
 });
 
-test("a caller whose lease has expired gets an error when its turn comes", async () => {
+test("a caller whose lease has expired gets an error when it is first in the queue", async () => {
   const { key } = await ask(LOCK, { name: bytes("late") });
   const id = await grant();
   const next = ask(LOCK, { name: bytes("late"), lease: id });
@@ -184,7 +184,7 @@ test("a caller that cancels, times out or disconnects leaves the queue", async (
   assert.deepEqual(await waiting("left"), []);
 });
 
-test("refusals have the texts of the requests behind them, and the code Unknown", async () => {
+test("refusals have the texts of the underlying requests, and the code Unknown", async () => {
   const refuse = assert.rejects;
   const noLease = refusal("etcdserver: requested lease not found");
   await refuse(ask(LOCK, { name: bytes("r"), lease: 99n }), noLease);

@@ -194,7 +194,7 @@ test("puts do not each wait for a turn while others use up every turn", async ()
   await server.stop();
 });
 
-test("a call that was reset before its turn reads nothing", async () => {
+test("a call that was reset before it is served reads nothing", async () => {
   const server = await start("reset");
   const { store } = server.member.state;
   await server.list();

@@ -13,7 +13,7 @@ const { ACTIVATE, DEACTIVATE } = api.ALARM_ACTION;
 const putOp = (key: string) => ({ requestPut: { key: textToBytes(key), value: textToBytes("v") } });
 const deleteOp = (key: string) => ({ requestDeleteRange: { key: textToBytes(key) } });
 
-test("while NOSPACE stands, what takes room is refused and the rest goes on", () => {
+test("while NOSPACE stands, what takes space is refused and the rest goes on", () => {
   const bench = new Bench();
   bench.grant(1n);
   bench.put("a", 1n);
@@ -52,7 +52,7 @@ test("while CORRUPT stands, hardly anything is done, and alarms still are", () =
   assert.equal(bench.put("c"), "noSpace");
 });
 
-test("beyond the quota all members do the same, and this one says that it has no room", () => {
+test("beyond the quota all members do the same, and this one says that it has no space", () => {
   const bench = new Bench(1);
   assert.equal(bench.put("a"), "noSpace");
   assert.ok(bench.state.store.get(textToBytes("a")) !== undefined, "it was done");

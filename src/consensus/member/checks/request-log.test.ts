@@ -54,7 +54,7 @@ test("an entry that takes longer than it may is warned of and counted, others ar
   assert.equal(metrics.slowApplies, 1);
 });
 
-test("when all is slow all is counted, and of a second a hundred and some are told", () => {
+test("when all is slow all is counted, and of a second a hundred and some are logged", () => {
   const { lines, log, metrics } = listen();
   for (let i = 0; i < 1000; i++) log.applied(data, { error: undefined, message }, 200);
   assert.equal(metrics.slowApplies, 1000);
@@ -64,7 +64,7 @@ test("when all is slow all is counted, and of a second a hundred and some are to
   assert.equal(log.shouldLog(50), false);
 });
 
-test("an entry that could not be applied is told with the reason, unless it came too late", () => {
+test("an entry that could not be applied is logged with the reason, unless it came too late", () => {
   const { lines, log } = listen();
   log.applied(data, { error: "leaseNotFound", message: undefined }, 1);
   log.applied(data, { error: "compacted", message: undefined }, 1);
@@ -73,7 +73,7 @@ test("an entry that could not be applied is told with the reason, unless it came
   assert.deepEqual(lines, [["warn", "failed to apply request", fields]]);
 });
 
-test("a call is told of above its own limit, at level debug always", () => {
+test("a call is logged above its own limit, at level debug always", () => {
   const fields = (ms: number) => ({
     "start time": `${ms}ms ago`,
     "time spent": `${ms}ms`,

@@ -29,7 +29,7 @@ test("a successor that stops, too, is waited for no longer than raft tries", asy
   assert.ok(now() > ELECTION_MS && now() <= 2 * ELECTION_MS + 100, `${now()} ms`);
 });
 
-test("a leader that resigns asks each voter in turn, and keeps the lead if none takes it", async () => {
+test("a leader that resigns asks one voter after the other, and keeps the lead if none takes it", async () => {
   const { leadership, transfer, asked } = newWorld({ 2: 5, 3: 8, 4: 9 }, { takesOver: false });
   await Promise.all([transfer.resign(() => true), transfer.resign(() => true)]);
   assert.deepEqual([asked, leadership.isOwn], [[3n, 2n], true]);

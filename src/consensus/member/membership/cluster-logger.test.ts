@@ -105,7 +105,7 @@ test("a change that is void is an error with etcd's reason, not one that was car
   );
 });
 
-test("what the page file has already is told as that when the log is gone through again", () => {
+test("what the page file has already is logged as such when the log is gone through again", () => {
   const { changed, members, told } = world();
   members.add(learner);
   const isReplayed = true;
@@ -136,7 +136,7 @@ test("what the page file has already is told as that when the log is gone throug
   assert.deepEqual(told, [skipped]);
 });
 
-test("the cluster's version is told once, and how the storage follows it", () => {
+test("the cluster's version is logged once, and how the storage follows it", () => {
   const { cluster, members, told } = world();
   cluster.recovered();
   cluster.applied();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { LogSize } from "./log-size.ts";
 
-test("the meter knows to a megabyte how much of the log lies behind an index", () => {
+test("the meter knows to a megabyte how much of the log lies after an index", () => {
   const MIB = 1024 * 1024;
   const meter = new LogSize();
   const entry = (index: number) => ({ index, term: 1, type: 0, data: new Uint8Array(MIB / 4) });

@@ -98,7 +98,7 @@ test("an image keeps its pages until it is closed", async () => {
   assert.deepEqual([db.pins, opened()], [0, 0]);
 });
 
-test("entries behind raft's snapshot are held while one is sent, and 30 s after it went through", async () => {
+test("entries after raft's snapshot are held while one is sent, and 30 s after it went through", async () => {
   const { snapshots, world, sleeping, send } = sending();
   assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
   await send(OTHER);

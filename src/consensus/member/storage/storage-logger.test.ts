@@ -30,7 +30,7 @@ function listen() {
   return { lines, told, db, pass };
 }
 
-test("a compaction is told with what it removed, and its hash where that says something", () => {
+test("a compaction is logged with what it removed, and its hash where that says something", () => {
   const { lines, told } = listen();
   const hash = { hash: 5, compactRevision: -1, hashRevision: 9 };
   told.compacted({ revision: 9, deleted: 3, hash }, 7);

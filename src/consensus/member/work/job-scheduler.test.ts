@@ -35,7 +35,7 @@ class Turns {
   }
 }
 
-test("every turn is one piece of work's, and short ones take turns", async () => {
+test("one job runs in each turn, and short jobs alternate", async () => {
   const turns = new Turns();
   for (const name of ["a", "b", "c"]) turns.work(name, 3);
   await turns.pass(20);

@@ -60,7 +60,7 @@ test("large appends stay apart, and so do those to different members, of terms, 
   }
 });
 
-test("of the acknowledgements of one turn the highest is enough; refusals are all told", () => {
+test("of the acknowledgements of one pass the highest is enough; refusals are all sent", () => {
   assert.deepEqual(mergeMessages([answer({ index: 3 }), answer({ index: 5 })]), [
     answer({ index: 5 }),
   ]);

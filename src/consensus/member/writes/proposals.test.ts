@@ -76,7 +76,7 @@ test("a request above the size limit is refused before it is proposed", () => {
   assert.ok(!proposals.hasGathered);
 });
 
-test("the 20,001st waiting proposal is refused, and room comes back with answers", () => {
+test("the 20,001st waiting proposal is refused, and capacity comes back with answers", () => {
   const proposals = newProposals();
   const request = textToBytes("p");
   for (let i = 0; i < 20_000; i++) proposals.add(REQUEST.put, request, recorder(), 0);
@@ -157,7 +157,7 @@ test("ids are the member's part and a counter (etcd pkg/idutil)", () => {
   assert.equal(proposals.nextId(), (7n << 48n) | 102n);
 });
 
-test("only a proposal that took long is told to have, before its answer", () => {
+test("only a proposal that took long is reported as slow, before its answer", () => {
   const proposals = newProposals();
   const { told, ...waiter } = recorder();
   const wasSlow = (ms: number) => told.push(`slow: ${ms} ms`);

@@ -23,7 +23,7 @@ test("a held call gets its messages in order, also those that arrive between two
   assert.deepEqual(seen, [...Array(251).keys(), "end"]);
 });
 
-test("held messages are bounded, and their room is free again afterwards", async () => {
+test("held messages are bounded, and their space is free again afterwards", async () => {
   const held = new HeldCalls(async () => {});
   const hold = async (): Promise<unknown> => {
     const call = new FakeCall("/");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { LongChecks } from "./long-checks.ts";
 
-test("long checks run one at a time, and a full queue refuses until it has room", async () => {
+test("long checks run one at a time, and a full queue refuses until it has space", async () => {
   const checks = new LongChecks();
   const steps: string[] = [];
   const add = (name: string) =>
