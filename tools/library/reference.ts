@@ -1,22 +1,27 @@
 /**
  * `npm run reference`: writes docs/reference/client-api.md and docs/reference/testing-api.md from
- * the public types and their docstrings. With `--check` it fails if a page is stale instead.
+ * the public types and their docstrings, and docs/reference/flags.md from the table of flags. With
+ * `--check` it fails if a page is stale instead.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { flagsPage } from "../flags-page.ts";
 import { type Declaration, publicDeclarations, ROOT } from "./declarations.ts";
 
 const NOTE = "<!-- `npm run reference` writes this page from the types. -->";
 const SEPARATOR = "\n// ---\n";
 
 for (const [name, declarations] of await publicDeclarations()) {
-  const page = `docs/reference/${name}-api.md`;
   const head = `# \`quord/${name}\`\n\nThe [guide](../guides/${name}.md) shows these types in use.`;
-  const text = `${head}\n\n${reference(declarations)}\n`;
+  publish(`docs/reference/${name}-api.md`, `${head}\n\n${reference(declarations)}\n`);
+}
+publish("docs/reference/flags.md", flagsPage());
+
+function publish(page: string, text: string): void {
   if (!process.argv.includes("--check")) writeFileSync(join(ROOT, page), text);
   else if (text !== readFileSync(join(ROOT, page), "utf8")) {
-    console.error(`${page} does not match the types: run "npm run reference"`);
+    console.error(`${page} does not match the source: run "npm run reference"`);
     process.exitCode = 1;
   }
 }

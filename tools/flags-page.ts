@@ -1,0 +1,57 @@
+/** Makes the text of docs/reference/flags.md from the table that `quord --help` prints, too. */
+import { FLAG_GROUPS, type Flag, type Kind } from "../src/server/config/flag-table.ts";
+
+const HEAD = `# Flags of a member
+
+<!-- \`npm run reference\` writes this page from src/server/config/flag-table.ts. -->
+
+These are all flags of \`quord\`, the server. They are the flags of etcd 3.7, except those marked as
+quord's own. [The guide to a cluster](../guides/cluster.md) and
+[the checklist](../guides/production.md) show the few that you need. Flags that only older releases
+of etcd had are on [a page of their own](old-flags.md). The other programs list their flags with
+\`--help\`, as in \`quord backup --help\`.
+
+## Three ways to set a flag
+
+| way | example | rule |
+| --- | --- | --- |
+| command line | \`--data-dir /srv/quord\` | A switch is on when it is named, and off with \`=false\`: \`--pre-vote=false\`. |
+| environment | \`ETCD_DATA_DIR=/srv/quord\` | The name is \`ETCD_\` and the flag in capitals, with \`_\` for \`-\`. A member refuses to start if both a flag and its variable are set. |
+| YAML or JSON file | \`data-dir: /srv/quord\` | With \`--config-file\`, the member ignores other flags and variables, except that it refuses \`--max-cluster-version\`. The file has etcd's format, in which the settings for TLS stand under \`client-transport-security\` and \`peer-transport-security\`. |
+
+A member reads its settings only when it starts.
+A duration is written as \`100ms\`, \`5s\` or \`1h30m\`. A list has commas between its items.`;
+
+const TYPES: Readonly<Record<Kind, string>> = {
+  string: "text",
+  bool: "switch",
+  uint: "number",
+  uint64: "number",
+  uint32: "number",
+  int: "number",
+  int64: "number",
+  duration: "duration",
+  urls: "list of URLs",
+  "urls or *": "list of URLs",
+  strings: "list",
+  gates: "list",
+  choice: "text",
+  choices: "text",
+  ignored: "text",
+};
+
+export function flagsPage(): string {
+  const sections = Object.entries(FLAG_GROUPS).map(([heading, flags]) => {
+    const rows = Object.entries(flags).map(([name, flag]) => row(name, flag));
+    const table = ["| flag | type | default | meaning |", "| --- | --- | --- | --- |", ...rows];
+    return `## ${heading}\n\n${table.join("\n")}`;
+  });
+  return `${[HEAD, ...sections].join("\n\n")}\n`;
+}
+
+function row(name: string, flag: Flag): string {
+  const value = flag.default === "" ? "none" : `\`${flag.default}\``;
+  const help = flag.help.replaceAll(/--[a-z-]+|\*/g, "`$&`");
+  const meaning = flag.deprecated === undefined ? help : `${help} (deprecated)`;
+  return `| \`--${name}\` | ${TYPES[flag.kind]} | ${value} | ${meaning} |`;
+}
