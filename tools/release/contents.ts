@@ -36,7 +36,7 @@ export function licenses(nodeLicense: Buffer): Tree {
 /** The README and the pages that it links to. */
 export function manual(): Tree {
   const pages = readdirSync(join(ROOT, "docs"), { recursive: true, encoding: "utf8" })
-    .filter((path) => /\.(md|png)$/.test(path))
+    .filter((path) => /\.(md|png|svg)$/.test(path))
     .map((path) => `docs/${path}`);
   const paths = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", ...pages];
   return Object.fromEntries(paths.map((path) => [path, ownFile(`../../${path}`)]));
