@@ -12,15 +12,18 @@ import type { Plan } from "./plan.ts";
 export class Agent implements AgentContext {
   readonly cluster: Cluster;
   readonly logger: Logger;
-  /** Some settings are read only at the start. */
+  /** The settings that are read only at the start, and that a reload cannot change. */
   readonly #first: Pick<Plan, "stateDir" | "logLevel">;
   /** The last plan that has worked. */
   #plan: Plan;
-  /** By the names of the parts. */
+  /** The running parts, by name. */
   readonly #running = new Map<string, { readonly part: Part; readonly running: Running }>();
   /** The last start, reload or stop. Each waits for the one before it. */
   #work: Promise<unknown> = Promise.resolve();
-  /** A reload waits and has not read the file yet, so it stands for later requests, too. */
+  /**
+   * A reload is queued and has not read the file yet, so further requests need no reload of their
+   * own.
+   */
   #isReloadDue = false;
   #isClosed = false;
   #hasReloadFailed = false;
@@ -32,12 +35,12 @@ export class Agent implements AgentContext {
     this.cluster = new Cluster(plan.cluster, { stateDir: plan.stateDir, logger });
   }
 
-  /** Resolves when all ports are open, whether the cluster is there or not. */
+  /** Resolves when all ports are open, whether or not the cluster is reachable. */
   start(): Promise<void> {
     return this.#serially(() => this.#run(this.#plan));
   }
 
-  /** Goes over to the plan that `read` gives. If that fails, the present plan stays in force. */
+  /** Switches to the plan that `read` gives. If that fails, the current plan stays in force. */
   async reload(read: () => Promise<Plan>): Promise<void> {
     if (this.#isReloadDue || this.#isClosed) return;
     this.#isReloadDue = true;
@@ -104,7 +107,10 @@ export class Agent implements AgentContext {
     }
   }
 
-  /** Makes the plan's parts the running ones. Nothing is withdrawn unless all of them have started. */
+  /**
+   * Starts the plan's new and changed parts, and stops the others. Registrations of removed parts
+   * are withdrawn only after all parts have started.
+   */
   async #run({ cluster, parts }: Plan): Promise<void> {
     this.cluster.change(cluster);
     for (const part of parts) {
@@ -119,7 +125,8 @@ export class Agent implements AgentContext {
       } catch (cause) {
         throw new Error(`${part.name}: ${systemErrorText(cause as Error)}`, { cause });
       }
-      // Each first check may start a process, and DNS has to answer in between.
+      // Yield to the event loop: each new check may spawn a process, and DNS must still be
+      // answered.
       await sleep(0);
     }
     const wanted = new Set(parts.map(({ name }) => name));

@@ -9,7 +9,7 @@ export interface ClusterSettings {
   readonly endpoints: readonly string[];
   readonly tls: TlsSettings | undefined;
   readonly user: User | undefined;
-  /** Of the lease that holds the agent's instances. */
+  /** The TTL of the lease that holds the agent's instances. */
   readonly ttlSeconds: number;
 }
 
@@ -18,7 +18,7 @@ type User =
   | { readonly name: string; readonly passwordFile: string };
 
 const DEFAULTS = { endpoints: ["127.0.0.1:2379"], tls: undefined, user: undefined, ttlSeconds: 10 };
-/** Members grant no shorter lease, with their default time for elections. */
+/** With the default election timeout, members grant no shorter lease. */
 const TTL_MS_MIN = 2_000;
 
 export function readCluster(setting: Setting | undefined): ClusterSettings {
@@ -36,7 +36,10 @@ export function readCluster(setting: Setting | undefined): ClusterSettings {
   };
 }
 
-/** A file is read at each call, so a new password needs no reload. Rejects if that fails. */
+/**
+ * A password file is read at each call, so a new password needs no reload. Rejects if the read
+ * fails.
+ */
 export async function passwordOf(user: User): Promise<string> {
   if ("password" in user) return user.password;
   return passwordIn(await readFileInTime(user.passwordFile), user.passwordFile);

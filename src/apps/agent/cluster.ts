@@ -35,7 +35,7 @@ export class Cluster {
   #tls: Reloaded<ClientTls> | undefined;
   #catalog: Catalog | undefined;
   #owner: { readonly registrar: Registrar; readonly ttlSeconds: number } | undefined;
-  /** The endpoints whose failure is in the log already. */
+  /** The endpoints whose failure has already been logged. */
   readonly #failing = new Set<string>();
 
   constructor(settings: ClusterSettings, options: ClusterOptions) {
@@ -60,13 +60,19 @@ export class Cluster {
     }));
   }
 
-  /** For a server. If its port opened before the stored copy is in, it would answer with errors. */
+  /**
+   * The catalog, once its cache file is loaded. A server waits for this before it opens its port,
+   * or it would answer its first requests with errors.
+   */
   async loadedCatalog(): Promise<Catalog> {
     await this.catalog().cacheLoaded;
     return this.catalog();
   }
 
-  /** A new TTL needs a new lease. The old one holds the instances until they have moved. */
+  /**
+   * The registrar for this TTL. A changed TTL needs a new lease; the old lease is left to expire,
+   * so it holds the instances until they have moved.
+   */
   registrar(ttlSeconds: number): Registrar {
     if (this.#owner?.ttlSeconds === ttlSeconds) return this.#owner.registrar;
     void this.#owner?.registrar.close({ withdraw: false });

@@ -77,16 +77,18 @@ async function serve(file: string): Promise<void> {
   const plan = await readPlan(file);
   const logger = openLog(plan.logLevel);
   warned(plan, logger);
-  // Only the proxy carries traffic that needs all speed. The start reads the stored copy, and what
-  // V8 takes for that under its usual settings it does not give back.
+  // Only the proxy carries traffic that needs V8's full speed. The settings are applied before the
+  // start reads the cached catalog, because with its default settings V8 would never release the
+  // memory that it takes for that.
   settleEngine({ isLean: plan.parts.every(({ name }) => name !== "proxy") });
   const agent = new Agent(plan, logger);
-  // Checks run before the start is over, and a sudden end would leave their processes behind.
+  // Handle signals before the start: checks already run during it, and a sudden exit would leave
+  // their processes running.
   stopAtSignal(logger, () => agent.close());
   await agent.start();
   started.resolve(agent);
   logger.info("started the agent", { file, parts: plan.parts.length });
-  // An agent whose lists are empty has no port or timer, and waits for a reload.
+  // Keeps the process alive for a reload, even if its lists are empty and it has no port or timer.
   after(Infinity, () => {});
   notifySystemd(process.env, logger);
 }
@@ -96,7 +98,7 @@ async function runOnce(file: string, options: Omit<OnceOptions, "signal">): Prom
   const plan = warned(await readPlan(file));
   const parts = plan.parts.filter(({ once }) => once !== undefined);
   if (parts.length === 0) throw new Exit(EXIT.error, `${file} has no templates`);
-  // A running agent may own the state, and a stored copy could be old.
+  // No state directory is used: a running agent may own it, and its cached catalog could be old.
   const agent = new Agent({ ...plan, stateDir: undefined }, openLog("warn"));
   const failures: string[] = [];
   // A command has a process group of its own, which Ctrl-C does not reach.

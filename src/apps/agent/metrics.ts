@@ -1,6 +1,9 @@
 import type { Family } from "../../common/observe/index.ts";
 
-/** Parts of one kind have families of the same name, and a page may list a name only once. */
+/**
+ * Merges metric families of the same name. Parts of one kind report the same names, and `/metrics`
+ * may list a name only once.
+ */
 export function joinFamilies(families: readonly Family[]): Family[] {
   return Array.from(Map.groupBy(families, ({ name }) => name).values(), (same) => ({
     ...same[0]!,

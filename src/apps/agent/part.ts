@@ -16,7 +16,10 @@ export interface Part {
   readonly name: string;
   /** The files that the part writes. A part of another name that writes one of them stops first. */
   readonly files?: readonly string[];
-  /** Plain data with all that the part depends on. While these stay equal, it runs on. */
+  /**
+   * Plain data with everything that the part depends on. A reload leaves the part running if this
+   * is unchanged.
+   */
   readonly settings: unknown;
   /** Probable mistakes in the part's files, which do not keep it from running. */
   readonly warnings?: readonly string[];

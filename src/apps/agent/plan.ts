@@ -5,8 +5,9 @@ import type { Part, Section } from "./part.ts";
 import { Setting } from "./setting.ts";
 
 /**
- * The sections of the file. The code of each is loaded only if the file has it. They start in this
- * order, so that an agent whose port is taken has not yet written anything.
+ * The sections of the file. The code of a section is loaded only if the file has it. Sections start
+ * in this order, servers first, so that an agent whose port is taken fails before it has written
+ * anything.
  */
 const SECTIONS: Readonly<Record<string, () => Promise<{ readonly read: Section }>>> = {
   dns: () => import("./sections/dns.ts"),
@@ -19,7 +20,7 @@ const SECTIONS: Readonly<Record<string, () => Promise<{ readonly read: Section }
 /** What a file asks for. */
 export interface Plan {
   readonly cluster: ClusterSettings;
-  /** Where the copy of the directory outlives the process. */
+  /** The directory in which the catalog of services is cached across restarts. */
   readonly stateDir: string | undefined;
   readonly logLevel: LogLevel;
   readonly parts: readonly Part[];
@@ -30,20 +31,21 @@ export async function readPlan(file: string): Promise<Plan> {
   return planOf(Setting.parse(file, readFileNow(file)));
 }
 
-/** The keys that name a file which is read. */
+/** The keys whose value is the path of a file that the agent reads. */
 const FILE_KEY = /^(source|cacert|cert|key)$|-file$/;
 /** The keys of maps in which the user chooses the names. */
 const FREE_MAP_KEY = /^(metadata|headers|vars|files|prefix)$/;
 
 /**
- * The same for an agent that serves. The sections read their files on the event loop, so each is
- * tried in the thread pool first, and one that hangs fails the reload.
+ * `readPlan` for a reload. The sections read their files synchronously, which would block a serving
+ * agent on a hung disk. So each file is first read in the thread pool, and a read that hangs fails
+ * the reload.
  */
 export async function readPlanAgain(file: string): Promise<Plan> {
   const root = Setting.parse(file, await readFileInTime(file));
   for (const path of root.pathsUnder(FILE_KEY, { except: FREE_MAP_KEY })) {
     await readFileInTime(path).catch((error: NodeJS.ErrnoException) => {
-      // Its section reports any other error, with the line.
+      // Any other error is reported later by the file's section, with the line number.
       if (error.code === "ETIMEDOUT") throw error;
     });
   }

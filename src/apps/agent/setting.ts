@@ -26,14 +26,14 @@ interface Source {
   readonly lines: LineCounter;
 }
 
-/** The values of a map's keys. Those of the type `Needed` are there. */
+/** The values of a map's keys. The keys in `Needed` are always present. */
 type Keys<Needed extends string, Optional extends string> = Record<Needed, Setting> &
   Partial<Record<Optional, Setting>>;
 
 /**
- * One value in the agent's file, with its place. Each method reads the value as one type, and
- * throws `FileError` if that fails. The key decides the type, not the look of the value: as a text,
- * `1.10` and `no` stay as typed.
+ * One value in the agent's file, with its position. Each method reads the value as one type, and
+ * throws `FileError` if that fails. The caller chooses the type; YAML does not guess it. So `1.10`
+ * and `no`, read as text, stay as typed.
  */
 export class Setting {
   readonly #source: Source;
@@ -69,7 +69,7 @@ export class Setting {
     if (pasted !== undefined) refuse(pasted, pastedSpaceProblem(text, pasted)!);
     const [error] = [...document.errors, ...document.warnings];
     if (error === undefined) return new Setting(source, document.contents, "", 0);
-    // Behind a colon the library quotes the file, where a password may stand.
+    // After the colon, the library's message quotes the file, which may contain a password.
     const said = error.message.split(": ")[0]!;
     return refuse(error.pos[0], SYNTAX_ERRORS[error.code] ?? SYNTAX_ERRORS[said] ?? said);
   }
@@ -99,7 +99,9 @@ export class Setting {
     if (problem !== undefined) this.fail(problem);
   }
 
-  /** Returns what `work` returns. If it throws, the error is given this place. */
+  /**
+   * Returns what `work` returns. If it throws, the error is reported at this setting's position.
+   */
   blame<T>(work: () => T): T {
     try {
       return work();
@@ -132,7 +134,7 @@ export class Setting {
     if (!isMap(this.#node)) this.fail(`expected lines of "key: value", found ${this.#kind}`);
     for (const { key, value } of this.#node.items) {
       const name = this.#child(key, this.#key, key).text();
-      // Without a space behind the colon, YAML takes `password:secret` for one key.
+      // Without a space after the colon, YAML takes `password:secret` for one key. Hide the secret.
       const shown = name.replace(/:.+/s, ":…");
       const child = this.#child(value, this.#key === "" ? shown : `${this.#key}.${shown}`, key);
       if (entries.has(name)) child.fail("this key occurs twice");
@@ -216,7 +218,7 @@ export class Setting {
   /** An absolute path. */
   path(): string {
     const text = this.text();
-    // The error of a missing file would print a private key.
+    // If a key was pasted in place of a path, the "no such file" error would print the key.
     if (text.includes("-----BEGIN ")) this.fail("expected the path of a file, found PEM");
     if (text.startsWith("~/")) this.fail("only a shell knows ~; write the folder's path");
     return resolve(this.folder, text);
@@ -245,7 +247,8 @@ export class Setting {
   command(): string[] {
     const words = isSeq(this.#node) ? this.list().map((word) => word.text()) : [];
     const [program] = words;
-    // Without commas the whole line is the program, which a failure names, secrets and all.
+    // A list without commas makes the whole command line the program's name. A failure would then
+    // log that name, including any secrets in it.
     const isLine = program?.includes(" ") && !existsSync(resolve(this.folder, program));
     if (program !== undefined && !isLine) return words;
     return this.fail('expected a program and its arguments as a list, such as [sh, -c, "…"]');
@@ -270,7 +273,10 @@ export class Setting {
   }
 }
 
-/** By code or message: the library's errors that speak of its functions, or give no advice. */
+/**
+ * Replacements, by code or message, for errors of the YAML library that mention its own functions
+ * or give no advice.
+ */
 const SYNTAX_ERRORS: Readonly<Record<string, string>> = {
   MULTIPLE_DOCS: "the file has more than one document",
   TAB_AS_INDENT: "YAML is indented with spaces, not with tabs",

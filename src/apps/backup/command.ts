@@ -16,7 +16,9 @@ import { openLog, runUntilSignal } from "../shared/index.ts";
 import { FLAGS, type Flags, optionsOf, readFlags } from "./flags.ts";
 import { Runner } from "./runner.ts";
 
-/** After this time a stop leaves the entries in memory to the next run. */
+/**
+ * How long a stop waits for the buffered entries to be stored. The next run fetches the rest again.
+ */
 const STOP_MS_MAX = 5_000;
 
 /** `quord backup`. Its context is the standard output. */

@@ -20,24 +20,30 @@ import type { Event, Found, Listing, Newest, StoreEffect } from "./steps/events.
 
 export interface DestinationOptions {
   readonly archive: Archive;
-  /** Infinity keeps everything. Undefined takes what the destination remembers. */
+  /**
+   * Infinity keeps everything. Undefined uses the retention that is recorded in the destination.
+   */
   readonly retentionMs: number | undefined;
-  /** Whether `retentionMs` may be shorter than what the destination remembers. */
+  /**
+   * Whether `retentionMs` may be shorter than the retention that is recorded in the destination.
+   */
   readonly mayShorten: boolean;
   readonly isOnce: boolean;
   readonly logger: Logger;
   readonly clocks: () => Clocks;
 }
 
-/** Does the work of a backup in its archive, and tells what came of it. */
+/** Carries out the effects that concern the archive, and returns each result as an event. */
 export class Destination {
-  /** The keys of runs that begin from now on. */
+  /** The encryption keys for runs that begin from now on. */
   keys: Archive["keys"];
   readonly #options: DestinationOptions;
   readonly #retention: Retention;
-  /** What the destination had before the first upload, until its retention is settled. */
+  /**
+   * The destination's catalog before the first upload. It is kept until the retention is recorded.
+   */
   #found: Catalog | undefined;
-  /** The last warning about the retention, which the log has already. */
+  /** The last warning about the retention, kept so that the same warning is not logged twice. */
   #warning: string | undefined;
 
   constructor(options: DestinationOptions) {
@@ -51,7 +57,10 @@ export class Destination {
     return new RunWriter(this.#archive, clusterId, parent, id);
   }
 
-  /** Rejects with an `ArchiveError` for another cluster, a key that does not fit, or a version. */
+  /**
+   * Rejects with an `ArchiveError` if the archive belongs to another cluster, needs another
+   * encryption key, or has an unknown format version.
+   */
   perform(effect: StoreEffect): Promise<Event> {
     return this.#answer(effect).catch((error: unknown) => {
       if (error instanceof StoreError) return { kind: "store-failed", effect, error };
@@ -144,7 +153,10 @@ export class Destination {
     this.#warning = warning;
   }
 
-  /** Lists the folder of each run from its first object in `pieces` on, whatever lies before. */
+  /**
+   * Checks that `pieces` exist with their full size. The listing of each run's folder starts at the
+   * run's first object in `pieces`, so older objects cost no requests.
+   */
   async #list(pieces: readonly Piece[]): Promise<Listing> {
     const { store, signal } = this.#archive;
     const losses: string[] = [];
@@ -162,7 +174,8 @@ export class Destination {
       }
     }
     if (losses.length === 0) return { losses, snapshot: undefined };
-    // What has taken the place of the objects may belong to another cluster.
+    // Objects are missing. The destination may have been replaced by a backup of another cluster,
+    // for which `readCatalog` throws.
     const { id, clusterId } = pieces.at(-1)!.run;
     const { timelines } = await readCatalog(this.#archive, { writer: clusterId });
     const timeline = timelines.find(({ segments }) => segments.some(({ run }) => run.id === id));

@@ -23,7 +23,7 @@ import type { RunnerOptions } from "./runner.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** The flags that quordctl's variables set, too. */
+/** The flags that can also be set by quordctl's environment variables (`ETCDCTL_*`). */
 const CLUSTER_FLAGS = {
   ...connectionFlags,
   user: stringFlag("name:password, or a name, of a user with the role root"),
@@ -52,7 +52,10 @@ export const FLAGS = {
 
 export type Flags = FlagValues<typeof FLAGS>;
 
-/** Reads the command line, and then variables for the flags that it lacks. Throws `UsageError`. */
+/**
+ * Reads the command line, and takes missing cluster flags from the environment. Throws
+ * `UsageError`.
+ */
 export function readFlags(argv: readonly string[], env: NodeJS.ProcessEnv): FlagSet {
   const set = new FlagSet(FLAGS);
   set.parse(argv);
@@ -122,7 +125,10 @@ function credentialsOf(flags: Flags): Credentials {
   throw new UsageError(`--user needs a password, for example in ${variableOf("password")}`);
 }
 
-/** The files are read again when they change, since a backup outlives its certificate. */
+/**
+ * The TLS files are read again when they change, since a backup runs longer than a certificate is
+ * valid.
+ */
 function tlsOf(flags: Flags, logger: Logger) {
   const { cert: certFile, key: keyFile, cacert: caFile } = flags;
   const unverified = flags["insecure-skip-tls-verify"];

@@ -13,8 +13,9 @@ export interface KeyFileWatch {
 }
 
 /**
- * Calls `onChange` whenever the archive's key file has other keys, until the signal. A file that
- * cannot be used changes nothing, but counts as a failure at each look: the next start would fail.
+ * Polls the archive's key file until the signal aborts, and calls `onChange` when its keys change.
+ * If the file cannot be used, the old keys stay in use. Each such poll still counts as a failure,
+ * because the next start of the process would fail.
  */
 export async function followKeyFile(
   { keyFile, keys }: Pick<Archive, "keyFile" | "keys">,

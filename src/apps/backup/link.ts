@@ -19,7 +19,10 @@ import type { Batch, Failure, SnapshotFile } from "./steps/events.ts";
 
 /** How to reach any member. */
 export interface Access extends Credentials, Pick<ClientOptions, "dial"> {
-  /** A member that does not sign in, or does not show that it is up to date, in this time is left. */
+  /**
+   * The backup disconnects from a member that takes longer than this to accept the login, or to
+   * show that it is up to date.
+   */
   readonly patienceMs: number;
 }
 
@@ -27,8 +30,9 @@ export interface Access extends Credentials, Pick<ClientOptions, "dial"> {
 const SNAPSHOT_SILENCE_MS = 60_000;
 
 /**
- * One connection to one member. It is never opened again, so all that comes through it is from one
- * process, and therefore from one log. Calls fail with the reason why the connection has ended.
+ * One connection to one member. It never reconnects, so all its data comes from one member process,
+ * and therefore from one log. Once the connection has ended, calls fail with the reason for its
+ * end.
  */
 export class Link {
   readonly #client: Client;
@@ -54,13 +58,14 @@ export class Link {
     });
   }
 
-  /** The member's responses, for ever. */
+  /** Yields the member's responses. The stream has no normal end: it ends only by throwing. */
   async *entries(fromIndex: number): AsyncGenerator<Batch, never> {
     const silent = (): Error => new Error("the member does not show that it is up to date");
     const stream = await this.#open(this.#client.stream(backup.entries), { fromIndex });
     let settings: api.ReplaySettings | undefined;
     try {
-      // Only time in which this side waits counts against the member.
+      // Only the time spent waiting for the member counts toward its timeout, not the time that the
+      // caller takes to handle a batch.
       for (let leftMs = this.#patienceMs; ; ) {
         const deadline = Deadline.in(leftMs);
         const response = await this.#wait(stream.next(), deadline, silent);
@@ -82,7 +87,10 @@ export class Link {
     return (await this.#wait(read, Deadline.in(this.#patienceMs))).header!.clusterId;
   }
 
-  /** Fetches a snapshot into a file in `directory`. `close` waits for it. */
+  /**
+   * Fetches a snapshot into a file in `directory`. The connection stays open until the snapshot has
+   * arrived, even if `close` is called earlier.
+   */
   snapshot(directory: string): Promise<SnapshotFile> {
     this.#holders++;
     return fetchSnapshot(this.#snapshotPieces(), directory).finally(() => this.close());

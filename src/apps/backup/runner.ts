@@ -12,14 +12,17 @@ export interface RunnerOptions extends Omit<Settings, "keyId" | "newWriter">, De
   readonly tempDir: string;
 }
 
-/** Runs the steps of a backup with real members, clocks and a destination. It decides nothing. */
+/**
+ * Connects the state machine in `steps/` to real members, clocks and a destination. It makes no
+ * decisions of its own.
+ */
 export class Runner {
   readonly status: Status;
   readonly #options: RunnerOptions;
   readonly #backup: Backup;
   readonly #destination: Destination;
   readonly #result = Promise.withResolvers<void>();
-  /** The first ends the calls to members, and the second those to the destination. */
+  /** `#stopping` aborts the calls to members, and `#ended` aborts the calls to the destination. */
   readonly #stopping = new AbortController();
   readonly #ended = new AbortController();
   #link: Link | undefined;
@@ -53,7 +56,7 @@ export class Runner {
     return this.#result.promise;
   }
 
-  /** Leaves the cluster. `run` resolves when the entries in memory are stored. */
+  /** Disconnects from the cluster. `run` resolves when the entries in memory are stored. */
   stop(): void {
     this.#step({ kind: "stop" });
     this.#stopping.abort(new Error("the backup is stopping"));

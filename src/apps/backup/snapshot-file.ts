@@ -12,8 +12,9 @@ const CACHE_BYTES = 1024 * 1024;
 
 /**
  * Stores the pieces of a snapshot in a temporary file, and checks them against the SHA-256 in the
- * last one. Its position can be read only from the whole, and a slow destination must not keep the
- * member from reusing pages. The file has no name, so a killed process leaves no copy behind.
+ * last piece. The file is needed for two reasons: the snapshot's index and revision can be read
+ * only from the complete snapshot, and a slow destination must not keep the member from reusing
+ * pages. The file is unlinked at once, so a killed process leaves no copy on the disk.
  */
 export async function fetchSnapshot(
   pieces: AsyncIterable<Uint8Array>,

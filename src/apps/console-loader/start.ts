@@ -16,8 +16,8 @@ const BUNDLE = "console.cjs";
 export async function startConsole(
   options: Omit<ConsoleOptions, "readPageFile">,
 ): Promise<RunningConsole> {
-  // The launcher and the prelude of a release see to this. With a known seed, keys can be made to
-  // collide in hash tables.
+  // The launcher and a release's prelude ensure a random hash seed. With a known seed, an attacker
+  // could choose keys that collide in hash tables.
   assert(!process.execArgv.includes("--no-rehash-snapshot"), "the console has a fixed hash seed");
   const readPageFile = (path: string) => readBuilt(`console/${path}`).catch(() => undefined);
   return await loadBundle().openConsole({ ...options, readPageFile });

@@ -1,6 +1,7 @@
 /**
  * The console's page. It runs in a browser, and talks only to the process that has served it
- * (`apps/console`). `shell` has what all views stand on, `parts` and `styles` what they are made of.
+ * (`apps/console`). `shell` has the routing, the session and the requests that all views use, and
+ * `parts` and `styles` have the shared components and styles.
  */
 import "./styles/tokens.css";
 import "./styles/base.css";

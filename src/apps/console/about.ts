@@ -12,11 +12,17 @@ const ASK_MS = 5000;
 
 type Server = Pick<SessionInfo, "server" | "version">;
 
-/** Finds out what the cluster runs, and remembers that for the times when it is away. */
+/**
+ * Finds out whether the cluster runs quord or etcd, and in which version. The last answer is kept
+ * for times when the cluster is unreachable.
+ */
 export class About {
   #server: Server = { server: "quord", version: "" };
 
-  /** Only the first answer is waited for: a page must not load slowly because members are slow. */
+  /**
+   * Waits for the cluster only until it has answered once. Later calls return the last answer and
+   * refresh it in the background, so that slow members do not delay the page.
+   */
   async server(client: Client): Promise<Server> {
     const asked = this.#ask(client);
     if (this.#server.version === "") await asked;
@@ -32,7 +38,7 @@ export class About {
       ),
       client.call(insight.revisionAges, {}, context).then(
         () => "quord" as const,
-        // Any other failure may be that of the sign-in, which tells nothing of the server.
+        // Any other failure may be a refused login, which says nothing about the kind of server.
         (error: unknown) => (isUnimplemented(error) ? "etcd" : this.#server.server),
       ),
     ]);

@@ -12,7 +12,7 @@ export interface CertificateFiles {
 
 export interface OwnCertificate {
   readonly secure: Secure;
-  /** A name for the link, if the console listens on all addresses. */
+  /** The certificate's first name. The link uses it if the console listens on all addresses. */
   readonly firstName: string | undefined;
   hasName(host: string): boolean;
 }
@@ -32,7 +32,8 @@ export function ownCertificate(
       endpoint: "client",
       checksAddresses: false,
       isHttp1Only: true,
-      // Each browser that doubts the certificate fails a handshake, and so does each scanner.
+      // Failed handshakes are not logged: each browser that distrusts the certificate causes one,
+      // and so does each port scanner.
       logger: SILENT,
     }),
     firstName: /(?:^|, )(?:DNS|IP Address):([\w.-]+)(?:,|$)/.exec(

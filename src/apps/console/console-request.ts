@@ -7,20 +7,24 @@ const TOKEN_FIELD = "quord-session";
 const PROBLEM = { "Content-Type": "application/problem+json" };
 const TEXT = { "Content-Type": "text/plain; charset=utf-8" };
 
-/** One request. Its body is read only after the guards have said how long it may be. */
+/** One HTTP request. Its body is read only after the checks have decided how long it may be. */
 export class ConsoleRequest {
   readonly exchange: Exchange;
   readonly reply: Reply;
-  /** The token of the session, or empty. Never a cookie: those go to every port of a host. */
+  /**
+   * The session token, or empty. It is never a cookie, since cookies are sent to all ports of a
+   * host.
+   */
   token: string;
-  /** Known once the door has admitted the token. */
+  /** Set once the authenticator has accepted the token. */
   principal: Principal | undefined;
   #body: Promise<Uint8Array | string> | undefined;
 
   constructor(exchange: Exchange) {
     this.exchange = exchange;
     this.reply = new Reply(exchange);
-    // The page leaves `Authorization` to a proxy that asks for a password of its own.
+    // The page sends its token in its own header, so that `Authorization` stays free for a proxy
+    // that asks for a password. Other callers may use `Bearer`.
     const bearer = /^Bearer +(\S+)$/i.exec(exchange.field("authorization") ?? "")?.[1];
     this.token = exchange.field(TOKEN_FIELD) ?? bearer ?? "";
   }
@@ -29,7 +33,10 @@ export class ConsoleRequest {
     return this.exchange.method !== "GET" && this.exchange.method !== "HEAD";
   }
 
-  /** Call before any `await`: a connection keeps no bytes for later. Rejects with `Problem`. */
+  /**
+   * Reads the body. Call it before any `await`, since the connection does not buffer an unread
+   * body. Rejects with `Problem`.
+   */
   async body(bytesMax: number): Promise<Uint8Array> {
     const body = await this.#read(bytesMax);
     if (typeof body !== "string") return body;
@@ -46,12 +53,13 @@ export class ConsoleRequest {
   async fail(problem: Problem): Promise<void> {
     await this.#read(0);
     const { exchange, reply } = this;
-    // Half a file must not look whole.
+    // The reply has begun, so cut the connection: a partial file must not look complete.
     if (reply.hasBegun && exchange instanceof Http1Exchange) return exchange.request.cut();
     const { status, fields, message, json } = problem;
     const isTab = !isApiPath(exchange.rawPath) && exchange.field("accept")?.includes("text/html");
     if (isTab) return reply.send(status, { ...fields, ...TEXT }, `quord console: ${message}\n`);
-    // At a 401 a browser forgets the password of a proxy. The page takes the status from the body.
+    // A 401 would make the browser forget the proxy's password, so 403 is sent. The page reads the
+    // real status from the body.
     const isPastProxy = exchange.field(TOKEN_FIELD) && exchange.field("authorization");
     if (status === 401 && isPastProxy) return reply.send(403, PROBLEM, JSON.stringify(json));
     reply.fail(problem);

@@ -23,15 +23,17 @@ const IN_CLEAR =
 
 export interface ConsoleOptions {
   readonly connection: Connection;
-  /** The port 0 is any free one. */
+  /** Port 0 means any free port. */
   readonly listen: HostPort;
-  /** Paths of the console's own certificate and key. With them, it serves a team. */
+  /** Paths of the console's own certificate and key. If set, the console serves a team. */
   readonly certificate?: CertificateFiles | undefined;
-  /** The `https:` URL at which a reverse proxy shows the console. With it, it serves a team. */
+  /**
+   * The `https:` URL at which a reverse proxy shows the console. If set, the console serves a team.
+   */
   readonly externalUrl?: string | undefined;
   readonly isReadOnly: boolean;
   readonly readPageFile: ReadPageFile;
-  /** Gets a line for the operator. */
+  /** Prints a message for the operator. */
   readonly log: (line: string) => void;
 }
 

@@ -3,7 +3,10 @@ import { isIP } from "node:net";
 import type { RequestHead } from "../../server/grpc-and-json/index.ts";
 import { isLoopbackName } from "./guard.ts";
 
-/** The URL at which browsers reach the console. Its path ends with a slash. Throws if it is unfit. */
+/**
+ * Parses the URL at which browsers reach the console. The result's path ends with a slash. Throws
+ * if the URL cannot be used.
+ */
 export function parseExternalUrl(text: string): URL {
   const url = URL.parse(text);
   if (url?.protocol !== "https:") {

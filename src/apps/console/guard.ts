@@ -2,7 +2,10 @@ import { isIPv4 } from "node:net";
 import type { RequestHead } from "../../server/grpc-and-json/index.ts";
 import { Problem, shown } from "../../server/http-api/index.ts";
 
-/** Names that no DNS answer changes. Any port is right, because an SSH tunnel may use another. */
+/**
+ * Whether `host` means loopback whatever DNS says. The port is not checked, because an SSH tunnel
+ * may use another one.
+ */
 export const isLoopbackName = (host: string): boolean =>
   ["localhost", "::1"].includes(host) || (isIPv4(host) && host.startsWith("127."));
 
@@ -18,7 +21,7 @@ export const PROXY_ADVICE =
   "behind a reverse proxy, start the console with --external-url=https://HOST/PATH/, " +
   "the address that browsers use";
 
-/** Keeps the pages of other origins out, also after DNS rebinding. Throws `Problem`. */
+/** Refuses requests from web pages of other origins, also after DNS rebinding. Throws `Problem`. */
 export function admit(head: RequestHead, { scheme, hasName, external }: Site): void {
   const authority = (head.field("host") ?? "").toLowerCase();
   const [, address, name] = /^(?:\[([\da-f:.]+)\]|([\w.-]+))(?::\d+)?$/.exec(authority) ?? [];
@@ -36,8 +39,9 @@ export function admit(head: RequestHead, { scheme, hasName, external }: Site): v
 }
 
 /**
- * A browser that sends `Sec-Fetch-Site` has compared the origins itself, which holds behind any
- * proxy. Another port of the same host is "same-site", and no more trusted than any other site.
+ * A browser that sends `Sec-Fetch-Site` has compared the origins itself, which works behind any
+ * proxy. "same-site" is refused: it includes other ports of the same host, which deserve no more
+ * trust than other sites.
  */
 function isFromOwnPage(head: RequestHead, origins: readonly (string | undefined)[]): boolean {
   const [site = "none", origin] = [head.field("sec-fetch-site"), head.field("origin")];
@@ -48,8 +52,9 @@ function isFromOwnPage(head: RequestHead, origins: readonly (string | undefined)
 export const isApiPath = (path: string): boolean => /^\/(v1|api)\//.test(path);
 
 /**
- * The page has no data, and changes nothing. A person may follow a link to it from a chat, and its
- * scripts must load also behind a wrong proxy, so that they can show what is wrong.
+ * Whether any origin may make this request: a GET of the page or its assets, which hold no data and
+ * change nothing. A person may follow a link to the page from a chat. And the scripts must load
+ * even behind a misconfigured proxy, so that they can show what is wrong.
  */
 function isPublic(head: RequestHead): boolean {
   const isTab = head.field("sec-fetch-dest") === "document" && !isApiPath(head.rawPath);

@@ -15,10 +15,13 @@ const TYPES: Readonly<Record<string, string>> = {
   ".svg": "image/svg+xml",
 };
 
-/** esbuild puts a digest of the contents into such a name. */
+/**
+ * A file name in which esbuild has put a digest of the contents. Such a file can be cached for
+ * ever.
+ */
 const LASTING_NAME = /-[A-Z\d]{8}\.\w+$/;
 
-/** The page gets nothing from elsewhere, and no text can become markup or code in it. */
+/** The page may load nothing from other origins, and cannot turn strings into markup or code. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -37,15 +40,16 @@ const PAGE_FIELDS: Fields = {
   "Content-Security-Policy": POLICY,
   // A page that opens the console keeps no handle on its window.
   "Cross-Origin-Opener-Policy": "same-origin",
-  // URLs have names of keys. With "no-referrer", a browser would send the origin "null".
+  // The console's URLs contain names of keys, so other sites get no referrer. "no-referrer" would
+  // go too far: the browser would then send the origin "null".
   "Referrer-Policy": "same-origin",
 };
 
-/** Serves the files below `/assets/`, and the one page at every path of one segment. */
+/** Serves the files below `/assets/`, and `index.html` for every path that has a single segment. */
 export class Page {
   readonly #read: ReadPageFile;
   readonly #basePath: string;
-  /** By the digest of a file, so there are no more entries than built files. */
+  /** The compressed files, by digest. There can be no more entries than built files. */
   readonly #zipped = new Map<string, Promise<Buffer>>();
 
   /** `basePath` is that of the external URL, or else "/". */

@@ -17,7 +17,10 @@ import { admit, isApiPath, type Site } from "./guard.ts";
 import { Page, type ReadPageFile } from "./page.ts";
 import { ConsoleRequest } from "./console-request.ts";
 
-/** Only a person who has signed in can make the process hold a long body, or parse one. */
+/**
+ * The small limit for a sign-in ensures that only signed-in users can make the process hold or
+ * parse a long body.
+ */
 const SIGN_IN_BYTES_MAX = 4096;
 const BODY_BYTES_MAX = 10 * 1024 * 1024;
 const SESSION_PATH = "/api/session";
@@ -30,7 +33,9 @@ export interface SiteOptions extends Site {
   readonly onBug: (error: unknown) => void;
 }
 
-/** Takes each request past the guards to the page, the door, `/v1/` or a route of `/api/`. */
+/**
+ * Checks each request, and routes it to the page, the authenticator, `/v1/` or a route of `/api/`.
+ */
 export class ConsoleSite {
   readonly #options: SiteOptions;
   readonly #basePath: string;
@@ -66,7 +71,8 @@ export class ConsoleSite {
     }
     const bytes = await request.body(isWrite ? BODY_BYTES_MAX : 0);
     await authenticator.confirm(principal, request).catch((error: unknown) => {
-      // This was no write, so nothing can have been changed.
+      // Only the check has failed and the request has not run, so the error is reported as for a
+      // read.
       throw error instanceof StatusError ? problemOf(error) : error;
     });
     // The session may have ended during that wait.
@@ -134,7 +140,10 @@ export class ConsoleSite {
     return new Problem(500, "internal error; the console's terminal has the cause");
   }
 
-  /** The advice of `/v1/` is for callers with credentials of their own. */
+  /**
+   * Rewords the errors of `/v1/`, whose advice is meant for callers that send their own
+   * credentials.
+   */
   #reword(problem: Problem, principal: Principal | undefined): Problem {
     const { authenticator } = this.#options;
     const isRefused = problem.status === 401 && principal !== undefined;

@@ -1,7 +1,7 @@
 /**
- * The target of an SRV record must be a name. So each IP address has one below `addr` in the zone:
- * `10-0-0-7.addr.DOMAIN`, and for IPv6 its 32 hexadecimal digits, since a host name cannot begin
- * with the dashes that `::1` would give.
+ * The target of an SRV record must be a name. So each IP address gets a name below `addr` in the
+ * zone, such as `10-0-0-7.addr.DOMAIN`. An IPv6 address is written as 32 hexadecimal digits, since
+ * a host name cannot begin with the dashes that `::1` would give.
  */
 import { bytesToHex, hexToBytes } from "../../common/base/index.ts";
 import {
@@ -24,7 +24,10 @@ export function domainProblem(domain: string): string | undefined {
   return isHostName(longest) ? undefined : "the domain leaves no room for the names of services";
 }
 
-/** The name and address record for an IP address, or for a text of which `isHostName` holds. */
+/**
+ * The name and the address record for an IP address. Any other `text` must pass `isHostName`, and
+ * gets no address record.
+ */
 export function hostOf(text: string, zone: Octets): Host {
   const bytes = bytesOf(text);
   if (bytes === undefined) return { name: encodeName(text), address: undefined };

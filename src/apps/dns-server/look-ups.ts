@@ -5,9 +5,15 @@ import type { ResourceRecord } from "../../wire/dns/index.ts";
 import type { LookUp } from "../../wire/sockets/index.ts";
 import { addressRecordOf } from "./hosts.ts";
 
-/** Each takes two sockets. A further name keeps its last addresses until a later query. */
+/**
+ * The most look-ups at a time; each takes two sockets. Beyond this, a name keeps its last addresses
+ * until a later query.
+ */
 const UNDER_WAY_MAX = 256;
-/** A name that fails is logged once. With more such names than this, all are logged again. */
+/**
+ * A name that fails is logged once. At this many failing names the set is cleared, so they are
+ * logged again.
+ */
 const LOGGED_MAX = 1024;
 
 /** Asks the machine's resolver for the host names of instances. */
@@ -25,7 +31,7 @@ export class LookUps {
     setMaxListeners(UNDER_WAY_MAX, this.#closing.signal);
   }
 
-  /** As `FindAddresses`. Never rejects. */
+  /** Implements `FindAddresses`. Never rejects. */
   async find(host: string): Promise<ResourceRecord[] | undefined> {
     if (this.#underWay >= UNDER_WAY_MAX) return undefined;
     const { signal } = this.#closing;

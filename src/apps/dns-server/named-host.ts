@@ -3,11 +3,13 @@ import { encodeName, type ResourceRecord, srvRecord } from "../../wire/dns/index
 
 /** The result of a look-up answers queries for this long. */
 const FRESH_MS = 2_000;
-/** Queries wait for a look-up until it has taken this long. Clients repeat theirs after 2 to 5 s. */
+/**
+ * Queries wait for a look-up for at most this long, since clients repeat a query after 2 to 5 s.
+ */
 const WAIT_MS_MAX = 1_000;
 const ADDRESSES_MAX = 32;
 
-/** Resolves to the A and AAAA records of a name; to undefined if no server could tell. */
+/** Resolves to the A and AAAA records of a name, or to undefined if the look-up has failed. */
 export type FindAddresses = (name: string) => Promise<readonly ResourceRecord[] | undefined>;
 
 /**
@@ -18,9 +20,9 @@ export class NamedHost {
   readonly name: string;
   /** Its SRV record. The glue is the first of `addresses`. */
   readonly record: ResourceRecord;
-  /** The result of the last look-up that had one: A before AAAA, in a fixed order. */
+  /** The result of the last successful look-up: A before AAAA, in a fixed order. */
   addresses: readonly ResourceRecord[] = [];
-  /** Infinite while a look-up is under way. */
+  /** When the addresses must be looked up again. Infinity while a look-up is running. */
   #freshUntilMs = 0;
   #wait: Promise<void> | undefined;
 
@@ -30,7 +32,9 @@ export class NamedHost {
     this.record = Object.defineProperty(record, "glue", { get: () => this.addresses[0] });
   }
 
-  /** Looks the name up if the last result is old. Returns what a query should wait for, if any. */
+  /**
+   * Starts a look-up if the last result is old. Returns a promise if a query should wait for one.
+   */
   refresh(find: FindAddresses): Promise<void> | undefined {
     if (performance.now() < this.#freshUntilMs) return this.#wait;
     this.#freshUntilMs = Infinity;
@@ -50,7 +54,10 @@ export class NamedHost {
   }
 }
 
-/** HAProxy moves a server whenever the glue of its SRV record changes. */
+/**
+ * The order must be stable, because HAProxy moves a server whenever the glue of its SRV record
+ * changes.
+ */
 function inFixedOrder(a: ResourceRecord, b: ResourceRecord): number {
   return a.type - b.type || (a.data < b.data ? -1 : 1);
 }

@@ -1,23 +1,25 @@
 import { type Octets, type ResourceRecord, TYPE } from "../../wire/dns/index.ts";
 import type { NamedHost } from "./named-host.ts";
 
-/** Each query of a name goes through its hosts, and may look all of them up. */
+/**
+ * The most named hosts for one DNS name: each query iterates over them, and may look them all up.
+ */
 const HOSTS_MAX = 100;
 const NONE: readonly ResourceRecord[] = [];
 
-/** The records of one name and type. Each answer begins one record later than the last. */
+/** The records of one name and type, served round-robin: each answer begins one record later. */
 export class RecordSet {
   readonly #records: readonly ResourceRecord[];
-  /** The data of the records. Only a name with hosts needs them. */
+  /** The records' data, to detect duplicates. Built on demand, only for a name with named hosts. */
   #data: ReadonlySet<Octets> | undefined;
-  /** Begins by chance, or every agent would favour the first address after every change. */
+  /** Starts at random, or every agent would favour the first address after every change. */
   #turn = Math.floor(Math.random() * 2 ** 24);
 
   constructor(records: readonly ResourceRecord[]) {
     this.#records = records;
   }
 
-  /** The records of the next answer. `more` take their turns as if they belonged to the set. */
+  /** The records of the next answer. Those in `more` are rotated as if they belonged to the set. */
   next(countMax: number, more: readonly ResourceRecord[] = NONE): ResourceRecord[] {
     const own = this.#records;
     const others = more.length === 0 ? NONE : this.#withoutEqual(more);
@@ -38,13 +40,15 @@ export class RecordSet {
   }
 }
 
-/** What a name that exists holds. It may be nothing. */
+/** The records of a DNS name that exists. There may be none. */
 export interface Node {
-  /** By type. With hosts there are sets for A, AAAA and CNAME, which may be empty. */
+  /**
+   * By record type. A node with `hosts` always has sets for A, AAAA and CNAME, which may be empty.
+   */
   readonly sets: ReadonlyMap<number, RecordSet>;
-  /** The instances whose addresses a look-up gives. */
+  /** The instances that have a host name, whose addresses must be looked up. */
   readonly hosts: readonly NamedHost[];
-  /** Whether an instance has an IP address of its own. */
+  /** Whether any instance is registered with an IP address. */
   readonly hasAddress: boolean;
 }
 
@@ -70,7 +74,7 @@ export class NodeBuilder {
     const all = this.#hosts;
     for (const type of all.length > 0 ? [TYPE.A, TYPE.AAAA, TYPE.CNAME] : [])
       if (!sets.has(type)) sets.set(type, new RecordSet(NONE));
-    // Of too many hosts each agent takes another part.
+    // With more than `HOSTS_MAX` hosts, each agent takes a different, random part of them.
     const first = Math.floor(Math.random() * all.length);
     const hosts = all.slice(0, HOSTS_MAX).map((_, i) => all[(first + i) % all.length]!);
     return { sets, hosts, hasAddress };

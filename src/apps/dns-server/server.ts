@@ -20,7 +20,10 @@ import { serveUdp } from "./udp.ts";
 import { Zone, type ZoneOptions } from "./zone.ts";
 
 export interface DnsOptions extends ZoneOptions {
-  /** At least one place, each for UDP and TCP. A name stands for its first address, IPv4 first. */
+  /**
+   * At least one address, each served with UDP and TCP. A host name means its first address,
+   * preferring IPv4.
+   */
   readonly listen: readonly HostPort[];
 }
 

@@ -1,7 +1,8 @@
 /**
- * The records of services. They are made when the first query needs them, and kept as long as the
- * catalog keeps the objects that they were made from. That would hold a query for a large service
- * too long, so `prepare` makes its node in slices, and the node before it answers meanwhile.
+ * The DNS records of services. They are built when the first query needs them, and cached as long
+ * as the catalog keeps the objects that they were built from. For a large service that would delay
+ * a query too long. So `prepare` builds its node ahead of time, in slices, and the previous node
+ * answers meanwhile.
  */
 import { type CatalogView, hostPortOf, type Instance } from "../../client/directory/index.ts";
 import { eachInSlices } from "../../common/timers/index.ts";
@@ -10,7 +11,7 @@ import { hostOf } from "./hosts.ts";
 import { NamedHost } from "./named-host.ts";
 import { type Node, NodeBuilder } from "./record-set.ts";
 
-/** Instances that one name stands for, in any health. */
+/** The instances that one DNS name stands for, healthy or not. */
 interface Group {
   readonly instances: readonly Instance[];
   node: Node | undefined;
@@ -27,14 +28,16 @@ interface Tag extends Group {
 /** A query can spell any tag of printable ASCII that fits into a name. */
 const TAG = /^[!-~]{1,253}$/;
 
-/** A query makes so many records in about a millisecond. */
+/**
+ * Up to this many instances, a query builds the records itself, which takes about a millisecond.
+ */
 const SMALL_SERVICE = 100;
 
 export class Services {
   readonly #catalog: CatalogView;
   readonly #zone: Octets;
   readonly #services = new WeakMap<readonly Instance[], Service>();
-  /** These outlive a change of the service's other instances. */
+  /** Cached per instance, so that they survive a change of the service's other instances. */
   readonly #records = new WeakMap<Instance, ResourceRecord | NamedHost>();
   /** The latest nodes of the large services. */
   readonly #prepared = new Map<string, Node>();
@@ -51,7 +54,7 @@ export class Services {
     return this.#prepared.get(name) ?? this.#nodeOf(this.#service(name));
   }
 
-  /** The same for the instances with the tag that these labels spell. */
+  /** As `find`, but for the instances with the tag that `labels` spell when joined with dots. */
   findTagged(name: Octets, labels: readonly Octets[]): Node | undefined {
     const service = this.#service(name);
     if (service === undefined || labels.some((label) => label.includes("."))) return undefined;
@@ -59,7 +62,9 @@ export class Services {
     return this.#nodeOf(service.tags.get(labels.join(".")));
   }
 
-  /** Takes note of services that have changed. Resolves when all nodes are up to date. */
+  /**
+   * Rebuilds the nodes of the large services among `names`. Resolves when all nodes are up to date.
+   */
   prepare(names: Iterable<string>): Promise<void> {
     for (const name of names) {
       if (!this.#isLarge(name)) this.#prepared.delete(name);
@@ -104,7 +109,10 @@ export class Services {
     if (record !== undefined) builder.add(record);
   }
 
-  /** The catalog reports and drops faulty addresses. Packets do not depend on that. */
+  /**
+   * The catalog already reports and drops invalid addresses. They are checked again here, so that a
+   * valid packet does not depend on that.
+   */
   #recordOf(instance: Instance): ResourceRecord | NamedHost | undefined {
     if (instance.health !== "passing") return undefined;
     if (!this.#records.has(instance)) {
@@ -131,8 +139,8 @@ function tagsOf(instances: readonly Instance[]): Map<string, Tag> {
 }
 
 /**
- * Finds or adds a tag. With `v1.2` the name `2` exists too: a resolver that gets NXDOMAIN for a
- * name may deny all names below it (RFC 8020).
+ * Finds or adds a tag. For the tag `v1.2`, the parent name `2` is added too: a resolver that gets
+ * NXDOMAIN for a name may deny all names below it (RFC 8020).
  */
 function addTag(tags: Map<string, Tag>, name: string): Tag {
   const known = tags.get(name);

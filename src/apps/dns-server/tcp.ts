@@ -1,11 +1,11 @@
-/** DNS over TCP (RFC 7766): each message stands behind two bytes with its length. */
+/** DNS over TCP (RFC 7766): each message is preceded by its length, in two bytes. */
 import type { Socket } from "node:net";
 import { after, type Timer } from "../../common/timers/index.ts";
 import { UDP_BYTES_MAX } from "../../wire/dns/index.ts";
 import type { Responder } from "./responder.ts";
 
 export interface TcpLimits {
-  /** For one more, the connection that has been without an answer for longest is closed. */
+  /** At this limit, a new connection closes the one that has gone longest without an answer. */
   readonly connectionsMax: number;
   /**
    * A connection is closed when it has been without an answer for this long: its client is idle,
@@ -17,16 +17,16 @@ export interface TcpLimits {
 const LIMITS: TcpLimits = { connectionsMax: 256, idleMs: 10_000 };
 
 const LENGTH_BYTES = 2;
-/** The longest name with all usual options of EDNS needs less. A longer query ends its connection. */
+/** Enough for the longest name with all usual EDNS options. A longer query ends its connection. */
 const QUERY_BYTES_MAX = UDP_BYTES_MAX;
-/** When a connection has got so many answers, or bytes of them, the others have their turn. */
+/** After this many answers or bytes, a connection yields, so that the others are served. */
 const BATCH = { answersMax: 64, bytesMax: 16 * 1024 } as const;
 
 /** All connections of a server. */
 export class TcpConnections {
   readonly #responder: Responder;
   readonly #limits: TcpLimits;
-  /** Each with the timer that closes it, in the order of their last answers. */
+  /** The open connections with their idle timers, the least recently answered first. */
   readonly #open = new Map<Socket, Timer>();
 
   constructor(responder: Responder, limits: TcpLimits = LIMITS) {
@@ -65,7 +65,7 @@ export class TcpConnections {
   }
 }
 
-/** Answers the queries of one client in their order. It reads no more while any of them waits. */
+/** Answers the queries of one client in order. It stops reading while any query is unanswered. */
 class Connection {
   readonly #socket: Socket;
   readonly #responder: Responder;
@@ -73,9 +73,9 @@ class Connection {
   /** Bytes that were received and not answered. */
   #input: Buffer = Buffer.alloc(0);
   #isAnswering = false;
-  /** The next response, if it waits for a look-up or has done so. */
+  /** The next response, if it needs a look-up: a promise at first, and then its bytes. */
   #late: Promise<Uint8Array> | Uint8Array | undefined;
-  /** The client has sent something else than a query. It gets the answers before that, and no more. */
+  /** The client has sent something other than a query. It gets the earlier answers, and no more. */
   #isBroken = false;
 
   constructor(socket: Socket, responder: Responder, onAnswer: () => void) {
@@ -100,7 +100,8 @@ class Connection {
     const output = this.#answerSome();
     if (output.length > 0) {
       this.#onAnswer();
-      // The next turn waits until the system has taken these bytes, which bounds a slow reader.
+      // The next batch waits until the kernel has taken these bytes, so a slow reader cannot make
+      // answers pile up.
       socket.write(output, () => setImmediate(this.#turn));
       return;
     }

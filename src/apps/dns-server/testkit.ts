@@ -1,4 +1,4 @@
-/** A catalog that a test fills, and queries whose answers another decoder than ours reads. */
+/** A catalog that a test fills, and queries whose answers are read by an independent decoder. */
 import assert from "node:assert/strict";
 import dnsPacket, { type DecodedPacket, type OptAnswer, type RecordType } from "dns-packet";
 import type { CatalogView, Instance } from "../../client/directory/index.ts";
@@ -109,7 +109,7 @@ export function ask(responder: Responder, question: string, asking: Asking = {})
   return replyOf(responder.respond(queryOf(question, asking), asking.transport ?? "udp"));
 }
 
-/** The same for a name whose instances have host names. */
+/** As `ask`, but waits for look-ups. For a name whose instances have host names. */
 export async function askAndWait(responder: Responder, question: string): Promise<Reply> {
   return replyOf(await responder.respond(queryOf(question), "udp"));
 }

@@ -6,13 +6,17 @@ import type { Logger } from "../../common/observe/index.ts";
 import { type HostPort, joinHostPort } from "../../wire/sockets/index.ts";
 import type { Responder } from "./responder.ts";
 
-/** While so many answers wait for a full network, queries are dropped. Clients repeat them. */
+/** While this many answers wait in the send queue, queries are dropped. Clients repeat them. */
 const WAITING_MAX = 1024;
 
-/** Room for some thousand queries during a pause of the process. The system may grant less. */
+/**
+ * A receive buffer for some thousand queries while the process pauses. The system may grant less.
+ */
 const RECEIVE_BYTES = 2 * 1024 * 1024;
 
-/** Answers datagrams on an IP address. Rejects with Go's text if that is not available. */
+/**
+ * Answers datagrams on an IP address. Rejects with Go's error text if it cannot bind the address.
+ */
 export async function serveUdp(
   { host, port }: HostPort,
   responder: Responder,
@@ -21,7 +25,7 @@ export async function serveUdp(
   const family = isIP(host);
   const socket = createSocket({
     type: family === 6 ? "udp6" : "udp4",
-    // All addresses here are numbers. Node's own look-up would check each, and wait a tick.
+    // All addresses here are numeric. Node's own look-up would check each one, and wait a tick.
     lookup: (address, _options, done) => done(null, address, family),
   });
   socket.on("message", (query, from) => {

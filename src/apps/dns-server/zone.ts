@@ -20,18 +20,20 @@ import { type Node, nodeOf } from "./record-set.ts";
 import { Services } from "./services.ts";
 
 export interface ZoneOptions {
-  /** The zone's name. `domainProblem` must have nothing against it. */
+  /** The zone's name. It must pass `domainProblem`. */
   readonly domain: string;
-  /** Of all records, and of negative answers. A whole number below 2^31. */
+  /** The TTL of all records, and of negative answers. A whole number below 2^31. */
   readonly ttlSeconds: number;
   /** The most A or AAAA records in an answer, at least 1. SRV answers have no such limit. */
   readonly addressesMax: number;
 }
 
 const TCP = "_tcp";
-/** A name that only leads to others. NXDOMAIN would deny those too (RFC 8020). */
+/** For a name that has no records, but names below it. NXDOMAIN would deny those too (RFC 8020). */
 const EMPTY: Node = nodeOf([]);
-/** While so many queries wait for look-ups, further ones get the addresses that are known. */
+/**
+ * While this many queries wait for look-ups, further ones are answered with the known addresses.
+ */
 const WAITING_MAX = 1024;
 
 /** Answers queries from the present state of a catalog. */
@@ -71,8 +73,8 @@ export class Zone {
   }
 
   /**
-   * Keeps the records of large services made, so that no query has to make them. Resolves, when
-   * those of the present state are, to the function that ends this.
+   * Builds the records of large services whenever they change, so that no query has to. Resolves
+   * once those of the current state are built, with a function that stops the updates.
    */
   async keepPrepared(): Promise<() => void> {
     let hadState = this.#catalog.isReady;
@@ -95,13 +97,13 @@ export class Zone {
     const isInternet = question.class === CLASS.IN || question.class === CLASS.ANY;
     const isTransfer = type === TYPE.AXFR || type === TYPE.IXFR;
     if (path === undefined || !isInternet || isTransfer) return failure("REFUSED");
-    // Resolvers would keep an NXDOMAIN, and load balancers would drop their servers for it.
+    // Not NXDOMAIN: resolvers would cache it, and load balancers would drop their servers.
     if (!this.#catalog.isReady || this.#isLoading) return failure("SERVFAIL");
     const node = this.#find(path);
     if (node === undefined) return this.#denial("NXDOMAIN");
     const lookUps = mayWait && node.hosts.length > 0 ? this.#refresh(node) : undefined;
     if (lookUps !== undefined) return lookUps.then(() => this.answer(query, recordsMax, false));
-    // `_api._tcp` is there for SRV, which a CNAME would hide.
+    // Names such as `_api._tcp` exist for SRV queries, and a CNAME would hide their SRV records.
     const alias = path.at(-1) === TCP ? undefined : this.#alias(node, type);
     return alias ?? this.#records(node, type, recordsMax);
   }
@@ -113,7 +115,10 @@ export class Zone {
     return Promise.all(waits).finally(() => this.#waiting--);
   }
 
-  /** A name in the zone gives only its instances' own IP addresses, so that names cannot loop. */
+  /**
+   * Resolves an instance's host name. A name inside the zone gives only the IP addresses that its
+   * instances are registered with, so that names cannot form a loop.
+   */
   readonly #findAddresses: FindAddresses = async (name) => {
     const path = this.#pathOf(labelsOf(name));
     if (path === undefined) return this.#findOutside(name);
@@ -152,8 +157,8 @@ export class Zone {
   }
 
   /**
-   * A CNAME, if the agent knows no address of any instance: the client's resolver may know more.
-   * Its TTL is 0, because a resolver that kept it would follow it for SRV, too.
+   * A CNAME answer, if the agent knows no address of any instance: the client's resolver may know
+   * more. Its TTL is 0, because a resolver that cached it would also follow it for SRV queries.
    */
   #alias({ sets, hosts, hasAddress }: Node, type: number): Response | undefined {
     if (hasAddress || !(isAddress(type) || type === TYPE.CNAME)) return undefined;
@@ -164,7 +169,7 @@ export class Zone {
     return answers.length > 0 ? { code: "NOERROR", ttlSeconds: 0, answers } : undefined;
   }
 
-  /** The SOA record tells a resolver how long the denial holds (RFC 2308 §3). */
+  /** A negative answer. Its SOA record tells a resolver how long to cache it (RFC 2308 §3). */
   #denial(code: CodeName): Response {
     const authority = { zone: this.#name, soa: this.#soa() };
     return { code, ttlSeconds: this.#options.ttlSeconds, answers: [], authority };

@@ -1,4 +1,7 @@
-/** Calls that wait for a member, and the bytes of their requests. One client may have a quarter. */
+/**
+ * Limits for the calls that wait for a member, and for the bytes of their requests. One client may
+ * use a quarter of each.
+ */
 const CALLS_MAX = 40_000;
 const BYTES_MAX = 256 * 1024 * 1024;
 const CLIENT_SHARE = 0.25;
@@ -8,7 +11,7 @@ interface Load {
   bytes: number;
 }
 
-/** Bounds what the proxy holds for its clients while members are slow or away. */
+/** Limits what the proxy holds for its clients while members are slow or unreachable. */
 export class Admission {
   readonly #total: Load = { calls: 0, bytes: 0 };
   readonly #byClient = new Map<string, Load>();

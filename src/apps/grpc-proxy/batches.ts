@@ -1,6 +1,6 @@
 /**
- * Lets callers share work. Each key has one run at a time, and all callers that ask meanwhile share
- * the next run. So no caller gets a result that is older than its question.
+ * Lets callers share work. Each key has one run at a time, and all callers that ask during a run
+ * share the next run. So no caller gets a result from a run that began before it asked.
  */
 export class Batches<T> {
   readonly #running = new Map<string, { readonly run: Promise<T>; next?: Promise<T> }>();

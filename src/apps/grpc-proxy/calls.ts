@@ -6,8 +6,8 @@ import { malformed } from "../../server/api/index.ts";
 const PASSED_ON = ["client-api-version", "traceparent", "tracestate"];
 
 /**
- * All rights of a caller: its token, or "" without one. The proxy's own certificate names no user.
- * Whatever callers share has the token in its key.
+ * The caller's token, or "" without one. It alone determines the caller's rights, since the proxy's
+ * own certificate names no user. Everything that callers share is therefore keyed by the token.
  */
 export const tokenOf = (call: ServerCall): string => call.caller.token ?? "";
 
@@ -19,8 +19,9 @@ export const metadataOf = (token: string): Record<string, string> =>
   token === "" ? {} : { token };
 
 /**
- * The context of a call to a member on behalf of one caller. The caller's deadline is left out: the
- * proxy enforces it, whereas canceling many calls would make the member close a shared connection.
+ * The context of a call to a member on behalf of one caller. The caller's deadline is not passed
+ * on. The proxy enforces it itself, because canceling many calls would make the member close a
+ * connection that other callers share.
  */
 export function contextOf(call: ServerCall): CallContext {
   const metadata = metadataOf(tokenOf(call));

@@ -10,7 +10,7 @@ import { history, kv } from "../../client/core/index.ts";
 import type { Method } from "./methods.ts";
 import { writtenBy } from "./spans.ts";
 
-/** A transaction with more fields is not decoded: a million objects would hold the event loop. */
+/** A transaction with more fields is not decoded: a million objects would block the event loop. */
 const FIELDS_MAX = 2000;
 /** Limit of nested transactions, which protects the stack. */
 const DEPTH_MAX = 1000;
@@ -33,7 +33,8 @@ export function effectsOf(method: Pick<Method, "path">, bytes: Uint8Array): Effe
   }
   const op = operationOf(method, bytes);
   const written = writtenBy(op);
-  // A client whose comparison has failed reads the key again, and needs the new value.
+  // Compared keys are invalidated too: after a failed comparison, a client reads the key again and
+  // needs the new value.
   return { mayWrite: written.length > 0, ranges: [...written, ...(op.requestTxn?.compare ?? [])] };
 }
 

@@ -29,7 +29,10 @@ import { WatchGroups } from "./watch/watch-groups.ts";
 
 /** Unary methods that wait for other clients. */
 const WAITING = /\/(Lock|Campaign)$/;
-/** Methods that change keys, history or rights in ways that the request does not show. */
+/**
+ * Methods that change keys, history or rights in ways that the request does not show. They empty
+ * the whole cache.
+ */
 const SWEEPING =
   /Revoke|Delete$|\/(UserChangePassword|RoleGrantPermission|Auth(En|Dis)able|Compact|Unlock|Proclaim|Resign)$/;
 
@@ -37,15 +40,18 @@ const SWEEPING =
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
 const UNREAD = { code: CODE.unavailable, message: "grpc-proxy: too many responses are unread" };
 
-/** A member's txn would not recall leased keys. At this refusal, clients send a txn of their own. */
+/**
+ * With leasing, the method Rollback is refused, because a member would write without revoking the
+ * leased keys. Clients then fall back to a transaction of their own.
+ */
 const NO_ROLLBACK = "grpc-proxy: with leased keys, a rollback must be a transaction";
 
 export interface GrpcProxyOptions {
-  /** The way to the members. It has no user of its own. */
+  /** The client for the members. It has no user of its own. */
   readonly client: Client;
   readonly logger: Logger;
   readonly isOrdered: boolean;
-  /** The prefix of the markers of `leasing.ts`; "" leases no keys. */
+  /** The prefix of the marker keys of `leasing.ts`; "" turns leasing off. */
   readonly leasingPrefix: string;
   /** Without a resolver, `MemberList` is forwarded. */
   readonly resolver: ResolverOptions | undefined;

@@ -11,7 +11,7 @@ export class InOrder {
   #last: Promise<unknown> = Promise.resolve();
   #waiting = 0;
 
-  /** `end` ends the stream, after work has failed or too much waits. */
+  /** `end` is called to end the stream when work has failed, or when too many requests wait. */
   constructor(end: (status: GrpcStatus) => void) {
     this.#end = end;
   }

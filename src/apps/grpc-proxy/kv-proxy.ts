@@ -7,11 +7,11 @@ import type { Method } from "./methods.ts";
 import { RangeCache } from "./range-cache.ts";
 import { ALL_KEYS, spanOf } from "./spans.ts";
 
-/** With ordering, a read asks each member so many times for a revision that is high enough. */
+/** With `isOrdered`, a read is retried this many times per member to get a high enough revision. */
 const ORDERING_ROUNDS = 5;
 const NO_GREATER_REVISION =
   "etcdclient: no cluster members have a revision higher than the previously received revision";
-/** A transaction that names more ranges empties the cache, which is cheaper than the search. */
+/** A transaction with more ranges empties the whole cache, which is cheaper than searching it. */
 const INVALIDATIONS_MAX = 128;
 
 export interface KvOptions {
@@ -39,7 +39,7 @@ export class KvProxy {
     if (!request.serializable) {
       const leased = await this.#options.leasing?.read(request, context);
       const response = this.#isUsable(leased) ? leased : await this.#read(kv.range, bytes, context);
-      // A serializable read that follows must not go back behind this one.
+      // A later serializable read must not return older data than this read.
       if (this.cache.size > 0) this.cache.invalidate(spanOf(request));
       return response;
     }

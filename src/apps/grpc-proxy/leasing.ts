@@ -28,15 +28,19 @@ import { writtenBy } from "./spans.ts";
 
 const TTL_SECONDS = 60;
 const RETRY_MS = 1_000;
-/** A key that was given back is not leased again for this time, so that its writer gets through. */
+/**
+ * After a key is given back, it is not leased again for this time, so that its writer can proceed.
+ */
 const COOLDOWN_MS = 2_000;
-/** Further keys, and larger values, are read from a member each time. */
+/** Limits for leased keys. Further keys, and larger values, are read from a member each time. */
 const KEYS_MAX = 4_096;
 const VALUE_BYTES_MAX = 64 * 1024;
 const REVOKE = textToBytes("REVOKE");
 const { CREATE, LEASE } = api.COMPARE_TARGET;
 
-/** A session, and the keys that it has claimed. A claim without a response serves no read. */
+/**
+ * A session, and the keys that it has claimed. A claim without a `response` cannot answer reads.
+ */
 interface Ownership {
   readonly session: Session;
   readonly claims: Map<string, { response?: api.RangeResponse }>;
@@ -45,10 +49,10 @@ interface Ownership {
 }
 
 /**
- * Linearizable reads of single keys without a member (etcd: `client/v3/leasing`).
- * A reader owns a key while the marker `prefix + key` is on its lease. A writer sets the marker to
- * "REVOKE", and waits until the owner, or the end of the owner's lease, has deleted the marker.
- * This is correct only if all writers follow the protocol.
+ * Linearizable reads of single keys without asking a member (etcd: `client/v3/leasing`). A reader
+ * owns a key while the marker key `prefix + key` is attached to its lease. A writer sets the marker
+ * to "REVOKE", and waits until it is deleted, by the owner or by the end of the owner's lease. This
+ * is correct only if all writers follow the protocol.
  */
 export class Leasing {
   readonly #client: Client;
@@ -94,7 +98,8 @@ export class Leasing {
       ? await this.#claim(ownership, request.key, context)
       : claim?.response;
     if (response === undefined) return undefined;
-    // Clients watch from the revision of a read, so it must not fall behind compactions.
+    // Clients start watches at the revision of a read. So a cached response gets the latest known
+    // revision, since its own may have been compacted.
     const isLater = !mayClaim && (ownership.progress?.revision ?? 0) > response.header!.revision;
     return encodeMessage(
       api.RangeResponse,
@@ -151,7 +156,8 @@ export class Leasing {
     ownership.claims.set(bytesToKey(key), claim);
     const [marker, read] = [this.#markers({ key }), { requestRange: { key } }];
     const request = {
-      // A key with a lease can vanish without a writer.
+      // A key that has a lease is not claimed, since it can expire without any writer revoking the
+      // claim.
       compare: [createdAt(marker, 0), { key, target: LEASE, lease: 0n }],
       success: [read, { requestPut: { key: marker.key, lease: ownership.session.leaseId } }],
       failure: [read],

@@ -15,7 +15,10 @@ import { ROUTES } from "../../server/grpc-and-json/index.ts";
 
 export type Method = Unary<unknown, unknown>;
 
-/** The client knows which calls may be repeated. The table of the JSON gateway has all others. */
+/**
+ * The JSON gateway's table lists the methods. The client's own definitions come later and override
+ * those entries, because they know which calls may be retried.
+ */
 function* allMethods(): Iterable<Method> {
   for (const { method, request, response } of ROUTES.values())
     yield unary(method, request, response);

@@ -5,11 +5,17 @@ import { fail } from "../../wire/proto/index.ts";
 import { type Client, Deadline, health, StatusError } from "../../client/core/index.ts";
 
 const POLL_MS = 500;
-/** While all is well and no stream needs a leader, only the log and a metric wait for a look. */
+/**
+ * While the cluster is healthy and no stream requires a leader, only every tenth tick polls: only
+ * the log and a metric depend on the result.
+ */
 const IDLE_TICKS_PER_POLL = 10;
 const ATTEMPT_MS = 1_000;
 const ANSWER_MS = 5_000;
-/** Members wait as long before they end streams: an election alone ends none. */
+/**
+ * Streams end after this many polls without a leader. Members wait as long, so that an ordinary
+ * election ends no stream.
+ */
 const LEADERLESS_POLLS_MAX = 6;
 
 type State = "serving" | "leaderless" | "unreachable";

@@ -1,6 +1,8 @@
 import { overlap, type Span } from "./spans.ts";
 
-/** Bounds how long a change that bypasses the proxy stays unseen: of keys, or of rights. */
+/**
+ * Limits how long the cache can hide a change of keys or rights that did not go through the proxy.
+ */
 const AGE_MS_MAX = 1_000;
 const ENTRIES_MAX = 2_048;
 const BYTES_MAX = 32 * 1024 * 1024;
@@ -12,7 +14,7 @@ interface Entry {
   response?: Uint8Array;
 }
 
-/** Recent responses to serializable ranges. At a bound the oldest entries go. */
+/** Recent responses to serializable ranges. At a limit, the oldest entries are evicted. */
 export class RangeCache {
   /** Oldest first. */
   readonly #entries = new Map<string, Entry>();

@@ -6,9 +6,9 @@ import { sendPaced } from "../../server/api/index.ts";
 import { contextOf } from "./calls.ts";
 import type { Method } from "./methods.ts";
 
-/** Clients of the proxy that may have connections of their own. More are refused. */
+/** The most clients that may have their own connections to members at a time. More are refused. */
 const LINKS_MAX = 4_096;
-/** How long these connections wait for the client's next call. */
+/** How long such connections stay open for the client's next call. */
 const LINGER_MS = 5_000;
 
 interface Link {
@@ -18,9 +18,9 @@ interface Link {
 }
 
 /**
- * Forwards calls that take as long as their client likes: locks, elections, snapshots and streamed
- * ranges. A member limits these per connection. So each client gets connections of its own for
- * them, and a client that stops reading holds up nobody else.
+ * Forwards calls whose duration is up to the client: locks, elections, snapshots and streamed
+ * ranges. A member limits these per connection. So each client gets its own connections for them,
+ * and a client that stops reading blocks nobody else.
  */
 export class Relays {
   readonly #parent: Client;

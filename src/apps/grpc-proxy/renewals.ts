@@ -5,9 +5,9 @@ import { Batches } from "./batches.ts";
 import { metadataOf, tokenOf } from "./calls.ts";
 import { InOrder } from "./in-order.ts";
 
-/** A stream with one request is a unary call on the wire, and fails over like one. */
+/** On the wire, a stream with one request equals a unary call, so it can be retried like one. */
 const RENEW = { ...lease.keepAlive, retry: "repeatable" } as const;
-/** A member that takes longer is passed over, so that short leases survive a paused member. */
+/** After this time another member is tried, so that short leases survive a paused member. */
 const ATTEMPT_MS = 1_500;
 
 /**

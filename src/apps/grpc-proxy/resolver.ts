@@ -8,7 +8,7 @@ import { decodeEndpoint, encodeEndpoint, Registration } from "../../client/recip
 export interface ResolverOptions {
   /** Where clients reach this proxy. */
   readonly address: string;
-  /** Below this key the proxies register; "" if they do not. */
+  /** The key prefix under which proxies register; "" turns registration off. */
   readonly prefix: string;
   readonly ttlSeconds: number;
 }
@@ -41,7 +41,7 @@ export class Resolver {
     });
   }
 
-  /** The encoded response to `MemberList`. If no proxy is found, it has this one. */
+  /** The encoded response to `MemberList`. If no registered proxy is found, it lists this one. */
   async memberList(context: CallContext): Promise<Uint8Array> {
     const { address, prefix } = this.#options;
     const members = prefix === "" ? [] : await this.#registered(context).catch(() => []);

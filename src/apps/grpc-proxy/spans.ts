@@ -1,13 +1,13 @@
 import { bytesToKey } from "../../common/base/index.ts";
 import type { api, KeyRange } from "../../wire/proto/index.ts";
 
-/** The keys from `from` up to and without `to`, as strings with one character for each byte. */
+/** The keys from `from` up to but excluding `to`, as strings with one character for each byte. */
 export interface Span {
   readonly from: string;
   readonly to: string;
 }
 
-/** Above every string of bytes. */
+/** Sorts after every string of bytes. */
 const END = "\u0100";
 
 export const ALL_KEYS: Span = { from: "", to: END };

@@ -1,6 +1,6 @@
 /**
  * What the long-running programs on the client share: their flags for endpoints, their log and
- * ports, their end on a signal, and the way to run a local command.
+ * ports, stopping on a signal, and running a local command.
  */
 export { endpointFlags, findEndpoints } from "./endpoints.ts";
 export { counter, gauge } from "./metrics.ts";

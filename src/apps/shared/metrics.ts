@@ -1,6 +1,6 @@
 import type { Family, Labels } from "../../common/observe/index.ts";
 
-/** A truth value counts as 1 or 0. Undefined leaves the series out. */
+/** A boolean counts as 1 or 0. Undefined leaves the series out. */
 type Value = number | boolean | undefined;
 
 const family =
@@ -12,5 +12,5 @@ const family =
     samples: () => (value === undefined ? [] : [[labels, Number(value)]]),
   });
 
-/** Each makes a family of one series, with its present value. */
+/** Each of these makes a metric family with one series, which has the given value. */
 export const [gauge, counter] = [family("gauge"), family("counter")];

@@ -22,13 +22,13 @@ export function openPort(place: HostPort, logger: Logger): Promise<Port> {
   return Port.open({ kind: "tcp", secure: false, ...place }, { onError });
 }
 
-/** Tells systemd that the program serves, and has SIGTERM and SIGINT call `stop`. */
+/** Notifies systemd that the program is ready, and makes SIGTERM and SIGINT call `stop`. */
 export function runUntilSignal(logger: Logger, stop: () => Promise<void>): void {
   stopAtSignal(logger, stop);
   notifySystemd(process.env, logger);
 }
 
-/** Has SIGTERM and SIGINT call `stop`, and logs an exception that ends the program. */
+/** Makes SIGTERM and SIGINT call `stop`. An uncaught exception is logged, and ends the program. */
 export function stopAtSignal(logger: Logger, stop: () => Promise<void>): void {
   const die = (error: unknown): never => {
     logger.fatal("stopping: the program cannot continue", { error });

@@ -15,16 +15,28 @@ import { after, sleep } from "../../common/timers/index.ts";
 /** Output beyond this is read and dropped, so the command never waits for a reader. */
 const OUTPUT_BYTES_MAX = 4096;
 
-/** A program that the command has left in the background may hold its outputs open for ever. */
+/**
+ * How long to wait for output after the exit. A background process of the command may hold the
+ * pipes open for ever.
+ */
 const OUTPUT_AFTER_EXIT_MS = 100;
 
-/** A process outlasts SIGKILL in a disk wait, or if it belongs to another user, as after sudo. */
+/**
+ * How long to wait for the exit after SIGKILL. A process survives it while it waits for a disk, or
+ * if it belongs to another user, as after sudo.
+ */
 const EXIT_AFTER_KILL_MS = 1_000;
 
-/** The commands whose process has outlasted its kill. Each further run would leave one more. */
+/**
+ * The commands whose process has survived SIGKILL. They are not run again until it ends, or such
+ * processes would pile up.
+ */
 const survivors = new Set<string>();
 
-/** What bin/quord and systemd have set for this process alone. */
+/**
+ * Variables that bin/quord and systemd have set for this process alone. Commands do not inherit
+ * them.
+ */
 const OWN_VARIABLES: ReadonlySet<string> = new Set([
   "MALLOC_ARENA_MAX",
   "MALLOC_TRIM_THRESHOLD_",
@@ -35,7 +47,7 @@ const OWN_VARIABLES: ReadonlySet<string> = new Set([
 export interface CommandOptions {
   /** After this time the command and all processes of its group are killed. */
   readonly timeoutMs: number;
-  /** Kills them earlier. */
+  /** Aborting it kills the command and its group before the timeout. */
   readonly signal?: AbortSignal | undefined;
   /** Variables that the command gets in addition to the user's. */
   readonly env?: Readonly<Record<string, string>> | undefined;
@@ -83,10 +95,13 @@ export async function runCommand(
   }
 }
 
-/** The system says "no such file or directory" also of a file that the user can see. */
+/**
+ * Explains why a program could not be started. The system reports "no such file or directory" in
+ * some cases where the file does exist.
+ */
 function causeOf(error: NodeJS.ErrnoException, program: string, cwd = "."): string {
   const path = resolvePath(cwd, program);
-  // Only the path of a folder may end in a slash.
+  // `path/` exists only for a directory, so the last test excludes directories.
   const isThere = existsSync(cwd) && existsSync(path) && !existsSync(`${path}/`);
   if (error.code !== "ENOENT" || !isThere) return errnoText(error);
   return program.includes("/")
@@ -150,8 +165,9 @@ function collectOutput(child: ChildProcess): () => Promise<string> {
 }
 
 /**
- * A program in the background would die of SIGPIPE if its output lost its reader. `cat` reads until
- * that program ends, and outlives this process. Without `cat`, this process reads while it lives.
+ * Discards further output. A background process would die of SIGPIPE if its output lost its reader.
+ * So `cat` takes over: it reads until that process ends, and outlives this one. Without `cat`, this
+ * process reads as long as it lives.
  */
 function discardRest(stream: Socket): void {
   const readHere = (): void => void stream.removeAllListeners("data").unref().resume();

@@ -23,7 +23,7 @@ import {
 } from "../shared/index.ts";
 import { leadsBack, type Target, TcpGateway } from "./tcp-gateway.ts";
 
-/** As in etcd, this stands for a `--retry-delay` of 0. */
+/** As in etcd, a `--retry-delay` of 0 means this delay. */
 const RETRY_MS_UNSET = 300_000;
 
 const gatewayFlags = {

@@ -17,7 +17,7 @@ const DIAL_MS = 3_000;
 /** An endpoint of weight 0 keeps a small chance beside endpoints with weights (RFC 2782). */
 const WEIGHT_MIN = 0.01;
 
-/** An endpoint, with the numbers of its SRV record or zeros. */
+/** An endpoint, with the priority and weight of its SRV record; both are 0 without a record. */
 export interface Target {
   readonly host: string;
   readonly port: number;
@@ -39,7 +39,7 @@ export interface TcpGatewayOptions {
   readonly logger: Logger;
 }
 
-/** Joins each connection of a client with one to an endpoint. It reads none of the bytes. */
+/** Connects each client to one endpoint, and passes the bytes through without parsing them. */
 export class TcpGateway {
   readonly #options: TcpGatewayOptions;
   readonly #inactive = new Set<Target>();
@@ -82,7 +82,10 @@ export class TcpGateway {
     this.#retrying.delete(target);
   }
 
-  /** The check runs for each connection, because a name may lead elsewhere than at the start. */
+  /**
+   * Connects to a target, unless it is the gateway itself. That is checked for each connection,
+   * because a name may resolve differently than at the start.
+   */
   async #connect(target: Target): Promise<Socket> {
     const { listening, logger } = this.#options;
     const { host, port } = target;
@@ -91,7 +94,7 @@ export class TcpGateway {
       if (!found.some(({ address }) => leadsBack(address, port, listening))) return found;
       throw new Error("the endpoint is the gateway itself");
     };
-    // `dial` looks up only names.
+    // `dial` calls `lookUp` only for names, so an IP address is checked here.
     if (isIP(host) !== 0) await lookUp(host);
     const socket = await dial({ host, port }, { timeoutMs: DIAL_MS, lookUp });
     socket.on("error", () => socket.destroy());
@@ -110,7 +113,10 @@ export class TcpGateway {
   }
 }
 
-/** One of the targets of the best priority: by weight, or in turn if none has a weight. */
+/**
+ * Chooses among the targets of the best (lowest) priority: at random by weight, or round-robin if
+ * none has a weight.
+ */
 export function choose(
   targets: readonly Target[],
   counter: number,

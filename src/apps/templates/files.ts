@@ -8,7 +8,7 @@ const POLL_MS = 1_000;
 
 export type Texts = Readonly<Record<string, string>>;
 
-/** Until the signal is aborted, `onChange` gets the texts by name, or why one is missing. */
+/** Until the signal aborts, calls `onChange` with the texts by name, or with a read error. */
 export async function followFiles(
   paths: Texts,
   signal: AbortSignal,
@@ -22,7 +22,7 @@ export async function followFiles(
   }
 }
 
-/** Masks secrets in a message. Quoting cuts a secret into parts, and a message may cut those short. */
+/** Masks secrets in a message, and also their parts: quoting splits them, and messages cut them. */
 export function withoutSecrets(output: string, secrets: readonly string[]): string {
   const parts = [...secrets, ...(secrets.join(" ").match(/[\p{L}\w+/.-]{4,}/gu) ?? [])];
   for (const part of parts.sort((a, b) => b.length - a.length))
@@ -30,7 +30,7 @@ export function withoutSecrets(output: string, secrets: readonly string[]): stri
   return output.replace(/[\p{L}\d]{4,}/gu, (word) => (secrets.join().includes(word) ? "…" : word));
 }
 
-/** Without a byte order mark and the last line end. An empty file may be about to be written. */
+/** Drops a byte order mark and the last line end. Throws if empty: a write may be under way. */
 async function textOf(path: string): Promise<string> {
   const bytes = await readFileInTime(path);
   const isUtf8 = encodingOf(bytes) === "utf-8";

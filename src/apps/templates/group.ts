@@ -10,12 +10,12 @@ import { FILE_MARK, type LoadedTemplate } from "./options.ts";
 import * as file from "./target.ts";
 
 const TIMEOUT_MS = 30_000;
-/** The disk hangs if the calls of one step on one file take longer. */
+/** The disk counts as hung if one step on one file takes longer than this. */
 const HUNG_MS = 5000;
 
 /**
- * The work that is under way on each target. A reload of the agent leaves behind work that hangs,
- * whose rename must not come after that of its successor.
+ * The running work on each target. Hung work can outlive a reload of the agent. New work waits for
+ * it here, or the old work's rename could later replace the newer file.
  */
 const underWay = new Map<string, Promise<unknown>>();
 
@@ -36,17 +36,17 @@ export class TargetError extends Error {
 export class Group {
   readonly #members: readonly LoadedTemplate[];
   readonly #signal: AbortSignal | undefined;
-  /** Two processes must not share a new file. One name for all attempts keeps errors equal. */
+  /** Makes temporary names unique per process. It stays fixed, so repeated errors are equal. */
   readonly #id = randomBytes(6).toString("hex");
-  /** Since when this waits for the disk, by `performance.now()`; Infinity while it does not. */
+  /** When the current wait for the disk began, by `performance.now()`; otherwise Infinity. */
   #waitingSince = Infinity;
   /** The last attempt whose check has failed although the other new files were in place. */
   #refused: { readonly changes: readonly file.Change[]; readonly cause: string } | undefined;
 
-  /** The texts of each member's `files`, which the output of a command must not bring into the log. */
+  /** The secrets in each member's `files`. They are masked in the logged output of commands. */
   readonly #secrets = new Map<LoadedTemplate, string[]>();
 
-  /** The signal kills a command that runs. */
+  /** Aborting `signal` kills a running `check` or `reload` command. */
   constructor(members: readonly LoadedTemplate[], signal?: AbortSignal) {
     this.#members = members;
     this.#signal = signal;
@@ -89,7 +89,7 @@ export class Group {
     return this.#serially(() => this.#recover());
   }
 
-  /** Runs `reload` if this process or an earlier one owes it. Resolves with whether it ran. */
+  /** Runs `reload` if a marker file says that one is pending. Resolves with whether it ran. */
   reload(): Promise<boolean> {
     return this.#serially(async () => {
       if (this.#members[0]!.options.reload === undefined) return false;
@@ -107,7 +107,7 @@ export class Group {
 
   /**
    * All checks run before the first rename. A check may read other files of the group, as nginx
-   * reads its includes. So one that fails runs again when the files that have passed are in place.
+   * reads its includes. So a failed check runs again once the files that passed are in place.
    */
   async #checkAndRename(
     changes: readonly file.Change[],
@@ -133,7 +133,7 @@ export class Group {
         await this.#each(changes, file.keepOld);
         await this.#step(first.loaded, file.mark(first.path, "undo"));
       }
-      // The mark reaches the disk before the rename, so no crash separates a file from its reload.
+      // The marker is synced before the rename, so a crash cannot lose the pending reload.
       if (failure === undefined && first.loaded.options.reload !== undefined) {
         await this.#each(changes, ({ path }) => file.mark(path, "reload"));
       }

@@ -1,6 +1,6 @@
 /**
- * Templates: keys of one revision and healthy instances become a file, which is checked, replaced
- * atomically, and followed by a reload. Whatever fails, the old file stays.
+ * Templates: the keys of one revision and the healthy instances are rendered into a file, which is
+ * checked, replaced atomically, and followed by a reload. After any failure, the old file stays.
  *
  * Read `options.ts` first, then `runner.ts`, which follows `inputs.ts`, renders `template.ts` and
  * has `group.ts` replace the files of `target.ts`. In `language/`, `liquid.ts` sets up Liquid, and

@@ -10,24 +10,24 @@ import type { Listed, Mounted, Snapshot } from "./variables.ts";
 
 export interface Sources {
   readonly client: Client;
-  /** Called only for a template with services: others need no right to read the directory. */
+  /** Called only for templates that use services, so others need no right to read the directory. */
   catalog(): CatalogView;
 }
 
 /** `shortage` names the services that have too few instances. */
 export type Reading = { readonly shortage?: string | undefined } & (
   | { readonly kind: "ready"; readonly snapshot: Snapshot }
-  /** A read is under way, or the catalog is stale, which its owner reports. */
+  /** A read is in progress, or the catalog is stale (the catalog's owner logs that). */
   | { readonly kind: "waiting" }
   /** Keys or files cannot be read, or there are fewer keys than the options ask for. */
   | { readonly kind: "lacking"; readonly cause: string }
-  /** This file waits for instances, but the others of its group need not. */
+  /** This file waits for more instances. The other files of its group may still be written. */
   | { readonly kind: "short" }
 );
 
 /**
- * The inputs of templates whose files change together. Read in one step, they all show the keys of
- * one revision. Until the signal is aborted, `onChange` is called when there may be news.
+ * The inputs of templates whose files change together. If read without an `await` between them, all
+ * show one revision. Until the signal aborts, `onChange` is called when an input may have changed.
  */
 export function inputsOf(
   all: readonly TemplateOptions[],
@@ -40,12 +40,12 @@ export function inputsOf(
   return all.map((options) => new Inputs(options, keys, onChange).follow(from, signal));
 }
 
-/** What one template reads, and the rule for when that may become a file. */
+/** The inputs of one template. `read` decides whether they suffice to render the file. */
 export class Inputs {
   readonly #options: TemplateOptions;
   readonly #keys: PrefixCopy;
   readonly #onChange: () => void;
-  /** The texts, or why one is missing. Undefined before the first read. */
+  /** The texts of the secret files, or the error of a failed read. Undefined at first. */
   #files: Texts | string | undefined;
   #catalog: CatalogView | undefined;
   #last: LastLists | undefined;
@@ -69,7 +69,7 @@ export class Inputs {
     return this;
   }
 
-  /** With `mayHold`, a service that has too few instances does not hold back the other inputs. */
+  /** With `mayHold`, a service with too few instances keeps its last list, and blocks nothing. */
   read({ mayHold = false } = {}): Reading {
     const { target, env: names, vars, minKeys = 1 } = this.#options;
     const [prefixes, copy, files] = [prefixesOf(this.#options), this.#keys, this.#files];
@@ -80,7 +80,7 @@ export class Inputs {
     }
     if (typeof files === "string") return { kind: "lacking", cause: files };
     const isLoading = (this.#options.files && !files) || (this.#last && !this.#last.lists);
-    // The catalog's cache file may be older than the file that an earlier agent has written.
+    // A stale catalog comes from a cache file, which may be older than the existing target file.
     if (isLoading || copy.isStale || this.#catalog?.isStale) return { kind: "waiting" };
     const keys = prefixes.map((it) => Object.assign(it, { pairs: copy.under(it.prefix) }));
     for (const merged of Map.groupBy(keys, ({ folder }) => folder).values()) {
@@ -95,7 +95,7 @@ export class Inputs {
     return { kind: "ready", snapshot: { keys, services, local: { env, vars, files } }, shortage };
   }
 
-  /** Without `services`, the file has to wait. */
+  /** The lists of instances to render. If the result has no `services`, the file must wait. */
   #services(): { readonly services?: Lists; readonly shortage?: string } {
     const { services: wanted = [], minInstances } = this.#options;
     const [min, last] = [minInstances ?? 1, this.#last];
@@ -115,7 +115,7 @@ export class Inputs {
     if (hasAll && services.size === 0 && min > 0) counts.push("any service: 0");
     if (counts.length === 0) return { services };
     const shortage = `healthy instances of ${counts.join(", of ")}, min-instances: ${min}`;
-    // A service without a last list is shown empty, unless the options demand its instances.
+    // A service without a last list is rendered as empty, unless `minInstances` is set.
     const needed = minInstances === undefined ? 1 : Math.max(services.size, 1);
     return last !== undefined && filled.length >= needed ? { services, shortage } : { shortage };
   }

@@ -29,7 +29,7 @@ export class LastLists {
       .then(onLoad);
   }
 
-  /** Saves in the background. After a failure, which the target shares, the next call tries again. */
+  /** Saves in the background. If that fails, so does the target's write; the next call retries. */
   set(lists: Lists): void {
     const isSame = ([name, list]: [string, unknown]): boolean => this.lists!.get(name) === list;
     if (![...lists].every(isSame)) this.lists = lists;

@@ -1,4 +1,4 @@
-/** Mistakes that Liquid's parser lets pass, but that need no cluster to be found. */
+/** Mistakes that Liquid's parser accepts, but that can be found without asking the cluster. */
 import { type StaticAnalysis, Tokenizer, TypeGuards } from "liquidjs";
 import { nameProblem } from "../../client/directory/index.ts";
 import { liquid } from "./language/liquid.ts";
@@ -14,11 +14,11 @@ export interface Mistake {
   readonly cause: string;
 }
 
-/** What the options give a template to see. */
+/** The options that decide which variables a template can use. */
 export type Given = Pick<TemplateOptions, "prefix" | "services" | "env" | "files" | "vars">;
 
 export function* mistakesOf(text: string, uses: StaticAnalysis, given: Given): Generator<Mistake> {
-  // A reload may meet a file that an editor has just emptied.
+  // A reload of the agent may read the template just after an editor has truncated it.
   if (text.trim() === "") yield { place: [1, 1], cause: "the template is empty" };
   const lines = text.split("\n");
   const { globals, locals } = uses;
@@ -41,7 +41,7 @@ export function servicesIn({ globals }: StaticAnalysis): string[] {
   return uses.map(({ segments: [, name] }) => (typeof name === "string" ? name : ALL_SERVICES));
 }
 
-/** In a condition or before `default`, a mistyped name would pass for a missing value. */
+/** Checks a name up front: in a condition or before `default`, a typo would count as missing. */
 function problemOf(root: string, name: string | undefined, given: Given): string | undefined {
   const { prefix, services = [ALL_SERVICES], env, files, vars } = given;
   if (root === "keys") {
@@ -59,8 +59,8 @@ function problemOf(root: string, name: string | undefined, given: Given): string
 }
 
 /**
- * Liquid counts a range up by 1. From a stored 2^53 on, it would count until memory is full. Only
- * the ranges of `for` and `assign` have their ends checked when they run.
+ * Finds ranges with an unchecked start. Liquid counts up by 1, so from a stored 2^53 it would count
+ * until memory is full. Only the ranges of `for` and `assign` are checked at run time.
  */
 function* openRanges(text: string): Generator<Mistake> {
   const tokens = new Tokenizer(text).readTopLevelTokens(liquid.options);

@@ -16,7 +16,7 @@ export interface OnceOptions {
   readonly timeoutMs: number;
   /** Writes nothing, and runs no command. */
   readonly isDryRun?: boolean | undefined;
-  /** Ends the wait, and kills a command that runs. */
+  /** Aborting it ends the wait, and kills a running command. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -28,8 +28,8 @@ export interface Rendered {
 }
 
 /**
- * Brings the files of a group up to date, and runs a reload that is owed. Rejects at the first
- * failure, with an error that names the target and is safe for a terminal.
+ * Brings the files of a group up to date, and runs a pending reload. Rejects at the first failure,
+ * with an error that names the target and is safe for a terminal.
  */
 export async function renderOnce(
   members: readonly LoadedTemplate[],
@@ -89,7 +89,7 @@ function diffOf({ loaded, path, before, after }: Change): string {
   );
 }
 
-/** A diff has it where `diff -u` has the time, so a change of mode or owner alone shows, too. */
+/** Mode and owner, for the diff's header in place of the time, so that their changes show too. */
 function accessOf({ mode, uid, gid }: Change["after"]): string {
   const owner = uid === undefined && gid === undefined ? "" : `, owner ${uid ?? ""}:${gid ?? ""}`;
   return `mode ${mode.toString(8).padStart(4, "0")}${owner}`;

@@ -21,13 +21,13 @@ export interface TemplateOptions {
    * the later prefix wins. A map makes each prefix a folder of `keys`.
    */
   readonly prefix?: string | readonly string[] | Texts | undefined;
-  /** It sees their healthy instances as `services.NAME`. `*` is all. Default: those that it uses. */
+  /** Services whose healthy instances are `services.NAME`. `*` is all. Default: the ones used. */
   readonly services?: readonly string[] | undefined;
-  /** The variables of this process that it sees as `env.NAME`. */
+  /** The environment variables that the template sees as `env.NAME`. */
   readonly env?: readonly string[] | undefined;
-  /** Paths by name. It sees their texts as `files.NAME`. */
+  /** Paths of secret files, by name. The template sees their texts as `files.NAME`. */
   readonly files?: Texts | undefined;
-  /** Texts that it sees as `vars.NAME`. */
+  /** Constant texts that the template sees as `vars.NAME`. */
   readonly vars?: Texts | undefined;
   /** With fewer keys, or fewer in one folder of a map of prefixes, the old file stays. Default: 1. */
   readonly minKeys?: number | undefined;
@@ -37,19 +37,19 @@ export interface TemplateOptions {
   readonly mode?: number | undefined;
   /** `USER`, `USER:GROUP` or `:GROUP`, by name or number. Default: those of the old file. */
   readonly owner?: string | undefined;
-  /** A program and its arguments, with `{file}` in one. The old file stays unless it succeeds. */
+  /** A command with `{file}` in an argument. The old file is replaced only if it succeeds. */
   readonly check?: readonly string[] | undefined;
-  /** A program and its arguments. Runs after the file has changed, until it has succeeded. */
+  /** A command that runs after the file has changed. It is retried until it succeeds. */
   readonly reload?: readonly string[] | undefined;
   /** The time for one run of `check` or `reload`. Default: 30 s. */
   readonly timeoutMs?: number | undefined;
-  /** Changes within this time after a first one make one file. Default: 50 ms. */
+  /** Changes within this time after the first one are written together. Default: 50 ms. */
   readonly delayMs?: number | undefined;
   /** The working directory of `check` and `reload`. Default: that of this process. */
   readonly cwd?: string | undefined;
 }
 
-/** Options that are checked, with the parsed template. */
+/** Validated options, together with the parsed template. */
 export interface LoadedTemplate {
   readonly options: TemplateOptions;
   readonly template: Template;
@@ -58,7 +58,7 @@ export interface LoadedTemplate {
 
 /**
  * Reads and parses a template, and checks its options. Needs no cluster. Throws an error for the
- * user; one in the template's text begins with `FILE:LINE:COLUMN: `.
+ * user. An error in the template's text begins with `FILE:LINE:COLUMN: `.
  */
 export function loadTemplate(options: TemplateOptions): LoadedTemplate {
   const { source, target, check, files, services, mode = files && 0o600, owner = "" } = options;

@@ -5,12 +5,12 @@ import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 
 const DELAY_MS = 50;
-/** The pause after a reload. nginx, for one, starts a new set of workers with each. */
+/** The least time between two reloads. nginx, for example, starts new workers at each reload. */
 const RELOAD_PAUSE_MS = 1_000;
-/** The pause after a failure doubles between these two. */
+/** The pause after a failure doubles from the minimum up to the maximum. */
 const RETRY_MS_MIN = 1_000;
 const RETRY_MS_MAX = 30_000;
-/** How often `close` looks whether the work that it waits for hangs. */
+/** How often `close` checks whether the work that it waits for is stuck on the disk. */
 const CLOSING_MS = 100;
 
 /** A template that keeps its file up to date. */
@@ -18,18 +18,18 @@ export interface RunningTemplate {
   /** How often the file was replaced, and how often `reload` has succeeded. */
   readonly writes: number;
   readonly reloads: number;
-  /** Why the file, or the program that reads it, is behind. Undefined if nothing has failed. */
+  /** Why the file, or the program that reads it, is out of date. Undefined if nothing failed. */
   readonly problem: string | undefined;
   /**
-   * Kills a command that runs, and does not wait for a disk that hangs. The next start makes up for
-   * a reload that is owed.
+   * Kills a running command, and does not wait for a hung disk. If a reload is still pending, the
+   * next start runs it.
    */
   close(): Promise<void>;
 }
 
 /**
- * Keeps the files of a group, which share their reload, their problem and their `close`. Returns at
- * once, also while the cluster is away. Failures are logged and tried again.
+ * Keeps the files of a group up to date. They share one reload, one `problem` and one `close`.
+ * Returns at once, even if the cluster is unreachable. Failures are logged and retried.
  */
 export function startTemplates(
   members: readonly LoadedTemplate[],
@@ -51,7 +51,7 @@ export function startTemplates(
   }));
 }
 
-/** One of the two jobs of a keeper: to write, or to reload. */
+/** The schedule of one of a runner's two jobs: writing the files, or running `reload`. */
 class Job {
   /** By `performance.now()`. Infinity while there is nothing to do. */
   dueAt = 0;
@@ -63,7 +63,7 @@ class Job {
     this.dueAt = Math.min(this.dueAt, time);
   }
 
-  /** Whether the job should run now. If so, it is due no longer. */
+  /** Whether the job should run now. A true answer also clears the due time. */
   take(): boolean {
     if (this.dueAt > performance.now()) return false;
     this.dueAt = Infinity;
@@ -74,7 +74,7 @@ class Job {
     [this.problem, this.#retryMs] = [undefined, RETRY_MS_MIN];
   }
 
-  /** Plans the next attempt. Returns whether the problem is news. */
+  /** Schedules the next attempt. Returns whether the problem differs from the previous one. */
   failed(problem: string): boolean {
     const isNew = problem !== this.problem;
     this.problem = problem;
@@ -87,7 +87,7 @@ class Job {
 /** Runs one job at a time, so no file changes while a command reads it. */
 class Runner {
   readonly writes = new Map<LoadedTemplate, number>();
-  /** Services with too few instances. They hold back no other file of the group. */
+  /** For each template, its services with too few instances. They block no other file. */
   readonly shortages = new Map<LoadedTemplate, string | undefined>();
   reloads = 0;
   readonly #members: readonly LoadedTemplate[];
@@ -96,7 +96,7 @@ class Runner {
   readonly #inputs: readonly Inputs[];
   readonly #group: Group;
   readonly #writing = new Job();
-  /** Due at the start, too: an earlier process may have left a reload undone. */
+  /** Also due at the start, since an earlier process may have left a reload pending. */
   readonly #reloading = new Job();
   #reloadedAt = -Infinity;
   #timer: Timer | undefined;
@@ -167,7 +167,7 @@ class Runner {
     if (readings.some(({ kind }) => kind === "waiting")) return;
     for (const [i, reading] of readings.entries()) this.#noteShortage(this.#members[i]!, reading);
     const changes = await this.#group.changesFor(readings);
-    // `replace` may also fail after its renames. The marks on the disk decide about the reload.
+    // `replace` can fail after its renames, so always schedule a reload: the marker files decide.
     if (changes.length > 0) await this.#group.replace(changes).finally(() => this.#reloadSoon());
     else if (this.#writing.problem !== undefined) this.#logInfo("the file is up to date");
     for (const { loaded } of changes) {

@@ -56,15 +56,15 @@ export async function changeTo(
 }
 
 /**
- * The path of the next file. For a check it has the target's endings, by which many validators go.
- * Otherwise it has none, since the globs of Go do not skip a leading dot.
+ * The path of the temporary file. With a `check` it has the target's extensions, which many
+ * validators need. Otherwise it has none, since Go's globs do not skip names with a leading dot.
  */
 export function nextOf(path: string, { options }: LoadedTemplate, id: string): string {
   const endings = options.check && /\..*/s.exec(basename(options.target))?.[0];
   return beside(path, `new-${id}${endings ?? ""}`);
 }
 
-/** Writes the next file, and removes those that a killed process has left. */
+/** Writes the temporary file, and removes the temporary files that killed processes have left. */
 export async function prepare({ path, after }: Change, next: string): Promise<void> {
   const [folder, start] = [dirname(path), basename(beside(path, "new-"))];
   await makeDirectoriesInPool(folder, NEW_FOLDER_MODE);
@@ -73,7 +73,7 @@ export async function prepare({ path, after }: Change, next: string): Promise<vo
   await create(next, after);
 }
 
-/** A hard link keeps the file as it is, but not every file system has them. */
+/** Saves the old file for an undo: as a hard link, or as a copy if the file system has none. */
 export async function keepOld({ path, before }: Change): Promise<void> {
   if (before === undefined) return mark(path, "none");
   await fs.link(path, beside(path, "old")).catch(() => create(beside(path, "old"), before));
@@ -117,7 +117,7 @@ async function followLinks(path: string): Promise<string> {
   if (real !== undefined) return real;
   const link = await fs.readlink(path).catch(ifMissing);
   if (link === undefined) return resolve(path);
-  // `resolve` would shorten `..` without a look at the disk, and could go round in a circle.
+  // `resolve` would remove `..` without following links, which could lead into an endless loop.
   return followLinks(link.startsWith("/") ? link : `${await fs.realpath(dirname(path))}/${link}`);
 }
 

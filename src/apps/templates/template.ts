@@ -11,7 +11,7 @@ import { structures } from "./language/values.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 import { warningsOf } from "./warnings.ts";
 
-/** What to write instead, by the beginning of Liquid's message. */
+/** Advice to append to an error, by the beginning of Liquid's message. */
 const HINTS = [
   ['expected "|" before', '; write odd names as keys["a/b"], a sum as a | plus: 1, && as and'],
   ['expected ":" after', "; in a comparison, a filter needs parentheses: (list | size) > 1"],
@@ -48,7 +48,7 @@ export class Template {
     this.warnings = Array.from(warningsOf(this.text), (it) => errorOf(file, it).message);
   }
 
-  /** Rejects on a missing key, on a value that its filter cannot hold, and at the limits. */
+  /** Rejects for a missing key, a value that its filter cannot write, or a size or time limit. */
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Names(variables, liquid.options, {}, { liquid });
@@ -76,7 +76,7 @@ function errorOf(file: string, { place, cause }: Mistake): Error {
   return new Error(`${file}:${place.join(":")}: ${cause}`);
 }
 
-/** A shell would take the CR of a line end for a part of the value before it. */
+/** Converts line ends to LF, since a shell would take a CR for a part of the value before it. */
 function decode(file: string, bytes: Uint8Array): string {
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes).replace(/\r\n?/g, "\n");
   const at = text.search(/[\0\ufffd]/);

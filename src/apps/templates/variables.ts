@@ -1,4 +1,4 @@
-/** What a template sees: `keys`, `services`, and what its options name of this machine. */
+/** Builds the variables of a template: `keys`, `services`, `env`, `files` and `vars`. */
 import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
 import type { TextPair } from "../../client/recipes/index.ts";
@@ -20,7 +20,7 @@ export interface Mounted {
 
 /** The state that one file is made from. */
 export interface Snapshot {
-  /** All at one revision. Of two keys with one name, that of the later prefix counts. */
+  /** All from one revision. If two keys get the same name, the one of the later prefix wins. */
   readonly keys: readonly Mounted[];
   readonly services: ReadonlyMap<string, readonly Listed[]>;
   /** `env`, `files` and `vars`, as far as the options have them. */

@@ -1,4 +1,4 @@
-/** Misplaced filters, as far as the template's own text shows them. A last `| raw` silences one. */
+/** Warns of quoting filters that do not fit their place. A final `| raw` silences a warning. */
 import { Tokenizer, type TopLevelToken, TypeGuards } from "liquidjs";
 import { liquid } from "./language/liquid.ts";
 import type { Mistake } from "./mistakes.ts";
@@ -10,7 +10,7 @@ const VARIABLE = /^(?:export )?[A-Z_][A-Z\d_]*=$/;
 
 export function* warningsOf(text: string): Generator<Mistake> {
   const isScript = SCRIPT.test(text);
-  // The template's text in the present line. A value stands in it as a dot.
+  // The template's text so far in the current line, with a dot in place of each value.
   let before = "";
   for (const token of new Tokenizer(text).readTopLevelTokens(liquid.options)) {
     // The content lacks the line ends that `{%-` and `-%}` remove.

@@ -12,9 +12,9 @@ export interface Schedule {
   /** From the start of one run to the start of the next. Runs never overlap. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** So many failures in a row make a passing instance fail. */
+  /** The number of failures in a row that make a passing instance fail. */
   readonly failures: number;
-  /** So many passes in a row make a failing instance pass. */
+  /** The number of passes in a row that make a failing instance pass. */
   readonly passes: number;
 }
 
@@ -47,8 +47,8 @@ export class Check {
   }
 
   /**
-   * Goes on from the verdict that an earlier check of the instance has left, so that a restart
-   * changes nothing. Without one the instance is new, and a single run decides.
+   * Continues from the verdict that an earlier check of the instance has stored, so that a restart
+   * changes nothing. Without an earlier verdict the instance is new, and a single run decides.
    */
   resume(earlier: Verdict | undefined): void {
     if (this.verdict !== undefined) return;
@@ -60,7 +60,7 @@ export class Check {
   /** Resolves when the signal has aborted, and the last run has ended. */
   async run(probe: Probe, signal: AbortSignal): Promise<void> {
     const { intervalMs, timeoutMs } = this.#schedule;
-    // The first pause is shorter by chance, so that the checks of an agent do not run in step.
+    // The first pause is shortened at random, so that an agent's checks do not all run at once.
     for (let pauseMs = intervalMs * (1 - Math.random() / 2); ; pauseMs = intervalMs) {
       const pause = sleep(pauseMs, signal);
       const result = await attempt(probe, timeoutMs, signal);

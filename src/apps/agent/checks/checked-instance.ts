@@ -18,7 +18,7 @@ export interface InstanceSettings {
   readonly ttlSeconds: number;
 }
 
-/** One instance of the file: keeps the verdict of its check in the directory. */
+/** One instance from the agent's file. Runs its check, and stores the verdict in the directory. */
 export class CheckedInstance implements Running {
   readonly #offer: Offer;
   readonly #registrar: Registrar;
@@ -80,7 +80,8 @@ export class CheckedInstance implements Running {
         return signal.aborted ? undefined : check.resume(earlier);
       } catch (error) {
         if (!(error instanceof StatusError)) throw error;
-        // The registrar reports a refusal, when the check has decided alone.
+        // After a refusal, the check decides on its own. The registrar then meets the same refusal,
+        // and logs it.
         if (!error.isOutage) return;
       }
     }

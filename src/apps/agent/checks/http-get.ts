@@ -6,11 +6,14 @@ import { type Head, HEAD_BYTES_MAX, HeadReader } from "./http-head.ts";
 export interface Request {
   /** The path and the query, percent-encoded. */
   readonly path: string;
-  /** With `Host` in this spelling, and no name twice. */
+  /** Must include `Host`, spelled exactly so. No name may occur twice. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** A service that is cut off in the middle of its answer would log an error at each run. */
+/**
+ * How long to keep reading a body before the connection is closed. Closing at once would make the
+ * service log an error at each run.
+ */
 const BODY_MS_MAX = 100;
 /** HTTP/2 has no such fields (RFC 9113 §8.2.2). */
 const ONLY_HTTP1 = /^(host|connection|keep-alive|proxy-connection|te|transfer-encoding|upgrade)$/i;

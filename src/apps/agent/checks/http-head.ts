@@ -1,6 +1,7 @@
 /**
- * Reads the head of an answer in HTTP/1. Health pages are often written by hand, so this takes what
- * curl or Go takes. Node's parser is stricter than either. How the body is framed does not matter.
+ * Reads the head of an HTTP/1 response. Health pages are often written by hand, so this accepts
+ * what curl or Go accepts; Node's parser is stricter than either. How the body is framed does not
+ * matter.
  */
 import { quoteText } from "../../../common/base/index.ts";
 
@@ -10,7 +11,7 @@ export interface Head {
   readonly location: string | undefined;
 }
 
-/** Of the head, and of those with a status of 1xx before it. */
+/** The limit for the head, together with any 1xx heads before it. */
 export const HEAD_BYTES_MAX = 1024 * 1024;
 const SHOWN_CHARS_MAX = 40;
 const STATUS_LINE = /^HTTP\/(?:\d\.\d|2) +(\d{3})(?!\d)/i;
@@ -22,7 +23,10 @@ export class HeadReader {
   /** Undefined before the status line. */
   #head: Head | undefined;
 
-  /** Takes the next bytes, one character for each. Returns the head once it is whole, or throws. */
+  /**
+   * Takes the next bytes as Latin-1 text. Returns the head once it is complete. Throws if it is
+   * invalid.
+   */
   read(text: string): Head | undefined {
     const lines = text.split("\n");
     lines[0] = this.#rest + lines[0];
@@ -33,13 +37,16 @@ export class HeadReader {
     }
     this.#bytes += text.length;
     if (this.#bytes > HEAD_BYTES_MAX) throw new Error("the answer has more than 1 MiB of headers");
-    // Another protocol may never end its line.
+    // Fail early if this cannot be HTTP, since another protocol may never send a line end.
     const start = this.#head === undefined ? this.#rest.slice(0, 5).trim().toUpperCase() : "";
     if (!"HTTP/".startsWith(start)) throw notHttp(this.#rest);
     return undefined;
   }
 
-  /** The server has closed the connection. As in curl, that may take the place of the empty line. */
+  /**
+   * Call when the server has closed the connection. As in curl, the close may replace the empty
+   * line that ends the head.
+   */
   end(): Head {
     if (this.#head === undefined || isInterim(this.#head)) throw new Error("EOF");
     return this.#head;

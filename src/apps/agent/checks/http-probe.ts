@@ -8,12 +8,12 @@ import type { Head } from "./http-head.ts";
 
 export interface HttpTarget {
   readonly kind: "http";
-  /** Without a user. */
+  /** The URL without its user name and password. */
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   /** Defined for `https`. */
   readonly tls: TlsSettings | undefined;
-  /** The healthy statuses. Both ends belong to a range. */
+  /** The healthy status codes, as inclusive ranges. */
   readonly statuses: readonly (readonly [from: number, to: number])[];
   readonly followsRedirects: boolean;
 }
@@ -26,7 +26,7 @@ const USUAL_HEADERS = { "User-Agent": "quord-agent", Accept: "*/*", Connection: 
 
 /** One request of a run. */
 interface Hop {
-  /** As the service sees it, so with the host of the header `Host`. */
+  /** The URL as the service sees it: its host is the value of the header `Host`. */
   readonly url: URL;
   readonly place: HostPort;
   /** The value of the header `Host`. */
@@ -35,7 +35,10 @@ interface Hop {
   readonly serverName: string;
 }
 
-/** Passes on a healthy status, and ignores the body. Throws if a file of TLS cannot be used. */
+/**
+ * A probe that passes on a healthy status, and ignores the body. Throws if a TLS file cannot be
+ * used.
+ */
 export function httpProbe(target: HttpTarget): Probe {
   const { tls = SYSTEM_TLS, statuses, followsRedirects } = target;
   const url = new URL(target.url);
@@ -71,7 +74,8 @@ export function httpProbe(target: HttpTarget): Probe {
       return await get(socket, { path, headers: { ...headers, Host: hop.host } });
     } catch (error) {
       if (!speaksHttp2(socket) || signal.aborted) throw error;
-      // IIS demands HTTP/1.1 for some paths, and a proxy may offer more than its service speaks.
+      // Retry with HTTP/1.1: IIS demands it for some paths, and a proxy may offer HTTP/2 although
+      // its service does not speak it.
       close();
       return await ask(hop, signal, ["http/1.1"]).catch(() => Promise.reject(error));
     } finally {
@@ -102,7 +106,10 @@ export function inPlainWords(error: Error): never {
   throw new Error(tlsText(error) ?? networkErrorText(error));
 }
 
-/** Another host says nothing about this instance, and must not get the check's headers. */
+/**
+ * Why a redirect must not be followed. Another host says nothing about this instance, and must not
+ * get the check's headers.
+ */
 function redirectProblem({ url, place }: Hop, to: URL): string | undefined {
   if (url.protocol === "https:" && to.protocol === "http:") return "a check does not leave TLS";
   const isOwn = to.hostname === url.hostname || parseTcpAddress(to.origin).host === place.host;
@@ -116,7 +123,10 @@ function nextHop(hop: Hop, url: URL): Hop {
   return { url, place: { host: hop.place.host, port }, host: url.host, serverName };
 }
 
-/** A service chooses this text, which is logged and must leave room for the rest of the reason. */
+/**
+ * A URL for a failure's reason. The service chooses this text, so it is shortened to leave space
+ * for the rest of the reason.
+ */
 function shownFrom(from: URL, to: URL): string {
   const text = (to.origin === from.origin ? "" : to.origin) + to.pathname;
   return text.length > SHOWN_CHARS_MAX ? `${text.slice(0, SHOWN_CHARS_MAX)}...` : text;

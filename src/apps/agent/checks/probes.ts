@@ -1,4 +1,4 @@
-/** The four ways to try a service. Each run has a connection or a process of its own. */
+/** The four kinds of probe. Each run has its own connection or process. */
 import { api, decodeMessage, encodeMessage } from "../../../wire/proto/index.ts";
 import { dial, type HostPort, joinHostPort } from "../../../wire/sockets/index.ts";
 import { describeError, dial as dialGrpc, health } from "../../../client/core/index.ts";
@@ -22,9 +22,9 @@ export type Target =
 
 type TargetOf<Kind> = Extract<Target, { kind: Kind }>;
 
-/** The check ends a run by its signal. */
+/** Probes need no timeout of their own, because `Check` ends a run through its signal. */
 const NO_TIMEOUT = { timeoutMs: Infinity };
-/** A reason has this much of a command's output. */
+/** A failure's reason includes at most this much of a command's output. */
 const OUTPUT_CHARS_MAX = 200;
 const GRPC_MESSAGE_BYTES_MAX = 4096;
 

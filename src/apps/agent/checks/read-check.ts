@@ -11,7 +11,7 @@ export interface CheckSettings extends Schedule {
 
 const INTERVAL_MS = 2_000;
 const INTERVAL_MS_MIN = 100;
-/** One odd result changes nothing. */
+/** The default for `failures` and `passes`, so that a single outlier does not change the health. */
 const RESULTS_IN_A_ROW = 2;
 
 const KINDS = ["http", "tcp", "grpc", "command"] as const;

@@ -6,12 +6,12 @@ import { clientTurnBudget } from "../../../server/serve/index.ts";
 import type { Running, AgentContext } from "../part.ts";
 import { agentPages } from "./pages.ts";
 
-/** Each takes a file descriptor, of which checks and templates need some, too. */
+/** Each connection takes a file descriptor, and checks and templates need some, too. */
 const CONNECTIONS_MAX = 4096;
 
 export interface HttpOptions {
   readonly listen: readonly Address[];
-  /** For the TCP ports. The file system guards a Unix socket. */
+  /** Applies to the TCP ports only. A Unix socket is protected by its file permissions. */
   readonly tls: TlsSettings | undefined;
   /** Names by which callers of `/v1/` may reach a TCP port, beside `localhost` and addresses. */
   readonly hosts: readonly string[];

@@ -2,7 +2,7 @@
 import type { CatalogView, Instance } from "../../../client/directory/index.ts";
 import { errorPage, type Page } from "../../../server/grpc-and-json/index.ts";
 
-/** Other work runs after each part of so many characters. */
+/** The page is produced in parts of this many characters, and other work runs between them. */
 const PART_CHARS = 32 * 1024;
 const FIELDS = { "Content-Type": "application/json", "X-Content-Type-Options": "nosniff" };
 export const NOT_READY = "the services have not been read yet";

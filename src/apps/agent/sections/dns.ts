@@ -10,7 +10,7 @@ import { counter } from "../../shared/index.ts";
 import type { Running, Section, AgentContext } from "../part.ts";
 import type { Setting } from "../setting.ts";
 
-/** Resolvers keep no record for much longer, whatever it says. */
+/** Resolvers cache no record for much longer than a day, whatever its TTL. */
 const TTL_SECONDS_MAX = 86_400;
 
 /** `dns`: the name server. */

@@ -18,12 +18,16 @@ export const read: Section = (setting, cluster) => {
     hosts: keys.hosts?.texts() ?? [],
     cors: keys.cors?.oneOrMore().map(readOrigin) ?? [],
   };
-  // The API has connections of its own, for callers without the agent's identity.
+  // The API opens its own connections, for callers who do not get the agent's identity. So the part
+  // must also restart when the cluster settings change.
   const settings = { options, cluster };
   return [{ name: "http", settings, start: (agent) => HttpServer.open(options, agent) }];
 };
 
-/** As a browser sends it. The text may have the default port, which a member's `--cors` demands. */
+/**
+ * Returns the origin as a browser sends it. The setting may include the default port, as a member's
+ * `--cors` requires.
+ */
 function readOrigin(setting: Setting): string {
   const url = URL.parse(setting.text());
   if (url !== null && url.href === `${url.origin}/`) return url.origin;
@@ -34,7 +38,7 @@ function readAddress(setting: Setting): Address {
   const name = /^unix:(?:\/\/)?(.+)/.exec(setting.text())?.[1];
   if (name === undefined) return { kind: "tcp", secure: false, ...setting.hostPort() };
   const path = resolve(setting.folder, name);
-  // Listening removes whatever has the path.
+  // Listening would delete an existing file at this path.
   const found = setting.blame(() => lstatSync(path, { throwIfNoEntry: false }));
   if (found?.isSocket() === false) setting.fail(`${path} exists, and is no socket`);
   return { kind: "unix", secure: false, path };

@@ -12,7 +12,7 @@ import type { Setting } from "../setting.ts";
 
 type Name = keyof ProxyFlags;
 
-/** The agent has one log, whose level is `log-level`. */
+/** The flag `debug` is left out: the agent has one log, whose level is `log-level`. */
 const NAMES: Name[] = (Object.keys(proxyFlags) as Name[]).filter((name) => name !== "debug");
 const PATH = /^(cert|key|cacert|data-dir|.*-file)$/;
 
@@ -36,7 +36,9 @@ export const read: Section = (setting, { endpoints, tls }) => {
   return [{ name: "proxy", settings: flags, start: ({ logger }) => openGrpcProxy(flags, logger) }];
 };
 
-/** Without a file of TLS, only the scheme tells the proxy to use it. */
+/**
+ * Gives an endpoint a TLS scheme. If no TLS file is set, only the scheme makes the proxy use TLS.
+ */
 function withTls(endpoint: string): string {
   const { socket, target } = parseEndpoint(endpoint);
   return socket ? endpoint.replace(/^unix:/, "unixs:") : `https://${target}`;

@@ -9,19 +9,28 @@ import { type Outcome, Source } from "./source.ts";
 import type { Status } from "./status.ts";
 
 type Phase =
-  /** The destination is read, perhaps for a cluster other than the one that it had. */
+  /**
+   * The destination's catalog is being read. `clusterId` is set if the members have turned out to
+   * belong to another cluster than expected.
+   */
   | { readonly kind: "opening"; readonly clusterId: bigint | undefined }
   | { readonly kind: "running" }
-  /** `--once` looks whether all is there, unless it has failed, and then applies the retention. */
+  /**
+   * The last phase of `--once`: it checks that the stored objects exist (not after an `error`), and
+   * then deletes expired objects.
+   */
   | { readonly kind: "finishing"; readonly error?: Error }
   | { readonly kind: "ended" };
 
-/** Retention runs once at a time. */
+/**
+ * Only one deletion of expired objects runs at a time. `running-and-due`: another one will follow.
+ */
 type Pruning = "idle" | "running" | "running-and-due";
 
 /**
- * All decisions of a backup, as a state machine without I/O, clock or chance. Give `step` each
- * event, and begin the effects that it returns. `events.ts` says which event answers which effect.
+ * All decisions of a backup, as a state machine without I/O, clocks or randomness. Pass each event
+ * to `step`, and start the effects that it returns. `events.ts` says which event answers which
+ * effect.
  */
 export class Backup {
   readonly status: Status;
@@ -32,7 +41,7 @@ export class Backup {
   readonly #retries: Retries;
   #phase: Phase = { kind: "opening", clusterId: undefined };
   #pruning: Pruning = "idle";
-  /** The newest snapshot at the start, or at the last retention. */
+  /** The snapshot that was newest at the start, or when expired objects were last deleted. */
   #prunedAt: Snapshot | undefined;
 
   constructor(settings: Settings, clocks: Clocks) {
@@ -95,7 +104,7 @@ export class Backup {
     }
   }
 
-  /** Begins all that is due. A part stands before those that wait for it. */
+  /** Starts all work that is due. Each part advances before the parts that wait for it. */
   #advance(): void {
     const { shipper, outcome } = this.#source;
     const isEnding = outcome !== undefined;
@@ -107,7 +116,7 @@ export class Backup {
     } else if (this.#snapshotter.isIdle && shipper?.isEmpty !== false) this.#conclude(outcome);
   }
 
-  /** All that was received is stored. */
+  /** Acts on the source's outcome. Called once everything that was received has been stored. */
   #conclude(outcome: Outcome): void {
     switch (outcome.kind) {
       case "gap":
@@ -135,7 +144,7 @@ export class Backup {
     this.#phase = { kind: "running" };
     this.#source.open({ clusterId: wanted ?? clusterId, newest });
     if (newest === undefined) return;
-    // A time in the future would keep the alert silent.
+    // A stored time that lies in the future would hide the backup's age from alerts.
     status.lastUploadMs = Math.min(newest.lastMs, clocks.wallMs);
     status.completeMs = clocks.nowMs - (clocks.wallMs - status.lastUploadMs);
     status.revision = newest.lastRevision;
@@ -169,20 +178,24 @@ export class Backup {
       else if (confirmed !== undefined) this.#prune();
     } else if (confirmed !== undefined) {
       this.#snapshotter.confirmed();
-      // Old objects go only when the snapshot that replaces them has been seen.
+      // Old objects are deleted only after a listing has confirmed the snapshot that replaces them.
       if (confirmed !== this.#prunedAt) this.#prune();
       this.#prunedAt = confirmed;
     }
   }
 
   #prune(): void {
-    // A timeline whose log may still go on must stay, also behind snapshots without a log.
+    // Retention must spare a timeline whose log may still be continued, even if newer snapshots
+    // were taken without a log.
     const timeline = this.#source.shipper?.timeline ?? this.#checker.base?.run.timeline;
     if (this.#pruning === "idle") this.#context.emit({ kind: "prune", timeline });
     this.#pruning = this.#pruning === "idle" ? "running" : "running-and-due";
   }
 
-  /** An error stops no backup, but fails `--once`. A store may lock objects, so a refusal does not. */
+  /**
+   * An `error` fails `--once`, but does not stop a continuous backup. A `refusal` to delete fails
+   * neither, because a store may lock its objects on purpose.
+   */
   #pruned({ error, refusal }: Omit<Extract<Event, { kind: "pruned" }>, "kind">): void {
     const { status, logger } = this.#context;
     if ((error ?? refusal) !== undefined) {
@@ -200,11 +213,12 @@ export class Backup {
     if (effect.kind === "prune") return this.#pruned({ error });
     if (effect.kind === "probe") return this.#checker.probed({ isThere: false });
     if (effect.kind === "list") return isOnce ? this.#end(error) : this.#checker.listFailed(error);
-    // Retention otherwise follows a snapshot, for which there is no room.
+    // Expired objects are normally deleted after a new snapshot, but a full destination has no
+    // space for one. So they are deleted now.
     const isNewlyFull = error.problem === "full" && !this.status.problems.has("destination");
     if (isNewlyFull) this.#prune();
     if (this.#retries.failed(effect, error) === "again") return;
-    // A second failure must not end the retention that the first one has begun.
+    // If a deletion of expired objects is running, `--once` lets it finish before it fails.
     if (isOnce && this.#pruning !== "idle") this.#phase = { kind: "finishing", error };
     else this.#end(error);
   }

@@ -3,36 +3,45 @@ import type { Piece, Segment, Snapshot } from "../../../storage/archive/index.ts
 import type { Context } from "./context.ts";
 import type { Listing, Newest } from "./events.ts";
 
-/** A busy cluster makes 15 uploads in this time. */
+/** The time between two probes. The backup of a busy cluster makes 15 uploads in this time. */
 export const PROBE_MS = 15_000;
-/** A list of one request is due after `first`, and each further request adds `each`. */
+/**
+ * The time between two listings: `first` if a listing takes one request, plus `each` for every
+ * further request, up to `most`.
+ */
 export const LIST_MS = { first: 30_000, each: 60_000, most: 45 * 60_000, afterFailure: 5_000 };
-/** S3 lists so many objects in one request. */
+/** The number of objects that S3 lists in one request. */
 const PAGE_OBJECTS = 1000;
 
-/** `last` is the last object that was stored before the question. */
+/** The state of a probe or a listing. `last` is the last object stored before the check began. */
 type Check =
   | { readonly kind: "waiting"; readonly dueMs: number }
   | { readonly kind: "asking"; readonly base: Snapshot; readonly last: Piece };
 
 /**
- * Knows the objects that a restore of the latest state reads, and checks that they are there. A
- * probe asks for one of them, and so notices a destination that was emptied or replaced. A list
- * sees all of them, and alone decides that one is lost.
+ * Tracks the objects that a restore of the latest state reads, and checks that they exist. A probe
+ * asks for one of them, and so notices a destination that was emptied or replaced. A listing sees
+ * all of them, and only a listing can declare an object lost.
  */
 export class Checker {
   /** The newest snapshot. */
   base: Snapshot | undefined;
   readonly #context: Context;
-  /** The segments behind `base`. */
+  /** The segments after `base`. */
   #segments: Segment[] = [];
-  /** The keys of both. */
+  /** The ids of the encryption keys that `base` and the segments use. */
   #keyIds = new Set<string | undefined>();
-  /** A snapshot from which the latest state is not restored, or not without a question. */
+  /**
+   * A snapshot that must be replaced: a restore of the latest state from it would fail, or would
+   * have to ask the user which timeline is meant.
+   */
   #unfit: Snapshot | undefined;
-  /** The last object before a check that passed. A later one may have gone into a replacement. */
+  /**
+   * The object that probes ask for: the last one stored before a check that passed. A later object
+   * might have been written after the destination was replaced, and would hide the loss.
+   */
   #witness: Piece | undefined;
-  /** What the start has seen. `--once` does not look for it again. */
+  /** The objects that were listed at the start. `--once` does not check them again. */
   #inherited = new WeakSet<Piece>();
   #probe: Check = { kind: "waiting", dueMs: Infinity };
   #list: Check = { kind: "waiting", dueMs: Infinity };
@@ -111,11 +120,12 @@ export class Checker {
     else this.listNow();
   }
 
-  /** Returns the snapshot that the list has confirmed, with the segments behind it. */
+  /** Returns the snapshot if the listing has found it and all segments after it. */
   listed({ losses, snapshot }: Listing): Snapshot | undefined {
     assert(this.#list.kind === "asking", "only a list that was asked for arrives");
     const { base, last } = this.#list;
-    // The retention of another process deletes what its own snapshot has replaced.
+    // Another backup process may have stored a newer snapshot, and deleted the objects that it
+    // replaces. That is no loss.
     const isReplaced = snapshot !== undefined && snapshot.index > this.base!.index;
     if (isReplaced && snapshot.run.timeline === this.base!.run.timeline) this.#rebase(snapshot);
     this.#listIn(base === this.base ? this.#listMs : 0);
@@ -165,7 +175,10 @@ export class Checker {
     status.verdict = { kind: "lost", cause };
   }
 
-  /** Each run has a folder of its own, and so takes at least one request. */
+  /**
+   * The time until the next listing. Each run has its own folder, and so costs at least one
+   * request.
+   */
   get #listMs(): number {
     const runs = new Set([this.base!, ...this.#segments].map(({ run }) => run.id)).size;
     const requests = runs + Math.floor(this.#segments.length / PAGE_OBJECTS);

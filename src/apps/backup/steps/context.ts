@@ -3,7 +3,9 @@ import type { RunWriter } from "../../../storage/archive/index.ts";
 import type { Effect } from "./events.ts";
 import { type Intervals, Status } from "./status.ts";
 
-/** The run that a new one continues, and the last entry that it has shipped. */
+/**
+ * The run that a new run continues, and the index of the last entry that the old run has stored.
+ */
 export interface Parent {
   readonly run: RunWriter["run"];
   readonly index: number;
@@ -15,19 +17,21 @@ export interface Settings extends Intervals {
   /** The key that encrypts at the start. */
   readonly keyId: string | undefined;
   readonly logger: Logger;
-  /** A run with the key that encrypts now. Without a parent, it begins a timeline. */
+  /** Starts a run with the current encryption key. A run without a parent begins a new timeline. */
   readonly newWriter: (clusterId: bigint, parent?: Parent) => RunWriter;
 }
 
 export interface Clocks {
-  /** Never jumps. All waits and ages are measured with it. */
+  /** A monotonic clock. All waits and ages are measured with it. */
   readonly nowMs: number;
-  /** Since 1970. It may jump, and is only for the names of objects and for metrics. */
+  /**
+   * The wall clock, since 1970. It may jump, so it is used only for names of objects and metrics.
+   */
   readonly wallMs: number;
 }
 
 export interface Step {
-  /** To begin in this order. */
+  /** The caller starts these effects in this order. */
   readonly effects: readonly Effect[];
   /** The `nowMs` at which a `tick` is due, unless another event comes first. May be Infinity. */
   readonly wakeMs: number;
@@ -59,7 +63,7 @@ export class Context {
     this.#effects.push(effect);
   }
 
-  /** Whether this time has come. If not, there will be a step at that time. */
+  /** Whether `dueMs` has come. If not, this also schedules a step for that time. */
   hasReached(dueMs: number): boolean {
     if (dueMs > this.nowMs) this.#wakeMs = Math.min(this.#wakeMs, dueMs);
     return dueMs <= this.nowMs;

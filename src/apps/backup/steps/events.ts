@@ -1,4 +1,7 @@
-/** What goes into a step of the backup, and what comes out. Each effect names its answers. */
+/**
+ * The events that go into a step of the backup, and the effects that come out. The comment on each
+ * effect names the events that answer it.
+ */
 import type { api, Entry } from "../../../wire/proto/index.ts";
 import type {
   Piece,
@@ -12,25 +15,33 @@ import type {
 
 /** Work for the one connection to a member. */
 export type MemberEffect =
-  /** Both end the connection before, once its snapshot has arrived. They have no answer. */
+  /**
+   * `connect` and `disconnect` close the previous connection, once a snapshot that it is fetching
+   * has arrived. No event answers them.
+   */
   | { readonly kind: "connect"; readonly endpoint: string }
   | { readonly kind: "disconnect" }
-  /** Both give one `batch`, or `left`. `stream` begins at an index; with 0 it has no entries. */
+  /**
+   * `stream` and `read` are each answered by one `batch`, or by `left` on a failure. `stream`
+   * starts at `fromIndex`; with 0, its batches have no entries.
+   */
   | { readonly kind: "stream"; readonly fromIndex: number }
   | { readonly kind: "read" }
-  /** Gives `identified` once the member is up to date, or `left`. */
+  /** Answered by `identified` once the member is up to date, or by `left`. */
   | { readonly kind: "identify" }
-  /** Gives `fetched` or `fetch-failed`. */
+  /** Answered by `fetched` or `fetch-failed`. */
   | { readonly kind: "fetch" }
   | { readonly kind: "discard"; readonly file: SnapshotFile };
 
-/** Work for the destination. Each may give `store-failed` in place of its answer. */
+/** Work for the destination. Any of these effects may be answered by `store-failed` instead. */
 export type StoreEffect =
-  /** Gives `opened`. It fails if the destination has backups of a cluster other than this one. */
+  /**
+   * Answered by `opened`. Fails if the destination has backups of a cluster other than `clusterId`.
+   */
   | { readonly kind: "open"; readonly clusterId: bigint | undefined }
-  /** Gives `remembered` when the destination has a record of the retention. */
+  /** Records the retention setting in the destination. Answered by `remembered`. */
   | { readonly kind: "remember" }
-  /** Both give `stored`. */
+  /** `put-segment` and `put-snapshot` are answered by `stored`. */
   | {
       readonly kind: "put-segment";
       readonly writer: RunWriter;
@@ -43,11 +54,11 @@ export type StoreEffect =
       readonly file: SnapshotFile;
       readonly facts: SnapshotFacts;
     }
-  /** Gives `probed`. */
+  /** Answered by `probed`. */
   | { readonly kind: "probe"; readonly piece: Piece }
-  /** Gives `listed`. */
+  /** Answered by `listed`. */
   | { readonly kind: "list"; readonly pieces: readonly Piece[] }
-  /** Gives `pruned`. `timeline` is the one that is being written. */
+  /** Deletes expired objects. Answered by `pruned`. `timeline` is the one that is being written. */
   | { readonly kind: "prune"; readonly timeline: string | undefined };
 
 /** The last effect of a backup. */
@@ -59,7 +70,7 @@ export interface End {
 export type Effect = MemberEffect | StoreEffect | End;
 
 export type Event =
-  /** The first event, and the one for `Step.wakeMs`. */
+  /** Sent as the first event, and whenever the time `Step.wakeMs` has come. */
   | { readonly kind: "tick" }
   | { readonly kind: "stop" }
   /** From now on, new runs are encrypted with this key. */
@@ -101,14 +112,16 @@ export interface Failure {
 export interface SnapshotFile {
   readonly index: number;
   readonly revision: number;
-  /** When its first bytes arrived, in milliseconds since 1970. It has no later write. */
+  /**
+   * When its first bytes arrived, in milliseconds since 1970. It contains no write after that time.
+   */
   readonly timeMs: number;
   /** Each call begins at the first byte. */
   chunks(): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
 }
 
-/** What earlier runs have left. */
+/** What earlier runs have stored in the destination. */
 export interface Found {
   readonly clusterId: bigint | undefined;
   /** Undefined for an empty destination. */
@@ -119,19 +132,24 @@ export interface Found {
 export interface Newest {
   readonly lastMs: number;
   readonly lastRevision: number;
-  /** What a restore of its latest state reads: a snapshot and segments. Empty with a `loss`. */
+  /**
+   * The snapshot and the segments that a restore of the latest state reads. Empty if `loss` is set.
+   */
   readonly needed: readonly Piece[];
   /** Why its latest state cannot be restored. */
   readonly loss: string | undefined;
   /** Undefined if the timeline cannot be continued. */
   readonly tip: Tip | undefined;
-  /** The last times of the other timelines. */
+  /** For each other timeline, the time of its last object. */
   readonly othersMs: readonly number[];
 }
 
 export interface Listing {
   /** A sentence for each object that is missing or too short. */
   readonly losses: readonly string[];
-  /** With losses, the newest snapshot of their timeline. Another process may have stored it. */
+  /**
+   * Set only if there are losses: the newest snapshot of the lost objects' timeline. Another
+   * process may have stored it.
+   */
   readonly snapshot: Snapshot | undefined;
 }

@@ -5,19 +5,26 @@ import type { Batch } from "./events.ts";
 import type { Shipper } from "./shipper.ts";
 
 type State =
-  /** The member has yet to send these entries, which the backup has already. */
+  /**
+   * The backup has the entries `known` already. The member must send them again, to show that its
+   * log is the same.
+   */
   | { readonly kind: "matching"; readonly known: readonly Entry[] }
-  /** With the entries up to `confirmedIndex`, the backup has all writes. Infinity if unknown. */
+  /**
+   * The backup has all writes once it has the entries up to `confirmedIndex` (Infinity if unknown).
+   */
   | { readonly kind: "reading"; readonly confirmedIndex: number }
-  /** The next batch is asked for once the shipper has room. */
+  /** The next batch is requested as soon as the shipper's buffer is not full. */
   | { readonly kind: "holding"; readonly confirmedIndex: number };
 
-/** What a batch has shown. With `complete`, the shipper has all that the cluster has. */
+/** The result of handling a batch. `complete`: the shipper has every entry that the cluster has. */
 export type Progress =
   | { readonly kind: "none" | "entries" | "complete" }
   | { readonly kind: "log-lost"; readonly text: string };
 
-/** Hands one stream of a member's log to the shipper, if it goes on from the shipper's tail. */
+/**
+ * Passes one stream of a member's log to the shipper, if that log continues the shipper's `tail`.
+ */
 export class Follower {
   readonly #context: Context;
   readonly #shipper: Shipper;
@@ -67,7 +74,10 @@ export class Follower {
   }
 }
 
-/** Index, term and cluster id may all repeat after a restore, so only the bytes show the same log. */
+/**
+ * Why the member's log is not the one that the backup has; undefined if it may be. Index, term and
+ * cluster id can all repeat after a restore, so the entries' bytes are compared.
+ */
 function mismatchOf(known: readonly Entry[], batch: Batch): string | undefined {
   const { entries, confirmedIndex } = batch;
   const other = known.find((entry, at) => at < entries.length && !isSameEntry(entry, entries[at]!));

@@ -4,10 +4,13 @@ import type { StoreEffect } from "./events.ts";
 
 const PAUSE_MS = { first: 100, most: 2000 };
 
-/** Repeats reads and uploads until the destination takes them. */
+/** Repeats failed reads and uploads, with growing pauses, until they succeed. */
 export class Retries {
   readonly #context: Context;
-  /** At most a segment and a snapshot, since each waits for the one before. */
+  /**
+   * When each failed effect is tried again. Of uploads it holds at most one segment and one
+   * snapshot, since each upload waits for the previous one of its kind.
+   */
   readonly #dueMs = new Map<StoreEffect, number>();
   #pauseMs = PAUSE_MS.first;
   #hasUploaded = false;
@@ -16,7 +19,10 @@ export class Retries {
     this.#context = context;
   }
 
-  /** A refusal before the first upload is a wrong setting. After it, somebody may mend the cause. */
+  /**
+   * Decides whether to retry. A refusal before the first upload means a wrong setting, and is
+   * final. After the first upload a refusal is retried, since an operator may fix its cause.
+   */
   failed(effect: StoreEffect, error: StoreError): "again" | "never" {
     const { status, settings, logger, nowMs } = this.#context;
     const isNew = !status.problems.has("destination");
@@ -32,7 +38,8 @@ export class Retries {
   succeeded({ isUpload }: { readonly isUpload: boolean }): void {
     const { status, logger } = this.#context;
     this.#hasUploaded ||= isUpload;
-    // A destination may have room for segments, but none for the snapshot that waits.
+    // The failure is not over while a retry is pending: the destination may have space for
+    // segments, but not for the waiting snapshot.
     if (this.#dueMs.size > 0) return;
     this.#pauseMs = PAUSE_MS.first;
     if (status.problems.delete("destination")) logger.info("the destination works again");

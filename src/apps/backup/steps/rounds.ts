@@ -2,11 +2,18 @@ import { formatDuration } from "../../../common/base/index.ts";
 import type { Context } from "./context.ts";
 import type { Failure } from "./events.ts";
 
-/** Pauses between rounds. To begin a timeline may cost a whole snapshot, and etcd stays etcd long. */
+/**
+ * The pause between rounds doubles from `first`. It stays below `toContinue` while a timeline can
+ * be continued. Otherwise it grows to `most`, because an attempt to begin a timeline may cost a
+ * whole snapshot, and an etcd member will not start to send its log soon.
+ */
 const PAUSE_MS = { first: 100, toContinue: 500, most: 10_000 };
-/** `--once` gives up after so many rounds. */
+/** `--once` gives up after this many retries of a round. */
 const ROUNDS_MAX = 3;
-/** In a mixed cluster, a member that sends its log has this time to come back. */
+/**
+ * In a cluster of quord and etcd, the backup waits this long for a member that sent its log to come
+ * back, before it falls back to snapshots.
+ */
 const RESTART_MS = 20_000;
 
 /** What to do next. */
@@ -18,11 +25,13 @@ export type Move =
   | { readonly kind: "give-up"; readonly error: Error };
 
 type Round =
-  /** The members are asked for their log; `left` have not been asked yet. */
+  /**
+   * The members are being asked for their log. `left` counts those that have not been asked yet.
+   */
   | { kind: "asking"; left: number; readonly withoutLog: string[]; lost?: string }
-  /** No member has sent its log. These may still give a snapshot. */
+  /** No member has sent its log. The members at `endpoints` may still give a snapshot. */
   | { readonly kind: "copying"; readonly endpoints: string[] }
-  /** A member has sent its log, and the round ends with it. */
+  /** A member has sent its log. The round ends when the connection to that member ends. */
   | { readonly kind: "served" };
 
 export interface Situation {
@@ -31,15 +40,20 @@ export interface Situation {
   readonly isSnapshotDue: () => boolean;
 }
 
-/** Asks the members in turn: all for their log, and if none has one, for a snapshot. */
+/**
+ * Chooses the next member. A round asks each member for its log, one after the other. If none sends
+ * a log, the round asks for a snapshot.
+ */
 export class Rounds {
   readonly #context: Context;
-  /** The next one to ask stands first. */
+  /** The first endpoint is the next one to ask. */
   readonly #endpoints: string[];
-  /** The last failure of each endpoint, which the log has already. */
+  /** The last failure of each endpoint, kept so that the same failure is not logged twice. */
   readonly #failures = new Map<string, string>();
   #round: Round;
-  /** Rounds without success in a row, and when a member last sent its log. */
+  /**
+   * `#count`: the rounds in a row that have failed. `#servedMs`: when a member last sent its log.
+   */
   #count = 0;
   #servedMs: number;
 
@@ -100,8 +114,9 @@ export class Rounds {
   }
 
   /**
-   * While a member that is silent might have the log, snapshots are stored, but the backup keeps
-   * the age limit of a log: it has less than it had.
+   * Whether to take snapshots without a log. If an unreachable member might still have the log,
+   * snapshots are stored, but the mode does not change. The health check then keeps the short age
+   * limit of a backup with a log, and so reports that the backup protects less than before.
    */
   #fallsBackToSnapshots(withoutLog: readonly string[], { hasLog }: Situation): boolean {
     const { status, settings, logger, nowMs } = this.#context;

@@ -5,18 +5,18 @@ import type { Context, Parent } from "./context.ts";
 
 /** At this bound the stream is no longer read, and further entries wait in the member's log. */
 export const BUFFER_BYTES_MAX = 32 * 1024 * 1024;
-/** So many bytes are uploaded without waiting for the interval. */
+/** Once this many bytes are buffered, they are uploaded without waiting for the upload interval. */
 const SEGMENT_BYTES = 4 * 1024 * 1024;
-/** The memory of an entry beside its data. */
+/** The memory that an entry takes in addition to its data. */
 const ENTRY_BYTES = 160;
 
 type State =
-  /** An earlier run wrote the timeline, and no member has shown yet that its log goes on from it. */
+  /** An earlier run wrote the timeline, and no member has shown yet that its log continues it. */
   | { readonly kind: "inherited" }
   /** Entries wait for the first snapshot, without which they are useless. */
   | { readonly kind: "new" }
   | { readonly kind: "waiting"; readonly dueMs: number }
-  /** The first `count` parcels are on their way. */
+  /** The first `count` groups of entries are being uploaded. */
   | { readonly kind: "uploading"; readonly count: number; readonly beganMs: number };
 
 /** Entries that arrived together. */
@@ -24,24 +24,27 @@ interface EntryGroup {
   readonly entries: readonly Entry[];
   readonly bytes: number;
   readonly revision: number;
-  /** Since 1970. */
+  /** When the entries arrived, in milliseconds since 1970. */
   readonly arrivedMs: number;
-  /** With these entries the backup has all writes before this `nowMs`, if that is known. */
+  /**
+   * Once these entries are stored, the backup has all writes before this time (on the clock
+   * `nowMs`). Undefined if that is not known.
+   */
   completeMs?: number;
 }
 
 export interface ShipperStart {
   readonly clusterId: bigint;
-  /** The run begins behind this index, at no lower revision than this. */
+  /** The run begins with the entry after `index`. Its revisions are at least `revision`. */
   readonly index: number;
   readonly revision: number;
-  /** Without it, the run begins a timeline. */
+  /** The end of the timeline to continue. Without a tip, the run begins a new timeline. */
   readonly tip?: Tip;
 }
 
 /** Buffers the entries of one timeline, and uploads them in segments, one after the other. */
 export class Shipper {
-  /** The last request that was received, and the entries behind it. */
+  /** The last received entry that holds a request, and all entries after it. */
   tail: readonly Entry[];
   /** Invariant: shipped <= received. */
   receivedIndex: number;
@@ -52,7 +55,7 @@ export class Shipper {
   #state: State;
   #bytes = 0;
   #revision: number;
-  /** The stamp of the last request that was stored. */
+  /** The timestamp of the last request that was stored. */
   #shippedMs = 0;
   /** The run that stored the last object of the timeline. */
   #lastRun: Parent["run"] | undefined;
@@ -81,7 +84,11 @@ export class Shipper {
     return this.#groups.length === 0;
   }
 
-  /** A new key needs a new run. That must wait for the segment under way: it begins behind it. */
+  /**
+   * The writer for the current encryption key. A new key needs a new run, which begins after the
+   * last stored segment. So after a change of key, this is undefined while a segment is being
+   * uploaded.
+   */
   writer(): RunWriter | undefined {
     const { keyId, settings } = this.#context;
     if (this.#writer !== undefined && this.#writer.run.keyId === keyId) return this.#writer;
@@ -90,7 +97,10 @@ export class Shipper {
     return (this.#writer = settings.newWriter(this.#clusterId, parent));
   }
 
-  /** Takes the entries behind `tail`, or none. `revision` is 0, or the one after them. */
+  /**
+   * Buffers the entries that follow `tail`; the list may be empty. `revision` is the store's
+   * revision after these entries, or 0 if it is unknown.
+   */
   add(entries: readonly Entry[], revision: number): void {
     const { logger, clocks } = this.#context;
     if (this.#state.kind === "inherited") {
@@ -107,7 +117,7 @@ export class Shipper {
     this.#context.status.bufferedBytes = this.#bytes += bytes;
   }
 
-  /** Goes on behind another index. Only for a run without entries so far. */
+  /** Makes the run begin after `index` instead. Allowed only while the run has no entries. */
   skipTo(index: number): void {
     this.receivedIndex = this.shippedIndex = index;
   }
@@ -121,8 +131,9 @@ export class Shipper {
   }
 
   /**
-   * The stamp of the last request up to an index, or of the last stored one; 0 if it has none. An
-   * earlier request may have a higher stamp, from a clock that has been set right since.
+   * The timestamp of the last buffered request up to `index`, or else of the last stored request; 0
+   * if that request has no timestamp. This is not the maximum on purpose: an earlier request may
+   * have a higher timestamp, from a clock that has since been corrected.
    */
   timeUpTo(index: number): number {
     const isUpTo = (entry: Entry): boolean => entry.index <= index && isRequest(entry);
@@ -167,7 +178,10 @@ export class Shipper {
   }
 }
 
-/** A request without a stamp, from a leader that is etcd, counts as made when it arrived. */
+/**
+ * The time range of the requests. An etcd leader adds no timestamps, so a request without one gets
+ * the time of its arrival.
+ */
 function timesOf(groups: readonly EntryGroup[]): { earliestMs: number; latestMs: number } {
   let [earliestMs, latestMs] = [Infinity, 0];
   for (const { entries, arrivedMs } of groups) {

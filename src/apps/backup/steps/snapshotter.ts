@@ -10,9 +10,14 @@ import type { Context } from "./context.ts";
 import type { SnapshotFile } from "./events.ts";
 import type { Shipper } from "./shipper.ts";
 
-/** The pause after a snapshot that failed beside the log. */
+/**
+ * The pause before the next attempt, after a snapshot has failed while the log is being followed.
+ */
 const AGAIN_MS = 60_000;
-/** A snapshot costs the member much, so the pause grows while snapshots do not mend the backup. */
+/**
+ * The pause between snapshots that are taken to repair the backup. A snapshot is expensive for the
+ * member, so the pause doubles as long as the backup still needs repair.
+ */
 const REPAIR_MS = { first: 5_000, most: 15 * 60_000 };
 
 /** `settings` is undefined for a member that sends no log. */
@@ -28,12 +33,18 @@ type State =
   | { readonly kind: "waiting"; readonly request: SnapshotRequest; readonly file: SnapshotFile }
   | { readonly kind: "uploading"; readonly request: SnapshotRequest; readonly file: SnapshotFile };
 
-/** Says when a snapshot is due, and takes one at a time from the member to the destination. */
+/**
+ * Decides when a snapshot is due, and moves one snapshot at a time from a member to the
+ * destination.
+ */
 export class Snapshotter {
   readonly #context: Context;
   readonly #checker: Checker;
   #state: State = { kind: "idle" };
-  /** When the interval ends, and when a failure or a mend allows the next snapshot. */
+  /**
+   * `#dueMs`: when the snapshot interval ends. `#againMs`: the earliest next attempt after a
+   * failure. `#repair`: the earliest next snapshot for a repair, and the pause after it.
+   */
   #dueMs = -Infinity;
   #againMs = -Infinity;
   #repair = { dueMs: -Infinity, pauseMs: REPAIR_MS.first };
@@ -51,7 +62,7 @@ export class Snapshotter {
 
   inherit({ timeMs }: Snapshot): void {
     const { clocks, settings, status } = this.#context;
-    // A time from a clock that was ahead must not put the next snapshot off.
+    // A stored time from a clock that was ahead must not delay the next snapshot.
     this.#dueMs = clocks.nowMs + settings.snapshotIntervalMs - Math.abs(clocks.wallMs - timeMs);
     status.lastSnapshotMs = timeMs;
   }
@@ -65,7 +76,10 @@ export class Snapshotter {
     return this.#isRepairDue() || (hasNews && this.#context.hasReached(this.#dueMs));
   }
 
-  /** With `endsWithLog`, the backup ends with a log that no member sends any more. */
+  /**
+   * Whether a snapshot without a log is due. `endsWithLog`: the newest data in the backup is a log
+   * that no member sends any more.
+   */
   isDueAlone({ endsWithLog }: { readonly endsWithLog: boolean }): boolean {
     if (!this.isIdle) return false;
     const { settings } = this.#context;
@@ -96,8 +110,9 @@ export class Snapshotter {
     const { request, file } = this.#state;
     if (request.settings === undefined) return this.#storeAlone(request, file);
     assert(shipper !== undefined, "a snapshot with a log has a timeline");
-    // The first snapshot of a timeline takes its time from the entries before it. A later one goes
-    // after those entries, or not at all: ahead of them it would look like a gap.
+    // The first snapshot of a timeline waits until the entries up to its index are received,
+    // because it takes its time from them. A later snapshot is uploaded after those entries, or is
+    // dropped: stored before them, it would look like a gap in the log.
     const isFirst = shipper.timeline === undefined;
     const isReceived = shipper.receivedIndex >= file.index;
     if (!isFirst && isEnding && !isReceived) return this.drop(file);
@@ -130,7 +145,7 @@ export class Snapshotter {
     this.drop(file);
   }
 
-  /** A list has seen all that the latest state needs. */
+  /** Called when a listing has found all objects that a restore of the latest state reads. */
   confirmed(): void {
     if (!this.#checker.needsSnapshot) this.#repair.pauseMs = REPAIR_MS.first;
   }
@@ -149,7 +164,7 @@ export class Snapshotter {
       this.#dueMs = request.askedMs + settings.snapshotIntervalMs;
       return this.drop(file);
     }
-    // Only a restore makes a cluster go back, and it begins a timeline.
+    // A lower index or revision means that the cluster was restored, so a new timeline begins.
     const run = this.#writer?.run;
     const goesOn =
       base && run?.id === base.run.id && index >= base.index && revision >= base.revision;
@@ -169,7 +184,8 @@ export class Snapshotter {
   ): void {
     const { index, revision } = file;
     const { base, lastMs } = this.#checker;
-    // If this machine's clock is behind, the snapshot must not seem older than what it follows.
+    // If this machine's clock is behind, the snapshot must still be dated after the previous
+    // object.
     const isNear = lastMs < file.timeMs + CLOCK_ERROR_MS_MAX || index === base?.index;
     const timeMs = Math.max(file.timeMs, entriesMs, isNear ? lastMs + 1 : 0);
     const facts = { index, revision, timeMs, settings: request.settings };

@@ -8,8 +8,9 @@ import { Shipper } from "./shipper.ts";
 import type { Snapshotter } from "./snapshotter.ts";
 
 /**
- * A timeline takes so many entries from before its first snapshot along. One of them is nearly
- * always a request, at which a later run can continue even if nothing was written in between.
+ * A new timeline also stores this many entries from before its first snapshot. One of them is
+ * nearly always a request. A later run needs a request to recognize the log, and so can continue
+ * the timeline even if nothing was written in between.
  */
 const EARLIER_ENTRIES = 16;
 
@@ -25,15 +26,21 @@ type State =
   | { readonly kind: "confirming" }
   /** The first snapshot of a timeline is arriving. */
   | { readonly kind: "beginning" }
-  /** `firstIndex` is that of the first snapshot, if it came through this connection. */
+  /** `firstIndex` is the index of the timeline's first snapshot, if this connection fetched it. */
   | { readonly kind: "following"; readonly follower: Follower; readonly firstIndex?: number }
-  /** A member without a log shows that it is up to date, and then its snapshot arrives. */
+  /**
+   * For a member that sends no log. `identifying`: it has to show that it is up to date. `copying`:
+   * its snapshot is arriving.
+   */
   | { readonly kind: "identifying" | "copying" }
   | { readonly kind: "ended"; readonly outcome: Outcome };
 
 /** Gets entries and snapshots from the members, through one connection at a time. */
 export class Source {
-  /** The timeline that the members' log continues. */
+  /**
+   * Uploads the timeline that the members' log continues. Undefined while there is no such
+   * timeline.
+   */
   shipper: Shipper | undefined;
   readonly #context: Context;
   readonly #snapshotter: Snapshotter;
@@ -41,9 +48,9 @@ export class Source {
   #state: State = { kind: "pausing", untilMs: 0, isForSnapshot: false };
   #endpoint = "";
   #clusterId: bigint | undefined;
-  /** Whether a member has ever accepted the user. Until then a denial is a wrong setting. */
+  /** Whether a member has ever accepted the user. Until then, a denial means a wrong setting. */
   #hasAccess = false;
-  /** The last entry of the log at the time of the last snapshot without a log. */
+  /** The index of the last received entry when the last snapshot without a log was taken. */
   #copiedIndex: number | undefined;
 
   constructor(context: Context, snapshotter: Snapshotter) {
@@ -56,12 +63,14 @@ export class Source {
     return this.#state.kind === "ended" ? this.#state.outcome : undefined;
   }
 
-  /** No member sends its log now, and one that has none is waiting to give a snapshot. */
+  /**
+   * No member sends its log now, and the backup waits until the next snapshot without a log is due.
+   */
   get isWithoutLog(): boolean {
     return this.#state.kind === "pausing" && this.#state.isForSnapshot;
   }
 
-  /** Goes on from what the destination has. */
+  /** Continues the newest timeline of the destination, if that is possible. */
   open({ clusterId, newest }: Found): void {
     this.#clusterId = clusterId;
     this.beginTimeline();
@@ -87,7 +96,8 @@ export class Source {
     const state = this.#state;
     if (state.kind === "following") return state.follower.advance();
     if (state.kind !== "pausing") return;
-    // A snapshot without a log is stored first, since the next one may begin a timeline.
+    // Finish storing a snapshot without a log first: the next member may begin a timeline, which
+    // needs the snapshotter.
     if (this.shipper === undefined && !this.#snapshotter.isIdle) return;
     const isOver = this.#context.hasReached(state.untilMs);
     if (isOver || (state.isForSnapshot && this.#isCopyDue())) this.#moveOn();
@@ -122,7 +132,7 @@ export class Source {
       const follower = new Follower(context, this.shipper, this.#endpoint);
       this.#state = { kind: "following", follower, firstIndex: file.index };
     } else if (kind === "copying") {
-      // No member is left that could continue the log, so retention may take its timeline.
+      // No member is left that could continue the log, so retention may delete its timeline.
       if (context.status.mode === "snapshots") this.shipper = undefined;
       this.#copiedIndex = this.shipper?.receivedIndex;
       if (context.settings.isOnce) this.end({ kind: "complete" });
@@ -151,7 +161,8 @@ export class Source {
       const error = new Error(`${endpoint}: ${failure.text}; ${advice}`);
       return this.end({ kind: "failed", error });
     }
-    // The member may itself have begun with a snapshot of its leader, and lack the earlier entries.
+    // The member may lack the entries before its snapshot, if it was itself started from a snapshot
+    // of its leader. Then ask again, for the entries after the snapshot only.
     const firstIndex = state.kind === "following" ? state.firstIndex : undefined;
     if (
       failure.kind === "log-lost" &&
@@ -232,7 +243,10 @@ export class Source {
     this.#context.emit({ kind: "connect", endpoint });
   }
 
-  /** A snapshot without a log follows all entries that were received, and the first one at once. */
+  /**
+   * Whether a snapshot without a log is due. It waits until all received entries are stored. The
+   * first one after the log has ended is due at once.
+   */
   #isCopyDue(): boolean {
     const { shipper } = this;
     if (shipper?.isEmpty === false) return false;
@@ -245,7 +259,8 @@ export class Source {
       this.end({ kind: "other-cluster", clusterId });
       return false;
     }
-    // The retention that a process was given counts only in the destination of its own cluster.
+    // The retention setting is recorded only now, when the destination is known to belong to this
+    // cluster.
     if (!this.#hasAccess) this.#context.emit({ kind: "remember" });
     this.#hasAccess = true;
     return true;

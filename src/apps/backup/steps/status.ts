@@ -2,10 +2,10 @@ import { formatDuration } from "../../../common/base/index.ts";
 import type { Family } from "../../../common/observe/index.ts";
 import { counter, gauge } from "../../shared/index.ts";
 
-/** The age of a healthy backup, beyond the time between two uploads. */
+/** How much older than the time between two uploads a backup may be, and still count as healthy. */
 const GRACE_MS = { log: 60_000, snapshots: 30 * 60_000 };
 
-/** A check that has not passed for so long does not answer. */
+/** If a check has not passed for this long, the destination counts as not answering. */
 export const CHECKED_MS_MAX = { probe: 45_000, list: 60 * 60_000 };
 
 /** What the checks have shown of the objects that a restore of the latest state reads. */
@@ -19,11 +19,13 @@ export interface Intervals {
   readonly snapshotIntervalMs: number;
 }
 
-/** How a backup is doing. The parts write here, and `/metrics` and `/health` read. */
+/**
+ * The state of a backup. The parts of the backup write it, and `/metrics` and `/health` read it.
+ */
 export class Status {
   /** The destination has every write that was acknowledged before this `nowMs`. */
   completeMs: number;
-  /** Both since 1970. */
+  /** The times of the last upload and of the newest snapshot, in milliseconds since 1970. */
   lastUploadMs: number | undefined;
   lastSnapshotMs: number | undefined;
   revision: number | undefined;

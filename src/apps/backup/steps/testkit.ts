@@ -17,14 +17,14 @@ const SETTINGS = {
 
 export class Fixture {
   nowMs = 0;
-  /** What the wall clock shows more than the steady one. */
+  /** The offset of the wall clock from the monotonic clock. */
   wallMs = 1e12;
   readonly members: ("quord" | "etcd" | "down")[];
   readonly log: Entry[] = [];
   readonly stored = new Set<Piece>();
-  /** The kinds of all effects so far; a list stands once for each request that S3 would get. */
+  /** The kinds of all effects so far. A listing appears once for each request that S3 would get. */
   readonly asked: Effect["kind"][] = [];
-  /** Effects of these kinds get no answer, or fail. */
+  /** Effects of the kinds in `hanging` get no answer, and those in `failing` fail. */
   readonly hanging = new Set<Effect["kind"]>();
   readonly failing = new Set<Effect["kind"]>();
   readonly backup: Backup;

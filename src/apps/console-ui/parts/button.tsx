@@ -3,7 +3,10 @@ import { Icon, type IconName } from "./icons.tsx";
 import { toast } from "./toast.tsx";
 
 interface Look {
-  /** One `primary` for a view or dialog; `danger` destroys; `quiet` has no frame. */
+  /**
+   * Use one `primary` per view or dialog. `danger` is for destructive actions. `quiet` has no
+   * border.
+   */
   readonly kind?: "plain" | "primary" | "danger" | "quiet";
   readonly icon?: IconName;
   /** The name of a button that shows only its icon. */
@@ -34,7 +37,7 @@ export function Button({
       title={label}
       aria-busy={isBusy}
       {...(rest as object)}
-      // A disabled button would lose the focus.
+      // A busy button ignores clicks instead of being disabled, which would take its focus away.
       {...(isBusy && { onClick: (event: Event) => event.preventDefault() })}
     >
       {isBusy ? <span class="spinner" /> : icon && <Icon name={icon} />}

@@ -4,9 +4,9 @@ import { Button } from "./button.tsx";
 
 interface Props {
   readonly title: ComponentChildren;
-  /** Escape and the close button call it. The dialog is open for as long as it is rendered. */
+  /** Called for Escape and the close button. The dialog is open for as long as it is rendered. */
   readonly onClose: () => void;
-  /** Enter in a field, and a button with `type="submit"`, call it. */
+  /** Called for Enter in a field, and for a button with `type="submit"`. */
   readonly onSubmit?: () => void;
   /** Buttons, the main one last. */
   readonly footer?: ComponentChildren;
@@ -24,7 +24,7 @@ export function Dialog({ title, onClose, onSubmit, footer, isWide = false, child
     return () => element.close();
   }, []);
   const instead = (act?: () => void) => (event: Event) => {
-    // The field for a file has an event `cancel`, too.
+    // A file input inside the dialog also fires `cancel`, which must be ignored.
     if (event.target !== event.currentTarget) return;
     event.preventDefault();
     act?.();
@@ -35,7 +35,8 @@ export function Dialog({ title, onClose, onSubmit, footer, isWide = false, child
       class={isWide ? "dialog dialog-wide" : "dialog"}
       aria-labelledby={titleId}
       onCancel={instead(onClose)}
-      // A browser closes the dialog at a repeated Escape, whatever the page has decided.
+      // A browser closes the dialog at a repeated Escape even if the page prevents it, so reopen
+      // it.
       onClose={() => dialog.current?.showModal()}
     >
       <form onSubmit={instead(onSubmit)}>

@@ -7,7 +7,7 @@ import { isBinary } from "./value-kind.ts";
 const CONTEXT_LINES = 3;
 /** Lines that are shown of one side of one edit. */
 const RUN_LINES_MAX = 300;
-/** Behind so many rows, no further edit is begun. */
+/** Once a diff has this many rows, its remaining edits are only counted. */
 export const ROWS_MAX = 1000;
 /** Characters that are shown of the changed part of a line, and of each part around it. */
 const CHARACTERS_MAX = { changed: 2000, around: 200 };
@@ -16,11 +16,11 @@ const WORD_CHARACTERS_MAX = 16;
 
 export interface LineRow {
   readonly kind: "same" | "removed" | "added";
-  /** From 1 on: in the old value if the line is removed, and else in the new one. */
+  /** The line number, from 1: in the old value for a removed line, and otherwise in the new one. */
   readonly number: number;
   /** The line without its line feed. The middle part differs from the line's counterpart. */
   readonly parts: readonly [string, string, string];
-  /** The line is the last, and has no end, whereas the last line of the other value has one. */
+  /** This is the last line and has no line end, whereas the other value's last line has one. */
   readonly lacksEnd: boolean;
 }
 
@@ -30,7 +30,7 @@ export interface DiffRows {
   /** `json`: both values are JSON on one line, and are compared with indentation. */
   readonly layout: "text" | "json" | "hex";
   readonly rows: readonly Row[];
-  /** Counts of lines, also of those that have no row. */
+  /** The numbers of removed and added lines, including those that are not shown. */
   readonly removed: number;
   readonly added: number;
 }
@@ -105,7 +105,7 @@ function run(
 
 function partsOf(line: string, counterpart: string | undefined): LineRow["parts"] {
   const { changed, around } = CHARACTERS_MAX;
-  // A CR at the end of a line is noise, unless it is what differs.
+  // A CR at the end of a line is hidden, unless it is the difference.
   const end = counterpart === undefined || counterpart.endsWith("\r\n") ? /\r?\n$/ : /\n$/;
   const text = line.replace(end, "");
   if (counterpart === undefined) return [beginning(text, changed), "", ""];
@@ -123,7 +123,9 @@ function partsOf(line: string, counterpart: string | undefined): LineRow["parts"
   ];
 }
 
-/** Widens a changed part to whole words and numbers: 5000 has become 8000, and not 5 an 8. */
+/**
+ * Widens a changed part to whole words and numbers, so that 5000 to 8000 marks more than one digit.
+ */
 function wholeWords(text: string, from: number, to: number): [number, number] {
   const reach = (start: number, step: 1 | -1): number => {
     const isWordAt = (distance: number) => /\w/.test(text[start + distance * step] ?? "");

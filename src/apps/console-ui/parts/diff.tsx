@@ -9,7 +9,7 @@ interface Props {
   /** Undefined if the key is missing on that side. */
   readonly before: Uint8Array | undefined;
   readonly after: Uint8Array | undefined;
-  /** A line above the diff, which then counts its lines, too. */
+  /** If set, the diff gets a header with this title and the numbers of added and removed lines. */
   readonly title?: string;
 }
 

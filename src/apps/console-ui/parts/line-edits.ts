@@ -1,10 +1,13 @@
 /** What differs between two texts, by lines: the base of diffs and merges. */
 import { diffArrays } from "diff";
 
-/** The search takes quadratic time. Beyond these bounds, all that lies between counts as changed. */
+/**
+ * Limits for the diff algorithm, which takes quadratic time. Beyond them, all lines between the
+ * common beginning and the common end count as changed.
+ */
 const SEARCH = { maxEditLength: 2000, timeout: 500 };
 
-/** `lines` replace the old lines from the index `from` up to, but without, `to`. */
+/** `lines` replace the old lines from the index `from` up to but excluding `to`. */
 export interface LineEdit {
   readonly from: number;
   readonly to: number;
@@ -35,7 +38,7 @@ export function lineEdits(olds: readonly string[], news: readonly string[]): Lin
   return edits;
 }
 
-/** How many items are equal at the beginning, and how many of the others at the end. */
+/** The lengths of the common beginning and the common end of two lists. The two do not overlap. */
 export function commonEnds(
   a: ArrayLike<string>,
   b: ArrayLike<string>,

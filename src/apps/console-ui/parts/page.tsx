@@ -37,7 +37,7 @@ export function Page({
   );
 }
 
-/** A framed section. A `Table` in it reaches the frame. */
+/** A section with a border. A `Table` in it extends to the border. */
 export function Card({ title, summary, actions, children }: Props) {
   return (
     <section class="card">

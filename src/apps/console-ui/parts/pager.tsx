@@ -6,7 +6,7 @@ import { navigate, useRoute } from "../shell/router.ts";
 import { Button } from "./button.tsx";
 import { formatNumber } from "./bytes.tsx";
 
-/** Moves the parameter `offset`. A list of one page has no pager. */
+/** Buttons that change the URL parameter `offset`. Renders nothing for a list of one page. */
 export function Pager({ slice }: { slice: Slice<unknown> }) {
   const route = useRoute();
   const { offset, pageSize, total, items } = slice;

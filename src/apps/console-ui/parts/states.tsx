@@ -13,7 +13,9 @@ interface LoadedProps<T> {
   readonly children: (data: T) => ComponentChildren;
 }
 
-/** The data of `useLoad` or `usePoll`, or the state that stands for it. */
+/**
+ * Renders the data of `useLoad` or `usePoll`, or a loading or failure state while there is none.
+ */
 export function Loaded<T>({ load, needs, children }: LoadedProps<T>) {
   if (load.data !== undefined) return <>{children(load.data)}</>;
   if (load.problem === undefined) return <Loading />;
@@ -55,7 +57,10 @@ export function Empty({ title, icon = "search", command, action, children }: Emp
   );
 }
 
-/** For what only quord knows. The children say what etcd lacks, and what works instead. */
+/**
+ * Shown for a feature that only quord has. The children say what etcd lacks, and what works
+ * instead.
+ */
 export function NotInEtcd({ children }: { children: ComponentChildren }) {
   return (
     <Empty icon="info" title="etcd cannot answer this">

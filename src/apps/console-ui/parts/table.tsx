@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 export interface Column<Row> {
   readonly title: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** Numbers and buttons stand at the right. */
+  /** Aligns the column to the right, as for numbers and buttons. */
   readonly isRight?: boolean;
   /** Left out in a narrow window. */
   readonly isOptional?: boolean;

@@ -9,9 +9,9 @@ interface Props {
   readonly value: Uint8Array | string;
   /** Keeps line feeds and tabs, instead of showing them as `\n` and `\t`. */
   readonly isMultiline?: boolean;
-  /** For a part of a line: the offset from which it has only the line's trailing blanks. */
+  /** For a part of a line: the offset at which the line's trailing blanks begin. */
   readonly blanksFrom?: number;
-  /** What is longer ends with an ellipsis. */
+  /** Longer text is cut, and ends with an ellipsis. */
   readonly charactersMax?: number;
   readonly class?: string;
 }
@@ -45,7 +45,7 @@ export function Text({
   );
 }
 
-/** Spaces stay spaces under their marks, so that a copy of them is right. */
+/** Marks blanks by style only, so that copying them still gives spaces. */
 function Blanks({ text }: { text: string }) {
   return text === "" ? null : <span class="blanks">{escaped(text, [])}</span>;
 }
@@ -67,7 +67,7 @@ export function trailingBlanksOf(parts: readonly string[]): number[] {
   return parts.map(({ length }) => Math.max(0, (left -= length) + length));
 }
 
-/** The same as a string, for a label or a title. */
+/** The escaped text as a plain string, for a label or a title. */
 export function visibleText(value: Uint8Array | string): string {
   const text = typeof value === "string" ? value : bytesToAnyText(value);
   return text

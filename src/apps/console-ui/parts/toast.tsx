@@ -17,7 +17,9 @@ const INPUTS = ["pointermove", "pointerdown", "keydown"];
 const toasts = new Store<readonly Toast[]>([]);
 let lastId = 0;
 
-/** Says how an action has ended, until some seconds after the person's next input. */
+/**
+ * Shows how an action has ended. The message disappears some seconds after the user's next input.
+ */
 export function toast(message: ComponentChildren, options: Options = {}): void {
   const id = ++lastId;
   toasts.set([...toasts.value, { ...options, id, message }].slice(-TOASTS_MAX));
@@ -39,7 +41,7 @@ export function Toasts() {
 
 function Message({ id, message, tone = "success", action }: Toast) {
   const box = useRef<HTMLDivElement>(null);
-  // A slow answer arrives while the person looks elsewhere, so the time counts from their return.
+  // A slow answer may arrive while the user is away, so the timer starts only at their next input.
   useEffect(() => {
     const listening = new AbortController();
     const { signal } = listening;

@@ -1,7 +1,10 @@
 import { bytesToAnyText } from "../../../common/base/index.ts";
 
 const SAMPLE_BYTES = 4096;
-/** A text in Latin-1, or with escapes of a terminal, stays below this share. */
+/**
+ * The share of `ODD` characters above which a value counts as binary. Text in Latin-1, or with
+ * terminal escapes, stays below it.
+ */
 const ODD_SHARE_MAX = 0.3;
 /** Control characters other than white space, and bytes that are not UTF-8. */
 const ODD = /(?![\t\n\r])[\p{Cc}\p{Surrogate}]/gu;

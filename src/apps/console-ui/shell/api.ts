@@ -6,7 +6,7 @@ import { Store, useStore, visibility } from "./store.ts";
 /** Why a request has failed (RFC 9457). The status is 0 if the console's process gave no answer. */
 export class Problem extends Error {
   readonly status: number;
-  /** All members of the problem's JSON. */
+  /** All fields of the problem's JSON body. */
   readonly members: Readonly<Record<string, unknown>>;
 
   constructor(status: number, detail: string, members: Problem["members"] = {}) {
@@ -15,7 +15,7 @@ export class Problem extends Error {
     this.members = members;
   }
 
-  /** Whether the console or the cluster is away, so that the same request may succeed later. */
+  /** Whether the console or the cluster is unreachable or busy, so that a retry may succeed. */
   get isPassing(): boolean {
     return [0, 429, 503, 504].includes(this.status);
   }
@@ -31,13 +31,17 @@ export function problemOf(error: unknown): Problem {
   return new Problem(500, error instanceof Error ? error.message : String(error));
 }
 
-/** A refused code or password leaves the present session as it is. */
+/**
+ * A 401 for this request means a refused code or password, and does not end the current session.
+ */
 const SIGN_IN = "POST/api/session";
 export const TOKEN_FIELD = "Quord-Session";
 
 /** The token of the session. */
 export const token = new Store<string | undefined>(undefined);
-/** What the last request that failed has missed. The banner looks for it, and clears this. */
+/**
+ * Which of the two a failed request could not reach. The banner probes it, and clears this value.
+ */
 export const lost = new Store<"console" | "cluster" | undefined>(undefined);
 
 export interface RequestOptions {
@@ -83,7 +87,10 @@ export async function request(
   throw new Problem(status, detail, members);
 }
 
-/** The console's own refusals are all JSON. Another's status says nothing of keys or the session. */
+/**
+ * The problem for an error response that is not JSON. The console's own errors are all JSON, so
+ * this one comes from a proxy, and its status says nothing about keys or the session.
+ */
 function proxyProblem({ status }: Response): Problem {
   if ([502, 503, 504].includes(status)) {
     lost.set("console");
@@ -123,7 +130,10 @@ export function saveFile(content: Blob, fileName: string): void {
 }
 
 export interface Load<T> {
-  /** The last answer for the present dependencies. It stays while a reload runs or is passing. */
+  /**
+   * The last answer for the current dependencies. It is kept during a reload, and after a transient
+   * failure.
+   */
   readonly data: T | undefined;
   readonly problem: Problem | undefined;
   readonly isLoading: boolean;
@@ -135,11 +145,11 @@ type Loader<T> = (signal: AbortSignal) => Promise<T>;
 
 const RETRY_MS = 2000;
 
-/** Loads when a dependency changes, and tries again for as long as the problem is passing. */
+/** Loads when a dependency changes, and retries for as long as the failure is transient. */
 export function useLoad<T>(load: Loader<T>, dependencies: readonly unknown[]): Load<T> {
   const latest = useRef(load);
   latest.current = load;
-  // The identity of this function stands for the dependencies.
+  // `subject` gets a new identity whenever the dependencies change, so it identifies their state.
   const subject = useCallback(() => {}, dependencies);
   const [state, setState] = useState<{
     subject?: unknown;
@@ -184,7 +194,7 @@ export function useLoad<T>(load: Loader<T>, dependencies: readonly unknown[]): L
   return { data, problem, isLoading, reload };
 }
 
-/** As `useLoad`, and again `everyMs` after each answer. It rests while the tab is hidden. */
+/** As `useLoad`, but loads again `everyMs` after each answer. It pauses while the tab is hidden. */
 export function usePoll<T>(
   load: Loader<T>,
   dependencies: readonly unknown[],
@@ -209,13 +219,13 @@ export function useTimer(tick: () => void, everyMs: number | undefined): void {
 }
 
 export interface Action<A extends unknown[]> {
-  /** Never rejects. Does nothing while an earlier run lasts. */
+  /** Never rejects. Does nothing while an earlier run is still in progress. */
   readonly run: (...args: A) => Promise<void>;
   readonly isBusy: boolean;
   readonly problem: Problem | undefined;
 }
 
-/** The state of what a button does. */
+/** Wraps the asynchronous action of a button, and tracks whether it is running or has failed. */
 export function useAction<A extends unknown[]>(act: (...args: A) => Promise<unknown>): Action<A> {
   const [state, setState] = useState<Problem | "busy" | undefined>(undefined);
   const run = async (...args: A) => {

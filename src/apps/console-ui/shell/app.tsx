@@ -111,7 +111,7 @@ function LazyView({ view }: { view: View }) {
   const code = useLoad(
     () =>
       view.load().catch(() => {
-        // A browser remembers an import that has failed.
+        // A browser caches a failed import, so only a reload of the page helps.
         throw new Problem(500, "The code of this view did not arrive. Load the page again.");
       }),
     [],

@@ -4,10 +4,12 @@ import { refreshSession, useSession } from "./session.ts";
 import { useStore } from "./store.ts";
 
 const PROBE_MS = { whileFine: 3000, whileLost: 1000 };
-/** The console waits much longer for a cluster than a person should wait for the news. */
+/**
+ * The console's own timeout for the cluster is much longer than a user should wait for the banner.
+ */
 const PROBE_TIMEOUT_MS = 4000;
 
-/** Says that the cluster or the console is away, until it is back. */
+/** Shows a banner for as long as the cluster or the console is unreachable. */
 export function Banner() {
   const what = useStore(lost);
   const { version, isTeam } = useSession();
@@ -36,7 +38,7 @@ export function Banner() {
   );
 }
 
-/** What is missing, if anything. A refusal is an answer, too. */
+/** Which of the two is unreachable, if any. A refusal counts as reachable. */
 async function probe(stop: AbortSignal): Promise<typeof lost.value> {
   const timeout = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   const read = getJson("/api/cluster/probe", {}, AbortSignal.any([stop, timeout]));

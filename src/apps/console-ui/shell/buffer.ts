@@ -6,7 +6,7 @@ declare global {
 
 type Encoding = "utf8" | "latin1" | "hex" | "base64";
 
-/** A function takes only so many arguments. */
+/** Bytes are converted in pieces, because a function call can take only so many arguments. */
 const PIECE_BYTES = 8192;
 
 const PageBuffer = {
@@ -31,7 +31,7 @@ const DECODE: Record<Encoding, (text: string) => Uint8Array> = {
   latin1: (text) => new Uint8Array(text.length).map((_, at) => text.charCodeAt(at)),
   hex: (text) => Uint8Array.from(text.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16)),
   base64(text) {
-    // Node's decoder never fails: it passes over other characters, and over a last single digit.
+    // Like Node's decoder, this never fails: it skips other characters, and a single last digit.
     const digits = text
       .replaceAll("-", "+")
       .replaceAll("_", "/")

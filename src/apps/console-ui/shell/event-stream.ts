@@ -1,6 +1,7 @@
 /**
- * Reads the Server-Sent Events of `/v1/watch`, whose data is always one line. `EventSource` cannot
- * send the session's token. Resolves at the end of the stream; closes it if `hear` throws.
+ * Reads the Server-Sent Events of `/v1/watch`, whose data is always one line. `EventSource` is not
+ * used, because it cannot send the session's token. Resolves at the end of the stream, and closes
+ * the stream if the callback throws.
  */
 export async function readEvents(
   body: ReadableStream<Uint8Array>,

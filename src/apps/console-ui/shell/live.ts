@@ -1,6 +1,6 @@
 /**
- * The tab's one event stream: a browser has only six connections to a host. It covers what all
- * listeners want, and is closed while the tab is hidden.
+ * The tab's single stream of changes; a browser allows only six connections to a host. It watches a
+ * prefix that covers all listeners, and is closed while the tab is hidden.
  */
 import { useEffect, useRef } from "preact/hooks";
 import { bytesToKey } from "../../../common/base/index.ts";
@@ -30,9 +30,9 @@ interface Listener {
   readonly hear: (batch: Batch) => void;
 }
 
-/** Listeners hear of changes at most so often, whatever their rate. */
+/** Changes are delivered to listeners in batches, at most once in this time. */
 const BATCH_MS = 250;
-/** A batch drops its older half at this length. */
+/** When a batch reaches this length, its older half is dropped. */
 const BATCH_CHANGES_MAX = 10_000;
 const RETRY_MS = 1000;
 
@@ -43,7 +43,7 @@ const listeners = new Set<Listener>();
 let stream: { readonly prefix: string; readonly abort: AbortController } | undefined;
 let pending: { changes: Change[]; hasGap: boolean } | undefined;
 
-/** Calls `hear` with the changes of keys that begin with `prefix`; not if that is undefined. */
+/** Reports the changes of keys that begin with `prefix`. An undefined prefix reports nothing. */
 export function useLive(prefix: Uint8Array | undefined, hear: (batch: Batch) => void): void {
   const latest = useRef(hear);
   latest.current = hear;
@@ -89,13 +89,15 @@ async function keepFollowing(prefix: Uint8Array, signal: AbortSignal): Promise<v
 
 type ChangeJson = PairJson & { readonly type: Change["type"] };
 
-/** Always begins at the present revision: a page that was away wants the state, not the backlog. */
+/**
+ * Always starts at the current revision: after a pause the page needs the state, not the backlog.
+ */
 async function follow(prefix: Uint8Array, signal: AbortSignal): Promise<void> {
   const first = { prefix, limit: 1, values: false };
   const { revision: since } = await getJson<{ revision: number }>("/v1/keys", first, signal);
   const response = await request("GET", "/v1/watch", { params: { prefix, since }, signal });
   await readEvents(response.body!, (name, data) => {
-    // All keys would follow a reset.
+    // After a reset the server would send all keys, so start a new stream instead.
     if (name === "reset") throw new Problem(410, "the stream has lost its place");
     if (name === "problem") {
       const { status, detail } = JSON.parse(data) as { status: number; detail: string };

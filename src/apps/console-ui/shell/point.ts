@@ -3,7 +3,10 @@ import { getJson } from "./api.ts";
 
 const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-/** A revision or a time in UTC, so that a link means the same in each zone and on each day. */
+/**
+ * Converts typed text to a revision or a time in UTC, so that a link means the same in every time
+ * zone and on every day.
+ */
 export async function readPoint(text: string): Promise<string> {
   return (await getJson<{ point: string }>("/api/point", { text, zone })).point;
 }

@@ -1,4 +1,6 @@
-/** The URL is the state of the page. A plain `<a href={href(…)}>` moves without loading it again. */
+/**
+ * The URL holds the state of the page. A plain `<a href={href(…)}>` navigates without a page load.
+ */
 import { useLayoutEffect } from "preact/hooks";
 import { bytesToAnyText } from "../../../common/base/index.ts";
 import { href, type Params, parseQuery } from "./bytes.ts";
@@ -12,7 +14,7 @@ export const BASE_PATH = new URL("..", import.meta.url).pathname;
 export interface Route {
   /** Within the console, such as `/keys`. */
   readonly path: string;
-  /** The same array for as long as the parameter stays the same, so it can be a hook's dependency. */
+  /** Returns the same array while the parameter is unchanged, so it can be a hook's dependency. */
   bytes(name: string): Uint8Array | undefined;
   text(name: string): string | undefined;
   /** Undefined unless the parameter is a whole number. */
@@ -26,7 +28,7 @@ enterBasePath();
 let params = new Map<string, Uint8Array>();
 let shownUrl = "";
 const current = new Store(readRoute());
-/** Each asks whether its component may be left for a route. */
+/** Each guard decides, possibly by asking the user, whether the page may navigate to a URL. */
 const guards = new Set<(url: URL) => boolean>();
 
 export const useRoute = (): Route => useStore(current);
@@ -75,7 +77,10 @@ export function followLinks(): void {
   });
 }
 
-/** Relative URLs need this. The page is also served without its last slash, or past the proxy. */
+/**
+ * Moves the URL below `BASE_PATH`, which relative URLs need. The page may have been opened without
+ * the final slash, or directly instead of through the proxy.
+ */
 function enterBasePath(): void {
   const { pathname, search, hash } = location;
   if (pathname.startsWith(BASE_PATH)) return;

@@ -1,6 +1,7 @@
 /**
- * Who the person is. The token stays in `sessionStorage`: a cookie would go to every port of the
- * host, and `localStorage` to whatever serves this port later. A new tab gets it from an open one.
+ * The user's session. The token is kept in `sessionStorage`: a cookie would go to every port of the
+ * host, and `localStorage` to whatever serves this port later. A new tab gets the token from an
+ * open one.
  */
 import type { SessionInfo, SignedIn, SignIn } from "../../console/api/session-types.ts";
 import { getJson, type Problem, problemOf, send, TOKEN_FIELD, token } from "./api.ts";
@@ -9,7 +10,10 @@ import { Store, useStore } from "./store.ts";
 
 /** One origin may have the consoles of several clusters, each below a path of its own. */
 const ITEM = BASE_PATH === "/" ? "quord.session" : `quord.session${BASE_PATH}`;
-/** A tab without a session waits so long for the token of another. A later one counts, too. */
+/**
+ * A tab without a session waits this long for another tab's token before it shows the sign-in. A
+ * token that comes later is still accepted.
+ */
 const OFFER_WAIT_MS = 250;
 const RETRY_MS = 1000;
 
@@ -17,12 +21,12 @@ export type Entry =
   | { readonly kind: "unknown" }
   | { readonly kind: "in"; readonly session: SessionInfo }
   | { readonly kind: "out"; readonly isTeam: boolean }
-  /** No sign-in can help: the console or its proxy is away, or is set up wrongly. */
+  /** No sign-in can help: the console or its proxy is unreachable, or misconfigured. */
   | { readonly kind: "blocked"; readonly problem: Problem };
 
 export const entry = new Store<Entry>({ kind: "unknown" });
 
-/** Only tabs of this origin hear it. A message is a token, or null to ask for one. */
+/** A channel between the tabs of this origin. A message is a token, or null to ask for one. */
 const tabs = new BroadcastChannel(ITEM);
 const postToTabs = tabs.postMessage.bind(tabs);
 let known: SessionInfo | undefined;
@@ -44,12 +48,12 @@ export function startSession(): void {
     if (data !== null) void adopt(data);
     else if (token.value !== undefined) postToTabs(token.value);
   });
-  // A new link in the same tab loads no new page.
+  // Opening a new sign-in link in the same tab changes only the hash, and loads no new page.
   addEventListener("hashchange", () => void refreshSession());
   void refreshSession();
 }
 
-/** Trades the code of a link for a token, or asks what the present token stands for. */
+/** Exchanges the code of a link for a token, or fetches the session of the current token. */
 export async function refreshSession(): Promise<void> {
   const code = /^#code=(.+)$/.exec(location.hash)?.[1];
   if (code !== undefined) history.replaceState(null, "", location.pathname + location.search);
@@ -84,7 +88,10 @@ function askOtherTabs({ isTeam }: { isTeam: boolean }): void {
   setTimeout(() => token.value === undefined && entry.set({ kind: "out", isTeam }), OFFER_WAIT_MS);
 }
 
-/** A hidden tab may offer a token whose session has ended, so the console is asked first. */
+/**
+ * Takes over another tab's token. It is verified first, since a hidden tab may offer one whose
+ * session has ended.
+ */
 async function adopt(offered: string): Promise<void> {
   if (token.value !== undefined) return;
   const headers = { [TOKEN_FIELD]: offered };

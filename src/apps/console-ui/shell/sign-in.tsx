@@ -7,7 +7,7 @@ import { type Problem, useAction } from "./api.ts";
 import { entry, signIn } from "./session.ts";
 import { useStore } from "./store.ts";
 
-/** Shows its children to a person with a session, and to others the way to one. */
+/** Shows its children if there is a session, and otherwise the sign-in page. */
 export function SignedIn({ children }: { children: ComponentChildren }) {
   const state = useStore(entry);
   if (state.kind === "in") return <>{children}</>;

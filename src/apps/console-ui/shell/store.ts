@@ -19,7 +19,7 @@ export class Store<T> {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Returns the function that ends the calls. */
+  /** Returns a function that removes the listener. */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);

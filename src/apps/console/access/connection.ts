@@ -12,20 +12,22 @@ import {
 } from "../../../client/core/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
 
-/** The page learns soon that no member takes the connection. */
+/** Short, so that the page soon learns when no member accepts the connection. */
 const CONNECT_WAIT_MS = 3000;
-/** A paused member is left after this time. */
+/**
+ * The client disconnects from a member that has been silent for this long, such as a paused one.
+ */
 const SILENCE_MS = 5000;
 
-/** The error of a user's call in a cluster that hands out no tokens. */
+/** The error for a user's call when authentication is off, so that the cluster issues no tokens. */
 export const NO_USERS = new StatusError(CODE.unauthenticated, "the cluster's users are turned off");
 
-/** The way to the cluster. The page has no say in it. */
+/** How to connect to the cluster. It comes from the operator; the page cannot change it. */
 export interface Connection {
   readonly endpoints: readonly string[];
   /** The operator's own user. A team's console has none. */
   readonly credentials?: Credentials;
-  /** Asked for each new connection. */
+  /** Read again for each new connection, so that renewed files are used. */
   readonly tls?: Reloaded<ClientTls> | undefined;
   readonly limits?: Partial<Omit<ClientOptions, "endpoints" | "dial" | "tls">>;
 }
@@ -35,15 +37,15 @@ export function operatorClient(connection: Connection): Client {
   return new Client({ ...optionsOf(connection), ...connection.credentials });
 }
 
-/** A client that signs in as nobody. It makes the calls of each `PasswordCheck`. */
+/** A client without a user. It makes the calls of each `PasswordCheck`. */
 export function checkingClient(connection: Connection): Client {
   return new Client(optionsOf(connection));
 }
 
 /**
- * A client with the rights of one user. It has to show the console's certificate to a cluster with
- * mutual TLS, and members take the name in it as the user of a call without a token. So its
- * connections send no such call.
+ * A client with the rights of one user. With mutual TLS it has to present the console's
+ * certificate, and members would run a call without a token as the user named in that certificate.
+ * So its connections refuse to send a call without a token.
  */
 export function userClient(connection: Connection, name: string, password: string): Client {
   const options = optionsOf(connection);

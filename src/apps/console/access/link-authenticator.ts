@@ -10,10 +10,15 @@ import { isRefusal, Sessions } from "./sessions.ts";
 const DAY_MS = 24 * 3600_000;
 const CODES = { countMax: 16, idleMs: DAY_MS, lifeMs: DAY_MS };
 const SESSIONS = { countMax: 64, idleMs: 7 * DAY_MS, lifeMs: Infinity };
-/** A link opens also while the cluster is away, so it waits only so long for the password's check. */
+/**
+ * A link must also work while the cluster is unreachable, so the sign-in waits only this long for
+ * the password check.
+ */
 const SIGN_IN_WAIT_MS = 2000;
 
-/** The door on loopback: whoever has a link from the terminal gets the operator's rights. */
+/**
+ * The authenticator on loopback: whoever has a link from the terminal gets the operator's rights.
+ */
 export class LinkAuthenticator implements Authenticator {
   readonly isTeam = false;
   readonly #connection: Connection;
@@ -27,7 +32,10 @@ export class LinkAuthenticator implements Authenticator {
     this.#checker = checkingClient(connection);
   }
 
-  /** Rejects if the cluster refuses the operator's password. A cluster that is away may come. */
+  /**
+   * Rejects if the cluster refuses the operator's password. An unreachable cluster is no error,
+   * since it may start later.
+   */
   static async open(connection: Connection): Promise<LinkAuthenticator> {
     const client = operatorClient(connection);
     try {
@@ -68,7 +76,10 @@ export class LinkAuthenticator implements Authenticator {
     return this.#sessions.find(token);
   }
 
-  /** A check needs a leader. Reads do not wait for it, so that they show a cluster without one. */
+  /**
+   * Checks the password before writes only. The check needs a leader, and reads must still work to
+   * show a cluster that has none.
+   */
   async confirm(principal: Principal, { isWrite }: { readonly isWrite: boolean }): Promise<void> {
     if (!isWrite) return;
     await principal.password?.run().catch((error: unknown) => {
@@ -81,7 +92,7 @@ export class LinkAuthenticator implements Authenticator {
     this.#sessions.end(token);
   }
 
-  /** Not 401, which tells the page that its session has ended: a new link would not help. */
+  /** The status is 403 because 401 would make the page ask for a new link, which would not help. */
   refusal(_principal: Principal, reason: string): Problem {
     const cause = /has users|user name is empty/.test(reason) ? "the cluster has users" : reason;
     return new Problem(403, `${cause}: start quordctl console with --user and a valid password`);

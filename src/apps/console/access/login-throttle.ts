@@ -4,20 +4,24 @@ import { hash } from "node:crypto";
 const SUBJECTS_MAX = 16_384;
 
 export interface Allowance {
-  /** Attempts that need no wait, since people mistype. */
+  /** The number of attempts that need no wait, since people mistype. */
   readonly burst: number;
-  /** One further attempt is allowed after each such time. */
+  /** After the burst, one further attempt is allowed per interval. */
   readonly intervalMs: number;
 }
 
 /**
- * Makes guessing slow. An attempt counts when it begins, so that neither many at once nor hanging
- * up gains anything.
+ * Slows down the guessing of passwords, for each subject (a network or a user name). An attempt
+ * counts from its start, so neither parallel attempts nor closing the connection early gains
+ * anything.
  */
 export class LoginThrottle {
   readonly #allowance: Allowance;
   readonly #now: () => number;
-  /** When each subject has its whole burst again. By digest, since strangers choose the subjects. */
+  /**
+   * When each subject will have its full burst again. The keys are digests, which have a fixed
+   * size, since unauthenticated callers choose the subjects.
+   */
   readonly #clearAt = new Map<string, number>();
 
   constructor(allowance: Allowance, now = (): number => performance.now()) {
@@ -35,7 +39,10 @@ export class LoginThrottle {
     this.#add(digestOf(subject), this.#allowance.intervalMs);
   }
 
-  /** Takes back one attempt that was no wrong guess. A right password clears no earlier guesses. */
+  /**
+   * Takes back one counted attempt that was not a wrong password. Earlier wrong attempts still
+   * count.
+   */
   pardon(subject: string): void {
     this.#add(digestOf(subject), -this.#allowance.intervalMs);
   }
@@ -52,7 +59,10 @@ export class LoginThrottle {
   }
 }
 
-/** One machine has a whole /64 of IPv6 addresses to choose from. `address` is in its short form. */
+/**
+ * The subject for an address: an IPv4 address itself, or the /64 of an IPv6 address, since one
+ * machine can choose any address in it. `address` is in its short form.
+ */
 export function networkOf(address: string): string {
   if (!address.includes(":")) return address;
   const [head = [], tail = []] = address.split("::").map((part) => part.match(/[^:]+/g) ?? []);

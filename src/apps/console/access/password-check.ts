@@ -10,9 +10,12 @@ import {
 import { CODE, type ErrorName } from "../../../wire/proto/index.ts";
 
 const CALL_MS = 10_000;
-/** etcd before 3.7 tells only root that it has users. A certificate may name no user at all. */
+/**
+ * The errors by which etcd before 3.7 refuses the authentication status to anybody but root. A
+ * certificate may also name no user at all.
+ */
 const NOT_ROOT = ["permissionDenied", "userEmpty", "userNotFound"] as const;
-/** No key is read: the answer only shows whether the member still takes the token. */
+/** A read that returns no key. Its answer only shows whether the member still accepts the token. */
 const PROBE = { key: Uint8Array.of(0), countOnly: true };
 
 const REVOKED = new StatusError(
@@ -22,21 +25,21 @@ const REVOKED = new StatusError(
 
 export interface AuthStatus {
   readonly enabled: boolean;
-  /** Counts the changes of users and roles. etcd before 3.7 tells it only to root. */
+  /** Counts the changes of users and roles. etcd before 3.7 reports it only to root. */
   readonly authRevision?: number;
 }
 
 /**
- * Finds out whether the password of a sign-in still holds. A token cannot show that, because a JWT
- * may administer and watch until it expires. So the password is tried again after each change of
- * users or roles.
+ * Finds out whether the password of a sign-in is still valid. A working token does not prove that:
+ * a JWT is accepted for administration and watches until it expires. So the password is tried again
+ * after each change of users or roles.
  */
 export class PasswordCheck {
   /** The revision of users and roles that was read before the password was last accepted. */
   authRevision: number | undefined;
   readonly #client: Client;
   readonly #user: { readonly name: string; readonly password: string };
-  /** The check's own token, which no client replaces unnoticed. */
+  /** The check holds its own token, because a `Client` would silently replace a refused one. */
   #token: string | undefined;
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<boolean> | undefined;
@@ -48,9 +51,9 @@ export class PasswordCheck {
   }
 
   /**
-   * Resolves with true if the password holds, and with false if the cluster's users are turned off.
-   * Rejects with `StatusError`. A check that is under way may have missed a change, so callers
-   * share the one that follows it.
+   * Resolves with true if the password is valid, and with false if authentication is off. Rejects
+   * with `StatusError`. A check that is already running may have missed a change, so callers wait
+   * for the next check, which they share.
    */
   run(): Promise<boolean> {
     if (this.#next !== undefined) return this.#next;
@@ -83,7 +86,10 @@ export class PasswordCheck {
     return true;
   }
 
-  /** Replaces a token that has expired, or that a member has lost at its restart. */
+  /**
+   * Reads the authentication status. Logs in again if the token has expired, or if a member has
+   * lost it in a restart.
+   */
   async #status(context: CallContext): Promise<AuthStatus> {
     try {
       return await authStatus(this.#client, this.#withToken(context));
@@ -92,14 +98,18 @@ export class PasswordCheck {
       const mayBeRevoked = isAny(error, "invalidAuthToken") && !isJwt(this.#token!);
       await this.#signIn(context);
       const status = await authStatus(this.#client, this.#withToken(context));
-      // Members revoke the simple tokens of a user also if the new password equals the old one.
+      // Members revoke a user's simple tokens when the password is set, even to the same value. The
+      // new login then succeeds, but the session must still end.
       const before = this.authRevision ?? status.authRevision;
       if (mayBeRevoked && (status.authRevision ?? before) !== before) throw REVOKED;
       return status;
     }
   }
 
-  /** All versions of etcd refuse keys to a JWT from before the last change of users or roles. */
+  /**
+   * Whether users or roles have changed since the token was issued. All versions of etcd refuse a
+   * read of keys with a JWT from before such a change.
+   */
   async #isOld(context: CallContext): Promise<boolean> {
     try {
       await this.#client.call(kv.range, PROBE, this.#withToken(context));

@@ -3,14 +3,14 @@ import { Survey } from "../../../client/doctor/index.ts";
 import type { Connection } from "./connection.ts";
 import type { PasswordCheck } from "./password-check.ts";
 
-/** A silent member holds up the view Cluster for so long. */
+/** The longest time for which a silent member delays the Cluster view. */
 const MEMBER_TIMEOUT_MS = 5000;
 
-/** Somebody who uses the console. Each call has exactly this person's rights. */
+/** A signed-in user of the console. Each call is made with exactly this user's rights. */
 export class Principal {
   /** Calls any member. */
   readonly client: Client;
-  /** Asks each member by itself. It opens its connections when it is first used. */
+  /** Asks each member separately. It opens its connections when it is first used. */
   readonly survey: Survey;
   /** The name of the user, if the person has given one. */
   readonly name: string | undefined;
@@ -35,8 +35,9 @@ export class Principal {
   }
 
   /**
-   * For a page of a member, such as `/metrics`. A member asks for no user there, so in a team's
-   * console the caller first has to make a call that needs the role root.
+   * The console's TLS settings, to fetch a member's HTTP page such as `/metrics`. Members check no
+   * user for these pages. So in a team's console, the caller must first verify with another call
+   * that the user has the role root.
    */
   async tls(): Promise<ClientTls | undefined> {
     return this.#connection.tls?.fresh();

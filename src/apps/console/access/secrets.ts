@@ -1,13 +1,13 @@
 import { hash, randomBytes } from "node:crypto";
 
 export interface SecretLimits<T> {
-  /** At the bound, the secret that was unused for longest ends. */
+  /** Beyond this number, the least recently used secret ends. */
   readonly countMax: number;
   readonly idleMs: number;
   readonly lifeMs: number;
   /** Called once for each value, however its secret ends. */
   readonly onEnd?: (value: T) => void;
-  /** The wall clock, which goes on while a laptop sleeps. */
+  /** Defaults to the wall clock, which keeps running while a laptop sleeps. */
   readonly now?: () => number;
 }
 
@@ -17,11 +17,17 @@ interface Entry<T> {
   readonly usedAt: number;
 }
 
-/** Values that only the holder of a random text can get, for a limited time. */
+/**
+ * Stores values under random secrets, such as session tokens. Each secret is valid for a limited
+ * time.
+ */
 export class Secrets<T> {
   readonly #limits: SecretLimits<T>;
   readonly #now: () => number;
-  /** By digest, so that the time of a look-up tells nothing. In the order of their last use. */
+  /**
+   * Keyed by the secret's digest, so that the timing of a look-up reveals nothing about a secret.
+   * The least recently used entry is first.
+   */
   readonly #entries = new Map<string, Entry<T>>();
 
   constructor(limits: SecretLimits<T>) {
@@ -29,7 +35,7 @@ export class Secrets<T> {
     this.#now = limits.now ?? Date.now;
   }
 
-  /** The values, from the one that was unused for longest. */
+  /** All values, the least recently used first. */
   get values(): T[] {
     return [...this.#entries.values()].map(({ value }) => value);
   }
@@ -42,7 +48,7 @@ export class Secrets<T> {
     return secret;
   }
 
-  /** Counts as a use. */
+  /** The value of a valid secret. A successful look-up resets the secret's idle time. */
   find(secret: string): T | undefined {
     const digest = digestOf(secret);
     const entry = this.#entries.get(digest);
@@ -57,7 +63,7 @@ export class Secrets<T> {
     this.#end(digestOf(secret));
   }
 
-  /** Ends the secrets whose time is over, and those of the chosen values. */
+  /** Ends all expired secrets, and the secrets of the values for which `isChosen` is true. */
   sweep(isChosen: (value: T) => boolean = () => false): void {
     for (const [digest, entry] of this.#entries) {
       if (this.#isOver(entry) || isChosen(entry.value)) this.#end(digest);

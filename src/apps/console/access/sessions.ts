@@ -4,21 +4,28 @@ import { problemOf } from "../../../server/http-api/index.ts";
 import type { Principal } from "./principal.ts";
 import { type SecretLimits, Secrets } from "./secrets.ts";
 
-/** At this interval one session asks the cluster. If users or roles have changed, all others follow. */
+/**
+ * At this interval, one session is checked with the cluster. If that shows a change of users or
+ * roles, all other sessions are checked too.
+ */
 const TICK_MS = 1000;
-/** Each session asks at least so often, which also keeps a simple token from expiring. */
+/** Each session is checked at least this often, which also keeps a simple token from expiring. */
 const RECHECK_MS = 10_000;
 
 /**
- * The sessions of a console, by their tokens. A stream or a download is only one request, so
- * sessions are confirmed in the background, too, and end when the cluster refuses their person.
+ * The sessions of a console, by their tokens. A stream or a download is one long request, so a
+ * check per request is not enough. Sessions are also confirmed in the background, and end when the
+ * cluster refuses their credentials.
  */
 export class Sessions extends Secrets<Principal> {
   readonly #confirm: (principal: Principal) => Promise<unknown>;
-  /** When each person's last check in the background has ended; Infinity while one is running. */
+  /** When each principal's last background check ended; Infinity while one is running. */
   readonly #checkedAt = new WeakMap<Principal, number>();
   readonly #timer: Timer;
-  /** A refused session learns no revision, but its user may have further sessions. */
+  /**
+   * Set when a session was refused, so that the next tick checks all sessions. A refusal brings no
+   * new revision of users and roles, and the same user may have further sessions.
+   */
   #areAllDue = false;
 
   constructor(

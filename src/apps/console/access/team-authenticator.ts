@@ -9,14 +9,20 @@ import { isRefusal, Sessions } from "./sessions.ts";
 
 const HOUR_MS = 3600_000;
 const SESSIONS = { countMax: 256, idleMs: 2 * HOUR_MS, lifeMs: 12 * HOUR_MS };
-/** So one user cannot push out the sessions of all others. */
+/** Keeps one user from evicting the sessions of all others. */
 const SESSIONS_OF_USER_MAX = 16;
 const SIGN_INS_MAX = 32;
 const OF_NETWORK = { burst: 10, intervalMs: 30_000 };
-/** Against many machines at once. One machine alone cannot use it up, and so locks nobody out. */
+/**
+ * The limit per user name, against guesses from many machines at once. `OF_NETWORK` is stricter, so
+ * one machine alone cannot use this limit up and lock a user out.
+ */
 const OF_NAME = { burst: 20, intervalMs: 5000 };
 
-/** The door of a team: each person signs in as a user of the cluster, and has only those rights. */
+/**
+ * The authenticator for a team: each person signs in as a user of the cluster, and has only that
+ * user's rights.
+ */
 export class TeamAuthenticator implements Authenticator {
   readonly isTeam = true;
   readonly #connection: Connection;
@@ -60,8 +66,8 @@ export class TeamAuthenticator implements Authenticator {
   }
 
   /**
-   * A cluster whose users are turned off ignores tokens, and lets in whoever has a certificate.
-   * That would be everybody at this console. So each request asks first.
+   * Called before each request, reads too. With authentication off, a cluster ignores tokens and
+   * admits whoever has a certificate, which would give full rights to everybody at this console.
    */
   async confirm({ password }: Principal): Promise<void> {
     if (!(await password!.run())) throw NO_USERS;
@@ -81,7 +87,9 @@ export class TeamAuthenticator implements Authenticator {
     this.#checker.close();
   }
 
-  /** Runs `verify` if the allowances have room. Only a wrong password uses them up. */
+  /**
+   * Runs `verify` unless a throttle forbids it. Only a wrong password counts against the throttles.
+   */
   async #limited(network: string, name: string, verify: () => Promise<Principal | undefined>) {
     const waitMs = Math.max(this.#byNetwork.waitMs(network), this.#byName.waitMs(name));
     if (waitMs > 0 || this.#signingIn >= SIGN_INS_MAX) {
@@ -118,7 +126,7 @@ export class TeamAuthenticator implements Authenticator {
       if (error === NO_USERS) throw new Problem(403, `${NO_USERS.message}, so nobody can sign in`);
       if (!(error instanceof StatusError)) throw error;
       if (isRefusal(error)) return undefined;
-      // The cause would tell a stranger where the members are.
+      // The real error is withheld, since it would reveal the members' addresses before a sign-in.
       throw new Problem(503, "the cluster does not answer: try again");
     }
   }

@@ -6,7 +6,7 @@ import { permissionIn, rangeIn } from "./permission-json.ts";
 import type { ApiRequest } from "./request.ts";
 import type { AuthChange } from "./users-types.ts";
 
-/** bcrypt reads no more. */
+/** bcrypt ignores the bytes after these. */
 const PASSWORD_BYTES_MAX = 72;
 
 /** etcd's texts for these say neither what is wrong nor what to do. */

@@ -6,11 +6,12 @@ import { type ApiRequest, Download } from "./request.ts";
 const DIGEST_BYTES = 32;
 
 /**
- * A POST, so that `--read-only` refuses it: the file has the hashes of all passwords, which are a
- * way to more rights than reading.
+ * Downloads a snapshot. It is a POST so that `--read-only` refuses it: the file holds the hashes of
+ * all passwords, from which a reader could gain more rights.
  */
 export async function postSnapshot({ client, context, signal }: ApiRequest): Promise<Download> {
-  // A stream is not repeated. This call waits for a leader, and renews an old token.
+  // The client does not retry a stream. So a unary call first waits for a leader, and renews an
+  // expired token.
   await client.call(cluster.memberList, { linearizable: true }, context);
   async function* pieces(): AsyncGenerator<Uint8Array> {
     const stream = await client.stream(maintenance.snapshot, { signal, requireLeader: true });

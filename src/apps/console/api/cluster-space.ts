@@ -1,7 +1,7 @@
 /**
- * Space by prefix. Only a value tells its size, so the values are read, in steps of bounded work.
- * etcd counts all keys of a range at each call, whatever the limit. So a step lists its keys with
- * one call, and then reads them in short ranges.
+ * Measures the space that keys take, by prefix. The API reports no sizes, so the values are read,
+ * in steps of bounded work. etcd counts all keys of a range at each call, whatever the limit. So a
+ * step lists its keys with one call, and then reads them in short ranges.
  */
 import { bytesToKey, EMPTY_BYTES, keyAfter, keyToBytes } from "../../../common/base/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
@@ -10,12 +10,14 @@ import { keyJson, Problem } from "../../../server/http-api/index.ts";
 import type { SpaceStep } from "./cluster-types.ts";
 import type { ApiRequest } from "./request.ts";
 
-/** The first step is small, since etcd before 3.7 reads the values also to list keys. */
+/**
+ * Keys per step. The first step is small, since etcd before 3.7 reads the values even to list keys.
+ */
 const STEP_KEYS = { first: 256, max: 5000 };
 const STEP_BYTES = 16 * 1024 * 1024;
-/** A call aims at `bytes`, by the sizes that the call before it has seen. */
+/** Each call asks for as many keys as should give `bytes`, judging by the previous call's sizes. */
 const CALL = { keysFirst: 8, keysMax: 256, bytes: 512 * 1024 };
-/** The most by which a step, or a call, is larger than the one before it. */
+/** A step or a call asks for at most this many times the keys of the previous one. */
 const GROWTH = 4;
 
 type Read = (request: Init<api.RangeRequest>) => Promise<api.RangeResponse>;
@@ -32,7 +34,8 @@ export async function getSpace({ client, query, context }: ApiRequest): Promise<
     throw new Problem(400, "from must be a key of the prefix");
   }
   const limit = query.number("limit", { max: STEP_KEYS.max }) ?? STEP_KEYS.first;
-  // No revision is held, so a compaction does not end a long count. Each key is counted once.
+  // The reads use the latest revision, so a compaction cannot end a long count. Each key is still
+  // counted once.
   const read: Read = (request) =>
     client.call(kv.range, { ...request, serializable: true }, context);
   const listed = await read({ ...range, key: from ?? range.key, limit, keysOnly: true });
@@ -48,13 +51,16 @@ export async function getSpace({ client, query, context }: ApiRequest): Promise<
   return { folders, next };
 }
 
-/** Reads the first `done` keys, which are all unless their values are too large for one step. */
+/**
+ * Reads the values, and sums their sizes by folder. `done` is the number of keys read: all of them,
+ * unless the values are too large for one step.
+ */
 async function measure(read: Read, keys: readonly Uint8Array[], prefixLength: number) {
   const sizes = new Map<string, Size>();
   let [done, stepBytes, count] = [0, 0, CALL.keysFirst];
   while (done < keys.length && stepBytes < STEP_BYTES) {
     const some = keys.slice(done, done + count);
-    // The limit leaves room for keys that were written since the list.
+    // The limit is doubled, to allow for keys that were created since the listing.
     const range = { key: some[0]!, rangeEnd: keyAfter(some.at(-1)!), limit: 2 * count };
     let callBytes = 0;
     for (const { key, value } of (await read(range)).kvs) {
@@ -70,7 +76,10 @@ async function measure(read: Read, keys: readonly Uint8Array[], prefixLength: nu
   return { sizes, done };
 }
 
-/** A slash right behind the prefix ends no folder: `/registry/` says more than `/`. */
+/**
+ * The folder of a key. A slash right after the prefix is skipped, since `/registry/` is a more
+ * useful group than `/`.
+ */
 function folderOf(key: string, prefixLength: number): string {
   return key.slice(0, key.indexOf("/", prefixLength + 1) + 1 || prefixLength);
 }

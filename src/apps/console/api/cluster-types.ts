@@ -1,8 +1,8 @@
-/** `GET /api/cluster`. It answers also while no member does, and then says so in its findings. */
+/** `GET /api/cluster`. It succeeds even if no member answers, and then says so in its findings. */
 export interface ClusterInfo {
   /** When the members were asked, in ms since 1970. */
   readonly timeMs: number;
-  /** These three are what `quordctl doctor -w json` prints. */
+  /** `verdict`, `findings` and `unchecked` are what `quordctl doctor -w json` prints. */
   readonly verdict: "healthy" | "warning" | "critical" | "unknown";
   readonly findings: readonly FindingInfo[];
   readonly unchecked: readonly { readonly what: string; readonly cause: string }[];
@@ -15,7 +15,7 @@ export interface FindingInfo {
   readonly level: "critical" | "warning" | "note";
   readonly title: string;
   readonly detail: string;
-  /** Commands stand between backticks. */
+  /** What to do next. Commands in the text are enclosed in backticks. */
   readonly next: string;
 }
 
@@ -24,14 +24,14 @@ export interface MemberInfo {
   /** Empty if the member has never run. */
   readonly name: string;
   readonly endpoint: string;
-  /** "unknown" if it may run, but has not told its status. */
+  /** "unknown" if the member may be running, but has not reported its status. */
   readonly role: "leader" | "follower" | "learner" | "leaderless" | "down" | "unknown";
   readonly status: MemberStatus | undefined;
   readonly metrics: MemberMetrics | undefined;
 }
 
 export interface MemberStatus {
-  /** With the name of the program, if that is known. */
+  /** The version, with the name of the program if that is known. */
   readonly version: string;
   readonly term: number;
   readonly revision: number;
@@ -52,7 +52,7 @@ export interface MemberMetrics {
   readonly writes: number;
   readonly sentBytes: number;
   readonly logSyncs: Histogram;
-  /** Without bounds before etcd 3.7. */
+  /** Request durations. Before etcd 3.7 this histogram has no bounds, only a total. */
   readonly requests: Histogram;
 }
 
@@ -63,14 +63,20 @@ export interface Histogram {
   readonly total: number;
 }
 
-/** `GET /api/cluster/activity?depth=`: one second of `quordctl top -w json`. etcd gives no lists. */
+/**
+ * `GET /api/cluster/activity?depth=`: one second of `quordctl top -w json`. etcd members do not
+ * report these lists.
+ */
 export interface ActivityInfo {
   readonly prefixes: readonly PrefixActivity[] | undefined;
   readonly watchers: readonly PrefixWatchers[];
   readonly slowRequests: readonly SlowRequest[];
 }
 
-/** A prefix is in quotes if it has invisible bytes, and empty for all that are not listed. */
+/**
+ * `prefix` is quoted if it has invisible bytes. The row with an empty `prefix` sums all prefixes
+ * that are not listed.
+ */
 export interface PrefixActivity {
   readonly prefix: string;
   readonly reads_per_second: number;
@@ -101,7 +107,7 @@ export interface SpaceStep {
    * The last folder may go on in the next step.
    */
   readonly folders: readonly FolderSpace[];
-  /** Missing behind the last key. `from` and `limit` are the parameters of the next step. */
+  /** Missing after the last key. `from` and `limit` are the parameters of the next step. */
   readonly next?: { readonly from: KeyInfo; readonly limit: number; readonly keysLeft: number };
 }
 
@@ -112,6 +118,6 @@ export interface KeyInfo {
 
 export interface FolderSpace extends KeyInfo {
   readonly keys: number;
-  /** Of the keys and their present values. */
+  /** The total size of the keys and their current values. */
   readonly bytes: number;
 }

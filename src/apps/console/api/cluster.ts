@@ -19,7 +19,10 @@ const ACTIVITY_MS = 1000;
 const ACTIVITY_ROWS_MAX = 20;
 const DEPTH = { usual: 2, max: 16 };
 
-/** Answers only if the cluster has a leader. A read of a key would show in its activity. */
+/**
+ * Succeeds only if the cluster has a leader. It reads the member list, since a read of a key would
+ * appear in the cluster's activity.
+ */
 export async function probeCluster({ client, context }: ApiRequest): Promise<object> {
   await client.call(cluster.memberList, { linearizable: true }, context);
   return {};
@@ -27,7 +30,8 @@ export async function probeCluster({ client, context }: ApiRequest): Promise<obj
 
 export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
   const { principal, isTeam } = request;
-  // Members give their metrics to any certificate, and a team's console does not lend its own.
+  // Members serve their metrics to any client certificate. A team's console uses its certificate
+  // for that only if the user has the role root.
   const options =
     !isTeam || (await isRoot(request))
       ? { tls: await principal.tls() }

@@ -14,9 +14,9 @@ export interface LeaseTime {
 }
 
 export interface LeaseDetails extends LeaseTime {
-  /** In their order. Missing if the person may not read all of them. */
+  /** Sorted. Missing if the user may not read all of them. */
   readonly keys?: Slice<KeyName> | undefined;
-  /** Stands for all keys, for a request to revoke. */
+  /** A digest of all keys of the lease. A request to revoke the lease must send it back. */
   readonly keysDigest?: string | undefined;
 }
 
@@ -29,9 +29,9 @@ export interface Contender {
   /** The beginning of the value, which names a candidate in an election. */
   readonly value: KeyName;
   readonly isValueCut: boolean;
-  /** Missing for a key that never leaves by itself. */
+  /** Missing if the key has no lease, and so never expires. */
   readonly lease?: LeaseTime | undefined;
-  /** The key is below the name, so clients wait for it, but it is not one of theirs. */
+  /** The key is below the lock's name, so clients wait for it, but it is not a key NAME/LEASE. */
   readonly isStray: boolean;
   readonly createRevision: number;
   readonly createdMs: number;
@@ -59,6 +59,6 @@ export interface LockAnswer {
 export interface LocksAnswer {
   /** In the order of their keys, and without `waiting`. */
   readonly locks: readonly Lock[];
-  /** The search has stopped before this key. It is `from` of the next request. */
+  /** The search has stopped before this key. Pass it as `from` to get the next page. */
   readonly next?: KeyName | undefined;
 }

@@ -31,13 +31,16 @@ export function permissionIn({ keys, access }: Fields): api.Permission {
   const known = ACCESSES.find((each) => each === access);
   if (known === undefined) throw new Problem(400, "access must be read, write or readwrite");
   const range = rangeIn(keys);
-  // As a prefix, a field that was left empty would give away all keys.
+  // An empty prefix would grant all keys, so a field that was left empty is refused.
   if (range.key.length === 0) throw new Problem(400, "a key must not be empty");
   if (!isValidRange(range)) throw new Problem(400, "the end must come after the first key");
   return { permType: TYPES[known], ...range };
 }
 
-/** Reads `KeysJson`. Older etcd has stored empty keys, so these pass. Throws `Problem`. */
+/**
+ * Reads `KeysJson`. An empty key is accepted, since older etcd has stored permissions with one.
+ * Throws `Problem`.
+ */
 export function rangeIn(keys: unknown): Required<KeyRange> {
   const fields: Fields = Object(keys);
   switch (fields["kind"]) {

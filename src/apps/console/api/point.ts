@@ -4,8 +4,9 @@ import { Problem } from "../../../server/http-api/index.ts";
 import type { ApiRequest } from "./request.ts";
 
 /**
- * Reads what a person has typed as quordctl would, but in the zone of the browser. Answers with a
- * revision, or with a time in UTC: `/v1/` takes both, and a link means the same to everybody.
+ * Parses a revision or a time that the user has typed, as quordctl would, but in the browser's time
+ * zone. Answers with a revision, or with a time in UTC: `/v1/` takes both, and a link with either
+ * means the same to everybody.
  */
 export async function readPoint({ query }: ApiRequest): Promise<{ point: string }> {
   const [text, zone] = ["text", "zone"].map((name) =>

@@ -1,7 +1,7 @@
 /**
- * All keys of a prefix at once: delete, rename, export, import, and the leases in a rollback. A
- * write names the revision that the person has `seen` in its preview, and is refused if it would
- * now do more than that has shown.
+ * Operations on all keys of a prefix: delete, rename, export, import, and finding the leases in a
+ * rollback. A write passes the revision of its preview as `seen`, and is refused if it would now do
+ * more than the preview has shown.
  */
 import {
   anyTextToBytes,
@@ -66,7 +66,9 @@ import type {
 } from "./value-types.ts";
 
 const SAMPLE_KEYS = 8;
-/** An export or an import holds its range in memory. Beyond this it is left to quordctl. */
+/**
+ * An export or an import holds its range in memory. For larger ranges, the user must use quordctl.
+ */
 const READ_MAX = { keys: 200_000, bytes: 32_000_000, keysPerCall: 250 };
 const PREVIEW_MAX = { changes: 200, bytes: 4_000_000 };
 const IMPORT_ATTEMPTS_MAX = 5;
@@ -92,7 +94,10 @@ export async function deletePrefix({ client, query, context }: ApiRequest): Prom
   return writtenBy(answer);
 }
 
-/** Moves all keys with their leases to the prefix `to`, in one revision. 412 if that has keys. */
+/**
+ * Moves all keys, with their leases, to the prefix `to` in one revision. Answers 412 if `to`
+ * already has keys.
+ */
 export async function renamePrefix(request: ApiRequest): Promise<Written> {
   const { client, query, context } = request;
   const [from, to] = [prefixIn(query), query.bytes("to") ?? EMPTY_BYTES];
@@ -154,7 +159,10 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
   };
 }
 
-/** Any put in a plan's range stops it. A new plan may take its place if it does just the same. */
+/**
+ * Commits the previewed import. Any put in the range since the preview makes the commit fail. The
+ * import is then planned again, and retried if the new plan makes exactly the same changes.
+ */
 export async function importFile(request: ApiRequest): Promise<Written> {
   const planAt = plannerOf(request);
   const previewed = await planAt(seenIn(request.query));
@@ -169,7 +177,7 @@ export async function importFile(request: ApiRequest): Promise<Written> {
   return written;
 }
 
-/** Undefined if others have written first. */
+/** Undefined if another client has changed the range since the plan was made. */
 async function commit({ client, context }: ApiRequest, plan: Plan): Promise<Written | undefined> {
   let answer: api.TxnResponse | undefined;
   const send = async (txn: Init<api.TxnRequest>) =>
@@ -177,18 +185,21 @@ async function commit({ client, context }: ApiRequest, plan: Plan): Promise<Writ
   return (await commitImport(send, plan)) === undefined ? undefined : writtenBy(answer!);
 }
 
-/** The page shows only the first keys of a rollback. */
+/**
+ * Whether any key of a rollback has a lease. The page cannot tell, since it gets only the first
+ * keys.
+ */
 export async function findRollbackLeases(request: ApiRequest): Promise<RollbackLeases> {
   const { client, query, context } = request;
   const to = query.number("to");
   if (to === undefined) throw new Problem(400, "to must be the revision of the rollback");
-  // etcd takes calls for each key. As in the preview, each of them has a deadline of its own.
+  // With etcd this takes calls for each key. As in the preview, each call has its own deadline.
   const source = sourceOf(client, () => ({ ...context, deadline: Deadline.in(ROLLBACK_CALL_MS) }));
   const rollback = { range: rangeOf(query), to, seen: seenIn(query) };
   return { hasLease: await rollbackHasLease(source, rollback) };
 }
 
-/** Reads the file, and plans its import at a revision: by default the latest. */
+/** Parses the file. The returned function plans its import at a revision, by default the latest. */
 function plannerOf(request: ApiRequest): (revision?: number) => Promise<Plan> {
   const { query, bytes } = request;
   const folder = folderIn(query);
@@ -203,13 +214,13 @@ function plannerOf(request: ApiRequest): (revision?: number) => Promise<Plan> {
   return (revision) => planImport(boundedReader(request, "import"), pairs, pruned, revision);
 }
 
-/** Undefined leaves it to the file's first line. */
+/** The file's format. Undefined means that it is detected from the file's first line. */
 function formatIn(query: Query): KeyFileFormat | undefined {
   const chosen = query.choice("format", ["auto", ...KEY_FILE_FORMATS]);
   if (chosen !== "auto") return chosen;
   const name = bytesToAnyText(query.bytes("name") ?? EMPTY_BYTES);
   const format = formatOfName(name);
-  // Files of TOML or Java's properties would pass for .env, and be misread.
+  // An unknown extension is refused: TOML or Java properties would be misread as .env.
   if (format !== undefined || !name.includes(".", 1)) return format;
   throw new Problem(400, `the name ${shown(name)} shows no format: choose JSON, YAML or .env`);
 }
@@ -230,7 +241,10 @@ function seenIn(query: Query): number {
   return seen;
 }
 
-/** A transaction that finds nothing to delete answers with the revision of somebody else. */
+/**
+ * The revision of a write. It is left out if the transaction has changed nothing, because the
+ * header then has the revision of somebody else's write.
+ */
 function writtenBy(answer: api.TxnResponse): Written {
   return hasWritten(answer) ? { revision: answer.header!.revision } : {};
 }
@@ -244,7 +258,10 @@ function hasWritten({ responses }: api.TxnResponse): boolean {
 const conflict = (): Problem =>
   new Problem(409, "keys below the prefix have changed since the preview");
 
-/** A read is limited by keys only, so the connection refuses a page that would pass the bound. */
+/**
+ * A reader that enforces `READ_MAX`. The API can limit a read only by its number of keys, so the
+ * connection is told to refuse a response that exceeds the remaining bytes.
+ */
 function boundedReader({ client, context }: ApiRequest, command: string): Read {
   const bound = `${READ_MAX.keys.toLocaleString("en")} keys or ${formatBytes(READ_MAX.bytes)}`;
   const refusal = new Problem(413, `the range has more than ${bound}: use quordctl ${command}`);

@@ -12,7 +12,7 @@ export interface ApiRequest {
   readonly body: Readonly<Record<string, unknown>>;
   /** The body as it was sent. */
   readonly bytes: Uint8Array;
-  /** Aborts when the page has gone. */
+  /** Aborts when the browser has closed the request. */
   readonly signal: AbortSignal;
   /** For the calls of this request: its `signal`, and one deadline for all of them. */
   readonly context: CallContext;
@@ -37,9 +37,9 @@ type Parts = AsyncIterable<Uint8Array | string> | Iterable<Uint8Array | string>;
  * one cuts the connection, so that half a file never looks whole.
  */
 export class Download {
-  /** No stored text belongs here: other characters than letters, digits, `.` and `-` become `_`. */
+  /** Characters other than letters, digits, `.` and `-` become `_`, so do not pass stored text. */
   readonly fileName: string;
-  /** Asked for at the pace of the browser. A part must not change any more. */
+  /** Consumed at the pace of the browser. A part must not be modified after it was yielded. */
   readonly parts: Parts;
 
   constructor(fileName: string, parts: Parts) {

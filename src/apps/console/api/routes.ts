@@ -38,8 +38,9 @@ import { getValue } from "./value.ts";
 const IMPORT = ["prefix", "name", "format", "prune"];
 
 /**
- * What only the console needs, by method and path; `/v1/` has the rest, and `/api/session` belongs
- * to the door. `--read-only` serves only GET, so a GET must change nothing.
+ * The routes that only the console needs, by method and path. `/v1/` has the rest, and `site.ts`
+ * serves `/api/session` through the authenticator. `--read-only` serves only GET, so a GET must
+ * change nothing.
  */
 export const ROUTES: Readonly<
   Record<`${"GET" | "POST" | "PUT" | "DELETE"} /api/${string}`, Route>

@@ -7,10 +7,13 @@ import type { ApiRequest } from "./request.ts";
 import type { Match, Matches } from "./search-types.ts";
 
 const MATCHES_MAX = 100;
-/** A request ends after so many reads, or the read with which it reaches so many bytes. */
+/** A request ends after `READS_MAX` reads, or after the read that reaches `BYTES_MAX`. */
 const READS_MAX = 8;
 const BYTES_MAX = 4 * 1024 * 1024;
-/** A read is limited by keys only, so each is sized by the bytes of the one before it. */
+/**
+ * The API can limit a read only by its number of keys. That number is chosen to give about `bytes`,
+ * judging by the previous read.
+ */
 const READ = { keysFirst: 32, keysMax: 4096, growth: 16, bytes: 1024 * 1024 };
 /** The bytes that an excerpt shows around a match. */
 const EXCERPT = { before: 12, after: 60 };
@@ -54,7 +57,10 @@ export async function searchKeys(request: ApiRequest): Promise<Matches> {
   }
 }
 
-/** Large values may follow small ones. Such an answer is refused unread, and fewer keys are asked for. */
+/**
+ * Large values may follow small ones, and make a response too large. The connection refuses such a
+ * response unread, and the read is repeated with fewer keys.
+ */
 async function readBounded(
   request: ApiRequest,
   read: Init<api.RangeRequest> & { readonly limit: number },
@@ -69,7 +75,9 @@ async function readBounded(
   }
 }
 
-/** A copy. Bytes above ASCII stay, since they are parts of characters. */
+/**
+ * A copy in ASCII lower case. Other bytes are unchanged, since they are parts of UTF-8 characters.
+ */
 function lowerCase(bytes: Uint8Array): Buffer {
   const lower = Buffer.from(bytes);
   for (let at = 0; at < lower.length; at++) {

@@ -8,7 +8,7 @@ import { ROUTES } from "./routes.ts";
 
 const REQUEST_MS = 15_000;
 
-/** Answers a request of a person by the table of routes. Rejects as its handler does. */
+/** Answers a signed-in user's request with the handler in `ROUTES`. Rejects if the handler does. */
 export async function serveRoute(
   head: RequestHead,
   reply: Reply,
@@ -46,12 +46,14 @@ export function jsonObjectOf(bytes: Uint8Array): Record<string, unknown> {
     const value = isUtf8(bytes) ? JSON.parse(bytesToText(bytes)) : undefined;
     if (value !== null && typeof value === "object" && !Array.isArray(value)) return value;
   } catch {
-    // The problem below says it.
+    // Falls through to the `Problem` below.
   }
   throw new Problem(400, "the body must be a JSON object in UTF-8");
 }
 
-/** `ended` aborts with the session. Parts that the process holds by then are not sent. */
+/**
+ * Streams a download. `ended` aborts when the session ends, and after that no further part is sent.
+ */
 async function sendFile(
   { fileName, parts }: Download,
   reply: Reply,

@@ -4,7 +4,7 @@
 export type InstanceState = "passing" | "failing" | "drained" | "absent";
 export type StateCounts = Readonly<Record<InstanceState, number>>;
 
-/** A part of a list. An `offset` behind the list gives its last page. */
+/** One page of a list. An `offset` beyond the end of the list gives its last page. */
 export interface Slice<T> {
   readonly offset: number;
   readonly pageSize: number;
@@ -16,7 +16,7 @@ export interface Slice<T> {
 /** Keys of the directory that break its layout. */
 export interface BrokenRecords {
   readonly count: number;
-  /** About the first few. */
+  /** The error messages for the first few of these keys. */
   readonly messages: readonly string[];
 }
 
@@ -30,7 +30,7 @@ export interface ServiceSummary {
 
 export interface ServicesAnswer {
   readonly revision: number;
-  /** Of the whole directory, whatever the filter. */
+  /** `serviceCount` and `counts` cover the whole directory, regardless of the filter. */
   readonly serviceCount: number;
   readonly counts: StateCounts;
   /** Those that match the filter, the worst first. */
@@ -47,7 +47,7 @@ export interface InstanceDetails {
   readonly reason: string;
   /** The reason of the check, if the instance is drained and fails as well. */
   readonly failure?: string | undefined;
-  /** Whether an operator has drained it. An owner may also call itself drained. */
+  /** Whether an operator has drained the instance. Its owner can also report it as drained. */
   readonly isMarked: boolean;
   /** When the instance got or lost its traffic, or was drained. */
   readonly sinceMs: number;
@@ -59,7 +59,7 @@ export interface InstanceDetails {
 
 export interface ServiceAnswer {
   readonly revision: number;
-  /** Of the whole service, whatever the filter. */
+  /** Covers the whole service, regardless of the filter. */
   readonly counts: StateCounts;
   /** Those that match the filter, failing ones first. */
   readonly instances: Slice<InstanceDetails>;

@@ -1,4 +1,4 @@
-/** `GET /api/session`. It answers also while the cluster is away. */
+/** `GET /api/session`. It also answers while the cluster is unreachable. */
 export interface SessionInfo {
   readonly isReadOnly: boolean;
   readonly isTeam: boolean;
@@ -11,20 +11,20 @@ export interface SessionInfo {
   readonly version: string;
 }
 
-/** The body of `POST /api/session`: the code behind `#code=` in a link, or a user of the cluster. */
+/** The body of `POST /api/session`: the code after `#code=` in a link, or a user of the cluster. */
 export type SignIn =
   | { readonly code: string }
   | { readonly name: string; readonly password: string };
 
 /**
- * The answer to that. Requests carry the token in the field `Quord-Session`, or as `Bearer`.
- * `DELETE /api/session` ends it.
+ * The answer to `POST /api/session`. Later requests carry the token in the header `Quord-Session`,
+ * or as a `Bearer` token. `DELETE /api/session` ends the session.
  */
 export interface SignedIn extends SessionInfo {
   readonly token: string;
 }
 
-/** The status 401 always means "no session". Its problem has this member, too. */
+/** The status 401 always means "no session". Its JSON body has this additional field. */
 export interface NoSession {
   /** Whether the page should ask for a name and a password, or for a new link. */
   readonly isTeam: boolean;

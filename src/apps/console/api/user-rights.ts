@@ -5,7 +5,10 @@ import type { VerdictJson } from "./users-types.ts";
 
 type Range = Required<KeyRange>;
 
-/** What a user may do, and through which roles. A member's own `Rights` make each decision. */
+/**
+ * What a user may do, and through which roles. The decisions come from `Rights`, the class that
+ * members use too.
+ */
 export class UserRights {
   readonly roles: readonly string[];
   readonly #permissions: readonly api.Permission[];
@@ -34,7 +37,7 @@ export class UserRights {
     return [...distinct.values()].sort((a, b) => compareBytes(a.key, b.key));
   }
 
-  /** Unlike `check`, it does not walk all permissions at a refusal. */
+  /** Cheaper than `check`, which walks all permissions when the access is refused. */
   mayRead({ key, rangeEnd }: KeyRange): boolean {
     return this.#merged.refusalToRead(key, rangeEnd) === undefined;
   }

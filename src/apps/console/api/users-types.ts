@@ -51,13 +51,15 @@ export type HoldersJson = PageJson<string>;
 
 export interface VerdictJson {
   readonly isAllowed: boolean;
-  /** The roles of which each allows it alone. None, if it takes several roles together. */
+  /**
+   * The roles that each allow the access on their own. Empty if it takes several roles together.
+   */
   readonly roles: readonly string[];
-  /** It is allowed for some of the keys, but not for all. */
+  /** The access is allowed for some of the keys, but not for all. */
   readonly isPartly?: true;
 }
 
-/** What a user may do with all of some keys: `GET /api/check?user=&key=|prefix=` */
+/** `GET /api/check?user=&key=|prefix=`: whether a user may read and write all keys of a range. */
 export interface RightJson {
   readonly keys: KeysJson;
   readonly read: VerdictJson;

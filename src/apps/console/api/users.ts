@@ -11,14 +11,15 @@ import { UserRights } from "./user-rights.ts";
 import type * as Json from "./users-types.ts";
 
 const PAGE_ITEMS = 100;
-/** etcd cannot list the holders of a role, so a page asks so many users for their roles. */
+/** etcd cannot list the holders of a role, so each page asks this many users for their roles. */
 const PAGE_ASKED = 1000;
 const FIRST_PERMISSIONS = 3;
 const READABLE_MAX = 50;
 const DENIED = ["permissionDenied", "userEmpty", "userNotFound"] as const;
 
 export async function showAuth({ client, context }: ApiRequest): Promise<Json.AuthJson> {
-  // etcd tells the status only to root, and refuses others only while authentication is on.
+  // etcd reports the status only to root. It refuses others only while authentication is on, so a
+  // refusal means "enabled".
   const [status, roles] = await Promise.all([
     unless(client.call({ ...auth.status, retry: "repeatable" }, {}, context), ...DENIED),
     unless(client.call(auth.roleList, {}, context), ...DENIED),
@@ -73,7 +74,10 @@ export async function checkKeys(request: ApiRequest): Promise<Json.RightJson> {
   return { keys: keysJson(range), ...rights.check(range) };
 }
 
-/** Each user may read their own roles. Ranges that are no prefix have no place in a tree. */
+/**
+ * The keys and prefixes that the user may read; every user may read their own roles. Other ranges
+ * are left out, since the tree of keys cannot show them.
+ */
 export async function readableKeys(request: ApiRequest): Promise<Readable> {
   const { name } = request.principal;
   if (name === undefined) return { ranges: [] };
@@ -97,7 +101,7 @@ async function rightsOf(request: ApiRequest, name: string): Promise<UserRights> 
   return new UserRights(new Map(await Array.fromAsync(entries)));
 }
 
-/** A user may be deleted between the list and the question for its roles. */
+/** Adds each user's roles. A user who was deleted since the listing gets none. */
 function withRoles(request: ApiRequest, names: readonly string[]): Promise<Json.UserJson[]> {
   const userOf = async (name: string) => ({ name, roles: (await rolesOf(request, name)) ?? [] });
   return Array.fromAsync(pipelined(names, userOf));

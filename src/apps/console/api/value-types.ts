@@ -32,20 +32,21 @@ export type KubernetesObject =
 export interface ValueAnswer {
   /** Missing if there is no such key. */
   readonly pair?: PairJson;
-  /** Of the last change, if the server knows them. The time is in RFC 3339. */
+  /** The time (RFC 3339) and the author of the last change, if the server knows them. */
   readonly time?: string | undefined;
   readonly author?: string | undefined;
   readonly kubernetes?: KubernetesObject | undefined;
 }
 
 /**
- * `GET /api/prefix?prefix=`: what `DELETE /api/prefix?prefix=&seen=&guard=` would delete. Any put
- * since `seen` refuses that; with `guard=names`, only one that has created a key.
+ * `GET /api/prefix?prefix=`: what `DELETE /api/prefix?prefix=&seen=&guard=` would delete. The
+ * deletion is refused after any put since `seen`; with `guard=names`, only after a put that has
+ * created a key.
  */
 export interface PrefixAnswer {
   readonly seen: number;
   readonly count: number;
-  /** The first few. */
+  /** The first few keys. */
   readonly keys: readonly KeyJson[];
 }
 
@@ -57,11 +58,11 @@ export interface Written {
 
 /** `GET /api/export?prefix=&format=&rev=` */
 export interface ExportAnswer {
-  /** The prefix, with a slash behind it if it ends with a letter or a digit. */
+  /** The prefix, with a slash appended if it ends with a letter or a digit. */
   readonly folder: KeyJson;
   readonly revision: number;
   readonly count: number;
-  /** Keys with a lease, which the file does not hold. */
+  /** The number of keys that have a lease. The file does not record leases. */
   readonly leased: number;
   readonly text: string;
 }
@@ -74,7 +75,7 @@ export interface ImportPreview {
   readonly folder: KeyJson;
   readonly seen: number;
   readonly counts: Readonly<Record<"added" | "changed" | "deleted" | "unchanged", number>>;
-  /** Keys that only their leases save from pruning. */
+  /** The number of keys that pruning would delete, but keeps because they have a lease. */
   readonly leased: number;
   /** The first changes. Once the answer is large, they come without values. */
   readonly changes: readonly ImportChange[];

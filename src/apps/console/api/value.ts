@@ -22,7 +22,7 @@ export async function getValue(request: ApiRequest): Promise<ValueAnswer> {
   };
 }
 
-/** Undefined at etcd, which keeps neither time nor author. */
+/** The last change of a key. Undefined with etcd, which keeps neither time nor author. */
 async function changeOf(
   { key, modRevision }: api.KeyValue,
   { client, context }: ApiRequest,

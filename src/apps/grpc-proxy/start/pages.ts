@@ -37,7 +37,10 @@ export interface ProxySources {
   metricsOf(endpoint: string): Promise<string>;
 }
 
-/** `/health` and `/metrics` of the cluster, and the same below `/proxy/` of the proxy itself. */
+/**
+ * The proxy's HTTP pages: `/health` and `/metrics` for the cluster, and the same paths below
+ * `/proxy/` for the proxy itself.
+ */
 export function proxyPages(
   sources: ProxySources,
   { hasProfiles }: { readonly hasProfiles: boolean },
@@ -63,7 +66,10 @@ export function proxyPages(
   };
 }
 
-/** A member with a leader that refuses the read for lack of a user is healthy. */
+/**
+ * Tests the cluster with a read. A refusal for lack of a user counts as healthy, since it comes
+ * from a member that has a leader.
+ */
 async function problemOf(client: Client): Promise<string | undefined> {
   const context = { deadline: Deadline.in(HEALTH_MS), requireLeader: true };
   return client.call(kv.range, { key: Buffer.from("a"), countOnly: true }, context).then(
@@ -75,7 +81,10 @@ async function problemOf(client: Client): Promise<string | undefined> {
   );
 }
 
-/** Always the first member that answers, so that counters do not jump between members. */
+/**
+ * The metrics of the first endpoint that answers. The fixed order keeps counters from jumping
+ * between members.
+ */
 async function memberMetrics({ client, metricsOf }: ProxySources): Promise<Page> {
   for (const endpoint of client.endpoints) {
     const body = await metricsOf(endpoint).catch(() => undefined);

@@ -41,9 +41,9 @@ import { tlsForClients, tlsForMembers } from "./tls.ts";
 
 /** Time for a member to accept a connection, and to answer the proxy's own questions. */
 const MEMBER_MS = 5_000;
-/** A call waits this long for any member: enough for a restart, and less than clients wait. */
+/** How long a call waits for any member: enough for a restart, and less than clients wait. */
 const CONNECT_WAIT_MS = 2_000;
-/** Enough to try each member of a large cluster. Further attempts are the application's. */
+/** Enough to try each member of a large cluster. Further retries are left to the application. */
 const ATTEMPTS_MAX = 10;
 
 export const startGrpcProxy: CommandBody<unknown> = command({
@@ -64,7 +64,7 @@ with the same token share watches, renewals of leases and serializable reads.`,
 });
 
 export interface OpenProxy {
-  /** Resolves when clients are served. With serializable ordering that needs the cluster. */
+  /** Resolves when clients are served. With serializable ordering, that waits for the cluster. */
   readonly serving: Promise<void>;
   /** Lets open calls finish for a moment, and frees the ports. */
   readonly close: () => Promise<void>;
@@ -153,7 +153,10 @@ function run(
   return { serving: serve(), close };
 }
 
-/** Throws if there is no endpoint, or if calls would go round through the proxy itself. */
+/**
+ * Throws if there is no endpoint, or if an endpoint is the proxy itself, which would make calls
+ * loop.
+ */
 async function checkEndpoints(endpoints: readonly string[], own: HostPort): Promise<void> {
   if (endpoints.length === 0) throw new Error("etcdclient: no available endpoints");
   const listening = { addresses: await addressesOf(own.host), port: own.port };
@@ -203,7 +206,9 @@ function newProxy(flags: ProxyFlags, client: Client, logger: Logger): GrpcProxy 
   });
 }
 
-/** Learns the current revision, so that reads do not go back behind those before a restart. */
+/**
+ * Learns the current revision, so that no read returns an older revision than before the restart.
+ */
 async function recoverOrdering(
   { keys }: GrpcProxy,
   logger: Logger,
@@ -217,7 +222,8 @@ async function recoverOrdering(
       return;
     } catch (error) {
       const { message } = error as Error;
-      // With authentication on, the proxy cannot read by itself. The first caller sets the floor.
+      // With authentication on, the proxy cannot read by itself. The first caller's response sets
+      // the lowest revision instead.
       if (isStaleToken(message)) return;
       logger.warn("ordering recovery failed, retrying in 1s", { error: message });
     }

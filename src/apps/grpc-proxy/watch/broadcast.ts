@@ -9,7 +9,10 @@ import type { Watcher } from "./watcher.ts";
 
 /** Watchers that get an update in one turn of the event loop. Each may cost a write to a socket. */
 const WATCHERS_PER_TURN = 200;
-/** A member ignores a request for progress while the watch is behind, or ahead of, its store. */
+/**
+ * How long to wait for a progress notice. A member ignores the request while the watch is behind
+ * its store, or starts at a future revision.
+ */
 const PROGRESS_MS = 250;
 
 export interface BroadcastEvents {
@@ -28,7 +31,7 @@ export class Broadcast {
   nextRevision: number;
   readonly #watch: Watch;
   readonly #syncs = new Batches<boolean>();
-  /** The watch begins behind the member's last revision, and nothing has happened since. */
+  /** The watch starts after the member's latest revision, and no response has come since. */
   #isAhead = false;
   #onProgress: (() => void) | undefined;
 
@@ -49,7 +52,9 @@ export class Broadcast {
     this.watchers.add(watcher);
   }
 
-  /** Asks the member for its progress. Resolves with whether the watchers are up to date then. */
+  /**
+   * Requests a progress notice from the member. Resolves with whether the watchers are up to date.
+   */
   sync(): Promise<boolean> {
     return this.#syncs.ask("", () => {
       const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -88,7 +93,8 @@ export class Broadcast {
     const hasEvents = update.response.events.length > 0;
     if (hasEvents) this.from = update.revision + 1;
     this.nextRevision = this.#watch.nextRevision;
-    // A watcher that joins between two turns is past this update, and gets nothing of it.
+    // A watcher that joins while this update is being delivered starts after it, and gets none of
+    // it.
     await this.#notifyAll((watcher) => watcher.sink.deliver(watcher, update));
     if (!hasEvents) this.#onProgress?.();
   }

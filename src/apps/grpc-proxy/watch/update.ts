@@ -2,13 +2,13 @@ import { api, encodeMessage, type WatchCreateRequest } from "../../../wire/proto
 
 /** The size at which a member with default flags splits responses for watches with `fragment`. */
 const FRAGMENT_BYTES = 2 * 1024 * 1024;
-/** More than the numbers and the framing of one event take. */
+/** An upper bound for the encoded size of an event, apart from its keys and values. */
 const EVENT_OVERHEAD_BYTES = 128;
 
 /** A response of a member, encoded once for all watchers that want the same parts of it. */
 export class Update {
   readonly response: api.WatchResponse;
-  /** No more events will come up to and with this revision. */
+  /** No further events will come at or below this revision. */
   readonly revision: number;
   readonly #encoded = new Map<number, readonly Uint8Array[]>();
 

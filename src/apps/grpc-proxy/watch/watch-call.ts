@@ -20,9 +20,12 @@ import type { Update } from "./update.ts";
 import type { WatchGroups } from "./watch-groups.ts";
 import type { Sink, Watcher } from "./watcher.ts";
 
-/** While more is unread on a connection, its watchers keep only their position. */
+/**
+ * While a connection has more unread bytes, its watchers get no events and keep only their
+ * position.
+ */
 const UNREAD_BYTES_MAX = 16 * 1024 * 1024;
-/** The same for one stream, so that the stream does not take all room of its connection. */
+/** The same limit for one stream, so that one stream cannot fill its connection's whole buffer. */
 const STREAM_BYTES_MAX = 4 * 1024 * 1024;
 const COPIED_BYTES_MAX = 2048;
 /** The watch id in responses that are about no watch. */
@@ -38,7 +41,9 @@ export class WatchCall implements Sink {
   #nextId = 0n;
   /** The newest header so far. */
   #header: api.ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
-  /** The highest revision that the client may take as reached by one of its watches. */
+  /**
+   * The highest revision that any response has told the client that one of its watches has reached.
+   */
   #sentRevision = 0;
   #progress: "idle" | "syncing" | "asked again" = "idle";
   #hasCapacity = true;
@@ -103,7 +108,10 @@ export class WatchCall implements Sink {
     }
   }
 
-  /** The header of a member that permits the watch, or the reason of its refusal. */
+  /**
+   * Asks a member whether the watch is permitted. Returns its header, or the reason for the
+   * refusal.
+   */
   async #check(request: WatchCreateRequest): Promise<api.ResponseHeader | string> {
     try {
       return await this.#groups.check({ token: tokenOf(this.#call), request });
@@ -173,8 +181,9 @@ export class WatchCall implements Sink {
   // --- Responses -------------------------------------------------------------------------------
 
   /**
-   * One notice speaks for the whole stream, unless a watch was already sent a later revision than
-   * another has reached: the client would resume that watch too early, and get events twice.
+   * Sends one progress notice for the whole stream, or one for each watch if some watch was already
+   * sent a later revision than another has reached. A common notice would then make the client
+   * resume that watch too early, and get events twice.
    */
   #sendAllProgress(): void {
     const watchers = [...this.#watchers.values()].filter(({ broadcast }) => broadcast);
@@ -206,17 +215,22 @@ export class WatchCall implements Sink {
     if (header !== undefined && header.revision >= this.#header.revision) this.#header = header;
   }
 
-  /** True only after a send without room, which makes sure that `onDrain` follows. */
+  /**
+   * Whether the client is too far behind with reading. It can be true only after a send has
+   * reported a full buffer, which guarantees that `onDrain` follows.
+   */
   get #isBehind(): boolean {
     if (this.#hasCapacity) return false;
     const { bufferedBytes, connectionBufferedBytes = 0 } = this.#call;
     return bufferedBytes > STREAM_BYTES_MAX || connectionBufferedBytes > UNREAD_BYTES_MAX;
   }
 
-  /** Parked watchers read the events that they have missed from a member's history. */
+  /**
+   * The client reads again, so parked watchers rejoin, and get their missed events from a member.
+   */
   #drained(): void {
     this.#hasCapacity = true;
-    // No broadcast was there to notice a restore for them.
+    // Parked watchers had no broadcast that could have noticed a restore of the cluster.
     if (this.#parked.size > 0) this.resumed();
     if (!this.#call.isOpen) return;
     for (const watcher of this.#parked) this.#groups.join(watcher, watcher.nextRevision - 1);

@@ -17,22 +17,28 @@ import type { Watcher } from "./watcher.ts";
 const CHECK = { ...kv.txn, retry: "repeatable" } as const;
 /** How often broadcasts of one group compare their progress, in order to merge. */
 const MERGE_MS = 250;
-/** Every broadcast asks for its progress this often, so that it resumes behind compactions. */
+/**
+ * Every this many ticks, each broadcast asks for its progress. Its position then stays recent, so
+ * that it can resume after a compaction.
+ */
 const REFRESH_TICKS = 40;
 
-/** A group takes about 25 KB. A watch that would begin another one is refused. */
+/** A group takes about 25 KB. At this limit, a watch that needs a new group is refused. */
 const GROUPS_MAX = 50_000;
 const LEAVES_PER_TURN = 100;
 
 type Subject = Pick<Watcher, "token" | "request">;
 
 /**
- * Assigns watchers to broadcasts. Watchers with the same token and the same keys are a group. A
- * group has one broadcast, and one more for each watcher that needs older events, until that
- * broadcast has caught up.
+ * Assigns watchers to broadcasts. Watchers with the same token and the same keys form a group. A
+ * group normally has one broadcast. A watcher that needs older events gets an additional one, which
+ * is merged into the other once it has caught up.
  */
 export class WatchGroups implements BroadcastEvents {
-  /** The last compaction through this proxy. A member has to judge watchers that begin before it. */
+  /**
+   * The revision of the last compaction through this proxy. A watcher that starts before it gets
+   * its own watch at a member, which decides whether to cancel it.
+   */
   compactRevision = 0;
   /** Responses that a member did not have to send. */
   eventsCoalesced = 0;
@@ -47,16 +53,19 @@ export class WatchGroups implements BroadcastEvents {
     this.#client = client;
   }
 
-  /** Watchers that cost the members no watch. */
+  /**
+   * The number of watchers that share a broadcast, and so need no watch of their own at a member.
+   */
   get watchersCoalesced(): number {
     const broadcasts = [...this.#groups.values()].flatMap((group) => Array.from(group));
     return broadcasts.reduce((sum, { watchers }) => sum + watchers.size - 1, 0);
   }
 
   /**
-   * Asks a member whether a caller may read a range now: the rights of a token may have changed
-   * since its broadcast began. Members check both branches of a transaction, so the range is not
-   * read. Resolves with a linearizable header, and rejects with `StatusError`.
+   * Asks a member whether a caller may read a range now, since a token's rights may have changed
+   * after its broadcast began. The range is put in the branch of a transaction that does not run:
+   * members check the rights for both branches. Resolves with a linearizable header, and rejects
+   * with `StatusError`.
    */
   async check(subject: Subject): Promise<api.ResponseHeader> {
     const { key, rangeEnd } = subject.request;
@@ -71,13 +80,16 @@ export class WatchGroups implements BroadcastEvents {
     return this.#groups.size < GROUPS_MAX || this.#groups.has(groupOf(subject));
   }
 
-  /** The revision for a watcher that starts now. A broadcast may have gone on since the check. */
+  /** The revision for a watcher that starts now. A broadcast may have advanced since the check. */
   currentRevision(subject: Subject, { revision }: api.ResponseHeader): number {
     const group = [...(this.#groups.get(groupOf(subject)) ?? [])];
     return group.reduce((highest, { from }) => Math.max(highest, from - 1), revision);
   }
 
-  /** `revision` exists in the store. A new broadcast starts no later, so that others can join it. */
+  /**
+   * Adds a watcher to a broadcast. `revision` must exist in the store. A new broadcast starts no
+   * later than the revision after it, so that other watchers can join.
+   */
   join(watcher: Watcher, revision: number): void {
     const name = groupOf(watcher);
     const group = this.#groups.get(name) ?? new Set();
@@ -101,7 +113,10 @@ export class WatchGroups implements BroadcastEvents {
     if (broadcast?.watchers.size === 0) this.#dissolve(broadcast);
   }
 
-  /** For the watchers of a client that has gone. Thousands in one turn would delay other clients. */
+  /**
+   * Removes the watchers of a closed stream, in slices: thousands in one turn of the event loop
+   * would delay other clients.
+   */
   leaveSoon(watchers: Iterable<Watcher>): void {
     const wasIdle = this.#leaving.length === 0;
     for (const watcher of watchers) this.#leaving.push(watcher);
@@ -129,7 +144,8 @@ export class WatchGroups implements BroadcastEvents {
   }
 
   ended(broadcast: Broadcast, cause: api.WatchResponse | StatusError): void {
-    // A member gives no reason for a compaction. `Watch` gives one for a restore.
+    // A member cancels for a compaction without a reason. The client's `Watch` reports a restore in
+    // the same form, but with a reason.
     const isRestore =
       "cancelReason" in cause && cause.compactRevision > 0 && cause.cancelReason !== "";
     if (isRestore) this.compactRevision = 0;

@@ -23,7 +23,7 @@ export interface Sink {
   deliver(watcher: Watcher, update: Update): void;
   /** A member has ended the watch with this response. */
   canceled(watcher: Watcher, response: api.WatchResponse): void;
-  /** The watch at a member goes on over a new stream, perhaps in a restored cluster. */
+  /** The watch at a member has resumed on a new stream, perhaps in a restored cluster. */
   resumed(): void;
   failed(error: StatusError): void;
 }

@@ -1,4 +1,4 @@
-/** The filters that compute: quord's own, and those of Liquid that would guess about stored text. */
+/** The filters that compute: quord's own, and stricter versions of Liquid's that convert text. */
 import { type FilterImplOptions, filters, type Token, toValue, TypeGuards } from "liquidjs";
 import { RE2JS } from "re2js";
 import { parseDurationMs } from "../../../common/command-line/index.ts";
@@ -33,7 +33,7 @@ const OF_LISTS =
   `${OF_FIELDS} first last reverse uniq compact concat push pop shift unshift slice ` +
   "where_exp reject_exp find_exp find_index_exp has_exp group_by_exp";
 
-/** All of them by name. */
+/** All computing filters, by name. */
 export const FILTERS: Record<string, Handler> = {
   ...(filters as Record<string, Handler>),
   default: orDefault,
@@ -108,7 +108,7 @@ export const FILTERS: Record<string, Handler> = {
   },
 };
 
-// Liquid's filters get numbers and lists in place of the text that spells them.
+// Stored values are text. These wrappers parse them for the filters that take numbers or lists.
 for (const [name, inner] of Object.entries(FILTERS)) {
   const isIn = (names: string): boolean => names.split(" ").includes(name);
   const [isArithmetic, takesList, takesField] = [ARITHMETIC, OF_LISTS, OF_FIELDS].map(isIn);
@@ -133,7 +133,7 @@ function usual(call: Call, name: string, value: unknown, argument: unknown): unk
   return (filters[name] as Handler).call(call, value, argument);
 }
 
-/** `false` is a value. The folder `log/` is none for one who asks for the text of the key `log`. */
+/** The filter `default`. It keeps `false`. With a text as fallback, a folder counts as missing. */
 function orDefault(drop: unknown, fallback: unknown): unknown {
   const value: unknown = toValue(drop);
   const wantsText = fallback !== "" && typeof structureOf(fallback) !== "object";
@@ -145,7 +145,7 @@ function textOf(value: unknown): string {
   return raw(toValue(value));
 }
 
-/** Without `isRounded`, 1.1 times 100 would be 110.00000000000001. */
+/** Throws above 2^53. `isRounded` keeps 15 digits, so that 1.1 times 100 gives exactly 110. */
 function exact(result: number, { isRounded = true } = {}): number {
   if (!(Math.abs(result) <= Number.MAX_SAFE_INTEGER)) {
     throw new Error("a number is above 2^53, or comes of a division by 0 or a missing operand");
@@ -201,7 +201,7 @@ function instancesOf(list: unknown): { readonly tags: readonly string[] }[] {
   throw new Error("the filter takes services, or instances such as services.api");
 }
 
-/** Liquid leaves a comparison to an object with these methods. A field that is a list has items. */
+/** Wraps `wanted` in Liquid's comparison protocol. A list matches if one of its items does. */
 function matcherOf(wanted: unknown): object {
   const matches = (value: unknown): boolean =>
     equals(value, wanted) || (Array.isArray(value) && contains(value, wanted));
@@ -209,7 +209,7 @@ function matcherOf(wanted: unknown): object {
   return { equals: matches, gt: never, geq: never, lt: never, leq: never };
 }
 
-/** A mistyped field would give an empty list, or a list in its old order. */
+/** Throws if no item has the field. A typo would otherwise give an empty or unsorted list. */
 function checkField(list: unknown, field: unknown): void {
   const name = /^[\w-]+/.exec(typeof field === "string" ? field : "")?.[0];
   if (name === undefined || !Array.isArray(list) || list.length === 0) return;

@@ -1,4 +1,4 @@
-/** Liquid (https://liquidjs.com), made strict, and without a way to files or to chance. */
+/** Liquid (https://liquidjs.com), made strict, and without access to files or random numbers. */
 import { Liquid, toValue } from "liquidjs";
 import { FILTERS, type Handler } from "./filters.ts";
 import { OPERATORS } from "./operators.ts";
@@ -7,12 +7,12 @@ import { renderParts } from "./renderer.ts";
 import { TAGS } from "./tags.ts";
 import { dictionary, numberOf } from "./values.ts";
 
-/** Characters and items of lists that all filters and ranges of one rendering may make. */
+/** How many characters and list items all filters and ranges of one rendering may create. */
 const ITEMS_MAX = 2 ** 24;
 
-/** Four tags work with other files. `cycle` and `tablerow` write past the check of values. */
+/** The first four tags read other files. `cycle` and `tablerow` bypass the check of values. */
 const REMOVED_TAGS = ["include", "render", "layout", "block", "cycle", "tablerow"];
-/** With `sample`, an unchanged state would give a new file. */
+/** `sample` is random, so unchanged inputs would give a different file. */
 const REMOVED_FILTERS = ["sample", "jsonify", "inspect"];
 
 export const liquid = new Liquid({
@@ -37,11 +37,11 @@ for (const [name, write] of Object.entries(WRITING_FILTERS)) {
 for (const name of REMOVED_TAGS) delete liquid.tags[name];
 for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
 
-/** Counts the text that a filter makes against the limit of memory. */
+/** Wraps a writing filter, so that its result counts against the memory limit. */
 function writing(name: string, write: (value: unknown, indent?: number) => string): Handler {
   const isJson = name === "json" || name === "yaml";
   return function (value: { toJSON?: unknown } | undefined, indent?: number): string {
-    // A number of stored JSON that keeps its digits is text for all other filters.
+    // Only `json` and `yaml` write a `digitsOf` value as a number. Other filters get its text.
     const input = isJson && typeof value?.toJSON === "function" ? value : toValue(value);
     const text = write(
       input,

@@ -1,4 +1,4 @@
-/** What a name such as `keys.db.host` stands for. */
+/** Resolves a dotted name such as `keys.db.host` to its value. */
 import { Context, type StaticAnalysis, toValue } from "liquidjs";
 import { isPlain } from "./quoting.ts";
 import {
@@ -14,7 +14,7 @@ type Path = Parameters<Context["_getFromScope"]>[1];
 
 /** Liquid's context, in which a dot also leads into a folder of keys, and into stored JSON. */
 export class Names extends Context {
-  /** The names that do not stand for a folder: see `switchesIn`. */
+  /** Names that count as missing if they resolve to a folder: see `switchesIn`. */
   switches: readonly string[] = [];
 
   override _getFromScope(scope: unknown, path: Path, isStrict = this.strictVariables): unknown {
@@ -26,7 +26,7 @@ export class Names extends Context {
       value = this.readProperty(outer as Dictionary, names[at]!);
       const isFinal = typeof value === "object" || (value !== undefined && at + 1 === names.length);
       if (!isFinal && isDictionary(outer)) [value, count] = entryOf(outer, names.slice(at));
-      // Broken JSON, or a document of YAML, must not pass for a map that lacks the name.
+      // Invalid JSON or a YAML document is an error. It must not look like a map without the name.
       if (value === undefined && typeof outer === "string" && !isPlain(outer)) {
         throw new Error(
           `${shown(names, at) || "an item"} is text, and not a list or a map of JSON`,
@@ -39,7 +39,7 @@ export class Names extends Context {
     return isFolder && this.switches.includes(shown(names, names.length)) ? undefined : value;
   }
 
-  /** Filters such as `where` look at each item in such a context. An item may lack a field. */
+  /** Filters such as `where` evaluate each item in a child context, which allows missing fields. */
   override spawn(scope: object = {}): Context {
     const item = structureOf(scope) as object;
     return new Names(item, this.opts, { strictVariables: false }, this);
@@ -47,8 +47,8 @@ export class Names extends Context {
 }
 
 /**
- * The names that a template uses only as whole conditions. `{% if keys.tls %}` then asks for the
- * key `tls`, which may be a switch for the settings in the folder `tls/`.
+ * The names that a template uses only as whole conditions. For these, `{% if keys.tls %}` tests the
+ * key `tls` and not the folder `tls/`: the key may switch the settings in that folder on or off.
  */
 export function switchesIn(lines: readonly string[], { variables }: StaticAnalysis): string[] {
   const uses = Object.values(variables).flatMap((all) =>
@@ -63,7 +63,7 @@ export function switchesIn(lines: readonly string[], { variables }: StaticAnalys
   return uses.map(({ name }) => name).filter((it) => !others.some((to) => to.startsWith(`${it}.`)));
 }
 
-/** Conditions and `default` know this error by its name, and take the value for nil. */
+/** Liquid's conditions and `default` recognize this error by its `name`, and use nil instead. */
 class Missing extends Error {
   override readonly name = "InternalUndefinedVariableError";
 
@@ -76,8 +76,8 @@ class Missing extends Error {
 }
 
 /**
- * The entry for as many of the names as possible, and their number. `a.b` finds `a/b`, the key
- * `a.b`, or a folder of either name.
+ * Looks up the longest leading part of `path` in `map`. Returns the value and the number of names
+ * used. `a.b` finds the key `a/b`, the key `a.b`, or a folder of either name.
  */
 function entryOf(map: Dictionary, path: readonly unknown[]): [value: unknown, count: number] {
   const names = path.map((name) => `${toValue(name)}`);

@@ -5,7 +5,7 @@ import { isDictionary, isNumeric, numberOf, structureOf } from "./values.ts";
 const TRUE = /^(?:true|yes|on|1)$/i;
 const FALSE = /^(?:false|no|off|0)$/i;
 const NO_SWITCH = 'the value is neither true nor false; to compare text, write "true" in quotes';
-/** A number with a unit, such as `30s` or `1.5 GiB`. The order of such texts means nothing. */
+/** A number with a unit, such as `30s` or `1.5 GiB`. Comparing these as text would mislead. */
 const QUANTITY = /^-?\d[\d.]* ?[a-z\xb5%]/i;
 
 export const OPERATORS: typeof defaultOperators = {
@@ -19,7 +19,7 @@ export const OPERATORS: typeof defaultOperators = {
   contains: (whole: unknown, part: unknown) => contains(whole, part),
 };
 
-/** Text equals the number or the boolean that it spells. Throws if that is in doubt. */
+/** Text equals the number or boolean that it spells. Throws if the text is ambiguous. */
 export function equals(left: unknown, right: unknown): boolean {
   if (isKeyword(left) || isKeyword(right)) {
     const usual = defaultOperators["=="] as (a: unknown, b: unknown, context?: Context) => never;
@@ -36,11 +36,11 @@ export function equals(left: unknown, right: unknown): boolean {
   const isTextFirst = typeof a === "string" || typeof b === "boolean";
   const [text, wanted] = isTextFirst ? [`${a}`.trim(), b] : [`${b}`.trim(), a];
   const isSwitch = TRUE.test(text) || FALSE.test(text);
-  // Templates also use `false` for "none yet", and compare that with any text.
+  // Templates also use `false` for "not set yet" and compare it with any text, so never throw.
   if (wanted === false) return FALSE.test(text);
   if (wanted === true && !isSwitch) throw new Error(NO_SWITCH);
   if (wanted === true) return TRUE.test(text);
-  // `auto` is plainly not 1, but `1s` and `true` may be meant to be.
+  // `auto` is simply not 1. But `1s` or `true` might be meant as 1, so `numberOf` throws for them.
   const mayBeMeant = (isSwitch && (wanted === 0 || wanted === 1)) || QUANTITY.test(text);
   return (isNumeric(text) || mayBeMeant) && numberOf(text) === wanted;
 }
@@ -52,12 +52,12 @@ function order(left: unknown, right: unknown): number {
   if (typeof a === "string" && typeof b === "string" && !(isNumeric(a) && isNumeric(b))) {
     if (!QUANTITY.test(a) && !QUANTITY.test(b)) return a < b ? -1 : Number(a > b);
   }
-  // Liquid evaluates both sides of `and`, so a test for a missing value cannot prevent an error.
+  // Liquid evaluates both sides of `and`, so a guard cannot help: a missing value must not throw.
   if ((a ?? "") === "" || (b ?? "") === "") return Number(a) - Number(b);
   return numberOf(a) - numberOf(b);
 }
 
-/** A list contains its items, a map its names, and text its parts, unless it lists words in JSON. */
+/** Finds an item in a list, a name in a map, or a substring. A JSON list of words is a list. */
 export function contains(whole: unknown, part: unknown): boolean {
   if (isDictionary(whole)) return whole[`${toValue(part)}`] !== undefined;
   const [items, text] = [structureOf(whole), toValue(part)];

@@ -5,7 +5,7 @@
 import { quoteForShell, quoteText } from "../../../common/base/index.ts";
 import { quoteForDotenv } from "../../../wire/key-files/index.ts";
 
-/** What the shell, nginx, YAML and a string in quotes all take as a part of one word. */
+/** Any character that could end a word in a shell, in nginx, in YAML or in a quoted string. */
 const NOT_PLAIN = /[^\p{L}\p{M}\p{N}_.,:/@%+=-]/u;
 const IPV6_ADDRESS = /^\[[\da-f:.]+\](?::\d+)?$/i;
 
@@ -16,14 +16,14 @@ const ADVICE =
 /** RFC 8259, §6. */
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
-/** In a page's script, these would end the element or hide its end. */
+/** Within an HTML script, `</` would end the element, and `<!--` could hide its end. */
 const ESCAPED_IN_JSON = /<(?=\/|!--)/g;
 /** YAML forbids these characters, or takes them for line ends. */
 const ESCAPED_IN_YAML = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 /** With these escaped, Latin-1 and UTF-8 give the same text, and `strip` cuts no escape in two. */
 const CODED_IN_PROPERTIES = /[^ -~]| $/g;
 
-/** These could also give an attribute a value, or end a string in a page's script. */
+/** Beyond HTML's usual five, characters that could set an attribute or end a string in a script. */
 const ESCAPED_IN_HTML = /[&<>"'=`$()\\\r\n]/g;
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;" };
 
@@ -43,12 +43,12 @@ export function raw(value: unknown): string {
   return String(value);
 }
 
-/** Whether no format could take a text for more than a word. */
+/** Whether the text is a plain word: one without special meaning in any supported format. */
 export function isPlain(text: string): boolean {
   return !NOT_PLAIN.test(text) || IPV6_ADDRESS.test(text);
 }
 
-/** A value without a filter: as it is, if it is plain. */
+/** Writes a value that has no filter: unchanged if it is a plain word. Throws otherwise. */
 export function plain(value: unknown): string {
   const text = raw(value);
   return isPlain(text) ? text : without(NOT_PLAIN, text, ADVICE);
@@ -98,12 +98,12 @@ export function properties(value: unknown): string {
   return parts.replace(CODED_IN_PROPERTIES, coded);
 }
 
-/** The text as it is, if it stays in its line. */
+/** The text unchanged. Throws if it has a line end or a control character other than tab. */
 export function line(value: unknown): string {
   return without(NOT_IN_LINE, raw(value), ", which one line cannot hold: quote it, or use raw");
 }
 
-/** Text of a page, or the value of an attribute in quotes. */
+/** Escapes a value for HTML: as text, or as the value of a quoted attribute. */
 export function escape(value: unknown): string {
   return raw(value).replace(ESCAPED_IN_HTML, (it) => ENTITIES[it] ?? `&#${it.charCodeAt(0)};`);
 }

@@ -1,6 +1,6 @@
 /**
- * The loop over the parts of a template, in place of Liquid's own. It is the only way of a value
- * into a file, so it holds the rule that a value without trust must be a plain word.
+ * The loop over the parts of a template, in place of Liquid's own. Every value reaches the file
+ * through this loop, so it enforces the rule that an untrusted value must be a plain word.
  */
 import * as liquid from "liquidjs";
 import { plain, raw } from "./quoting.ts";
@@ -31,7 +31,7 @@ export function* renderParts(
       const isValue = part instanceof liquid.Output || part instanceof liquid.EchoTag;
       const [expression] = isValue ? (part.arguments() as Iterable<liquid.Value>) : [];
       if (liquid.TypeGuards.isHTMLToken(part.token)) output.write(part.token.getContent());
-      // The tag `raw` returns its text. All others write theirs.
+      // The tag `raw` returns its text. All other tags write to `output` themselves.
       else if (expression === undefined) output.write((yield part.render(context, output)) ?? "");
       else {
         const { value, trust } = yield* evaluate(expression, context, "raw");

@@ -1,16 +1,16 @@
 import { formatDuration, SLICE } from "../../../common/base/index.ts";
 
-/** The time of all slices of one run. The pauses between them do not count. */
+/** The limit for the time of all slices of one run. The pauses between slices do not count. */
 const WORK_MS_MAX = 10_000;
-/** A look at the clock costs as much as a step. */
+/** Reading the clock costs as much as a step, so the clock is not read after every step. */
 const STEPS_PER_CHECK = 8;
 
 type Work = Generator<unknown, unknown, unknown>;
 
 /**
- * Runs a generator in slices, so that a large file delays no DNS answer. Liquid's own ways to run
- * one never leave the turn of the event loop. Its generators yield other generators, and get back
- * what those return or throw. At the limit of time, the innermost one gets an error.
+ * Runs a generator in slices, so that a large file delays no DNS answer. Liquid's own runners never
+ * yield to the event loop. Liquid's generators yield other generators, and get back what those
+ * return or throw. At the time limit, an error is thrown into the innermost generator.
  */
 export async function runInSlices<T>(
   root: Iterator<unknown, T, never>,

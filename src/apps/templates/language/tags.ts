@@ -1,4 +1,4 @@
-/** The tags that differ from Liquid's. Those that set a variable note the trust in it. */
+/** The tags that differ from Liquid's. Tags that set a variable also record its `Trust`. */
 import * as liquid from "liquidjs";
 import type { Context, Emitter } from "liquidjs";
 import { equals } from "./operators.ts";
@@ -23,7 +23,7 @@ class Capture extends liquid.CaptureTag {
   }
 }
 
-/** Compares as `==` does. */
+/** `case` with quord's `equals`, so that `when` compares as `==` does. */
 class Case extends liquid.CaseTag {
   override *render(context: Context, output: Emitter): Generator<unknown, void, unknown> {
     const value: unknown = yield this.value.value(context, true);
@@ -64,11 +64,11 @@ class For extends liquid.ForTag {
     const { value, trust } = yield* evaluate(this.#list, context);
     const items = itemsOf(value);
     if (looksLikeJson(items) && !isPlain(items)) throw new Error("the list is not valid JSON");
-    // `else` sees the outer variable of the same name.
+    // An empty list runs `else`, where the name means the outer variable, which may be untrusted.
     const isLiteral = trust === "literal" && Array.isArray(items) && items.length > 0;
     const { loops } = Trusts.of(context);
     loops.push({ name: this.variable, trust: isLiteral ? "literal" : "none" });
-    // Liquid's loop evaluates these two tokens itself.
+    // Liquid's loop evaluates `collection` and `hash` itself, so it gets stand-ins for both.
     const collection = { content: items, getText: () => this.collection.getText() };
     const hash = { render: (inner: Context) => this.#modifiers(inner) };
     const view: unknown = Object.assign(Object.create(this), { collection, hash });

@@ -1,4 +1,4 @@
-/** Which results of expressions may be written although they are more than a plain word. */
+/** Decides which results of expressions may be written even though they are not plain words. */
 import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
 import { allFolders, numberOf, structureOf } from "./values.ts";
@@ -34,7 +34,7 @@ export class Trusts {
   }
 }
 
-/** Only `default` may ask for a missing value. `last` is the filter that the caller will apply. */
+/** A value and its trust. Only `default` accepts a missing value. The caller applies `last`. */
 export function* evaluate(
   expression: Value,
   context: Context,
@@ -51,7 +51,7 @@ export function* evaluate(
   let trust = trusts.in(first);
   for (const [i, filter] of filters.entries()) {
     const { name, args } = filter;
-    // `default` replaces the template's own `false`, and a folder where text is written.
+    // `default` also replaces a literal `false`, and a folder that is about to be written as text.
     const isWritten = Object.hasOwn(WRITING_FILTERS, filters[i + 1]?.name ?? last);
     const isEmpty = (args[0] as { content?: unknown } | undefined)?.content === "";
     const isFolder = allFolders.has(value as object) && isWritten && isEmpty;
@@ -78,7 +78,7 @@ export function* evaluate(
   return { value, trust };
 }
 
-/** Whether a value has no text but plain words. */
+/** Whether all text in a value consists of plain words. False for maps. */
 function isWords(drop: unknown): boolean {
   const value: unknown = toValue(drop);
   if (Array.isArray(value)) return value.every(isWords);

@@ -25,7 +25,7 @@ const foldersByMap = new WeakMap<Dictionary, Dictionary>();
 /** The maps that stand for folders of keys, and not for JSON. */
 export const allFolders = new WeakSet<object>();
 
-/** The folders at the top of a map: `db/host` becomes `host` in the folder `db`. */
+/** The top-level folders of a map: the key `db/host` becomes `host` in the folder `db`. */
 export function foldersOf(map: Dictionary): Dictionary {
   if (foldersByMap.has(map)) return foldersByMap.get(map)!;
   const folders = dictionary();
@@ -43,18 +43,18 @@ export function foldersOf(map: Dictionary): Dictionary {
   return folders;
 }
 
-/** A path such as `/db/host`, as confd has it, without the slash that the map's names lack. */
+/** Drops the leading slash of a confd-style path (`/db/host`), unless the map's names have one. */
 export function relativeTo(map: Dictionary, path: string): string {
   return path.startsWith("/") && foldersOf(map)[""] === undefined ? path.slice(1) : path;
 }
 
-/** A number of JSON that JavaScript would spell otherwise, such as `1.10` or an id of 20 digits. */
+/** Keeps the digits of a JSON number that JavaScript would change, such as `1.10` or a long id. */
 function digitsOf(text: string): Drop {
   const toJSON = (): unknown => (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON(text);
   return Object.assign(Object.create(Drop.prototype) as Drop, { valueOf: () => text, toJSON });
 }
 
-/** Undefined if the text is not JSON. The parser's own error would quote it. */
+/** Undefined if the text is not JSON. The parser's error is dropped, as it could quote a secret. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text.trim(), (_name, value: unknown, context?: { source?: string }) => {
@@ -73,7 +73,7 @@ export function looksLikeJson(value: unknown): value is string {
   return typeof value === "string" && /^\s*[[{]/.test(value);
 }
 
-/** Each dot in a loop would parse its text again. The end of a rendering clears this. */
+/** Caches parsed JSON by its text, so loops do not parse it again. Cleared after each rendering. */
 export const structures = new Map<string, unknown>();
 
 /** The list or the map that a text holds as JSON. Any other value stays as it is. */
@@ -83,7 +83,7 @@ export function structureOf(value: unknown): unknown {
   return structures.get(value) ?? value;
 }
 
-/** What a loop or a filter of lists works on: JSON is read, and a map gives its pairs. */
+/** The items that a loop or a list filter gets: JSON text is parsed, and a map gives its pairs. */
 export function itemsOf(value: unknown): unknown {
   const structure = structureOf(value);
   return isDictionary(structure) ? Object.entries(structure) : structure;
@@ -96,7 +96,7 @@ export function isNumeric(drop: unknown): boolean {
   return (isText || typeof value === "number") && Number.isFinite(Number(value));
 }
 
-/** Throws for any other value, which Liquid would take for 0. */
+/** The number that a value is or spells. Throws for other values, which Liquid would take for 0. */
 export function numberOf(value: unknown): number {
   if (isNumeric(value)) return Number(toValue(value));
   throw new Error("the value is not a number; the filter seconds reads a duration such as 30s");

@@ -4,26 +4,29 @@ import type { Writable } from "node:stream";
 import { after } from "../../../common/timers/index.ts";
 import { SHELL } from "./launch.ts";
 
-/** The time for the shell's answer, and for which its report of a signal counts. */
+/** How long to wait for the shell's answer, and how long its report of a signal stays valid. */
 const TIMEOUT_MS = 2_000;
 
 /**
- * Who has got a signal: this process alone, or its whole group. A `repeat` is the second copy of a
- * group's signal, which the launcher passes on when it is the init.
+ * Who has received a signal: this process alone, or its whole process group. A `repeat` is a second
+ * copy of a signal to the group, which the launcher script forwards when it runs as process 1.
  */
 export type Receiver = "process" | "group" | "repeat";
 
 /**
- * Tells signals to the whole process group, as by Ctrl-C, from those to this process alone, as by
- * `docker stop`. Node does not name the sender of a signal. So a shell waits in the same group, and
- * prints the number of each signal that it gets. It answers an empty line with an empty line, after
- * all earlier signals, and ends with this process.
+ * Distinguishes signals to the whole process group, as from Ctrl-C, from signals to this process
+ * alone, as from `docker stop`. Node does not name the sender of a signal. So a helper shell waits
+ * in the same group, and prints the number of each signal that it gets. The shell echoes an empty
+ * line after it has reported all earlier signals, and it ends with this process.
  */
 export class GroupSignals {
   readonly #questions: Writable | undefined;
   readonly #hasRepeats: boolean;
   readonly #waiting: (() => void)[] = [];
-  /** By a signal's number: when the shell last reported it, and how many reports are unclaimed. */
+  /**
+   * By signal number: when the shell last reported the signal, and how many of its reports
+   * `receiverOf` has not used yet.
+   */
   readonly #reports = new Map<number, { at: number; count: number }>();
 
   constructor(signals: readonly NodeJS.Signals[], { hasRepeats }: { hasRepeats: boolean }) {
@@ -33,7 +36,8 @@ export class GroupSignals {
     ];
     const shell = spawn(SHELL, ["-c", script.join("; ")], { cwd: "/", env: {} });
     this.#hasRepeats = hasRepeats;
-    // A shell that is missing or killed reports nothing, and each signal is this process's own.
+    // A missing or killed shell reports nothing, so each signal counts as sent to this process
+    // alone.
     shell.on("error", () => {}).on("close", () => this.#giveUp());
     this.#questions = shell.stdin?.on("error", () => {});
     shell.stdout?.setEncoding("latin1").on("data", (lines: string) => {
@@ -49,7 +53,10 @@ export class GroupSignals {
     return new Promise<void>((resolve) => this.#waiting.push(resolve)).then(() => timer.stop());
   }
 
-  /** For a signal that this process has just got. Answers come in the order of the calls. */
+  /**
+   * Classifies a signal that this process has just received. Calls resolve in the order they were
+   * made.
+   */
   async receiverOf(signal: NodeJS.Signals): Promise<Receiver> {
     await this.caughtUp();
     const report = this.#recent(constants.signals[signal]);

@@ -1,4 +1,7 @@
-/** Starts a user's program as its caller would have, as far as Node lets one. */
+/**
+ * Starts a user's program in the state that quordctl's caller would have given it (environment,
+ * signals, limits, descriptors), as far as Node allows.
+ */
 import { existsSync } from "node:fs";
 import { isatty } from "node:tty";
 import { isDeepStrictEqual } from "node:util";
@@ -14,13 +17,16 @@ import {
 import type { Ctl } from "../ctl.ts";
 
 export const SHELL = "/bin/sh";
-/** As in shells. */
+/** The exit status that shells use for a program that cannot be executed. */
 export const STATUS_CANNOT_RUN = 126;
 
-/** Linux's bound for one variable, and macOS's for all. Node aborts if `execve` fails. */
+/**
+ * Linux's limit for one variable, and macOS's limit for all variables and arguments together. They
+ * are checked first, because Node aborts if `execve` fails.
+ */
 const VARIABLE_BYTES_MAX = 128 * 1024;
 const ALL_BYTES_MAX = 1024 * 1024;
-/** The end of a string, and the pointer to it. */
+/** Each string also takes a terminating NUL and a pointer of 8 bytes. */
 const OVERHEAD_BYTES = 9;
 
 const CREDENTIALS = new Set(["ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_AUTH_JWT_TOKEN"]);
@@ -28,15 +34,21 @@ const CREDENTIALS = new Set(["ETCDCTL_USER", "ETCDCTL_PASSWORD", "ETCDCTL_AUTH_J
 export interface Launch {
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** The caller's open descriptors that only a child can get. */
+  /**
+   * The caller's further open descriptors. They can be passed to a child, but not through `execve`.
+   */
   readonly descriptors: readonly number[];
-  /** Whether the program can take the place of this process, and lose nothing by that. */
+  /**
+   * Whether `execve` can replace this process by the program, without losing descriptors or
+   * changing how signals arrive.
+   */
   readonly canReplace: boolean;
 }
 
 /**
- * The program gets `variables` on top of the caller's own, without quordctl's credentials. A shell
- * restores what Node has changed, finds the program, and becomes it. Throws `Exit`.
+ * Prepares the launch. The program gets the caller's environment without quordctl's credentials,
+ * plus `variables`. A shell restores the signal settings and limits that Node has changed, and then
+ * runs the program with `exec`. Throws `Exit`.
  */
 export function launchOf(
   command: readonly string[],
@@ -47,7 +59,8 @@ export function launchOf(
   const env = Object.fromEntries([...kept, ...variables]) as Record<string, string>;
   check(command, env);
   const { descriptors, ignored, filesMax } = inheritanceOf(process.env);
-  // dash drops variables such as `a.b`. Only a signal that must stay ignored is worth that.
+  // dash drops variables with names such as `a.b`. If there are any, the shell is used only when a
+  // signal must stay ignored.
   const hasOddNames = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (!existsSync(SHELL) || (hasOddNames && ignored.length === 0))
     return { argv: command, env, descriptors, canReplace: false };
@@ -60,14 +73,18 @@ export function launchOf(
     'exec "$@"',
   ];
   const argv = [SHELL, "-c", script.join("; "), "quordctl", ...command];
-  // The launcher as the init repeats the terminal's signals, and only a `Supervisor` drops repeats.
+  // As process 1, the launcher script forwards the terminal's signals, so they arrive twice. Only a
+  // `Supervisor` can drop the second copy.
   const canReplace = descriptors.length === 0 && !(init === "shell" && hasTerminal());
   return { argv, env, descriptors, canReplace };
 }
 
 export const hasTerminal = (): boolean => [0, 1, 2].some(isatty);
 
-/** `argv` is quordctl's whole line. Without `--`, flags behind the program do not reach it. */
+/**
+ * Warns if quordctl has parsed flags that stand after the program's name, which happens without
+ * `--`. `argv` is quordctl's whole command line.
+ */
 export function warnOfTakenFlags(
   ctl: Ctl,
   argv: readonly string[],
@@ -78,10 +95,11 @@ export function warnOfTakenFlags(
   ctl.err(`quordctl: took options behind ${program} for its own; put -- before the program\n`);
 }
 
-/** Ends this process by making it the program. */
+/** Replaces this process by the program. */
 export function become({ argv, env }: Launch): never {
   keepBlocking(process.stderr);
-  // Node ignores these two, and a program would inherit that. `execve` resets a handler.
+  // Node ignores these two signals, and the program would inherit that. A signal with a handler,
+  // however, is reset to its default by `execve`.
   for (const signal of ["SIGPIPE", "SIGXFSZ"]) process.on(signal, () => {});
   return process.execve!(argv[0]!, argv, env);
 }

@@ -1,15 +1,18 @@
-/** What Linux's /proc tells of other processes, and Node does not. */
+/** Facts about other processes that Linux's /proc has, and Node does not offer. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { constants } from "node:os";
 
 export interface ProcessState {
   readonly group: number;
-  /** It has ended, and its parent has yet to collect it. */
+  /** The process has ended, and its parent has not reaped it yet. */
   readonly isZombie: boolean;
   ignores(signal: NodeJS.Signals): boolean;
 }
 
-/** Undefined if the process is gone, or there is no /proc of this namespace. See proc_pid_stat(5). */
+/**
+ * Undefined if the process is gone, or if /proc belongs to another PID namespace. See
+ * proc_pid_stat(5).
+ */
 export function stateOf(pid: number): ProcessState | undefined {
   try {
     if (readlinkSync("/proc/self") !== String(process.pid)) return undefined;
@@ -26,7 +29,10 @@ export function stateOf(pid: number): ProcessState | undefined {
   }
 }
 
-/** Whether a process group is known to have only zombies. An init may never collect them. */
+/**
+ * Whether a process group is known to have only zombies. Process 1 of a container may never reap
+ * them.
+ */
 export function hasOnlyZombies(group: number): boolean {
   if (stateOf(group)?.isZombie === false || stateOf(process.pid) === undefined) return false;
   const all = readdirSync("/proc").map(Number).filter(Number.isInteger).map(stateOf);

@@ -11,7 +11,7 @@ import { hasOnlyZombies, stateOf } from "./proc.ts";
 const STATUS_NOT_FOUND = 127;
 /** A shell reports a program that a signal ended as this plus the signal's number. */
 const STATUS_SIGNALLED = 128;
-/** No event tells that a process group is empty. */
+/** No event signals that a process group has become empty, so `stop` polls. */
 const POLL_MS = 50;
 
 const ENDING: readonly NodeJS.Signals[] = ["SIGINT", "SIGQUIT", "SIGTERM"];
@@ -25,23 +25,29 @@ export interface SupervisorOptions {
    * session, so the program can read and write a terminal, but not open /dev/tty.
    */
   readonly hasOwnGroup: boolean;
-  /** Called at the first signal that asks for the end, which is passed on when this has resolved. */
+  /**
+   * Called at the first SIGINT, SIGQUIT or SIGTERM. The signal is forwarded to the program only
+   * after the promise has resolved.
+   */
   readonly beforeEnd?: () => Promise<void>;
 }
 
-/** Runs one program at a time as a child, and sees to it that each signal reaches it once. */
+/** Runs one program at a time as a child, and ensures that each signal reaches it exactly once. */
 export class Supervisor {
-  /** Whether a signal has asked for the end. No program should be started after that. */
+  /** Whether SIGINT, SIGQUIT or SIGTERM has arrived. No program should be started after that. */
   isEnding = false;
   readonly #options: SupervisorOptions;
   readonly #groupSignals: GroupSignals | undefined;
   #ending: Promise<void> | undefined;
-  /** The program's process, or minus its group. */
+  /**
+   * The argument for `kill`: the program's pid, negated if the program has its own process group.
+   */
   #target: number | undefined;
 
   static async start(options: SupervisorOptions): Promise<Supervisor> {
     if (!existsSync(SHELL)) {
-      // Nothing tells the terminal's signals from others, so the program must get none directly.
+      // Without a shell, the terminal's signals cannot be told from others. So the program gets its
+      // own group, and receives every signal through this process.
       return new Supervisor({ ...options, hasOwnGroup: options.hasOwnGroup || hasTerminal() });
     }
     const hasRepeats = initOf(process.env) === "shell";
@@ -81,7 +87,7 @@ export class Supervisor {
     });
   }
 
-  /** Sends SIGTERM to the program's own group, and SIGKILL to what is left after the time. */
+  /** Sends SIGTERM to the program's own group, and SIGKILL to what is left after `timeoutMs`. */
   async stop(timeoutMs: number): Promise<void> {
     const killAt = performance.now() + timeoutMs;
     for (let isLeft = this.#send("SIGTERM"); isLeft; isLeft = this.#send(0)) {
@@ -93,7 +99,8 @@ export class Supervisor {
 
   async #passOn(signal: NodeJS.Signals): Promise<void> {
     const program = stateOf(Math.abs(this.#target ?? 0));
-    // A program may take up a signal that it has inherited as ignored.
+    // A signal that the caller ignored ends nothing, unless the program has since stopped ignoring
+    // it.
     const isIgnored =
       inheritanceOf(process.env).ignored.includes(signal) && (program?.ignores(signal) ?? true);
     const isEnd = ENDING.includes(signal) && !isIgnored;
@@ -107,7 +114,9 @@ export class Supervisor {
     this.#send(signal);
   }
 
-  /** Ctrl-Z. A group outside the terminal's session would ignore SIGTSTP. */
+  /**
+   * Handles Ctrl-Z. It sends SIGSTOP, since a group outside the terminal's session ignores SIGTSTP.
+   */
   #suspend(): void {
     this.#send("SIGSTOP");
     process.kill(process.pid, "SIGSTOP");

@@ -6,10 +6,10 @@ import { hasUrls, hexId, label, type Member, Refusal, sharesUrl, votersOf } from
 export interface ReplaceArgs {
   /** The name or the id of the old member. */
   readonly old: string;
-  /** Of the new member; by default those of the old one. */
+  /** The name and the peer URLs of the new member. They default to those of the old member. */
   readonly name?: string | undefined;
   readonly peerUrls?: readonly string[] | undefined;
-  /** The user knows that the old member has been removed. */
+  /** `--resume`: the user confirms that an earlier run has removed the old member. */
   readonly isResumed?: boolean;
 }
 
@@ -27,7 +27,7 @@ export const NAME = /^[^\s\p{C},=]+$/u;
 /** Ids are printed without leading zeros, so some have fewer than 16 digits. */
 const ID = /^[0-9a-f]{12,16}$/i;
 
-/** Throws `Refusal` if the wish is ambiguous, or looks like a mistake. */
+/** Throws `Refusal` if the arguments are ambiguous, or look like a mistake. */
 export function goalOf(args: ReplaceArgs, members: readonly Member[]): Goal {
   const named = findNamed(args, members);
   const name = args.name ?? named?.name ?? (ID.test(args.old) ? "" : args.old);
@@ -62,8 +62,8 @@ function findNamed({ old, peerUrls }: ReplaceArgs, members: readonly Member[]): 
 }
 
 /**
- * After a replacement the name leads to the new member, which a second run must leave alone. An id
- * is never used twice, so it always means the old member.
+ * Whether the member that was found by name is already the result of a replacement, which a second
+ * run must leave alone. An id is never used twice, so an id always means the old member.
  */
 function isNewMember(member: Member, { old, name = old, peerUrls }: ReplaceArgs): boolean {
   const isAsRequested = member.name === name && hasUrls(member, peerUrls ?? member.peerUrls);
@@ -80,8 +80,9 @@ function urlsOfWaitingLearner(members: readonly Member[]): readonly string[] | u
 }
 
 /**
- * The list does not tell a removed member from a typing mistake, which would make the cluster grow.
- * Signs of an earlier run are a member at the given URLs, and an even number of voters.
+ * Refuses an unknown old member, unless an earlier run seems to have removed it. The member list
+ * cannot distinguish a removed member from a typing mistake, which would make the cluster grow.
+ * Signs of an earlier run are a member at the given URLs, or an even number of voters.
  */
 function checkRemoved(
   { old, peerUrls = [], isResumed }: ReplaceArgs,

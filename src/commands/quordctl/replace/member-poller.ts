@@ -14,15 +14,19 @@ import { type Health, type Member, UNSTARTED } from "./members.ts";
 type Answer = api.StatusResponse | StatusError;
 
 /**
- * Asks each member of one cluster by itself: at the user's endpoints, and at the URLs that members
- * advertise. So the work goes on when the user's only endpoint is the member that leaves.
+ * Asks each member of one cluster directly: at the user's endpoints, and at the URLs that members
+ * advertise. So the replacement can continue when the user's only endpoint is the member that
+ * leaves.
  */
 export class MemberPoller {
   readonly #client: Client;
   readonly #timeoutMs: number;
   readonly #connections: MemberConnections;
   #endpoints: readonly string[];
-  /** From the first answer. An advertised `localhost` may lead to another cluster. */
+  /**
+   * The cluster id in the first answer. Later answers are checked against it, since an advertised
+   * `localhost` may lead to another cluster.
+   */
   #clusterId: bigint | undefined;
 
   /** `client` has the user's endpoints and credentials. `timeoutMs` is for each call. */
@@ -33,7 +37,10 @@ export class MemberPoller {
     this.#endpoints = client.endpoints;
   }
 
-  /** The members that a quorum confirms. Rejects with `StatusError`. */
+  /**
+   * The member list from a linearizable read, with each member's health. Rejects with
+   * `StatusError`.
+   */
   async poll(): Promise<Member[]> {
     const members = await this.#list();
     const advertised = members.flatMap(({ clientURLs }) => clientURLs);
@@ -91,12 +98,15 @@ export class MemberPoller {
     return best ?? { kind: "unclear", why: "it advertises no URL for clients" };
   }
 
-  /** What it means that a member has not told its status at a URL of its own. */
+  /**
+   * The health of a member that has not returned its own status at `endpoint`, one of its client
+   * URLs.
+   */
   #healthAt(endpoint: string, answer: Answer, { isLearner }: api.Member): Health {
     if (!(answer instanceof StatusError)) {
       return { kind: "unclear", why: `another member answers at ${endpoint}` };
     }
-    // A learner signs nobody in. Its refusal shows that it runs.
+    // A learner refuses logins. That refusal shows that it is running.
     if (isLearner && answer.is("notSupportedForLearner")) {
       return { kind: "up", endpoint, isLeader: false };
     }

@@ -1,9 +1,10 @@
 /**
- * The steps from a member list to the goal.
+ * Plans the steps from a member list to the goal.
  *
- * A member that is down leaves first: with it, the promotion would raise the quorum, and older
- * etcd adds nobody while a voter is down. So does a member whose URL the new one needs. Any
- * other member votes until the new one does, so that the cluster bears as many failures as before.
+ * An old member that is down is removed first: while it is listed, the promotion would raise the
+ * quorum, and older etcd adds no member while a voter is down. An old member whose URL the new one
+ * needs is also removed first. Any other old member keeps its vote until the new one has been
+ * promoted, so that the cluster tolerates as many failures as before.
  */
 import type { Goal } from "./goal.ts";
 import {
@@ -32,8 +33,9 @@ export function newMemberOf(goal: Goal, members: readonly Member[]): Member | un
 }
 
 /**
- * All steps that are left; none if the work is done. Throws `Refusal` if any of them would lose the
- * quorum, so that no work is begun that cannot be ended. `learnersMax` is the servers' limit.
+ * All remaining steps; none if the work is done. Throws `Refusal` if any step would lose the
+ * quorum, so that no work is begun that cannot be finished. `learnersMax` is the servers'
+ * `--max-learners`.
  */
 export function plan(goal: Goal, members: readonly Member[], learnersMax: number): Step[] {
   const steps: Step[] = [];
@@ -69,7 +71,10 @@ function nextStep(goal: Goal, members: readonly Member[]): Step | undefined {
   return fresh.isLearner ? { kind: "promote", member } : undefined;
 }
 
-/** A leader hands over first. Otherwise writes would wait for an election. */
+/**
+ * The next step to remove `old`. A leader transfers its leadership first, or writes would have to
+ * wait for an election.
+ */
 function leave(old: Member, members: readonly Member[]): Step {
   const others = votersOf(members).filter((member) => member !== old);
   if (others.length === 0) {
@@ -118,7 +123,10 @@ function checkQuorum(members: readonly Member[], problem: string, { joining = 0 
   );
 }
 
-/** Servers add even a learner only if the voters that are up would be a quorum with one more. */
+/**
+ * Servers add a member, even a learner, only if the running voters would still be a quorum in a
+ * cluster with one more voter.
+ */
 function checkCanAdd(members: readonly Member[], learnersMax: number): void {
   if (votersOf(members).length > 1) {
     checkQuorum(members, "too few voters would be up to add a member", { joining: 1 });

@@ -1,6 +1,6 @@
 /**
- * `member replace`: looks at the cluster, takes the first step of the plan, and looks again. It
- * keeps nothing that the member list does not say, so it may be killed at any moment.
+ * `member replace`: polls the members, takes the first step of the plan, and polls again. It keeps
+ * no state beyond what the member list says, so it may be killed at any moment.
  *
  * In reading order: `members.ts`, `goal.ts`, `plan.ts`; `member-poller.ts` asks the members, and
  * `report.ts` has the output.
@@ -71,7 +71,9 @@ class Replacement {
   readonly #options: ReplacementOptions;
   /** The new member's id, once it is listed. */
   #newId: bigint | undefined;
-  /** The last instructions and the last reason to wait. Each is printed when it changes. */
+  /**
+   * The last printed instructions and reason to wait. Each is printed again only when it changes.
+   */
   readonly #printed = { start: "", reason: "" };
   /** Set when the wait for the new member begins. */
   #startBy: Deadline | undefined;
@@ -98,7 +100,9 @@ class Replacement {
     }
   }
 
-  /** Whoever removes the learner calls the replacement off, so it must not be added again. */
+  /**
+   * If somebody removes the new learner, that cancels the replacement: it must not be added again.
+   */
   #followNewMember(members: readonly Member[]): void {
     const id = newMemberOf(this.#options.goal, members)?.id;
     this.#newId ??= id;
@@ -109,7 +113,8 @@ class Replacement {
   async #take(step: Step, members: readonly Member[]): Promise<void> {
     const { ctl, poller } = this.#options;
     if (step.kind === "start") return this.#awaitStart(step);
-    // Only the leader moves the leadership, and a follower cannot pass on a user's certificate.
+    // Calls go to the leader: only it can transfer the leadership, and a follower cannot forward
+    // the identity in a user's certificate.
     const leader = endpointOfLeader(members);
     let done = step;
     if (step.kind === "move-leader") {
@@ -129,7 +134,8 @@ class Replacement {
   async #awaitStart(step: Step & { kind: "start" }): Promise<void> {
     const { health } = step.member;
     const report = stepReport(step, this.#options);
-    // A member that has served must keep its directory: it has promised to remember the log.
+    // The instructions ask for an empty data directory, so only a member that has never run gets
+    // them. One that has run must keep its log, because it has acknowledged entries.
     if (health.kind === "unstarted" && report.text !== this.#printed.start) {
       if (this.#printed.start !== "") this.#options.ctl.err("The members have changed.\n");
       show(this.#options.ctl, report);

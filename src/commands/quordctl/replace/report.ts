@@ -10,7 +10,7 @@ export interface Report {
   readonly json: Readonly<Record<string, unknown>>;
 }
 
-/** Tells of a step that is done or, with `isDryRun`, would be done. */
+/** Describes a step that is done or, with `isDryRun`, would be done. */
 export function stepReport(step: Step, { isDryRun }: { readonly isDryRun: boolean }): Report {
   const member = step.kind === "move-leader" ? step.to : step.member;
   const id = member.id === NO_ID ? undefined : hexId(member);

@@ -19,7 +19,10 @@ export interface Preview extends RollbackCounts {
 
 export interface Outcome extends RollbackCounts {
   readonly revision?: number | undefined;
-  /** Only of a rollback in parts: the keys that somebody has changed since the preview. */
+  /**
+   * Set only by a rollback in parts: the keys that it left alone, because somebody changed them
+   * after the preview.
+   */
   readonly kept?: readonly Uint8Array[];
 }
 
@@ -35,7 +38,10 @@ export class Dialogue {
     this.#flags = flags;
   }
 
-  /** Shows the differences. False if that is all: nothing differs, or it is a dry run. */
+  /**
+   * Shows the differences. Returns false if nothing is to be written: no key differs, or it is a
+   * dry run.
+   */
   async show(preview: Preview, changes: AsyncIterable<KeyChange>): Promise<boolean> {
     const ctl = this.#ctl;
     const style = { hex: ctl.flags.hex, keysOnly: this.#flags["keys-only"], showsLease: true };
@@ -76,7 +82,7 @@ export class Dialogue {
     else this.printNote(`To undo it: ${undoLine(this.#ctl, this.#keys, this.#flags, revision)}`);
   }
 
-  /** A line for people. */
+  /** Prints a note on standard error, unless the output format is JSON. */
   printNote(line: string): void {
     if (this.#ctl.format === "simple") this.#ctl.err(`${line}\n`);
   }
@@ -89,7 +95,7 @@ export class Dialogue {
     }
   }
 
-  /** The last line: for people on standard error, or as JSON behind the changes. */
+  /** Prints the summary: as text on standard error, or as a last line of JSON after the changes. */
   #report(title: string, { to, seen }: Preview, outcome: Outcome): void {
     if (this.#ctl.format === "simple") return this.printNote(`${title}: ${sums(outcome)}`);
     const { revision, added, changed, deleted } = outcome;

@@ -1,10 +1,16 @@
-/** What a rollback says when it fails. The functions throw `Exit`, or an error of another kind again. */
+/**
+ * The messages of a failed rollback. The functions throw `Exit` for a `StatusError`, and rethrow
+ * other errors.
+ */
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
 import { describeError, StatusError, wasRefused } from "../../../client/core/index.ts";
 import { IN_A_BACKUP } from "../points.ts";
 
-/** Codes after which the rollback is certainly not made. A full database may have taken it. */
+/**
+ * Codes that prove that the rollback was not applied. The code for a full database is not among
+ * them: the write may have been applied before that error.
+ */
 const REFUSALS: ReadonlySet<number> = new Set([
   CODE.invalidArgument,
   CODE.permissionDenied,

@@ -70,7 +70,10 @@ export async function rollBackFromBackup(
   }
 }
 
-/** The backup is closed again before the question, so that its replay does not wait for a person. */
+/**
+ * Compares the backup with the cluster. The backup is closed before the user is asked to confirm,
+ * so that its replay is not held open during that wait.
+ */
 async function compare(
   { argv, context: ctl }: Invocation<Ctl>,
   source: Source,
@@ -91,8 +94,10 @@ async function compare(
 }
 
 /**
- * Undefined if parts are allowed, and one transaction is refused for its size or for a change in
- * the range. Otherwise a busy key would refuse the last writes of an interrupted rollback for ever.
+ * Writes the rollback as one transaction. With `--in-parts`, resolves to undefined if the
+ * transaction is refused for its size or for a concurrent change in the range. Without that
+ * fallback, a key that changes often would for ever block the last writes of an interrupted
+ * rollback.
  */
 function writeAtOnce(
   source: Source,

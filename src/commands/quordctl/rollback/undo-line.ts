@@ -7,7 +7,10 @@ import {
 import type { RangeFlags } from "../../keys/index.ts";
 import type { Ctl } from "../ctl.ts";
 
-/** The command that undoes the rollback of these keys, which has made `revision`. */
+/**
+ * The command that undoes a rollback of `keys`. `revision` is the revision that the rollback
+ * created.
+ */
 export function undoLine(
   ctl: Ctl,
   keys: readonly string[],

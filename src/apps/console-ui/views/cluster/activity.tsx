@@ -18,7 +18,7 @@ import { formatLatency, formatRate, formatSize } from "./format.ts";
 /** The pause between two measurements, each of which takes a second. */
 const PAUSE_MS = 1000;
 const DEPTHS = [1, 2, 3, 4, 5, 6];
-/** A range counts for its first key, and that of the whole store is the byte 0. */
+/** Activity on a range is attributed to its first key. For the whole store, that is the byte 0. */
 const FIRST_KEY = String.raw`"\x00"`;
 
 export function Activity() {
@@ -112,7 +112,7 @@ function Prefix({ prefix }: { prefix: string }) {
   if (prefix === "") return <span class="muted">All others</span>;
   if (prefix === FIRST_KEY) return <a href={href("/keys")}>From the first key on</a>;
   const text = <Text class="mono" value={prefix} charactersMax={200} />;
-  // In quotes, the text is not the prefix itself.
+  // A quoted prefix contains escapes, so its text cannot be used for a link.
   if (prefix.startsWith('"')) return text;
   return <a href={href("/keys", prefix.endsWith("/") ? { prefix } : { key: prefix })}>{text}</a>;
 }

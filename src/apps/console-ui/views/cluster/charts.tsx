@@ -19,7 +19,7 @@ interface Kind {
   readonly unit: string;
   readonly measure: Measure;
   readonly format: (value: number) => string;
-  /** The least top of the axis, so that noise does not fill the chart. */
+  /** The axis reaches at least this value, so that noise does not fill the chart. */
   readonly topMin: number;
 }
 

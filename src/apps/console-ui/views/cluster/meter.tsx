@@ -1,6 +1,6 @@
 import type { Tone } from "../../parts/badge.tsx";
 
-/** A bar beside a number that says the same. `share` is from 0 to 1. */
+/** A bar that illustrates the number beside it. `share` is from 0 to 1. */
 export function Meter({ share, tone = "accent" }: { share: number; tone?: Tone }) {
   return (
     <svg class={`meter tone-${tone}`} aria-hidden="true">

@@ -1,10 +1,10 @@
-/** From the members' counters to the points of charts. */
+/** Turns the members' counters into the points of charts. */
 import type { Histogram, MemberMetrics } from "../../../console/api/cluster-types.ts";
 
 /** Older samples are dropped. */
 export const WINDOW_MS = 5 * 60_000;
 const SAMPLES_MAX = 200;
-/** A hidden tab takes no samples. No line is drawn across such a pause. */
+/** No line is drawn between samples that are further apart, as when the tab was hidden. */
 const PAUSE_MS = 20_000;
 
 export interface Sample {
@@ -20,7 +20,7 @@ export interface Point {
   readonly value: number | undefined;
 }
 
-/** The value for the time between two samples of one run of a member. */
+/** Computes a chart's value from two samples of a member that has not restarted between them. */
 export type Measure = (
   now: MemberMetrics,
   before: MemberMetrics,
@@ -48,8 +48,8 @@ export function pointsOf(samples: readonly Sample[], id: string, measure: Measur
 }
 
 /**
- * The time within which a `share` of the new observations lie, in seconds; undefined without any.
- * Within a bucket they are taken as evenly spread, as in Prometheus's `histogram_quantile`.
+ * The quantile `share` of the observations between two histograms, in seconds; undefined without
+ * any. Within a bucket they are taken as evenly spread, as in Prometheus's `histogram_quantile`.
  */
 export function quantile(now: Histogram, before: Histogram, share: number): number | undefined {
   const rank = (now.total - before.total) * share;

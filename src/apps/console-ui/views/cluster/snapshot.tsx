@@ -10,7 +10,10 @@ import { useSession } from "../../shell/session.ts";
 import { largestOf } from "./members.tsx";
 import { Meter } from "./meter.tsx";
 
-/** A snapshot is whole blocks, and then their SHA-256. etcd recognizes the checksum by this length. */
+/**
+ * A snapshot consists of whole blocks, followed by their SHA-256. etcd recognizes the checksum by
+ * the remainder of the length.
+ */
 const BLOCK_BYTES = 512;
 const DIGEST_BYTES = 32;
 
@@ -88,8 +91,9 @@ function SnapshotDialog({
 }
 
 /**
- * The console cuts the connection if the checksum fails. A proxy that speaks HTTP/1.0 hides such a
- * cut, so the file's length must also show that the checksum has come.
+ * Downloads a snapshot. The console cuts the connection if the checksum fails. A proxy that speaks
+ * HTTP/1.0 hides such a cut, so the file's length is checked too: it shows whether the checksum has
+ * arrived.
  */
 async function fetchSnapshot(signal: AbortSignal, onBytes: (count: number) => void): Promise<Blob> {
   let count = 0;

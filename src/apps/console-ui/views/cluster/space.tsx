@@ -20,7 +20,7 @@ import { largestOf } from "./members.tsx";
 import { Meter } from "./meter.tsx";
 import { idOf, sumOf, type Tally, withStep } from "./tally.ts";
 
-/** A count stops here, until the person asks for the rest. */
+/** A count pauses at these totals, until the user asks for the rest. */
 const UNASKED = { keys: 20_000, bytes: 64_000_000 };
 const RETRY_MS = 2000;
 
@@ -30,7 +30,7 @@ const spaceOf = (prefix: Uint8Array): string =>
 export function Space({ members }: { members: readonly MemberInfo[] }) {
   const prefix = useRoute().bytes("prefix") ?? EMPTY_BYTES;
   const text = bytesToAnyText(prefix);
-  // A slash alone is no folder here: its rows are those of the top.
+  // The parent "/" is replaced by the top level, which shows the same rows.
   const above = parentOf(prefix);
   const parent = above.length === 1 ? EMPTY_BYTES : above;
   const largest = largestOf(members);
@@ -64,7 +64,7 @@ export function Space({ members }: { members: readonly MemberInfo[] }) {
   );
 }
 
-/** Takes one step after the other. A step that has failed is taken again by `goOn`. */
+/** Counts the space of a prefix, one request after the other. `goOn` retries a failed step. */
 function useCount(prefix: Uint8Array) {
   const [tally, setTally] = useState<Tally>();
   const [mode, setMode] = useState<"unasked" | "asked" | "stopped">("unasked");
@@ -84,7 +84,8 @@ function useCount(prefix: Uint8Array) {
         limit: tally?.next?.limit,
       };
       const answer = await getJson<SpaceStep>("/api/cluster/space", params, abort.signal);
-      // The members get as much rest as they had work.
+      // Pause as long as the step took, so that the count keeps a member busy at most half the
+      // time.
       if (answer.next)
         await new Promise((resolve) => setTimeout(resolve, performance.now() - begun));
       if (!abort.signal.aborted) setTally(withStep(tally, answer, (row) => isLoose(row, prefix)));

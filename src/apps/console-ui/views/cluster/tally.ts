@@ -1,7 +1,7 @@
 /** Adds up the steps of a count of space, in bounded memory. */
 import type { FolderSpace, SpaceStep } from "../../../console/api/cluster-types.ts";
 
-/** Smaller folders count only in the totals. */
+/** Only this many of the largest folders are kept. The others count only in the totals. */
 const FOLDERS_MAX = 50;
 
 export interface Tally {
@@ -19,7 +19,10 @@ export const idOf = ({ key, keyBase64 }: FolderSpace): string => JSON.stringify(
 export const sumOf = (folders: readonly FolderSpace[], field: "keys" | "bytes"): number =>
   folders.reduce((sum, folder) => sum + folder[field], 0);
 
-/** `isLoose` tells the row of the keys that are in no folder, to which any step may add. */
+/**
+ * Adds a step to the tally. `isLoose` identifies the row for keys outside any folder, to which
+ * every step may add.
+ */
 export function withStep(
   tally: Tally | undefined,
   step: SpaceStep,

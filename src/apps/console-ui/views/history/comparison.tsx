@@ -61,7 +61,7 @@ export function Comparison({
 
 interface PointProps extends Shared {
   readonly title: string;
-  /** As the person has named it; undefined for the present. */
+  /** The revision or time as the user has given it; undefined for the present. */
   readonly point: string | undefined;
   readonly revision: number;
 }

@@ -19,7 +19,9 @@ export interface DiffJson {
 }
 
 const PART_KEYS = 50;
-/** A page compares 25,000 keys, and is empty if none differs. */
+/**
+ * The most requests for one part. Each compares 25,000 keys, and is empty if none of them differs.
+ */
 const PART_REQUESTS = 8;
 
 export function diffUrl(
@@ -43,7 +45,7 @@ interface Props {
   readonly row: (difference: DifferenceJson) => ComponentChildren;
 }
 
-/** A page of differences, and on demand those behind it. */
+/** Shows a page of differences, and the following pages on demand. */
 export function Differences({ page: { changes, next }, row }: Props) {
   return (
     <>

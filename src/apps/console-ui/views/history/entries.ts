@@ -31,7 +31,9 @@ export interface Part extends Omit<HistoryJson, "changes"> {
 }
 
 export const PART_CHANGES = 50;
-/** A part ends at the first bound that it reaches, and its `next` goes on. */
+/**
+ * A part ends at the first of these limits that it reaches. Its `next` URL continues from there.
+ */
 const PART = { requests: 20, characters: 4_000_000 };
 
 /** Reads a part of the timeline from `url` on. No transaction is spread over two parts. */
@@ -43,7 +45,7 @@ export async function readPart(
   const entries = entriesOf(changes);
   const last = entries.at(-1);
   if (next === undefined) return { ...facts, entries };
-  // What a compaction has left can be reached only through the cursor.
+  // Changes at or below the compacted revision can be reached only by the cursor, so keep `next`.
   if (last === undefined || last.revision <= facts.compactRevision)
     return { ...facts, entries, next };
   if (entries.length > 1)
@@ -52,7 +54,7 @@ export async function readPart(
   return { ...facts, entries, next: upTo(next, last.revision - 1) };
 }
 
-/** A page may be short or empty although more follow. */
+/** Reads pages until the part is full, since a page may be short or empty although more follow. */
 async function gather(
   url: string,
   get: (url: string) => Promise<HistoryJson>,
@@ -82,7 +84,9 @@ function entriesOf(changes: readonly ChangeJson[]): Entry[] {
   return entries;
 }
 
-/** The query of `next`, from a revision down instead of behind its cursor. */
+/**
+ * Rewrites the URL `next`, so that it continues downwards from `revision` instead of at its cursor.
+ */
 function upTo(next: string, revision: number): string {
   const [path, query = ""] = next.split("?");
   const kept = query.split("&").filter((pair) => !/^(cursor|until)=/.test(pair));

@@ -102,7 +102,7 @@ export function TimelineEntry({ entry, compactRevision, controls }: Props) {
   );
 }
 
-/** What can be done with the state that a revision has left. */
+/** The buttons for the state after a revision: compare it, browse it, or roll back to it. */
 function PointActions({ revision, controls }: { revision: number; controls: Controls }) {
   const { scope, picked, onPick, onRollback } = controls;
   return (

@@ -97,8 +97,8 @@ export function HistoryView() {
 }
 
 /**
- * Whether keys have changed since the list was loaded. The list does not move by itself: a click on
- * Undo would hit another change than the person has read.
+ * Whether keys have changed since the list was loaded. The list does not update by itself, or a
+ * click on Undo could hit a different change than the one that the user has read.
  */
 function useNews(
   scope: Scope,

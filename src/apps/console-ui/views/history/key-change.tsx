@@ -1,4 +1,4 @@
-/** What the timeline, a comparison and a preview all show. */
+/** The display of one key's change, shared by the timeline, comparisons and previews. */
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { Badge } from "../../parts/badge.tsx";
@@ -23,7 +23,7 @@ interface Props {
 }
 
 export function KeyChange({ kind, name, before, after, label = kind, children }: Props) {
-  // `Diff` compares again whenever it gets other arrays.
+  // Memoized, because `Diff` computes the diff again whenever it gets new arrays.
   const [old, now] = useMemo(
     () => [before, after].map((pair) => pair && valueOf(pair)),
     [before, after],
@@ -55,7 +55,7 @@ export function hasSameValue(before: ValueJson | undefined, after: ValueJson | u
   return before.value === after.value && before.valueBase64 === after.valueBase64;
 }
 
-/** A button, and in its place the children once it is pressed. */
+/** A button that is replaced by its children once it is pressed. */
 export function More({ title, children }: { title: string; children: ComponentChildren }) {
   const [isShown, setShown] = useState(false);
   if (isShown) return <>{children}</>;
@@ -76,7 +76,7 @@ export function ScopeName({ scope: { key, prefix } }: { scope: Scope }) {
   );
 }
 
-/** The view Keys as it was at a revision. */
+/** The URL of the Keys view as of a revision. */
 export function treeAt({ key, prefix }: Scope, rev: number): string {
   const path = key ?? prefix;
   return href("/keys", { prefix: path.subarray(0, path.lastIndexOf(0x2f) + 1), key, rev });

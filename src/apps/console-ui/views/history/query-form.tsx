@@ -1,4 +1,4 @@
-/** The fields above the history. They only write the URL. */
+/** The filter fields above the history. They only change the URL. */
 import { Button } from "../../parts/button.tsx";
 import { Field } from "../../parts/field.tsx";
 import { ProblemNotice } from "../../parts/states.tsx";
@@ -100,7 +100,7 @@ function ScopeFields({ scope }: { scope: Scope }) {
   );
 }
 
-/** A time in UTC as the browser's clock shows it; any other point as it is. */
+/** Shows a time in UTC as local time. A revision, or any other text, is shown unchanged. */
 function localTime(point: string): string {
   const date = new Date(point);
   if (!point.endsWith("Z") || Number.isNaN(date.getTime())) return visibleText(point);

@@ -6,7 +6,7 @@ import { href } from "../../shell/bytes.ts";
 import { useSession } from "../../shell/session.ts";
 import type { Scope } from "./scope.ts";
 
-/** What stands in the place of a history that has not come. */
+/** Shown in place of the history while it is loading, or if it could not be loaded. */
 export function Refusal({ load, scope }: { load: Load<unknown>; scope: Scope }) {
   const { server, user } = useSession();
   const { problem } = load;

@@ -1,4 +1,4 @@
-/** A rollback: its preview, the write, and the way back. */
+/** The rollback dialog: its preview, the write, and its undo. */
 import { useState } from "preact/hooks";
 import { bytesToKey } from "../../../../common/base/index.ts";
 import type { RollbackLeases } from "../../../console/api/value-types.ts";
@@ -23,7 +23,7 @@ import type { Scope } from "./scope.ts";
 export interface Rollback {
   readonly scope: Scope;
   readonly to: number;
-  /** The person wants to undo just the revision behind `to`. */
+  /** The user wants to undo only the revision after `to`. */
   readonly isUndo?: true;
 }
 

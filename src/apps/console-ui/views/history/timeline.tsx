@@ -80,7 +80,7 @@ function usePart(url: string) {
 }
 
 interface PartProps {
-  /** The last entry of the parts before. */
+  /** The last entry of the preceding parts. */
   readonly above: Entry | undefined;
   readonly controls: Controls;
 }

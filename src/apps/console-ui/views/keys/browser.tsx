@@ -131,7 +131,7 @@ function Folder({ source }: { source: Source }) {
   );
 }
 
-/** The store finds a beginning at once, but must look at each key for the rest. */
+/** Two searches: a fast one for keys that begin with `q`, and a scan for keys that contain it. */
 function NameResults({ prefix, rev, q }: Scope & { q: Uint8Array }) {
   const beginning = startsWith(q, prefix) ? q : concatBytes([prefix, q]);
   const begins = useListing(folderSource(beginning, rev));
@@ -139,7 +139,7 @@ function NameResults({ prefix, rev, q }: Scope & { q: Uint8Array }) {
   if (isEmpty(begins) && isEmpty(contains)) {
     return <NoMatch title="No key matches" prefix={prefix} />;
   }
-  // The cursor takes the first row that appears, which has to be the first result.
+  // Show nothing until the first group has loaded: the cursor goes to the first row that appears.
   if (begins.load.data === undefined && begins.load.problem === undefined) return <Loading />;
   const groups = Object.entries({ "Begins with": begins, Contains: contains });
   return (
@@ -178,7 +178,10 @@ function NoMatch({ title, prefix }: { title: string; prefix: Uint8Array }) {
 
 const isEmpty = (listing: Listing): boolean => listing.load.data !== undefined && !hasRows(listing);
 
-/** A folder cannot be listed in part, so a user with few rights needs the way to their keys. */
+/**
+ * Shown if a folder may not be listed. The server lists all of a folder or nothing, so a user with
+ * few rights gets links to the keys that they may read.
+ */
 function Denied({ rev }: Pick<Scope, "rev">) {
   const { data, problem } = useLoad((signal) => getJson<Readable>("/api/readable", {}, signal), []);
   const links = data?.ranges.map(({ isPrefix, ...json }) => {

@@ -1,4 +1,4 @@
-/** What changes right now below a prefix. */
+/** A live feed of the changes below a prefix. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { Badge, type Tone } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
@@ -25,10 +25,10 @@ type Line = Omit<Change, "lease"> & {
 
 const NO_LINES: readonly Line[] = [];
 
-/** The component must have the prefix as its key. */
+/** Render it with the prefix as its `key`, so that a new prefix resets its state. */
 export function Feed({ prefix }: { prefix: Uint8Array }) {
   const { server } = useSession();
-  // etcd would have to replay its history for this.
+  // Earlier changes are loaded only from quord: etcd would have to replay its history.
   const earlier = useLoad(
     async (signal) => (server === "quord" ? latestLines({ prefix }, signal) : []),
     [],
@@ -81,8 +81,9 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
 }
 
 /**
- * By revision. Events have no authors, so the history is asked for those of new lines. The others
- * are kept: with large values, a page of the history has only the newest changes.
+ * The authors of the feed's changes, by revision. Watch events have no authors, so the history is
+ * asked for those of new changes. Known authors are kept, since with large values a page of the
+ * history has only the newest changes.
  */
 function useAuthors(prefix: Uint8Array, lines: readonly Line[]): Map<number, string | undefined> {
   const [authors] = useState(() => new Map<number, string | undefined>());

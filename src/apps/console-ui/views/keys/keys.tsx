@@ -89,7 +89,8 @@ function Crumbs({ prefix, rev }: { prefix: Uint8Array; rev: number | undefined }
 
 function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
   const canWrite = !useSession().isReadOnly && !isPast;
-  // The browser's Back button changes the prefix even while a dialog shows the keys of the old one.
+  // A dialog keeps the prefix that it was opened for: the browser's Back button can change the
+  // current prefix while it is open.
   const [opened, setOpened] = useState<{ name: DialogName; prefix: Uint8Array } | undefined>();
   const open = (name: DialogName) => setOpened({ name, prefix });
   const OpenDialog = opened && DIALOGS[opened.name];

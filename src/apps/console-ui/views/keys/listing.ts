@@ -1,4 +1,6 @@
-/** One page of a folder or of a search, kept up to date. The page never holds more of either. */
+/**
+ * One page of a folder or of a search, kept up to date. The browser never holds more than one page.
+ */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { bytesToKey, compareBytes } from "../../../../common/base/index.ts";
 import { type Load, useLoad, useTimer } from "../../shell/api.ts";
@@ -8,7 +10,7 @@ import type { Entry, Page, Source } from "./sources.ts";
 /** A page is read again at most so often, whatever the rate of changes. */
 const RELOAD_MS = 1000;
 const MARK_MS = 4000;
-/** Above this, the oldest marks end early. */
+/** With more highlighted entries than this, the oldest highlights end early. */
 const MARKS_MAX = 2000;
 
 export interface Listing {
@@ -22,7 +24,9 @@ export interface Listing {
   readonly toNext: (() => void) | undefined;
 }
 
-/** The component must have `source.id` as its key. */
+/**
+ * The calling component must have `source.id` as its `key`, so that a new source resets its state.
+ */
 export function useListing(source: Source): Listing {
   const [trail, setTrail] = useState<readonly Uint8Array[]>([]);
   const after = trail.at(-1);
@@ -55,7 +59,9 @@ export function useListing(source: Source): Listing {
 
 const comesOrGoes = ({ type, version }: Change): boolean => type === "delete" || version === 1;
 
-/** Calls `act` at once, or if the last call is younger than `pauseMs`, once at the pause's end. */
+/**
+ * Returns a function that calls `act` at most once in `pauseMs`: at once, or when the pause ends.
+ */
 export function useThrottled(act: () => void, pauseMs: number): () => void {
   const state = useRef({ timer: 0, lastAt: -Infinity }).current;
   useEffect(() => () => clearTimeout(state.timer), []);
@@ -70,7 +76,7 @@ export function useThrottled(act: () => void, pauseMs: number): () => void {
 
 /** A set whose members leave it after `MARK_MS`. */
 function useMarks(): { add(id: string): void; has(id: string): boolean } {
-  // In the order of their times.
+  // When each id was marked, the oldest first.
   const [times] = useState(() => new Map<string, number>());
   const [, render] = useState({});
   const prune = () => {

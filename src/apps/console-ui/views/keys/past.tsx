@@ -1,4 +1,6 @@
-/** The way into the tree as it was, and back. */
+/**
+ * The dialog that opens the tree at a past revision, and the notice that leads back to the present.
+ */
 import { useState } from "preact/hooks";
 import { Button, LinkButton } from "../../parts/button.tsx";
 import { Dialog } from "../../parts/dialog.tsx";

@@ -16,9 +16,9 @@ const INDENTS_MAX = 10;
 const NAME_CHARACTERS_MAX = 200;
 
 interface Place {
-  /** From 1. */
+  /** The depth in the tree, from 1. */
   readonly level: number;
-  /** How many bytes of each key the rows above have shown. */
+  /** How many leading bytes of each key the parent folders already show. */
   readonly from: number;
 }
 
@@ -99,7 +99,7 @@ function KeyRow({ entry, route, level, from, isMarked }: RowProps) {
       </a>
     );
   };
-  // Rows are asked to render four times a second while keys change.
+  // Memoized, because rows are rendered again four times a second while keys change.
   return useMemo(render, [entry.lease, entry.excerpt, route, isMarked]);
 }
 

@@ -5,9 +5,9 @@ import { getJson } from "../../shell/api.ts";
 import { type KeyJson, keyOf, type PairJson, startsWith } from "../../shell/bytes.ts";
 import { SLASH } from "./paths.ts";
 
-/** Each large folder of a page costs a read of the store. */
+/** Pages are small, because each large folder on a page costs a read of the store. */
 const PAGE_ENTRIES = 50;
-/** A search makes so many requests by itself. Then the person decides whether it goes on. */
+/** A search stops after this many requests, until the user asks it to continue. */
 const SEARCH_REQUESTS_MAX = 10;
 
 export interface Entry {
@@ -38,7 +38,10 @@ export interface Source {
   /** Whether changes of keys make the page load again. */
   readonly isLive: boolean;
   read(after: Uint8Array | undefined, signal: AbortSignal): Promise<Page>;
-  /** The entry that shows a key: the same array, the prefix of a folder, or none. */
+  /**
+   * The entry of this source that shows `key`: `key` itself (the same array), the prefix of its
+   * folder, or undefined.
+   */
   entryOf(key: Uint8Array): Uint8Array | undefined;
 }
 

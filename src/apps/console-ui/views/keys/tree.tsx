@@ -1,6 +1,6 @@
 /**
- * The frame of the rows, with the keys of the ARIA pattern "tree view". The focus stays on the
- * frame and a cursor moves, because a row can go at any time.
+ * The container of the rows, with the keyboard controls of the ARIA pattern "tree view". The focus
+ * stays on the container and a cursor moves, because a row can disappear at any time.
  */
 import type { ComponentChildren, RefObject } from "preact";
 import { useLayoutEffect } from "preact/hooks";
@@ -9,7 +9,7 @@ const PAGE_ROWS = 15;
 
 interface Props {
   readonly frame: RefObject<HTMLDivElement | null>;
-  /** Left at the top level, and Backspace, call it. */
+  /** Called for Backspace, and for the left arrow key at the top level. */
   readonly onUp: () => void;
   readonly children: ComponentChildren;
 }
@@ -50,14 +50,17 @@ export function Tree({ frame, onUp, children }: Props) {
 const rowsOf = (frame: HTMLElement) => [...frame.querySelectorAll<HTMLElement>(".tree-row")];
 const cursorOf = (frame: HTMLElement) => frame.querySelector<HTMLElement>("[data-cursor]");
 
-/** After rows have come or gone. Without rows the frame holds a message, and is no tree. */
+/**
+ * Updates the role and the cursor after rows were added or removed. Without rows, the container
+ * holds a message and is not a tree.
+ */
 function settle(frame: HTMLElement): void {
   const first = frame.querySelector<HTMLElement>(".tree-row");
   frame.role = first === null ? "group" : "tree";
   if (first === null) return frame.removeAttribute("aria-activedescendant");
   const chosen = frame.querySelector<HTMLElement>('[aria-selected="true"]');
   const cursor = cursorOf(frame);
-  // The row of a link's key arrives after those of its folders.
+  // After a link to a key, the selected row arrives later than the rows of its folders.
   const isNew = chosen !== null && frame.dataset["chosen"] !== chosen.id;
   frame.dataset["chosen"] = chosen?.id ?? "";
   if (isNew && (cursor === null || document.activeElement !== frame)) move(frame, chosen);

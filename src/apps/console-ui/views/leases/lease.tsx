@@ -94,7 +94,10 @@ function Lease({ lease }: { lease: Timed<LeaseDetails> }) {
   );
 }
 
-/** The keys stand still while the person reads them. The console refuses if they have changed. */
+/**
+ * The list of keys is not refreshed while the user reads it. The server refuses to revoke the lease
+ * if its keys have changed.
+ */
 function RevokeDialog({ id, onClose }: { id: string; onClose: () => void }) {
   const load = useLoad((signal) => getJson<LeaseDetails>("/api/lease", { id }, signal), [id]);
   const { run, isBusy, problem } = useAction(async () => {

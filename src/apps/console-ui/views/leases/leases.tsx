@@ -12,7 +12,9 @@ import { href, navigate, useRoute } from "../../shell/router.ts";
 import { LeasePage } from "./lease.tsx";
 import { type Timed, TimeLeft, useTimed } from "./time-left.tsx";
 
-/** A page costs a call for each lease, and the ids of all. */
+/**
+ * Polled slowly: each page costs a call for all lease ids, and one for each lease that it shows.
+ */
 const POLL_MS = 3000;
 
 export function LeasesView() {

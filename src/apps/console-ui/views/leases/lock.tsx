@@ -107,7 +107,9 @@ function LeaseLink({ id }: { id: string }) {
   );
 }
 
-/** A candidate names itself in its value. The client of a lock has only its lease. */
+/**
+ * An election candidate is named by its value. A lock's key has no value, so its lease is shown.
+ */
 export function ContenderName({
   contender: { value, isValueCut, lease },
 }: {
@@ -137,7 +139,7 @@ export function LeaseLeft({
   );
 }
 
-/** Without the history of the handover, all that is known is when the holder began to wait. */
+/** If the handover is not in the history, only the time when the holder began to wait is known. */
 export function HeldSince({ lock: { heldSinceMs, holder } }: { lock: Lock }) {
   if (heldSinceMs > 0) return <Time value={heldSinceMs} />;
   return (

@@ -9,7 +9,7 @@ import "./leases.css";
 /** An answer with the moment of its arrival, as `Date.now()`. */
 export type Timed<T> = T & { readonly readAt: number };
 
-/** Renewals make no events, so the page has to ask. */
+/** Polls a path, and notes when each answer arrived. Lease renewals cause no watch events. */
 export function useTimed<T>(path: string, params: Params, everyMs: number): Load<Timed<T>> {
   const read = async (signal: AbortSignal) => ({
     ...(await getJson<T>(path, params, signal)),
@@ -18,7 +18,9 @@ export function useTimed<T>(path: string, params: Params, everyMs: number): Load
   return useLastLoaded(usePoll(read, [href(path, params)], everyMs));
 }
 
-/** An owner renews when two thirds are left, so less than one third is a warning. */
+/**
+ * Owners renew when two thirds of the TTL are left, so less than one third is shown as a warning.
+ */
 export function TimeLeft({ lease, readAt }: { lease: LeaseTime; readAt: number }) {
   const { leftSeconds, grantedSeconds } = lease;
   const seconds = Math.max(0, leftSeconds - Math.floor((useNow(1000) - readAt) / 1000));

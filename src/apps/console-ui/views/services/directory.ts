@@ -7,12 +7,17 @@ import { liveState, useLive } from "../../shell/live.ts";
 import { useStore } from "../../shell/store.ts";
 
 const DIRECTORY = textToBytes("services");
-/** The pause between two reads: after a change, without the event stream, and at rest. */
+/**
+ * The pause between two reads: after a change, while there is no event stream, and while the stream
+ * reports no change.
+ */
 const PAUSE_MS = { changed: 300, blind: 2000, resting: 60_000 };
-/** Each read of a large directory costs much, so a pause lasts at least so many times as long. */
+/**
+ * Reading a large directory is expensive, so a pause is at least this many times as long as a read.
+ */
 const PAUSE_PER_READ = 4;
 
-/** Reads about one service or all, and again when their keys change. */
+/** Loads one service or all of them, and loads again when their keys change. */
 export function useDirectory<T>(path: string, params: Params & { name?: string }): Load<T> {
   const [hasChanged, setChanged] = useState(false);
   const part = params.name === undefined ? "/" : `/${params.name}/`;
@@ -25,7 +30,7 @@ export function useDirectory<T>(path: string, params: Params & { name?: string }
     setChanged(false);
     const begun = performance.now();
     const answer = await getJson<T>(path, params, signal);
-    // A read that has waited through an election says nothing of its cost.
+    // The time is capped, since a read that has waited for an election says nothing about its cost.
     readMs.current = Math.min(performance.now() - begun, PAUSE_MS.blind);
     return answer;
   };

@@ -52,13 +52,13 @@ export function ChangeDialog({
   children,
 }: Props) {
   const { user, isTeam } = useSession();
-  // Until the status has come, the careful guess holds.
+  // Until the status is loaded, assume that authentication is on, so that lock-outs are warned of.
   const isEnabled = useAuthStatus().data?.isEnabled ?? true;
   const lockout = lockoutOf(change, { isEnabled, user, isTeam });
   const [isUnderstood, setUnderstood] = useState(false);
   const isReady = !isIncomplete && (lockout === undefined || isUnderstood);
   const make = useAction(async () => {
-    // A change without an answer may have happened, too.
+    // Reload after a failure too: a change whose answer was lost may have been applied.
     await send("POST", "/api/auth", { body: change }).finally(() =>
       changeCount.set(changeCount.value + 1),
     );
@@ -108,7 +108,7 @@ interface OpenerProps {
   readonly children?: ComponentChildren;
 }
 
-/** A button that opens a dialog; nothing in a console that only reads. */
+/** A button that opens a dialog. Renders nothing in a read-only console. */
 export function Opener({ dialog, ...look }: OpenerProps) {
   const [isOpen, setOpen] = useState(false);
   if (useSession().isReadOnly) return null;

@@ -1,4 +1,4 @@
-/** The changes that need fields. */
+/** The dialogs for changes of users and roles that need input. */
 import { useId, useState } from "preact/hooks";
 import type { Access, KeysJson, PageJson, RoleJson } from "../../../console/api/users-types.ts";
 import { Field } from "../../parts/field.tsx";
@@ -10,7 +10,7 @@ import { ACCESS_NAMES, KIND_NAMES } from "./names.tsx";
 
 type Closable = { readonly onClose: () => void };
 
-/** The state of a field, in the form of its attributes. */
+/** The state of an input field, as attributes to spread onto it. */
 export function useField<T extends string = string>(first = "" as T) {
   const [value, setValue] = useState(first);
   return {

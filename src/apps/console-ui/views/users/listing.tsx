@@ -24,7 +24,7 @@ export function SearchField({ label }: { label: string }) {
   );
 }
 
-/** Links to other pages of a list, whose place is in a parameter of the URL. */
+/** Links to other pages of a list. The position in the list is the URL parameter `parameter`. */
 export function Pager({
   page,
   parameter = "skip",
@@ -50,7 +50,7 @@ export function Pager({
   );
 }
 
-/** As `Loaded`, but it leads a denied person to their own rights. */
+/** As `Loaded`, but a user who is denied gets a link to their own rights. */
 export function LoadedIfRoot<T>({
   load,
   children,

@@ -8,7 +8,7 @@ export interface AuthState {
   readonly isTeam: boolean;
 }
 
-/** How a change can shut the person or others out; undefined if it cannot. */
+/** A warning if the change can lock this user or others out; undefined if it cannot. */
 export function lockoutOf(
   change: AuthChange,
   { isEnabled, user, isTeam }: AuthState,

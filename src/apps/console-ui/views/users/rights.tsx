@@ -1,4 +1,4 @@
-/** "What may this user do?" */
+/** The card that shows what a user may read and write. */
 import type { RightJson, UserRightsJson, VerdictJson } from "../../../console/api/users-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Card } from "../../parts/page.tsx";

@@ -20,7 +20,7 @@ export function RolePage({ role }: { role: string }) {
     href("/api/role", { name: role, skip: useRoute().number("skip") }),
   );
   const mayManage = useMayManage();
-  // What is stored for the role root does not count.
+  // The role root may do everything, whatever permissions are stored for it.
   const mayEdit = mayManage && role !== "root";
   const remove = (onClose: () => void) => (
     <ChangeDialog

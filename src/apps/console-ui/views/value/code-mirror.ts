@@ -28,12 +28,12 @@ export interface EditorOptions {
 const LANGUAGES = { json, yaml, text: () => [] };
 
 /**
- * In a shadow root, CodeMirror builds its styles with the CSS object model, which the content
- * policy allows. In the document itself it would add a `style` element.
+ * The editor lives in a shadow root. There CodeMirror builds its styles with the CSS object model,
+ * which the Content Security Policy allows. In the document itself it would add a `style` element.
  */
 export function openEditor(host: HTMLElement, options: EditorOptions): EditorView {
   const root = host.shadowRoot ?? host.attachShadow({ mode: "open" });
-  // Outside the shadow root a key press does not look like typing, and would be a shortcut.
+  // Outside the shadow root, a key press does not look like typing, and would trigger a shortcut.
   root.addEventListener("keydown", keepInside);
   const save = () => (options.onSave(), true);
   return new EditorView({

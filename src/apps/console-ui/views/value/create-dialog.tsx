@@ -37,7 +37,7 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
     setCreated(true);
   });
   useLeaveGuard(text !== "" && !isCreated);
-  // The guard above has to be gone before the page moves to the new key.
+  // Navigate in an effect, once the leave guard above has been removed.
   useLayoutEffect(() => {
     if (!isCreated) return;
     onClose();

@@ -1,6 +1,6 @@
 /**
- * Deletes remove no more than the person has seen: a later put refuses them, unless the
- * person then allows that.
+ * Dialogs that delete no more than the user has seen. After a later put the delete is refused,
+ * unless the user then confirms it.
  */
 import { useState } from "preact/hooks";
 import type { PrefixAnswer, Written } from "../../../console/api/value-types.ts";
@@ -18,7 +18,7 @@ import { usePreviewedWrite } from "./previewed-write.tsx";
 import { deleteKey, readKey, type Stored } from "./stored.ts";
 import { toastWithUndo } from "./undo.ts";
 
-/** For more keys, the person has to type their number. */
+/** To delete more keys than this, the user has to type their number. */
 const CASUAL_KEYS_MAX = 100;
 
 export function DeleteKeyDialog({

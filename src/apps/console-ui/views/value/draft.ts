@@ -1,6 +1,6 @@
 /**
- * A value as the text of an editor, and back. The way back gives the same bytes, so a save changes
- * only what the person has changed.
+ * Converts a value to the text of an editor, and back. The round trip gives the same bytes, so a
+ * save changes only what the user has edited.
  */
 import {
   anyTextToBytes,
@@ -10,8 +10,9 @@ import {
 } from "../../../../common/base/index.ts";
 
 /**
- * In `text`, stray bytes are as in `bytesToAnyText`, and a CR is a character like any other. `crlf`
- * is for values whose lines all end with CRLF: the text has LF there, so new lines get CRLF, too.
+ * In the notation `text`, bytes that are not UTF-8 are kept as by `bytesToAnyText`, and a CR is an
+ * ordinary character. `crlf` is for values whose lines all end with CRLF: the editor's text has LF
+ * instead, and every LF is saved as CRLF, so new lines match the old ones.
  */
 export interface Draft {
   readonly notation: "text" | "crlf" | "hex";
@@ -31,7 +32,7 @@ export function hexDraft(value: Uint8Array): Draft {
   return { notation: "hex", text: lines.map((line) => line.match(/../g)!.join(" ")).join("\n") };
 }
 
-/** Why the draft stands for no bytes, if that is so. */
+/** Why the draft cannot be converted to bytes; undefined if it can. */
 export function problemOf({ notation, text }: Draft): string | undefined {
   if (notation !== "hex") return undefined;
   for (const { 0: word, index } of text.matchAll(/\S+/g)) {
@@ -42,7 +43,7 @@ export function problemOf({ notation, text }: Draft): string | undefined {
   return undefined;
 }
 
-/** The draft must have no problem. */
+/** The bytes of a draft, which must have passed `problemOf`. */
 export function bytesOf({ notation, text }: Draft): Uint8Array {
   if (notation === "hex") return hexToBytes(text.replaceAll(/\s/g, ""));
   return anyTextToBytes(notation === "crlf" ? text.replaceAll("\n", "\r\n") : text);

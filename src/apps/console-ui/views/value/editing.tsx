@@ -16,7 +16,7 @@ import { isOpaque, type Stored } from "./stored.ts";
 import { languageOf } from "./syntax.ts";
 
 export interface Edit {
-  /** What the person has seen, and so may replace. */
+  /** The stored value that the user has seen, and may therefore overwrite. */
   readonly base: Stored;
   readonly draft: Draft;
 }
@@ -132,7 +132,9 @@ function Actions({ problem, hasChanges, onReview, onDone }: ActionsProps) {
   );
 }
 
-/** A key that is put again with the same value, as by a heartbeat, is no news. */
+/**
+ * Whether somebody has changed the key. A put of the same value, as by a heartbeat, does not count.
+ */
 function isNewer(latest: Stored, base: Stored): boolean {
   if (latest.pair === undefined) return base.pair !== undefined;
   return latest.revision > base.revision && !equalBytes(latest.value, base.value);
@@ -194,7 +196,9 @@ function DraftBar({
   );
 }
 
-/** The edit that was open when the session ended. It waits for the same user to sign in again. */
+/**
+ * The edit that was open when the session ended. It is restored if the same user signs in again.
+ */
 let interrupted: { key: Uint8Array; user: string | undefined; edit: Edit } | undefined;
 
 function useRescue(key: Uint8Array, edit: Edit | undefined): void {

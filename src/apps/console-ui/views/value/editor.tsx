@@ -7,7 +7,9 @@ interface Props extends EditorOptions {
   readonly takesFocus?: boolean;
 }
 
-/** A `text` that the editor has not reported itself starts it anew. So does another language. */
+/**
+ * The editor is created anew if the language changes, or if `text` is not what it last reported.
+ */
 export function Editor(props: Props) {
   const { data: code, problem } = useLoad(() => import("./code-mirror.ts"), []);
   const host = useRef<HTMLDivElement>(null);

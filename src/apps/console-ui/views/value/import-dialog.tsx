@@ -20,9 +20,9 @@ const TONES = {
   deleted: "danger",
   unchanged: "neutral",
 } as const;
-/** The console's process takes no longer body. */
+/** The console's process accepts no larger request body. */
 const FILE_BYTES_MAX = 10 * 1024 * 1024;
-/** Of more changes, each diff opens by a click. */
+/** With more changes than this, the diffs start collapsed. */
 const OPEN_CHANGES_MAX = 10;
 
 /** Does what `quordctl import` does, after showing what its `--dry-run` would. */

@@ -10,21 +10,23 @@ export interface TypedKey {
   /** The key as a text, and as bytes. */
   readonly name: string;
   readonly key: Uint8Array;
-  /** Whether the person has typed a key that is not the start. */
+  /** Whether the field holds a key that is not empty, and differs from the initial one. */
   readonly isReady: boolean;
 }
 
-/** The state of a field that begins with `start`. It shows escapes for bytes that it cannot hold. */
+/**
+ * The state of a key field whose initial value is `start`. Invisible bytes are shown as escapes.
+ */
 export function useTypedKey(start: Uint8Array): TypedKey {
   const [typed, setTyped] = useState(visibleText(start));
   let [name, rest] = ["", typed];
-  // The part that was not changed is exact, also if it has a backslash of its own.
+  // The unchanged beginning is taken from `start` itself, so a literal backslash in it stays one.
   for (const character of bytesToAnyText(start)) {
     const shown = visibleText(character);
     if (!rest.startsWith(shown)) break;
     [name, rest] = [name + character, rest.slice(shown.length)];
   }
-  // After the first change, each escape of the start still stands for its bytes.
+  // In the rest, an escape that `start` had is converted back to its bytes.
   for (const character of new Set(bytesToAnyText(start).slice(name.length)))
     rest = rest.replaceAll(visibleText(character), character);
   name += rest;

@@ -1,6 +1,6 @@
 /**
  * CodeMirror takes CR and CRLF for line ends, and writes LF. With these extensions only LF ends a
- * line. A CR stays a character, and one that stands before LF is deleted and passed with it.
+ * line. A CR stays a character; before an LF, the cursor and deletions treat the two as one.
  */
 import { EditorSelection, EditorState, type Extension, type Text } from "@codemirror/state";
 import { Decoration, EditorView } from "@codemirror/view";

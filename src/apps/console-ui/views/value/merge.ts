@@ -6,13 +6,16 @@ const MARKS = { mine: "<<<<<<< yours", between: "=======", theirs: ">>>>>>> thei
 
 export interface Merged {
   readonly value: Uint8Array;
-  /** Places that both have changed. The value has both versions there, between marks as Git's. */
+  /**
+   * The number of places that both sides have changed. `value` has both versions there, between
+   * conflict markers like Git's.
+   */
   readonly overlaps: number;
 }
 
 type Side = "mine" | "theirs";
 
-/** Old lines, and all edits that meet in them. */
+/** A range of old lines, with the edits of both sides that touch it. */
 interface Region extends Record<Side, LineEdit[]> {
   readonly from: number;
   to: number;
@@ -60,7 +63,10 @@ function regionsOf(editsOf: (side: Side) => LineEdit[]): Region[] {
   return regions;
 }
 
-/** Changes of neighboring lines stay apart. Lines that one side inserts there have no sure place. */
+/**
+ * Whether an edit belongs to a region. Changes of neighboring lines are merged separately. An
+ * insertion at the boundary joins the region, since its order would be ambiguous.
+ */
 function meets(region: Region, edit: LineEdit): boolean {
   const inserts = region.from === region.to || edit.from === edit.to;
   return edit.from < region.to || (inserts && edit.from === region.to);

@@ -6,7 +6,7 @@ import { type Action, type Load, type Problem, problemOf, useAction } from "../.
 /** A conflict, or a compaction of the preview's revision. */
 const isOutdated = (status = 0): boolean => status === 409 || status === 410;
 
-/** A write that holds only for its preview. If that is outdated, the person gets a new one. */
+/** A write that is valid only for its preview. If the preview is outdated, it is loaded again. */
 export function usePreviewedWrite(
   preview: Load<unknown>,
   write: () => Promise<void>,

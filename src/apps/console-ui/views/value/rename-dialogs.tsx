@@ -52,7 +52,7 @@ export function RenameKeyDialog({ keyBytes: key, stored, onClose }: Props) {
   );
 }
 
-/** Resolves with the new revision. The page follows the key if it still shows it. */
+/** Resolves with the new revision. If the page still shows the old key, it moves to the new one. */
 async function rename(key: Uint8Array, to: Uint8Array, seen: number): Promise<number> {
   const { revision } = await send<Written>("POST", "/api/rename", { params: { key, to, seen } });
   if (isShown("key", key)) showKey(to);

@@ -1,4 +1,4 @@
-/** What stands between the editor and the store: the review, and a conflict. */
+/** The dialogs before a save: the review of the changes, and the resolution of a conflict. */
 import { useMemo } from "preact/hooks";
 import { bytesToAnyText, equalBytes } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
@@ -14,7 +14,7 @@ import { isOpaque, readKey, type Stored, writeKey } from "./stored.ts";
 import { type Language, syntaxProblem } from "./syntax.ts";
 import { toastWithUndo } from "./undo.ts";
 
-/** For a key that others keep putting with the same value. */
+/** A save is retried if the key was only put again with the same value, as by a heartbeat. */
 const ATTEMPTS_MAX = 3;
 
 interface Sides {
@@ -51,7 +51,7 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
     }
     on.onConflict(seen);
   });
-  // The end of a save closes the editor, and would drop what was typed meanwhile.
+  // No way back while saving: the end of the save closes the editor, and would drop new input.
   const back = () => save.isBusy || on.onClose();
   const footer = (
     <>
@@ -97,7 +97,7 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
 interface ConflictProps extends Sides {
   readonly theirs: Stored;
   readonly onDiscard: () => void;
-  /** Goes on with a value that is to replace theirs. Nothing is saved without another review. */
+  /** Continues with a value that will replace theirs. Nothing is saved without another review. */
   readonly onResolve: (base: Stored, mine: Uint8Array, next: "edit" | "review") => void;
 }
 

@@ -10,7 +10,7 @@ import { folderOf, unlessEmpty } from "../keys/paths.ts";
 export interface Stored extends ValueAnswer {
   /** Empty if the key is missing. */
   readonly value: Uint8Array;
-  /** Of the last change; 0 if the key is missing. */
+  /** The revision of the last change; 0 if the key is missing. */
   readonly revision: number;
 }
 
@@ -35,9 +35,9 @@ export function isOpaque({ value, kubernetes }: Stored): boolean {
 }
 
 /**
- * Keeps the key's lease. Resolves with the new revision, or with undefined if the key is not at the
- * revision `over` any more, where 0 stands for a missing key. Only such a key takes `ttlSeconds`.
- * Rejects with `Problem`.
+ * Writes a key if its last change is still at the revision `over`; 0 means that it must not exist.
+ * Resolves with the new revision, or with undefined if the key has changed. An existing key keeps
+ * its lease, and `ttlSeconds` applies only to a new key. Rejects with `Problem`.
  */
 export function writeKey(
   key: Uint8Array,
@@ -49,7 +49,7 @@ export function writeKey(
   return unlessChanged(send("PUT", "/v1/keys", { params, body, headers: conditionOf(over) }));
 }
 
-/** Resolves like `writeKey`. "any" stands for all revisions of a key that exists. */
+/** Resolves like `writeKey`. With "any", an existing key is deleted whatever its revision. */
 export function deleteKey(key: Uint8Array, over: number | "any"): Promise<number | undefined> {
   return unlessChanged(send("DELETE", "/v1/keys", { params: { key }, headers: conditionOf(over) }));
 }

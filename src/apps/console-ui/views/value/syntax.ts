@@ -1,4 +1,4 @@
-/** What language a value is in, and colors for reading it. The editor has real parsers. */
+/** Detects the language of a value, and colors it for the viewer. The editor uses real parsers. */
 import { isJson } from "../../../../common/base/index.ts";
 
 export type Language = "json" | "yaml" | "text";
@@ -6,7 +6,7 @@ export type Language = "json" | "yaml" | "text";
 const SAMPLE_CHARACTERS = 4096;
 const YAML_NAME = /^(?:- )?["']?[\w./-]+["']?:(?:[ \r]|$)/;
 
-/** `name` is the key. Broken JSON is JSON only if the key says so. */
+/** `name` is the key. Invalid JSON counts as JSON only if the key ends with `.json`. */
 export function languageOf(name: string, text: string): Language {
   if (/\.ya?ml$/i.test(name)) return "yaml";
   if (/\.json$/i.test(name) || isJson(text)) return "json";
@@ -20,13 +20,16 @@ export interface Token {
   readonly text: string;
 }
 
-/** Longer lines stay plain, which bounds the elements of the page. */
+/** Longer lines are not colored, which limits the number of DOM elements. */
 const COLORED_CHARACTERS_MAX = 1000;
-/** Strings, comments and words. None can fail behind its first character, so the time is linear. */
+/**
+ * Strings, comments and words. No pattern can fail after its first character, so matching takes
+ * linear time.
+ */
 const TOKEN = /"(?:[^"\\]|\\.)*"?|(?<=[:-] )'[^']*'?|(?<!\S)#.*|[\w./+-]+/g;
 const LITERAL = /^(?:true|false|null|-?\d[\d.eE+-]*)$/;
 
-/** The tokens together are the line. */
+/** Splits a line into tokens. Joined together, their texts give the line again. */
 export function tokensOf(line: string, language: Language): Token[] {
   if (language === "text" || line.length > COLORED_CHARACTERS_MAX)
     return [{ kind: undefined, text: line }];
@@ -61,7 +64,7 @@ function kindInYaml(text: string, { before, after }: Around): Token["kind"] {
 /** The parser of YAML would hold up the page for seconds with a longer text. */
 export const YAML_CHARACTERS_MAX = 200_000;
 
-/** Why a text is not in its language, if that is so. */
+/** The syntax error in a text; undefined if it has none. */
 export async function syntaxProblem(text: string, language: Language): Promise<string | undefined> {
   if (language === "yaml" && text.length <= YAML_CHARACTERS_MAX)
     return (await import("./yaml.ts")).yamlProblem(text);

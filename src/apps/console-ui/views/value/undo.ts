@@ -4,8 +4,9 @@ import { problemOf, send } from "../../shell/api.ts";
 type Range = { readonly key: Uint8Array } | { readonly prefix: Uint8Array };
 
 /**
- * Reports a write, and offers to roll it back. A later change in the range refuses that. A write
- * without a revision has found its work done: by others, or by an attempt whose answer was lost.
+ * Reports a write, and offers to roll it back. The undo is refused after a later change in the
+ * range. Without a `revision` the write had nothing to do: another client had made the change, or
+ * an attempt whose answer was lost.
  */
 export function toastWithUndo(message: string, range: Range, revision: number | undefined): void {
   if (revision === undefined) return toast("This was done already. History can undo it.");

@@ -16,12 +16,15 @@ import { isOpaque, readKey, type Stored } from "./stored.ts";
 import { Viewer } from "./viewer.tsx";
 import "./value.css";
 
-/** The tab has one stream, for a prefix. Without the right to that, the key is read so often. */
+/**
+ * The tab's single event stream watches a prefix. If the user may not watch it, the key is polled
+ * at this interval.
+ */
 const POLL_MS = 2000;
 
 interface Props {
   readonly keyBytes: Uint8Array;
-  /** Shows the key as it was then, read only. */
+  /** If set, the key is shown as of this revision, read-only. */
   readonly revision?: number | undefined;
 }
 

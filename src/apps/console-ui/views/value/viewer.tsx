@@ -77,7 +77,7 @@ export function Viewer({ name, value, prefersHex }: Props) {
   );
 }
 
-/** The best one first. */
+/** The forms in which a text can be shown, the best one first. */
 function formsOf(text: string, language: Language): Form[] {
   if (language === "yaml") return ["yaml", "text", "hex"];
   if (language === "text" || !isJson(text)) return ["text", "hex"];
@@ -89,7 +89,9 @@ function formsOf(text: string, language: Language): Form[] {
 interface LinesProps {
   readonly text: string;
   readonly language: Language;
-  /** Shows a line feed after the only line: after a password or a number it is often a mistake. */
+  /**
+   * Shows the line feed after a single line, which after a password or a number is often a mistake.
+   */
   readonly showsEnd?: boolean;
 }
 

@@ -7,7 +7,7 @@ export function yamlProblem(text: string): string | undefined {
   return error?.message.split("\n")[0]!.replace(/:$/, "");
 }
 
-/** Keeps the order of members, and long whole numbers. */
+/** Converts JSON to YAML. Keeps the order of fields, and the digits of long integers. */
 export function jsonAsYaml(json: string): string {
   const document = parseDocument(json, {
     intAsBigInt: true,

@@ -8,7 +8,10 @@ import type { ApiRequest } from "../request.ts";
 import { sliceOf } from "./slice.ts";
 
 const PAGE_SIZE = 50;
-/** Answers that are under way at a time. Each has all keys of its lease. */
+/**
+ * The number of calls in flight at a time. It is small, since each answer holds all keys of a
+ * lease.
+ */
 const WINDOW = 8;
 
 type Caller = Pick<ApiRequest, "client" | "context">;
@@ -37,9 +40,9 @@ export async function showLease(request: ApiRequest): Promise<LeaseDetails> {
 }
 
 /**
- * The body has the `id`, and the `keysDigest` of the keys that the person has seen. If the lease
- * has other keys by now, it stays. etcd's API cannot compare and revoke in one step, so a key that
- * joins in the moment between the two calls is deleted, too.
+ * Revokes a lease. The body has the `id`, and the `keysDigest` of the keys that the user has seen.
+ * If the lease has other keys by now, it is not revoked. etcd's API cannot compare and revoke in
+ * one step, so a key that is attached between the two calls is deleted, too.
  */
 export async function revokeLease(request: ApiRequest): Promise<{ deleted: number }> {
   const { id: text, keysDigest } = request.body;
@@ -52,13 +55,13 @@ export async function revokeLease(request: ApiRequest): Promise<{ deleted: numbe
   if (digestOf(keys) !== keysDigest)
     throw new Problem(409, "the keys of the lease have changed, so it was not revoked");
   await request.client.call(lease.revoke, { ID }, request.context).catch((error: unknown) => {
-    // The client repeats a revoke whose answer was lost, and then finds its own work done.
+    // If the answer to a revoke is lost, the client retries, and the lease is already gone.
     if (!(error instanceof StatusError && error.is("leaseNotFound"))) throw error;
   });
   return { deleted: keys.length };
 }
 
-/** In no order. The person must be able to read the keys of all leases. */
+/** The ids of all leases, in no order. The call needs the right to read the keys of all leases. */
 export async function leaseIds({ client, context }: Caller): Promise<BigInt64Array> {
   const { leases } = await client.call(lease.leases, {}, context);
   return BigInt64Array.from(leases, ({ ID }) => ID);
@@ -101,7 +104,10 @@ function digestOf(keys: Uint8Array[]): string {
   return hash.digest("hex");
 }
 
-/** Go prints a negative id with a sign, and others print it as its two's complement. */
+/**
+ * Parses a lease id in hex. Go prints a negative id with a sign, and other programs print its two's
+ * complement, so both are accepted.
+ */
 export function parseId(text: string): bigint | undefined {
   const [, sign, digits] = /^(-?)([0-9a-f]{1,16})$/i.exec(text) ?? [];
   if (digits === undefined) return undefined;

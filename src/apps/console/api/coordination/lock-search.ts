@@ -1,6 +1,7 @@
 /**
- * Finds the names of locks. Nothing marks them but the end of their keys, so the search looks at
- * the keys of all leases if these are few, and otherwise at a stretch of all keys.
+ * Finds the names of locks. A lock can be recognized only by the lease id at the end of its keys.
+ * If there are few leases, the search looks at their keys. Otherwise it scans a limited part of all
+ * keys.
  */
 import { bytesToKey, compareBytes, keyAfter, keyToBytes } from "../../../../common/base/index.ts";
 import { eachInSlices } from "../../../../common/timers/index.ts";
@@ -10,12 +11,12 @@ import { isDenial, leaseIds, parseId, readLeases } from "./leases.ts";
 import type { ApiRequest } from "../request.ts";
 
 const NAMES_MAX = 25;
-/** Each lease costs a call. */
+/** With more leases than this, keys are scanned instead, since each lease costs a call. */
 const LEASES_MAX = 100;
 const STRETCH_KEYS = 20_000;
-/** Keys that look like those of a lock, and are read to be sure. */
+/** How many keys that look like a lock's are read, to confirm that they are. */
 const SUSPECTS_MAX = 100;
-/** The ids that a cluster chooses have the time in them, so they are above this. */
+/** The lease ids that a cluster generates contain the time, so they are above this value. */
 const CHOSEN_ID_MIN = 1n << 32n;
 
 interface Found {
@@ -24,7 +25,7 @@ interface Found {
   readonly next: Uint8Array | undefined;
 }
 
-/** The parts of a key NAME/LEASE. `quord/client` adds `-NUMBER` on a lease that it shares. */
+/** Splits a key NAME/LEASE. `quord/client` appends `-NUMBER` if several locks share a lease. */
 export function contenderIn(key: Uint8Array): { name: Uint8Array; lease: bigint } | undefined {
   const slash = key.lastIndexOf("/".charCodeAt(0));
   const lease = parseId(bytesToKey(key.subarray(slash + 1)).replace(/(?<=.)-\d+$/, ""));
@@ -57,7 +58,10 @@ export async function findLocks(
   return pageOf(keys.sort(compareBytes), undefined);
 }
 
-/** An answer without values has no leases either, so one key of each name is read again. */
+/**
+ * Finds locks by a scan of key names. A keys-only answer lacks the leases, so one key of each
+ * candidate is read again.
+ */
 async function amongKeys(
   { client, context }: ApiRequest,
   prefix: Uint8Array,
@@ -75,14 +79,14 @@ async function amongKeys(
   const all = [...suspects.values()];
   const confirm = async (key: Uint8Array): Promise<Uint8Array[]> => {
     const [pair] = (await client.call(kv.range, { key }, context)).kvs;
-    // A key that has left meanwhile speaks for a busy lock.
+    // A key that was deleted in the meantime suggests a busy lock, so it counts as confirmed.
     return pair === undefined || isContender(pair) ? [key] : [];
   };
   const keys = (await Array.fromAsync(pipelined(all.slice(0, SUSPECTS_MAX), confirm))).flat();
   return pageOf(keys, all[SUSPECTS_MAX] ?? (more ? keyAfter(kvs.at(-1)!.key) : undefined));
 }
 
-/** The first names among keys of locks, which are in their order. */
+/** The first `NAMES_MAX` distinct lock names in `keys`, which must be sorted. */
 function pageOf(keys: readonly Uint8Array[], next: Uint8Array | undefined): Found {
   const names = new Set<string>();
   const done = (rest: Uint8Array | undefined) => ({

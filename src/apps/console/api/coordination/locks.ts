@@ -13,12 +13,15 @@ import type { Contender, Lock, LockAnswer, LocksAnswer } from "../leases-types.t
 import { contenderIn, findLocks, isContender } from "./lock-search.ts";
 import type { ApiRequest } from "../request.ts";
 
-/** The keys of a queue that are shown, with the holder's. */
+/** The most keys of a queue that are shown, including the holder's. */
 const CONTENDERS_MAX = 51;
-/** A member sorts all keys below a name, so a longer queue is taken for a folder. */
+/**
+ * To find the oldest key, a member sorts all keys below the name. A name with more keys than this
+ * is treated as an ordinary folder, not as a lock.
+ */
 const QUEUE_KEYS_MAX = 10_000;
 const VALUE_BYTES_MAX = 120;
-/** The changes in which the moment of a handover is looked for. */
+/** How many recent changes are searched for the moment at which the holder got the lock. */
 const CHANGES_MAX = 200;
 
 /** The keys of a lock, the oldest first. */
@@ -30,7 +33,7 @@ interface Queue {
   readonly count: number;
 }
 
-/** The locks whose names begin with `prefix`, and the leased key of just that name. */
+/** The locks whose names begin with `prefix`, and the key `prefix` itself if it has a lease. */
 export async function listLocks(request: ApiRequest): Promise<LocksAnswer> {
   const [prefix = EMPTY_BYTES, from] = [request.query.bytes("prefix"), request.query.bytes("from")];
   const single = prefix.length > 0 && !from ? await readSingle(request, prefix) : undefined;
@@ -47,7 +50,10 @@ export async function listLocks(request: ApiRequest): Promise<LocksAnswer> {
   return { locks, next: next && keyJson(next) };
 }
 
-/** A name can have a queue and a leased key. The queue is meant, unless `layout` says `single`. */
+/**
+ * One name can have both a queue and a single leased key. The queue is shown, unless `layout` is
+ * `single`.
+ */
 export async function showLock(request: ApiRequest): Promise<LockAnswer> {
   const name = request.query.bytes("name");
   if (!name?.length) throw new Problem(400, "name the lock");
@@ -62,7 +68,10 @@ export async function showLock(request: ApiRequest): Promise<LockAnswer> {
   return single === undefined ? {} : { lock: await describe(request, single) };
 }
 
-/** A lock's users may have no right to the key NAME, and for them it does not exist. */
+/**
+ * Reads a lock that is the single key NAME. Users of a queue may lack the right to read that key,
+ * so a denial counts as "no such key".
+ */
 async function readSingle(
   { client, context }: ApiRequest,
   name: Uint8Array,
@@ -75,7 +84,10 @@ async function readSingle(
   return kvs[0]?.lease ? { name, layout: "single", range, pairs: kvs, count: 1 } : undefined;
 }
 
-/** Every key below the name counts, as it does for clients: a stray one blocks them, too. */
+/**
+ * Reads a lock's queue. Every key below the name counts, as it does for clients, which also wait
+ * for an unrelated key there.
+ */
 async function readQueue(
   { client, context }: ApiRequest,
   name: Uint8Array,
@@ -97,7 +109,7 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
     pairs.map(({ createRevision }) => createRevision),
   );
   const since = { kind: "revision", revision: pairs[0]!.createRevision - 1 } as const;
-  // Without times the changes would tell nothing, and etcd would have to replay them.
+  // The changes are useless without their times, and etcd would have to replay them by a watch.
   const past = timesMs.some((timeMs) => timeMs > 0)
     ? await changesPage(source, { range, since, limit: CHANGES_MAX, prevKv: true })
     : undefined;
@@ -116,7 +128,8 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
     author: authors.get(bytesToKey(pair.key)),
   });
   const [holder, ...waiting] = await Promise.all(pairs.map(contenderOf));
-  // A compaction may have removed the handover, and left the creation of the holder's key.
+  // Changes up to the compacted revision are ignored: a compaction may have removed the handover
+  // but kept the creation of the holder's key, which would give a wrong time.
   const left = past?.changes.filter(({ kv: pair }) => pair!.modRevision > past.compactRevision);
   const heldSinceMs = left?.find((change) => isHandover(change, queue))?.timeMs ?? 0;
   return {
@@ -129,7 +142,10 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
   };
 }
 
-/** The newest such change gave the holder its lock. It may have waited long before that. */
+/**
+ * Whether a change can have passed the lock to the holder. The newest such change did; the holder's
+ * key may be much older.
+ */
 function isHandover(change: api.Change, { layout, pairs: [holder] }: Queue): boolean {
   const { kv: pair, prevKv: before } = change;
   if (isDeletion(change)) return (before?.createRevision ?? Infinity) < holder!.createRevision;

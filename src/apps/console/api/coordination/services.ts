@@ -80,7 +80,10 @@ function summaryOf(name: string, rows: readonly Row[]): ServiceSummary {
   };
 }
 
-/** Failures come first, and among them the services that have nothing left. */
+/**
+ * The sort order of services: those with failing instances first, and among them those without any
+ * passing instance.
+ */
 function rankOf({ counts: { passing, failing, drained, absent } }: ServiceSummary): number {
   if (failing > 0) return passing === 0 ? 0 : 1;
   if (drained > 0) return passing === 0 ? 2 : 3;
@@ -110,7 +113,7 @@ export async function showService(request: ApiRequest): Promise<ServiceAnswer> {
   return { revision, counts: countStates(rows), instances: { ...page, items }, broken };
 }
 
-/** The record of each row. Of two for one address, the one that gets traffic counts. */
+/** The record of each row. If an address has two records, the one that gets traffic counts. */
 async function recordsOf(pairs: readonly api.KeyValue[], rows: readonly Row[]) {
   const byAddress = new Map<string, StoredRecord>();
   await eachInSlices(pairs, (pair) => {
@@ -120,7 +123,10 @@ async function recordsOf(pairs: readonly api.KeyValue[], rows: readonly Row[]) {
   return rows.map(({ address }) => byAddress.get(address));
 }
 
-/** A record gets a new key when it gains or loses traffic, and keeps it when its owner restarts. */
+/**
+ * The record's creation shows when the instance gained or lost traffic: only that gives a record a
+ * new key, and a restart of its owner does not.
+ */
 function detailsOf(row: Row, record: StoredRecord | undefined, createdMs: number): InstanceDetails {
   const { address, health, tags, metadata, reason, drainedSince = "" } = row;
   const { createRevision = 0, lease = 0n } = record?.pair ?? {};

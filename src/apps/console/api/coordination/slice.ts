@@ -1,7 +1,10 @@
 import type { Query } from "../../../../server/http-api/index.ts";
 import type { Slice } from "../services-types.ts";
 
-/** The page of a list that the parameter `offset` names, or the last if the list has shrunk. */
+/**
+ * The page of `all` that starts at the parameter `offset`, or the last page if the list has become
+ * shorter than that.
+ */
 export function sliceOf<T>(
   all: ArrayLike<T>,
   query: Query | undefined,
