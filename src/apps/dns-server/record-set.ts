@@ -13,7 +13,7 @@ export class RecordSet {
   /** The records' data, to detect duplicates. Built on demand, only for a name with named hosts. */
   #data: ReadonlySet<Octets> | undefined;
   /** Starts at random, or every agent would favour the first address after every change. */
-  #turn = Math.floor(Math.random() * 2 ** 24);
+  #rotation = Math.floor(Math.random() * 2 ** 24);
 
   constructor(records: readonly ResourceRecord[]) {
     this.#records = records;
@@ -24,7 +24,7 @@ export class RecordSet {
     const own = this.#records;
     const others = more.length === 0 ? NONE : this.#withoutEqual(more);
     const total = own.length + others.length;
-    const first = this.#turn++;
+    const first = this.#rotation++;
     const answer: ResourceRecord[] = [];
     for (let i = 0; i < Math.min(total, countMax); i++) {
       const at = (first + i) % total;

@@ -89,12 +89,12 @@ class Connection {
       this.#input = Buffer.concat([this.#input, chunk]);
       this.#socket.pause();
       this.#isAnswering = true;
-      this.#turn();
+      this.#answerBatch();
     });
     this.#socket.on("end", () => this.#isAnswering || this.#socket.end());
   }
 
-  readonly #turn = (): void => {
+  readonly #answerBatch = (): void => {
     const socket = this.#socket;
     if (socket.destroyed) return;
     const output = this.#answerSome();
@@ -102,13 +102,13 @@ class Connection {
       this.#onAnswer();
       // The next batch waits until the kernel has taken these bytes, so a slow reader cannot make
       // answers pile up.
-      socket.write(output, () => setImmediate(this.#turn));
+      socket.write(output, () => setImmediate(this.#answerBatch));
       return;
     }
     if (this.#late instanceof Promise) {
       void this.#late.then((response) => {
         this.#late = response;
-        this.#turn();
+        this.#answerBatch();
       });
       return;
     }

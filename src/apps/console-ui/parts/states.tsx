@@ -85,7 +85,7 @@ export function Failure({ problem, needs, onRetry }: FailureProps) {
       </Empty>
     );
   }
-  if (problem.isPassing) {
+  if (problem.isTransient) {
     return (
       <Empty
         icon="unplugged"

@@ -16,7 +16,7 @@ export class Problem extends Error {
   }
 
   /** Whether the console or the cluster is unreachable or busy, so that a retry may succeed. */
-  get isPassing(): boolean {
+  get isTransient(): boolean {
     return [0, 429, 503, 504].includes(this.status);
   }
 
@@ -172,7 +172,7 @@ export function useLoad<T>(load: Loader<T>, dependencies: readonly unknown[]): L
         data = await latest.current(signal);
       } catch (error) {
         problem = problemOf(error);
-        if (!problem.isPassing) data = undefined;
+        if (!problem.isTransient) data = undefined;
       }
       if (signal.aborted) return;
       setState({ subject, ...(data !== undefined && { data }), ...(problem && { problem }) });
@@ -190,7 +190,7 @@ export function useLoad<T>(load: Loader<T>, dependencies: readonly unknown[]): L
     problem,
     isLoading = false,
   } = state.subject === subject ? state : { data: undefined, problem: undefined, isLoading: true };
-  useTimer(reload, problem?.isPassing === true && !isLoading ? RETRY_MS : undefined);
+  useTimer(reload, problem?.isTransient === true && !isLoading ? RETRY_MS : undefined);
   return { data, problem, isLoading, reload };
 }
 

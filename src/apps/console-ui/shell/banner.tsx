@@ -43,6 +43,6 @@ async function probe(stop: AbortSignal): Promise<typeof lost.value> {
   const timeout = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   const read = getJson("/api/cluster/probe", {}, AbortSignal.any([stop, timeout]));
   const problem = await read.then(() => undefined, problemOf);
-  if (problem === undefined || (!problem.isPassing && !timeout.aborted)) return undefined;
+  if (problem === undefined || (!problem.isTransient && !timeout.aborted)) return undefined;
   return problem.status === 0 ? "console" : "cluster";
 }

@@ -5,7 +5,7 @@
  */
 export async function readEvents(
   body: ReadableStream<Uint8Array>,
-  hear: (name: string, data: string) => void,
+  onEvent: (name: string, data: string) => void,
 ): Promise<void> {
   const reader = body.getReader();
   const decoder = new TextDecoder();
@@ -18,7 +18,7 @@ export async function readEvents(
       rest = lines.pop()!;
       for (const line of lines) {
         if (line.startsWith("event: ")) name = line.slice("event: ".length);
-        else if (line.startsWith("data: ")) hear(name, line.slice("data: ".length));
+        else if (line.startsWith("data: ")) onEvent(name, line.slice("data: ".length));
       }
     }
   } finally {

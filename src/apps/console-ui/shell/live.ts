@@ -27,7 +27,7 @@ export interface Batch {
 
 interface Listener {
   readonly prefix: Uint8Array;
-  readonly hear: (batch: Batch) => void;
+  readonly onBatch: (batch: Batch) => void;
 }
 
 /** Changes are delivered to listeners in batches, at most once in this time. */
@@ -44,12 +44,12 @@ let stream: { readonly prefix: string; readonly abort: AbortController } | undef
 let pending: { changes: Change[]; hasGap: boolean } | undefined;
 
 /** Reports the changes of keys that begin with `prefix`. An undefined prefix reports nothing. */
-export function useLive(prefix: Uint8Array | undefined, hear: (batch: Batch) => void): void {
-  const latest = useRef(hear);
-  latest.current = hear;
+export function useLive(prefix: Uint8Array | undefined, onBatch: (batch: Batch) => void): void {
+  const latest = useRef(onBatch);
+  latest.current = onBatch;
   useEffect(() => {
     if (prefix === undefined) return undefined;
-    const listener = { prefix, hear: (batch: Batch) => latest.current(batch) };
+    const listener = { prefix, onBatch: (batch: Batch) => latest.current(batch) };
     listeners.add(listener);
     setTimeout(adjust);
     return () => {
@@ -132,8 +132,8 @@ function batch(): { changes: Change[]; hasGap: boolean } {
 function deliver(): void {
   const { changes: all, hasGap } = pending!;
   pending = undefined;
-  for (const { prefix, hear } of listeners) {
+  for (const { prefix, onBatch } of listeners) {
     const changes = all.filter(({ key }) => startsWith(key, prefix));
-    if (hasGap || changes.length > 0) hear({ changes, hasGap });
+    if (hasGap || changes.length > 0) onBatch({ changes, hasGap });
   }
 }

@@ -38,7 +38,7 @@ test("a guesser gets the burst and one attempt for each interval, also with an o
   for (; now <= 1000; now++) {
     if (guesses.waitMs("guesser") > 0) continue;
     guesses.count("guesser");
-    guesses.pardon("guesser");
+    guesses.refund("guesser");
     guesses.count("guesser");
     wrong++;
   }

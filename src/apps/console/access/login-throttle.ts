@@ -43,7 +43,7 @@ export class LoginThrottle {
    * Takes back one counted attempt that was not a wrong password. Earlier wrong attempts still
    * count.
    */
-  pardon(subject: string): void {
+  refund(subject: string): void {
     this.#add(digestOf(subject), -this.#allowance.intervalMs);
   }
 

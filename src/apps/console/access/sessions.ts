@@ -51,9 +51,9 @@ export class Sessions extends Secrets<Principal> {
     this.sweep();
     const ageOf = (principal: Principal): number =>
       performance.now() - (this.#checkedAt.get(principal) ?? 0);
-    const people = this.values.toSorted((a, b) => ageOf(b) - ageOf(a));
-    const newest = Math.max(...people.map(({ password }) => password?.authRevision ?? 0));
-    for (const [at, principal] of people.entries()) {
+    const principals = this.values.toSorted((a, b) => ageOf(b) - ageOf(a));
+    const newest = Math.max(...principals.map(({ password }) => password?.authRevision ?? 0));
+    for (const [at, principal] of principals.entries()) {
       const isOutdated = (principal.password?.authRevision ?? newest) < newest;
       const isDue = at === 0 || this.#areAllDue || isOutdated || ageOf(principal) >= RECHECK_MS;
       if (isDue && ageOf(principal) >= 0) void this.#recheck(principal);

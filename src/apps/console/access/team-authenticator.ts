@@ -108,8 +108,8 @@ export class TeamAuthenticator implements Authenticator {
       throw new Problem(401, "the name or the password is wrong");
     } finally {
       this.#signingIn--;
-      if (!isWrong) this.#byNetwork.pardon(network);
-      if (!isWrong) this.#byName.pardon(name);
+      if (!isWrong) this.#byNetwork.refund(network);
+      if (!isWrong) this.#byName.refund(name);
     }
   }
 

@@ -28,14 +28,14 @@ export function tlsForClients(flags: ProxyFlags, logger: Logger): Secure | undef
   const { "cert-file": certFile, "key-file": keyFile, "trusted-ca-file": trustedCaFile } = flags;
   const isGiven = certFile + keyFile + trustedCaFile !== "";
   if (!isGiven && !flags["auto-tls"]) return undefined;
-  const wish = {
+  const certificate = {
     folder: resolve(flags["data-dir"], "fixtures", "proxy"),
     urls: [`https://${flags["listen-addr"]}`],
     years: flags["self-signed-cert-validity"],
   };
   const settings = {
     ...TLS_DEFAULTS,
-    ...(isGiven ? { certFile, keyFile } : selfSigned(wish, logger)),
+    ...(isGiven ? { certFile, keyFile } : selfSigned(certificate, logger)),
     ...tlsVersions(flags["tls-min-version"], flags["tls-max-version"]),
     trustedCaFile,
     crlFile: flags["client-crl-file"],

@@ -97,7 +97,7 @@ function useCount(prefix: Uint8Array) {
     setProblem(undefined);
     if (tally !== undefined) setMode("asked");
   };
-  useTimer(() => setProblem(undefined), problem?.isPassing ? RETRY_MS : undefined);
+  useTimer(() => setProblem(undefined), problem?.isTransient ? RETRY_MS : undefined);
   return { tally, problem, isRunning, goOn, stop: () => setMode("stopped") };
 }
 

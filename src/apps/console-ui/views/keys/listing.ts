@@ -34,7 +34,7 @@ export function useListing(source: Source): Listing {
   const last = load.data?.last;
   const reload = useThrottled(load.reload, RELOAD_MS);
   const marks = useMarks();
-  const hear = ({ changes, hasGap }: Batch) => {
+  const onBatch = ({ changes, hasGap }: Batch) => {
     const leases = new Map(load.data?.entries.map(({ id, lease }) => [id, lease]));
     let isStale = hasGap;
     for (const change of changes) {
@@ -47,7 +47,7 @@ export function useListing(source: Source): Listing {
     }
     if (isStale) reload();
   };
-  useLive(source.isLive ? source.prefix : undefined, hear);
+  useLive(source.isLive ? source.prefix : undefined, onBatch);
   return {
     source,
     load,

@@ -11,7 +11,7 @@ const DIRECTORY = textToBytes("services");
  * The pause between two reads: after a change, while there is no event stream, and while the stream
  * reports no change.
  */
-const PAUSE_MS = { changed: 300, blind: 2000, resting: 60_000 };
+const PAUSE_MS = { changed: 300, withoutStream: 2000, idle: 60_000 };
 /**
  * Reading a large directory is expensive, so a pause is at least this many times as long as a read.
  */
@@ -24,14 +24,14 @@ export function useDirectory<T>(path: string, params: Params & { name?: string }
   useLive(DIRECTORY, ({ changes, hasGap }) => {
     if (hasGap || changes.some(({ key }) => bytesToKey(key).includes(part))) setChanged(true);
   });
-  const pause = useStore(liveState) === "live" ? PAUSE_MS.resting : PAUSE_MS.blind;
+  const pause = useStore(liveState) === "live" ? PAUSE_MS.idle : PAUSE_MS.withoutStream;
   const readMs = useRef(0);
   const read = async (signal: AbortSignal) => {
     setChanged(false);
     const begun = performance.now();
     const answer = await getJson<T>(path, params, signal);
     // The time is capped, since a read that has waited for an election says nothing about its cost.
-    readMs.current = Math.min(performance.now() - begun, PAUSE_MS.blind);
+    readMs.current = Math.min(performance.now() - begun, PAUSE_MS.withoutStream);
     return answer;
   };
   const pauseMs = Math.max(hasChanged ? PAUSE_MS.changed : pause, PAUSE_PER_READ * readMs.current);

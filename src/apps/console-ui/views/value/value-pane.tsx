@@ -39,8 +39,8 @@ function Pane({ keyBytes: key, revision }: Props) {
   useLive(revision === undefined ? key : undefined, ({ changes, hasGap }) => {
     if (hasGap || changes.some((change) => equalBytes(change.key, key))) load.reload();
   });
-  const isBlind = useStore(liveState) === "refused" && revision === undefined;
-  useTimer(load.reload, isBlind && load.data !== undefined ? POLL_MS : undefined);
+  const isPolling = useStore(liveState) === "refused" && revision === undefined;
+  useTimer(load.reload, isPolling && load.data !== undefined ? POLL_MS : undefined);
   const [edit, setEdit] = useState<Edit | undefined>(() => takeInterruptedEdit(key, user));
   const [doomed, setDoomed] = useState<Stored | undefined>(undefined);
   const [isRenaming, setRenaming] = useState(false);
