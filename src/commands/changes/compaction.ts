@@ -1,8 +1,8 @@
 import type { Point } from "../../common/points/index.ts";
 
 /**
- * What to say if a compaction may have removed changes that were asked for. `timeOf` tells when the
- * compacted revision was written, or 0.
+ * A note to print if a compaction may have removed changes that were asked for. `timeOf` gives the
+ * time at which the compacted revision was written, or 0 if that is unknown.
  */
 export async function compactionNote(
   since: Point | undefined,

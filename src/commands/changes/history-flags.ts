@@ -21,7 +21,7 @@ export const HISTORY_FLAGS = {
   "keys-only": boolFlag("leave the values out"),
 };
 
-/** A query whose end may still be a time. */
+/** A query for changes, whose end may be a time that is not yet resolved to a revision. */
 export interface HistoryQuery extends Omit<ChangesQuery, "until" | "prevKv"> {
   readonly until: Point | undefined;
   readonly keysOnly: boolean;
@@ -35,7 +35,8 @@ export function historyQuery(
 ): HistoryQuery {
   if (keys.length > 2) badArgs("history command takes a key and a range_end");
   if (flags.limit < 0) badArgs("--limit must not be negative");
-  // An unset variable of the shell must not stand for all times, or for everybody.
+  // An empty flag, as from an unset shell variable, must not silently mean "any time" or "any
+  // user".
   for (const name of ["since", "until", "by"] as const) {
     if (flags[name] === "" && isGiven(name)) badArgs(`--${name} is empty`);
   }

@@ -67,7 +67,7 @@ export class HistoryPrinter {
   }
 }
 
-/** Goes by the version, since the value before may be compacted, or not asked for. */
+/** Decided by the key's version, since the previous value may be compacted or not asked for. */
 function kindOf(change: api.Change): "added" | "changed" | "deleted" {
   if (isDeletion(change)) return "deleted";
   return change.kv!.version === 1 ? "added" : "changed";

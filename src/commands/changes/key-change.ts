@@ -8,7 +8,7 @@ import { valueLines } from "./value-lines.ts";
 
 /** Unchanged lines around each changed one. */
 const CONTEXT_LINES = 3;
-/** Values that differ in more lines are shown whole: the search takes quadratic time. */
+/** Values that differ in more lines are shown whole, since the diff takes quadratic time. */
 const EDITS_MAX = 1000;
 
 export interface ChangeStyle {

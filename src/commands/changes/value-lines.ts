@@ -1,4 +1,4 @@
-/** Values for people. No result contains a character that steers a terminal. */
+/** Formats values for people. No result contains a terminal control character. */
 import { isUtf8 } from "node:buffer";
 import { bytesToText, hexDump, indentJson, isJson, readableText } from "../../common/base/index.ts";
 

@@ -6,7 +6,7 @@ import { ignoredSignals } from "../../common/command-line/index.ts";
 export interface ChildFailure {
   /** Its exit status, 255 when a signal ended it, 1 when it could not be started. */
   readonly status: number;
-  /** In Go's words. */
+  /** The reason, worded as Go would. */
   readonly why: string;
 }
 

@@ -36,7 +36,7 @@ export interface ConnectOptions {
   readonly logger?: string;
   /** The exit status if signing in fails. */
   readonly status?: number;
-  /** Replaces the access by the global flags. */
+  /** Credentials and TLS settings to use instead of those in the global flags. */
   readonly access?: Access;
   /** Writes no log lines about failed calls: the command explains them itself. */
   readonly isQuiet?: boolean;
@@ -73,7 +73,10 @@ export interface Connection {
 export class Ctl {
   readonly io: Io;
   readonly env: NodeJS.ProcessEnv;
-  /** Set by a command whose output is a file, or another program's: no question may stand in it. */
+  /**
+   * Set by a command whose output is a file or another program's, so that no prompt is written to
+   * it.
+   */
   isOutputData = false;
   #lines: LineReader | undefined;
   /** Passwords that the user has typed, by their prompts. */
@@ -115,7 +118,7 @@ export class Ctl {
     this.io.stderr.write(text);
   }
 
-  /** The output for questions: standard error if a program may read standard output. */
+  /** The output for prompts: standard error if a program may be reading standard output. */
   get questions(): Output {
     return this.format === "simple" && !this.isOutputData ? this.io.stdout : this.io.stderr;
   }
@@ -124,7 +127,7 @@ export class Ctl {
     return this.#asked.size > 0;
   }
 
-  /** Standard input by lines. A password and the input behind it are read from the same reader. */
+  /** Standard input by lines. A password and the input after it are read from the same reader. */
   get lines(): LineReader {
     return (this.#lines ??= new LineReader(this.io));
   }

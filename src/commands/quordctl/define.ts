@@ -28,7 +28,7 @@ export function defineSub<F extends Flags = Record<never, never>>(
 
 export { badArgs };
 
-/** Refuses flags that are given as empty texts, as an unset variable of the shell makes them. */
+/** Refuses flags that are given with an empty value, as from an unset shell variable. */
 export function refuseEmpty(ctl: Ctl, flags: Readonly<Record<string, string>>): void {
   for (const [name, value] of Object.entries(flags)) {
     if (value === "" && ctl.given(name)) badArgs(`--${name} is empty`);

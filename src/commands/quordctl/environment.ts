@@ -9,12 +9,13 @@ import { globalFlags } from "./global-flags.ts";
 import { type LogEntry, logLine } from "./log-line.ts";
 
 const PREFIX = "ETCDCTL_";
-/** The command `watch` reads these, which are unknown variables to other commands. */
+/** Only the command `watch` reads these. Other commands report them as unknown variables. */
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 
 /**
- * Sets flags that were not given from the environment. As in etcdctl, a variable beside its flag
- * ends the program, an unknown variable is reported, and a value that cannot be read is ignored.
+ * Sets the flags that were not given from environment variables. As in etcdctl, it is a fatal error
+ * to set both a flag and its variable, an unknown variable is reported, and an invalid value is
+ * ignored.
  */
 export function applyEnvironment(
   flags: FlagSet,

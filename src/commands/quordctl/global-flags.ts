@@ -9,7 +9,9 @@ import {
   stringFlag,
 } from "../../common/command-line/index.ts";
 
-/** The flags of every command. A variable sets the same: `ETCDCTL_DIAL_TIMEOUT`. */
+/**
+ * The flags of every command. Each can also be set by a variable, such as `ETCDCTL_DIAL_TIMEOUT`.
+ */
 export const globalFlags = {
   ...connectionFlags,
   debug: boolFlag("print these flags with their values first"),

@@ -4,7 +4,7 @@ import { argBytes, bytesAsText } from "../../common/command-line/index.ts";
 
 export interface Quoted {
   readonly value: string;
-  /** The index behind the string. */
+  /** The index just after the closing quote. */
   readonly end: number;
 }
 
@@ -48,7 +48,7 @@ export function readQuoted(text: string, at: number): Quoted | undefined {
   return undefined;
 }
 
-/** A number is a byte, a string is text. */
+/** Reads the escape after a backslash. Its value is a number for a byte, and a string for text. */
 function readEscape(
   text: string,
   at: number,

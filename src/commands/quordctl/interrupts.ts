@@ -1,4 +1,4 @@
-/** A signal that aborts at the first SIGINT or SIGTERM. These no longer end the program. */
+/** An `AbortSignal` for the first SIGINT or SIGTERM. From now on, neither ends the program. */
 export function interrupts(): AbortSignal {
   const controller = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"] as const) {

@@ -2,7 +2,7 @@
 export interface LogEntry {
   readonly level: "info" | "warn" | "error" | "fatal";
   readonly logger?: string;
-  /** The place in the Go client that writes this line. */
+  /** The source position in the Go client that would write this line. */
   readonly caller: string;
   readonly msg: string;
   readonly fields?: Readonly<Record<string, unknown>>;

@@ -15,7 +15,7 @@ import { globalFlags } from "./global-flags.ts";
 
 /**
  * `quordctl`: talks to a cluster the way etcdctl does, with its commands, flags, outputs and exit
- * statuses. Returns the exit status; the output may still be on its way.
+ * statuses. Returns the exit status; the output may not be flushed yet.
  */
 export async function main(
   argv: readonly string[],

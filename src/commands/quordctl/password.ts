@@ -19,7 +19,10 @@ export async function scanPassword({ lines }: Ctl): Promise<string> {
   return WORD.exec(await lines.lastOrNext())?.[0] ?? "";
 }
 
-/** Go's blanks are Unicode's. Those of `trim` and `\s` lack U+0085, and include the byte order mark. */
+/**
+ * Go uses Unicode's white space. JavaScript's `trim` and `\s` differ: they lack U+0085, and include
+ * the byte order mark.
+ */
 const WORD = /\P{White_Space}+/u;
 
 function withoutBlanks(text: string): string {

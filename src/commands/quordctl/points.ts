@@ -45,7 +45,7 @@ export async function revisionOf(
   }
 }
 
-/** The refusals of times are sentences for people, which need no gRPC code. */
+/** The text of an error. Errors about times are already sentences, and get no gRPC code. */
 export function reasonOf(error: unknown): string {
   if (error instanceof BeforeHistory) return error.message + IN_A_BACKUP;
   if (error instanceof TimesUnknown || error instanceof FutureRevision) return error.message;

@@ -70,7 +70,7 @@ export class CannedServer {
   }
 }
 
-/** A command line, its exit status, and the text behind `Error: `. */
+/** A command line, its exit status, and the text after `Error: `. */
 export type Refusal = readonly [line: string, status: number, error: string];
 
 /** Asserts that each line fails with its status and error, and prints no other error. */

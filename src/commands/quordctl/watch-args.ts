@@ -9,7 +9,7 @@ export interface WatchArgs {
 }
 
 /**
- * Separates the range from the command to run for each event. `line` is the command line behind the
+ * Separates the range from the command to run for each event. `line` is the command line after the
  * word `watch`; `args` is the same without flags. `fixed` is the range from the environment; if
  * there is one, the line must not name another. Throws `WatchArgsError`.
  */

@@ -54,7 +54,9 @@ export interface Load {
   readonly prefix: Uint8Array;
   readonly keyBytes: number;
   readonly valueBytes: number;
-  /** Resolves when the next write may be sent; with false if there are no more. */
+  /**
+   * Resolves with true when the next write may be sent, or with false if there are no more writes.
+   */
   readonly next: () => Promise<boolean>;
 }
 
@@ -87,7 +89,7 @@ function drawKey({ prefix, keyBytes }: Load): Uint8Array {
 }
 
 /**
- * Limits the rate of writes: `perSecond` turns a second, for `forMs`. Turns that no client was
+ * Limits the rate of writes: `perSecond` slots a second, for `forMs`. Slots that no client was
  * ready to take are lost.
  */
 export class Pace {
@@ -107,7 +109,7 @@ export class Pace {
     return performance.now() - this.#started;
   }
 
-  /** Resolves at the next turn; with false if the time ends before. */
+  /** Resolves with true at the next slot, or with false if the time ends before it. */
   async nextSlot(): Promise<boolean> {
     const now = performance.now();
     const at = Math.max(now, this.#next);

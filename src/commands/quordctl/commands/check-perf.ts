@@ -16,7 +16,9 @@ const DURATION_MS = 60_000;
 const CLEANUP_MS = 30_000;
 const KEY_BYTES = 256;
 const VALUE_BYTES = 1024;
-/** The limits for a pass: the reached share of the rate, and times in seconds. */
+/**
+ * The limits for a pass: the share of the target rate that must be reached, and times in seconds.
+ */
 const SHARE_MIN = 0.9;
 const SLOWEST_MAX = 0.5;
 const DEVIATION_MAX = 0.1;

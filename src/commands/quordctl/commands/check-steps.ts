@@ -4,7 +4,7 @@ import { type Client, Deadline, kv, maintenance, prefixEnd } from "../../../clie
 import type { Ctl } from "../ctl.ts";
 import { callOrExit } from "../define.ts";
 
-/** Steps of both checks before and after they write. */
+/** The steps that `check perf` and `check datascale` share, before and after their writes. */
 
 const COMPACT_MS = 30_000;
 const DEFRAG_MS = 30_000;

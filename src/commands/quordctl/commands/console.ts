@@ -63,7 +63,7 @@ quordctl console --listen=127.0.0.1:8080 --external-url=https://example.com/db/`
 
 type TeamFlags = Readonly<Record<"listen-cert" | "listen-key" | "external-url", string>>;
 
-/** Undefined if the console is the operator's own. */
+/** The options of a team's console; undefined if the console is only for the operator. */
 function teamOf(ctl: Ctl, flags: TeamFlags) {
   const { "listen-cert": certFile, "listen-key": keyFile, "external-url": url } = flags;
   ctl.configure();
@@ -83,7 +83,10 @@ async function printLinks(ctl: Ctl, running: RunningConsole): Promise<void> {
   while ((await ctl.lines.next()) !== undefined) ctl.out(`${running.newLink()}\n`);
 }
 
-/** A job in the background is suspended when it reads its terminal. Only Linux tells. */
+/**
+ * Whether this is a background job, which would be suspended if it read its terminal. It can be
+ * detected only on Linux.
+ */
 function isInBackground(): boolean {
   if (!isatty(0) || !existsSync("/proc/self/stat")) return false;
   const fields = readFileSync("/proc/self/stat", "latin1").split(") ").at(-1)!.split(" ");

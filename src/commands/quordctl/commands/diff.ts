@@ -56,7 +56,7 @@ quordctl diff 1.. app/ --prefix --keys-only`,
   },
 });
 
-/** Reads `5..9`, `5..` or `10:05..10:07:30.5`: no point has two dots in a row. Throws `Exit`. */
+/** Reads `5..9`, `5..` or `10:05..10:07:30.5`. No revision or time contains `..`. Throws `Exit`. */
 function parsePoints(text: string): [from: Point, to: Point | undefined] {
   const [from, to, ...more] = text.split("..");
   if (!from || to === undefined || more.length > 0) {

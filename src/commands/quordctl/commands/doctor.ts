@@ -3,7 +3,7 @@ import { Exit, type Page, wrap } from "../../../common/command-line/index.ts";
 import { type Diagnosis, diagnose, examine, Survey } from "../../../client/doctor/index.ts";
 import { badArgs, define } from "../define.ts";
 
-/** As monitoring systems expect them of a check. */
+/** The exit statuses that monitoring systems expect of a check. */
 const STATUS = { healthy: 0, warning: 1, critical: 2, unknown: 3 } as const;
 
 const COLUMNS = 80;
@@ -30,7 +30,7 @@ quordctl doctor --write-out=json`,
     const patienceMs = ctl.flags["command-timeout"];
     const look = () => examine(new Survey(client, { patienceMs, tls }), { tls });
     let examination = await look();
-    // A load balancer may have given the connection to the one member that is down.
+    // Try once more: a load balancer may have sent the connection to the one member that is down.
     const isSilent = examination.failedEndpoints.every(({ error }) => error.kind === "down");
     if (examination.members.length === 0 && isSilent) examination = await look();
     const diagnosis = diagnose(examination);

@@ -53,7 +53,7 @@ async function checkHealth(ctl: Ctl, endpoint: string): Promise<Health> {
   try {
     await client.call(kv.range, { key: Buffer.from("health") }, { deadline });
   } catch (error) {
-    // A refusal is an answer, too: the cluster has a quorum.
+    // "Permission denied" counts as healthy: it shows that the cluster has a quorum.
     const reason = describeError(error, deadline);
     if (reason !== fail("permissionDenied").message) failure = reason;
   }

@@ -73,7 +73,10 @@ quordctl export shop/ --format env`,
   },
 });
 
-/** A file of `shop/` has no place for the key `shop`, which `export shop` seems to ask for. */
+/**
+ * `export shop` exports the folder `shop/`, whose file cannot hold the key `shop` itself. If that
+ * key exists, the export is refused instead of silently leaving it out.
+ */
 async function refuseKeyOutside(
   read: Read,
   { key, folder, revision }: { key: Uint8Array; folder: Uint8Array; revision: number },

@@ -14,12 +14,13 @@ export const allowFlag = stringsFlag(
 
 export const keepCaseFlag = boolFlag("keep the case of keys in the names of variables");
 
-/** A warning lists so many names. */
+/** A warning lists at most this many names. */
 const NAMES_SHOWN_MAX = 10;
 
 /**
- * Keys whose variable may surprise their writer. Capitals beside small letters are a spelling that
- * somebody has chosen, while `db/port` is the usual way to write `DB_PORT`.
+ * The keys whose variable name may surprise the user: those in mixed case, a spelling that somebody
+ * has chosen, whereas `db/port` is the usual way to write `DB_PORT`. With `keepsCase`, those with a
+ * dot or a dash.
  */
 export function respelledKeys(variables: readonly Variable[], { keepsCase }: Naming): string[] {
   const keys = variables.map(({ entry }) => bytesToAnyText(entry.name));
@@ -28,7 +29,7 @@ export function respelledKeys(variables: readonly Variable[], { keepsCase }: Nam
   );
 }
 
-/** Says which variables these names become, where that is another name. They are ASCII. */
+/** Warns of each name whose variable is spelled differently. The names are ASCII. */
 export function warnOfNewNames(ctl: Ctl, names: readonly string[], naming: Naming = {}): void {
   const changed = names.filter((name) => variableName(name, naming) !== name);
   if (changed.length === 0) return;
@@ -44,7 +45,7 @@ export function folderOf(prefix: string): Uint8Array {
   return argBytes(folderPrefix(prefix));
 }
 
-/** The words before an error about one of the folder's keys. */
+/** The beginning of an error message about one of the folder's keys. */
 export const below = (folder: Uint8Array): string => `below ${quoteBytes(folder)},`;
 
 /** Reads `--format`. Throws `Exit`. */

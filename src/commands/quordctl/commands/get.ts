@@ -92,7 +92,7 @@ async function revisionFinder({ at, rev }: { at: string; rev: number }) {
   return (ctl: Ctl, client: Client) => revisionOf(ctl, client, point);
 }
 
-/** Only for `--at`: the errors of `--rev` are those of etcdctl. */
+/** Adds advice to an error of `--at`. The errors of `--rev` must stay as etcdctl prints them. */
 async function addHint(error: unknown, { revision }: Init<api.RangeRequest>): Promise<never> {
   if (!(error instanceof Exit)) throw error;
   if (error.message === fail("futureRev").message) {

@@ -79,7 +79,7 @@ async function readEntries(
 ): Promise<Entry[]> {
   const name = file === "-" ? "standard input" : readableText(file);
   const format = flag === "" ? formatOfName(basename(file)) : formatOf(flag);
-  // Files of TOML or Java's properties would pass for .env, and be misread.
+  // An unknown extension is refused: TOML or Java properties would be misread as .env.
   if (format === undefined && extname(file) !== "")
     badArgs(`the name ${name} shows no format: add --format with json, yaml or env`);
   const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
@@ -88,7 +88,10 @@ async function readEntries(
   return entries;
 }
 
-/** An unset variable of the shell makes an empty prefix, and a failed command an empty file. */
+/**
+ * Refuses a `--prune` that looks like an accident: an empty prefix from an unset shell variable, or
+ * an empty file from a failed command.
+ */
 function refuseWiping(prefix: string, entries: readonly Entry[]): void {
   const advice = "add --force if that is meant";
   if (entries.length === 0)

@@ -4,7 +4,7 @@ import { type Client, kv, pagesOf, prefixRange } from "../../../client/core/inde
 import { WatchClient } from "../../../client/recipes/index.ts";
 
 const PAGE_KEYS = 1000;
-/** Read to learn the revision of the store, for which any key will do. */
+/** A key that is read only to learn the store's revision; any key would do. */
 const ANY_KEY = textToBytes("foo");
 
 type Operation = Init<api.RequestOp>;

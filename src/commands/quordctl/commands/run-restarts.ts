@@ -7,7 +7,7 @@ import type { Ctl } from "../ctl.ts";
 import type { Launch } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 
-/** The pause before keys are read again that could not be read or used. */
+/** The pause before the next read, after the keys could not be read or used. */
 const RETRY_MS = 1000;
 
 interface Restarts {
@@ -20,7 +20,10 @@ interface Restarts {
   readonly stopMs: number;
 }
 
-/** Resolves with the status of the first program that ends by itself, or by the caller's signal. */
+/**
+ * Runs the program, and restarts it when its variables change. Resolves with its exit status once
+ * it ends by itself, or after a signal to quordctl.
+ */
 export async function runWithRestarts(restarts: Restarts, first: Launch): Promise<number> {
   const supervisor = await Supervisor.start({ hasOwnGroup: true });
   const changes = new Changes(restarts);
@@ -50,7 +53,7 @@ class Changes {
       void new RangeFollower(client, prefixRange(folder), {
         signal: client.closed,
         limits: () => ({ deadline: Deadline.in(ctl.flags["command-timeout"]) }),
-        // `after` reads all folders at one revision, so each event only has to wake it.
+        // `after` reads all folders at one revision, so an event only has to wake that method.
         list: async () => (this.#doubt.resolve(), 0),
         apply: async () => this.#doubt.resolve(),
         onStale: () => {},
@@ -59,7 +62,10 @@ class Changes {
     }
   }
 
-  /** Resolves with the next good state that differs. A bad state, or an outage, is only reported. */
+  /**
+   * Resolves with the next valid launch whose variables differ from those of `running`. Invalid
+   * keys and outages are only reported.
+   */
   async after(running: Launch): Promise<Launch> {
     const { client, prepare, withinMs } = this.#restarts;
     while (!client.isClosed) {

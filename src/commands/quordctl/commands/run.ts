@@ -89,7 +89,10 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
   },
 });
 
-/** All folders are read at one revision. `unused` are those that set nothing. Throws `Exit`. */
+/**
+ * Reads all folders at one revision. `unused` lists the folders that set no variable. Throws
+ * `Exit`.
+ */
 async function readVariables(
   read: Read,
   folders: readonly Uint8Array[],

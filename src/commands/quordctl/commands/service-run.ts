@@ -51,7 +51,7 @@ quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
   },
 });
 
-/** An address as typed, where `:port` stands for that port of this machine. */
+/** Completes an address: `:port` stands for that port of this machine. */
 export function completed(address: string): string {
   try {
     return withDefaultHost(address);

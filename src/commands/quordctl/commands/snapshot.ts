@@ -76,7 +76,7 @@ class Download {
   async saveTo(path: string): Promise<string> {
     const partPath = `${path}.part`;
     const found = await stat(path).catch(() => undefined);
-    // etcdctl, run as root, replaces even /dev/null by its file.
+    // Devices are refused. etcdctl, run as root, would replace even /dev/null by its file.
     if (found !== undefined && !found.isFile() && !found.isDirectory()) {
       refuse(`could not open ${path} (it is a device or a socket, and would be replaced)`);
     }
@@ -113,7 +113,7 @@ class Download {
     const endpoint = this.#endpoint;
     this.#log({ caller: SAVE(96), msg: "fetching snapshot", fields: { endpoint } });
     const bytes = await this.#copy(stream, first, file);
-    // The file ends with a digest of 32 bytes; all before it has whole sectors.
+    // The file consists of whole sectors, followed by a digest of 32 bytes.
     if (bytes % SECTOR_BYTES !== SHA256_BYTES) {
       refuse(`sha256 checksum not found [bytes: ${bytes}]`);
     }
@@ -201,11 +201,11 @@ class Download {
 
 const OPENED = "opened snapshot stream; downloading";
 
-/** The places in etcd's client that write these lines. */
+/** The source positions that etcd's client prints as `caller` in these log lines. */
 const SAVE = (line: number) => `snapshot/v3_snapshot.go:${line}`;
 const CLIENT = (line: number) => `v3@v3.7.3/maintenance.go:${line}`;
 
-/** A command that etcdctl had up to 3.5, and that is quordutl's now. */
+/** A command that etcdctl had up to 3.5. It runs quordutl's command of the same name. */
 function borrowed(name: string, exported: "restore" | "statusOf35", short: string): Command<Ctl> {
   const command = lazy<Ctl>(name, short, async () => {
     const { [exported]: lent, globalFlags, Utl } = await import("../../quordutl/index.ts");

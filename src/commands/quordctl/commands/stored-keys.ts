@@ -6,7 +6,7 @@ import type { Read } from "../../../client/history/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { callOrExit, commandDeadline } from "../define.ts";
 
-/** Each read has its own `--command-timeout`. It throws `Exit`, which names what is at fault. */
+/** A reader that gives each read its own `--command-timeout`. A failed read throws `Exit`. */
 export function reader(ctl: Ctl, client: Client): Read {
   return async (request) =>
     callOrExit(client, kv.range, request, {
@@ -20,7 +20,8 @@ function describe(request: Init<api.RangeRequest>, reason: string, { message }: 
   if (reason === fail("compacted").message) return unread;
   if (reason === fail("futureRev").message)
     return `${unread}; ${numberHint(Number(request.revision))}`;
-  // Most of these commands print no log lines, which would tell why no member was reached.
+  // Most of these commands print no log lines, so the error itself must say why no member was
+  // reached.
   const refusal = message.split('connection error: desc = "')[1]?.slice(0, -1);
   return refusal === undefined || reason.includes(refusal) ? reason : `${reason}: ${refusal}`;
 }

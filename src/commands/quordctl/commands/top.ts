@@ -14,7 +14,9 @@ import { Screen } from "../top/screen.ts";
 
 const INTERVAL_MS_MIN = 100;
 const DEPTH_MAX = 16;
-/** A silent member holds up a report for so long, unless `--command-timeout` is given. */
+/**
+ * The longest time for which a silent member delays a report, unless `--command-timeout` is given.
+ */
 const MEMBER_TIMEOUT_MS = 2000;
 /** The height of a report that is printed as text. */
 const PRINTED_LINES = 60;

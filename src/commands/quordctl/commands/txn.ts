@@ -168,7 +168,7 @@ function txnFields(lines: AnswerLines, answer: api.TxnResponse): void {
   }
 }
 
-/** As in etcd's client, each answer is a member of an object `Response`. */
+/** As in etcd's client, each answer is wrapped in an object with the field `Response`. */
 function txnJson(answer: api.TxnResponse): unknown {
   const { header, succeeded, responses } = answer;
   return {

@@ -3,7 +3,7 @@ import type { api } from "../../../wire/proto/index.ts";
 /** Bounds that differ by less than this share of the age are shown as one approximate age. */
 const CLOSE_SHARE = 0.1;
 
-/** The age of a revision, no more exactly than the member's spans give it. */
+/** The age of a revision, shown no more precisely than the member's `spans` allow. */
 export function ageText(revision: number, spans: readonly api.RevisionSpan[]): string {
   const span = spans.find(({ lastRevision }) => lastRevision >= revision);
   if (span === undefined) return "age unknown";

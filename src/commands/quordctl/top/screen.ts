@@ -2,7 +2,10 @@ import type { ReadStream } from "node:tty";
 import { columnsOf, type Io } from "../../../common/command-line/index.ts";
 import type { Line } from "./layout.ts";
 
-/** Switches to the alternate screen, hides the cursor and stops the wrapping of lines; and back. */
+/**
+ * `ENTER` switches to the alternate screen, hides the cursor and turns off line wrapping. `LEAVE`
+ * undoes that.
+ */
 const ENTER = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 const HOME = "\x1b[H";
@@ -77,7 +80,9 @@ export class Screen {
     else this.#options.onKey(key);
   }
 
-  /** A terminal in raw mode does not stop the job itself. `kill` returns when the job continues. */
+  /**
+   * Handles Ctrl-Z, which a terminal in raw mode does not. `kill` returns when the job continues.
+   */
   #suspend(): void {
     this.close();
     process.kill(0, "SIGTSTP");

@@ -1,7 +1,7 @@
 import { Notice } from "../../parts/states.tsx";
 import { ChangeDialog, Opener, useAuthStatus } from "./change-dialog.tsx";
 
-/** Says whether authentication is on. `hasSwitch` adds the button that turns it. */
+/** Says whether authentication is on. `hasSwitch` adds the button that turns it on or off. */
 export function AuthNotice({ hasSwitch = false }: { hasSwitch?: boolean }) {
   const isEnabled = useAuthStatus().data?.isEnabled;
   if (isEnabled === undefined || (isEnabled && !hasSwitch)) return null;
