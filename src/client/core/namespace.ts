@@ -30,7 +30,7 @@ const BYTE_NANOSECONDS = 0.5;
 
 /** The services whose keys get the prefix. Auth is not among them: permissions name whole keys. */
 const SERVICES = /^\/(etcdserverpb\.(KV|Watch|Lease)|quordpb\.History)\//;
-/** In those services, every field of bytes holds a key, except the fields with these names. */
+/** In the `SERVICES`, every field of bytes holds a key, except the fields with these names. */
 const NOT_KEYS = new Set(["value", "cursor"]);
 
 /** Returns the new value of a field with a key; undefined drops the field. */

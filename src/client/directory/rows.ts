@@ -8,7 +8,7 @@ export const STATES: readonly State[] = ["passing", "failing", "drained", "absen
 
 export interface Row extends Omit<Instance, "health"> {
   readonly health: State;
-  /** As in `Drain`; undefined if the address is not drained. */
+  /** When the drain began, in RFC 3339; undefined if the address is not drained. */
   readonly drainedSince: string | undefined;
 }
 

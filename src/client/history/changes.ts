@@ -27,7 +27,7 @@ export interface ChangesQuery {
 export interface ChangesPage {
   /** Newest first. A page may be short or empty, although more follow. */
   readonly changes: readonly api.Change[];
-  /** For the next page; undefined on the last. */
+  /** The cursor for the next page; undefined on the last page. */
   readonly cursor: string | undefined;
   /**
    * The revision of the last compaction. Of the changes up to it, only those that wrote a key's

@@ -29,7 +29,10 @@ export interface RollbackPlan {
   /** The header of the cluster's first answer. The plan has seen all changes up to its revision. */
   readonly header: api.ResponseHeader;
   readonly tally: RollbackTally;
-  /** The keys of the range in the cluster; undefined if no transaction can guard so many. */
+  /**
+   * The keys of the range in the cluster; undefined if there are too many for one transaction to
+   * check.
+   */
   readonly present: readonly Uint8Array[] | undefined;
   /** The writes in key order, with values. */
   readonly writes: () => AsyncGenerator<KeyChange, void>;

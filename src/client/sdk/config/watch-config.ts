@@ -126,7 +126,8 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     const { timeoutMs } = this.#options;
     await this.#loadCache().catch((error) => this.report(error));
     void this.follow(this.isCached ? undefined : timeoutMs, (error) => this.#fail(error, 0));
-    // Without a cache the first read fails by itself, and its error names the cause.
+    // Without a cache this wait needs no timeout: the first read has one, and its error names the
+    // cause.
     const limits = {
       signal: this.life.signal,
       timeoutMs: this.isCached ? (timeoutMs ?? START_WITH_CACHE_MS) : Infinity,
