@@ -40,7 +40,9 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** Bytewise order: negative, zero or positive, a prefix before the longer one. */
+/**
+ * Compares bytewise, and returns a negative number, zero or a positive one. A prefix sorts first.
+ */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return compareRegions(a, 0, a.length, b, 0, b.length);
 }
@@ -174,7 +176,7 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return next;
 }
 
-/** The lowest bytes above everything that begins with `prefix`; undefined when there are none. */
+/** The lowest key above all keys that begin with `prefix`; undefined if there is no such key. */
 export function endOfPrefix(prefix: Uint8Array): Uint8Array | undefined {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
   if (last < 0) return undefined;

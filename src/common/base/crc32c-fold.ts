@@ -51,8 +51,8 @@ export class CrcFolder {
   }
 
   /**
-   * Afterwards `rest`, summed from a register of 0, gives the same register as `message` summed from
-   * `register`. The message has between REST_BYTES + 4 and FOLD_BYTES_MAX bytes.
+   * Folds `message` into `rest`. The checksum of `rest` from a register of 0 equals the checksum of
+   * `message` from `register`. The message has between REST_BYTES + 4 and FOLD_BYTES_MAX bytes.
    */
   fold(register: number, message: Uint8Array): void {
     const memory = this.#memory;

@@ -30,7 +30,7 @@ test("crc32c agrees with the definition around each length at which its way chan
     [0xdeadbeef, 3],
   ] as const) {
     const sums = prefixSums(previous, bytes.subarray(start));
-    // From long to short, so that each input finds the remains of a longer one in the memory.
+    // Go from long to short, so that the memory holds the remains of a longer input each time.
     for (let length = sums.length - 1; length >= 0; length--) {
       if ((length + 40) % FOLD_BYTES_MAX > 1500) continue;
       assert.equal(crc32c(previous, bytes, start, start + length), sums[length], `${length}`);

@@ -6,7 +6,7 @@ import { toEnd } from "./testkit.ts";
 
 const DEPTH = 50_000;
 
-/** Counts its levels on the way back from `bottom`. */
+/** Recurses `left` levels deep, runs `bottom`, and counts the levels on the way back. */
 function* descend(left: number, bottom: Slices<void>, ended: number[] = []): Slices<number> {
   try {
     if (left > 0) return 1 + (yield* deeper(descend(left - 1, bottom, ended)));

@@ -5,7 +5,7 @@ interface Level {
   result?: unknown;
 }
 
-/** The levels of the recursion whose step runs at this moment, the outermost first. */
+/** The levels of the recursion that is running right now, the outermost first. */
 let running: Level[] | undefined;
 
 /**

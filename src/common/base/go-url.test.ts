@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { urlProblem } from "./go-url.ts";
 
-// As etcdctl 3.7.3, built with Go 1.26, answers them.
+// The expected texts are those of etcdctl 3.7.3, built with Go 1.26.
 const form = (url: string) => `URL address does not have the form "host:port": ${url}`;
 const scheme = (url: string) => `URL scheme must be http, https, unix, or unixs: ${url}`;
 const parse = (url: string, why: string) => `parse ${JSON.stringify(url)}: ${why}`;

@@ -13,7 +13,7 @@ export class SpareMemory {
   bytesMax = 4 * 1024 * 1024;
   /** For tests: overwrites each buffer that is given back, so that a use after that is noticed. */
   spoils = false;
-  /** By their length, which is a power of two. */
+  /** The spare buffers by their length, which is a power of two. */
   readonly #spare = new Map<number, ArrayBufferLike[]>();
   readonly #taken = new WeakSet<ArrayBufferLike>();
   #bytes = 0;

@@ -102,7 +102,7 @@ export function networkErrorText(error: SystemError): string {
   return `${where}${GO_CALLS[syscall] ?? syscall}: ${errnoText(error)}`;
 }
 
-/** For a name that no server could resolve. */
+/** Go's text for a name that no DNS server could resolve. */
 const SERVER = "server misbehaving";
 
 /** The network and the address. */

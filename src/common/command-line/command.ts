@@ -2,7 +2,7 @@ import { systemErrorText } from "../base/index.ts";
 import { FlagSet, type Flags, type FlagValues, UsageError } from "./flags.ts";
 import { type HelpStyle, helpText, usageText } from "./usage.ts";
 
-/** The arguments and the surroundings of one call of a command. */
+/** The arguments and the context of one call of a command. */
 export interface Invocation<C> {
   readonly args: readonly string[];
   readonly context: C;
@@ -163,7 +163,7 @@ function showHelp<C>(program: Program<C>, path: Path<C>): number {
   return EXIT.ok;
 }
 
-/** The command `help`, which explains the command that the arguments name. */
+/** The command `help`, which explains the command that its arguments name. */
 export function helpCommand<C>(program: () => Program<C>, group?: string): Command<C> {
   return {
     use: "help [command]",

@@ -87,7 +87,9 @@ function impossible(problem: string): Completion {
   return { candidates: [], shellAdds: "files", problem };
 }
 
-/** The flags of a command: first those of the groups above, then its own, both sorted by name. */
+/**
+ * The flags of a command: first those of its parent groups, then its own, each part sorted by name.
+ */
 function inOrder<C>(path: Path<C>): Flags {
   const above = Object.assign({}, ...path.slice(0, -1).map((command) => command.persistentFlags));
   const byName = ([a]: [string, Flag], [b]: [string, Flag]) => (a < b ? -1 : 1);

@@ -19,7 +19,7 @@ export async function readAll(io: Io): Promise<Uint8Array> {
 /** The `main` of a program. Returns the exit status; the output may not be written yet. */
 export type Main = (argv: readonly string[], env: NodeJS.ProcessEnv, io: Io) => Promise<number>;
 
-/** Calls `runMain` if Node was started with this file. */
+/** Calls `runMain` if Node was started with this file as its script. */
 export async function runIfMain(file: string, main: Main, argv: readonly string[]): Promise<void> {
   if (process.argv[1] !== undefined && isFile(process.argv[1], file)) await runMain(main, argv);
 }

@@ -2,7 +2,7 @@ import { writeSync } from "node:fs";
 import { errnoText } from "../base/index.ts";
 import { EXIT } from "./command.ts";
 
-/** An output of a program. */
+/** Standard output or standard error of a program. */
 export interface Output {
   write(chunk: string | Uint8Array): unknown;
   readonly isTTY?: boolean;

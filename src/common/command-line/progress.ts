@@ -20,7 +20,9 @@ export interface ProgressOptions {
   readonly what: string;
   /** The amount of work, if it is known. */
   readonly total: number | undefined;
-  /** Where no line can be overwritten, as in a log, writes a whole line every few seconds. */
+  /**
+   * If the output is not a terminal that can overwrite a line, writes a new line every few seconds.
+   */
   readonly isLogged?: boolean;
   /** Turns an amount into text; by default it is bytes. */
   readonly show?: ((amount: number) => string) | undefined;

@@ -26,7 +26,10 @@ export function callerOf(called: Called): string {
   return placeOf(frame).replace(/^.*[/\\]([^/\\]+[/\\][^/\\]+)$/, "$1");
 }
 
-/** The stack of the error among the fields, or else that of the code that called `called`. */
+/**
+ * The stack of the error in `fields`, if there is one; otherwise the stack of the caller of
+ * `called`.
+ */
 export function stackOf(fields: object, called: Called): string {
   const error = Object.values(fields).find((value) => value instanceof Error);
   const frames = error?.stack?.split("\n    at ").slice(1) ?? framesAbove(called, FRAMES_MAX);

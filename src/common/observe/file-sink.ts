@@ -48,7 +48,7 @@ const LAST_WAIT_MS = 1000;
 /** The final flush skips a file on which a call has been running for this long. */
 const HUNG_MS = 5000;
 
-/** What the thread pool is doing with some lines. */
+/** What the thread pool is doing with the current batch of lines. */
 type Step =
   | { readonly kind: "preparing"; readonly lines: Buffer }
   | { readonly kind: "writing"; readonly fd: number; readonly sizeThen: number };
@@ -68,7 +68,7 @@ export class FileSink implements Sink {
   readonly #waiting = new Waiting();
   #isBusy = false;
   #step: Step | undefined;
-  /** When the lines of `#step` were taken. */
+  /** When the lines of `#step` were taken from the buffer. */
   #takenAt = 0;
   /**
    * How the file ends: after a whole line, after a part of the next line, or after a line whose

@@ -198,7 +198,7 @@ test("a reader that stops reading holds nobody up", async () => {
   const sink = new StreamSink(handle.fd);
   const line = `${"x".repeat(999)}\n`;
   for (let i = 0; i < 5_000; i++) sink.write(line);
-  // Of these 5 MB, the pipe holds a part, a limited part waits, and the rest is lost.
+  // Of these 5 MB, the pipe holds one part, the sink buffers a limited part, and the rest is lost.
   child.kill();
   assert.deepEqual(await once(child, "close"), [null, "SIGTERM"], "the reader was still there");
   // The reader has ended.
@@ -306,7 +306,7 @@ test("the last words go to standard error when a write of the log hangs", () => 
   const code = `
     import { openLogger } from ${JSON.stringify(join(import.meta.dirname, "index.ts"))};
     const logger = openLogger({ level: "info", format: "json", outputs: ["${join(dir, "hung.log")}"] });
-    // No thread is left for the file, and the clock says that this has lasted.
+    // No thread is free to write the file, and the faked clock makes that look like a long hang.
     (await import(${JSON.stringify(join(import.meta.dirname, "../files/testkit.ts"))})).fillPool();
     logger.info("1");
     await new Promise(setImmediate);
@@ -332,7 +332,7 @@ test("the last words reach a standard error that overwrites a file, as systemd's
     import { openLogger } from ${JSON.stringify(join(import.meta.dirname, "index.ts"))};
     const logger = openLogger({ level: "info", format: "json", outputs: ["stderr"] });
     logger.info("1");
-    // The sink looks at the file, and its second call writes.
+    // The sink's first call to the thread pool is a stat, and its second is the write.
     let calls = 0;
     const end = () => [logger.fatal("2"), logger.flush(), process.kill(process.pid, "SIGKILL")];
     const init = (_, type) => type === "FSREQCALLBACK" && ++calls === 2 && queueMicrotask(end);

@@ -64,7 +64,7 @@ export class LoopMeter {
     this.#observer?.disconnect();
   }
 
-  /** An immediate without a reference runs once in each turn and does not keep the loop awake. */
+  /** An unref'd immediate runs once in each turn, and does not keep the event loop awake. */
   #next(): void {
     setImmediate(this.#turn).unref();
   }

@@ -15,7 +15,7 @@ export interface Family {
   samples(): Iterable<Sample>;
 }
 
-/** Least length of a part, except the last one. */
+/** The least length of each part of the page, except for the last part. */
 const PART_CHARS = 32 * 1024;
 
 /** A page in the text format of Prometheus, in parts. */

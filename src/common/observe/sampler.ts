@@ -6,7 +6,7 @@ const FIRST = 100;
 const THEREAFTER = 100;
 const TICK_MS = 1_000;
 
-/** Different lines that are counted in a second. With more, counting begins again. */
+/** The most distinct messages that are counted in a second. Beyond that, counting starts again. */
 const COUNTERS_MAX = 4_096;
 
 /** Limits how often a repeated line is written. */

@@ -63,7 +63,7 @@ function objectKey(secret: Uint8Array, header: Uint8Array, name: string): Uint8A
   return new Uint8Array(hkdfSync("sha256", secret, header.subarray(1, SALT_END), name, 32));
 }
 
-/** Cuts a stream into at least one block, each `spare` bytes shorter than in the object. */
+/** Cuts a stream into one or more blocks. Each leaves `spare` bytes of a full block for the tag. */
 async function* blocksOf(
   stream: ByteStream,
   header: Uint8Array,

@@ -42,7 +42,7 @@ export async function* readEntries(
   }
 }
 
-/** Leaves out the segments that add no entry to those before them. */
+/** Returns only the segments that add entries beyond `afterIndex` and the segments before them. */
 export function advancing(segments: readonly Segment[], afterIndex: number): Segment[] {
   let last = afterIndex;
   return segments.filter(({ lastIndex }) => {

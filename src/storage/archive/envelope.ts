@@ -113,7 +113,7 @@ async function* withDigest(chunks: Chunks, name: string): Chunks {
   yield hash.digest();
 }
 
-/** Holds the last chunk back until the digest is checked. */
+/** Verifies the digest at the end of a plain object. The last chunk is held back until then. */
 async function* checked(chunks: Chunks, name: string): Chunks {
   const hash = createHash("sha256").update(`${name}\0`);
   let held = EMPTY_BYTES;

@@ -1,4 +1,4 @@
-/** A member of quord wrote these archives. Never write them anew: users have such files. */
+/** A member of quord wrote these archives. Never regenerate them: users have such files. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";

@@ -71,7 +71,8 @@ test("a destination remembers its retention, also for ever, until it is shortene
     const { write, process, left } = setUp();
     await process(hours).start(0);
     await write(range(10, 200, 10));
-    // A job that names no retention expects the default, and must learn that nothing ever goes.
+    // A job without a retention flag expects the default, and must be warned that nothing is
+    // deleted.
     const { warning } = await process(undefined).prune(200);
     if (hours === Infinity) assert.match(warning!, /for ever.*--retention 0.*--shorten-retention/);
     else assert.equal(warning, undefined);

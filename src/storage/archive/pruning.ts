@@ -34,7 +34,7 @@ const UPLOAD_MS_MAX = 24 * 3600 * 1000;
  */
 const RESTORE_RECORDS_MAX = 100;
 
-/** The retention of one process. Its calls fail with a `StoreError`, and may be repeated. */
+/** Applies retention for one process. Its calls fail with a `StoreError`, and may be repeated. */
 export class Retention {
   #options: RetentionOptions;
   /** The last record that was in force. It is written again if the destination loses it. */

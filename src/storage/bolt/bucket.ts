@@ -34,7 +34,8 @@ export class Bucket {
   constructor(pager: Pager, name: Uint8Array, value: Uint8Array) {
     this.name = name;
     const root = bucketRoot(name, copyBytes(value));
-    // An inline page has the number 0. A change would free the page that a damaged number names.
+    // An inline page must have the number 0. If damage gave it another one, a change would free
+    // that other page.
     if (typeof root !== "number") root.fill(0, 0, 8);
     this.tree = new Tree(pager, root);
     this.#sequence = copyBytes(value.subarray(SEQUENCE_AT, BUCKET_HEADER_BYTES));
@@ -61,7 +62,7 @@ export class Bucket {
     return this.tree.delete(key);
   }
 
-  /** `passing`: for reading the whole bucket once, see `Cursor`. */
+  /** A `passing` cursor is for reading the whole bucket once: see `Cursor`. */
   cursor(options?: { passing: boolean }): Cursor {
     return new Cursor(this.tree, options);
   }

@@ -58,7 +58,7 @@ function view(page: Uint8Array): DataView {
   return new DataView(page.buffer, page.byteOffset, page.length);
 }
 
-/** The sound file with a stored free list of the pages that `change` makes of the free ones. */
+/** An undamaged file with a stored free list. `change` turns the real free pages into that list. */
 function withFreelist(change: (free: number[]) => number[]): ImageSource {
   const sound = copyOfSound();
   const meta = readMeta(sound.page(1)) as Meta;
@@ -213,7 +213,9 @@ test("a file with pages in each other's place is used or refused", () => {
   );
 });
 
-/** The search for free pages finds much of the damage. Without it, other checks meet more of it. */
+/**
+ * The search for free pages detects much of the damage. Without it, more reaches the other checks.
+ */
 function useOrRefuse(source: ImageSource, options: { walksFirst: boolean }): void {
   try {
     useAll(source, options);

@@ -17,9 +17,7 @@ import { Walk } from "./walk.ts";
 
 /** Further problems are not reported. */
 const PROBLEMS_MAX = 1000;
-/**
- * Stands in the header when the count does not fit: then the first number of the body is the count.
- */
+/** The header's count if the real count does not fit. The body then begins with the real count. */
 const COUNT_IN_BODY = 0xffff;
 
 /**

@@ -19,8 +19,9 @@ import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
  * bucket, after any slice of a commit, and when a move has returned false. A move that throws
  * PageMiss can be repeated.
  *
- * A passing cursor is for reading a whole bucket once. It reads leaves into memory that it reuses,
- * many at a time, and keeps them out of the cache. Its views are valid until anything else is read.
+ * A "passing" cursor is for reading a whole bucket once. It reads leaves into memory that it
+ * reuses, many at a time, and keeps them out of the cache. Its views are valid until anything else
+ * is read.
  */
 export class Cursor {
   readonly #tree: Tree;
@@ -31,7 +32,9 @@ export class Cursor {
   readonly #isPassing: boolean;
   /** The level of the leaves, once it is known. Pages above it are read into the cache as usual. */
   #leafDepth = DEPTH_MAX;
-  /** The page number of a leaf in reused memory, and the count of brief reads at that time. */
+  /**
+   * The page number of a leaf that is in reused memory, and `pager.briefReads` when it was read.
+   */
   #briefLeaf = 0;
   #readAt = 0;
 
@@ -127,7 +130,9 @@ export class Cursor {
     return openedChild(branch, index) ?? this.#readLeaf(childId(branch, index));
   }
 
-  /** The page may be a branch, when the tree has become deeper. */
+  /**
+   * Reads a page that is expected to be a leaf. It may be a branch if the tree has become deeper.
+   */
   #readLeaf(id: number): Level {
     const { pager } = this.#tree;
     const page = pager.readBriefly(id);

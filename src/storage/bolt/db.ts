@@ -199,7 +199,7 @@ export class Db {
     return this.#pager.limit;
   }
 
-  /** Once a commit is durable, nobody reads the file from this page on. */
+  /** Once the commit in flight is durable, nobody reads the file at or beyond this page. */
   get readInPages(): number {
     return Math.max(this.#pager.limit, this.#durable?.meta.sizeInPages ?? 0, ...this.#pinnedSizes);
   }
@@ -363,7 +363,7 @@ function bothMetas(meta: Meta): PageWrite {
   return { page: 0, bytes };
 }
 
-/** Turns a set of used pages into a set of free pages, in place. */
+/** Turns a bit set of used pages into a bit set of free pages, in place. */
 function unused(bits: Uint32Array, sizeInPages: number): Uint32Array {
   for (let word = 0; word < bits.length; word++) {
     const pages = Math.min(32, Math.max(0, sizeInPages - word * 32));

@@ -4,9 +4,9 @@ const WORD_PAGES = 32;
 const ALL_FREE = 0xffff_ffff;
 
 /**
- * The set of free pages, one bit each. Above the bits stands a binary tree that knows, for every
- * part of the file, the longest run of free pages and the runs at both ends. So the lowest run of
- * any length is found in O(log n), and the file stays dense at its beginning.
+ * The set of free pages, one bit each. A binary tree over the bits stores, for every part of the
+ * file, the longest run of free pages and the runs at both ends. So the lowest run of any length is
+ * found in O(log n), and the file stays dense at its beginning.
  */
 export class FreePages {
   /** How many pages are free. */
@@ -29,8 +29,7 @@ export class FreePages {
   }
 
   /**
-   * Takes the lowest run of `pages` free pages. Returns its first page; undefined when there is
-   * none.
+   * Takes the lowest run of `pages` free pages. Returns its first page; undefined if there is none.
    */
   take(pages: number): number | undefined {
     if (this.#longest[1]! < pages) return undefined;
@@ -190,7 +189,7 @@ export class Freelist {
   readonly #free: FreePages;
   readonly #waiting: { txid: number; runs: readonly number[] }[] = [];
   readonly #pins: number[] = [];
-  /** Runs that are reserved for moved pages: the first page, and the length. */
+  /** Runs that are reserved for moved pages, as a map from the first page to the length. */
   readonly #reserved = new Map<number, number>();
   #durable = 0;
 

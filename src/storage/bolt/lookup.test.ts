@@ -9,7 +9,7 @@ import { finish, FlakySource, retryingMisses } from "./testkit.ts";
 
 const PAGE_BYTES = 1024;
 
-/** Reads briefly into the same memory each time. */
+/** A source whose brief reads all reuse the same memory. */
 class ForgetfulSource implements PageSource {
   readonly #whole: PageSource;
   #memory = new Uint8Array(PAGE_BYTES);

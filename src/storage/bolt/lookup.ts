@@ -4,14 +4,14 @@ import { childIndex, childPage, isLeafPage, keyBytes, keyStart } from "./page.ts
 import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
 
 /**
- * Finds one key after the other, for callers that copy each value at once. It reads leaves into
+ * Looks up many keys in sequence, for callers that copy each value at once. It reads leaves into
  * memory that it reuses: a walk over millions of values makes no garbage and evicts nothing from
  * the cache. Keys in the same leaf are found without a new descent.
  */
 export class Lookup {
   readonly #tree: Tree;
   #leaf: Level | undefined;
-  /** The count of brief reads when the leaf was found. */
+  /** `pager.briefReads` when the leaf was found. Any later brief read invalidates the leaf. */
   #readAt = 0;
   /** The version of the tree when the leaf was found. */
   #version = -1;

@@ -8,7 +8,7 @@
  *   16  u64  root page of the root bucket
  *   24  u64  its sequence, 0
  *
- * A commit writes one of the two pages and so leaves the other as the way back.
+ * A commit writes one of the two pages and so leaves the other as a fallback after a crash.
  */
 import { META_PAGE, PAGE_HEADER_BYTES, u32, u64 } from "./page.ts";
 
@@ -19,9 +19,7 @@ const CHECKSUM_AT = 56;
 export const PAGE_BYTES_MIN = 1024;
 export const PAGE_BYTES_MAX = 65536;
 
-/**
- * Stands for the page of the free list when none is stored: then a reader must find the free pages.
- */
+/** The page number of the free list if none is stored. A reader must then find the free pages. */
 export const NO_FREELIST = -1;
 
 export interface Meta {

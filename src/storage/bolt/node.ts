@@ -29,7 +29,7 @@ export class Node {
   readonly children: (Node | undefined)[] = [];
   /** Whether rows were removed, so that the node may be too small. */
   thinned = false;
-  /** The first page that is reserved for this node; 0 without a reservation. */
+  /** The first page of the run that is reserved for this node; 0 if there is no reservation. */
   home = 0;
 
   constructor(options: { isLeaf: boolean; capacity?: number }) {
@@ -127,7 +127,7 @@ export function childOf(pager: Pager, branch: Level, index: number): Level {
   return openedChild(branch, index) ?? pager.read(childId(branch, index));
 }
 
-/** As `childOf`, but a leaf is valid only until the next brief read. */
+/** As `childOf`, but a leaf is valid only until the next brief read (`Pager.readBriefly`). */
 export function briefChildOf(pager: Pager, branch: Level, index: number): Level {
   const opened = openedChild(branch, index);
   if (opened !== undefined) return opened;

@@ -30,7 +30,7 @@ export interface PageSource {
   readBriefly?(id: number): Uint8Array | undefined;
 }
 
-/** Memory for new keys and values, allocated at a time. */
+/** The size of the chunks in which memory for new keys and values is allocated. */
 const CHUNK_BYTES = 256 * 1024;
 /** Larger values get memory of their own, so that the rest of the chunk is not wasted. */
 const LARGE_BYTES = CHUNK_BYTES / 4;
@@ -44,7 +44,7 @@ const SLAB_BYTES = 1024 * 1024;
 export class Pager {
   readonly source: PageSource;
   readonly pageSize: number;
-  /** Pages from this one on have no content yet. */
+  /** The size of the file in pages. Pages from this number on have no content yet. */
   limit: number;
   /** Puts, deletes and new buckets since the last commit. */
   operations = 0;
@@ -67,7 +67,10 @@ export class Pager {
 
   readonly #pagesKept = new Loan(CHUNK_BYTES);
 
-  /** Counts brief reads. Each one invalidates the results of those before. */
+  /**
+   * Counts calls of `readBriefly` and `readFirst`. Each such "brief read" invalidates the results
+   * of the earlier ones.
+   */
   briefReads = 0;
 
   /** The memory that `reserve` has taken in this transaction, and the chunk that it fills. */
@@ -206,7 +209,7 @@ export class Pager {
   /** The file has the pages of the last commit, so their memory can be reused. */
   written(): void {
     this.pageMemory.end();
-    // A brief read may have returned one of them.
+    // A brief read may have returned one of those pages, so invalidate its result.
     this.briefReads++;
   }
 }

@@ -7,7 +7,7 @@ import { type Tree } from "./tree.ts";
 
 /**
  * Merges pages that deletes left too small, drops empty ones, and lowers a root with a single
- * child. Readers may read between its slices: each merge leaves a whole tree behind.
+ * child. Readers may read between its slices: each merge leaves the tree valid.
  */
 export function* rebalance(tree: Tree, fillPercent: number, budget: SliceBudget): Slices<void> {
   if (!(tree.root instanceof Node)) return;

@@ -38,7 +38,7 @@ class Store {
     }
   }
 
-  /** Nine in ten, here and there. */
+  /** Deletes nine keys in ten, at random. */
   deleteMost(): void {
     this.deleteAll(() => !this.#random.oneIn(10));
   }

@@ -22,19 +22,19 @@ import { type Pager } from "./pager.ts";
 import { PAGE_COST, ROW_COST } from "./costs.ts";
 import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
 
-/** A smaller gain is not worth the work. */
+/** Shrinking the file by less than this is not worth the work. */
 const GAIN_BYTES_MIN = 1024 * 1024;
-/** The file is left alone while a smaller part of it is free. */
+/** The file is not shrunk while less than this share of it is free. */
 const FREE_SHARE_MIN = 1 / 10;
-/** Free pages that a pass leaves, so that the next changes find room. */
+/** Free pages that a pass leaves in the file, so that the next changes need not grow it. */
 const SLACK_SHARE = 1 / 16;
 const SLACK_PAGES = 16;
-/** Branches visited between two commits. So a pass that finds little to move costs little. */
+/** The most branches visited between two commits, so a pass that finds little to move is cheap. */
 const BRANCHES_MAX = 64;
 /** A defragmentation ends after so many passes, however much is written during it. */
 const PASSES_MAX = 8;
 
-/** The way from the root down to a branch above leaves, or to a root that is a leaf. */
+/** The path from the root down to a branch above leaves, or to a root that is a leaf. */
 interface Path {
   readonly levels: Level[];
   readonly indexes: number[];
@@ -55,14 +55,14 @@ export class Shrinker {
   #trees: Tree[] = [];
   /** The key in the first of these trees at which the pass continues. */
   #from: Uint8Array = EMPTY_BYTES;
-  /** The pass moves pages from this one on. */
+  /** The target size of the file: the pass moves the pages at or beyond this page number. */
   #goal = 0;
   /** Pages moved by the pass, and by the open transaction. */
   #moved = 0;
   #movedNow = 0;
   /** Passes left of a defragmentation. 0: none is under way. */
   #passesLeft = 0;
-  /** After a pass with little gain, the next one waits until more than so many pages are free. */
+  /** After a pass with little gain, the next one waits until this many pages are free. */
   #patience = 0;
   /** Whether the next commit cuts off the free pages at the end even if they are few. */
   #trimsAll = false;

@@ -23,9 +23,14 @@ export interface PageWrite {
 }
 
 const FILL_MIN = 0.1;
-/** Entries of a branch at least. So every level has at most half as many pages as the level below. */
+/**
+ * The fewest entries of a branch. So every level has at most half as many pages as the one below.
+ */
 const ROWS_MIN = 2;
-/** A leaf for one value of this length wastes at most a sixteenth of its pages of 4 KiB. */
+/**
+ * Values from this length on get a leaf of their own, which wastes at most a sixteenth of its 4 KiB
+ * pages.
+ */
 const LONG_VALUE_BYTES = 64 * 1024;
 
 /**
@@ -122,8 +127,8 @@ function cutAt(rows: Rows, isLeaf: boolean, from: number, fillBytes: number): nu
 }
 
 /**
- * Ends a leaf early, so that a long value has one of its own. bbolt puts two to four into a leaf,
- * and all of them would be read to get one, and written again to add one.
+ * Ends a leaf early, so that a long value gets a leaf of its own. bbolt puts two to four long
+ * values into a leaf, and all of them would be read to get one, and written again to add one.
  */
 function beforeLongValue(rows: Rows, from: number, to: number): number {
   for (let row = from; row < to; row++) {

@@ -9,7 +9,7 @@ import { pageOverflow } from "./page.ts";
 import { Pager, type PageSource } from "./pager.ts";
 import { Walk } from "./walk.ts";
 
-/** For tests: few pages at a time are in memory, and every other must be fetched first. */
+/** For tests: keeps only a few pages in memory. Every other page must be loaded first. */
 export class FlakySource implements PageSource {
   readonly #whole: PageSource;
   readonly #inMemory: number[] = [];

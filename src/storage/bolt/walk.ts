@@ -106,8 +106,8 @@ export class Walk {
     if (this.#checksKeys) return this.#pager.read(id);
     const page = this.#pager.readFirst(id);
     const elementsEnd = PAGE_HEADER_BYTES + pageCount(page) * ELEMENT_BYTES;
-    // Of a bucket's leaf the walk needs only the flags; of other pages also keys and values, which
-    // follow the elements.
+    // In a bucket's leaf the walk needs only the elements' flags. In other pages it also needs the
+    // keys and values, which follow the elements.
     const isEnough = bucket !== undefined && isLeafPage(page) && elementsEnd <= page.length;
     return isEnough ? page : this.#pager.read(id);
   }

@@ -102,12 +102,15 @@ function reasonOf(error: unknown, path: string): string {
   const reason = systemErrorText(error as Error);
   const { code } = error as NodeJS.ErrnoException;
   if (code === "EACCES" || code === "EPERM") return reason + ownersOf(path);
-  // Missing parents would have been created.
+  // A missing parent cannot be the cause, because it would have been created.
   if (code === "ENOENT") return `${reason} (its parent was deleted, or takes no files)`;
   return reason;
 }
 
-/** The owner of the directory, or of the nearest parent that can be read. */
+/**
+ * A hint that names the owner of the directory, or of its nearest readable parent, if that is
+ * another user.
+ */
 function ownersOf(path: string): string {
   const user = process.geteuid?.();
   for (let at = resolve(path); ; at = dirname(at)) {

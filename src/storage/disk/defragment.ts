@@ -1,7 +1,7 @@
 import type { Db } from "../bolt/index.ts";
 import { commitTo, type PageFile, runSlices } from "./page-file.ts";
 
-/** Pages moved in one commit: nothing else uses the file meanwhile. */
+/** The pages moved in one commit. The number can be large, because nothing else uses the file. */
 const PAGES_PER_COMMIT = 4096;
 
 /**

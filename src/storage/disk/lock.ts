@@ -24,7 +24,8 @@ export function lockFile(fd: number, directory: string): Promise<void> {
     const fail = (why: string) =>
       reject(new LockError(`cannot lock the data directory ${directory}: ${why}`));
     const child = spawn("flock", ["-xn", "3"], {
-      // All three are standard error: "ignore" would open /dev/null, which a chroot may lack.
+      // The child's three standard streams are our standard error. "ignore" would open /dev/null,
+      // which a chroot may lack.
       stdio: [2, 2, 2, fd],
     });
     const timer = after(FLOCK_TIMEOUT_MS, () => child.kill());

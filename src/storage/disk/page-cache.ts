@@ -1,10 +1,12 @@
-/** Memory for a page besides its bytes: map entry, object and buffer headers. Measured roughly. */
+/**
+ * Memory that a page takes besides its bytes: map entry, object and buffer headers. Approximate.
+ */
 const ENTRY_BYTES = 256;
 
 interface Entry {
   readonly id: number;
   readonly bytes: Uint8Array;
-  /** Whether the page was read since it was added, or since the hand passed it. */
+  /** Whether the page was read since it was added, or since the eviction hand last passed it. */
   used: boolean;
   /** A caller may keep `bytes`, so they must never be overwritten. */
   isLent: boolean;

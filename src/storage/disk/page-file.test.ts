@@ -10,7 +10,7 @@ import { MemoryFiles, systemError } from "./memory-files.ts";
 import { commitTo, PageFile, runSlices, withPages, writeCommit } from "./page-file.ts";
 
 const PATH = "/db";
-/** Files in memory are slow to change their size. */
+/** A small growth step, because resizing a file in memory is slow. */
 const GROWTH_BYTES = 65536;
 
 /** The content of a database: from bucket and key to value. */
@@ -418,7 +418,7 @@ test("a page that was missed and is gone when it is fetched is not fetched", asy
   await writer.verify();
 });
 
-/** Some leaf of one page. */
+/** Finds any leaf that takes exactly one page. */
 async function leafOf(file: PageFile): Promise<{ page: number; bytes: Uint8Array }> {
   for (let page = 2; ; page++) {
     const bytes = await file.readRaw(page * file.pageSize, file.pageSize);

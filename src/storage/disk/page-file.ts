@@ -23,12 +23,12 @@ const PAGE_BYTES = 4096;
 const CACHE_BYTES = 128 * 1024 * 1024;
 export const PAGE_GROWTH_BYTES = 16 * 1024 * 1024;
 /**
- * When to cut unused space off the end of the file, counted in growths: `less` when the database
- * needs less than before, `always` in any case. `goal` stays, so that the file does not have to
- * grow again soon.
+ * When to cut unused space off the end of the file. The unit is `growthBytes`. The file is cut if
+ * the unused space reaches `less` and the database has become smaller, or if it reaches `always`.
+ * `goal` is left unused, so that the file does not have to grow again soon.
  */
 const LEFT_OVER = { less: 1 / 2, always: 3 / 2, goal: 1 / 4 };
-/** Bytes cut off between two commits at most. */
+/** The most bytes that are cut off between two commits. */
 const CUT_BYTES_MAX = 64 * 1024 * 1024;
 /** Bytes cut off in one call: writes of the log wait for that call, about 0.3 ms for each MiB. */
 const CUT_PIECE_BYTES = 4 * 1024 * 1024;
@@ -44,7 +44,7 @@ export interface PageFileOptions {
    * as in etcd.
    */
   readonly growthBytes?: number;
-  /** False: pages that are not cached are missed, and must be loaded with `load`. */
+  /** If false, reading a page that is not cached is a miss, and the caller must call `load`. */
   readonly synchronous?: boolean;
   /** Locks the file by its open descriptor, before anything is read. */
   readonly lock?: (fd: number) => Promise<void>;
@@ -65,7 +65,10 @@ export class PageFile {
   #sizeBytes = 0;
   /** The size that the database needed at the last call of `shrink`. */
   #neededBytes = 0;
-  /** Whether this process has created the file. Then no other process left unsynced data in it. */
+  /**
+   * Whether this process created the file. If so, no other process can have left unsynced data in
+   * it.
+   */
   #isSecure = false;
   #failure: unknown;
 
@@ -145,8 +148,8 @@ export class PageFile {
     const commit = step.value;
     assert(commit !== undefined, "the first commit is written though empty");
     await this.#resize(0);
-    // Counts as grown already: a file that is interrupted here must stay small, so that it is
-    // recognised.
+    // Pretend that the file has already grown, so that `write` adds no spare space. If a crash
+    // interrupts this, the file must be small for `#isUnfinished` to recognise it.
     this.#sizeBytes = commit.sizeInPages * this.#pageSize;
     await this.write(commit);
     await syncDirectory(this.#io, dirname(this.path));
@@ -157,14 +160,14 @@ export class PageFile {
 
   /**
    * Makes sure that the content is on the disk. A process that died may have left its last commit
-   * only in the system's memory, and after a failed sync a meta or the length of the file may stay
-   * there for good. So both are written and synced again before anything relies on them. Throws
-   * DiskError.
+   * only in the system's memory, and after a failed sync a meta page or the length of the file may
+   * never reach the disk. So both are written and synced again before anything relies on them.
+   * Throws DiskError.
    */
   async secure(): Promise<void> {
     if (this.#isSecure) return;
     const { sizeBytes } = this;
-    // Two changes of the length make the system write it.
+    // Changing the length and changing it back forces the system to write the length again.
     await this.#resize(sizeBytes + this.#pageSize);
     await this.#resize(sizeBytes);
     const metas = await this.readRaw(0, 2 * this.#pageSize);
@@ -275,7 +278,7 @@ export class PageFile {
 
   async #resize(sizeBytes: number): Promise<void> {
     const what = { path: this.path, doing: "resize" };
-    // Reads ahead must not reach into the part that is being cut off or added.
+    // Read-ahead must not reach into the part that is being cut off or added.
     this.#sizeBytes = Math.min(sizeBytes, this.#sizeBytes);
     await orDiskError(this.#io.truncate(this.fd, sizeBytes), what);
     this.#sizeBytes = sizeBytes;

@@ -10,7 +10,7 @@ import { DiskError, type FileIo, readFully } from "./file-io.ts";
 import { PageCache } from "./page-cache.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
-/** Entries that remember briefly read pages. Pages that share an entry displace each other. */
+/** The size of the table `#seen`. Pages that hash to the same slot displace each other. */
 const SEEN_PAGES = 65_536;
 
 /** The file to read. Path and sizes may change. */
@@ -30,15 +30,17 @@ export class PageReader implements PageSource {
   readonly #io: FileIo;
   readonly #cache: PageCache;
   readonly #isSynchronous: boolean;
-  /** Pages of the commit that is being written: the file does not have them for certain. */
+  /** The pages of the commit that is being written. The file may not have them yet. */
   #inFlight: Map<number, Uint8Array> | undefined;
   /** Counts changes of the file. What `load` reads during a change may be outdated. */
   #changes = 0;
   #isClosed = false;
   readonly #ahead = new ReadAhead((bytes, offset) => this.#readNow(bytes, offset));
-  /** For `read`, which must leave the results of brief reads valid. */
+  /**
+   * A second read-ahead buffer for `read`, which must not invalidate the results of brief reads.
+   */
   readonly #aheadOfCache = new ReadAhead((bytes, offset) => this.#readNow(bytes, offset));
-  /** Pages that were read briefly. When such a page is needed again, the cache takes it. */
+  /** Pages that were read briefly once. A page that is read again is put into the cache. */
   readonly #seen = new Uint32Array(SEEN_PAGES);
 
   constructor(
@@ -88,7 +90,7 @@ export class PageReader implements PageSource {
    * dropped: the caller will ask again for the page that it needs then. Rejects with DiskError.
    */
   async load(page: number): Promise<void> {
-    // The file may still have what the commit replaces.
+    // The file may still hold the old content of a page that is being written.
     if (this.#inFlight?.has(page)) return;
     const begun = this.#changes;
     const offset = page * this.#file.pageSize;
@@ -145,7 +147,10 @@ export class PageReader implements PageSource {
     this.#aheadOfCache.forget();
   }
 
-  /** Overwrites an evicted page: lists that exceed the cache would otherwise leave much garbage. */
+  /**
+   * Caches a page in an evicted page's memory. Otherwise a range that exceeds the cache would
+   * produce much garbage.
+   */
   #keepBriefly(id: number, page: Uint8Array): Uint8Array {
     const bytes = this.#cache.makeSpace(page.length) ?? allocBytes(page.length);
     bytes.set(page);
@@ -167,7 +172,7 @@ export class PageReader implements PageSource {
     const { length } = bytes;
     let done = 0;
     try {
-      // The system may have given the descriptor to another file.
+      // After a close, the system may have given the descriptor's number to another file.
       if (this.#isClosed) throw new Error("the file is closed");
       while (done < length) {
         const rest = done === 0 ? bytes : bytes.subarray(done);

@@ -1,11 +1,8 @@
 import { allocBytes, EMPTY_BYTES, viewBytes } from "../../common/base/index.ts";
 
-/**
- * Bytes read at once at most. Larger reads are hardly faster, and cost more when they are not
- * needed.
- */
+/** The most bytes read ahead at once. Larger reads are hardly faster, and waste more if unused. */
 const AHEAD_BYTES = 256 * 1024;
-/** A read counts as sequential when it begins at most so far after the last one. */
+/** A read counts as sequential if it begins at most this far after the last one. */
 const NEAR_BYTES = 64 * 1024;
 /** Memory for a read of more than this is dropped at the next read. Usual values are shorter. */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
@@ -25,7 +22,7 @@ export class ReadAhead {
   #lastOffset = Number.POSITIVE_INFINITY;
   #lastLength = 0;
   #isSequential = false;
-  /** How far the next read reaches if it is sequential. */
+  /** How many bytes the next read fetches ahead if it is sequential. */
   #aheadBytes = 0;
 
   /** `read` fills bytes from an offset of the file on. */
@@ -51,8 +48,8 @@ export class ReadAhead {
   }
 
   /**
-   * Bytes that will likely be needed at this place. A caller reads one page to learn the length
-   * of its overflow, and then asks for all of it. Most pages are as long as the last one.
+   * How many bytes will likely be needed at this offset. A caller reads one page to learn the
+   * length of its overflow, and then asks for all of it. Most pages are as long as the last one.
    */
   #guess(): number {
     const doubled = Math.min(AHEAD_BYTES, this.#aheadBytes * 2 + 4096);

@@ -5,11 +5,14 @@ import { snapDatabaseName } from "../wal/index.ts";
 import { type FileIo, orDiskError, renameFile, writeFully } from "./file-io.ts";
 
 /**
- * A sync after so many bytes keeps the last one short, and other files do not wait long for their
- * syncs. The next bytes are written meanwhile.
+ * The file is synced after this many bytes, so that the final sync is short and other files do not
+ * wait long for theirs. The next bytes are written meanwhile.
  */
 const SYNC_BYTES = 16 * 1024 * 1024;
-/** A socket gives 64 KiB at a time, and a trip to a thread for so few bytes costs too much. */
+/**
+ * Bytes are written in blocks of this size. A socket delivers 64 KiB at a time, too little to be
+ * worth a call to the thread pool.
+ */
 const BLOCK_BYTES = 1024 * 1024;
 
 /**
@@ -25,7 +28,7 @@ export class ReceivedFile {
   #gathering = allocBytes(BLOCK_BYTES);
   #other = allocBytes(BLOCK_BYTES);
   #gathered = 0;
-  /** Bytes before those that gather. */
+  /** The file offset of the block that is being gathered. */
   #offset = 0;
   #unsynced = 0;
   #writing: Promise<void> = Promise.resolve();

@@ -40,8 +40,9 @@ export interface SegmentTime {
 /**
  * Appends to a segment of the log in synced writes, and prepares space for later ones by writing
  * zeros. Writing into prepared space syncs faster, because the size and the extents of the file do
- * not change. A full disk shows first while space is prepared, which can wait; in a write of the
- * log it would be fatal. A hole in the file would not reserve any space.
+ * not change. A full disk is then noticed first by the preparation, which can wait, and not by a
+ * write of the log, where it would be fatal. Real zeros are written, because a sparse file would
+ * not reserve any space.
  */
 export class SegmentFile {
   path: string;
@@ -123,9 +124,10 @@ export class SegmentFile {
   }
 
   /**
-   * Whether to write within this turn of the event loop. A thread would take as long as a fast disk
-   * takes to sync: a single client would wait twice. So small writes block the loop, unless the
-   * disk was slow lately or is writing zeros for this file, or the owner of the log forbids it.
+   * Whether to write synchronously. Handing a write to a thread takes as long as a fast disk takes
+   * to sync, which would double the latency for a single client. So small writes block the event
+   * loop, unless the disk was slow lately, zeros are being written to this file, or the owner of
+   * the log forbids it.
    */
   #mayBlock(bytes: Uint8Array): boolean {
     const isSmall = bytes.length <= SMALL_BYTES && WRITES_ARE_SYNCED;

@@ -117,7 +117,7 @@ export class SnapshotFiles {
 
   /**
    * Removes the oldest `.snap` files beyond the number to keep. A file that the log does not name
-   * yet is not counted: after a crash, the start needs the file before it.
+   * yet is not counted: after a crash, the restart needs the previous file.
    */
   trim(): Promise<void> {
     const isLogged = (file: string): boolean => file.endsWith(".snap") && file <= this.#logged;

@@ -209,7 +209,8 @@ test("bytes changed anywhere are refused or dropped, and nothing else goes wrong
 
 /**
  * Adds a write of several records to a log: entries, a hard state that has none of them committed,
- * and a snapshot position. They leave together, as they come while another write is under way.
+ * and a snapshot position. They go into one write, because they arrive while another write is under
+ * way.
  */
 async function withWrite(
   log: Log,

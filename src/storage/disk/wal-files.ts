@@ -37,10 +37,13 @@ import {
 
 /** Prepared space after the records of the last segment. */
 const AHEAD_BYTES = 8 * 1024 * 1024;
-/** At least so much of an opened log is written again. */
+/** When a log is opened, at least this much of its end is written again: see `openTail`. */
 const REWRITTEN_BYTES = 1024 * 1024;
 
-/** Bookmarks cover the newest segments, for backups that are a little behind. */
+/**
+ * How densely bookmarks are set, and how many are kept. They cover the newest segments, for backups
+ * that lag a little.
+ */
 const BOOKMARKS = { perSegment: 128, kept: 512 };
 
 /** The arguments of `append`. */
@@ -161,8 +164,8 @@ export async function openWal(options: WalOptions, found?: WalContent): Promise<
 
 /**
  * Opens the last segment for appending. A process that died may have left its last writes only in
- * the system's memory, where they stay for good after a failed sync. So the end of the log is
- * written again before anything relies on it: at least everything that is not committed.
+ * the system's memory, and after a failed sync they may never reach the disk. So the end of the log
+ * is written again before anything relies on it: at least everything that is not committed.
  */
 async function openTail(
   options: WalOptions,
@@ -204,7 +207,7 @@ export class WalFiles {
   /** The highest index in the log, of an entry or a snapshot position. */
   #lastIndex: number;
   #hardState: HardState | undefined;
-  /** Whether the log still lacks the hard state. */
+  /** Whether the current hard state has yet to be written to the log. */
   #isStateDue = false;
   /** The commit index in the log. */
   #writtenCommit: number;
@@ -238,8 +241,8 @@ export class WalFiles {
   }
 
   /**
-   * Appends entries, then the hard state. Resolves when they are on the disk; without `mustSync` at
-   * once, and the next synced write takes them along. Rejects with DiskError.
+   * Appends entries, then the hard state. Resolves when they are on the disk; without `mustSync` it
+   * resolves at once, and the next synced write includes them. Rejects with DiskError.
    */
   append(batch: LogBatch): Promise<void> {
     return this.#submit(batch, undefined);
@@ -370,10 +373,10 @@ export class WalFiles {
   }
 
   /**
-   * A write ends with one hard state, which commits no entry of the same write. This tells a
-   * torn write from other damage: see `wal/repair.ts`. Other members may have committed such an
-   * entry already; then the next write says so. The first hard state of a new member keeps its
-   * commit index, which came from the cluster.
+   * A write ends with one hard state, which commits no entry of the same write. This rule
+   * distinguishes a torn write from other damage: see `wal/repair.ts`. Other members may have
+   * committed such an entry already; then the next write records that. The first hard state of a
+   * new member keeps its commit index, which came from the cluster.
    */
   #encodeState(): void {
     const state = this.#hardState;

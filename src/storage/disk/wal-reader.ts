@@ -51,8 +51,7 @@ export async function readWal(
   const segments = segmentsOf(await orDiskError(listing, { path: directory, doing: "list" }));
   if (segments.length === 0) throw new Error(`no write-ahead log in ${directory}`);
   const connected = segments.slice(connectedFrom(segments));
-  // The last segment is nearly always enough. Otherwise twice as many are read, until it is all of
-  // them.
+  // The last segment is nearly always enough. If not, read twice as many, up to all of them.
   for (let count = 1; ; count *= 2) {
     const read = connected.slice(-count);
     const replay = new Replay();
@@ -120,7 +119,7 @@ export async function* readEntries(
   }
 }
 
-/** A place between two writes, at which the log had no entry `index` yet. */
+/** A position between two writes. Reading from there finds every entry from `index` on. */
 export interface Bookmark {
   readonly index: number;
   readonly segment: SegmentName;

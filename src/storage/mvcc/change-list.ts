@@ -29,8 +29,8 @@ export class ChangeList {
   }
 
   /**
-   * Removes all changes, and frees the memory of a large transaction. Call it when they are
-   * published: while that memory is held, the next transaction may be refused.
+   * Removes all changes, and frees the memory of a large transaction. Call this as soon as the
+   * changes are published: while that memory is held, the next transaction may be refused.
    */
   clear(revision: number): void {
     this.revision = revision;

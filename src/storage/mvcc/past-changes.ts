@@ -1,7 +1,8 @@
 /**
  * The changes of a range, newest first, a page at a time. There are two ways to find them. The
- * index has the revisions of each key, so merging those of the range costs nothing for the changes
- * of other keys. Where the range has too many keys for that, the records are read backwards.
+ * index has the revisions of each key, so the revisions of the range's keys can be merged without
+ * reading the changes of other keys. Where the range has too many keys for that, the records are
+ * read backwards.
  */
 import { compareBytes, Heap, inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
 import { type Cursor, Lookup } from "../bolt/index.ts";
@@ -14,10 +15,12 @@ import { isTombstone, readMain, readSub, revisionKey, tombstoneKey } from "./rec
 import { StoreError } from "./records/errors.ts";
 import type { StoreState } from "./store-state.ts";
 
-/** The keys of a range that a page merges, and the nanoseconds for which it then reads records. */
+/**
+ * The limits for one page of results: how many keys it merges, and for how long it reads records.
+ */
 export const PAGE_WORK = { keys: 100_000, nanoseconds: 50_000_000 };
 
-/** To copy a change, and for the caller to look at it. */
+/** The cost of copying a change and of the caller's work on it, in nanoseconds. */
 const TAKE_COST = 6000;
 
 /** A place in the history: the change number `sub` of the revision `main`. */
@@ -49,7 +52,7 @@ interface Source {
   readonly cost: number;
 }
 
-/** A query, and the compaction at its start. */
+/** A query, and the compacted revision when the query began. */
 interface Search extends ChangeQuery {
   readonly state: StoreState;
   readonly range: KeyRange;
@@ -85,7 +88,9 @@ function* readPage(
 ): Slices<Place | undefined> {
   let done = before;
   let work = 0;
-  /** Stays while `take` misses a page. */
+  /**
+   * The current change. It is kept across slices, so that `take` can be retried after a PageMiss.
+   */
   let change: ReturnType<Source["next"]> | undefined;
   yield* inSlices(() => {
     while (work < PAGE_WORK.nanoseconds) {
@@ -104,7 +109,10 @@ function* readPage(
 
 type Head = Place & { readonly isDelete: boolean };
 
-/** Merges the revisions of all keys. It keeps places, as slots and rows can move between slices. */
+/**
+ * Merges the revisions of all keys. It remembers revisions, because slots and rows can move between
+ * slices.
+ */
 class KeyMerge implements Source {
   place: Place;
   cost = 0;
@@ -113,7 +121,7 @@ class KeyMerge implements Source {
   readonly #pair = new KeyValueReader();
   /** The newest change of each key that is still to come. */
   readonly #heads = new Heap<Head>((a, b) => (a.main - b.main || a.sub - b.sub) > 0);
-  /** The head whose record has missed a page. */
+  /** The head to retry, because reading its record missed a page. */
   #taken: Head | undefined;
 
   constructor(search: Search) {

@@ -186,7 +186,7 @@ class Play {
   }
 
   beginHash(): void {
-    // Whether a compaction on its way counts is left open when no key is alive.
+    // If no key exists, it is unspecified whether the hash reflects an unfinished compaction.
     if (this.model.at(this.model.currentRevision).length === 0) return;
     const revision = this.revision();
     const expected = this.#expectedHash(revision);

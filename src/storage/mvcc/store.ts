@@ -23,7 +23,7 @@ import { WriteTxn } from "./txn.ts";
  * the next one is open. A method that throws PageMiss has changed nothing and can be called again.
  */
 export class Store {
-  /** Hears the revision of each record that a compaction removes. */
+  /** Called with the revision of each record that a compaction removes. */
   onRemove: (revision: number) => void = () => {};
   #state: StoreState;
   readonly #changes = new ChangeList();
@@ -130,9 +130,10 @@ export class Store {
   }
 
   /**
-   * Gives `take` the changes of a range, newest first, until it refuses one or the work for a page
-   * is done. Returns the `before` of the next page; undefined at the end. Of compacted changes, only
-   * those count that made the pairs at the compaction. `take` is repeated if it throws PageMiss.
+   * Calls `take` with the changes of a range, newest first, until it returns false or the work
+   * limit for one page is reached. Returns the `before` for the next page; undefined at the end. Of
+   * the changes up to the compacted revision, only the puts whose pairs existed at that revision
+   * are reported. `take` is called again if it throws PageMiss.
    */
   changes(query: ChangeQuery, take: (change: PastChange) => boolean): Slices<Place | undefined> {
     return pastChanges(this.#state, query, take);
@@ -186,7 +187,10 @@ export class Store {
     return made?.hash ?? (yield* hashAt(this.#state, revision));
   }
 
-  /** As `hashKv`, but only with hashes that are equal on all members that have compacted as far. */
+  /**
+   * As `hashKv`, but uses only hashes that are equal on all members with the same compacted
+   * revision.
+   */
   *comparableHash(revision: number): Slices<KvHash | RevisionRefusal> {
     const made = this.compactionHashes().find((hash) => hash.hashRevision === revision);
     return made ?? (yield* hashAt(this.#state, revision));

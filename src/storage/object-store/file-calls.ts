@@ -42,7 +42,7 @@ export class FileCalls {
     return promise.finally(() => signal?.removeEventListener("abort", abort));
   }
 
-  /** Never rejects. The call goes on unobserved if it takes long. */
+  /** Waits at most `CLEAN_UP_MS` for a call, which keeps running after that. Never rejects. */
   async waitBriefly(call: Promise<unknown>): Promise<void> {
     const timeout = new AbortController();
     const timer = after(CLEAN_UP_MS, () => timeout.abort());

@@ -14,7 +14,7 @@ const UNFINISHED = ".unfinished";
 const CHUNK_BYTES = 256 * 1024;
 /** The `stat` calls in flight. A hung network share blocks this many threads of the pool. */
 const STATS_AT_ONCE = 8;
-/** A file is synced in steps of this size, so that a slow share is not taken for a silent one. */
+/** A file is synced in steps of this size, so that no sync on a slow share exceeds the timeout. */
 const SYNC_BYTES = 8 * 1024 * 1024;
 
 const PROBLEMS: Readonly<Record<string, StoreProblem>> = {

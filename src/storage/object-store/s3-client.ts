@@ -40,7 +40,7 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Body;
-  /** The element that the answer must have. Without it, the answer may be empty. */
+  /** The XML element that the answer must have. If this is not set, the answer may be empty. */
   readonly root?: string;
   readonly signal: AbortSignal | undefined;
   /** The request is not repeated. */

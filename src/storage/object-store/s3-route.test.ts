@@ -1,4 +1,4 @@
-/** Only the proxies of these tests know the name `s3.test`. They lead to loopback. */
+/** Only the proxies of these tests know the name `s3.test`, and they forward it to loopback. */
 import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
@@ -31,7 +31,10 @@ function startServer(t: TestContext): Promise<number> {
   );
 }
 
-/** It lets in the user `u` with the password `p@ss`, and leads every tunnel to the server. */
+/**
+ * A proxy that accepts the user `u` with the password `p@ss`, and connects every tunnel to the
+ * server.
+ */
 async function startProxy(
   t: TestContext,
   targets: string[],

@@ -12,7 +12,10 @@ import { type S3Client, S3Error, type Subject } from "./s3-client.ts";
 import { StoreError } from "./store.ts";
 import { element, textOf } from "./xml.ts";
 
-/** One part is in memory at a time. All have one size, which Cloudflare's R2 demands. */
+/**
+ * One part is in memory at a time. All parts but the last have this size, as Cloudflare's R2
+ * demands.
+ */
 const PART_BYTES = 8 * 1024 * 1024;
 /** S3's limit. */
 const PARTS_MAX = 10_000;

@@ -1,4 +1,6 @@
-/** Answers that a real server gives only on a bad day. The suite `backup-store` has a real one. */
+/**
+ * Failures that a real server produces only rarely. The suite `backup-store` uses a real server.
+ */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { Readable } from "node:stream";

@@ -9,7 +9,9 @@ import { element, elementsOf, textOf } from "./xml.ts";
 
 /** S3's limit. */
 const DELETES_MAX = 1000;
-/** After so many refusals of single deletions, the rest is not tried: each costs a request. */
+/**
+ * After this many refused single deletions, the rest are not tried, because each costs a request.
+ */
 const REFUSALS_MAX = 100;
 
 /** Matches the start of a web page. The content type is no help: Swift labels all answers HTML. */
@@ -142,7 +144,10 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  /** SeaweedFS lists uploads without their dates. Empty for an upload without a part. */
+  /**
+   * The date of an upload's first part, or "" if it has none. SeaweedFS lists uploads without
+   * dates.
+   */
   async #dateOfFirstPart(upload: Subject): Promise<string> {
     const answer = await this.#client.call({ ...upload, method: "GET" }).catch(unlessGone);
     return textOf(answer?.xml ?? "", "LastModified");
@@ -177,7 +182,7 @@ export class S3Store implements ObjectStore {
   }
 }
 
-/** Throws the error, unless another process was faster with the removal. */
+/** Ignores the error if another process has already removed the object, and throws it otherwise. */
 function unlessGone(error: unknown): undefined {
   if (!(error instanceof S3Error && /^NoSuch(Key|Upload)$/.test(error.code))) throw error;
 }

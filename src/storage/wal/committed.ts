@@ -60,7 +60,10 @@ export class CommittedEntries {
     return true;
   }
 
-  /** The next hard state commits a snapshot, but not the entries that it has replaced. */
+  /**
+   * Whether a snapshot position matches this log's own entries. If not, it is a leader's snapshot:
+   * the next hard state commits that snapshot, and not the held entries that it replaced.
+   */
   #isOwn({ index, term }: SnapshotMeta): boolean {
     return index < this.#next || this.#held[index - this.#next]?.term === term;
   }

@@ -11,7 +11,7 @@ import {
   writeWalSnapshot,
 } from "../../wire/proto/index.ts";
 
-// A segment is a row of frames, each starting at a multiple of 8:
+// A segment is a sequence of frames, each starting at a multiple of 8:
 //
 //   0      u64le   N in the low 56 bits; the top byte is 0x80 | P, or 0 when P is 0
 //   8      N       Record { 1 type: varint, 2 crc: varint, 3 data: bytes }

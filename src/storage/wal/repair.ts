@@ -4,23 +4,23 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 // Decides whether a damaged record is a torn write. `disk/wal-files.ts` cuts off a torn write.
 //
 // When a member loses power while it appends, only a part of the last record may reach the disk.
-// That is a torn write. Nobody was told that the record was saved, so it may be cut off. Any other
-// damage may have hit records that somebody relies on. Then nothing is cut off: quord refuses to
-// start, and names file and offset.
+// That is a torn write. The record was never acknowledged, so it may be cut off. Any other damage
+// may have hit records that somebody relies on. Then nothing is cut off: quord refuses to start,
+// and names file and offset.
 //
 // A record is damaged when its frame does not have the exact form in `record.ts`, when it runs past
 // the end of the file, when its checksum does not continue the one before, or when its length field
 // is zero and something other than zeros follows. A damaged record is a torn write when
 //
-//   1. it stands in the last segment, since a segment is finished and synced before the next one
+//   1. it is in the last segment, since a segment is finished and synced before the next one
 //      gets its name;
-//   2. two intact records stand before it in that segment, since a segment's first records are
+//   2. two intact records precede it in that segment, since a segment's first records are
 //      synced before it gets its name;
 //   3. no intact record of a later write follows it, wherever one could begin: at every multiple of
 //      8. The length field of the damaged record is not used, because the damage may be in it;
 //   4. a part of it is missing: the file ends before it does, or zeros stand at its end or in all
 //      of a sector. Space is prepared with zeros, so that is what a torn write leaves. A flipped
-//      bit leaves the record complete: then a vote or an entry may be in it that counts.
+//      bit leaves the record complete: then it may hold a vote or an entry that was acknowledged.
 //
 // Sectors of one write reach the disk in any order, so intact records of the same write may follow
 // the damaged one: entries, then one hard state, with snapshot positions anywhere among them. There
@@ -33,7 +33,7 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 // always notices, because a record with a flipped type is not valid: an entry lacks the hard
 // state's first field or its term or has one field more; a hard state read as an entry is one of
 // type >= 1 without data, or of an unknown type; metadata must repeat the first; a snapshot
-// position has data, and never stands where metadata must; a crc record has no data.
+// position has data, and is never where metadata must be; a crc record has no data.
 
 /** A disk writes a sector completely or not at all. */
 const SECTOR_BYTES = 512;
@@ -45,7 +45,7 @@ const SECTOR_BYTES = 512;
 export function findIntactRecord(bytes: Uint8Array, start: number): number {
   const frame = new Frame();
   for (let at = start; at < bytes.length; at += 8) {
-    // Prepared space is zeros, and the low half of a length never is.
+    // Skip prepared space, which is zeros. The low four bytes of a real length are never all zero.
     if ((bytes[at]! | bytes[at + 1]! | bytes[at + 2]! | bytes[at + 3]!) === 0) continue;
     if (frame.parse(bytes, at, bytes.length) === "record" && looksWritten(frame)) return at;
   }
@@ -54,7 +54,7 @@ export function findIntactRecord(bytes: Uint8Array, start: number): number {
 
 /**
  * Whether the damaged record at the start of `bytes` and all intact records after it belong to one
- * write, of which whole sectors are missing then. `offset` is the position in the file, `intact` is
+ * write from which whole sectors are missing. `offset` is the position in the file, `intact` is
  * where the first intact record begins in `bytes`, `index` is the index of the damaged record if it
  * is an entry, and `commit` is the commit index before it.
  */

@@ -65,7 +65,7 @@ export class Replay {
   /** The indices at which the term changes, in ascending order. */
   readonly #terms: { readonly index: number; readonly term: number }[] = [];
   /**
-   * Entries up to this index were replaced by a snapshot of the leader. They are never written
+   * Entries up to this index were replaced by a leader's snapshot, and never appear in the log
    * again.
    */
   #replacedTo = 0;
@@ -187,7 +187,8 @@ export class Replay {
     if (index === 0 || term === 0 || type > ENTRY_TYPE.confChangeV2) {
       this.#refuse(`entry ${index} of term ${term} and type ${type} cannot be`, place);
     }
-    // A hard state that is read as an entry has type 1 or 2 and no data.
+    // Refuse a hard state whose type bit was flipped: read as an entry, it has type 1 or 2 and no
+    // data.
     if (type !== ENTRY_TYPE.normal && entry.data.length === 0 && dataBytes < entryBytes(entry)) {
       this.#refuse(`entry ${index} has no data`, place);
     }

@@ -9,7 +9,7 @@ const name = "a.test";
 const queryFor = (type: keyof typeof TYPE): Uint8Array =>
   encodeQuery({ id: 7, name, type: TYPE[type], hasEdns: true });
 
-/** What a response says that another library has made from the query. */
+/** Lets another library build the response to the query, and returns what `decodeReply` reads. */
 function replyTo(type: keyof typeof TYPE, changes: Packet): unknown {
   const query = queryFor(type);
   const flags = FLAG.recursionAvailable;

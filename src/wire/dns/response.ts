@@ -33,7 +33,7 @@ export interface Response {
 const PLAIN_BYTES_MAX = 512;
 const TCP_BYTES_MAX = 65_535;
 const OPT_BYTES = 1 + RECORD_HEAD_BYTES;
-/** What a record has before its data, with a pointer as its owner. */
+/** The bytes of a record before its data, if its owner name is a compression pointer. */
 const OVERHEAD_BYTES = 2 + RECORD_HEAD_BYTES;
 const POINTER_MAX = 0x3fff;
 const COPIED_FLAGS = FLAG.opcode | FLAG.recursionDesired | FLAG.checkingDisabled;
@@ -97,7 +97,7 @@ class Writer {
     this.#ttlSeconds = ttlSeconds;
   }
 
-  /** Returns whether all answers and the authority have fit. */
+  /** Returns whether all answers and the authority record fitted. */
   addRecords({ answers, authority }: Response): boolean {
     if (!answers.every((record) => this.#add(SECTION.answer, HEADER_BYTES, record))) return false;
     if (authority !== undefined) {

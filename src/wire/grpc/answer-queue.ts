@@ -1,7 +1,7 @@
 /** The part of a call that the queue uses. */
 interface AnsweredCall {
   readonly isOpen: boolean;
-  /** It stays open, but has given its place back: perhaps within the work that got the place. */
+  /** The call stays open, but has given up its slot, perhaps already within its queued work. */
   readonly hasReleasedCapacity?: boolean;
 }
 
@@ -18,8 +18,8 @@ export interface AnswerQueueOptions {
 }
 
 /**
- * Answers of one client that may be in the making at once, if they take several turns: each may
- * hold much memory.
+ * The most answers of one client that may be in progress at once, if they take several turns. Each
+ * may hold much memory.
  */
 const MAKING_MAX = 8;
 
@@ -47,7 +47,7 @@ export class AnswerQueue {
     }
   }
 
-  /** Removes the work of a call that is over, or that gives its place back. */
+  /** Removes the work of a call that is over, or that gives up its slot. */
   forget(call: AnsweredCall): void {
     if (this.#waiting.size > 0) this.#waiting.delete(call);
     if (this.#making.size > 0 && this.#making.delete(call) && this.canGoOn) {
@@ -60,7 +60,7 @@ export class AnswerQueue {
     return this.#waiting.size >= WAITING_MAX;
   }
 
-  /** Whether work waits and the client has room for another answer. */
+  /** Whether work waits and the client has capacity for another answer. */
   get canGoOn(): boolean {
     return this.#waiting.size > 0 && this.#hasCapacity;
   }

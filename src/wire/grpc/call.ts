@@ -31,21 +31,21 @@ export interface ServerCall {
   span?: Span | undefined;
 
   /**
-   * Called with each request message. The bytes are valid during the callback. A long message has a
-   * buffer of spare memory to itself, which the callback may give back when it is done with it.
+   * Called with each request message. The bytes are valid during the callback. A long message has
+   * its own buffer from `spareMemory`, which the callback may give back when it is done with it.
    */
   onMessage: (message: Uint8Array, call: ServerCall) => void;
   /** The client has sent all its messages. */
   onHalfClose: (call: ServerCall) => void;
   /** Called once when the call has ended in any way, also from within `reply` and `end`. */
   onClose: (status: GrpcStatus) => void;
-  /** Called when there is room again after `send` has returned false. */
+  /** Called when there is capacity again after `send` has returned false. */
   onDrain: (call: ServerCall) => void;
 
   /**
    * Calls `work`, which makes an answer, when the client has read most of its earlier answers and
-   * the turn has time. Does not call it if the call ends before. Calls without this function always
-   * have room.
+   * the turn of the event loop has time left. `work` is not called if the call ends first. A call
+   * without this method always has capacity.
    */
   whenCapacity?(work: () => void): void;
   /** Answers a unary call with one message and the status OK. */
@@ -79,8 +79,8 @@ export interface PlainCall {
   /** See `ServerCall`. */
   whenCapacity(work: () => void): void;
   /**
-   * Gives back the place that `whenCapacity` gave, for a call whose answer may take any time. Later
-   * work still waits for its turn, but keeps no place.
+   * Gives up the slot that `whenCapacity` took, for a call whose answer may take arbitrarily long.
+   * Later work of the call still waits in the queue, but holds no slot.
    */
   releaseCapacity(): void;
   /** Sends the head of the answer. With `last` the answer has no body. */

@@ -1,7 +1,7 @@
 import type { Metadata } from "./metadata.ts";
 
 /**
- * The client behind a call. Calls of one gRPC connection share the value as long as the client
+ * The client that makes a call. Calls of one gRPC connection share the value as long as the client
  * sends the same headers.
  */
 export interface Caller {

@@ -176,6 +176,6 @@ test("who asks on and on without reading the answers is stopped by flow control"
     for (let j = 0; j < 100; j++) call.send(new Uint8Array(100));
     pair.read();
   }
-  // As many as fill the client's window, the queue, and then the server's window.
+  // The server answers only until the client's window, the queue and its own window are full.
   assert.ok(pair.made < 20_000, `${pair.made} of 50,000 messages were answered`);
 });

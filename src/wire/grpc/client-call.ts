@@ -27,7 +27,7 @@ export interface ClientCallEvents {
   /** Called with each response message. Unless "owned", it is valid during the callback. */
   onMessage(message: Uint8Array, ownership: Ownership): void;
   onEnd(status: GrpcStatus, trailers: Metadata): void;
-  /** Called when there is room again after `send` has returned false. */
+  /** Called when there is capacity again after `send` has returned false. */
   onDrain?(): void;
 }
 
@@ -114,13 +114,16 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   /** Cancels the call. `onEnd` is called with `status`. */
   cancel(status: GrpcStatus = CANCELED): void {
     const { resets, nowMs } = this.#connection;
-    // When many calls are given up at once, the server is left to end them at their deadlines.
+    // If many calls are cancelled at once, send no reset for those that have a deadline, because
+    // the server limits resets. It ends these calls at their deadlines.
     const endsAnyway = this.#open && this.#halfClosed && this.deadlineMs !== undefined;
     if (endsAnyway && !resets.take(nowMs)) this.#end(status, NO_METADATA);
     else this.#giveUp(ErrorCode.cancel, status);
   }
 
-  /** Stops the server after what its window still permits, for a caller that cannot keep up. */
+  /**
+   * Grants the server no more bytes beyond its current window, for a caller that cannot keep up.
+   */
   pause(): void {
     if (this.#stream !== undefined) this.#connection.http.pause(this.#stream);
   }

@@ -43,7 +43,9 @@ export class GrpcClientConnection implements ConnectionHandler<GrpcClientCall> {
   readonly options: GrpcClientOptions;
   readonly http: Connection<GrpcClientCall>;
   readonly deadlines: Deadlines;
-  /** Half of the resets for which a member of quord would close the connection. */
+  /**
+   * Limits this client's resets to half of the rate at which a quord member closes the connection.
+   */
   readonly resets: RateLimit = new RateLimit({ burst: 500, perSecond: 50 });
   readonly #common: readonly EncodedField[];
   readonly #paths = new Map<string, EncodedField>();

@@ -61,8 +61,9 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   /** Bytes of an incomplete message, as counted in the connection's total. */
   #partialBytes = 0;
   /**
-   * What the compressed messages of the latest frame have expanded to. They share the limit of one
-   * message, because a frame is served in one turn and could hold eight of the longest.
+   * The decompressed bytes of the messages in the latest frame. Together they may not exceed the
+   * limit of one message, because a frame is served in one turn and could hold eight compressed
+   * messages of the maximum size.
    */
   #expandedBytes = 0;
   readonly #stats: MethodStats | undefined;
@@ -255,7 +256,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     } else {
       this.#http.sendData(this.#stream, messagePrefix(0, length), EMPTY_BYTES);
       for (const part of message) {
-        // Peers take many empty frames for an attack.
+        // Skip empty parts: peers treat many empty frames as an attack.
         if (part.length > 0) this.#http.sendData(this.#stream, EMPTY_BYTES, part, ownership);
       }
     }

@@ -10,9 +10,9 @@ import type { Ownership } from "../http2/index.ts";
  */
 export const PREFIX_BYTES = 5;
 
-/** The buffer of a message has less than so many times the bytes that have arrived... */
+/** A message's buffer is smaller than this multiple of the bytes that have arrived. */
 const GROWTH = 4;
-/** ...of which at least so many are assumed. */
+/** For sizing the buffer, at least this many bytes are assumed to have arrived. */
 const PART_BYTES = 256;
 
 export interface MessageSink {
@@ -95,10 +95,11 @@ export class MessageReader {
 }
 
 /**
- * A message that arrives in parts. Anybody can announce a length, so the buffer grows with the
- * bytes that have come, in steps that end exactly at the length. The bytes of an outgrown buffer
- * move over along with the next parts: at once, they could hold the event loop for long. The
- * buffers are spare memory, and the owner of the message may give the last one back.
+ * A message that arrives in parts. Anybody can announce a large length, so the buffer grows with
+ * the bytes that have arrived, in steps that end exactly at the length. After it grows, the old
+ * buffer's bytes are copied gradually, with each new part, because one large copy could block the
+ * event loop. The buffers come from `spareMemory`, and the owner of the message may give the last
+ * one back.
  */
 class PartialMessage {
   arrivedBytes = 0;
@@ -117,7 +118,8 @@ class PartialMessage {
     if (needed > this.#buffer.length) this.#grow(needed);
     this.#buffer.set(part, this.arrivedBytes);
     this.arrivedBytes = needed;
-    // More bytes fit into the new buffer than the old one had, so all have moved when it is full.
+    // The new buffer has more free space than the old one had bytes, so all of those are copied by
+    // the time it is full.
     this.#move(part.length);
     return needed === this.#length ? this.#buffer : undefined;
   }

@@ -58,7 +58,7 @@ export class PlainStream implements PlainCall, StreamHandler {
     if (!this.isOpen) return;
     const { answers } = this.#connection;
     if (!answers.isFull) return answers.add(this, work);
-    // The connection tells a handler only of the resets that others make.
+    // The connection does not call a handler for the handler's own reset, so do that here.
     this.#http.reset(this.#stream, ErrorCode.refusedStream);
     this.reset();
   }

@@ -4,7 +4,7 @@ import { type BodyLength, parseFields } from "./head.ts";
 /** Longest line before a chunk, with its extensions and its end. */
 const LINE_BYTES_MAX = 4096;
 /**
- * Bytes of a chunked body that are not data, beyond what small chunks need. No ordinary client
+ * The most framing bytes of a chunked body, beyond an allowance for each chunk. No ordinary client
  * sends more.
  */
 const EXCESS_BYTES_MAX = 16 * 1024;
@@ -100,8 +100,8 @@ export class BodyReader {
   }
 
   /**
-   * As strict as Go's `net/http/internal/chunked.go`: a proxy that reads a line in another way
-   * would see other requests. Blanks may only end the line.
+   * As strict as Go's `net/http/internal/chunked.go`: if a proxy read a line differently, it would
+   * see different requests. Blanks may only end the line.
    */
   #beginChunk(line: string): void {
     const size = trimEnd(line.slice(0, -2), " \t").split(";", 1)[0]!;

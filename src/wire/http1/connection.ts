@@ -20,7 +20,7 @@ const FULL_BYTES = 64 * 1024;
 
 const LF = 0x0a;
 const CR = 0x0d;
-/** Go's server accepts as many. */
+/** The most line-end bytes that are skipped before a request. Go's server accepts as many. */
 const STRAY_BYTES_MAX = 4;
 
 export interface Http1Options {
@@ -60,11 +60,11 @@ export class Http1Connection implements RequestPorts {
   #hasEnded = false;
   #output: Uint8Array[] = [];
   #outputBytes = 0;
-  /** So much output waited that the handler may have stopped writing. */
+  /** Whether so much output was waiting that the handler may have stopped writing. */
   #wasFull = false;
   /** No more input is read. The socket is to be closed when the output has been sent. */
   isOver = false;
-  /** The client has said that this was its last request, and has sent just that. */
+  /** The client has announced that this was its last request, and has sent nothing after it. */
   isClientDone = false;
 
   constructor(options: Http1Options) {
@@ -149,7 +149,7 @@ export class Http1Connection implements RequestPorts {
   /** Does nothing, because no buffer is reused. See `OutputSource`. */
   reuseOutput(): void {}
 
-  /** The socket has sent all output, as far as it can tell. */
+  /** Call this when the socket has sent all output, as far as the socket can tell. */
   left(): void {
     this.#isLeaving = false;
     if (!this.#wasFull) return;
@@ -267,7 +267,9 @@ export class Http1Connection implements RequestPorts {
     if (this.#hasEnded) request?.onHalfClosed();
   }
 
-  /** The client has ended its half: a request that is incomplete now stays so. */
+  /**
+   * Handles the end of the client's input. A request that is incomplete now can never be completed.
+   */
   #endEarly(): void {
     if (this.#body !== undefined) this.#endBody("unexpected EOF");
     else if (this.#headBytes > 0) this.#refuse(BAD_REQUEST);

@@ -82,7 +82,7 @@ export class Http1Request {
     this.#end();
   }
 
-  /** Ends an answer in parts so that the client takes it for incomplete. */
+  /** Aborts an answer in parts, so that the client sees that it is incomplete. */
   cut(): void {
     this.closeAfter();
     if (this.#isOpen) this.#end();

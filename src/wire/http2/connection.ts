@@ -147,7 +147,9 @@ export class Connection<Owner> {
     this.#flushSoon();
   }
 
-  /** Asks for a sign of life: the peer must acknowledge even empty settings (§6.5.3). */
+  /**
+   * Checks that the peer is alive by sending empty settings, which it must acknowledge (§6.5.3).
+   */
   probe(): void {
     if (this.isOpen) this.#control.settings([]);
     this.#flushSoon();
@@ -237,7 +239,7 @@ export class Connection<Owner> {
     this.#flushSoon();
   }
 
-  /** Whether the stream has room. If not, wait for `writable`. */
+  /** Whether the stream has capacity. If not, wait for `writable`. */
   canSend(stream: Stream<Owner>): boolean {
     return !stream.closed && !this.#sender.isFull(stream);
   }
@@ -338,7 +340,9 @@ export class Connection<Owner> {
     this.#closeWhenDone();
   }
 
-  /** The peer has seen that this side is shutting down, so it opens no more streams. */
+  /**
+   * Sends the final GOAWAY. By now the peer should know of the shutdown, and open no more streams.
+   */
   nameLastStream(): void {
     this.#streams.serveNoMore();
     this.#shutdown.end(this.#streams.lastPeerId);

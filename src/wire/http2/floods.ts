@@ -11,7 +11,7 @@ import {
   WINDOW_UPDATES_PER_DATA_FRAME,
 } from "./limits.ts";
 
-/** Counts frames of one kind that cost the sender less than the receiver. */
+/** Limits the rate of one kind of frame that costs the sender less than the receiver. */
 class Flood {
   readonly #limit: RateLimit;
   readonly #reason: string;

@@ -123,8 +123,9 @@ export class FrameHandler<Owner> implements FrameSink {
     if (streams.isIdle(id)) violation("RST_STREAM on an idle stream");
     const code = readUint32(bytes, start);
     const stream = streams.get(id);
-    // Clients send NO_ERROR for a request that is already answered, and a reset is their only way
-    // to end a watch. All other resets discard work of the server.
+    // Two kinds of reset are harmless: NO_ERROR for a request that is already answered, and the
+    // reset of a watch, which a client cannot end otherwise. All other resets discard work of the
+    // server.
     const harmless =
       stream === undefined
         ? code === ErrorCode.noError

@@ -20,7 +20,7 @@ export interface ConnectionHandler<Owner> {
   data(stream: Stream<Owner>, bytes: Uint8Array, start: number, end: number, last: boolean): void;
   /** The stream was reset or its connection was closed. */
   reset(stream: Stream<Owner>, code: number, origin: ResetOrigin): void;
-  /** The stream has room again after `canSend` has returned false. */
+  /** The stream has capacity again after `canSend` has returned false. */
   writable(stream: Stream<Owner>): void;
   /**
    * There is output to take, or the connection has closed. Called once until the output is taken.

@@ -44,8 +44,8 @@ export class HeaderField {
   }
 
   /**
-   * One of FieldKind. Only fields that fit into a list are checked: two bytes of a block can repeat
-   * a name of 4 KiB.
+   * One of FieldKind. It is computed lazily, only for fields that fit into a list, because two
+   * bytes of a block can repeat a name of 4 KiB.
    */
   get kind(): number {
     return (this.#kind ??= kindOf(this.name, this.value));

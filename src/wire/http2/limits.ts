@@ -23,29 +23,35 @@ export const HEADER_BLOCK_BYTES = 144 * 1024;
 /** Data is moved from the queues into the output only while the output is shorter than this. */
 export const OUTPUT_BYTES_SOFT = 256 * 1024;
 /**
- * With more output than this, the peer causes answers (acknowledgements, resets, errors) and does
- * not read them: the connection is closed.
+ * If more output than this is pending, the connection is closed: the peer is provoking answers
+ * (acknowledgements, resets, errors) and not reading them.
  */
 export const OUTPUT_BYTES_MAX = 4 * 1024 * 1024;
 
-/** A handler should wait when its stream has more than this queued... */
+/** A handler should wait when its stream has more than this queued. */
 export const STREAM_QUEUE_BYTES = 512 * 1024;
-/** ...or when all streams of the connection together have more than this queued. */
+/**
+ * A handler should also wait when all streams of the connection together have more than this
+ * queued.
+ */
 export const CONNECTION_QUEUE_BYTES = 16 * 1024 * 1024;
-/** No more answers are made while complete ones of this size are queued... */
+/** No more answers are made while complete answers of this total size are queued. */
 export const ANSWER_BYTES = 256 * 1024;
-/** ...except when there are fewer than this: one very long answer must not delay the short ones. */
+/**
+ * `ANSWER_BYTES` applies only from this many queued answers on, so that one very long answer does
+ * not delay the short ones.
+ */
 export const ANSWERS_MIN = 8;
 /**
  * New streams are refused while this much is queued, because the peer does not read its answers.
  */
 export const CONNECTION_QUEUE_BYTES_MAX = 256 * 1024 * 1024;
 
-/** A peer with more than CONNECTION_QUEUE_BYTES queued must read this much... */
+/** A peer with more than `CONNECTION_QUEUE_BYTES` queued must read this much in `STALL_MS_MAX`. */
 export const STALL_BYTES_MIN = 1024 * 1024;
 /**
- * ...within this time. Otherwise it is disconnected, because its answers take memory that others
- * need.
+ * A peer that does not read `STALL_BYTES_MIN` within this time is disconnected, because its queued
+ * answers take memory that others need.
  */
 export const STALL_MS_MAX = 60_000;
 

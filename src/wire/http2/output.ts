@@ -57,7 +57,7 @@ export class OutputBuffer {
   }
 
   /**
-   * Makes room for `count` bytes and returns where they begin. The caller must write all of them.
+   * Makes space for `count` bytes and returns where they begin. The caller must write all of them.
    */
   extend(count: number): number {
     const at = this.length;
@@ -67,7 +67,7 @@ export class OutputBuffer {
     return at;
   }
 
-  /** Makes room for `count` bytes, which the caller appends in several steps. */
+  /** Makes space for `count` bytes, which the caller appends in several steps. */
   reserve(count: number): void {
     const needed = this.length + count;
     if (needed > this.bytes.length) this.#grow(needed);

@@ -83,8 +83,8 @@ export class SendQueue {
   }
 
   /**
-   * Removes the first piece. Its place in the array is freed with the next 63, because moving the
-   * others each time would cost more.
+   * Removes the first piece. The array is compacted only after 64 removals, because moving the
+   * other pieces each time would cost more.
    */
   #dropFirst(): void {
     this.#pieces[this.#first++] = SENT;

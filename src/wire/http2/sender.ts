@@ -36,8 +36,8 @@ export interface SenderEvents<Owner> {
 
 /**
  * The sending half of a connection. It writes frames into the output as far as flow control and the
- * output's limit permit, and keeps the rest in the streams' queues. Streams that can send take
- * turns, with one frame each.
+ * output's limit permit, and keeps the rest in the streams' queues. Streams that can send are
+ * served round-robin, one frame each.
  */
 export class Sender<Owner> {
   readonly #out: OutputBuffer;
@@ -146,7 +146,7 @@ export class Sender<Owner> {
     this.data(stream, head, body, ownership);
   }
 
-  /** Moves queued bytes into the output, and calls the handlers that wait for room. */
+  /** Moves queued bytes into the output, and calls the handlers that wait for capacity. */
   pump(): void {
     this.#move();
     this.#wake();
@@ -196,7 +196,7 @@ export class Sender<Owner> {
     stream.isEnqueued = false;
   }
 
-  /** Writes frames, one of each stream in turn. */
+  /** Writes queued data round-robin, one frame for each stream. */
   #move(): void {
     if (this.canPump) {
       const bytes = Math.min(this.queuedBytes, this.#windows.sendBytes, OUTPUT_BYTES_SOFT);

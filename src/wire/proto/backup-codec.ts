@@ -8,7 +8,7 @@ import { BYTES, Reader, Writer } from "./wire.ts";
 
 const AUTHENTICATE_TAG = REQUEST.authenticate * 8 + BYTES;
 
-/** Appends an applied entry behind its length, and without the secrets of a log-in. */
+/** Appends the length of an applied entry, then the entry. The secrets of a log-in are left out. */
 export function packEntry(w: Writer, applied: Entry): void {
   const entry = isLogin(applied) ? { ...applied, data: withoutToken(applied.data) } : applied;
   w.varint(entryBytes(entry));
@@ -28,7 +28,7 @@ function isLogin({ type, data }: Entry): boolean {
   return false;
 }
 
-/** Keeps only the name of a log-in. Applied like that, the entry makes no token. */
+/** Keeps only the user's name in a log-in entry. Applying the result creates no token. */
 function withoutToken(data: Uint8Array): Uint8Array {
   const schema = withAnyText(InternalAuthenticateRequest);
   const w = new Writer(data.length);

@@ -76,7 +76,8 @@ const TABLE = {
   noSpace: row("resourceExhausted", "mvcc: database space exceeded"),
   deleteTooLarge: row("resourceExhausted", "too many keys for the memory limit; delete in parts"),
   replyTooLarge: row("resourceExhausted", "txn response is too large"),
-  // Clients take ResourceExhausted for a refusal, and would repeat the writes.
+  // The code is not ResourceExhausted: clients take that for a refusal, and would repeat the
+  // writes.
   appliedWithoutReply: row("unknown", "txn was applied, but its response is too large"),
 
   // Rollbacks, which only quord has.

@@ -14,7 +14,7 @@ import { BYTES, ProtoError, Reader, VARINT, varintBytes, Writer } from "./wire.t
  * because each write needs it.
  *
  * quord adds two fields to the header, which etcd and older versions of quord skip: the time, and
- * the cause of a change. At the top of an entry, an unknown field would stop them.
+ * the cause of a change. An unknown field at the top level of an entry would crash them.
  */
 
 /** Field numbers of the requests inside (etcdserverpb/raft_internal.proto). */
@@ -90,7 +90,8 @@ let lastName = { text: "", bytes: EMPTY_BYTES };
 function nameToBytes(text: string): Uint8Array {
   if (text === lastName.text) return lastName.bytes;
   const bytes = anyTextToBytes(text);
-  // Not every lone surrogate survives this, and all members must decode the same name.
+  // Cache the text as it is decoded again: some lone surrogates do not survive the round trip, and
+  // all members must see the same name.
   lastName = { text: bytesToAnyText(bytes), bytes };
   return bytes;
 }
@@ -190,8 +191,8 @@ function writeVarint(out: Uint8Array, at: number, value: number): number {
 export const STAMP_BYTES = 12;
 
 /**
- * Writes a time into the last `STAMP_BYTES` of an entry's data, as a further header. Protobuf
- * merges the headers, and the last time wins. A time that does not fit becomes 0, unknown.
+ * Writes a timestamp ("stamp") into the last `STAMP_BYTES` of an entry's data, as a further header.
+ * Protobuf merges the headers, and the last time wins. A time that does not fit becomes 0, unknown.
  */
 export function writeStamp(data: Uint8Array, timeMs: number): void {
   let at = writeVarint(data, data.length - STAMP_BYTES, HEADER_FIELD);
@@ -258,7 +259,10 @@ export class InternalRequest implements Identity {
     return this;
   }
 
-  /** Narrows the entry's own reader: a stamped entry has two headers, and a new reader costs. */
+  /**
+   * Reads a header by narrowing the entry's own reader. That saves allocating a nested reader, and
+   * an entry with a timestamp has two headers.
+   */
   #header(r: Reader): void {
     const { end } = r;
     const length = r.uint();

@@ -18,8 +18,8 @@ export type JsonRead =
 
 /**
  * Turns the first JSON value into protobuf, by the rules of Go's `protojson`. As in etcd, bytes
- * after the value are ignored. No objects are made on the way, because a request can name a
- * million.
+ * after the value are ignored. No objects are made on the way, because a request can contain a
+ * million of them.
  */
 export function* jsonToProtobuf(schema: Schema<unknown>, bytes: Uint8Array): Slices<JsonRead> {
   const scan = yield* scanJson(bytes);
@@ -51,7 +51,10 @@ interface Token {
 /** Limit of nested objects, which protects the stack. */
 const DEPTH_MAX = 1_000;
 const TOKEN_NANOSECONDS = 400;
-/** To decode a byte of a token, and to move a byte of a message behind its length. */
+/**
+ * The cost of decoding one byte of a token, and of moving one byte of a message to make space for
+ * its length.
+ */
 const DECODE_NANOSECONDS = 3;
 const MOVE_NANOSECONDS = 0.1;
 const LINE_FEED = 0x0a;
@@ -171,7 +174,7 @@ class Transcoder {
 
   #text(token: Token): string {
     const { raw } = token;
-    // Bytes that are not UTF-8 were decoded as this character, but the text may also contain it.
+    // Invalid UTF-8 was decoded as U+FFFD, but a valid text may contain that character too.
     if (raw.includes("\ufffd")) this.#checkUtf8(token);
     if (!raw.includes("\\")) return raw.slice(1, -1);
     const text = JSON.parse(raw) as string;

@@ -265,7 +265,10 @@ export function decodeTxnRequest(r: Reader): Slices<TxnRequest> {
   return mergeTxnRequest(r, emptyTxn(), TXN_DEPTH_MAX, new SliceBudget());
 }
 
-/** The same at any depth: with a high `--max-txn-ops`, a member of etcd logs deeper txns. */
+/**
+ * Like `decodeTxnRequest`, without a depth limit: an etcd member with a high `--max-txn-ops` logs
+ * deeper txns.
+ */
 export function decodeLoggedTxn(r: Reader): Slices<TxnRequest> {
   return mergeTxnRequest(r, emptyTxn(), Number.POSITIVE_INFINITY, new SliceBudget());
 }

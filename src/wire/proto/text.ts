@@ -5,15 +5,19 @@ import { isUnset } from "./json.ts";
 import { decodeMessage, type FieldInfo, hasMoreFields, type Schema } from "./schema.ts";
 import { ProtoError } from "./wire.ts";
 
-/** Spelling out a request must not hold the event loop. A txn of 128 operations fits. */
+/**
+ * The most fields that are printed, so that the event loop is not blocked. A txn of 128 operations
+ * fits.
+ */
 const FIELDS_MAX = 2000;
 /** Longer keys and names are cut. */
 const QUOTED_LENGTH_MAX = 512;
 
 /**
- * Decodes a request for the log. Undefined if its size has to do: it has very many fields, or the
- * tables refuse what a hand-written codec took, such as txns that are nested very deep. A line in
- * the log must not stop the member, which would meet the same entry again at each restart.
+ * Decodes a request in order to log it. Returns undefined if only its size can be logged: it has
+ * very many fields, or the table-driven decoder refuses what a hand-written codec accepted, such as
+ * very deeply nested txns. Logging must not crash the member, which would meet the same entry again
+ * at each restart.
  */
 export function decodeForLog<T>(schema: Schema<T>, bytes: Uint8Array): T | undefined {
   try {

@@ -331,8 +331,8 @@ export class Writer {
   }
 
   /**
-   * Begins a nested message of unknown length. `lengthBytes` are reserved for the length, which
-   * `close` writes. If the length needs more, the message is moved.
+   * Begins a nested message of unknown length. One byte is reserved for the length, which `close`
+   * writes. If the length needs more bytes, the message is moved.
    */
   open(field: number): number {
     this.tag(field, BYTES);

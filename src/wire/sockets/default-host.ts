@@ -7,7 +7,7 @@ const TEMPORARY = 0x1;
 
 /**
  * Addresses that are reserved for examples and tests, so that only a default route leads to them.
- * There are three of each family, because a laboratory may use these networks all the same.
+ * There are three of each family, because a test network may have a route to one of them.
  */
 const FAR_IPV4 = ["198.51.100.213", "203.0.113.213", "192.0.2.213"];
 const FAR_IPV6 = ["3fff::1", "2001:2::1", "2001:db8:ffff:ffff::1"];

@@ -90,7 +90,7 @@ function firstDifference(
   return at < 0 ? undefined : [as[at]!, bs[at]!];
 }
 
-/** Whether each URL here has an address that one of the URLs there has. */
+/** Whether each URL in `here` shares an address with a different URL in `there`. */
 function areSame(here: readonly string[][], there: readonly string[][]): boolean {
   const left = new Set(there);
   return here.every((urls) => {

@@ -131,7 +131,7 @@ export class TlsIdentity {
       isServer: true,
       secureContext: this.#served.current(),
       requestCert: this.demandsCertificates,
-      // Outside of `tls.Server`, this refuses only a client that sends no certificate.
+      // Outside of `tls.Server`, this option refuses only a client that sends no certificate.
       rejectUnauthorized: this.demandsCertificates,
     };
   }

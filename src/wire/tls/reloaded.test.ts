@@ -70,7 +70,7 @@ test("a file that hangs holds one thread, and its old value stays until it answe
   makePipe(file);
   for (let i = 0; i < 10; i++) assert.deepEqual(await value.fresh(), [1]);
   assert.deepEqual(levels, ["warn"]);
-  // This needs a thread, too.
+  // The asynchronous write needs a thread of the pool, too.
   await promises.writeFile(file, "[22]");
   writeFileSync(`${file}.new`, "[22]");
   renameSync(`${file}.new`, file);

@@ -59,7 +59,10 @@ export function tlsClientOf(socket: Socket): TlsClient | undefined {
   return clients.get(socket);
 }
 
-/** Makes the function `secure` of a `Listener`. Listeners that share it share a queue of handshakes. */
+/**
+ * Creates the `secure` function for a `Listener`. Listeners that use the same function share one
+ * queue of handshakes.
+ */
 export function tlsServer(options: TlsServerOptions): Secure {
   const { identity, endpoint, logger } = options;
   const queue = new HandshakeQueue();

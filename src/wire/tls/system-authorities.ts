@@ -48,7 +48,10 @@ function readPlaces(bundles: readonly string[], folders: readonly string[]): str
   return [...new Set(files)].flatMap(read);
 }
 
-/** Leaves out links within the folder: OpenSSL makes one for each certificate. */
+/**
+ * Lists a folder without its links to files in the same folder. OpenSSL makes such a link for each
+ * certificate.
+ */
 function filesIn(folder: string): string[] {
   const files = attempt(() => readdirSync(folder))
     .flat()

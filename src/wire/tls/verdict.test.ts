@@ -70,7 +70,7 @@ async function connects(
   return hasHeard;
 }
 
-/** Shows the pair as a server's and as a client's, in both versions of TLS. */
+/** Presents the key pair as a server's and as a client's, in both versions of TLS. */
 async function expect(outcome: "served" | "refused", pair: KeyPair, roots = [ROOT]): Promise<void> {
   for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
     for (const side of ["client", "server"]) {
@@ -151,7 +151,7 @@ test("a revoked leaf with the serial number of its authority does not part the m
   assert.equal(await connects({ server, roots, isPeer: true }, { crlFile }), true);
 });
 
-// These tests use up the allowances of the process, so they come last.
+// These tests use up the process's allowance for leaked certificates, so they come last.
 test("after a stranger's flood, known chains are judged anew, and leak no more", async (t) => {
   const authority = issue(middle, root, [CA, has.keyId(2)], { serial: 7 });
   const clients = [1, 2].map((id) =>

@@ -17,7 +17,7 @@ import { ALERT } from "./alert.ts";
 /** The certificates that one side accepts of the other. */
 export interface Trust {
   readonly roots: Roots;
-  /** Why a trusted leaf is refused all the same. */
+  /** Says why a leaf is refused although its chain is valid, if it is. */
   readonly leafProblem?: (leaf: Certificate) => string | undefined;
   /**
    * Why the certificates that were sent are refused, including those that the chain does not need.
@@ -45,7 +45,7 @@ const ledger = new LeakLedger();
 /** Call this once, when the handshake ends, and before any application data is read or written. */
 export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Verdict {
   const linked = linkedCertificates(socket);
-  // OpenSSL may have added the trusted ones. The other side has sent all others.
+  // OpenSSL may have added trusted roots to the chain. Only the others were surely sent.
   const sentProblem = (chain: readonly Certificate[]): string | undefined =>
     trust.sentProblem?.(chain.filter((each) => !trust.roots.has(each)));
   const first = judge(linked, { ...trust, sentProblem }, purpose);
@@ -65,7 +65,7 @@ export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Ve
   const all = allCertificates(socket);
   const isRefusedAgain = first.kind === "refused" && isDeepStrictEqual(all, linked);
   const verdict = isRefusedAgain ? first : judge(all, trust, purpose);
-  // A server reads the leaf of its client without a leak.
+  // On a server, reading the client's leaf does not leak, so the leaf is not counted.
   const leaked = purpose.usage === "client" ? all.slice(1) : all;
   ledger.record(verdict, { linked, all, leaked });
   return verdict;

@@ -71,7 +71,10 @@ export function parseCertificate(der: Buffer): Certificate {
   };
 }
 
-/** `subject.id` of a certificate, at a small part of the cost of parsing it. May throw likewise. */
+/**
+ * `subject.id` of a certificate, at a fraction of the cost of `parseCertificate`. It may throw the
+ * same errors.
+ */
 export function subjectIdOf(der: Buffer): string {
   const body = new Fields(der, "malformed certificate").enter().enter();
   body.optional(NESTED);

@@ -6,7 +6,7 @@ import { countNames, type GeneralNames, NAME_TAG, readAlternativeNames } from ".
 /** A field is undefined if the certificate says nothing on it. */
 export interface Extensions {
   readonly isAuthority?: boolean;
-  /** How many authorities may stand between this one and a leaf. */
+  /** How many authorities may be between this one and a leaf. */
   readonly pathLengthMax?: number;
   /** From the key usage. Go looks at no other bit of that extension. */
   readonly maySignCertificates?: boolean;

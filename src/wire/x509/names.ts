@@ -83,7 +83,7 @@ function fromUcs2(bytes: Buffer): string | undefined {
   return text.endsWith("\0") ? text.slice(0, -1) : text;
 }
 
-/** Names of other kinds than those in `GeneralNames` are passed over. */
+/** Reads the alternative names. Kinds that `GeneralNames` does not have are skipped. */
 export function readAlternativeNames(list: Fields): GeneralNames {
   const names = noNames();
   for (let { tag } = list; tag !== undefined; { tag } = list) {

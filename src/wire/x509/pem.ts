@@ -16,8 +16,8 @@ const BEGIN = "-----BEGIN ";
 const DASHES = "-----";
 
 /**
- * The text of a file. Byte order marks, UTF-16 and old line ends are accepted; Go would find no
- * block in such a file. Files that were joined may have a mark before each block.
+ * The text of a file. Byte order marks, UTF-16 and CR line ends are accepted, although Go would
+ * find no block in such a file. Concatenated files may have a byte order mark before each block.
  */
 export function decodePem(file: Buffer): string {
   return new TextDecoder(encodingOf(file)).decode(file).replace(/\r(?!\n)|\uFEFF/g, "\n");
@@ -52,7 +52,8 @@ export function checkComplete(pem: string): void {
   const last = pemBlocks(pem).at(-1);
   if (last === undefined) throw new Error("the file has no complete PEM block");
   const lines = linesOf(pem);
-  // Other dashes are text around the blocks, unless the file ends within their line.
+  // Other lines with dashes are text around the blocks. In the last line, a dash may begin a
+  // cut-off mark.
   const isMark = (line: string, i: number): boolean =>
     i === lines.length - 1 ? line.startsWith("-") : /^-----(BEGIN|END) /.test(line);
   if (lines.findLast(isMark) !== endLine(last.type)) {

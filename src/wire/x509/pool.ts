@@ -16,7 +16,10 @@ export class Pool {
     return this.#bySubject.get(subject.id)?.some((each) => each.der.equals(der)) ?? false;
   }
 
-  /** All certificates with the issuer's name. Key ids rule none out: they only decide the order. */
+  /**
+   * All certificates with the issuer's name. Key ids exclude none of them, and only decide the
+   * order.
+   */
   issuersOf({ issuer, issuerKeyId = "" }: Certificate): Certificate[] {
     const rank = ({ keyId = "" }: Certificate): number => {
       if (keyId === issuerKeyId) return 0;
@@ -34,18 +37,23 @@ export function parseAuthorities(pem: string): Pool {
   return new Pool(pemBlocks(pem).map(({ der }) => parseCertificate(der)));
 }
 
-/** The same, but other blocks and malformed certificates are passed over (Go: `AppendCertsFromPEM`). */
+/**
+ * Like `parseAuthorities`, but skips other blocks and malformed certificates (Go:
+ * `AppendCertsFromPEM`).
+ */
 export function usableAuthorities(pem: string): Certificate[] {
   const blocks = pemBlocks(pem).filter(({ type }) => type === "CERTIFICATE");
   return blocks.flatMap(({ der }) => unlessMalformed(parseCertificate, der) ?? []);
 }
 
-/** Trusted certificates. Each ends a chain, also if another authority has signed it. */
+/**
+ * Trusted certificates. A chain may end at any of them, even if another authority has signed it.
+ */
 export type Roots = Pick<Pool, "has" | "issuersOf">;
 
 /**
- * The certificates in the files of a system. Of these hundreds, one is parsed when a chain names
- * it. As in Go, other blocks and malformed certificates are passed over.
+ * The system's certificates. There are hundreds, so each is parsed only when a chain names it. As
+ * in Go, other blocks and malformed certificates are skipped.
  */
 export function lazyRoots(pems: readonly string[]): Roots {
   const blocks = pems.flatMap(pemBlocks).filter(({ type }) => type === "CERTIFICATE");

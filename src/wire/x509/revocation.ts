@@ -28,7 +28,7 @@ const MALFORMED = "malformed crl";
 /**
  * The serial numbers on all revocation lists of a file, in the form of `Certificate.serial`. The
  * file is DER or PEM; etcd reads only DER, and only the first list. Throws if the file has no list,
- * or a damaged one: passing over a list would let its certificates in.
+ * or a damaged one: skipping a list would admit the certificates that it revokes.
  */
 export function revokedSerials(file: Buffer): Set<string> {
   const lists = file[0] === SEQUENCE ? listsInDer(file) : listsInPem(decodePem(file));
@@ -45,12 +45,12 @@ function listsInDer(file: Buffer): Buffer[] {
   return rest.every((byte) => byte <= 0x20) ? lists : fail(MALFORMED);
 }
 
-/** Certificates may stand between the lists. */
+/** The lists in a PEM file, which may also hold certificates. */
 function listsInPem(pem: string): Buffer[] {
   const blocks = pemBlocks(pem);
   const count = (mark: string): number => pem.split(mark).length - 1;
   if (Math.max(count("-BEGIN"), count("-END")) > blocks.length) fail(MALFORMED);
-  // Each list in DER has this byte, and no text has it.
+  // Refuse a DER list hidden in the text: every DER list contains this byte, and text never does.
   if (pem.includes(String.fromCharCode(OID))) fail(MALFORMED);
   return blocks.filter(({ type }) => type !== "CERTIFICATE").flatMap(({ der }) => listsInDer(der));
 }
@@ -64,7 +64,8 @@ function serialsOn(list: Buffer): string[] {
   if (time() === undefined) fail(MALFORMED);
   time();
   const entries = fields.tag === SEQUENCE ? [...fields.enter().each()] : [];
-  // The entries are optional, so only the rest tells an empty list from a damaged one.
+  // The entries are optional, so only the fields after them distinguish an empty list from a
+  // damaged one.
   if (fields.tag === NESTED) for (const each of fields.enter(NESTED).enter().each()) each.take(OID);
   if (fields.tag !== undefined) fail(MALFORMED);
   return entries.map((entry) => hexNumber(entry.take(INTEGER)));

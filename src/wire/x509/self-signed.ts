@@ -23,7 +23,7 @@ import { pemText } from "./pem.ts";
 //   Certificate       SEQUENCE
 //     TBSCertificate  SEQUENCE
 //       [0]           INTEGER 2: version 3
-//       INTEGER       serial number, 128 bits of chance
+//       INTEGER       serial number, 16 random bytes
 //       SEQUENCE      ecdsa-with-SHA512
 //       SEQUENCE      issuer: O=etcd
 //       SEQUENCE      TIME not before, TIME not after

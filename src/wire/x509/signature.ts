@@ -60,7 +60,9 @@ const PSS_BY_HASH: Readonly<Record<string, Algorithm>> = {
   "2.16.840.1.101.3.4.2.3": { key: "RSA", hash: "SHA512", saltLength: 64 },
 };
 
-/** Why `key` has not made this signature, or why the signature does not count; undefined if it does. */
+/**
+ * Why the signature is not valid for `key`, or its algorithm is refused; undefined if it is valid.
+ */
 export function signatureProblem(
   { algorithm, signed, value }: Signature,
   key: PublicKey,
@@ -83,7 +85,7 @@ export function signatureProblem(
   try {
     if (verify(hash, signed, { key: keyObject(key), ...pss }, value)) return undefined;
   } catch {
-    // A key that OpenSSL cannot use has signed nothing.
+    // A key that OpenSSL cannot use counts as a failed verification.
   }
   return key.type === "RSA"
     ? "crypto/rsa: verification error"
@@ -157,7 +159,7 @@ export function readAlgorithm(fields: Fields): Algorithm | undefined {
   try {
     return readPss(parameters.enter());
   } catch {
-    // A root stays usable with a signature that nobody can check.
+    // Do not throw: a root's own signature is never checked, so the root stays usable.
     return undefined;
   }
 }

@@ -22,12 +22,15 @@ interface VerifyOptions extends Purpose {
 
 type Chain = readonly Certificate[];
 
-// A stranger chooses the certificates, so the work on them is bounded. At a bound they are refused.
-/** Issuers that are tried, as in Go. */
+// An untrusted peer chooses the certificates, so the work on them is bounded. A chain that exceeds
+// one of these bounds is refused.
+/** The most issuers that are tried, as in Go. */
 const CANDIDATES_MAX = 100;
-/** Signatures that are checked with keys that the other side has sent, which may be slow ones. */
+/**
+ * The most signatures that are checked with keys that the other side has sent, which may be slow.
+ */
 const SENT_KEYS_MAX = 16;
-/** Pairs of a name and a constraint. */
+/** The most comparisons of a name with a name constraint. */
 const COMPARISONS_MAX = 250_000;
 /** As in Go's `crypto/tls`. */
 const RSA_BITS_MAX = 8192;
@@ -66,7 +69,7 @@ class Search {
     sentKeys: SENT_KEYS_MAX,
     comparisons: COMPARISONS_MAX,
   };
-  /** The fault of the first chain that reached a root. It tells more than a dead end does. */
+  /** The problem of the first chain that reached a root. It is more informative than a dead end. */
   #fault: string | undefined;
 
   constructor(sent: Pool, options: VerifyOptions) {
@@ -142,7 +145,10 @@ function ownProblem(certificate: Certificate, nowMs: number): string | undefined
 
 const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
 
-/** Certificates before version 3 have no extension that could call them authorities. */
+/**
+ * Why a certificate may not sign others. One before version 3 always may, because it has no
+ * extension that could mark it as an authority.
+ */
 function signerProblem({
   version,
   isAuthority,
@@ -169,7 +175,10 @@ function usageProblem(chain: Chain, { usage }: Purpose): string | undefined {
   return chain.every(allows) ? undefined : "x509: certificate specifies an incompatible key usage";
 }
 
-/** A chain passes each holder once, so that authorities that sign each other make no loop. */
+/**
+ * Whether two certificates have the same subject, key and names. A chain may contain each such
+ * holder only once, so that authorities that sign each other cause no loop.
+ */
 function isSameHolder(a: Certificate, b: Certificate): boolean {
   return (
     a.subject.id === b.subject.id &&

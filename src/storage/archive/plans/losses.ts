@@ -7,7 +7,10 @@ import type { Gap, Timeline } from "../timeline.ts";
 export interface Absence {
   /** A sentence for users. */
   readonly text: string;
-  /** False for entries that were never shipped, and for what retention may have deleted. */
+  /**
+   * Whether the absence is a loss. It is not if the entries were never shipped, or if retention may
+   * have deleted them.
+   */
   readonly isLoss: boolean;
   /**
    * If set, the entries count as missing only if this snapshot's server sent its log (`hasLog`).

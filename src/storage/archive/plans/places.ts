@@ -1,4 +1,4 @@
-/** Where in a timeline a revision or a time lies, as far as the names of the objects tell. */
+/** Locates a revision or a time in a timeline, as far as the object names allow. */
 import { type Entry, entryTimeMs, isRequest } from "../../../wire/proto/index.ts";
 import { advancing } from "../entries.ts";
 import type { Piece } from "../names.ts";

@@ -23,7 +23,9 @@ export interface RestorePlan extends Place, Route {
 export class AmbiguousTime extends ArchiveError {
   /** One plan for each occurrence of the time, in order. A replay finds their exact revisions. */
   readonly plans: readonly RestorePlan[];
-  /** The timeline begins with a later time, so the moment may also be before all of it. */
+  /**
+   * Whether the timeline begins at a later time, so that the target may also be before its start.
+   */
   readonly mayBeEarlier: boolean;
 
   constructor(timeMs: number, plans: readonly RestorePlan[], mayBeEarlier: boolean) {

@@ -19,7 +19,7 @@ test("retention keeps the newest snapshot before the window, and all behind it",
     await ship(writer, index + 1, index + 5);
     await ship(writer, index + 6, index + 10);
   }
-  // A year without backups makes nothing older.
+  // After a year without backups, no further object has expired.
   const policy = { keepMs: 13_000, nowMs: 365 * 86_400_000 };
   assert.equal((await prune(archive, policy)).length, 3);
   assert.match(await restored(archive, { kind: "time", timeMs: 27_000 }), /^state20 a21 .* a30$/);
@@ -112,7 +112,10 @@ function catalogOf(pieces: readonly Piece[]): Catalog {
   };
 }
 
-/** The model: a state is there if a snapshot has it, or a segment leads to it from one that is. */
+/**
+ * The model: a state is restorable if a snapshot has it, or a segment leads to it from a restorable
+ * one.
+ */
 function reachable(pieces: readonly Piece[], timeline: string, last: number): Set<number> {
   const own = pieces.filter(({ run }) => run.timeline === timeline);
   const states = new Set<number>();
@@ -151,7 +154,7 @@ test("killed at any step and in any order, retention spares every moment of the 
       const newest = id === whole.timelines.at(-1)!.id ? [Math.max(...states)] : [];
       return [...recent, ...newest].map((index) => ({ id, index }));
     });
-    // One process works off its old plan, and the other one plans anew before each step.
+    // One process carries out its old plan, while the other one plans again before each step.
     const old = planRetention(whole, policy);
     for (let [left, step] = [pieces, 0]; ; step++) {
       const fresh = planRetention(catalogOf(left), policy);

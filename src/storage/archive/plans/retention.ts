@@ -92,7 +92,7 @@ function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff
 /** The objects to keep: the newest snapshot before the window, and everything after it. */
 function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): Piece[] {
   const pieces = piecesOf(timeline);
-  // Clocks jump and differ, so the window begins at the lowest index that has a time within it.
+  // Clocks jump and differ, so the window begins at the lowest index whose time lies in the window.
   const windowStart = pieces
     .filter((piece) => lastMsOf(piece) > cutoff.namedMs && lastMsOf(piece) < nowMs + AHEAD_MS_MAX)
     .reduce((lowest, piece) => Math.min(lowest, startOf(piece)), Infinity);

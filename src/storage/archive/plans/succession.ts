@@ -1,4 +1,4 @@
-/** Whether a timeline has taken over from another one, as after a gap or a restore. */
+/** Decides whether a timeline has taken over from another one, as after a gap or a restore. */
 import { isWhole, lastIndexOf, lastMsOf, piecesOf, type Timeline } from "../timeline.ts";
 
 /** Clocks that work correctly differ by less than this. */
@@ -11,7 +11,7 @@ export const CLOCK_ERROR_MS_MAX = 60_000;
  */
 const FOUNDING_ENTRIES = 3;
 
-/** Whether `later` may be a cluster that has lost the data of `earlier`, and began with nothing. */
+/** Whether `later` may come from a cluster that lost the data of `earlier` and started empty. */
 export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
   const [first] = later.snapshots;
   if (first === undefined || earlier.lastRevision <= 1) return false;

@@ -41,9 +41,10 @@ export interface CompactionResult {
 interface MadeHash {
   readonly hash: KvHash;
   /**
-   * Whether a member that has not compacted yet computes the same hash. It does not when no key
-   * exists: then a new hash covers all records, and that of a compaction only the deletions at its
-   * revision. etcd does the same, and its checks take such a difference for corruption.
+   * Whether a member that has not compacted yet computes the same hash. It does not if no key
+   * exists: then a fresh hash covers all records, while a compaction's hash covers only the
+   * deletions at its revision. etcd does the same, and its checks mistake that difference for
+   * corruption.
    */
   readonly isComparable: boolean;
 }
@@ -62,7 +63,7 @@ interface Job {
 export class Compactions {
   readonly #state: StoreState;
   readonly #jobs: Job[] = [];
-  /** Whether the last compaction ended, by the marks in the page file. */
+  /** Whether the last compaction finished, according to the marks in the page file. */
   #isFinished = true;
   #hashes: MadeHash[] = [];
 
@@ -118,7 +119,7 @@ export class Compactions {
   /**
    * Runs the oldest compaction. Yields "indexed" when the index is done, and "batch" when the page
    * file should be committed, followed by a pause. First waits for reads that need what it would
-   * remove. `onRemove` hears the revision of each record that goes.
+   * remove. `onRemove` is called with the revision of each removed record.
    */
   *run(
     onRemove: (revision: number) => void,
@@ -179,7 +180,7 @@ class IndexCompaction {
   readonly #budget = new SliceBudget();
   /** Records up to the revision that stay. */
   keptRecords = 0;
-  /** Those of them that are not tombstones. */
+  /** How many of the kept records are not tombstones. */
   liveRows = 0;
   /** Rows that stay, also those after the revision. */
   allRows = 0;

@@ -65,8 +65,8 @@ export function* hashAt(state: StoreState, asked: number): Slices<KvHash | Revis
     const recreated = yield* recreatedAt(state, revision);
     const isKept = ({ key, main, sub }: RecordScan) =>
       index.isCurrentAt(revision, key, main, sub) && !recreated.has(bytesToKey(key));
-    // When no key exists, all stored records count, as in etcd, except those that an unfinished //
-    // compaction is going to remove: the hash must not depend on how far it has come.
+    // When no key exists, all stored records count, as in etcd. Those that an unfinished compaction
+    // is going to remove are left out, because the hash must not depend on its progress.
     const isThere = ({ key, main, sub }: RecordScan) =>
       index.isCurrentAt(compactedRevision, key, main, sub);
     const hasher = new KvHasher(compactedRevision, live > recreated.size ? isKept : isThere);

@@ -19,7 +19,7 @@ export function* packKeys(state: StoreState): Slices<void> {
     walk.park();
     yield undefined;
   }
-  // The log and unfinished reads hold old slots.
+  // The liveness log and unfinished reads still refer to the old slots.
   index.log.clear();
   state.afterReads(release);
 }

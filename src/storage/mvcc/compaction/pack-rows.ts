@@ -8,8 +8,9 @@ import type { StoreState } from "../store-state.ts";
 
 /**
  * Copies all rows of the index into new chunks, and gives the old chunks back to the system. A
- * compaction alone frees rows for later puts only, so a member whose history has filled its memory
- * would go on refusing requests. Writes and reads may run between the slices, compactions may not.
+ * compaction alone only makes rows reusable for later puts and returns no memory, so a member whose
+ * history has filled its memory would go on refusing requests. Writes and reads may run between the
+ * slices, compactions may not.
  */
 export function* packRows(state: StoreState): Slices<void> {
   const { index } = state;

@@ -65,7 +65,7 @@ test("the worked example: put a, put b, put a, delete a, put a", () => {
   assert.equal(chain(index, "a"), "6");
 });
 
-// The life that etcd's key_index.go describes: two generations, 1 2 3t and 4 5t.
+// The history that etcd's key_index.go describes: two generations, 1 2 3t and 4 5t.
 const TWO_LIVES: readonly Step[] = [
   ["put", "foo", 1],
   ["put", "foo", 2],
@@ -99,7 +99,7 @@ test("a key put and deleted in one transaction is not there after it, and was be
   ]);
   assert.equal(at(index, "k", 3), "none");
   assert.equal(at(index, "k", 2), "2.0 2 1");
-  // The row says which of the two records stays.
+  // The tombstone keeps its row, which says which of the two records of revision 3 stays.
   compact(index, "k", 3);
   assert.equal(chain(index, "k"), "3t");
 });

@@ -94,8 +94,8 @@ export class KeyIndex {
   }
 
   /**
-   * Adds a stored put. Of a key whose earlier puts are compacted, `row` has the version and the
-   * create revision.
+   * Adds a put from the page file, and returns its slot. If the key's earlier puts were compacted,
+   * its version and create revision are taken from `row`.
    */
   restorePut(key: Uint8Array, row: Row): number {
     const slot = this.find(key);
@@ -104,7 +104,10 @@ export class KeyIndex {
     return slot;
   }
 
-  /** Adds a stored tombstone. Of a key whose puts are all compacted, it is the first row. */
+  /**
+   * Adds a tombstone from the page file. If all puts of its key were compacted, it is the first
+   * row.
+   */
   restoreTombstone(key: Uint8Array, main: number, sub: number): number {
     let slot = this.find(key);
     if (slot === NO_SLOT) {
@@ -146,8 +149,8 @@ export class KeyIndex {
    * Drops the rows of a key that compaction at `revision` drops. Returns which record up to
    * `revision` stays stored. The caller must `forget` a key that has no row left.
    *
-   * A tombstone exactly at `revision` stays stored, for watchers. It needs a row only to tell it
-   * from other changes of its key in that revision.
+   * A tombstone exactly at `revision` stays stored, for watchers. It keeps its row only if that is
+   * needed to distinguish it from other changes of its key in that revision.
    */
   cut(slot: number, revision: number): "put" | "tombstone" | "nothing" {
     const { keys, rows } = this;

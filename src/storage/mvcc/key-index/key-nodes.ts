@@ -1,6 +1,6 @@
 import { digestOf, type KeyTable } from "./key-table.ts";
 
-/** Entries of a node at most: with the header, a leaf has 512 bytes and an inner node 1024. */
+/** The most entries in a node. With the header, a leaf has 512 bytes and an inner node 1024. */
 export const NODE_ENTRIES_MAX = 63;
 
 /** The words of an entry. Leaves have only the first two. */

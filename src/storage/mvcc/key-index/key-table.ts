@@ -8,7 +8,9 @@ const OLDEST = 1;
 const LENGTH = 2;
 const HEADER_BYTES = 12;
 
-/** Packing is worth its work from this many chunks on, if at most this share of them is in use. */
+/**
+ * Packing pays off if there are at least this many chunks and at most this share of them is in use.
+ */
 const PACKED_CHUNKS_MIN = 4;
 const PACKED_SHARE_MAX = 1 / 3;
 

@@ -8,7 +8,8 @@ const MERGED_ENTRIES_MAX = 48;
 const LEVELS_MAX = 12;
 
 /**
- * A place in the tree: an entry of a leaf, or the place after its last entry, and the way there.
+ * A place in the tree: an entry of a leaf, or the place after its last entry, and the path from the
+ * root.
  */
 export class TreeCursor {
   /** The node at each level, the root first, and the entry that leads on. */
@@ -19,8 +20,8 @@ export class TreeCursor {
 
 /**
  * The keys in order: a B-tree of slots. Each inner entry counts the existing keys below it, so that
- * a rank or a count takes one way down the tree. An inner entry has the smallest key of its child;
- * a leaf entry has a mark when its key is deleted.
+ * a rank or a count takes one descent. An inner entry has the smallest key of its child; a leaf
+ * entry has a mark when its key is deleted.
  */
 export class KeyTree {
   readonly #leaves: KeyNodes;

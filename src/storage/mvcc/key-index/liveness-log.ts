@@ -2,12 +2,12 @@
 const ENTRIES_MAX = 1 << 17;
 
 /**
- * The latest creations and deletions of keys. They turn a count of the present into a count of the
- * past: a range had as many keys at revision R as it has now, less those created since R, plus
- * those deleted since R.
+ * The latest creations and deletions of keys. They give the number of keys at a past revision from
+ * the present number: a range had as many keys at revision R as it has now, less those created
+ * since R, plus those deleted since R.
  *
- * A slot can have been reused for another key only in entries up to the compacted revision, and no
- * read goes further back.
+ * An entry's slot may since have been reused for another key only if the entry is not after the
+ * compacted revision. That is harmless, because no read goes back that far.
  */
 export class LivenessLog {
   readonly #mains = new Float64Array(ENTRIES_MAX);

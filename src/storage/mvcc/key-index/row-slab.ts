@@ -14,7 +14,9 @@ const PREVIOUS = 7;
 const DEPTH = 8;
 const JUMP = 9;
 
-/** Packing is worth its work from this many chunks on, if at most this share of rows is in use. */
+/**
+ * Packing pays off if there are at least this many chunks and at most this share of rows is in use.
+ */
 const PACKED_CHUNKS_MIN = 4;
 const PACKED_SHARE_MAX = 1 / 3;
 
@@ -35,7 +37,7 @@ export interface Row {
 
 /**
  * One row for each stored revision of a key, in chunks. The rows of a key form a chain from the
- * newest to the oldest. Jumps make the way to any revision short:
+ * newest to the oldest. Jump pointers shorten the search for a revision:
  *
  *   0   f64  main                 24  i32  sub
  *   8   f64  create revision      28  i32  previous: the key's row before this one, or NO_ROW
@@ -44,7 +46,7 @@ export interface Row {
  *
  * A separate array has the length of each record, u32.
  *
- * A jump skips as many rows as the lowest set bit of the depth says, so a way over n rows takes
+ * A jump skips as many rows as the lowest set bit of the depth says, so a search over n rows takes
  * about log(n) squared steps. Compaction may have freed the row that a jump leads to: before a
  * jump, its depth is compared with that of the oldest row. Depths wrap around at 2^32.
  */

@@ -3,7 +3,7 @@ import { MergeSort } from "./merge-sort.ts";
 import type { PairWriter } from "./pair-writer.ts";
 import type { StoreState } from "../store-state.ts";
 
-/** Cost of finding a row: with so many rows, it is seldom in the processor's cache. */
+/** The cost of finding a row. With this many rows, the row is seldom in the processor's cache. */
 const TAKE_COST = 1000;
 
 /** A batch ends with the pair that reaches one of these bounds. */
@@ -44,7 +44,7 @@ export class BulkPairs {
     this.#starts = new Uint32Array(pairsMax);
   }
 
-  /** Call this only when there is one more pair: it decides about `more`. */
+  /** Call this only when there is one more pair, because it sets `more`. */
   isFull(): boolean {
     this.more = this.#taken === this.#limit;
     return this.more;

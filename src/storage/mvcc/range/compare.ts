@@ -38,7 +38,7 @@ class CompareCheck {
   readonly #revision: number;
   readonly #walk: KeyWalk;
   readonly #budget = new SliceBudget();
-  /** The operands. One that does not belong to the target counts as zero. */
+  /** The operands. An operand of another type than the compare's target counts as zero or empty. */
   readonly #number: number;
   readonly #value: Uint8Array;
   readonly #lease: bigint;

@@ -7,8 +7,8 @@ import type { StoreState } from "../store-state.ts";
 
 /**
  * How many keys the range had at `revision`. The index knows the present count. For the past, the
- * latest creations and deletions are taken back; when they do not reach back so far, the keys are
- * counted one by one.
+ * latest creations and deletions are undone; if the liveness log does not reach back that far, the
+ * keys are counted one by one.
  */
 export function* countAt(state: StoreState, range: KeyRange, revision: number): Slices<number> {
   const { index } = state;

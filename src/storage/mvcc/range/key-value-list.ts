@@ -6,7 +6,7 @@ import { writeVarint } from "../records/key-value.ts";
 const KVS_TAG = 0x12;
 const CHUNK_BYTES_MIN = 512;
 const CHUNK_BYTES_MAX = 256 * 1024;
-/** Shorter chunks lie in memory that several lists share. */
+/** Chunks shorter than this come from an arena that several lists share. */
 const SHARED_BYTES_MAX = 64 * 1024;
 
 /**

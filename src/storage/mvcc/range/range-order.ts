@@ -34,7 +34,7 @@ export class StreamedPairs {
     this.#limit = limit;
   }
 
-  /** Call this only when there is one more pair: it decides about `more`. */
+  /** Call this only when there is one more pair, because it sets `more`. */
   isFull(): boolean {
     this.more = this.#writer.kvs.length === this.#limit;
     return this.more;
@@ -57,7 +57,8 @@ export class StreamedPairs {
 
 /**
  * Collects all pairs, sorts them, and keeps as many as the limit says. Without a sort direction the
- * limit comes first, as in etcd: the first pairs, one more than the limit, are sorted ascending.
+ * limit is applied first, as in etcd: only the first `limit + 1` pairs are collected, and sorted
+ * ascending.
  */
 export class SortedPairs {
   readonly #state: StoreState;

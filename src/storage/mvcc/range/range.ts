@@ -10,7 +10,10 @@ import { NO_ROW } from "../key-index/row-slab.ts";
 import { KEY_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
 
-/** From so many pairs on, `BulkPairs` reads them: it finds neighbours in the file together. */
+/**
+ * From this many pairs on, `BulkPairs` reads them, so that neighbours in the file are read
+ * together.
+ */
 const BULK_PAIRS_MIN = 256;
 
 /** What to read. Only the key is required. A `RangeRequest` of `proto` fits. */

@@ -5,13 +5,13 @@ import { NO_SLOT } from "../key-index/key-table.ts";
 import { type KeyRange, KeyWalk } from "../key-index/key-walk.ts";
 import { NO_ROW } from "../key-index/row-slab.ts";
 
-/** To look up two revisions of a key, and for the visitor to keep it. */
+/** The cost of looking up two revisions of a key, and of the visitor's work on it. */
 const VISIT_COST = 5 * KEY_COST;
 
 /** A key of the index, deleted or not. It is valid only during the visit. */
 export interface IndexedKey {
   readonly key: Uint8Array;
-  /** The revision of its last put or deletion, which may be that of the open transaction. */
+  /** The revision of the key's last put or deletion, which may belong to the open transaction. */
   readonly lastChange: number;
   /** The key's mod revision as of `revision`; 0 if it did not exist then. */
   modRevisionAt(revision: number): number;
@@ -19,7 +19,8 @@ export interface IndexedKey {
 
 /**
  * Visits the keys of a range in order, deleted ones too, until `visit` returns false. It reads no
- * page. Compaction does not wait: the caller must look at the compacted revision afterwards.
+ * page. Compaction does not wait for the visit, so the caller must check the compacted revision
+ * afterwards.
  */
 export function visitKeys(
   index: KeyIndex,

@@ -89,7 +89,9 @@ export class KeyValueReader {
   modRevision = 0;
   version = 0;
 
-  /** Throws StoreError: a ProtoError would be taken for the fault of a client's request. */
+  /**
+   * Throws StoreError for a malformed record. A ProtoError would be blamed on the client's request.
+   */
   read(bytes: Uint8Array): void {
     const reader = this.#reader;
     reader.bytes = bytes;

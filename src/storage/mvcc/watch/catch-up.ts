@@ -5,15 +5,15 @@ import type { History, HistoryScan } from "./history.ts";
 import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 import type { Watcher } from "./watcher.ts";
 
-/** Revisions in one response at most. */
+/** The most revisions in one response. */
 const BATCH_REVISIONS_MAX = 1000;
 /**
- * A pass ends at the first revision after so many records, so that other watchers get their turn.
+ * A pass ends at the next revision after this many records, so that other watchers are served too.
  */
 export const PASS_RECORDS_MAX = 10_000;
 /** A pass also ends after so many bytes of events. So its responses are hardly larger. */
 export const PASS_BYTES_MAX = 512 * 1024;
-/** A previous pair counts as at least so long, until it is read. */
+/** The length that is assumed for a previous pair, at least, until it is read. */
 const PREVIOUS_BYTES_GUESS = 1024;
 
 /** What a pass reads. History and revision may change between two slices. */
@@ -80,7 +80,9 @@ export class EventBuffer {
   }
 }
 
-/** The watchers of a pass. Passes for the same watchers share it, so it holds no events. */
+/**
+ * The watchers of a pass. Consecutive passes for the same watchers reuse it, so it holds no events.
+ */
 export class PassWatchers {
   readonly watchers: readonly Watcher[];
   readonly index = new WatcherIndex();
@@ -125,7 +127,10 @@ export class HistoryPass {
     this.#open = this.buffers.size;
   }
 
-  /** Fills the buffers. Ends early when the history is replaced, or compacted behind the pass. */
+  /**
+   * Fills the buffers. Ends early if the history is replaced, or compacted beyond the pass's
+   * position.
+   */
   *read(source: PassSource): Slices<void> {
     const { history, generation } = source;
     const scan = history.scan(this.#at);

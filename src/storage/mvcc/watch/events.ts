@@ -22,7 +22,9 @@ export function filterBits(filter: EventFilter): number {
   );
 }
 
-/** Encoded events are copied into responses soon, and then the arena's chunks are free. */
+/**
+ * Memory for encoded events. They are soon copied into responses, and then its chunks are freed.
+ */
 const arena = new Arena();
 
 /** One event, encoded once for all its watchers: a field of a WatchResponse. */

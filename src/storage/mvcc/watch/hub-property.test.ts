@@ -186,7 +186,7 @@ class RealStore extends NaiveStore {
 
 interface WorldOptions {
   readonly steps: number;
-  /** So many revisions follow each other at most: with many, the bounds of a pass are met. */
+  /** The most revisions in one burst. With many, a pass reaches its bounds. */
   readonly burst: number;
   /** Whether a revision may be published late, after other things have happened. */
   readonly isLate: boolean;

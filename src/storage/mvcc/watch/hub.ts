@@ -17,9 +17,9 @@ import type { Watcher } from "./watcher.ts";
 
 /** Watchers that one pass over the history serves. */
 const PASS_WATCHERS_MAX = 512;
-/** Watchers that get a new revision at once. Larger groups get it later, in slices. */
+/** The most watchers that get a new revision at once. Further groups get it later, in slices. */
 const SENT_AT_ONCE_MAX = 256;
-/** Watchers of a revision with more changes read it from the history, in slices. */
+/** If a revision has more changes than this, its watchers read it from the history, in slices. */
 const PUBLISH_CHANGES_MAX = 4096;
 /** Cost of serving a watcher and of copying a byte of its events, in nanoseconds. */
 const WATCHER_COST = 2000;
@@ -50,7 +50,7 @@ export class WatchHub {
   readonly #sentAtOnceMax: number;
   readonly #streams = new Set<WatchStream>();
   readonly #synced = new WatcherIndex();
-  /** Watchers that are behind and whose stream has room, the longest waiting first. */
+  /** Watchers that are behind and whose stream has capacity, the longest waiting first. */
   readonly #ready = new Set<Watcher>();
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
@@ -167,7 +167,7 @@ export class WatchHub {
     }
   }
 
-  /** For streams: sends a watcher what is in its backlogs. */
+  /** Called by a stream: sends a watcher what is in its backlogs. */
   sendNow(watcher: Watcher): void {
     if (this.#waiting.size === 0 || watcher.state !== "synced") return;
     const group = this.#synced.groupOf(watcher);
@@ -177,7 +177,7 @@ export class WatchHub {
     }
   }
 
-  /** For streams. */
+  /** Called by a stream to add a watcher. */
   addWatcher(watcher: Watcher): void {
     this.counters.watchers++;
     if (watcher.state === "synced") return void this.#synced.add(watcher);
@@ -185,7 +185,7 @@ export class WatchHub {
     this.pendingWatchers.add(watcher, this.#revision);
   }
 
-  /** For streams. */
+  /** Called by a stream when it closes. */
   removeWatcher(watcher: Watcher): void {
     if (watcher.state === "cancelled") return;
     this.counters.watchers--;
@@ -194,7 +194,10 @@ export class WatchHub {
     watcher.state = "cancelled";
   }
 
-  /** For streams: a watcher that is behind waits for the next pass, or for room in its stream. */
+  /**
+   * Called by a stream: makes a watcher that is behind wait for the next pass, or for capacity in
+   * its stream.
+   */
   queue(watcher: Watcher): void {
     if (!watcher.stream.hasCapacity) {
       watcher.stream.parked.add(watcher);
@@ -204,7 +207,7 @@ export class WatchHub {
     this.#wakeUp();
   }
 
-  /** For streams. */
+  /** Called by a stream to remove a watcher. */
   streamClosed(stream: WatchStream): void {
     this.#streams.delete(stream);
     this.counters.streams--;
@@ -242,7 +245,7 @@ export class WatchHub {
       if (backlog !== undefined) yield* this.#sendBacklog(group, backlog, budget);
       group.sending = undefined;
       this.#waiting.delete(group);
-      // Events that were published meanwhile: the group waits behind the others.
+      // If events were published meanwhile, the group goes to the end of the queue.
       if (group.gathering !== undefined) this.#waiting.add(group);
     }
   }
@@ -301,7 +304,7 @@ export class WatchHub {
     return chosen;
   }
 
-  /** Reads the history, pass by pass, until no watcher that is behind has room. */
+  /** Reads the history, pass by pass, until no watcher that is behind has capacity. */
   *#readPasses(): Slices<void> {
     for (let chosen = this.#choose(); chosen.length > 0; chosen = this.#choose()) {
       yield;
@@ -328,9 +331,9 @@ export class WatchHub {
   }
 
   /**
-   * Returns the cost. A stream that this pass has filled still takes the rest of the pass, up to a
-   * bound: each watcher that stayed behind its neighbours would need passes of its own. A watcher
-   * without events needs no room.
+   * Sends a watcher its events from a pass, and returns the cost. A stream that this pass has
+   * filled still gets the rest of the pass, up to a bound, because each watcher that was left out
+   * would need passes of its own. A watcher without events needs no capacity.
    */
   #sendBufferTo(
     watcher: Watcher,

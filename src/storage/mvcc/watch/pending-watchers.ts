@@ -1,6 +1,6 @@
 import type { Watcher } from "./watcher.ts";
 
-/** A watcher that starts so many revisions in the past waits for others. */
+/** A watcher that starts at least this many revisions in the past waits for others. */
 const FAR_REVISIONS = 1000;
 
 /**
@@ -8,7 +8,10 @@ const FAR_REVISIONS = 1000;
  * the other, and each would read the history alone. So they wait here, and then begin together.
  */
 export class PendingWatchers {
-  /** Called for the first watcher, and must lead to `admit`. Without it, no watcher waits. */
+  /**
+   * Called when the first watcher begins to wait. It must arrange for `admit` to be called later.
+   * If it is not set, no watcher waits.
+   */
   gather: (() => void) | undefined;
   readonly #watchers = new Set<Watcher>();
   readonly #begin: (watcher: Watcher) => void;

@@ -4,7 +4,7 @@ import type { WatchHub } from "./hub.ts";
 import { Watcher, type WatchRequestOptions } from "./watcher.ts";
 
 /**
- * Takes the responses of a stream. Each method returns whether there is room for more. After
+ * Takes the responses of a stream. Each method returns whether there is capacity for more. After
  * `false` the stream sends nothing until `WatchStream.drained()` is called, except the rest of one
  * pass over the history. When a method calls `drained()` itself, its return value counts.
  */
@@ -24,7 +24,9 @@ export interface WatchSink {
 /** Why a watch was not created. */
 export type WatchRefusal = "empty range" | "duplicate id";
 
-/** The watches of one client stream. They share the order of responses and the room for them. */
+/**
+ * The watches of one client stream. They share the order of responses and the stream's capacity.
+ */
 export class WatchStream {
   readonly #hub: WatchHub;
   readonly #sink: WatchSink;
@@ -39,7 +41,7 @@ export class WatchStream {
   hasCapacity = true;
   /** Watchers that are behind. */
   behind = 0;
-  /** Watchers that are behind and wait for room in the stream. Only their position is kept. */
+  /** Watchers that are behind and wait for capacity in the stream. Only their position is kept. */
   readonly parked = new Set<Watcher>();
 
   constructor(hub: WatchHub, sink: WatchSink) {
@@ -101,7 +103,7 @@ export class WatchStream {
     }
   }
 
-  /** The sink has room again. */
+  /** Call this when the sink has capacity again. */
   drained(): void {
     this.hasCapacity = true;
     const waiting = [...this.parked];
@@ -129,7 +131,9 @@ export class WatchStream {
     if (this.hasCapacity && !hadCapacity) this.drained();
   }
 
-  /** For the hub: cancels a watch whose next revision is compacted. The stream must have room. */
+  /**
+   * For the hub: cancels a watch whose next revision is compacted. The stream must have capacity.
+   */
   endCompacted(watcher: Watcher, compactedRevision: number): void {
     this.cancel(watcher.id);
     this.#ended.add(watcher.id);

@@ -50,7 +50,7 @@ export class NaiveStore implements History {
   /** Records read, and past pairs looked up. */
   reads = 0;
   lookups = 0;
-  /** Says whether the page wanted now is away. */
+  /** Decides whether the next read misses its page. */
   readonly #misses: () => boolean;
   #present = false;
 
@@ -117,7 +117,7 @@ export class NaiveStore implements History {
     return row?.pair === undefined ? undefined : encodeRow(row);
   }
 
-  /** Brings a page back; here the page that was missed is back anyway. */
+  /** Does nothing: a missed page is always available at the next attempt. */
   load(_miss: PageMiss): void {}
 
   /** Throws a PageMiss, but never twice for the same read. */
@@ -211,10 +211,7 @@ export function eventsOf(batch: EventBatch): api.Event[] {
   return decodeMessage(api.WatchResponse, concatBytes(batch.fields)).events;
 }
 
-/**
- * Records the responses of a stream, one line for each. There is capacity for more while `capacity` is
- * true.
- */
+/** Records the responses of a stream, one line for each. It takes `capacity` more responses. */
 export class Recorder implements WatchSink {
   readonly lines: string[] = [];
   capacity = Number.POSITIVE_INFINITY;

@@ -36,8 +36,9 @@ export class Watcher {
   readonly progressNotify: boolean;
   state: "synced" | "behind" | "cancelled";
   /**
-   * The watcher needs no revision below this one. Invariant: it is behind exactly when `next` was
-   * published. While it is synced, `next` stays as it is, because published revisions only grow.
+   * The lowest revision that the watcher may still need. Invariant: the watcher is behind exactly
+   * when `next` was published. While it is synced, `next` stays as it is, because published
+   * revisions only grow.
    */
   next: number;
   /** Whether nothing was sent since the last periodic progress notices. */

@@ -1,6 +1,6 @@
 import { enumeration, many, type MessageOf, message, one, string } from "../schema.ts";
 
-/** What load balancers and Kubernetes ask. */
+/** The health service, which load balancers and Kubernetes call. */
 
 export const SERVING_STATUS = {
   UNKNOWN: 0,

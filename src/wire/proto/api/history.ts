@@ -14,7 +14,7 @@ import { EVENT_TYPE, KeyValue, ResponseHeader } from "./store.ts";
 
 /** When keys were changed, and by whom. `proto/quordpb/history.proto` explains the fields. */
 
-/** What has made a revision. The numbers are also in the log and in the page file. */
+/** What caused a revision. The numbers are also stored in the log and in the page file. */
 export const CAUSE = {
   UNKNOWN: 0,
   REQUEST: 1,
@@ -23,7 +23,10 @@ export const CAUSE = {
   ROLLBACK: 4,
 } as const;
 
-/** The changes in a page, without a `limit` and at most, and the revisions in a TimesRequest. */
+/**
+ * The default and the maximum number of changes in a page, and the most revisions in a
+ * TimesRequest.
+ */
 export const HISTORY_LIMITS = { changesDefault: 100, changes: 1000, revisions: 10_000 } as const;
 
 export const ChangesRequest = message("quordpb.ChangesRequest", {
@@ -79,8 +82,9 @@ export const TimesResponse = message("quordpb.TimesResponse", {
 export type TimesResponse = MessageOf<typeof TimesResponse>;
 
 /**
- * The bounds of one rollback: the keys of its range at either revision, those that it writes, and
- * its entry in the log. That stays below the 10 MiB up to which etcd advises to raise requests.
+ * The limits of one rollback: the keys in its range at either revision, the keys that it writes,
+ * and the bytes of its log entry. The entry stays below 10 MiB, the largest request limit that etcd
+ * advises.
  */
 export const ROLLBACK_LIMITS = { keys: 50_000, writes: 20_000, bytes: 8 * 1024 * 1024 } as const;
 

@@ -67,7 +67,7 @@ export const InternalAuthenticateRequest = message("etcdserverpb.InternalAuthent
 export type InternalAuthenticateRequest = MessageOf<typeof InternalAuthenticateRequest>;
 
 export const InternalRaftRequest = message("etcdserverpb.InternalRaftRequest", {
-  /** From before there was a header. */
+  /** The request id in old entries, from before there was a header. */
   ID: id(1),
   range: one(3, RangeRequest),
   put: one(4, PutRequest),

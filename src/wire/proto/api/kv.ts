@@ -118,7 +118,7 @@ export const Compare = message("etcdserverpb.Compare", {
 });
 export type Compare = MessageOf<typeof Compare>;
 
-/** Written out, because a transaction may hold transactions. */
+/** This type is written by hand, because it is recursive: a transaction may hold transactions. */
 export interface TxnRequest {
   compare: Compare[];
   success: RequestOp[];

@@ -10,7 +10,7 @@ import {
   uint64,
 } from "../schema.ts";
 
-/** What the store keeps for a key, what a watcher is told of it, and where an answer comes from. */
+/** The header of responses, the stored key-value pair, and the event that a watcher gets. */
 
 export const ResponseHeader = message("etcdserverpb.ResponseHeader", {
   cluster_id: id(1),

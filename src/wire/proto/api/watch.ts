@@ -12,7 +12,7 @@ import {
 } from "../schema.ts";
 import { Event, ResponseHeader } from "./store.ts";
 
-/** Following changes. */
+/** The messages of the Watch service. */
 
 export const FILTER_TYPE = { NOPUT: 0, NODELETE: 1 } as const;
 

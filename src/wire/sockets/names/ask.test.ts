@@ -72,7 +72,9 @@ test("a server that never answers for IPv6 is not waited for", async (t) => {
   assert.deepEqual(types.toSorted(), ["A", "AAAA"], "the question was not repeated first");
 });
 
-/** Looks up "a" as a pod does. Returns the questions that got no response. */
+/**
+ * Looks up "a" with the settings of a Kubernetes pod. Returns the questions that got no response.
+ */
 async function unansweredOf(t: TestContext, ...responds: Respond[]): Promise<string[]> {
   const unanswered: string[] = [];
   const noting =

@@ -147,9 +147,7 @@ function lookUpError(hostname: string, outcome: Outcome): Error {
   return Object.assign(new Error(`${syscall} ${code} ${hostname}`), { code, syscall, hostname });
 }
 
-/**
- * Sorts IPv6 first if this machine has a suitable IPv6 source address (RFC 6724 §6, simplified).
- */
+/** Puts IPv6 first if this machine has a suitable IPv6 source address (RFC 6724 §6, simplified). */
 function inOrder(addresses: readonly string[]): LookupAddress[] {
   const found = ipv4First(addresses.map((address) => ({ address, family: isIP(address) })));
   const last = found.at(-1)!;

@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { FollowedFiles, type ReadFile } from "../../../common/files/index.ts";
 import { readResolvConf, type ResolvConf } from "./resolv-conf.ts";
 
-/** What a machine's files say about names. A file that is missing counts as empty. */
+/** The files in `/etc` that configure name resolution. A file that is missing counts as empty. */
 export interface Machine {
   readonly name: string;
   /** The text of `/etc/hosts`, in lower case. */

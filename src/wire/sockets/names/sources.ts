@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { plainAddress, shortAddress } from "../addresses.ts";
 
-/** "system" is the C library, which then goes through all sources itself. */
+/** "system" means asking the C library, which then goes through all sources itself. */
 type Source = "files" | "dns" | "system";
 
 /** NSS modules that answer only for the names that match, and pass on all others. */
