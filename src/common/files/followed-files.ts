@@ -12,7 +12,7 @@ export interface FollowedFilesEvents {
   /**
    * The files were read. `hasChanged` is false if this was only a retry after a transient error.
    */
-  read(contents: ReadFile, occasion: { readonly hasChanged: boolean }): void;
+  read(contents: ReadFile, context: { readonly hasChanged: boolean }): void;
   /** A check has not ended in time. */
   late?(): void;
 }

@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { errnoText } from "../base/index.ts";
 import { timestamp } from "./log-line.ts";
 import type { Sink } from "./sinks.ts";
-import { Waiting } from "./waiting.ts";
+import { PendingLines } from "./pending-lines.ts";
 
 /** The file that the next lines go to. */
 export interface WriteTarget {
@@ -65,7 +65,7 @@ export class FileSink implements Sink {
   onLost = (_lines: number): void => {};
   readonly #file: LogFile;
   readonly #openSpare: (() => Sink) | undefined;
-  readonly #waiting = new Waiting();
+  readonly #waiting = new PendingLines();
   #isBusy = false;
   #step: Step | undefined;
   /** When the lines of `#step` were taken from the buffer. */

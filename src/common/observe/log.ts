@@ -104,7 +104,7 @@ export class Logger {
     const place = takePlace();
     const { sampler, toLine, sinks } = this.#destination;
     if (!this.isOn(level) || !sampler.admits(level, message)) return;
-    const isGrave = level === "error" || level === "fatal";
+    const hasStack = level === "error" || level === "fatal";
     const from = Logger.prototype[level];
     const entry = {
       level,
@@ -112,7 +112,7 @@ export class Logger {
       message,
       fields,
       caller: place ?? callerOf(from),
-      stack: isGrave ? stackOf(fields, from) : undefined,
+      stack: hasStack ? stackOf(fields, from) : undefined,
     };
     const line = toLine(entry);
     for (const sink of sinks ?? this.#use([standardSink(2)])) sink.write(line, level);

@@ -91,7 +91,7 @@ class JournalSink implements Sink {
     this.#stderr.flush();
   }
 
-  set onLost(hear: Sink["onLost"]) {
-    this.#stderr.onLost = hear;
+  set onLost(listener: Sink["onLost"]) {
+    this.#stderr.onLost = listener;
   }
 }

@@ -2,7 +2,7 @@ import { constants, fstatSync, openSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import { after, type Timer } from "../timers/index.ts";
 import { FileSink, PlainFile } from "./file-sink.ts";
-import { Waiting } from "./waiting.ts";
+import { PendingLines } from "./pending-lines.ts";
 
 /** Writes log lines. No method throws, or waits for a reader or a disk. */
 export interface Sink {
@@ -19,7 +19,7 @@ const RETRY_MS = 50;
 export class StreamSink implements Sink {
   onLost = (_lines: number): void => {};
   readonly #fd: number;
-  readonly #waiting = new Waiting();
+  readonly #waiting = new PendingLines();
   #retry: Timer | undefined;
 
   constructor(fd: number) {

@@ -174,17 +174,17 @@ test("a store whose clock jumps ahead deletes nothing by that", async () => {
 });
 
 test("a timeline stays while the one behind it began empty, or lacks objects", async () => {
-  for (const heir of ["restored", "empty", "broken"]) {
+  for (const successor of ["restored", "empty", "broken"]) {
     const { archive, write, beginTimeline, process, left, catalog } = setUp();
     await process(2).start(0);
     await write([1, 2]);
-    beginTimeline({ index: 3, revision: heir === "empty" ? 0 : 2e9 });
+    beginTimeline({ index: 3, revision: successor === "empty" ? 0 : 2e9 });
     await write(range(3, 8));
     const { snapshots, segments } = (await catalog()).timelines.at(-1)!;
-    const lost = heir === "broken" ? [...snapshots.slice(-2), segments.at(-2)!] : [];
+    const lost = successor === "broken" ? [...snapshots.slice(-2), segments.at(-2)!] : [];
     await archive.store.delete(lost.map(({ name }) => name));
     await process(2).prune(8);
-    assert.equal(left().includes(2), heir !== "restored", heir);
+    assert.equal(left().includes(2), successor !== "restored", successor);
   }
 });
 

@@ -63,7 +63,7 @@ export class Shrinker {
   /** Passes left of a defragmentation. 0: none is under way. */
   #passesLeft = 0;
   /** After a pass with little gain, the next one waits until this many pages are free. */
-  #patience = 0;
+  #freePagesMin = 0;
   /** Whether the next commit cuts off the free pages at the end even if they are few. */
   #trimsAll = false;
 
@@ -103,9 +103,9 @@ export class Shrinker {
   #wantsPass(): boolean {
     const { size, free } = this.#sizes();
     if (this.#passesLeft > 0) return true;
-    this.#patience = Math.min(this.#patience, free + size * SLACK_SHARE);
+    this.#freePagesMin = Math.min(this.#freePagesMin, free + size * SLACK_SHARE);
     const isMuch = free * this.#pager.pageSize >= GAIN_BYTES_MIN && free >= size * FREE_SHARE_MIN;
-    return isMuch && free >= this.#patience;
+    return isMuch && free >= this.#freePagesMin;
   }
 
   /** Pages of the file, and how many of them are free. Both without the free pages at its end. */
@@ -159,7 +159,7 @@ export class Shrinker {
   #end(): void {
     const { size, free } = this.#sizes();
     const gainedLittle = this.#moved < (size * SLACK_SHARE) / 4;
-    this.#patience = gainedLittle ? free + size * SLACK_SHARE : 0;
+    this.#freePagesMin = gainedLittle ? free + size * SLACK_SHARE : 0;
     if (this.#passesLeft === 0) return;
     this.#passesLeft = this.#moved === 0 ? 0 : this.#passesLeft - 1;
     this.#trimsAll = this.#freelist.tail(this.#pager.limit) > 0;

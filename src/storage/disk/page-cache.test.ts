@@ -53,7 +53,7 @@ test("the memory of a page that went is there for the next, unless somebody may 
   cache.set(1, lent, { isLent: false });
   cache.set(2, glanced, { isLent: false });
   assert.equal(cache.get(1), lent);
-  assert.equal(cache.glance(2), glanced);
+  assert.equal(cache.peek(2), glanced);
   assert.equal(cache.makeSpace(PAGE), undefined, "the page that was lent is the older one");
   cache.set(3, pageOf(3), { isLent: false });
   assert.equal(cache.makeSpace(PAGE), glanced);

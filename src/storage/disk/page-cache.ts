@@ -41,11 +41,11 @@ export class PageCache {
   get(id: number): Uint8Array | undefined {
     const entry = this.#entries.get(id);
     if (entry !== undefined) entry.isLent = true;
-    return this.glance(id);
+    return this.peek(id);
   }
 
   /** A page. The bytes are valid until the next call of `makeSpace`. */
-  glance(id: number): Uint8Array | undefined {
+  peek(id: number): Uint8Array | undefined {
     const entry = this.#entries.get(id);
     if (entry === undefined) return undefined;
     entry.used = true;

@@ -64,7 +64,7 @@ export class PageReader implements PageSource {
 
   /** Does not fill the cache: a walk over all pages would evict everything else. */
   readFirst(id: number): Uint8Array | undefined {
-    const held = this.#cache.glance(id) ?? this.#inFlight?.get(id);
+    const held = this.#cache.peek(id) ?? this.#inFlight?.get(id);
     if (held !== undefined || !this.#isSynchronous) return held;
     const { pageSize, sizeBytes } = this.#file;
     return this.#ahead.read(id * pageSize, pageSize, sizeBytes);
@@ -75,7 +75,7 @@ export class PageReader implements PageSource {
    * memory for a longer page costs more than reading it from the system's cache again.
    */
   readBriefly(id: number): Uint8Array | undefined {
-    const held = this.#cache.glance(id) ?? this.#inFlight?.get(id);
+    const held = this.#cache.peek(id) ?? this.#inFlight?.get(id);
     if (held !== undefined || !this.#isSynchronous) return held;
     const seen = id % SEEN_PAGES;
     const page = this.#readRun(this.#ahead, id);

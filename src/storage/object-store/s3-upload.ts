@@ -73,7 +73,7 @@ export class S3Uploader {
       const mayExist =
         error instanceof S3Error && error.isAfterRetry && error.problem === "refused";
       if (!mayExist) throw error;
-      return despite(error, upload, [{ bytes: bytes.length, md5: body.md5 }]);
+      return throwUnlessStored(error, upload, [{ bytes: bytes.length, md5: body.md5 }]);
     });
     if (part !== undefined && !part.isProved) await this.#prove(upload, [part]);
   }
@@ -131,7 +131,7 @@ export class S3Uploader {
     } catch (error) {
       if (!(error instanceof S3Error)) throw error;
       // If the answer to an earlier try was lost, the object exists, and its upload no longer does.
-      return despite(error, upload, parts);
+      return throwUnlessStored(error, upload, parts);
     }
     // Servers compute the ETag of a multipart object in different ways, so only the size is
     // checked.
@@ -154,7 +154,11 @@ export class S3Uploader {
 }
 
 /** Throws `error`, unless a download shows that the object was stored in spite of it. */
-async function despite(error: S3Error, upload: Upload, parts: readonly Sent[]): Promise<void> {
+async function throwUnlessStored(
+  error: S3Error,
+  upload: Upload,
+  parts: readonly Sent[],
+): Promise<void> {
   if (await consistsOf(upload.read(), parts).catch(() => false)) return;
   upload.object.signal?.throwIfAborted();
   throw error;

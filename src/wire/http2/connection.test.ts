@@ -372,8 +372,8 @@ test("GOAWAY gives the streams that the server has not seen back to the client",
   client.connection.open(fields, true);
   client.connection.open(fields, true);
   client.feed(frame(FrameType.goaway, 0, 0, join(uint32(1), uint32(0))));
-  const told = client.events.filter((event) => event.kind === "reset");
-  assert.deepEqual(told, [
+  const resets = client.events.filter((event) => event.kind === "reset");
+  assert.deepEqual(resets, [
     { kind: "reset", id: 3, code: ErrorCode.refusedStream, origin: "connection" },
   ]);
   assert.equal(client.connection.canOpen, false);

@@ -6,7 +6,7 @@ import { type Entry, refuseKey } from "./entry.ts";
  * No such list is complete: a caller who distrusts the writers should allow only the names that it
  * needs.
  */
-const POWERFUL = [
+const DANGEROUS = [
   // The loader and the C library.
   "LD_* DYLD_* GLIBC_TUNABLES MALLOC_* GCONV_PATH LOCPATH NLSPATH HOSTALIASES RES_OPTIONS",
   // Where programs and their settings are found, and programs that others start.
@@ -65,7 +65,7 @@ export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Var
     if (!matches(allowed, name)) continue;
     if (!/^[A-Za-z_]\w*$/.test(name))
       refuseKey(entry, "makes no variable: it may have letters, _ - . / and, not first, digits");
-    if (matches(POWERFUL, name.toUpperCase()) && !allowed.includes(name))
+    if (matches(DANGEROUS, name.toUpperCase()) && !allowed.includes(name))
       refuseKey(entry, `would set ${name}, which can take over a program and is not allowed`);
     const other = variables.get(name)?.entry.name;
     if (other !== undefined) refuseKey(entry, `and the key ${quoteBytes(other)} both set ${name}`);

@@ -142,10 +142,10 @@ test("an event is the field that the generated codec makes of it, put or delete,
   fc.assert(
     fc.property(pair, fc.option(pair), fc.boolean(), (kv, past, isDelete) => {
       const stored = create(KeyValueSchema, isDelete ? { key: kv.key } : kv);
-      const told = isDelete ? { key: kv.key, modRevision: kv.modRevision } : kv;
+      const sent = isDelete ? { key: kv.key, modRevision: kv.modRevision } : kv;
       const event = create(EventSchema, {
         type: isDelete ? 1 : 0,
-        kv: create(KeyValueSchema, told),
+        kv: create(KeyValueSchema, sent),
         ...(past === null ? {} : { prevKv: create(KeyValueSchema, past) }),
       });
       const expected = toBinary(

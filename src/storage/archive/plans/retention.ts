@@ -85,7 +85,10 @@ function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff
     one.timeMs > timeline.lastMs && mayReplace(one, cutoff);
   return (
     piecesOf(timeline).every((piece) => isOld(piece, cutoff)) &&
-    all.some((heir) => heir.snapshots.some(isLater) && isWhole(heir) && !beganEmpty(heir, timeline))
+    all.some(
+      (successor) =>
+        successor.snapshots.some(isLater) && isWhole(successor) && !beganEmpty(successor, timeline),
+    )
   );
 }
 

@@ -142,8 +142,8 @@ test("filters drop puts or deletes; a revision of which nothing is left is not s
   fixture.watch({ key: "a", end: "z", noPut: true, noDelete: true, id: 3n });
   fixture.apply({ put: "a" }, { put: "b" });
   fixture.apply({ delete: "a" }, { put: "b" });
-  const told = ["2 @2: 2 put a=, 2 put b=", "1 @3: 3 delete a", "2 @3: 3 put b="];
-  assert.deepEqual(fixture.sink.take(), told);
+  const expected = ["2 @2: 2 put a=, 2 put b=", "1 @3: 3 delete a", "2 @3: 3 put b="];
+  assert.deepEqual(fixture.sink.take(), expected);
   fixture.watch({ key: "a", end: "z", noPut: true, id: 4n, start: 1 });
   assert.deepEqual(fixture.settle(), ["4 @3: 3 delete a"]);
 });
@@ -157,13 +157,13 @@ test("the previous pair comes with every change but a creating put, unless compa
   fixture.apply({ put: "a", value: "2" });
   fixture.apply({ delete: "a" });
   fixture.apply({ put: "a", value: "3" });
-  const told = ["2 put a=1", "3 put a=2 (a=1)", "4 delete a (a=2)", "5 put a=3"];
+  const expected = ["2 put a=1", "3 put a=2 (a=1)", "4 delete a (a=2)", "5 put a=3"];
   assert.deepEqual(
     fixture.sink.take(),
-    told.map((event, i) => `1 @${i + 2}: ${event}`),
+    expected.map((event, i) => `1 @${i + 2}: ${event}`),
   );
   before(2n, 1);
-  assert.deepEqual(fixture.settle(), [`2 @5: ${told.join(", ")}`]);
+  assert.deepEqual(fixture.settle(), [`2 @5: ${expected.join(", ")}`]);
   fixture.store.compact(4);
   before(3n, 4);
   assert.deepEqual(fixture.settle(), ["3 @5: 4 delete a, 5 put a=3"]);
@@ -192,8 +192,8 @@ test("a restore from a snapshot resumes each watcher where it was (#15271)", () 
   fixture.store.apply({ put: "b", value: "3" });
   fixture.hub.restored(fixture.store);
   assert.ok(fixture.isAwake);
-  const told = ["0 @2: 2 put a=1", "0 @4: 3 put a=2", "1 @4: 4 put b=3"];
-  assert.deepEqual(fixture.settle(), told);
+  const expected = ["0 @2: 2 put a=1", "0 @4: 3 put a=2", "1 @4: 4 put b=3"];
+  assert.deepEqual(fixture.settle(), expected);
   fixture.apply({ put: "a", value: "4" });
   assert.deepEqual(fixture.sink.take(), ["0 @5: 5 put a=4"]);
 });

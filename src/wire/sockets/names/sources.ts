@@ -6,7 +6,7 @@ import { plainAddress, shortAddress } from "../addresses.ts";
 type Source = "files" | "dns" | "system";
 
 /** NSS modules that answer only for the names that match, and pass on all others. */
-const SPECIALISTS: Readonly<Record<string, RegExp>> = {
+const NAME_FILTERS: Readonly<Record<string, RegExp>> = {
   myhostname: /(^|\.)localhost(\.localdomain)?$|^_(gateway|outbound|localdns\w+)$/,
   mdns_minimal: /\.local$/,
   mdns4_minimal: /\.local$/,
@@ -22,7 +22,7 @@ export function sourcesFor(name: string, nsswitch: string, hostName: string): So
   return words.flatMap((word, i): Source[] => {
     if (word.startsWith("[")) return [];
     const isOwn = word === "myhostname" && bare === hostName.toLowerCase();
-    if (!isOwn && Object.hasOwn(SPECIALISTS, word) && !SPECIALISTS[word]!.test(bare)) return [];
+    if (!isOwn && Object.hasOwn(NAME_FILTERS, word) && !NAME_FILTERS[word]!.test(bare)) return [];
     // An action in brackets changes how the preceding source's result is used. Leave that to libc.
     const isPlain = (word === "files" || word === "dns") && !words[i + 1]?.startsWith("[");
     return [isPlain ? word : "system"];

@@ -4,7 +4,7 @@ const WAITING_BYTES_MAX = 1024 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 
 /** Lines that wait to be written, up to a limit. */
-export class Waiting {
+export class PendingLines {
   #chunks: Buffer[] = [];
   #bytes = 0;
   #lost = 0;
