@@ -21,7 +21,7 @@ function* yielding(...values: (PageMiss | undefined)[]): Slices<void> {
   yield* values;
 }
 
-test("deep recursions take turns, and yield only what their work yields", () => {
+test("deep recursions can be interleaved, and yield only what their work yields", () => {
   const miss = new PageMiss(7);
   const yielded: unknown[] = [];
   const depth = toEnd(descend(DEPTH, yielding(miss, undefined)), (value) => {

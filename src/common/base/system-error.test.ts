@@ -10,7 +10,7 @@ function failing(to: { path: string } | { host: string; port: number }): Promise
   });
 }
 
-test("what Node cannot reach is told as Go tells it", async () => {
+test("what Node cannot reach is reported in Go's words", async () => {
   const refused = await failing({ host: "127.0.0.1", port: 1 });
   assert.equal(networkErrorText(refused), "dial tcp 127.0.0.1:1: connect: connection refused");
   const none = await failing({ path: "/nonexistent/socket" });

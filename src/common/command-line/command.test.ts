@@ -58,7 +58,7 @@ test("flags are read in all forms that pflag reads", () => {
   }
 });
 
-test("arguments may stand between flags, and everything behind -- is an argument", () => {
+test("arguments may stand between flags, and everything after -- is an argument", () => {
   const set = parse("a", "--prefix", "b", "-", "", "--", "--limit", "-x");
   assert.deepEqual(set.args, ["a", "b", "-", "", "--limit", "-x"]);
   assert.deepEqual([...set.given], ["prefix"]);

@@ -125,7 +125,7 @@ test("a command does not run without its required flags", async () => {
   assert.match(run.err, /^Error: required flag\(s\) "from", "to" not set\nUsage:\n/);
 });
 
-test("bash completes words, flags and values behind an equals sign", (t) => {
+test("bash completes words, flags and values after an equals sign", (t) => {
   const directory = mkdtempSync(join(tmpdir(), "completion-"));
   t.after(() => rmSync(directory, { recursive: true }));
   // Logs the words of the request, and answers with candidates.

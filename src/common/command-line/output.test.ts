@@ -36,7 +36,7 @@ test("a program ends without a message when its reader is gone", async () => {
   assert.deepEqual(await once(child, "close"), [141, null]);
 });
 
-test("a full disk behind standard output ends the program with a message; behind standard error it does not", async () => {
+test("a full disk on standard output ends the program with a message; on standard error it does not", async () => {
   const { status, stderr } = runInto("/dev/full", 1);
   assert.deepEqual([status, stderr], [6, "Error: write /dev/stdout: no space left on device\n"]);
   assert.deepEqual(runInto("/dev/full", 2), { status: 7, stderr: "" });

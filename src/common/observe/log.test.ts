@@ -113,7 +113,7 @@ test("of equal lines in a second the first hundred pass, then each hundredth", (
   assert.equal(passed(100, 1_000), 100);
 });
 
-test("a file gets all lines, /dev/null silences, and what cannot be opened is told", async () => {
+test("a file gets all lines, /dev/null silences, and what cannot be opened is reported", async () => {
   const path = join(dir, "plain.log");
   const logger = openLogger({ level: "info", format: "json", outputs: [path] });
   for (let i = 0; i < 50; i++) logger.info(`line ${i}`);

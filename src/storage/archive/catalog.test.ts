@@ -119,7 +119,7 @@ test("with snapshots only, a time gives the last snapshot before it", async () =
   await assert.rejects(restored(archive, revision(7)), { problem: "uncovered" });
 });
 
-test("a run continues behind the last entry, if the member has the last request too", async () => {
+test("a run continues after the last entry, if the member has the last request too", async () => {
   const { archive, writer } = await begun();
   const empty = { term: 3, index: 4, type: 0, data: new Uint8Array() };
   await writer.putSegment([empty], { revision: 3, earliestMs: 4000, latestMs: 4000 });

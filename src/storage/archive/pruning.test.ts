@@ -173,7 +173,7 @@ test("a store whose clock jumps ahead deletes nothing by that", async () => {
   assert.deepEqual(left(), range(1, 4));
 });
 
-test("a timeline stays while the one behind it began empty, or lacks objects", async () => {
+test("a timeline stays while the one after it began empty, or lacks objects", async () => {
   for (const successor of ["restored", "empty", "broken"]) {
     const { archive, write, beginTimeline, process, left, catalog } = setUp();
     await process(2).start(0);

@@ -48,7 +48,7 @@ test("the log may have a directory of its own", () => {
   assert.equal(wal, "/fast/wal");
 });
 
-test("a directory that others may look into is told of, and is left as it was", async () => {
+test("a directory that others may look into is reported, and is left as it was", async () => {
   const dataDir = join(root, "open");
   mkdirSync(dataDir);
   chmodSync(dataDir, 0o755);
@@ -81,7 +81,7 @@ test("a directory that cannot be written is explained", async (t) => {
 });
 
 // As in a volume whose directory was deleted: mkdir fails with ENOENT though the parent exists.
-test("a place that takes no directories is told at once", async (t) => {
+test("a place that takes no directories is reported at once", async (t) => {
   if (process.platform !== "linux") return t.skip("needs /proc");
   for (const dataDir of ["/proc/none", "/proc/none/data"]) {
     await assert.rejects(prepareDataDir({ dataDir, walDir: "", warn: silent }), {

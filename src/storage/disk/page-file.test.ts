@@ -314,7 +314,7 @@ test("a page that is fetched while its commit is written is not kept as it was b
   assert.ok(changed.equals(file.source.read(page)!));
 });
 
-test("a defragmented file ends close behind its last page, and holds what it held", async () => {
+test("a defragmented file ends soon after its last page, and holds what it held", async () => {
   const files = new MemoryFiles();
   const writer = await Writer.open(bound(files));
   await writer.change(new Prng(8), 3000);

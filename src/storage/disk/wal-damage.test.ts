@@ -174,7 +174,7 @@ test("the last record is dropped or refused whatever its kind", async () => {
   }
 });
 
-test("a flipped bit in prepared space behind the records loses nothing", async () => {
+test("a flipped bit in prepared space after the records loses nothing", async () => {
   const end = log.bytes.length;
   for (let bit = 0; bit < 4096; bit += STEP) {
     const bytes = new Uint8Array(end + 512);

@@ -69,7 +69,7 @@ test("what was appended is read back, and appending goes on", async () => {
   assert.deepEqual(opened.hardState, { term: 1, vote: 7n, commit: 4 });
 });
 
-test("entries behind the last snapshot position only are given", async () => {
+test("entries after the last snapshot position only are given", async () => {
   const directory = newDirectory();
   const wal = await createWal({ directory }, metadata);
   await save(wal, entry(1), entry(2), entry(3));
@@ -264,7 +264,7 @@ test("a log is not made where one is", async () => {
   await assert.rejects(createWal({ directory }, metadata), /holds a log already/);
 });
 
-test("entries behind a snapshot from the leader survive the loss of their hard state", async () => {
+test("entries after a snapshot from the leader survive the loss of their hard state", async () => {
   const directory = newDirectory();
   const wal = await createWal({ directory }, metadata);
   await save(wal, entry(1), entry(2));
@@ -399,7 +399,7 @@ test("the first failure is final and names file, offset and error", async () => 
   assert.deepEqual((await reopened({ directory })).entries, [entry(1)]);
 });
 
-test("a disk too full to prepare space is told, and the log is written on", async () => {
+test("a disk too full to prepare space is reported, and the log is written on", async () => {
   const directory = newDirectory();
   const warnings: string[] = [];
   const full = io({

@@ -79,7 +79,7 @@ test("an object in parts counts only if all of it is there", async (t) => {
   }
 });
 
-test("an error behind the status 200 fails the upload, whose parts are removed", async (t) => {
+test("an error after the status 200 fails the upload, whose parts are removed", async (t) => {
   const end = [fails(200, "InvalidPart"), fails(404, "NoSuchKey"), says(204)];
   const { store, requests } = await scripted(t, [begun, takes, takes, ...end]);
   await assert.rejects(store.put("x", zeros(LARGE)), /InvalidPart/);

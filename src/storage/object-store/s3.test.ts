@@ -61,7 +61,7 @@ test("a list that goes in circles is an error", async (t) => {
   await assert.rejects(Readable.from(store.list("")).toArray(), /does not advance/);
 });
 
-test("a list begins behind a name, and has the server's dates", async (t) => {
+test("a list begins after a name, and has the server's dates", async (t) => {
   const row = "<Key>p/y</Key><Size>1</Size><LastModified>1970-01-01T00:00:02.000Z</LastModified>";
   const page = says(200, `<ListBucketResult><Contents>${row}</Contents></ListBucketResult>`);
   const { store, requests } = await scripted(t, [page]);

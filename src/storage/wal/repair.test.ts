@@ -12,7 +12,7 @@ function recordsAfter(junkBytes: number): Uint8Array {
   return bytes;
 }
 
-test("an intact record is found behind junk and zeros, at a multiple of 8", () => {
+test("an intact record is found after junk and zeros, at a multiple of 8", () => {
   const bytes = recordsAfter(80);
   bytes.fill(0xab, 0, 40);
   assert.equal(findIntactRecord(bytes, 8), 80);
@@ -69,7 +69,7 @@ test("a record without one of its sectors lacks a part", () => {
   }
 });
 
-test("a flipped bit behind the length field leaves the record complete", () => {
+test("a flipped bit after the length field leaves the record complete", () => {
   const { bytes, end } = lastRecord(100);
   for (let bit = 64; bit < end * 8; bit++) {
     bytes[bit >>> 3]! ^= 1 << (bit & 7);

@@ -61,7 +61,7 @@ test("entries, the last hard state and the metadata are recovered", () => {
   assert.equal(recovered.lastIndex, 3);
 });
 
-test("a later entry replaces the one at its index and all behind it", () => {
+test("a later entry replaces the one at its index and all after it", () => {
   const recovered = replay([[entry(1), entry(2), entry(3), entry(2, 2), state(1, 2)]])!;
   assert.deepEqual(indices(recovered), [1, 2]);
   const places = [1, 2].map((index) => recovered.placeOf(index)!.offset);
@@ -114,7 +114,7 @@ test("a later entry may replace what stands in a segment that was not read", () 
   assert.equal(recovered.lastIndex, 101);
 });
 
-test("a snapshot from the leader replaces the entries of another term behind it", () => {
+test("a snapshot from the leader replaces the entries of another term after it", () => {
   const own = [entry(1), entry(2), entry(3), entry(4), state(1)];
   const received = [...own, snapshot(2, 3), state(2, 3)];
   assert.equal(replay([received])!.lastIndex, 2);

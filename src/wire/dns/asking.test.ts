@@ -18,7 +18,7 @@ function replyTo(type: keyof typeof TYPE, changes: Packet): unknown {
   return typeof reply === "object" ? reply.map(({ text, port }) => `${text} ${port}`) : reply;
 }
 
-test("answers of the type that was asked for are read, also behind an alias", () => {
+test("answers of the type that was asked for are read, also after an alias", () => {
   const answers: Answer[] = [
     { name, type: "CNAME", data: "b.test" },
     { name: "b.test", type: "A", data: "10.0.0.1" },
@@ -32,7 +32,7 @@ test("answers of the type that was asked for are read, also behind an alias", ()
   assert.deepEqual(replyTo("PTR", { answers }), ["d.test 0"]);
 });
 
-test("a response to another query is ignored, and a failure is told from a missing name", () => {
+test("a response to another query is ignored, and a failure is distinguished from a missing name", () => {
   assert.equal(replyTo("A", { id: 8 }), undefined);
   assert.equal(replyTo("A", { type: "query" }), undefined);
   assert.equal(replyTo("A", { questions: [{ name: "b.test", type: "A" }] }), undefined);

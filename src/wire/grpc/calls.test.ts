@@ -202,7 +202,7 @@ test("a client ends its call in time though the server says nothing", () => {
   assert.equal(pair.server.openCalls, 0);
 });
 
-test("a cancelled call is told to the server, and later replies go nowhere", () => {
+test("a cancelled call is reported to the server, and later replies go nowhere", () => {
   const cancelled: string[] = [];
   let kept: ServerCall | undefined;
   const pair = new Pair((call) => {
@@ -235,7 +235,7 @@ test("when the connection is lost every call ends on both sides", () => {
   assert.equal(pair.client.isUsable, false);
 });
 
-test("calls above the server's limit wait their turn", () => {
+test("calls above the server's limit wait in a queue", () => {
   const pair = new Pair(echo, 2);
   const calls = ["a", "b", "c", "d", "e"].map((name) => {
     const { call, log } = pair.call("/kv.KV/Put");

@@ -128,7 +128,7 @@ test("what waits for a call that is reset is not done", () => {
   assert.equal(pair.made, 1);
 });
 
-test("work waits its turn behind work that came before", () => {
+test("work waits for work that came before", () => {
   const pair = new Pair();
   pair.hasTime = false;
   pair.ask(2);
@@ -160,7 +160,7 @@ test("some answers are made whatever waits: one that is very large must not hold
   assert.equal(pair.made, 7);
 });
 
-test("with ten thousand answers in line the next calls are refused", () => {
+test("with ten thousand answers queued the next calls are refused", () => {
   const pair = new Pair();
   pair.hasTime = false;
   pair.ask(10_005);

@@ -112,7 +112,7 @@ test("any bytes survive in a -bin value, padded or not", () => {
   );
 });
 
-test("bad base64 is told", () => {
+test("bad base64 is reported", () => {
   for (const value of ["a", "ab=c", "a*bc", "=bcd"]) {
     assert.equal(typeof readMetadata([new HeaderField("a-bin", value)]), "string");
   }

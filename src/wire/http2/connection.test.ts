@@ -301,7 +301,7 @@ test("streams beyond the limit are refused, and the place of a finished one is f
   assert.equal(server.connection.openStreams, 2);
 });
 
-test("a reset of the client is told, and nothing can be sent after it", () => {
+test("a reset of the client is reported, and nothing can be sent after it", () => {
   const server = Subject.server();
   server.feed(headers(1), rst(1, 8));
   assert.deepEqual(server.events.at(-1), { kind: "reset", id: 1, code: 8, origin: "peer" });
@@ -391,7 +391,7 @@ test("a client keeps to the number of streams that the server permits", () => {
   assert.equal(client.connection.canOpen, true);
 });
 
-test("when the connection is lost every open stream is told", () => {
+test("when the connection is lost every open stream is notified", () => {
   const server = Subject.server();
   server.feed(headers(1), headers(3));
   server.connection.abort("gone");

@@ -136,7 +136,7 @@ test("a producer is told to wait when its stream is full, and told when there is
   assert.equal(server.connection.canSend(stream), true);
 });
 
-test("streams take turns, so a large answer does not hold up a small one", () => {
+test("streams are served round-robin, so a large answer does not hold up a small one", () => {
   const server = answering({ streams: 2, streamWindow: 1_000_000 });
   const large = server.streams.get(1)!;
   const small = server.streams.get(3)!;

@@ -53,13 +53,13 @@ const ENTRIES: readonly (readonly [Init<api.InternalRaftRequest>, string])[] = [
   ],
 ];
 
-test("an entry is told as etcd tells it: of values the size, of users the name", () => {
+test("an entry is reported in etcd's words: of values the size, of users the name", () => {
   for (const [entry, text] of ENTRIES) {
     assert.equal(entryText(encodeMessage(api.InternalRaftRequest, entry)), text);
   }
 });
 
-test("a message is told with its enums by name and without zeros", () => {
+test("a message is printed with its enums by name and without zeros", () => {
   const request = { sortOrder: api.SORT_ORDER.DESCEND, limit: 5, key: Uint8Array.of(0x61, 0xff) };
   const { RangeRequest } = api;
   assert.equal(
@@ -68,7 +68,7 @@ test("a message is told with its enums by name and without zeros", () => {
   );
 });
 
-test("long keys are cut, and of a request with very many fields the size is told", () => {
+test("long keys are cut, and of a request with very many fields the size is reported", () => {
   const key = new Uint8Array(100_000).fill(0x6b);
   const long = encodeMessage(api.InternalRaftRequest, { header: { ID: 1n }, put: { key } });
   assert.match(entryText(long), /put:<key:"k{512}"\.\.\. >$/);
@@ -77,7 +77,7 @@ test("long keys are cut, and of a request with very many fields the size is told
   assert.equal(entryText(many), `size:${many.length}`);
 });
 
-test("of a request that is nested too deep to spell, the size is told", () => {
+test("of a request that is nested too deep to spell, the size is reported", () => {
   let txn: Init<api.TxnRequest> = {};
   for (let i = 0; i < 600; i++) txn = { success: [{ requestTxn: txn }] };
   const deep = encodeMessage(api.InternalRaftRequest, { header, txn });

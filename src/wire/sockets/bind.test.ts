@@ -54,7 +54,7 @@ test("an address of IPv4 within one of IPv6 is the one of IPv4", async () => {
   assert.equal((await listen("::ffff:127.0.0.1")).address, "127.0.0.1");
 });
 
-test("what cannot be listened at is told in Go's words", async () => {
+test("what cannot be listened at is reported in Go's words", async () => {
   const { port } = await listen("127.0.0.1");
   const taken = `127.0.0.1:${port}: bind: address already in use`;
   await assert.rejects(listen("127.0.0.1", [], port), { message: `listen tcp ${taken}` });
@@ -85,7 +85,7 @@ test("a folder with something in it is not replaced by a socket", async () => {
   rmSync(folder, { recursive: true });
 });
 
-test("a socket in a folder that is not there is told as such", async () => {
+test("a socket in a folder that is not there is reported as such", async () => {
   const folder = mkdtempSync(join(tmpdir(), "bind-"));
   rmSync(folder, { recursive: true });
   const path = join(folder, "s");
@@ -94,7 +94,7 @@ test("a socket in a folder that is not there is told as such", async () => {
   });
 });
 
-test("a path that is too long for a socket is told as such", async () => {
+test("a path that is too long for a socket is reported as such", async () => {
   const path = join(tmpdir(), "x".repeat(120));
   await assert.rejects(listenOn(createServer(), { kind: "unix", secure: false, path }), {
     message: /: bind: invalid argument \(the path of a socket has at most \d+ bytes\)$/,

@@ -64,7 +64,7 @@ test("from a local address, only addresses of its family are tried", async () =>
   await assert.rejects(dial({ host: "::1", port: 1 }, options), /no suitable address found/);
 });
 
-test("a host is not there when each of its addresses has failed, the first of which is told", async () => {
+test("a host is not there when each of its addresses has failed, the first of which is reported", async () => {
   const network = new FakeNetwork("10.0.0.1", "10.0.0.2");
   const socket = dial(HOST, network.options);
   await network.next();

@@ -90,7 +90,7 @@ async function ask(socket: Socket, ...parts: string[]): Promise<string> {
   return chunk.toString();
 }
 
-test("HTTP/2 is told by its preface, however it is cut", async () => {
+test("HTTP/2 is recognised by its preface, however it is cut", async () => {
   const listener = await listen();
   assert.equal(await ask(await dial(listener), `${PREFACE}xyz`), "h2 27");
   assert.equal(
@@ -208,7 +208,7 @@ test("a socket file that was left behind is replaced", async () => {
   first.stop();
 });
 
-test("an address in use is told", async () => {
+test("an address in use is reported", async () => {
   const listener = await listen();
   await assert.rejects(listen({}, { ...LOCAL, port: listener.port }), { code: "EADDRINUSE" });
 });

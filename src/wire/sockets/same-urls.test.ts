@@ -31,7 +31,7 @@ test("two URLs that lead to the same place are the same", async () => {
     assert.equal(await compare(a, b), undefined, `${a} ${b}`);
 });
 
-test("others are told by what they lead to", async () => {
+test("others are compared by what they lead to", async () => {
   const differ = (a: string, b: string) => `resolved urls: "${a}" != "${b}"`;
   assert.equal(
     await compare("http://a:1", "http://b:1"),

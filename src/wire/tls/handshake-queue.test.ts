@@ -45,7 +45,7 @@ test("each step begins one handshake, however many stall, and at most 8 are read
   }
 });
 
-test("handshakes that have begun are all read in turn", () => {
+test("handshakes that have begun are all read in rotation", () => {
   const { step, those } = queueOf(10 * UNDER_WAY_MAX);
   step(10 * UNDER_WAY_MAX);
   const read = new Set<Stalled>();

@@ -101,7 +101,7 @@ test("no byte passes with a chain that only OpenSSL trusts", async () => {
   await expect("refused", pairOf(app, issue(app, middle, [HERE])), [ROOT, lax]);
 });
 
-test("another's good certificate behind the leaf does not help", async () => {
+test("another's good certificate after the leaf does not help", async () => {
   const stranger = holder("app");
   await expect(
     "refused",

@@ -39,7 +39,7 @@ test("a file of authorities has certificates, and what else it says is passed ov
 });
 
 // The texts are those with which etcd 3.7.3 stops for such a `--peer-trusted-ca-file`.
-test("a block that is no certificate is told as etcd tells it", () => {
+test("a block that is no certificate is reported in etcd's words", () => {
   const cases: readonly (readonly [Buffer, string])[] = [
     [key, "x509: malformed tbs certificate"],
     [join(ca, key), "x509: malformed tbs certificate"],
@@ -53,7 +53,7 @@ test("a block that is no certificate is told as etcd tells it", () => {
 });
 
 // The same for `--peer-cert-file` and `--peer-key-file`.
-test("a certificate and a key that do not belong together are told as etcd tells it", () => {
+test("a certificate and a key that do not belong together are reported in etcd's words", () => {
   checkKeyPair(cert, key);
   checkKeyPair(join(key, cert), join(cert, key));
   const request = pemOf(derOf(cert), "CERTIFICATE REQUEST");

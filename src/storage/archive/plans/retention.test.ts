@@ -10,7 +10,7 @@ import { RunWriter } from "../run-writer.ts";
 import { CLUSTER, entriesOf, inMemory, prune, restored, ship, snap } from "../testkit.ts";
 import { timelineOf } from "../timeline.ts";
 
-test("retention keeps the newest snapshot before the window, and all behind it", async () => {
+test("retention keeps the newest snapshot before the window, and all after it", async () => {
   const archive = inMemory();
   await snap(new RunWriter(archive, CLUSTER), 1);
   const writer = new RunWriter(archive, CLUSTER);

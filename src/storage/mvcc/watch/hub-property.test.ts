@@ -370,7 +370,7 @@ test("random watchers see exactly what happened: ordered, unique, whole, atomic,
   );
 });
 
-test("the same where all or some are told in slices", () => {
+test("the same where all or some are served in slices", () => {
   for (const [sentAtOnceMax, burst] of [
     [0, 3],
     [2, 3],

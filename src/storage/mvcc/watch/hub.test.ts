@@ -221,7 +221,7 @@ test("the id of a watch that a compaction ended is taken until the client cancel
   assert.equal(fixture.watch({ key: "a", id: 3n }).id, 3n);
 });
 
-test("a delete at the compacted revision is still told (#18089)", () => {
+test("a delete at the compacted revision is still sent (#18089)", () => {
   const fixture = new Fixture();
   fixture.apply({ put: "a" });
   fixture.apply({ delete: "a" });
@@ -260,7 +260,7 @@ test("history compacted under a client that does not read ends its watch, withou
   assert.equal(fixture.hub.counters.watchers, 0);
 });
 
-test("progress is told only of a stream whose watchers are all up to date (#15220)", () => {
+test("progress is sent only for a stream whose watchers are all up to date (#15220)", () => {
   const fixture = new Fixture();
   fixture.stream.requestProgress();
   assert.deepEqual(fixture.sink.take(), [], "no watcher, no answer");
@@ -350,7 +350,7 @@ test("an index whose watchers are gone finds nothing", () => {
   assert.deepEqual(index.groups(), []);
 });
 
-test("a revision with very many changes is told whole, in one response", () => {
+test("a revision with very many changes is sent whole, in one response", () => {
   const fixture = new Fixture();
   fixture.watch({ key: "k", end: "\0" });
   fixture.watch({ key: "other", id: 1n });
@@ -373,7 +373,7 @@ test("closing a stream ends all its watches", () => {
   assert.deepEqual([streams, watchers, slowWatchers], [0, 0, 0]);
 });
 
-test("where very many watch the same, they are told in slices, and then of all there is", () => {
+test("where very many watch the same, they are served in slices, and then get everything", () => {
   const fixture = new Fixture();
   for (let i = 1; i <= 600; i++) fixture.watch({ key: "a", id: BigInt(i) });
   fixture.apply({ put: "a", value: "1" });
@@ -386,7 +386,7 @@ test("where very many watch the same, they are told in slices, and then of all t
   assert.equal(fixture.hub.pendingEvents, 0);
 });
 
-test("who asks for progress is first told what waits", () => {
+test("a client that asks for progress first gets the pending events", () => {
   const fixture = new Fixture();
   for (let i = 1; i <= 600; i++) fixture.watch({ key: "a", id: BigInt(i) });
   fixture.apply({ put: "a" });

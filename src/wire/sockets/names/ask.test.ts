@@ -94,7 +94,7 @@ test("a silent server is not waited for again with each search domain", async (t
   assert.deepEqual(await unansweredOf(t, () => undefined, onlyA), ["A a.x", "AAAA a.x"]);
 });
 
-test("after a silent search domain the name itself has its turn, as in glibc", async (t) => {
+test("after a silent search domain the name itself is tried, as in glibc", async (t) => {
   const respond: Respond = (type, transport, name) =>
     name === "a" ? onlyA(type, transport, name) : undefined;
   const names = (await unansweredOf(t, respond)).map((question) => question.split(" ")[1]);
