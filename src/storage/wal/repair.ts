@@ -18,8 +18,8 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 //      synced before it gets its name;
 //   3. no intact record of a later write follows it, wherever one could begin: at every multiple of
 //      8. The length field of the damaged record is not used, because the damage may be in it;
-//   4. a part of it is missing: the file ends before it does, or zeros stand at its end or in all
-//      of a sector. Space is prepared with zeros, so that is what a torn write leaves. A flipped
+//   4. a part of it is missing: the file ends before it does, or its end or a whole sector
+//      of it is zeros. Space is prepared with zeros, so that is what a torn write leaves. A flipped
 //      bit leaves the record complete: then it may hold a vote or an entry that was acknowledged.
 //
 // Sectors of one write reach the disk in any order, so intact records of the same write may follow

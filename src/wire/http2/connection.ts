@@ -147,9 +147,7 @@ export class Connection<Owner> {
     this.#flushSoon();
   }
 
-  /**
-   * Checks that the peer is alive by sending empty settings, which it must acknowledge (§6.5.3).
-   */
+  /** Checks that the peer is alive: it must acknowledge even empty settings (§6.5.3). */
   probe(): void {
     if (this.isOpen) this.#control.settings([]);
     this.#flushSoon();
@@ -340,9 +338,7 @@ export class Connection<Owner> {
     this.#closeWhenDone();
   }
 
-  /**
-   * Sends the final GOAWAY. By now the peer should know of the shutdown, and open no more streams.
-   */
+  /** Sends the final GOAWAY, once the peer should know of the shutdown. */
   nameLastStream(): void {
     this.#streams.serveNoMore();
     this.#shutdown.end(this.#streams.lastPeerId);

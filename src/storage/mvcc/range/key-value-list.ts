@@ -134,9 +134,7 @@ export class KeyValueList {
   }
 }
 
-/**
- * The end of the frame that reaches `bytesLeft` bytes, counted from `start`, or the end of the chunk.
- */
+/** The end of the frame that reaches `bytesLeft` bytes from `start`, or the end of the chunk. */
 function cutAt(chunk: Uint8Array, start: number, bytesLeft: number): number {
   if (chunk.length - start <= bytesLeft) return chunk.length;
   let at = start;

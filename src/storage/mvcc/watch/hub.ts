@@ -185,7 +185,7 @@ export class WatchHub {
     this.pendingWatchers.add(watcher, this.#revision);
   }
 
-  /** Called by a stream when it closes. */
+  /** Called by a stream to remove a watcher. */
   removeWatcher(watcher: Watcher): void {
     if (watcher.state === "cancelled") return;
     this.counters.watchers--;
@@ -194,10 +194,7 @@ export class WatchHub {
     watcher.state = "cancelled";
   }
 
-  /**
-   * Called by a stream: makes a watcher that is behind wait for the next pass, or for capacity in
-   * its stream.
-   */
+  /** Called by a stream: a lagging watcher waits for the next pass, or for stream capacity. */
   queue(watcher: Watcher): void {
     if (!watcher.stream.hasCapacity) {
       watcher.stream.parked.add(watcher);
@@ -207,7 +204,7 @@ export class WatchHub {
     this.#wakeUp();
   }
 
-  /** Called by a stream to remove a watcher. */
+  /** Called by a stream when it closes. */
   streamClosed(stream: WatchStream): void {
     this.#streams.delete(stream);
     this.counters.streams--;
