@@ -1,4 +1,7 @@
-/** The codec of `wire/dns` behind a zone. `dns-packet` writes the queries and reads the responses. */
+/**
+ * Tests the codec of `wire/dns` through a zone. `dns-packet` writes the queries and reads the
+ * responses.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import dnsPacket, { type OptAnswer, type Packet } from "dns-packet";
@@ -146,7 +149,10 @@ test("whatever arrives, the response is a whole message within its limit (QUORD_
   assert.equal([...codes].sort().join(), "BADVERS,FORMERR,NOERROR,NOTIMP,NXDOMAIN,REFUSED");
 });
 
-/** The other decoder's view of the question. It would also judge records that a server may ignore. */
+/**
+ * The question as `dns-packet` decodes it. The counts of the other sections are zeroed, or it would
+ * also reject records that a server may ignore.
+ */
 function questionsOf(query: Buffer): Packet["questions"] {
   return dnsPacket.decode(Buffer.from(query).fill(0, 6, 12)).questions;
 }

@@ -11,7 +11,9 @@ const LONG = { timeoutMs: 60_000 };
 const shell = (script: string, options?: Partial<CommandOptions>): Promise<CommandResult> =>
   runCommand(["sh", "-c", script], { ...LONG, ...options });
 
-/** In a container without an init process, nobody collects a killed orphan. */
+/**
+ * A zombie counts as ended: in a container without an init process, nobody reaps a killed orphan.
+ */
 function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -76,7 +78,7 @@ test("the children of a killed command die with it", async (t) => {
 
 test("a command that cannot be killed fails in time, and does not pile up", async (t) => {
   const command = ["sleep", "90"];
-  // The system answers so for a command that sudo has started.
+  // `kill` fails with EPERM for a command that sudo has started.
   const kill = t.mock.method(process, "kill", () => assert.fail("EPERM"));
   assert.equal((await runCommand(command, { timeoutMs: 1 })).failure, "timed out after 1ms");
   assert.match((await runCommand(command, LONG)).failure!, /^its last run cannot be killed/);

@@ -29,7 +29,7 @@ const API = [
   instance("b:81", { tags: ["y"], metadata: { weight: "9" } }),
 ];
 
-/** Each source gives its text, or fails with its error. A source without braces is one expression. */
+/** Maps each source to its output or its error. A source without braces is one expression. */
 function claim(name: string, cases: Readonly<Record<string, string | RegExp>>): void {
   test(name, async () => {
     for (const [source, wanted] of Object.entries(cases)) {

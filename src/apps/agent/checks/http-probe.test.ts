@@ -31,7 +31,7 @@ async function listen(t: TestContext, server: Server): Promise<number> {
 const OK = "HTTP/1.1 200 OK\r\n";
 const withField = (field: string): string => `${OK}${field}\r\n\r\nok`;
 
-/** curl or Go takes each of these. */
+/** Responses that curl or Go accepts. */
 const TAKEN = [
   "HTTP/1.1 200 OK\nContent-Type: text/plain\n\nok\n",
   "HTTP/1.0 200 OK\r\nA: b\n\r\n",
@@ -68,7 +68,7 @@ const TAKEN = [
   ].map(withField),
 ];
 
-/** Both refuse these. */
+/** Responses that curl and Go both refuse. */
 const REFUSED = [
   ["", /^EOF$/],
   ["ok", /^the answer is not HTTP: "ok"$/],
@@ -84,7 +84,7 @@ const REFUSED = [
   [withField("Content-Length: two"), /malformed header/],
 ] as const;
 
-/** The path is the place of the answer in the list. */
+/** Serves `answers`. A request's path is the index of its answer in the list. */
 function serve(t: TestContext, answers: readonly string[]): Promise<number> {
   const server = createTcpServer((socket) => {
     socket.on("error", () => {});
@@ -131,7 +131,7 @@ test("a check passes wherever curl gets 2xx", { skip: !curl && "curl is missing"
   assert.ok(taken > TAKEN.length / 2);
 });
 
-/** The path is the status, and the query the place of a redirect. */
+/** Answers with the status in the path. The query gives the target of a redirect. */
 const byPath: RequestListener = ({ url = "" }, response) => {
   const location = decodeURIComponent(url.slice(5)) || url;
   response.writeHead(Number(url.slice(1, 4)), { location }).end();

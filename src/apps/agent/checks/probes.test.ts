@@ -32,7 +32,7 @@ async function listen(t: TestContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** The path is the status. The body never ends. */
+/** Answers with the status in the path, and with a body that never ends. */
 function answer({ url, headers }: IncomingMessage, response: ServerResponse): void {
   const isOwn = url === "/own" && headers.host === "shop" && headers.authorization === "Bearer a";
   response.writeHead(isOwn ? 200 : Number(/\d+/.exec(url!) ?? 400), { Location: "/200" });

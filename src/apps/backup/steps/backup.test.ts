@@ -102,7 +102,7 @@ test("a clock that was ahead for one earlier request does not date the snapshots
   assert.deepEqual(aheadMs, [SECOND, 2 * SECOND]);
 });
 
-test("health says why the snapshot fails that would mend a loss", () => {
+test("health says why the snapshot fails that would repair a loss", () => {
   const fixture = new Fixture(["quord"]);
   fixture.pass(MINUTE);
   fixture.failing.add("fetch");

@@ -79,7 +79,7 @@ test("a destination that hangs is not healthy after 45 s, and does not hold up t
   assert.equal(fixture.count("end"), 1);
 });
 
-test("snapshots that do not mend the backup become rare", () => {
+test("snapshots that do not repair the backup become rare", () => {
   const fixture = new Fixture(["quord"]);
   fixture.stored.add = () => fixture.stored;
   fixture.pass(HOUR);

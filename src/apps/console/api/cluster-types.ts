@@ -52,7 +52,7 @@ export interface MemberMetrics {
   readonly writes: number;
   readonly sentBytes: number;
   readonly logSyncs: Histogram;
-  /** Request durations. Before etcd 3.7 this histogram has no bounds, only a total. */
+  /** Request durations. Before etcd 3.7 this histogram has no bounds. */
   readonly requests: Histogram;
 }
 

@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { env, json, line, nginx, number, plain, properties, shell, yaml } from "./quoting.ts";
 import { accepted, sampleTexts } from "../testkit.ts";
 
-// The suite `templates` has the readers of `nginx`, `properties` and `escape`.
+// The suite `templates` tests `nginx`, `properties` and `escape` with the real programs.
 const TEXTS = sampleTexts();
 
 /** The words that a real shell makes of a piece of a script. */

@@ -15,7 +15,7 @@ import { hasRows, Rows, RowsOrNote } from "./rows.tsx";
 import { folderSource, searchSource, type Source } from "./sources.ts";
 import { Tree } from "./tree.tsx";
 
-/** A search starts when the person has stopped typing for so long. */
+/** A search starts when the person has stopped typing for this long. */
 const TYPING_MS = 150;
 
 interface Scope {

@@ -7,7 +7,10 @@ import { exactLineEnds } from "./line-ends.ts";
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 
-/** Texts have a character for each byte. `place` finds the cursor in the editor's text. */
+/**
+ * Types `input` into a draft. Strings hold one character for each byte. `place` finds the cursor's
+ * position in the editor's text.
+ */
 function typed(value: string, place: (text: string) => number, input: string): string {
   const draft = textDraft(Buffer.from(value, "latin1"));
   const opened = EditorState.create({ doc: draft.text, extensions: exactLineEnds });
