@@ -148,14 +148,14 @@ class Dev {
     });
     if (process.stdin.isTTY) lines.prompt();
     lines.on("line", (line) => {
-      void this.#obey(line.trim().split(/\s+/)).then(() => {
+      void this.#runCommand(line.trim().split(/\s+/)).then(() => {
         if (process.stdin.isTTY && !this.#isStopping) lines.prompt();
       });
     });
     lines.on("SIGINT", () => this.#stop(0));
   }
 
-  async #obey([word = "", name = ""]: readonly string[]): Promise<void> {
+  async #runCommand([word = "", name = ""]: readonly string[]): Promise<void> {
     if (word === "") return;
     if (word === "quit" || word === "exit") return this.#stop(0);
     if (word === "status") return this.#printStatus();

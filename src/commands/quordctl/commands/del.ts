@@ -9,7 +9,7 @@ import type { AnswerLines } from "../printers/fields.ts";
 import { keyValueLines, type KeyValueStyle } from "../printers/simple.ts";
 import { messageView } from "../printers/view.ts";
 
-const REGRET_MS = 2_000;
+const GRACE_MS = 2_000;
 
 export const delFlags = {
   prefix: boolFlag("delete all keys that begin with <key>"),
@@ -73,7 +73,7 @@ export async function deleteRequest(
         "Please interrupt the command within next 2 seconds to cancel. You can provide `--range` " +
         "flag to avoid the delay.\n",
     );
-    await sleep(REGRET_MS);
+    await sleep(GRACE_MS);
   }
   return { ...range, prevKv: flags["prev-kv"] };
 }

@@ -43,7 +43,7 @@ export async function runWithRestarts(restarts: Restarts, first: Launch): Promis
 class Changes {
   readonly #restarts: Restarts;
   /** Resolved if the keys may have changed since they were last read. */
-  #doubt = Promise.withResolvers<void>();
+  #mayHaveChanged = Promise.withResolvers<void>();
   #lastProblem = "";
 
   constructor(restarts: Restarts) {
@@ -54,8 +54,8 @@ class Changes {
         signal: client.closed,
         limits: () => ({ deadline: Deadline.in(ctl.flags["command-timeout"]) }),
         // `after` reads all folders at one revision, so an event only has to wake that method.
-        list: async () => (this.#doubt.resolve(), 0),
-        apply: async () => this.#doubt.resolve(),
+        list: async () => (this.#mayHaveChanged.resolve(), 0),
+        apply: async () => this.#mayHaveChanged.resolve(),
         onStale: () => {},
         onError: (error) => this.#report(describeError(error)),
       }).run();
@@ -69,9 +69,9 @@ class Changes {
   async after(running: Launch): Promise<Launch> {
     const { client, prepare, withinMs } = this.#restarts;
     while (!client.isClosed) {
-      await this.#doubt.promise;
+      await this.#mayHaveChanged.promise;
       await sleep(Math.random() * withinMs, client.closed);
-      this.#doubt = Promise.withResolvers();
+      this.#mayHaveChanged = Promise.withResolvers();
       try {
         const next = await prepare();
         this.#lastProblem = "";
@@ -79,7 +79,7 @@ class Changes {
       } catch (error) {
         if (!(error instanceof Exit)) throw error;
         this.#report(error.message);
-        this.#doubt.resolve();
+        this.#mayHaveChanged.resolve();
         await sleep(RETRY_MS, client.closed);
       }
     }

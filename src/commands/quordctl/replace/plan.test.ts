@@ -20,7 +20,7 @@ const ID3 = idOf(3).toString(16);
 const NEW = [urlOf("new")];
 
 /** `m1:leads m2 m3@host:down ?@new`: name, host and health of each member. `?` marks a learner. */
-function roster(text: string): Member[] {
+function parseMembers(text: string): Member[] {
   return text.split(" ").map((word, at) => {
     const parts = /^(\??)(\w*)(?:@(\w+))?:?(\w*)$/.exec(word)!;
     const [, mark, name = "", host = name, state = ""] = parts;
@@ -145,14 +145,14 @@ const STORIES: readonly (readonly [
 
 for (const [claim, members, args, outcome] of STORIES) {
   test(`${claim}: ${members}`, () => {
-    const kinds = () => kindsOf(stepsOf(roster(members), args));
+    const kinds = () => kindsOf(stepsOf(parseMembers(members), args));
     if (typeof outcome === "string") assert.equal(kinds(), outcome);
     else assert.throws(kinds, outcome);
   });
 }
 
 test("servers that allow two learners take a second one", () => {
-  const steps = stepsOf(roster("m1:leads m2 m3:down ?copy"), { old: "m3" }, 2);
+  const steps = stepsOf(parseMembers("m1:leads m2 m3:down ?copy"), { old: "m3" }, 2);
   assert.equal(kindsOf(steps), "remove add start promote");
 });
 
@@ -180,7 +180,7 @@ function* clusters(): Generator<Member[]> {
   for (let size = 1; size <= 6; size++) {
     for (let downs = 0; downs < 2 ** size; downs += 2) {
       const state = (at: number) => (at === 0 ? "leads" : (downs >> at) & 1 ? "down" : "");
-      const members = roster(
+      const members = parseMembers(
         Array.from({ length: size }, (_, at) => `m${at}:${state(at)}`).join(" "),
       );
       if (hasQuorum(members)) yield members;
@@ -233,7 +233,7 @@ function instructions(members: readonly Member[], args: ReplaceArgs): string {
 
 test("a shell reads the printed flags and variables as they are meant", () => {
   const name = `it's$(false)"\`x\`;*`;
-  const text = instructions(roster("m1:leads m2 m3:down"), { old: "m3", name });
+  const text = instructions(parseMembers("m1:leads m2 m3:down"), { old: "m3", name });
   const [, flags, , variables] = text.split("\n\n");
   const script = `printf '%s\\n' ${flags}\n${variables}\nprintf '%s\\n' "$ETCD_NAME"`;
   assert.deepEqual(execFileSync("sh", ["-c", script], { encoding: "utf8" }).split("\n"), [
@@ -247,7 +247,7 @@ test("a shell reads the printed flags and variables as they are meant", () => {
 });
 
 test("members with the new member's name, or a name that steers terminals, appear by id", () => {
-  const members = roster("m1:leads m2 m3");
+  const members = parseMembers("m1:leads m2 m3");
   members[1] = { ...members[1]!, name: "\x1b[2J" };
   assert.match(
     instructions(members, { old: "m3", peerUrls: NEW }),

@@ -67,7 +67,7 @@ export async function* changesIn(
     // Where two timelines overlap, the same revision may or may not be the same change. So the
     // later timeline's snapshot lists its own history too.
     if (next !== undefined && next.revision < timeline.lastRevision) {
-      yield* keptIn(source, next, query);
+      yield* changesInSnapshot(source, next, query);
       next = undefined;
     }
     for (const snapshot of timeline.snapshots.toReversed()) {
@@ -84,7 +84,7 @@ export async function* changesIn(
       yield { kind: "failure", text };
     }
   }
-  if (next !== undefined) yield* keptIn(source, next, query);
+  if (next !== undefined) yield* changesInSnapshot(source, next, query);
 }
 
 function stretchOf(timeline: Timeline, snapshot: Snapshot, next: Snapshot | undefined): Stretch {
@@ -153,7 +153,7 @@ async function* listStretch(
     const reached = { revision, timeMs, replay: whole };
     const fallsShort = endsTimeline || (revision < next!.revision && !isBeyond(replay, query));
     const hasHole =
-      fallsShort && next !== undefined && (yield* keptIn(source, next, query, reached));
+      fallsShort && next !== undefined && (yield* changesInSnapshot(source, next, query, reached));
     if (endsTimeline || hasHole) {
       const what = endsTimeline && whole ? `Timeline ${timeline.id} ends with` : "No log follows";
       const known = formatTime(replay.lastMs || snapshot.timeMs, shownZone());
@@ -174,7 +174,7 @@ async function* listStretch(
  * Yields the changes in a snapshot's own history, except those that the replay of the earlier
  * stretch has `reached`. Returns true if a compaction has removed changes between the two.
  */
-async function* keptIn(
+async function* changesInSnapshot(
   source: Source,
   snapshot: Snapshot,
   query: HistoryQuery,
