@@ -47,13 +47,13 @@ export class LocalCluster implements TestCluster {
   private constructor(settings: Settings, users: readonly User[]) {
     this.#settings = settings;
     this.#users = users;
-    const around: MemberContext = {
+    const context: MemberContext = {
       settings,
       network: new Map(),
       act: (action, member, given) => this.#act(action, () => [member], given),
       onFatal: (error) => (this.#failure ??= error),
     };
-    this.members = settings.names.map((name) => new LocalMember(name, around));
+    this.members = settings.names.map((name) => new LocalMember(name, context));
   }
 
   static async start(size: number, options: TestOptions): Promise<LocalCluster> {

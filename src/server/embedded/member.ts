@@ -26,14 +26,14 @@ export class LocalMember implements TestMember {
   /** The side of a partition that the member is on. */
   side = 0;
   readonly port = new ReservedPort();
-  readonly #around: MemberContext;
+  readonly #context: MemberContext;
   #revisionAtStop = 0;
   #disk: MemoryDisk | undefined;
   #instance: Instance | undefined;
 
-  constructor(name: string, around: MemberContext) {
+  constructor(name: string, context: MemberContext) {
     this.name = name;
-    this.#around = around;
+    this.#context = context;
   }
 
   get endpoint(): string {
@@ -57,29 +57,29 @@ export class LocalMember implements TestMember {
   }
 
   kill(...given: unknown[]): Promise<void> {
-    return this.#around.act("kill", this, given);
+    return this.#context.act("kill", this, given);
   }
 
   restart(...given: unknown[]): Promise<void> {
-    return this.#around.act("restart", this, given);
+    return this.#context.act("restart", this, given);
   }
 
   pause(...given: unknown[]): Promise<void> {
-    return this.#around.act("pause", this, given);
+    return this.#context.act("pause", this, given);
   }
 
   resume(...given: unknown[]): Promise<void> {
-    return this.#around.act("resume", this, given);
+    return this.#context.act("resume", this, given);
   }
 
   listen(): Promise<void> {
-    const { settings } = this.#around;
+    const { settings } = this.#context;
     return this.port.open(settings.portOf(this.name), settings.scheme);
   }
 
   async start(): Promise<void> {
     if (this.isRemoved) throw new Error(`${this.name} was removed from the cluster`);
-    const { settings, network, onFatal } = this.#around;
+    const { settings, network, onFatal } = this.#context;
     const instance = new Instance({
       config: settings.configOf(this.name, this.port),
       logger: settings.logger.named(this.name),

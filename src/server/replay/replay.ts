@@ -79,7 +79,7 @@ export class Replay {
   #bytesToCompaction = 0;
   #follower: Follower | undefined;
   /** The changes that the last entry has made in the range of `follow`. */
-  #heard: PastChange[] = [];
+  #newChanges: PastChange[] = [];
 
   private constructor(file: PageFile, db: Db, { settings = NO_SETTINGS, signal }: ReplayOptions) {
     this.#file = file;
@@ -97,7 +97,7 @@ export class Replay {
       compactionBatch: 0,
       logger: { info: () => {} },
       onRevision: (changes) => {
-        if (this.#follower) this.#heard = [...changesWithin(changes, this.#follower.range)];
+        if (this.#follower) this.#newChanges = [...changesWithin(changes, this.#follower.range)];
       },
     });
   }
@@ -151,7 +151,7 @@ export class Replay {
         throw new ReplayError(`entry ${entry.index} cannot be applied: ${error.message}`);
       }
       this.#noteStamp();
-      if (this.#heard.length > 0) await this.#notifyFollower();
+      if (this.#newChanges.length > 0) await this.#notifyFollower();
       this.#bytesToCompaction -= entry.data.length;
       if (this.#isCommitDue) await this.#commit();
       if (this.#bytesToCompaction < 0 && this.#isCompactionPending) await this.#compact();
@@ -247,7 +247,7 @@ export class Replay {
    * may be a compaction.
    */
   async #notifyFollower(): Promise<void> {
-    for (const past of this.#heard.splice(0)) {
+    for (const past of this.#newChanges.splice(0)) {
       await this.#follower!.take(await this.#run(retry(() => described(this.#state, past))));
     }
   }

@@ -13,7 +13,7 @@ const UNREAD_MS_MAX = 5000;
  * Options of the client that has no identity. It waits only briefly for a connection, so that a
  * caller soon learns of an outage, and it reports no connection events to the owner's log.
  */
-const STRANGER = { connectWaitMs: 2000, onConnection: undefined };
+const ANONYMOUS_OPTIONS = { connectWaitMs: 2000, onConnection: undefined };
 
 /**
  * Calls a cluster, quord or etcd, over the network. Calls go over connections that carry no
@@ -50,15 +50,15 @@ export class ClientBackend implements Backend {
    * client is created if need be, so that a late request finds it closed and dials nothing.
    */
   close(): void {
-    this.#stranger().close();
+    this.#anonymousClient().close();
   }
 
   #clientFor({ token }: Requester): Client {
-    return token === undefined && this.#lendsIdentity ? this.#own : this.#stranger();
+    return token === undefined && this.#lendsIdentity ? this.#own : this.#anonymousClient();
   }
 
-  #stranger(): Client {
-    return (this.#anonymous ??= this.#own.forkAnonymous(STRANGER));
+  #anonymousClient(): Client {
+    return (this.#anonymous ??= this.#own.forkAnonymous(ANONYMOUS_OPTIONS));
   }
 }
 
