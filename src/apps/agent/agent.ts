@@ -108,8 +108,9 @@ export class Agent implements AgentContext {
   }
 
   /**
-   * Starts the plan's new and changed parts, and stops the others. Registrations of removed parts
-   * are withdrawn only after all parts have started.
+   * Starts the plan's new and changed parts, leaves unchanged parts running, and stops the parts
+   * that the plan no longer has. Registrations of removed parts are withdrawn only after all parts
+   * have started.
    */
   async #run({ cluster, parts }: Plan): Promise<void> {
     this.cluster.change(cluster);

@@ -29,7 +29,10 @@ export class LastLists {
       .then(onLoad);
   }
 
-  /** Saves in the background. If that fails, so does the target's write; the next call retries. */
+  /**
+   * Saves in the background. A failure is not reported, because its cause also makes the write of
+   * the target fail. The next call tries again.
+   */
   set(lists: Lists): void {
     const isSame = ([name, list]: [string, unknown]): boolean => this.lists!.get(name) === list;
     if (![...lists].every(isSame)) this.lists = lists;

@@ -4,7 +4,7 @@ import type { Pair, Table } from "./table.ts";
 
 /**
  * The time for owners to reconnect. After it, the grace period goes on second by second, for as
- * long as each second brings an instance back.
+ * long as each second brings an instance back, but for at most `RETURN_SECONDS_MAX` seconds.
  */
 const RETURN_MS = 3_000;
 const RETURN_SECONDS_MAX = 30;

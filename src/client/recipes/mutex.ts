@@ -116,7 +116,7 @@ export class Mutex {
 
   /**
    * Creates this client's key. The comparison makes it safe to repeat the transaction. The caller's
-   * signal does not cancel the transaction, so that its outcome is always known.
+   * signal does not cancel the transaction, because its outcome would then be unknown.
    */
   async #enqueue(): Promise<api.TxnResponse> {
     const { client, leaseId: lease, signal } = this.#session;

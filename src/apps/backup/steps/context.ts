@@ -25,7 +25,8 @@ export interface Clocks {
   /** A monotonic clock. All waits and ages are measured with it. */
   readonly nowMs: number;
   /**
-   * The wall clock, since 1970. It may jump, so it is used only for names of objects and metrics.
+   * The wall clock, since 1970. It may jump, so it is used only for metrics, and for the times in
+   * the names of objects.
    */
   readonly wallMs: number;
 }

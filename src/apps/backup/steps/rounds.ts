@@ -3,9 +3,9 @@ import type { Context } from "./context.ts";
 import type { Failure } from "./events.ts";
 
 /**
- * The pause between rounds doubles from `first`. It stays below `toContinue` while a timeline can
- * be continued. Otherwise it grows to `most`, because an attempt to begin a timeline may cost a
- * whole snapshot, and an etcd member will not start to send its log soon.
+ * The pause between rounds doubles from `first`. It is at most `toContinue` while a timeline can be
+ * continued. Otherwise it grows to `most`, because an attempt to begin a timeline may cost a whole
+ * snapshot, and an etcd member will not start to send its log soon.
  */
 const PAUSE_MS = { first: 100, toContinue: 500, most: 10_000 };
 /** `--once` gives up after this many retries of a round. */

@@ -5,7 +5,10 @@
 import { quoteForShell, quoteText } from "../../../common/base/index.ts";
 import { quoteForDotenv } from "../../../wire/key-files/index.ts";
 
-/** Any character that could end a word in a shell, in nginx, in YAML or in a quoted string. */
+/**
+ * Matches any character except those that a shell, nginx, YAML and a quoted string all take as an
+ * ordinary part of one word.
+ */
 const NOT_PLAIN = /[^\p{L}\p{M}\p{N}_.,:/@%+=-]/u;
 const IPV6_ADDRESS = /^\[[\da-f:.]+\](?::\d+)?$/i;
 

@@ -24,9 +24,7 @@ export interface Lease extends AsyncDisposable {
   revoke(): Promise<void>;
 }
 
-/**
- * Locks and elections. They are compatible with `etcdctl lock`, `etcdctl elect` and Go's clients.
- */
+/** Locks and elections. A holder also excludes `etcdctl lock`, `etcdctl elect` and Go's clients. */
 export interface Locks<Options> {
   /** Waits for the lock, in the order of arrival. Without `timeoutMs` or `signal` it waits for ever. */
   lock(name: Bytes, options?: Options): Promise<Lock>;

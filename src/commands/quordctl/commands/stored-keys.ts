@@ -6,7 +6,10 @@ import type { Read } from "../../../client/history/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { callOrExit, commandDeadline } from "../define.ts";
 
-/** A reader that gives each read its own `--command-timeout`. A failed read throws `Exit`. */
+/**
+ * A reader that gives each read its own `--command-timeout`. A failed read throws `Exit`, whose
+ * message names what is at fault.
+ */
 export function reader(ctl: Ctl, client: Client): Read {
   return async (request) =>
     callOrExit(client, kv.range, request, {

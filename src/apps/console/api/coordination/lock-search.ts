@@ -25,7 +25,10 @@ interface Found {
   readonly next: Uint8Array | undefined;
 }
 
-/** Splits a key NAME/LEASE. `quord/client` appends `-NUMBER` if several locks share a lease. */
+/**
+ * Splits a key NAME/LEASE. `quord/client` appends `-NUMBER` for a lock that is taken through a
+ * session, whose lease other locks may share.
+ */
 export function contenderIn(key: Uint8Array): { name: Uint8Array; lease: bigint } | undefined {
   const slash = key.lastIndexOf("/".charCodeAt(0));
   const lease = parseId(bytesToKey(key.subarray(slash + 1)).replace(/(?<=.)-\d+$/, ""));
