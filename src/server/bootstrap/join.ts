@@ -132,9 +132,7 @@ async function matchMembers(
   };
   if (running.members.length !== given.length) throw fail("member count is unequal");
   const urlsOf = (all: readonly ClusterMember[]) => all.map(({ peerUrls }) => peerUrls);
-  const { pairs, why } = await pairUrls(urlsOf(running.members), urlsOf(given), {
-    logger: options.logger,
-  });
+  const { pairs, why } = await pairUrls(urlsOf(running.members), urlsOf(given), options);
   const isSame = (a: readonly string[], b: readonly string[]) => pairs.get(a) === b;
   const members = assignIds(running.members, given, isSame);
   if ("unmatched" in members) throw fail(unmatchedText(members.unmatched, why));
