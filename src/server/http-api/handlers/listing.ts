@@ -40,7 +40,7 @@ class Tree {
    * The lowest key that sorts after a key, or after all keys of its directory; undefined if none
    * does.
    */
-  keyAfter(entry: Uint8Array): Uint8Array | undefined {
+  firstKeyPast(entry: Uint8Array): Uint8Array | undefined {
     const directory = this.directoryOf(entry);
     return directory === undefined ? keyAfter(entry) : endOfPrefix(directory);
   }
@@ -64,7 +64,7 @@ export async function listKeys(request: ApiRequest): Promise<void> {
   if (!equalBytes(after.subarray(0, tree.prefix.length), tree.prefix)) {
     throw new Problem(400, "after must begin with the prefix");
   }
-  if (query.names.includes("after")) scan.skipTo(tree.keyAfter(after));
+  if (query.names.includes("after")) scan.skipTo(tree.firstKeyPast(after));
   // Even an empty page makes one read, which gives the revision and checks the caller's rights.
   const page = scan.isDone ? await scan.next().then(() => EMPTY) : await read(scan, tree, limit);
   await reply.jsonInParts(pageJson(page, { query, revision: scan.revision, hasValue }));
@@ -89,7 +89,7 @@ async function read(scan: Scan, tree: Tree, limit: number): Promise<Page> {
       // A directory's name is a view into its first pair, and so keeps that whole pair in memory.
       bytes += bytesOf(pair);
     }
-    if (last !== undefined) scan.skipTo(tree.keyAfter(last));
+    if (last !== undefined) scan.skipTo(tree.firstKeyPast(last));
   }
   return { pairs, directories, last: scan.isDone ? undefined : last };
 }
