@@ -15,7 +15,7 @@ const FOLD_BYTES_MIN = 640;
  */
 let madeTables: Int32Array | undefined;
 
-/** Created for the first long input; false if WebAssembly is not available. */
+/** Created for the first long input; false if WebAssembly, or memory for it, is not available. */
 let folder: CrcFolder | false | undefined;
 
 /**

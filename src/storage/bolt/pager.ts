@@ -44,7 +44,7 @@ const SLAB_BYTES = 1024 * 1024;
 export class Pager {
   readonly source: PageSource;
   readonly pageSize: number;
-  /** The size of the file in pages. Pages from this number on have no content yet. */
+  /** Pages from this number on have no content yet. The file may be longer than that. */
   limit: number;
   /** Puts, deletes and new buckets since the last commit. */
   operations = 0;
@@ -160,7 +160,8 @@ export class Pager {
   }
 
   /**
-   * Reserves `length` bytes for a key and its value. The place is in `reservedSource` and `reservedStart`.
+   * Reserves `length` bytes for a key and its value. The place is in `reservedSource` and
+   * `reservedStart`.
    */
   reserve(length: number): void {
     if (length > LARGE_BYTES) {

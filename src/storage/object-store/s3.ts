@@ -182,7 +182,7 @@ export class S3Store implements ObjectStore {
   }
 }
 
-/** Ignores the error if another process has already removed the object, and throws it otherwise. */
+/** Throws the error, unless another process has already removed the object or the upload. */
 function unlessGone(error: unknown): undefined {
   if (!(error instanceof S3Error && /^NoSuch(Key|Upload)$/.test(error.code))) throw error;
 }

@@ -20,7 +20,7 @@ const FULL_BYTES = 64 * 1024;
 
 const LF = 0x0a;
 const CR = 0x0d;
-/** The most line-end bytes that are skipped before a request. Go's server accepts as many. */
+/** The most line-end bytes that are skipped after a POST request. Go's server accepts as many. */
 const STRAY_BYTES_MAX = 4;
 
 export interface Http1Options {

@@ -8,8 +8,9 @@ import type { Source } from "./source.ts";
 export const DEPTH_MAX = 100;
 export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
 /**
- * Limits the output to this multiple of the file's length. Each key repeats the names of its
- * parents, and aliases repeat values, so a small file could otherwise fill memory.
+ * Limits the output to this multiple of the file's length, plus `CHARACTERS_OF_ANY_FILE`. Each key
+ * repeats the names of its parents, and aliases repeat values, so a small file could otherwise fill
+ * memory.
  */
 const GROWTH_MAX = 64;
 const CHARACTERS_OF_ANY_FILE = 2 ** 22;
@@ -18,7 +19,8 @@ const CHARACTERS_OF_ANY_FILE = 2 ** 22;
 export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /**
- * `at` is an index into the source text. Bytes that are not UTF-8 appear as in `bytesToAnyText`.
+ * `at` is an index into the source text. Texts are kept as they were typed, and bytes that are not
+ * UTF-8 appear as in `bytesToAnyText`.
  */
 export type Tree =
   | { readonly kind: "text" | "literal"; readonly at: number; readonly text: string }

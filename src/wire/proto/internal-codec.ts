@@ -14,7 +14,7 @@ import { BYTES, ProtoError, Reader, VARINT, varintBytes, Writer } from "./wire.t
  * because each write needs it.
  *
  * quord adds two fields to the header, which etcd and older versions of quord skip: the time, and
- * the cause of a change. An unknown field at the top level of an entry would crash them.
+ * the cause of a change. An unknown field at the top level of an entry would stop them.
  */
 
 /** Field numbers of the requests inside (etcdserverpb/raft_internal.proto). */

@@ -144,8 +144,8 @@ export class DiskMonitor {
   /**
    * Whether the oldest file call has delayed entries for too long. For the log, the limit follows
    * from the cluster's commit latency, which shows how fast the other members' logs are. Nothing
-   * shows that for their page files, so the limit for the page file is higher, by how slow its own
-   * last commit was.
+   * shows that for their page files, so the limit for the page file is higher: by an election
+   * timeout, and by twice the time that its own last commit took.
    */
   #holdsUpEntries(): boolean {
     const { pageCommitMs, tickMs } = this.#options;

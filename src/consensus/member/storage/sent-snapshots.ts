@@ -60,7 +60,7 @@ export class SentSnapshots {
    * with the index of the page file.
    */
   send(message: Message): void {
-    // Raft sends entries from the index of the snapshot record until the receiver reports a later
+    // Raft goes on after the index of the snapshot record until the receiver reports a later
     // index, so the log has to keep the entries after that index.
     const sending = { index: message.snapshot!.meta.index };
     this.#held.set(message.to, sending);

@@ -78,8 +78,8 @@ export class Authorizer {
   }
 
   /**
-   * Refuses a signed token that was made at another revision of the users and roles than the
-   * current one.
+   * For reads: refuses a signed token that was made at another revision of the users and roles than
+   * the current one.
    */
   refusalOfRevision(caller: Caller): ErrorName | undefined {
     if (this.#signed === undefined) return undefined;

@@ -30,7 +30,10 @@ export type Outcome = readonly Answer[] | "failed" | "silent";
 /** "host" asks for the addresses of both families. */
 type Kind = "host" | "SRV" | "PTR";
 
-/** Tries the name with each search domain, and returns the first answers found. Never rejects. */
+/**
+ * Tries the full forms of a name, with and without search domains (`fullNames`), and returns the
+ * first answers found. Never rejects.
+ */
 export async function askDns(name: string, kind: Kind, conf: ResolvConf): Promise<Outcome> {
   const until = performance.now() + LOOK_UP_MS_MAX;
   let worst: Outcome = [];
