@@ -12,8 +12,8 @@ export const consoleCommand = define({
   use: "console [options]",
   long: `
 Serves the console on this machine, and prints a link to it. The link works
-once, and gives its browser the rights of this command: its user and certificate.
-Enter prints another link.
+once, and gives its browser the rights of this command: its user and
+certificate. Enter prints another link.
 
 With --listen-cert and --listen-key it serves a team, on any address. The
 cluster must have users then, and each person signs in as their own.
@@ -23,7 +23,7 @@ certificate. The URL may have a path, which the proxy passes on or removes.`,
   example: `
 quordctl console
 quordctl console --user=alice --read-only
-quordctl console --listen=127.0.0.1:8080 --external-url=https://example.com/db/`,
+quordctl console --listen=127.0.0.1:8080 --external-url=https://example.com/`,
   flags: {
     "external-url": stringFlag("the https:// URL at which a reverse proxy shows the console"),
     listen: stringFlag("HOST:PORT of the console; port 0 is a free one", "127.0.0.1:0"),
