@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { commitOf } from "./commit.ts";
 
 test("without the start-up snapshot, only a rollback loads quordctl's code for backups", () => {
   const dist = join(import.meta.dirname, "../dist");
@@ -24,4 +25,17 @@ test("a member and the tools do not load the library of regular expressions", ()
     readFileSync(join(import.meta.dirname, "../dist", name)).includes("error parsing regexp");
   const bundles = ["re2js.cjs", "quord.main.cjs", "quordctl.main.cjs", "snapshot/tools.cjs"];
   assert.deepEqual(bundles.filter(has), ["re2js.cjs"]);
+});
+
+test("--version of each program names the commit of the build and the package's version", () => {
+  const root = join(import.meta.dirname, "..");
+  const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  const texts = ["quord", "quordctl", "quordutl"].map((name) =>
+    execFileSync(join(root, "bin", name), ["--version"], { encoding: "utf8" }),
+  );
+  // The last build may be older than the last commit, so only the form of the commit is known.
+  const commit = commitOf(root) === "unknown" ? /^Git SHA: unknown$/m : /^Git SHA: [\da-f]{12}\b/m;
+  assert.match(texts[1]!, commit);
+  assert.ok(texts[1]!.includes(`\nquord Version: ${version}\n`), texts[1]);
+  assert.deepEqual(texts, [`etcd Version: 3.7.3\n${texts[1]}`, texts[1], texts[1]]);
 });

@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 import { callers } from "./callers.ts";
+import { commitOf } from "./commit.ts";
 import { buildConsolePage } from "./console/build.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { buildLibraries } from "./library/build.ts";
@@ -23,6 +24,9 @@ const COMMANDS = {
 
 const root = new URL("..", import.meta.url).pathname;
 
+/** `src/common/command-line/version.ts` reads this name. */
+const BUILT_FROM_COMMIT = JSON.stringify(commitOf(root));
+
 const BUNDLE: BuildOptions = {
   absWorkingDir: root,
   bundle: true,
@@ -34,7 +38,11 @@ const BUNDLE: BuildOptions = {
   target: "node22.18",
   sourcemap: "linked",
   sourcesContent: false,
-  define: { "import.meta.filename": "__filename", "import.meta.dirname": "__dirname" },
+  define: {
+    "import.meta.filename": "__filename",
+    "import.meta.dirname": "__dirname",
+    BUILT_FROM_COMMIT,
+  },
   minifyWhitespace: true,
   minifySyntax: true,
   legalComments: "linked",
@@ -147,7 +155,7 @@ async function buildSnapshot(): Promise<void> {
     entryPoints: ["tools/snapshot/entry.ts"],
     outfile: script,
     // A tool runs its command if its file is Node's main script. An empty name prevents that here.
-    define: { "import.meta.filename": '""' },
+    define: { "import.meta.filename": '""', BUILT_FROM_COMMIT },
   });
   const args = [...SNAPSHOT_FLAGS, "--snapshot-blob=dist/snapshot/tools.blob", "--build-snapshot"];
   await withMember([process.execPath, `${root}dist/quord.cjs`], (endpoint) =>

@@ -31,6 +31,8 @@ function check(from: string, what: string): void {
   for (const [command, flag] of Object.entries(COMMANDS)) {
     const [first = ""] = run(join(prefix, "bin", command), [flag]).split("\n");
     if (!/version: \d/i.test(first)) throw new Error(`${command} says ${JSON.stringify(first)}`);
+    const build = run(join(prefix, "bin", command), ["--version"]);
+    if (!/^Git SHA: [\da-f]{12}/m.test(build)) throw new Error(`${command} names no commit`);
   }
   console.log(`ok  from ${from}`);
 }

@@ -1,7 +1,7 @@
 /** The Debian package. See deb(5). dpkg-deb cannot give xz the dictionary that halves its size. */
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { QUORD_VERSION } from "../../src/server/monitoring/version.ts";
+import { QUORD_VERSION } from "../../src/common/command-line/version.ts";
 import { commands, licenses, manual } from "./contents.ts";
 import type { Executables } from "./executables.ts";
 import type { Linux } from "./platforms.ts";

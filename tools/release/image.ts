@@ -2,7 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { QUORD_VERSION } from "../../src/server/monitoring/version.ts";
+import { QUORD_VERSION } from "../../src/common/command-line/version.ts";
 import { freshDir } from "../../test/lib/processes.ts";
 import { commands, ETCD_NAMES, licenses } from "./contents.ts";
 import type { IfWithdrawn } from "./debian-packages.ts";

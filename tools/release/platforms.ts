@@ -1,5 +1,5 @@
 /** The systems for which there are releases, and the names of their files. */
-import { QUORD_VERSION } from "../../src/server/monitoring/version.ts";
+import { QUORD_VERSION } from "../../src/common/command-line/version.ts";
 import type { NpmPackage } from "./downloads.ts";
 
 /** A Linux on one kind of processor. */

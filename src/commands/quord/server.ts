@@ -1,5 +1,5 @@
 import { systemErrorText } from "../../common/base/index.ts";
-import { Descriptor, parseBool } from "../../common/command-line/index.ts";
+import { buildText, Descriptor, parseBool } from "../../common/command-line/index.ts";
 import { Logger, openLogger } from "../../common/observe/index.ts";
 import { after } from "../../common/timers/index.ts";
 import { defaultHost } from "../../wire/sockets/index.ts";
@@ -24,7 +24,7 @@ import {
   withoutRefusedLeftovers,
 } from "../../server/config/index.ts";
 import { namingDamage } from "../../server/data-dir/index.ts";
-import { QUORD_VERSION, startFields } from "../../server/monitoring/index.ts";
+import { startFields } from "../../server/monitoring/index.ts";
 import {
   checkMachine,
   notifySystemd,
@@ -116,7 +116,7 @@ async function orText<T>(name: string, work: Promise<T>): Promise<T> {
 async function configure(argv: readonly string[]): Promise<Config | undefined> {
   const line = parseFlags(argv, process.env, say);
   if (parseBool(line.values.get("version") ?? "false")) {
-    new Descriptor(1).write(versionText());
+    new Descriptor(1).write(`etcd Version: ${SERVER_VERSION}\n${buildText()}`);
     return undefined;
   }
   const path = configFileOf(line.values, process.env);
@@ -181,14 +181,6 @@ function endRemoved(
     logger.fatal("listener failed", { error: "server is stopping" });
     process.exit(1);
   }, die);
-}
-
-function versionText(): string {
-  return (
-    `etcd Version: ${SERVER_VERSION}\nGit SHA: quord-${QUORD_VERSION}\n` +
-    `quord Version: ${QUORD_VERSION}\nNode.js Version: ${process.versions.node}\n` +
-    `OS/Arch: ${process.platform}/${process.arch}\n`
-  );
 }
 
 const asError = (error: unknown): Error =>

@@ -1,6 +1,7 @@
 import { systemErrorText } from "../base/index.ts";
 import { FlagSet, type Flags, type FlagValues, UsageError } from "./flags.ts";
 import { type HelpStyle, helpText, usageText } from "./usage.ts";
+import { buildText } from "./version.ts";
 
 /** The arguments and the context of one call of a command. */
 export interface Invocation<C> {
@@ -123,6 +124,11 @@ export async function runProgram<C>(program: Program<C>, argv: readonly string[]
   if (argv[0]?.startsWith("__complete") === true) {
     const { answerCompletion } = await import("./complete.ts");
     return answerCompletion(program, argv);
+  }
+  // The command `version` prints only etcd's lines, because scripts compare them.
+  if (argv.length === 1 && argv[0] === "--version") {
+    program.out(buildText());
+    return EXIT.ok;
   }
   const { path, rest } = await find([program.root], argv);
   const unknown = unknownCommand(path, rest);

@@ -66,4 +66,5 @@ export { argBytes, bytesAsText, rawArgs, rawEnv } from "./raw-args.ts";
 export { shellWord } from "./shell-word.ts";
 export { columnsOf, type Table } from "./table.ts";
 export { usageText } from "./usage.ts";
+export { buildText, QUORD_COMMIT, QUORD_VERSION } from "./version.ts";
 export { FORMATS, type Format, render, type View } from "./view.ts";

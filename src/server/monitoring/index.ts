@@ -12,4 +12,3 @@ export { processFamilies, readProcess } from "./metrics/process.ts";
 export { watchOpenFiles } from "./open-files.ts";
 export { ClientPages, MetricsPages } from "./pages.ts";
 export { findProfile, PROFILES_FOLDER } from "./profiles.ts";
-export { QUORD_VERSION } from "./version.ts";

@@ -1,11 +1,11 @@
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { formatDuration } from "../../common/base/index.ts";
+import { QUORD_COMMIT, QUORD_VERSION } from "../../common/command-line/index.ts";
 import type { TlsSettings } from "../../wire/tls/index.ts";
 import { idToHex, SERVER_VERSION, shortVersion } from "../../state/cluster/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import type { Config, Discovery } from "../config/index.ts";
-import { QUORD_VERSION } from "./version.ts";
 
 const QUOTA_BYTES_DEFAULT = 2 ** 31;
 
@@ -18,7 +18,8 @@ export function startFields(config: Config, { isInitialized }: { isInitialized: 
   );
   return {
     "etcd-version": SERVER_VERSION,
-    "git-sha": `quord-${QUORD_VERSION}`,
+    "git-sha": QUORD_COMMIT,
+    "quord-version": QUORD_VERSION,
     "go-version": "none",
     "node-version": process.versions.node,
     "go-os": process.platform,

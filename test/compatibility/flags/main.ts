@@ -110,7 +110,7 @@ function said(output: string): string[] {
 }
 
 /** Fields of the start line that describe the program and its runtime. */
-const OF_THE_PROGRAM = /^(ts|caller|git-sha|(etcd|go|node)-version|max-cpu-.*)$/;
+const OF_THE_PROGRAM = /^(ts|caller|git-sha|(etcd|go|node|quord)-version|max-cpu-.*)$/;
 
 /** The settings in the log line of a start, in its order. */
 function settingsIn(output: string): string[] {

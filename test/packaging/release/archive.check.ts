@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { HIDDEN_VARIABLES } from "../../../tools/launcher.ts";
 import { run, writeTree } from "../../../tools/release/system.ts";
+import { ROOT } from "../../lib/binaries.ts";
 import { serveDns } from "../../lib/dns.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freshDir, WITH_EARLY_USR1 } from "../../lib/processes.ts";
@@ -48,6 +49,14 @@ test("the checksums are right, and licenses, README and unit are inside", () => 
     assert.ok(existsSync(join(opt, `licenses/${library}.LICENSE`)), library);
   }
   assert.ok(existsSync(join(opt, "quord-backup.service")));
+});
+
+test("the commands name the commit of the build", async () => {
+  const built = await outputOf(join(ROOT, "bin/quord"), "--version");
+  for (const name of ["quord", "quordctl", "quordutl"]) {
+    const text = await outputOf(join(opt, name), "--version");
+    assert.ok(text.includes(`${built.split("\n")[1]}\n`), text);
+  }
 });
 
 test("a member serves, and its log names the source of each line", async (t) => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { QUORD_VERSION } from "../../../src/server/monitoring/version.ts";
+import { QUORD_VERSION } from "../../../src/common/command-line/version.ts";
 import { freshDir, run } from "../../lib/processes.ts";
 import { Box, outputOf, RELEASE } from "./box.ts";
 

@@ -1,6 +1,6 @@
+import { QUORD_VERSION } from "../../../common/command-line/index.ts";
 import type { Family, Sample } from "../../../common/observe/index.ts";
 import type { Sources } from "./metrics.ts";
-import { QUORD_VERSION } from "../version.ts";
 
 /** quord's own metrics. */
 export function quordFamilies({ member, grpc, loop, memory }: Sources): Family[] {

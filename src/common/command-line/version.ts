@@ -1,0 +1,17 @@
+/** The build replaces this name with a text. Without a build, the name is undefined. */
+declare const BUILT_FROM_COMMIT: string | undefined;
+
+/** quord's own version; `package.json` says the same (there is a test for it). */
+export const QUORD_VERSION = "0.1.0";
+
+/** The commit that this build was made from, in the form that `tools/commit.ts` describes. */
+export const QUORD_COMMIT: string =
+  typeof BUILT_FROM_COMMIT === "string" ? BUILT_FROM_COMMIT : "unknown";
+
+/** The lines of `--version` that tell one build of quord from another. */
+export function buildText(): string {
+  return (
+    `Git SHA: ${QUORD_COMMIT}\nquord Version: ${QUORD_VERSION}\n` +
+    `Node.js Version: ${process.versions.node}\nOS/Arch: ${process.platform}/${process.arch}\n`
+  );
+}
