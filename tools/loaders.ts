@@ -41,12 +41,14 @@ export const toolLoader = ({
 const { closeSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } = require("node:fs");
 const { Script } = require("node:vm");
 const source =
-  "(function(exports,require,module,__filename,__dirname){" + readFileSync(file, "utf8") + "\\n})";
+  "(function(exports,require,module,__filename,__dirname){\\n" + readFileSync(file, "utf8") + "\\n})";
+// The first line only opens a function. Without it, positions fit the source map.
+const origin = { filename: file, lineOffset: -1 };
 const cache = [__dirname + "/cache/${loaded.name}", "${digest}", process.version, process.arch].join("-");
 
 function compile() {
   try {
-    return new Script(source, { filename: file, cachedData: readFileSync(cache) });
+    return new Script(source, { ...origin, cachedData: readFileSync(cache) });
   } catch {
     return compileWhole();
   }
@@ -60,11 +62,11 @@ function compileWhole() {
     mkdirSync(__dirname + "/cache", { recursive: true });
     fd = openSync(part, "wx");
   } catch {
-    return new Script(source, { filename: file });
+    return new Script(source, origin);
   }
   const { setFlagsFromString } = require("node:v8");
   setFlagsFromString("--no-lazy");
-  const script = new Script(source, { filename: file });
+  const script = new Script(source, origin);
   setFlagsFromString("--lazy");
   const data = script.createCachedData();
   if (writeSync(fd, data) === data.length) renameSync(part, cache);

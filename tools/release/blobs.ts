@@ -73,7 +73,7 @@ function writeScripts(): string {
   const bundle = ownFile("../../dist/quord.main.cjs").toString();
   return writeTree({
     "server.cjs": outputFiles[0]!.text,
-    "quord.cjs": `(function(require,__filename,__dirname){${bundle}\n})`,
+    "quord.cjs": `(function(require,__filename,__dirname){\n${bundle}\n})`,
     "quord.cache": "",
     "bcrypt-thread.cjs": ownFile("../../dist/bcrypt-thread.cjs"),
     "re2js.cjs": ownFile("../../dist/re2js.cjs"),

@@ -20,6 +20,8 @@ settle(process.env);
 
 const script = new Script(asset("quord.cjs").toString(), {
   filename: "quord.main.cjs",
+  // The first line only opens a function. Without it, positions fit the bundle's source map.
+  lineOffset: -1,
   cachedData: asset("quord.cache"),
 });
 if (!isSea()) {

@@ -23,7 +23,9 @@ export function takePlace(): string | undefined {
 /** `folder/file:line` of the code that called `called`. */
 export function callerOf(called: Called): string {
   const [frame = ""] = framesAbove(called, 1);
-  return placeOf(frame).replace(/^.*[/\\]([^/\\]+[/\\][^/\\]+)$/, "$1");
+  return placeOf(frame)
+    .replace(/:\d+$/, "")
+    .replace(/^.*[/\\]([^/\\]+[/\\][^/\\]+)$/, "$1");
 }
 
 /**
@@ -46,10 +48,13 @@ function framesAbove(called: Called, count: number): string[] {
   return frames;
 }
 
-/** The `file:line` of a frame, which is `name (file:line:column)` or only `file:line:column`. */
+/**
+ * The `file:line:column` of a frame, which may also have a name: `name (file:line:column)`. A line
+ * of a bundle holds many functions, so only the column leads back to the source.
+ */
 function placeOf(frame: string): string {
   const place = /\(([^()]*)\)$/.exec(frame)?.[1] ?? frame.replace(/^async /, "");
-  return place.replace(/^file:\/\//, "").replace(/:\d+$/, "");
+  return place.replace(/^file:\/\//, "");
 }
 
 function nameOf(frame: string): string {

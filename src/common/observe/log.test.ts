@@ -76,8 +76,8 @@ test("errors come with a stack, the one of the error if there is one", () => {
   logger.error("bad");
   logger.fatal("worse", { error: cause() });
   const stacks = lines.map((line) => JSON.parse(line).stacktrace);
-  assert.match(stacks[0], /^\S.*\n\t\S*observe\/log\.test\.ts:\d+\n/);
-  assert.match(stacks[1], /^cause\n\t\S*observe\/log\.test\.ts:\d+\n/);
+  assert.match(stacks[0], /^\S.*\n\t\S*observe\/log\.test\.ts:\d+:\d+\n/);
+  assert.match(stacks[1], /^cause\n\t\S*observe\/log\.test\.ts:\d+:\d+\n/);
 });
 
 function cause(): Error {

@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node
 import { dirname, join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { HIDDEN_VARIABLES } from "../../../tools/launcher.ts";
+import { mapStack } from "../../../tools/map-stack.ts";
 import { run, writeTree } from "../../../tools/release/system.ts";
 import { ROOT } from "../../lib/binaries.ts";
 import { serveDns } from "../../lib/dns.ts";
@@ -57,6 +58,13 @@ test("the commands name the commit of the build", async () => {
     const text = await outputOf(join(opt, name), "--version");
     assert.ok(text.includes(`${built.split("\n")[1]}\n`), text);
   }
+});
+
+test("a logged stack maps to the sources with the source map of the build", () => {
+  const args = [`--data-dir=${join(opt, "LICENSE/x")}`];
+  const { stderr } = spawnSync(join(opt, "quord"), args, { encoding: "utf8" });
+  const line = stderr.split("\n").find((one) => one.includes('"stacktrace"'))!;
+  assert.equal(mapStack(line).split("\n")[1], `\tsrc/server/${JSON.parse(line).caller}`);
 });
 
 test("a member serves, and its log names the source of each line", async (t) => {
