@@ -5,7 +5,8 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { build, type BuildOptions, type Plugin } from "esbuild";
+import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
+import { BUNDLED_FILE, bundledPackages } from "./bundled.ts";
 import { callers } from "./callers.ts";
 import { commitOf } from "./commit.ts";
 import { buildConsolePage } from "./console/build.ts";
@@ -112,11 +113,13 @@ const LICENSES = {
   aws4fetch: "LICENSE",
 };
 
+/** What esbuild has read for each bundle. */
+const metafiles: Metafile[] = [];
+
 rmSync(`${root}dist`, { recursive: true, force: true });
 const start = await startOfProcess();
 for (const [name, entry] of Object.entries(COMMANDS)) {
-  await build({
-    ...BUNDLE,
+  await bundleWith({
     entryPoints: [entry],
     outfile: `dist/${name}.main.cjs`,
     plugins: PLUGINS[name] ?? [],
@@ -135,23 +138,28 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   execFileSync(process.execPath, [loader, "--help"], { stdio: "ignore" });
 }
 copyFileSync(`${root}src/server/process/notify-socket.sh`, `${root}dist/notify-socket.sh`);
-await build({
-  ...BUNDLE,
+await bundleWith({
   entryPoints: ["src/server/credentials/bcrypt-thread.ts"],
   outfile: "dist/bcrypt-thread.cjs",
 });
-await build({ ...BUNDLE, entryPoints: ["src/apps/console/index.ts"], outfile: "dist/console.cjs" });
-await build({ ...BUNDLE, entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });
+await bundleWith({ entryPoints: ["src/apps/console/index.ts"], outfile: "dist/console.cjs" });
+await bundleWith({ entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
 }
-await Promise.all([buildLibraries(), buildConsolePage(), buildSnapshot()]);
+const [page] = await Promise.all([buildConsolePage(), buildLibraries(), buildSnapshot()]);
+const packages = bundledPackages(root, [...metafiles, page]);
+writeFileSync(`${root}${BUNDLED_FILE}`, `${JSON.stringify(packages, undefined, 2)}\n`);
+
+/** Builds a bundle for Node with the common options and these, and records what is in it. */
+async function bundleWith(options: BuildOptions): Promise<void> {
+  metafiles.push((await build({ ...BUNDLE, ...options, metafile: true })).metafile);
+}
 
 /** Builds the start-up snapshot of the tools. They also work without it, but start more slowly. */
 async function buildSnapshot(): Promise<void> {
   const script = "dist/snapshot/tools.cjs";
-  await build({
-    ...BUNDLE,
+  await bundleWith({
     entryPoints: ["tools/snapshot/entry.ts"],
     outfile: script,
     // A tool runs its command if its file is Node's main script. An empty name prevents that here.

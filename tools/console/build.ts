@@ -17,8 +17,11 @@ const onlyWhatIsUsed: Plugin = {
   },
 };
 
-/** Writes `index.html` and `assets/`. The name of each asset has a digest of its content. */
-export async function buildConsolePage(): Promise<void> {
+/**
+ * Writes `index.html` and `assets/`, and returns what esbuild has read and written. The name of
+ * each asset has a digest of its content.
+ */
+export async function buildConsolePage(): Promise<Metafile> {
   const folder = join(root, "dist/console");
   rmSync(folder, { recursive: true, force: true });
   const { metafile } = await build({
@@ -40,6 +43,7 @@ export async function buildConsolePage(): Promise<void> {
   });
   writeFileSync(join(folder, "index.html"), indexPage(metafile));
   copyLicenses(metafile);
+  return metafile;
 }
 
 function indexPage({ outputs }: Metafile): string {

@@ -18,9 +18,10 @@ import { run, writeTree } from "./system.ts";
 const RESOURCE = "NODE_SEA_BLOB";
 const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 
-/** The contents of the executables, and the license of the Node in them. */
+/** The contents of the executables, and the license and version of the Node in them. */
 export interface Executables extends Pair<Buffer> {
   readonly nodeLicense: Buffer;
+  readonly nodeVersion: string;
 }
 
 /** Builds the executables from dist/, and runs them. Rejects if their output is wrong. */
@@ -36,7 +37,7 @@ async function forLinux(platform: Linux): Promise<Executables> {
   const server = injectElf(node, blobs.server, compilePrelude(platform, node, { isServer: true }));
   const tools = injectElf(node, blobs.tools, compilePrelude(platform, node, { isServer: false }));
   await smokeTest({ server, tools }, platform.emulator);
-  return { server, tools, nodeLicense: readFileSync(join(folder, "LICENSE")) };
+  return { server, tools, ...aboutNode(folder) };
 }
 
 async function forDarwin(platform: Darwin): Promise<Executables> {
@@ -49,8 +50,14 @@ async function forDarwin(platform: Darwin): Promise<Executables> {
   return {
     server: signAdHoc(await injectMachO(node, server), "quord"),
     tools: signAdHoc(await injectMachO(node, tools), "quordctl"),
-    nodeLicense: readFileSync(join(folder, "LICENSE")),
+    ...aboutNode(folder),
   };
+}
+
+/** Reads the license and the version from an unpacked npm package of Node. */
+function aboutNode(folder: string): Pick<Executables, "nodeLicense" | "nodeVersion"> {
+  const { version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+  return { nodeLicense: readFileSync(join(folder, "LICENSE")), nodeVersion: version };
 }
 
 /** postject could add the blob, but not the prelude. */

@@ -1,4 +1,4 @@
-/** `npm run release`: archives, Debian packages, container images and their checksums. */
+/** `npm run release`: archives, Debian packages, images, bills of materials and checksums. */
 import {
   existsSync,
   mkdirSync,
@@ -17,6 +17,7 @@ import { type IfWithdrawn, renewPins } from "./debian-packages.ts";
 import { buildExecutables } from "./executables.ts";
 import { writeImage } from "./image.ts";
 import { type Platform, PLATFORMS, platformName, releaseName } from "./platforms.ts";
+import { sbomText } from "./sbom.ts";
 import { needPackages, run, sha256 } from "./system.ts";
 import type { Compression } from "./tar.ts";
 
@@ -60,7 +61,7 @@ async function main(): Promise<void> {
   const ifWithdrawn = values["loose-pins"] ? "replace" : "fail";
   for (const platform of platforms) await release(platform, out, compression, ifWithdrawn);
   const sums = readdirSync(out)
-    .filter((name) => /^quord-v.*\.(xz|deb|tar)$/.test(name))
+    .filter((name) => /^quord-v.*\.(xz|deb|tar|json)$/.test(name))
     .map((name) => `${sha256(readFileSync(join(out, name)))}  ${name}\n`);
   writeFileSync(join(out, "SHA256SUMS"), sums.join(""));
 }
@@ -86,6 +87,7 @@ async function release(
     write(path);
     console.log(`  ${path}: ${megabytes(statSync(path).size)}`);
   };
+  writeFileSync(join(out, `${releaseName(platform)}.cdx.json`), sbomText(built.nodeVersion));
   make(".tar.xz", (path) => writeArchive(path, platform, built, compression));
   if (platform.os !== "linux") return;
   make(".deb", (path) => writeDeb(path, platform, built, compression));

@@ -71,7 +71,7 @@ export function platformName({ os, arch }: Platform): string {
   return `${os}-${arch}`;
 }
 
-/** The folder in the archive. The files of a release add `.tar.xz`, `.deb` and `.oci.tar`. */
+/** The folder in the archive. The files of a release add an extension, such as `.tar.xz`. */
 export function releaseName(platform: Platform): string {
   return `quord-v${QUORD_VERSION}-${platformName(platform)}`;
 }

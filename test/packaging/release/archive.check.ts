@@ -60,6 +60,13 @@ test("the commands name the commit of the build", async () => {
   }
 });
 
+test("the bill of materials has a checksum, and names the Node.js in the executables", async () => {
+  assert.match(readFileSync(join(dirname(RELEASE), "SHA256SUMS"), "utf8"), /amd64.cdx.json\n/);
+  const [node] = JSON.parse(readFileSync(`${RELEASE}.cdx.json`, "utf8")).components;
+  const text = await outputOf(join(opt, "quord"), "--version");
+  assert.ok(text.includes(`Node.js Version: ${node.version}\n`), text);
+});
+
 test("a logged stack maps to the sources with the source map of the build", () => {
   const args = [`--data-dir=${join(opt, "LICENSE/x")}`];
   const { stderr } = spawnSync(join(opt, "quord"), args, { encoding: "utf8" });
