@@ -13,7 +13,7 @@ export function origins({ members }: Examination): Finding[] {
       title: `Any web page may call ${namesOf(open)}`,
       detail:
         "`--cors` allows all origins, as it does by default. Unless the members demand a user or a client certificate, a page in any browser that reaches them can read and write all keys.",
-      next: "Enable users or demand client certificates. Also name the origins of your own pages in `--cors`, or `https://none.invalid:443` if you have none.",
+      next: "If they demand neither, make them do so. Also name the origins of your own pages in `--cors`, or `https://none.invalid:443` if you have none.",
     },
   ];
 }
