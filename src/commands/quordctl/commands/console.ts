@@ -19,11 +19,11 @@ With --listen-cert and --listen-key it serves a team, on any address. The
 cluster must have users then, and each person signs in as their own.
 
 With --external-url it serves a team behind a reverse proxy that has the
-certificate. The URL may have a path, which the proxy passes on or removes.`,
+certificate. The URL may have a path, which the proxy passes on or removes:
+--listen=127.0.0.1:8080 --external-url=https://example.com/quord/`,
   example: `
 quordctl console
-quordctl console --user=alice --read-only
-quordctl console --listen=127.0.0.1:8080 --external-url=https://example.com/`,
+quordctl console --user=alice --read-only`,
   flags: {
     "external-url": stringFlag("the https:// URL at which a reverse proxy shows the console"),
     listen: stringFlag("HOST:PORT of the console; port 0 is a free one", "127.0.0.1:0"),
