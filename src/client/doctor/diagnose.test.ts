@@ -88,6 +88,8 @@ const CASES: readonly (readonly [story: string, members: ExaminedMember[], findi
   ["a tunnel to a member that tells nothing of the others", [m2, ...away(1, 3)], ""],
   ["a tunnel to a member without a leader", [lost(2), ...away(1, 3)], "critical leader"],
   ["a tunnel to a member that lacks one peer", [sees(m2, 1), ...away(1, 3)], "warning member"],
+  ["the members are known, and none answers any more", away(1, 2),
+    "critical endpoint, critical endpoint, warning voters"],
   ["only the leader does not answer here", [m2, m3, ...away(1)], ""],
   ["a follower that sees only the leader of five", [sees(m2, 1), ...away(1, 3, 4, 5)],
     "warning member, warning member, warning member"],

@@ -105,13 +105,17 @@ function absenceOf(
 
 /** Endpoints that do not work for this client, although their members may run. */
 export function endpoints({ members, failedEndpoints }: Examination): Finding[] {
-  const misses: FailedEndpoint[] = [
-    ...members.flatMap(({ endpoint, error }) => (error?.kind === "tls" ? { endpoint, error } : [])),
-    ...failedEndpoints.filter(({ error }) => ["down", "tls", "stranger"].includes(error.kind)),
-  ];
   const isAnyThere = [...members, ...failedEndpoints].some(
     ({ error }) => error?.kind !== "down" && error?.kind !== "tls" && error?.kind !== "unstarted",
   );
+  // If nothing answers, nothing is known of the members, but this client can no longer work.
+  const kinds = isAnyThere ? ["tls"] : ["tls", "down"];
+  const misses: FailedEndpoint[] = [
+    ...members.flatMap(({ endpoint, error }) =>
+      error && kinds.includes(error.kind) ? { endpoint, error } : [],
+    ),
+    ...failedEndpoints.filter(({ error }) => ["down", "tls", "stranger"].includes(error.kind)),
+  ];
   return misses.map(({ endpoint, error: { kind, reason } }) => ({
     check: "endpoint",
     level: isAnyThere ? "warning" : "critical",

@@ -77,13 +77,15 @@ async function health({ page, goto, client, kind, expectAccessible, screenshot }
         .getByRole("img", { name: new RegExp(`^${chart} .*: at most [\\d.]*[1-9]`) })
         .waitFor();
     }
+    // The members have the default of `--cors`, which is a note.
+    await page.getByRole("heading", { name: "Any web page may call" }).waitFor();
     // A busy machine may make a disk slow.
     const titles = await page
       .getByRole("region", { name: "Findings" })
       .locator("h3")
       .allInnerTexts();
     assert.deepEqual(
-      titles.filter((title) => !/disk|compacted/.test(title)),
+      titles.filter((title) => !/disk|compacted|Any web page/.test(title)),
       [],
     );
     await expectAccessible();
@@ -102,16 +104,19 @@ async function leaderKilled({ page, goto, fixture, kind, screenshot }: ScenarioC
   const { name } = await fixture.leader();
   await row(page, "Members", "Leader").waitFor();
   const restart = await fixture.killLeader();
+  // etcd is the only member, so no other one can tell whether it is down or out of reach.
+  const [title, state] =
+    kind === "etcd" ? ["No member answers at", "Unknown"] : [`${name} is down`, "Down"];
   try {
-    await page.getByRole("heading", { name: `${name} is down` }).waitFor();
-    await row(page, "Members", "Down").filter({ hasText: name }).waitFor();
+    await page.getByRole("heading", { name: title }).waitFor();
+    await row(page, "Members", state).filter({ hasText: name }).waitFor();
     if (kind === "etcd") await page.getByText("The cluster needs attention now").waitFor();
     else await row(page, "Members", "Leader").filter({ hasNotText: "No leader" }).waitFor();
     await screenshot("cluster-down");
   } finally {
     await restart();
   }
-  await row(page, "Members", "Down").waitFor({ state: "detached" });
+  await row(page, "Members", state).waitFor({ state: "detached" });
 }
 
 async function snapshot({ page, goto, expectAccessible, screenshot }: ScenarioContext) {
@@ -197,7 +202,7 @@ async function largeStore({ page, goto, client, member, api, expectAccessible, s
 }
 
 export const scenarios: Scenarios = {
-  "a healthy cluster has no finding, and its charts and busy prefixes show the traffic": health,
+  "a healthy cluster has no warning, and its charts and busy prefixes show the traffic": health,
   "the view names a leader that was killed, and the next one": leaderKilled,
   "a snapshot arrives whole": snapshot,
   "what needs root, or a console that may write, is explained": withoutRoot,
