@@ -42,7 +42,6 @@ export class Group {
   #waitingSince = Infinity;
   /** The last attempt whose check has failed although the other new files were in place. */
   #refused: { readonly changes: readonly file.Change[]; readonly cause: string } | undefined;
-
   /** The secrets in each member's `files`. They are masked in the logged output of commands. */
   readonly #secrets = new Map<LoadedTemplate, string[]>();
 

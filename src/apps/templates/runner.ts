@@ -168,7 +168,8 @@ class Runner {
     for (const [i, reading] of readings.entries()) this.#noteShortage(this.#members[i]!, reading);
     const changes = await this.#group.changesFor(readings);
     // `replace` can fail after its renames, so always schedule a reload: the marker files decide.
-    if (changes.length > 0) await this.#group.replace(changes).finally(() => this.#reloadSoon());
+    const reloadSoon = (): void => this.#reloading.dueBy(this.#reloadedAt + RELOAD_PAUSE_MS);
+    if (changes.length > 0) await this.#group.replace(changes).finally(reloadSoon);
     else if (this.#writing.problem !== undefined) this.#logInfo("the file is up to date");
     for (const { loaded } of changes) {
       this.writes.set(loaded, (this.writes.get(loaded) ?? 0) + 1);
@@ -182,10 +183,6 @@ class Runner {
     const news = kind === "ready" ? "a service is held back" : "the old file stays";
     if (error !== undefined && error !== before) this.#logger.warn(news, { target, error });
     this.shortages.set(loaded, error);
-  }
-
-  #reloadSoon(): void {
-    this.#reloading.dueBy(this.#reloadedAt + RELOAD_PAUSE_MS);
   }
 
   async #reload(): Promise<void> {

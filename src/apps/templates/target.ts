@@ -52,7 +52,9 @@ export async function changeTo(
   const mode = loaded.options.mode ?? before?.mode ?? NEW_FILE_MODE;
   const { uid = before?.uid, gid = before?.gid } = loaded.owner;
   const after = { bytes, mode, uid, gid };
-  return before && isSame(before, after) ? undefined : { loaded, path, before, after };
+  const hasSameAccess = before?.mode === mode && before.uid === uid && before.gid === gid;
+  if (hasSameAccess && equalBytes(before.bytes, bytes)) return undefined;
+  return { loaded, path, before, after };
 }
 
 /**
@@ -131,10 +133,6 @@ async function stateOf(path: string): Promise<FileState | undefined> {
     uid: stats.uid,
     gid: stats.gid,
   };
-}
-
-function isSame(a: FileState, b: FileState): boolean {
-  return a.mode === b.mode && a.uid === b.uid && a.gid === b.gid && equalBytes(a.bytes, b.bytes);
 }
 
 /** Nobody else can open the file before it has its owner and its mode. */
