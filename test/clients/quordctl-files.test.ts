@@ -224,7 +224,7 @@ async function checkVariables(): Promise<void> {
   assert.match(await sh("run --env app,typo -- true"), /^0 .*no key below "typo\/" sets a/);
   assert.match(
     await sh("run --env app echo -w json"),
-    /^0 .*took options behind "echo" for its own/,
+    /^0 .*took options after "echo" for its own/,
   );
   assert.equal(await sh("run --env app -- echo -w json"), "0 -w json");
   await out(`put long/a ${"x".repeat(128 * 1024)}`);

@@ -44,7 +44,7 @@ export const FLAGS = {
   "shorten-retention": boolFlag("let --retention be shorter than the destination remembers"),
   "temp-dir": offering(
     "directories",
-    stringFlag("directory with room for one snapshot (or TMPDIR; /tmp without both)"),
+    stringFlag("directory with space for one snapshot (or TMPDIR; /tmp without both)"),
   ),
   "metrics-addr": stringFlag("host and port on which /metrics and /health are served"),
   "log-level": offering(LOG_LEVELS, stringFlag("debug, info, warn or error", "info")),

@@ -64,7 +64,7 @@ function uncheckedOf({ members, failedEndpoints }: Examination): Unchecked[] {
   if (members.length > 0 && peerUrls.length === 0) {
     unchecked.push({
       what: "The other members",
-      cause: "no endpoint has told the list of members",
+      cause: "no endpoint has returned the list of members",
     });
   }
   if (peerUrls.some((url) => /^(https|unixs):/.test(url))) {

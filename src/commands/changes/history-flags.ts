@@ -13,7 +13,7 @@ import { keyRange } from "../keys/index.ts";
 
 export const HISTORY_FLAGS = {
   prefix: boolFlag("list the changes of all keys that begin with <key>"),
-  "from-key": boolFlag("list the changes of <key> and all keys behind it, in byte order"),
+  "from-key": boolFlag("list the changes of <key> and all keys after it, in byte order"),
   since: stringFlag("only changes after this revision, or from this time on"),
   until: stringFlag("only changes up to this revision or time"),
   by: stringFlag("only changes by this user"),

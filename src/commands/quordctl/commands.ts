@@ -75,7 +75,7 @@ const ROWS: readonly Row[] = [
   [
     CLUSTER,
     "compaction",
-    "Forget old values of keys, to make room",
+    "Forget old values of keys, to free space",
     () => import("./commands/compaction.ts").then((m) => m.compaction),
   ],
   [

@@ -183,7 +183,7 @@ const LIMITS = {
   "auto-disarm-nospace": flag(
     "bool",
     false,
-    "accept writes again when there is room (quord's own)",
+    "accept writes again when there is space (quord's own)",
   ),
   "max-request-bytes": flag("uint", 1_572_864, "size of the largest request"),
   "max-txn-ops": flag("uint", 128, "number of operations in the largest transaction"),

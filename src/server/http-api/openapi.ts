@@ -244,8 +244,8 @@ const KEYS = {
       description: "With ?key=KEY instead of these parameters, this is the request getKey.",
       parameters: [
         inQuery("prefix", TEXT, "Only keys with this beginning"),
-        inQuery("delimiter", TEXT, "Keys that have it behind the prefix fall into directories"),
-        inQuery("after", TEXT, "Begins behind this key or directory"),
+        inQuery("delimiter", TEXT, "Keys that have it after the prefix fall into directories"),
+        inQuery("after", TEXT, "Begins after this key or directory"),
         inQuery("limit", LIMIT, "The most entries of a page"),
         REV,
         AT,
@@ -276,7 +276,7 @@ const KEYS = {
         "A client that waits for the end of a response needs once.",
       parameters: [
         ...RANGE,
-        inQuery("since", COUNT, "Sends only the changes behind this revision"),
+        inQuery("since", COUNT, "Sends only the changes after this revision"),
         inQuery("once", { ...FLAG, default: false }, "Ends after the keys, or the next changes"),
         inHeader("Last-Event-ID", TEXT, "The id of the last event; takes the place of since"),
       ],
@@ -315,7 +315,7 @@ const HISTORY = {
         inQuery("to", POINT, "The second point; by default the latest revision"),
         inQuery("limit", LIMIT, "The most differences of a page"),
         VALUES,
-        inQuery("after", TEXT, "Begins behind this key"),
+        inQuery("after", TEXT, "Begins after this key"),
       ],
       responses: answers({ 200: json("Diff", "A page, which may be short") }, [410, 422]),
     },

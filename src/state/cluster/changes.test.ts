@@ -115,7 +115,7 @@ test("a restart finds the members as they were", () => {
   assert.equal(again.isRemoved(2n), true);
 });
 
-test("those that a new member was told of are there until the log tells of them", () => {
+test("a new member keeps the members that it learned of at its start until the log names them", () => {
   const { members } = new Bench();
   members.expect([member(1n, { name: "a" }), member(2n, { name: "b" })]);
   assert.deepEqual(

@@ -65,7 +65,7 @@ test("a later entry replaces the one at its index and all after it", () => {
   const recovered = replay([[entry(1), entry(2), entry(3), entry(2, 2), state(1, 2)]])!;
   assert.deepEqual(indices(recovered), [1, 2]);
   const places = [1, 2].map((index) => recovered.placeOf(index)!.offset);
-  assert.ok(places[1]! - places[0]! > 48, "the second entry 2 stands behind the first 3");
+  assert.ok(places[1]! - places[0]! > 48, "the second entry 2 stands after the first 3");
 });
 
 test("entries may replace some of a segment before, which was not read", () => {

@@ -109,7 +109,7 @@ test("HTTP/1 goes to its own server, however it is cut", async () => {
   );
 });
 
-test("neither protocol is told to go away", async () => {
+test("a client that speaks neither protocol is refused", async () => {
   const listener = await listen();
   assert.match(await ask(await dial(listener), "\x16\x03\x01\x02"), /^HTTP\/1.1 400/);
   const socket = await dial(listener);

@@ -103,7 +103,7 @@ test("a read that misses a write that had ended is stale", () => {
   assert.equal(violations(serializable, log), "");
 });
 
-test("a read of what was never there is told", () => {
+test("a read of what was never there is reported", () => {
   const operations = [
     put("a", "1", 2),
     call({ kind: "range", key: "a" }, { revision: 2, pairs: [pair("a", "x", 2).pair!] }),
@@ -123,13 +123,13 @@ test("a read of the past shows what was there then", () => {
   assert.match(violations([...puts, readAt("2", 3, 2)], log), /at that revision it was/);
 });
 
-test("a write carried out twice is told, answered or not", () => {
+test("a write carried out twice is reported, answered or not", () => {
   const log = watch(pair("a", "1", 2), pair("a", "1", 3, 2));
   assert.match(violations([put("a", "1", 2)], log), /carried out again/);
   assert.match(violations([put("a", "1")], log), /carried out twice/);
 });
 
-test("a transaction without an answer that took both of its branches is told", () => {
+test("a transaction without an answer that took both of its branches is reported", () => {
   const txn = call({
     kind: "txn",
     compares: [{ key: "a", modRevision: 0 }],
@@ -139,7 +139,7 @@ test("a transaction without an answer that took both of its branches is told", (
   assert.match(violations([txn], watch(pair("a", "1", 2), pair("b", "2", 3))), /carried out twice/);
 });
 
-test("a change that nobody asked for is told", () => {
+test("a change that nobody asked for is reported", () => {
   assert.match(violations([], watch(pair("a", "1", 2))), /nobody asked/);
 });
 
@@ -148,7 +148,7 @@ test("a write that was refused for certain may not show", () => {
   assert.match(violations(operations, watch(pair("a", "1", 2))), /refused/);
 });
 
-test("a transaction that took the wrong branch is told", () => {
+test("a transaction that took the wrong branch is reported", () => {
   const wrong = call(
     {
       kind: "txn",
@@ -162,7 +162,7 @@ test("a transaction that took the wrong branch is told", () => {
   assert.match(violations([put("a", "1", 2), wrong], log), /asked was/);
 });
 
-test("a watch that leaves out, repeats, reorders or splits a revision is told", () => {
+test("a watch that leaves out, repeats, reorders or splits a revision is reported", () => {
   const operations = [put("a", "1", 2), put("a", "2", 3), put("a", "3", 4)];
   const all = [pair("a", "1", 2), pair("a", "2", 3, 2), pair("a", "3", 4, 3)] as const;
   const check = (...changes: (Change | number)[]) =>

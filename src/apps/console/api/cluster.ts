@@ -80,7 +80,7 @@ export async function getActivity({ principal, query }: ApiRequest): Promise<Act
   const denial = errors.find(({ kind }) => kind === "denied");
   if (denial !== undefined) throw new Problem(403, denial.reason);
   if (errors.length === readings.length) {
-    throw new Problem(503, errors[0]?.reason ?? "no member has told its status");
+    throw new Problem(503, errors[0]?.reason ?? "no member has reported its status");
   }
   const { prefixes, watchers = [], slow_requests = [] } = makeReport(readings, new Date());
   return {

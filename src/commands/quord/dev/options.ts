@@ -48,7 +48,7 @@ export function readOptions(argv: readonly string[]): Options | undefined {
     throw new DevError(`--members must be 1 to ${MEMBERS_MAX}`);
   }
   if (!(Number.isInteger(port) && port > 0 && port + 2 * members <= 65_536)) {
-    throw new DevError("--port must be a port with others free behind it");
+    throw new DevError("--port must leave enough ports above it for all members");
   }
   const flags = end < 0 ? [] : argv.slice(end + 1);
   return { members, dir, port, flags };

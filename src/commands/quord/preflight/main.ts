@@ -46,7 +46,7 @@ export async function preflight(
     report("directory", await checkDirectory(config, directory).catch(stopsOf));
     report("cluster", await checkCluster(config, directory).catch(stopsOf));
   }
-  const verdict = canMove ? "can move" : 'cannot move yet: mend each "stop", and check again';
+  const verdict = canMove ? "can move" : 'cannot move yet: fix each "stop", and check again';
   print(`\nThis member ${verdict}; ${SEE_GUIDE}\n`);
   return canMove ? 0 : 1;
 }

@@ -14,7 +14,7 @@ const GRACE_MS = 2_000;
 export const delFlags = {
   prefix: boolFlag("delete all keys that begin with <key>"),
   "prev-kv": boolFlag("also print the deleted keys and their values"),
-  "from-key": boolFlag("delete <key> and all keys behind it, in byte order"),
+  "from-key": boolFlag("delete <key> and all keys after it, in byte order"),
   range: boolFlag("delete up to <range_end> without the pause"),
 } as const;
 

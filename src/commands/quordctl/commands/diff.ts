@@ -26,7 +26,7 @@ quordctl diff 2..3
 quordctl diff 1.. app/ --prefix --keys-only`,
   flags: {
     prefix: boolFlag("compare all keys that begin with <key>"),
-    "from-key": boolFlag("compare <key> and all keys behind it, in byte order"),
+    "from-key": boolFlag("compare <key> and all keys after it, in byte order"),
     "keys-only": boolFlag("leave the values out"),
   },
   run: async ({ args: [revisions, ...keys], context: ctl }, flags) => {

@@ -31,7 +31,7 @@ export const getFlags = {
   ),
   limit: intFlag("print at most this many keys; 0 prints all"),
   prefix: boolFlag("read all keys that begin with <key>"),
-  "from-key": boolFlag("read <key> and all keys behind it, in byte order"),
+  "from-key": boolFlag("read <key> and all keys after it, in byte order"),
   rev: intFlag("read the keys as they were at this revision; 0 is the latest"),
   "keys-only": boolFlag("leave the values out"),
   "count-only": boolFlag("only count the keys; needs --write-out=fields"),

@@ -24,7 +24,7 @@ export const lock = define({
 Waits until the lock is free, takes it, prints its key, and holds it until
 Ctrl-C.
 
-With a command behind the name, the lock is held while that command runs. Write
+With a command after the name, the lock is held while that command runs. Write
 -- before a command that has flags.`,
   example: `
 quordctl lock backup

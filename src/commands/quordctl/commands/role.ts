@@ -132,7 +132,7 @@ const list = defineSub({
 const rangeFlags = (verb: string) =>
   ({
     prefix: boolFlag(`${verb} all keys that begin with <key>`),
-    "from-key": boolFlag(`${verb} <key> and all keys behind it, in byte order`),
+    "from-key": boolFlag(`${verb} <key> and all keys after it, in byte order`),
   }) as const;
 
 type RangeFlags = FlagValues<ReturnType<typeof rangeFlags>>;

@@ -34,7 +34,7 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
   flags: {
     to: required(stringFlag("a revision, or a time: 10:05, '15m ago', '2026-03-01 10:05'")),
     prefix: boolFlag("roll back all keys that begin with <key>"),
-    "from-key": boolFlag("roll back <key> and all keys behind it, in byte order"),
+    "from-key": boolFlag("roll back <key> and all keys after it, in byte order"),
     "keys-only": boolFlag("leave the values out of the differences"),
     "dry-run": boolFlag("show the differences, and change nothing"),
     yes: boolFlag("do not ask; needed without a terminal"),

@@ -34,7 +34,7 @@ type WatchFlags = FlagValues<typeof watchFlags>;
 export const watch = define({
   use: "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
   long: `
-Runs until Ctrl-C. A command behind -- is run for each change, which these
+Runs until Ctrl-C. A command after -- is run for each change, which these
 variables describe: ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and
 ETCD_WATCH_REVISION.
 

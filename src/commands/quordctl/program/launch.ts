@@ -92,7 +92,7 @@ export function warnOfTakenFlags(
 ): void {
   if (isDeepStrictEqual(argv.slice(-command.length), command)) return;
   const program = quoteText(command[0]!.toWellFormed());
-  ctl.err(`quordctl: took options behind ${program} for its own; put -- before the program\n`);
+  ctl.err(`quordctl: took options after ${program} for its own; put -- before the program\n`);
 }
 
 /** Replaces this process by the program. */

@@ -21,7 +21,7 @@ export const history = defineSub({
 Lists the changes of keys as "quordctl history" does, newest first, from all
 that the backup has. Standard error says where it cannot know. The older a
 change, the longer the search: --since, --until and --limit shorten it. Needs
-room in TMPDIR for the database, and for the changes between two snapshots.`,
+space in TMPDIR for the database, and for the changes between two snapshots.`,
   example: `
 quordutl backup history backups shop/ --prefix --keys-only --limit 20`,
   flags: {

@@ -31,9 +31,9 @@ export const verify = defineSub({
   short: "Prove by replay that a backup can be restored",
   long: `
 Loads each snapshot, and replays the log up to the next one. Both must then have
-the same HashKV, leases, users, roles, alarms and members. The log behind the
+the same HashKV, leases, users, roles, alarms and members. The log after the
 last snapshot is replayed, too. The status is 1 if anything is damaged, missing
-or different. Needs room for one database in TMPDIR.`,
+or different. Needs space for one database in TMPDIR.`,
   example: `
 quordutl backup verify backups`,
   flags: { ...SOURCE_FLAGS, timeline: stringFlag("only this timeline") },

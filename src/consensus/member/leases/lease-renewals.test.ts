@@ -70,7 +70,7 @@ test("a renewal that asked a quorum says that this member leads, as of when it a
   assert.deepEqual(confirmed, [3], "by then another one leads");
 });
 
-test("a closer look is taken at what may be gone, or counted elsewhere, or is told to", () => {
+test("no renewal is fast if the lease may be gone or counted elsewhere, or if that is turned off", () => {
   assert.equal(renewed({ isPrimary: false }), undefined);
   assert.equal(renewed({ isExpired: true }), undefined);
   assert.equal(renewed({ isUnknown: true }), undefined);

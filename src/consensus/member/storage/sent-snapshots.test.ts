@@ -82,7 +82,7 @@ test("a snapshot says which entry and which members its page file holds", async 
   assert.deepEqual([...snapshot!.data], [3, 5]);
 });
 
-test("nothing is sent to whom the page file does not know, and raft is told", async () => {
+test("no snapshot goes to a member that the page file does not list, and raft learns that", async () => {
   const { snapshots, sent, failed, send } = sending([SELF, OTHER]);
   await send(LEARNER);
   assert.deepEqual([sent.length, failed], [0, [LEARNER]]);

@@ -42,7 +42,7 @@ test("a bad network loses, doubles and reorders messages, and a good one does no
   );
 });
 
-test("a way is open since it was mended last", async () => {
+test("a link counts as open since its last repair", async () => {
   const clock = new Clock();
   const network = new Network(clock, 1);
   network.cut("a", "b");

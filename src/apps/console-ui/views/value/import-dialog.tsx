@@ -172,7 +172,7 @@ function Change({ change, opens }: { change: ImportChange; opens: boolean }) {
         (before || after ? (
           <Diff before={before} after={after} />
         ) : (
-          <p class="muted">The preview has no room for this value.</p>
+          <p class="muted">The preview is too large to include this value.</p>
         ))}
     </details>
   );
