@@ -35,7 +35,7 @@ export interface ChangesPage {
    * the compaction, and those remaining changes come in key order.
    */
   readonly compactRevision: number;
-  /** False if the server is etcd or an older quord. */
+  /** False if the server is etcd or quord before 0.1.0. */
   readonly hasTimes: boolean;
 }
 
