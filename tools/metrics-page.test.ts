@@ -11,7 +11,7 @@ const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 const namesIn = (text: string, pattern: RegExp): string[] =>
   [...new Set(Array.from(text.matchAll(pattern), ([, name]) => name!))].toSorted();
 
-const source = globSync("src/**/*.ts", { cwd: ROOT, exclude: ["**/*.test.ts", "**/testkit.ts"] })
+const source = globSync("src/**/*.ts", { cwd: ROOT, exclude: ["**/*.test.ts", "**/*testkit.ts"] })
   .map(read)
   .join("\n");
 

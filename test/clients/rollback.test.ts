@@ -14,8 +14,8 @@ import { startProxy } from "../lib/proxy.ts";
 import { atTerminal } from "../lib/terminal.ts";
 import { until } from "../lib/until.ts";
 import { Fixture } from "./discovery/directory/fixture.ts";
-import { mount } from "./discovery/http/mount.ts";
-import { ApiClient } from "./discovery/http/api-client.ts";
+import { mount } from "../../src/server/http-api/mount.testkit.ts";
+import { ApiClient } from "../lib/api-client.ts";
 
 const FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=12", "--max-request-bytes=100000"];
 

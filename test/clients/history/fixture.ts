@@ -4,7 +4,7 @@ import { after, before, describe } from "node:test";
 import { type Client, connect } from "../../../src/client/sdk/index.ts";
 import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
 import { until } from "../../lib/until.ts";
-import { basic, type ApiClient } from "../discovery/http/api-client.ts";
+import { basic, type ApiClient } from "../../lib/api-client.ts";
 
 // quordctl runs within this process, and prints times in its zone.
 process.env["TZ"] = "UTC";

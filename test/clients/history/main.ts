@@ -18,10 +18,15 @@ import type { Program } from "../../lib/cluster/node.ts";
 import { memoryMib } from "../../lib/memory.ts";
 import { endWithUs, freePort } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
-import { ApiClient } from "../discovery/http/api-client.ts";
+import { ApiClient } from "../../lib/api-client.ts";
 import { type Claims, describeCluster, PATIENT, Fixture, SERVER_FLAGS } from "./fixture.ts";
-import { compactionClaims, listClaims, userClaims, writeAtRandom } from "./revisions.ts";
-import { noTimeClaims, timeClaims } from "./times.ts";
+import {
+  compactionClaims,
+  listClaims,
+  userClaims,
+  writeAtRandom,
+} from "../../../src/client/history/revisions.testkit.ts";
+import { noTimeClaims, timeClaims } from "../../../src/client/history/times.testkit.ts";
 
 const { isQuick } = readArguments([]);
 needPeer("etcd");

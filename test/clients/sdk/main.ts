@@ -8,12 +8,16 @@
  */
 import { globSync } from "node:fs";
 import { join } from "node:path";
+import { ROOT } from "../../lib/binaries.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { run } from "../../lib/processes.ts";
 
 const args = readArguments(["programs", "kills"]);
 const programs = (args.text("programs") ?? "quord,etcd,etcd-3.6,etcd-3.5").split(",");
-const files = globSync(join(import.meta.dirname, "{*.test,faults}.ts"));
+const files = globSync([
+  join(ROOT, "src/client/sdk/*.test.ts"),
+  join(import.meta.dirname, "faults.ts"),
+]);
 const firstPort = Number(process.env["QUORD_TEST_PORT_FIRST"] ?? 23_000);
 
 async function problemsOf(program: string, i: number): Promise<string[]> {

@@ -16,12 +16,18 @@ import { endWithUs, freePort, freshDir, run, startMember } from "../../../lib/pr
 import { needProgram } from "../../../lib/system-programs.ts";
 import { until } from "../../../lib/until.ts";
 import { Fixture } from "../directory/fixture.ts";
-import { claim, CONTRACTS, type Target, sizesContract, statusOf } from "./contract.ts";
-import { fuzz } from "./fuzz.ts";
-import { mount } from "./mount.ts";
-import { describeContracts } from "./run-contracts.ts";
-import { basic } from "./api-client.ts";
-import { enableUsers } from "./users-contract.ts";
+import {
+  claim,
+  CONTRACTS,
+  type Target,
+  sizesContract,
+  statusOf,
+} from "../../../../src/server/http-api/contract.testkit.ts";
+import { fuzz } from "../../../../src/server/http-api/fuzz.testkit.ts";
+import { mount } from "../../../../src/server/http-api/mount.testkit.ts";
+import { describeContracts } from "../../../../src/server/http-api/run-contracts.testkit.ts";
+import { basic } from "../../../lib/api-client.ts";
+import { enableUsers } from "../../../../src/server/http-api/users-contract.testkit.ts";
 
 const args = readArguments(["requests"]);
 const { seed } = args;

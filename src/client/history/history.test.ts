@@ -1,8 +1,8 @@
-import { startMember } from "../../lib/processes.ts";
-import { ApiClient } from "../discovery/http/api-client.ts";
-import { describeCluster, SERVER_FLAGS } from "./fixture.ts";
-import { compactionClaims, listClaims, userClaims } from "./revisions.ts";
-import { timeClaims } from "./times.ts";
+import { startMember } from "../../../test/lib/processes.ts";
+import { ApiClient } from "../../../test/lib/api-client.ts";
+import { describeCluster, SERVER_FLAGS } from "../../../test/clients/history/fixture.ts";
+import { compactionClaims, listClaims, userClaims } from "./revisions.testkit.ts";
+import { timeClaims } from "./times.testkit.ts";
 
 describeCluster(
   "the history on a member",

@@ -1,10 +1,10 @@
 /** Runs the contracts against one server of `/v1/`. */
 import { after, before, describe } from "node:test";
-import { Fixture } from "../directory/fixture.ts";
-import { CONTRACTS, type Target } from "./contract.ts";
-import { mount } from "./mount.ts";
-import { ApiClient } from "./api-client.ts";
-import { ROOT_USER, usersContract } from "./users-contract.ts";
+import { Fixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { CONTRACTS, type Target } from "./contract.testkit.ts";
+import { mount } from "./mount.testkit.ts";
+import { ApiClient } from "../../../test/lib/api-client.ts";
+import { ROOT_USER, usersContract } from "./users-contract.testkit.ts";
 
 export interface Cluster {
   readonly endpoints: string[];

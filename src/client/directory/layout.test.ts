@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { kv } from "../../../../src/client/core/index.ts";
+import { kv } from "../core/index.ts";
 import {
   addressProblem,
   BrokenRecord,
@@ -14,8 +14,8 @@ import {
   removeTxn,
   storeTxn,
   undrain,
-} from "../../../../src/client/directory/index.ts";
-import { startFixture } from "./fixture.ts";
+} from "./index.ts";
+import { startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
 
 const A = { service: "api", address: "a:1" };
 

@@ -1,15 +1,11 @@
 /** What holds for a server with times, and for one without. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  CompactedError,
-  InvalidArgumentError,
-  TimeUnknownError,
-} from "../../../src/client/sdk/index.ts";
-import { ctlProgram } from "../../lib/binaries.ts";
-import { run } from "../../lib/processes.ts";
-import { until } from "../../lib/until.ts";
-import { type Claims, mark, PATIENT } from "./fixture.ts";
+import { CompactedError, InvalidArgumentError, TimeUnknownError } from "../sdk/index.ts";
+import { ctlProgram } from "../../../test/lib/binaries.ts";
+import { run } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
+import { type Claims, mark, PATIENT } from "../../../test/clients/history/fixture.ts";
 
 export const timeClaims: Claims = (fixture) => {
   let before: Date;

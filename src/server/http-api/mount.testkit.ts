@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import type { Client } from "../../../../src/client/core/index.ts";
-import { Http1Server, Intake, Web } from "../../../../src/server/grpc-and-json/index.ts";
-import { type ClientMount, httpApiOfClient } from "../../../../src/server/http-api/index.ts";
-import { freshDir } from "../../../lib/processes.ts";
-import { ApiClient } from "./api-client.ts";
+import type { Client } from "../../client/core/index.ts";
+import { Http1Server, Intake, Web } from "../grpc-and-json/index.ts";
+import { type ClientMount, httpApiOfClient } from "./index.ts";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { ApiClient } from "../../../test/lib/api-client.ts";
 
 export async function mount(client: Client, options: Partial<ClientMount> = {}) {
   const onError = assert.ifError;

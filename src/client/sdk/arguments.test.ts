@@ -1,16 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
-import {
-  compare,
-  discover,
-  op,
-  register,
-  watchCache,
-  watchConfig,
-} from "../../../src/client/sdk/index.ts";
-import { Space } from "../../../src/client/sdk/space.ts";
-import { clientOf, oneMember, take } from "./fixture.ts";
+import { compare, discover, op, register, watchCache, watchConfig } from "./index.ts";
+import { Space } from "./space.ts";
+import { clientOf, oneMember, take } from "../../../test/clients/sdk/fixture.ts";
 
 const member = await oneMember();
 const wrong = (value: unknown) => value as never;

@@ -1,6 +1,6 @@
 /** What `/v1/` does once the cluster has users. */
 import assert from "node:assert/strict";
-import { textToBytes } from "../../../../src/common/base/index.ts";
+import { textToBytes } from "../../common/base/index.ts";
 import {
   auth,
   AUTHENTICATE,
@@ -8,10 +8,10 @@ import {
   lease,
   maintenance,
   prefixEnd,
-} from "../../../../src/client/core/index.ts";
-import { api as messages } from "../../../../src/wire/proto/index.ts";
-import { claim, countNewLeases, type Target, statusOf } from "./contract.ts";
-import { basic } from "./api-client.ts";
+} from "../../client/core/index.ts";
+import { api as messages } from "../../wire/proto/index.ts";
+import { claim, countNewLeases, type Target, statusOf } from "./contract.testkit.ts";
+import { basic } from "../../../test/lib/api-client.ts";
 
 export const ROOT_USER = { name: "root", password: "root's" };
 

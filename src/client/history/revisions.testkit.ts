@@ -1,15 +1,15 @@
 /** Claims that hold for every server, also for one that stores no times. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../../src/common/base/index.ts";
+import { Prng } from "../../common/base/index.ts";
 import {
   type Change,
   CompactedError,
   type KeySpace,
   op,
   PermissionDeniedError,
-} from "../../../src/client/sdk/index.ts";
-import type { Claims } from "./fixture.ts";
+} from "../sdk/index.ts";
+import type { Claims } from "../../../test/clients/history/fixture.ts";
 
 export const lineOf = ({ revision, key, entry, previous }: Change): string =>
   `${revision} ${key} ${previous?.text} ${entry?.text}`;

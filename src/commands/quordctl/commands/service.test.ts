@@ -4,11 +4,11 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, test, type TestContext } from "node:test";
-import { assertRefused, assertShown, runCtl } from "../../../../src/commands/quordctl/testkit.ts";
-import { ctlProgram } from "../../../lib/binaries.ts";
-import { endWithUs } from "../../../lib/processes.ts";
-import { until } from "../../../lib/until.ts";
-import { startFixture } from "./fixture.ts";
+import { assertRefused, assertShown, runCtl } from "../testkit.ts";
+import { ctlProgram } from "../../../../test/lib/binaries.ts";
+import { endWithUs } from "../../../../test/lib/processes.ts";
+import { until } from "../../../../test/lib/until.ts";
+import { startFixture } from "../../../../test/clients/discovery/directory/fixture.ts";
 
 const hasSpoken = ({ stdout }: ChildProcess): boolean => (stdout as Socket).bytesRead > 0;
 

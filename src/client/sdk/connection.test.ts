@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import dns from "node:dns";
 import { test, type TestContext } from "node:test";
-import { withMembers } from "../../../src/client/sdk/connection/endpoints.ts";
-import { connect, type ConnectOptions, type LogEntry } from "../../../src/client/sdk/index.ts";
-import { Cluster } from "../../lib/cluster/cluster.ts";
-import { freePort } from "../../lib/processes.ts";
-import { until } from "../../lib/until.ts";
-import { metric } from "../../lib/cluster/metrics.ts";
-import { clientOf, Link, oneMember, PROGRAM, take } from "./fixture.ts";
+import { withMembers } from "./connection/endpoints.ts";
+import { connect, type ConnectOptions, type LogEntry } from "./index.ts";
+import { Cluster } from "../../../test/lib/cluster/cluster.ts";
+import { freePort } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
+import { metric } from "../../../test/lib/cluster/metrics.ts";
+import { clientOf, Link, oneMember, PROGRAM, take } from "../../../test/clients/sdk/fixture.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
 const PATIENT = { timeoutMs: 60_000 };

@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { PassThrough } from "node:stream";
 import { after, before, describe, test } from "node:test";
-import { type Client, connect } from "../../../src/client/sdk/index.ts";
-import { main } from "../../../src/commands/quordctl/main.ts";
-import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
-import { runUtl } from "../../../src/commands/quordutl/testkit.ts";
-import { type Kind, peer, serverProgram } from "../../lib/binaries.ts";
-import { freshDir, type Member, run, startMember } from "../../lib/processes.ts";
-import { until } from "../../lib/until.ts";
+import { type Client, connect } from "../../../client/sdk/index.ts";
+import { main } from "../main.ts";
+import { runCtl } from "../testkit.ts";
+import { runUtl } from "../../quordutl/testkit.ts";
+import { type Kind, peer, serverProgram } from "../../../../test/lib/binaries.ts";
+import { freshDir, type Member, run, startMember } from "../../../../test/lib/processes.ts";
+import { until } from "../../../../test/lib/until.ts";
 
 let member: Member;
 let client: Client;

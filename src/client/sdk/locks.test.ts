@@ -2,20 +2,14 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import {
-  ClosedError,
-  LeaseLostError,
-  LockLostError,
-  op,
-  TimeoutError,
-} from "../../../src/client/sdk/index.ts";
-import { startTestServer } from "../../../src/server/embedded/index.ts";
-import { Lease } from "../../lib/api.ts";
-import { ctlProgram, peer } from "../../lib/binaries.ts";
-import { run } from "../../lib/processes.ts";
-import { until } from "../../lib/until.ts";
-import { watchersAt } from "../proxy/app.ts";
-import { clientOf, Link, oneMember } from "./fixture.ts";
+import { ClosedError, LeaseLostError, LockLostError, op, TimeoutError } from "./index.ts";
+import { startTestServer } from "../../server/embedded/index.ts";
+import { Lease } from "../../../test/lib/api.ts";
+import { ctlProgram, peer } from "../../../test/lib/binaries.ts";
+import { run } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
+import { watchersAt } from "../../../test/clients/proxy/app.ts";
+import { clientOf, Link, oneMember } from "../../../test/clients/sdk/fixture.ts";
 
 const member = await oneMember();
 

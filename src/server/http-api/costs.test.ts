@@ -3,16 +3,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { textToBytes } from "../../../../src/common/base/index.ts";
-import { kv } from "../../../../src/client/core/index.ts";
-import { Tokens } from "../../../../src/server/http-api/calls/credentials.ts";
-import { HostQueues } from "../../../../src/server/http-api/calls/host-queues.ts";
-import { jsonList } from "../../../../src/server/http-api/handlers/json.ts";
-import { metrics } from "../../../lib/cluster/metrics.ts";
-import { until } from "../../../lib/until.ts";
-import { startFixture } from "../directory/fixture.ts";
-import { mount } from "./mount.ts";
-import { ApiClient, SOCKETS_MEGABYTES } from "./api-client.ts";
+import { textToBytes } from "../../common/base/index.ts";
+import { kv } from "../../client/core/index.ts";
+import { Tokens } from "./calls/credentials.ts";
+import { HostQueues } from "./calls/host-queues.ts";
+import { jsonList } from "./handlers/json.ts";
+import { metrics } from "../../../test/lib/cluster/metrics.ts";
+import { until } from "../../../test/lib/until.ts";
+import { startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { mount } from "./mount.testkit.ts";
+import { ApiClient, SOCKETS_MEGABYTES } from "../../../test/lib/api-client.ts";
 
 function heapBytes(): number {
   setFlagsFromString("--expose-gc");

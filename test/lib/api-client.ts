@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { z } from "zod";
-import { OPENAPI } from "../../../../src/server/http-api/openapi.ts";
+import { OPENAPI } from "../../src/server/http-api/openapi.ts";
 
 export type Headers = Readonly<Record<string, string>>;
 

@@ -4,17 +4,17 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
-import { kv } from "../../../../src/client/core/index.ts";
-import { cluster, startTestServer } from "../../../../src/server/embedded/index.ts";
-import { OPENAPI } from "../../../../src/server/http-api/openapi.ts";
-import { ROUTES } from "../../../../src/server/http-api/routes.ts";
-import { metrics } from "../../../lib/cluster/metrics.ts";
-import { until } from "../../../lib/until.ts";
-import { startFixture } from "../directory/fixture.ts";
-import { countNewLeases, statusOf } from "./contract.ts";
-import { fuzz } from "./fuzz.ts";
-import { mount } from "./mount.ts";
-import { basic, ApiClient, SOCKETS_MEGABYTES } from "./api-client.ts";
+import { kv } from "../../client/core/index.ts";
+import { cluster, startTestServer } from "../embedded/index.ts";
+import { OPENAPI } from "./openapi.ts";
+import { ROUTES } from "./routes.ts";
+import { metrics } from "../../../test/lib/cluster/metrics.ts";
+import { until } from "../../../test/lib/until.ts";
+import { startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { countNewLeases, statusOf } from "./contract.testkit.ts";
+import { fuzz } from "./fuzz.testkit.ts";
+import { mount } from "./mount.testkit.ts";
+import { basic, ApiClient, SOCKETS_MEGABYTES } from "../../../test/lib/api-client.ts";
 
 const apiOf = ({ endpoints }: { endpoints: string[] }): ApiClient => new ApiClient(endpoints[0]!);
 

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import * as v from "valibot";
 import { z } from "zod";
-import { StatusError } from "../../../src/client/core/index.ts";
+import { StatusError } from "../core/index.ts";
 import {
   ClosedError,
   CompactedError,
@@ -20,10 +20,10 @@ import {
   UnavailableError,
   type Updater,
   ValidationError,
-} from "../../../src/client/sdk/index.ts";
-import { Space } from "../../../src/client/sdk/space.ts";
-import { freePort } from "../../lib/processes.ts";
-import { clientOf, Link, oneMember, PROGRAM, take } from "./fixture.ts";
+} from "./index.ts";
+import { Space } from "./space.ts";
+import { freePort } from "../../../test/lib/processes.ts";
+import { clientOf, Link, oneMember, PROGRAM, take } from "../../../test/clients/sdk/fixture.ts";
 
 const member = await oneMember();
 

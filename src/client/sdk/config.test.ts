@@ -5,10 +5,10 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as v from "valibot";
 import { z } from "zod";
-import { op, TimeoutError, watchConfig } from "../../../src/client/sdk/index.ts";
-import { freshDir } from "../../lib/processes.ts";
-import { until } from "../../lib/until.ts";
-import { clientOf, Link, oneMember } from "./fixture.ts";
+import { op, TimeoutError, watchConfig } from "./index.ts";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
+import { clientOf, Link, oneMember } from "../../../test/clients/sdk/fixture.ts";
 
 const member = await oneMember();
 const Pool = z

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { Catalog } from "../../../../src/client/directory/index.ts";
-import { sleep } from "../../../../src/common/timers/index.ts";
-import { freshDir } from "../../../lib/processes.ts";
-import { until } from "../../../lib/until.ts";
-import { offers, shown, startFixture } from "./fixture.ts";
+import { Catalog } from "./index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
+import { offers, shown, startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
 
 const A = { service: "api", address: "a:1" };
 

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { drain, undrain } from "../../../src/client/directory/index.ts";
-import { connect, discover, op, register, TimeoutError } from "../../../src/client/sdk/index.ts";
-import { Space } from "../../../src/client/sdk/space.ts";
-import { startTestServer } from "../../../src/server/embedded/index.ts";
-import { Cluster, Lease } from "../../lib/api.ts";
-import { peer } from "../../lib/binaries.ts";
-import { Client } from "../../lib/grpc.ts";
-import { startProxy } from "../../lib/proxy.ts";
-import { until } from "../../lib/until.ts";
-import { clientOf, Link, oneMember } from "./fixture.ts";
+import { drain, undrain } from "../directory/index.ts";
+import { connect, discover, op, register, TimeoutError } from "./index.ts";
+import { Space } from "./space.ts";
+import { startTestServer } from "../../server/embedded/index.ts";
+import { Cluster, Lease } from "../../../test/lib/api.ts";
+import { peer } from "../../../test/lib/binaries.ts";
+import { Client } from "../../../test/lib/grpc.ts";
+import { startProxy } from "../../../test/lib/proxy.ts";
+import { until } from "../../../test/lib/until.ts";
+import { clientOf, Link, oneMember } from "../../../test/clients/sdk/fixture.ts";
 
 const member = await oneMember();
 

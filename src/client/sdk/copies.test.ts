@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { z } from "zod";
-import { lease, Client as Rpc } from "../../../src/client/core/index.ts";
+import { lease, Client as Rpc } from "../core/index.ts";
 import {
   connect,
   discover,
@@ -11,10 +11,10 @@ import {
   UnavailableError,
   watchCache,
   watchConfig,
-} from "../../../src/client/sdk/index.ts";
-import { startTestServer } from "../../../src/server/embedded/index.ts";
-import { startProxy } from "../../lib/proxy.ts";
-import { until } from "../../lib/until.ts";
+} from "./index.ts";
+import { startTestServer } from "../../server/embedded/index.ts";
+import { startProxy } from "../../../test/lib/proxy.ts";
+import { until } from "../../../test/lib/until.ts";
 
 async function start(t: TestContext) {
   const server = await startTestServer();

@@ -3,13 +3,13 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesToText, textToBytes } from "../../../src/common/base/index.ts";
-import { history, prefixRange, StatusError } from "../../../src/client/core/index.ts";
-import { changesPage, type Source, sourceOf } from "../../../src/client/history/index.ts";
-import { startTestServer } from "../../../src/server/embedded/index.ts";
-import { CODE } from "../../../src/wire/proto/index.ts";
-import { Fixture } from "../discovery/directory/fixture.ts";
-import { writeAtRandom } from "./revisions.ts";
+import { bytesToText, textToBytes } from "../../common/base/index.ts";
+import { history, prefixRange, StatusError } from "../core/index.ts";
+import { changesPage, type Source, sourceOf } from "./index.ts";
+import { startTestServer } from "../../server/embedded/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import { Fixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { writeAtRandom } from "./revisions.testkit.ts";
 
 const range = prefixRange(textToBytes("m/"));
 

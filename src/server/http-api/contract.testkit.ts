@@ -1,11 +1,11 @@
 /** What `/v1/` does wherever it is served: on a member, and in front of quord or etcd. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { textToBytes } from "../../../../src/common/base/index.ts";
-import { type Client, kv, lease } from "../../../../src/client/core/index.ts";
-import { drain, undrain } from "../../../../src/client/directory/index.ts";
-import { until } from "../../../lib/until.ts";
-import type { Answer, ApiClient } from "./api-client.ts";
+import { textToBytes } from "../../common/base/index.ts";
+import { type Client, kv, lease } from "../../client/core/index.ts";
+import { drain, undrain } from "../../client/directory/index.ts";
+import { until } from "../../../test/lib/until.ts";
+import type { Answer, ApiClient } from "../../../test/lib/api-client.ts";
 
 /** A cluster without users, and the API in front of it. */
 export interface Target {
