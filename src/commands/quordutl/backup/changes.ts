@@ -155,7 +155,8 @@ async function* listStretch(
     const hasHole =
       fallsShort && next !== undefined && (yield* changesInSnapshot(source, next, query, reached));
     if (endsTimeline || hasHole) {
-      const what = endsTimeline && whole ? `Timeline ${timeline.id} ends with` : "No log follows";
+      const isAtEnd = endsTimeline && whole?.index === timeline.lastIndex;
+      const what = isAtEnd ? `Timeline ${timeline.id} ends with` : "No log follows";
       const known = formatTime(replay.lastMs || snapshot.timeMs, shownZone());
       yield note(`${what} revision ${revision}, as of ${known}.`);
     }

@@ -120,6 +120,20 @@ test("a damaged last segment is not called the end of its timeline", async (t) =
   assert.doesNotMatch(err, /ends with/);
 });
 
+test("the revision before a gap is not called the end of its timeline", async (t) => {
+  const { history, snapshots, segments, pathOf } = await threeStretches(t);
+  const check = async (revision: number) => {
+    const { status, err } = await history();
+    assert.deepEqual([status, /ends with/.test(err)], [1, false], err);
+    assert.match(err, new RegExp(`No log follows revision ${revision},`));
+  };
+  rmSync(pathOf(segments[4]!));
+  await check(9);
+  rmSync(pathOf(segments[3]!));
+  truncateSync(pathOf(snapshots[2]!), 100);
+  await check(7);
+});
+
 test("without a log, snapshots tell what they have kept, and which keys have vanished", async (t) => {
   const { recorder, puts, remove, compact, history } = await setUp(t, { hasLog: false });
   puts(2);
