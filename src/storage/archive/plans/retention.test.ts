@@ -38,6 +38,23 @@ test("a snapshot without bytes does not replace the one before it", async () => 
   assert.deepEqual(await prune(archive, { keepMs: 13_000, nowMs: 40_000 }), []);
 });
 
+test("a timeline stays while an empty object keeps its successor from being restored", async () => {
+  const deletedWith = async (emptied?: "first" | "last" | "segment"): Promise<string[]> => {
+    const archive = inMemory();
+    const old = await snap(new RunWriter(archive, CLUSTER), 1);
+    const writer = new RunWriter(archive, CLUSTER);
+    const [first, last] = [await snap(writer, 10), await snap(writer, 20)];
+    const pieces = { first, last, segment: await ship(writer, 21, 30) };
+    if (emptied !== undefined) archive.store.objects.set(pieces[emptied].name, Buffer.of());
+    const deleted = await prune(archive, { keepMs: 15_000, nowMs: 30_000 });
+    return deleted.map(({ name }) => (name === old.name ? "old" : name));
+  };
+  assert.deepEqual(await deletedWith(), ["old"]);
+  for (const emptied of ["first", "last", "segment"] as const) {
+    assert.deepEqual(await deletedWith(emptied), [], emptied);
+  }
+});
+
 test("one time from a clock that was years ahead does not stop retention", async () => {
   const archive = inMemory();
   const writer = new RunWriter(archive, CLUSTER);

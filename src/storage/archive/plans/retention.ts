@@ -9,8 +9,9 @@
  */
 import type { Catalog } from "../catalog.ts";
 import type { Piece, Snapshot } from "../names.ts";
+import { routeTo } from "./route.ts";
 import { beganEmpty, CLOCK_ERROR_MS_MAX } from "./succession.ts";
-import { isWhole, lastIndexOf, lastMsOf, piecesOf, startOf, type Timeline } from "../timeline.ts";
+import { lastIndexOf, lastMsOf, piecesOf, startOf, type Timeline } from "../timeline.ts";
 
 export interface RetentionPolicy {
   /** Every moment in the last `keepMs` before `nowMs` stays restorable. */
@@ -68,12 +69,12 @@ function isOld(piece: Piece, cutoff: Cutoff): boolean {
   return lastMsOf(piece) <= cutoff.namedMs && (piece.storedMs ?? -Infinity) <= cutoff.storedMs;
 }
 
-/**
- * Whether a snapshot may replace all objects before it. It must be old and not empty: emptiness is
- * the only damage that a listing shows.
- */
+/** Emptiness is the only damage that a listing shows. */
+const hasBytes = ({ bytes }: Piece): boolean => bytes > 0;
+
+/** Whether a snapshot may replace all objects before it. */
 function mayReplace(snapshot: Snapshot, cutoff: Cutoff): boolean {
-  return snapshot.bytes > 0 && isOld(snapshot, cutoff);
+  return hasBytes(snapshot) && isOld(snapshot, cutoff);
 }
 
 /**
@@ -85,11 +86,14 @@ function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff
     one.timeMs > timeline.lastMs && mayReplace(one, cutoff);
   return (
     piecesOf(timeline).every((piece) => isOld(piece, cutoff)) &&
-    all.some(
-      (successor) =>
-        successor.snapshots.some(isLater) && isWhole(successor) && !beganEmpty(successor, timeline),
-    )
+    all.some((one) => one.snapshots.some(isLater) && canRestore(one) && !beganEmpty(one, timeline))
   );
+}
+
+/** Whether objects that are not empty lead to the last entry of the timeline. */
+function canRestore({ snapshots, segments, lastIndex }: Timeline): boolean {
+  const usable = { snapshots: snapshots.filter(hasBytes), segments: segments.filter(hasBytes) };
+  return routeTo(lastIndex, usable) !== undefined;
 }
 
 /** The objects to keep: the newest snapshot before the window, and everything after it. */
