@@ -13,8 +13,8 @@ import { StoreError } from "./store.ts";
 import { element, textOf } from "./xml.ts";
 
 /**
- * One part is in memory at a time. All parts but the last have this size, as Cloudflare's R2
- * demands.
+ * Two parts are in memory: the first one, and the one that is being sent. All parts but the last
+ * have this size, as Cloudflare's R2 demands.
  */
 const PART_BYTES = 8 * 1024 * 1024;
 /** S3's limit. */
