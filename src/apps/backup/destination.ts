@@ -9,7 +9,7 @@ import {
   neededForLatest,
   type Piece,
   readCatalog,
-  readTip,
+  readLogTail,
   Retention,
   RunWriter,
   StoreError,
@@ -121,8 +121,8 @@ export class Destination {
     };
   }
 
-  async #endOf(timeline: Timeline): Promise<Pick<Newest, "needed" | "loss" | "tip">> {
-    const lost = (loss: string) => ({ needed: [], loss, tip: undefined });
+  async #endOf(timeline: Timeline): Promise<Pick<Newest, "needed" | "loss" | "tail">> {
+    const lost = (loss: string) => ({ needed: [], loss, tail: undefined });
     const needed = neededForLatest(timeline);
     const gap = timeline.gaps.at(-1);
     if (needed === undefined) {
@@ -131,13 +131,13 @@ export class Destination {
     const empty = needed.find(({ bytes }) => bytes === 0);
     if (empty !== undefined) return lost(`${this.#pathOf(empty)} is empty`);
     try {
-      return { needed, loss: undefined, tip: await readTip(this.#archive, timeline) };
+      return { needed, loss: undefined, tail: await readLogTail(this.#archive, timeline) };
     } catch (error) {
       if (!(error instanceof ArchiveError)) throw error;
       const isNeeded = needed.some(({ name }) => name === error.piece?.name);
       if (isNeeded && error.problem !== "key") return lost(error.message);
       this.#options.logger.warn("cannot continue the newest timeline", { error });
-      return { needed, loss: undefined, tip: undefined };
+      return { needed, loss: undefined, tail: undefined };
     }
   }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { StoreError } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import { readCatalog } from "./catalog.ts";
-import { readTip } from "./entries.ts";
+import { readLogTail } from "./entries.ts";
 import { keyOf } from "./keys.ts";
 import { segmentName } from "./names.ts";
 import type { Target } from "./plans/restore-plan.ts";
@@ -32,8 +32,8 @@ async function begun() {
 }
 
 async function continued(archive: Archive): Promise<RunWriter> {
-  const tip = await readTip(archive, (await readCatalog(archive)).timelines.at(-1)!);
-  return new RunWriter(archive, CLUSTER, tip);
+  const tail = await readLogTail(archive, (await readCatalog(archive)).timelines.at(-1)!);
+  return new RunWriter(archive, CLUSTER, tail);
 }
 
 test("a restore begins at the newest snapshot before its target", async () => {
@@ -124,9 +124,9 @@ test("a run continues after the last entry, if the member has the last request t
   const empty = { term: 3, index: 4, type: 0, data: new Uint8Array() };
   await writer.putSegment([empty], { revision: 3, earliestMs: 4000, latestMs: 4000 });
   assert.deepEqual((await continued(archive)).run.parent, { id: writer.run.id, index: 4 });
-  const tip = await readTip(archive, (await readCatalog(archive)).timelines[0]!);
+  const tail = await readLogTail(archive, (await readCatalog(archive)).timelines[0]!);
   assert.deepEqual(
-    tip!.entries.map(({ index }) => index),
+    tail!.entries.map(({ index }) => index),
     [3, 4],
   );
 });

@@ -53,7 +53,7 @@ export function advancing(segments: readonly Segment[], afterIndex: number): Seg
 }
 
 /** The end of a timeline's log. */
-export interface Tip {
+export interface LogTail {
   readonly run: Run;
   /**
    * The last entry that holds a request, and all entries after it. Entries without a request may be
@@ -66,7 +66,10 @@ export interface Tip {
  * Reads the end of a timeline's log. Returns undefined if the log has no request, or if no replay
  * from a snapshot can reach the end.
  */
-export async function readTip(archive: Archive, timeline: Timeline): Promise<Tip | undefined> {
+export async function readLogTail(
+  archive: Archive,
+  timeline: Timeline,
+): Promise<LogTail | undefined> {
   const span = timeline.spans.at(-1);
   if (span === undefined || span.lastIndex < timeline.lastIndex) return undefined;
   const segments = advancing(timeline.segments, span.first.index - 1);

@@ -71,7 +71,7 @@ function branchesOf({ snapshots, segments }: Timeline): Timeline[] {
     ) {
       const { id, index } = parent;
       seen.add(id);
-      // One of the parent's segments ends exactly at the entry that both runs share: see `Tip`.
+      // One of the parent's segments ends exactly at the entry that both runs share: see `LogTail`.
       const isShared = (piece: Piece): boolean =>
         piece.kind === "snapshot" ? piece.index <= index : piece.firstIndex <= index;
       parts.push((byRun.get(id) ?? []).filter(isShared));

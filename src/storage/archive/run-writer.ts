@@ -3,7 +3,7 @@ import { assert } from "../../common/base/index.ts";
 import type { Entry } from "../../wire/proto/index.ts";
 import type { Chunks } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
-import type { Tip } from "./entries.ts";
+import type { LogTail } from "./entries.ts";
 import { writeObject } from "./envelope.ts";
 import {
   parseName,
@@ -37,21 +37,21 @@ export class RunWriter {
   #shipped: number | undefined;
 
   /**
-   * Begins a timeline, which needs a snapshot first. With `tip` it continues that timeline instead:
-   * the caller must have checked that the member has the tip's entries (`isSameEntry`). `id` is 12
+   * Begins a timeline, which needs a snapshot first. With `tail` it continues that timeline instead:
+   * the caller must have checked that the member has the tail's entries (`isSameEntry`). `id` is 12
    * hexadecimal digits that no other run has.
    */
   constructor(
     archive: Archive,
     clusterId: bigint,
-    tip?: Tip | { readonly run: Run; readonly index: number },
+    tail?: LogTail | { readonly run: Run; readonly index: number },
     id = randomBytes(6).toString("hex"),
   ) {
-    const parent = tip && {
-      id: tip.run.id,
-      index: "index" in tip ? tip.index : tip.entries.at(-1)!.index,
+    const parent = tail && {
+      id: tail.run.id,
+      index: "index" in tail ? tail.index : tail.entries.at(-1)!.index,
     };
-    const timeline = tip?.run.timeline ?? id;
+    const timeline = tail?.run.timeline ?? id;
     this.run = { clusterId, timeline, id, keyId: archive.keys[0]?.id, parent };
     this.#archive = archive;
     this.#shipped = parent?.index;

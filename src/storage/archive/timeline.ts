@@ -11,7 +11,7 @@ export interface Timeline {
   readonly segments: readonly Segment[];
   /** What can be restored, in order. */
   readonly spans: readonly Span[];
-  /** The stretches after the first snapshot that cannot be restored, in order. */
+  /** The ranges after the first snapshot that cannot be restored, in order. */
   readonly gaps: readonly Gap[];
   /** The highest index, revision and time in any object. */
   readonly lastIndex: number;

@@ -14,7 +14,7 @@ import {
   type ArchiveOptions,
   openArchive,
   readCatalog,
-  readTip,
+  readLogTail,
   RunWriter,
 } from "../../../src/storage/archive/index.ts";
 import {
@@ -108,7 +108,7 @@ const CHECKS: Record<string, () => Promise<void>> = {
     const { timelines } = await readCatalog(archive);
     assert.deepEqual([timelines[0]!.segments.length, relay.requests.length], [1100, 2]);
     assert.equal((await restored(archive)).split(" ").length, 1101);
-    const next = new RunWriter(archive, CLUSTER, await readTip(archive, timelines[0]!));
+    const next = new RunWriter(archive, CLUSTER, await readLogTail(archive, timelines[0]!));
     await snap(next, 1101);
     await ship(next, 1102, 1103);
     await prune(archive, { keepMs: 0, nowMs: Date.now() });

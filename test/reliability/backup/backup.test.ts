@@ -6,7 +6,7 @@ import { dial } from "../../../src/client/core/index.ts";
 import {
   readEntries,
   readSnapshot,
-  readTip,
+  readLogTail,
   RunWriter,
   type Timeline,
 } from "../../../src/storage/archive/index.ts";
@@ -65,7 +65,7 @@ describe("a backup", { concurrency: true }, () => {
     const { clusterId } = timeline.snapshots[0]!.run;
     const { file, settings } = await readSnapshot(archive, timeline.snapshots[0]!);
     const facts = { ...timeline.snapshots[0]!, timeMs: 2 * Date.now(), settings };
-    const parent = await readTip(archive, timeline);
+    const parent = await readLogTail(archive, timeline);
     await new RunWriter(archive, clusterId, parent).putSnapshot(file, facts);
     const revision = await put("key");
     await fixture.once();

@@ -35,12 +35,12 @@ export class Checker {
    * A snapshot that must be replaced: a restore of the latest state from it would fail, or would
    * have to ask the user which timeline is meant.
    */
-  #unfit: Snapshot | undefined;
+  #unusable: Snapshot | undefined;
   /**
    * The object that probes ask for: the last one stored before a check that passed. A later object
    * might have been written after the destination was replaced, and would hide the loss.
    */
-  #witness: Piece | undefined;
+  #probeTarget: Piece | undefined;
   /** The objects that were listed at the start. `--once` does not check them again. */
   #inherited = new WeakSet<Piece>();
   #probe: Check = { kind: "waiting", dueMs: Infinity };
@@ -53,7 +53,7 @@ export class Checker {
   /** Whether the backup needs a snapshot, even if nothing was written since the last one. */
   get needsSnapshot(): boolean {
     const { keyId } = this.#context;
-    return this.base === this.#unfit || this.#keyIds.size > 1 || !this.#keyIds.has(keyId);
+    return this.base === this.#unusable || this.#keyIds.size > 1 || !this.#keyIds.has(keyId);
   }
 
   /** The time of the last object, in milliseconds since 1970; 0 without one. */
@@ -69,10 +69,10 @@ export class Checker {
     this.#rebase(base);
     // A restore asks which timeline is meant, if another one was written after this snapshot.
     const { wallMs } = this.#context.clocks;
-    if (othersMs.some((lastMs) => base.timeMs < lastMs && lastMs <= wallMs)) this.#unfit = base;
+    if (othersMs.some((lastMs) => base.timeMs < lastMs && lastMs <= wallMs)) this.#unusable = base;
     this.#noteWhole();
     this.#listIn(this.#listMs);
-    this.#witness = needed.at(-1);
+    this.#probeTarget = needed.at(-1);
   }
 
   stored(piece: Piece): void {
@@ -105,7 +105,7 @@ export class Checker {
       if (this.#probe.kind === "waiting") this.#probeLater();
     }
     if (this.#probe.kind === "waiting" && context.hasReached(this.#probe.dueMs)) {
-      context.emit({ kind: "probe", piece: this.#witness ?? base });
+      context.emit({ kind: "probe", piece: this.#probeTarget ?? base });
       this.#probe = asking;
     }
   }
@@ -113,7 +113,7 @@ export class Checker {
   probed({ isThere }: { readonly isThere: boolean }): void {
     const { status, nowMs } = this.#context;
     assert(this.#probe.kind === "asking", "only a probe that was asked for arrives");
-    if (isThere) this.#witness = this.#probe.last;
+    if (isThere) this.#probeTarget = this.#probe.last;
     this.#probeLater();
     if (status.verdict.kind !== "whole") return;
     if (isThere) status.verdict = { ...status.verdict, probedMs: nowMs };
@@ -130,12 +130,12 @@ export class Checker {
     if (isReplaced && snapshot.run.timeline === this.base!.run.timeline) this.#rebase(snapshot);
     this.#listIn(base === this.base ? this.#listMs : 0);
     if (losses.length === 0) {
-      this.#witness = last;
+      this.#probeTarget = last;
       this.#noteWhole();
       return base;
     }
     if (base !== this.base) return undefined;
-    this.#unfit = base;
+    this.#unusable = base;
     const more = losses.length > 1 ? `, and ${losses.length - 1} more objects are lost` : "";
     this.#noteLoss(losses[0] + more);
     return undefined;
@@ -151,7 +151,7 @@ export class Checker {
   }
 
   #rebase(base: Snapshot): void {
-    this.base = this.#witness = base;
+    this.base = this.#probeTarget = base;
     this.#segments = this.#segments.filter(
       (piece) => piece.run.timeline === base.run.timeline && piece.lastIndex > base.index,
     );

@@ -10,7 +10,7 @@ import type {
   Snapshot,
   SnapshotFacts,
   StoreError,
-  Tip,
+  LogTail,
 } from "../../../storage/archive/index.ts";
 
 /** Work for the one connection to a member. */
@@ -139,7 +139,7 @@ export interface Newest {
   /** Why its latest state cannot be restored. */
   readonly loss: string | undefined;
   /** Undefined if the timeline cannot be continued. */
-  readonly tip: Tip | undefined;
+  readonly tail: LogTail | undefined;
   /** For each other timeline, the time of its last object. */
   readonly othersMs: readonly number[];
 }

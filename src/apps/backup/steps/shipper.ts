@@ -1,6 +1,6 @@
 import { assert } from "../../../common/base/index.ts";
 import { type Entry, entryTimeMs, isRequest } from "../../../wire/proto/index.ts";
-import type { RunWriter, Segment, Snapshot, Tip } from "../../../storage/archive/index.ts";
+import type { RunWriter, Segment, Snapshot, LogTail } from "../../../storage/archive/index.ts";
 import type { Context, Parent } from "./context.ts";
 
 /** At this bound the stream is no longer read, and further entries wait in the member's log. */
@@ -38,8 +38,8 @@ export interface ShipperStart {
   /** The run begins with the entry after `index`. Its revisions are at least `revision`. */
   readonly index: number;
   readonly revision: number;
-  /** The end of the timeline to continue. Without a tip, the run begins a new timeline. */
-  readonly tip?: Tip;
+  /** The end of the timeline to continue. Without a tail, the run begins a new timeline. */
+  readonly tail?: LogTail;
 }
 
 /** Buffers the entries of one timeline, and uploads them in segments, one after the other. */
@@ -61,14 +61,14 @@ export class Shipper {
   #lastRun: Parent["run"] | undefined;
   #writer: RunWriter | undefined;
 
-  constructor(context: Context, { clusterId, index, revision, tip }: ShipperStart) {
+  constructor(context: Context, { clusterId, index, revision, tail }: ShipperStart) {
     this.#context = context;
     this.#clusterId = clusterId;
     this.receivedIndex = this.shippedIndex = index;
     this.#revision = revision;
-    this.tail = tip?.entries ?? [];
-    this.#lastRun = tip?.run;
-    this.#state = { kind: tip === undefined ? "new" : "inherited" };
+    this.tail = tail?.entries ?? [];
+    this.#lastRun = tail?.run;
+    this.#state = { kind: tail === undefined ? "new" : "inherited" };
   }
 
   /** Undefined until the first snapshot is stored. */

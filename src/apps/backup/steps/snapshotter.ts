@@ -72,8 +72,8 @@ export class Snapshotter {
     if (!this.isIdle || !this.#context.hasReached(this.#againMs)) return false;
     // Until this timeline has the newest snapshot, a restore would ask which one is meant.
     if (base === undefined || base.run.timeline !== shipper.timeline) return true;
-    const hasNews = shipper.receivedIndex > base.index;
-    return this.#isRepairDue() || (hasNews && this.#context.hasReached(this.#dueMs));
+    const hasGrown = shipper.receivedIndex > base.index;
+    return this.#isRepairDue() || (hasGrown && this.#context.hasReached(this.#dueMs));
   }
 
   /**

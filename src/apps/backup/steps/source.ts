@@ -74,10 +74,10 @@ export class Source {
   open({ clusterId, newest }: Found): void {
     this.#clusterId = clusterId;
     this.beginTimeline();
-    if (newest?.tip === undefined) return;
-    const { tip, needed } = newest;
-    const [{ index }, { revision }] = [tip.entries.at(-1)!, needed[0]!];
-    this.shipper = new Shipper(this.#context, { clusterId: clusterId!, index, revision, tip });
+    if (newest?.tail === undefined) return;
+    const { tail, needed } = newest;
+    const [{ index }, { revision }] = [tail.entries.at(-1)!, needed[0]!];
+    this.shipper = new Shipper(this.#context, { clusterId: clusterId!, index, revision, tail });
   }
 
   beginTimeline(): void {

@@ -57,12 +57,12 @@ export class Status {
   healthProblemAt(nowMs: number): string | undefined {
     const ageMs = nowMs - this.completeMs;
     const age = ageMs > this.#ageMsMax ? `the backup is ${roughly(ageMs)} old` : undefined;
-    const causes = [this.#doubtAt(nowMs), age].filter((cause) => cause !== undefined);
+    const causes = [this.#restoreProblemAt(nowMs), age].filter((cause) => cause !== undefined);
     return causes.length === 0 ? undefined : [...causes, ...this.problems.values()].join("; ");
   }
 
   /** Why the latest stored state is not known to be restorable. */
-  #doubtAt(nowMs: number): string | undefined {
+  #restoreProblemAt(nowMs: number): string | undefined {
     const { verdict } = this;
     if (verdict.kind === "none") return "nothing that can be restored has been seen yet";
     if (verdict.kind === "lost") return `the latest state cannot be restored: ${verdict.cause}`;
@@ -99,7 +99,7 @@ export class Status {
       gauge(
         "quord_backup_restorable",
         "Whether the checks find all objects that a restore of the latest state reads.",
-        this.#doubtAt(nowMs) === undefined,
+        this.#restoreProblemAt(nowMs) === undefined,
       ),
       gauge("quord_backup_revision", "The newest stored revision.", this.revision),
       gauge("quord_backup_following", "Whether a member sends its log.", this.mode === "following"),

@@ -32,7 +32,7 @@ type Findings<T = void> = AsyncGenerator<Finding, T>;
 const NAMED_KEYS_MAX = 20;
 
 /** A snapshot, and the log from it up to `next`, the later snapshot that was visited before it. */
-interface Stretch {
+interface LogRange {
   readonly timeline: Timeline;
   readonly snapshot: Snapshot;
   /** The segments of the log up to `lastIndex`. They may overlap, and go beyond that index. */
@@ -41,7 +41,7 @@ interface Stretch {
   readonly next: Snapshot | undefined;
 }
 
-/** How far the replay of a stretch has come. */
+/** How far the replay of a log range has come. */
 interface Reached {
   readonly revision: number;
   /**
@@ -71,11 +71,11 @@ export async function* changesIn(
       next = undefined;
     }
     for (const snapshot of timeline.snapshots.toReversed()) {
-      const stretch = stretchOf(timeline, snapshot, next);
+      const logRange = logRangeOf(timeline, snapshot, next);
       // A later snapshot of the same state has replaced this one, perhaps after a change of the
       // encryption key.
-      if (!isLast(stretch) && snapshot.index === next!.index) continue;
-      if (!isAskedFor(stretch, query) || (yield* listStretch(source, stretch, query))) {
+      if (!isLast(logRange) && snapshot.index === next!.index) continue;
+      if (!isAskedFor(logRange, query) || (yield* listLogRange(source, logRange, query))) {
         next = snapshot;
       }
     }
@@ -87,7 +87,7 @@ export async function* changesIn(
   if (next !== undefined) yield* changesInSnapshot(source, next, query);
 }
 
-function stretchOf(timeline: Timeline, snapshot: Snapshot, next: Snapshot | undefined): Stretch {
+function logRangeOf(timeline: Timeline, snapshot: Snapshot, next: Snapshot | undefined): LogRange {
   const span = timeline.spans.findLast(({ first }) => first.index <= snapshot.index)!;
   const lastIndex = Math.min(span.lastIndex, isLast({ timeline, next }) ? Infinity : next!.index);
   const segments = timeline.segments.filter(
@@ -96,17 +96,17 @@ function stretchOf(timeline: Timeline, snapshot: Snapshot, next: Snapshot | unde
   return { timeline, snapshot, segments, lastIndex, next };
 }
 
-/** Whether the stretch ends its timeline. */
-function isLast({ timeline, next }: Pick<Stretch, "timeline" | "next">): boolean {
+/** Whether the log range ends its timeline. */
+function isLast({ timeline, next }: Pick<LogRange, "timeline" | "next">): boolean {
   return next === undefined || !timeline.snapshots.includes(next);
 }
 
 /**
- * Whether a stretch may have changes between `since` and `until`. Only the names of the objects are
- * used, so stretches outside that period are never downloaded.
+ * Whether a log range may have changes between `since` and `until`. Only the names of the objects are
+ * used, so log ranges outside that period are never downloaded.
  */
 function isAskedFor(
-  { snapshot, segments, next }: Stretch,
+  { snapshot, segments, next }: LogRange,
   { since, until }: HistoryQuery,
 ): boolean {
   const isLateEnough =
@@ -128,15 +128,15 @@ function isBeyond({ revision, lastMs }: Replay, { until }: HistoryQuery): boolea
 }
 
 /**
- * Yields the changes of a stretch. Returns false if its snapshot cannot be read; the log from the
- * previous snapshot may then cover this stretch too.
+ * Yields the changes of a log range. Returns false if its snapshot cannot be read; the log from the
+ * previous snapshot may then cover this log range too.
  */
-async function* listStretch(
+async function* listLogRange(
   source: Source,
-  stretch: Stretch,
+  logRange: LogRange,
   query: HistoryQuery,
 ): Findings<boolean> {
-  const { timeline, snapshot, segments, lastIndex, next } = stretch;
+  const { timeline, snapshot, segments, lastIndex, next } = logRange;
   const replay = yield* attempt(() => openSnapshot(source, snapshot));
   if (replay === undefined) return false;
   const file = new ChangeFile();
@@ -148,7 +148,7 @@ async function* listStretch(
       replayToIndex(source, replay, segments, lastIndex).then(() => replay),
     );
     const { revision } = replay;
-    const endsTimeline = isLast(stretch);
+    const endsTimeline = isLast(logRange);
     const timeMs = endsTimeline ? Math.max(timeline.lastMs, replay.highestMs) : Infinity;
     const reached = { revision, timeMs, replay: whole };
     const fallsShort = endsTimeline || (revision < next!.revision && !isBeyond(replay, query));
@@ -173,7 +173,7 @@ async function* listStretch(
 
 /**
  * Yields the changes in a snapshot's own history, except those that the replay of the earlier
- * stretch has `reached`. Returns true if a compaction has removed changes between the two.
+ * log range has `reached`. Returns true if a compaction has removed changes between the two.
  */
 async function* changesInSnapshot(
   source: Source,

@@ -40,12 +40,12 @@ async function setUp(t: TestContext, options: RecorderOptions = {}, shared?: str
 }
 
 /** Snapshots at the revisions 1, 5 and 9, of which each was compacted; the log ends with 13. */
-async function threeStretches(t: TestContext) {
+async function threeLogRanges(t: TestContext) {
   const fixture = await setUp(t);
   const { recorder, puts, compact } = fixture;
   const snapshots: Piece[] = [];
   const segments: Piece[] = [];
-  for (let stretch = 0; stretch < 3; stretch++) {
+  for (let logRange = 0; logRange < 3; logRange++) {
     snapshots.push(await recorder.snapshot());
     for (let half = 0; half < 2; half++) {
       puts(2);
@@ -57,7 +57,7 @@ async function threeStretches(t: TestContext) {
 }
 
 test("each change is listed once with the value before, across snapshots and compactions", async (t) => {
-  const { history } = await threeStretches(t);
+  const { history } = await threeLogRanges(t);
   const { changes, revisions, err, status } = await history("k");
   assert.deepEqual([status, revisions], [0, downFrom(13, 2)]);
   for (const [i, change] of changes.entries())
@@ -66,7 +66,7 @@ test("each change is listed once with the value before, across snapshots and com
 });
 
 test("a revision beyond the backup is refused with a hint", async (t) => {
-  const { history, recorder } = await threeStretches(t);
+  const { history, recorder } = await threeLogRanges(t);
   const hint = /does not exist yet in the backup, which ends with 13; .* 2026-03-01T10:05:00Z/;
   const get = await runUtl(["backup", "get", recorder.folder, "k", "--at=1772359500"]);
   for (const run of [
@@ -81,7 +81,7 @@ test("a revision beyond the backup is refused with a hint", async (t) => {
 });
 
 test("a search reads only the objects that its bounds and its limit need", async (t) => {
-  const { history, snapshots, pathOf } = await threeStretches(t);
+  const { history, snapshots, pathOf } = await threeLogRanges(t);
   const listed = async (...args: string[]) => {
     const { status, revisions } = await history(...args);
     return status === 0 && revisions;
@@ -97,7 +97,7 @@ test("a search reads only the objects that its bounds and its limit need", async
 });
 
 test("the log leads over a damaged snapshot, and a lost segment is named", async (t) => {
-  const { history, snapshots, segments, pathOf } = await threeStretches(t);
+  const { history, snapshots, segments, pathOf } = await threeLogRanges(t);
   truncateSync(pathOf(snapshots[1]!), 100);
   const damaged = await history();
   assert.deepEqual([damaged.status, damaged.revisions], [1, downFrom(13, 2)]);
@@ -112,7 +112,7 @@ test("the log leads over a damaged snapshot, and a lost segment is named", async
 });
 
 test("a damaged last segment is not called the end of its timeline", async (t) => {
-  const { history, segments, pathOf } = await threeStretches(t);
+  const { history, segments, pathOf } = await threeLogRanges(t);
   truncateSync(pathOf(segments.at(-1)!), 10);
   const { status, err } = await history();
   assert.equal(status, 1);
@@ -121,7 +121,7 @@ test("a damaged last segment is not called the end of its timeline", async (t) =
 });
 
 test("the revision before a gap is not called the end of its timeline", async (t) => {
-  const { history, snapshots, segments, pathOf } = await threeStretches(t);
+  const { history, snapshots, segments, pathOf } = await threeLogRanges(t);
   const check = async (revision: number) => {
     const { status, err } = await history();
     assert.deepEqual([status, /ends with/.test(err)], [1, false], err);

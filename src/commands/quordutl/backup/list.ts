@@ -11,19 +11,19 @@ import {
 import { defineSub } from "../define.ts";
 import { SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 
-interface Edge {
+interface Boundary {
   readonly revision: number;
   readonly timeMs: number;
 }
 
 /**
- * A stretch of a timeline. If it is a gap, only what lies between `from` and `to` is lost: these
+ * A period of a timeline. If it is a gap, only what lies between `from` and `to` is lost: these
  * two can be restored.
  */
-interface Stretch {
-  readonly from: Edge;
-  readonly to: Edge;
-  /** Why the stretch cannot be restored; undefined if it can. */
+interface Period {
+  readonly from: Boundary;
+  readonly to: Boundary;
+  /** Why the period cannot be restored; undefined if it can. */
   readonly gap?: string | undefined;
 }
 
@@ -31,7 +31,7 @@ export const list = defineSub({
   use: "list <destination>",
   short: "Show which times and revisions can be restored",
   long: `
-Prints each timeline with the stretches that can be restored, and the gaps
+Prints each timeline with the periods that can be restored, and the gaps
 between them, which keys they need, and the retention. This command reads the
 names of the objects, and needs no key; "backup verify" reads their content.`,
   example: `
@@ -45,9 +45,9 @@ quordutl backup list backups`,
   },
 });
 
-function stretchesOf(timeline: Timeline): Stretch[] {
+function periodsOf(timeline: Timeline): Period[] {
   const end = { revision: timeline.lastRevision, timeMs: timeline.lastMs };
-  return timeline.spans.flatMap((span): Stretch[] => {
+  return timeline.spans.flatMap((span): Period[] => {
     const kept = { from: span.first, to: { revision: span.lastRevision, timeMs: span.lastMs } };
     const gap = timeline.gaps.find(({ after }) => after === span);
     // A backup of etcd has only snapshots, so the gaps between them are expected and not shown.
@@ -67,8 +67,8 @@ function keysOf(timeline: Timeline): KeyNeed[] {
 
 function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Source): View {
   const zone = shownZone();
-  const time = ({ timeMs }: Edge) => formatTime(timeMs, zone);
-  const lineOf = ({ from, to, gap }: Stretch): string => {
+  const time = ({ timeMs }: Boundary) => formatTime(timeMs, zone);
+  const lineOf = ({ from, to, gap }: Period): string => {
     const [revisions, times] = [
       `${from.revision} to ${to.revision}`,
       `${time(from)} to ${time(to)}`,
@@ -92,7 +92,7 @@ function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Sourc
         const { id, snapshots, segments } = timeline;
         const objects = `snapshots: ${snapshots.length}, segments of the log: ${segments.length}`;
         page.line(`Timeline ${id} (${objects}, ${formatBytes(bytesOf(timeline))})`);
-        for (const stretch of stretchesOf(timeline)) page.line(lineOf(stretch));
+        for (const period of periodsOf(timeline)) page.line(lineOf(period));
         for (const need of keysOf(timeline)) page.line(keyLineOf(need));
         if (snapshots.length === 0) page.line("  nothing can be restored: its snapshot is missing");
       }
@@ -106,7 +106,7 @@ function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Sourc
     table: () => ({
       header: ["timeline", "from revision", "to revision", "from", "to", "restorable"],
       rows: timelines.flatMap((timeline) =>
-        stretchesOf(timeline).map(({ from, to, gap }) =>
+        periodsOf(timeline).map(({ from, to, gap }) =>
           [timeline.id, from.revision, to.revision, time(from), time(to), !gap].map(String),
         ),
       ),
@@ -115,22 +115,25 @@ function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Sourc
 }
 
 function jsonOf(timeline: Timeline): object {
-  const edge = ({ revision, timeMs }: Edge) => ({ revision, time: new Date(timeMs).toISOString() });
-  const range = ({ from, to, gap }: Stretch) => ({
-    from: edge(from),
-    to: edge(to),
+  const boundary = ({ revision, timeMs }: Boundary) => ({
+    revision,
+    time: new Date(timeMs).toISOString(),
+  });
+  const range = ({ from, to, gap }: Period) => ({
+    from: boundary(from),
+    to: boundary(to),
     ...(gap && { reason: gap }),
   });
-  const stretches = stretchesOf(timeline);
+  const periods = periodsOf(timeline);
   return {
     id: timeline.id,
-    restorable: stretches.filter(({ gap }) => !gap).map(range),
-    gaps: stretches.filter(({ gap }) => gap).map(range),
-    snapshots: timeline.snapshots.map(edge),
+    restorable: periods.filter(({ gap }) => !gap).map(range),
+    gaps: periods.filter(({ gap }) => gap).map(range),
+    snapshots: timeline.snapshots.map(boundary),
     keys: keysOf(timeline).map((need) => ({
       keyIds: need.keyIds,
-      from: edge(need.from),
-      to: edge(need.to),
+      from: boundary(need.from),
+      to: boundary(need.to),
     })),
     segments: timeline.segments.length,
     bytes: bytesOf(timeline),

@@ -21,7 +21,7 @@ const PASSES_MAX = 5;
 
 interface Finding {
   readonly timeline: string;
-  /** A gap is a stretch that was never stored, or that has expired: it does not count as damage. */
+  /** A gap is a log range that was never stored, or that has expired: it does not count as damage. */
   readonly result: "ok" | "gap" | "failed";
   readonly text: string;
 }
@@ -65,14 +65,14 @@ quordutl backup verify backups`,
 async function* examine(first: Source, only: string | undefined): AsyncIterable<Finding> {
   let source = first;
   for (let pass = 1; ; pass++) {
-    let [hasShrunk, isOvertaken] = [false, false];
+    let [hasShrunk, isNewestDeleted] = [false, false];
     for (const timeline of chosenOf(source, only)) {
       const deleted = yield* examineContent(source, timeline);
       hasShrunk ||= deleted.length > 0;
-      isOvertaken = deleted.includes(timeline.snapshots.at(-1)!);
+      isNewestDeleted = deleted.includes(timeline.snapshots.at(-1)!);
     }
     if (hasShrunk) source = await listedAgain(source);
-    if (!isOvertaken) break;
+    if (!isNewestDeleted) break;
     if (pass === PASSES_MAX) {
       throw new Exit(EXIT.error, "the objects of the backup are deleted before they can be read");
     }
@@ -131,10 +131,10 @@ async function* examineContent(
     const next = snapshots[at + 1];
     const isLast = next === undefined || next.index > span.lastIndex;
     const lastIndex = isLast ? span.lastIndex : next.index;
-    const stretch = { timeline, snapshot, expected: replayed, lastIndex, isLast };
+    const logRange = { timeline, snapshot, expected: replayed, lastIndex, isLast };
     replayed = undefined;
     try {
-      replayed = yield* examineStretch(source, stretch);
+      replayed = yield* examineLogRange(source, logRange);
     } catch (error) {
       source.archive.signal?.throwIfAborted();
       const piece = error instanceof ArchiveError && error.problem === "missing" && error.piece;
@@ -147,7 +147,7 @@ async function* examineContent(
   return deleted;
 }
 
-interface Stretch {
+interface LogRange {
   readonly timeline: Timeline;
   readonly snapshot: Snapshot;
   /**
@@ -159,9 +159,9 @@ interface Stretch {
   readonly isLast: boolean;
 }
 
-async function* examineStretch(
+async function* examineLogRange(
   source: Source,
-  { timeline: { id: timeline, segments }, snapshot, expected, lastIndex, isLast }: Stretch,
+  { timeline: { id: timeline, segments }, snapshot, expected, lastIndex, isLast }: LogRange,
 ): AsyncGenerator<Finding, Fingerprint | undefined> {
   const replay = await openSnapshot(source, snapshot);
   try {

@@ -2,21 +2,21 @@ import type { Piece } from "../names.ts";
 import { routeTo } from "./route.ts";
 import { lastMsOf, type Timeline } from "../timeline.ts";
 
-interface Edge {
+interface Boundary {
   readonly revision: number;
   readonly timeMs: number;
 }
 
-/** A stretch of a timeline in which the restore of any moment needs the same encryption keys. */
+/** A period of a timeline in which the restore of any moment needs the same encryption keys. */
 export interface KeyNeed {
   /** The ids of these keys, all of which are needed. `plain` stands for objects without one. */
   readonly keyIds: readonly string[];
-  readonly from: Edge;
-  readonly to: Edge;
+  readonly from: Boundary;
+  readonly to: Boundary;
 }
 
 /**
- * The keys needed along a timeline, in order. Where two stretches overlap, the keys of either one
+ * The keys needed along a timeline, in order. Where two periods overlap, the keys of either one
  * are enough.
  */
 export function keyNeedsOf({ snapshots, segments, spans }: Timeline): KeyNeed[] {
@@ -26,15 +26,18 @@ export function keyNeedsOf({ snapshots, segments, spans }: Timeline): KeyNeed[] 
     const lastIndex = Math.min(snapshots[at + 1]?.index ?? Infinity, span.lastIndex);
     const log = routeTo(lastIndex, { snapshots: [snapshot], segments })!.segments;
     const ids = new Set<string>();
-    let from = edgeOf(snapshot);
+    let from = boundaryOf(snapshot);
     for (const piece of [snapshot, ...log]) {
       const keyIds = [...ids.add(piece.run.keyId ?? "plain")];
       if (needs.at(-1)?.keyIds.join() === keyIds.join()) from = needs.pop()!.from;
-      needs.push({ keyIds, from, to: edgeOf(piece) });
-      from = edgeOf(piece);
+      needs.push({ keyIds, from, to: boundaryOf(piece) });
+      from = boundaryOf(piece);
     }
   }
   return needs;
 }
 
-const edgeOf = (piece: Piece): Edge => ({ revision: piece.revision, timeMs: lastMsOf(piece) });
+const boundaryOf = (piece: Piece): Boundary => ({
+  revision: piece.revision,
+  timeMs: lastMsOf(piece),
+});

@@ -3,7 +3,7 @@ import { ArchiveError } from "../errors.ts";
 import type { Piece, Snapshot } from "../names.ts";
 import { endOf, type Place, placesOfRevision, placesOfTime } from "./places.ts";
 import { type Route, routeTo } from "./route.ts";
-import { rivalsOfNewest } from "./succession.ts";
+import { olderCandidates } from "./succession.ts";
 import { type Gap, isWhole, lastIndexOf, piecesOf, type Timeline } from "../timeline.ts";
 
 export type Target =
@@ -95,12 +95,12 @@ function latestPlaces(timelines: readonly Timeline[]): Place[] {
   if (!isWhole(newest)) return [];
   // Branches that end in the same object count as one timeline.
   const endPieceOf = (one: Timeline): Piece | undefined => one.segments.at(-1) ?? one.snapshots[0];
-  const rivals = rivalsOfNewest(timelines, Date.now()).filter(
+  const older = olderCandidates(timelines, Date.now()).filter(
     ({ timeline }) => endPieceOf(timeline) !== endPieceOf(newest),
   );
-  if (rivals.length === 0) return [endOf(newest, newest.spans.at(-1)!)];
-  const all = [...rivals.map(({ timeline }) => timeline), newest];
-  throw ambiguous(`${all.length} timelines have the latest state: ${rivals.at(-1)!.why}`, all);
+  if (older.length === 0) return [endOf(newest, newest.spans.at(-1)!)];
+  const all = [...older.map(({ timeline }) => timeline), newest];
+  throw ambiguous(`${all.length} timelines have the latest state: ${older.at(-1)!.why}`, all);
 }
 
 function ambiguous(what: string, timelines: readonly Timeline[]): ArchiveError {

@@ -42,7 +42,7 @@ export function settleRetention(
     return { keepMs, record, warning: undefined };
   };
   if (old === undefined) {
-    const warning = options.mayShorten ? undefined : doubtOf(catalog, options, keepMs);
+    const warning = options.mayShorten ? undefined : warningOf(catalog, options, keepMs);
     return warning === undefined ? anew(1) : { keepMs: Infinity, record: undefined, warning };
   }
   if (keepMs === old.keepMs) {
@@ -60,7 +60,7 @@ export function settleRetention(
  * For a destination without a record: returns a warning if its retention may have been longer than
  * `keepMs`. Earlier versions of quord wrote no record.
  */
-function doubtOf(
+function warningOf(
   { timelines }: Catalog,
   options: RetentionOptions,
   keepMs: number,

@@ -26,14 +26,14 @@ export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
   );
 }
 
-export interface Rival {
+export interface Candidate {
   readonly timeline: Timeline;
   /** Why this older timeline may hold the latest state, as a sentence for users. */
   readonly why: string;
 }
 
 /** The timelines before the newest one that a user may mean by "latest". */
-export function rivalsOfNewest(timelines: readonly Timeline[], nowMs: number): Rival[] {
+export function olderCandidates(timelines: readonly Timeline[], nowMs: number): Candidate[] {
   const newest = timelines.at(-1)!;
   const { timeMs } = newest.snapshots.at(-1)!;
   // A time in the future does not show that the other timelines are older.
