@@ -37,7 +37,7 @@ export class RunWriter {
   #shipped: number | undefined;
 
   /**
-   * Begins a timeline, which needs a snapshot first. With `tail` it continues that timeline instead:
+   * Begins a timeline, which needs a snapshot first. With `tail` it continues a timeline instead:
    * the caller must have checked that the member has the tail's entries (`isSameEntry`). `id` is 12
    * hexadecimal digits that no other run has.
    */

@@ -102,8 +102,8 @@ function isLast({ timeline, next }: Pick<LogRange, "timeline" | "next">): boolea
 }
 
 /**
- * Whether a log range may have changes between `since` and `until`. Only the names of the objects are
- * used, so log ranges outside that period are never downloaded.
+ * Whether a log range may have changes between `since` and `until`. Only the names of the objects
+ * are used, so log ranges outside that period are never downloaded.
  */
 function isAskedFor(
   { snapshot, segments, next }: LogRange,
@@ -128,8 +128,8 @@ function isBeyond({ revision, lastMs }: Replay, { until }: HistoryQuery): boolea
 }
 
 /**
- * Yields the changes of a log range. Returns false if its snapshot cannot be read; the log from the
- * previous snapshot may then cover this log range too.
+ * Yields the changes of a log range. Returns false if its snapshot cannot be read; the log from
+ * the previous snapshot may then cover this log range too.
  */
 async function* listLogRange(
   source: Source,

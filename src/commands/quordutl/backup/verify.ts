@@ -21,7 +21,7 @@ const PASSES_MAX = 5;
 
 interface Finding {
   readonly timeline: string;
-  /** A gap is a log range that was never stored, or that has expired: it does not count as damage. */
+  /** A gap was never stored, or has expired: it does not count as damage. */
   readonly result: "ok" | "gap" | "failed";
   readonly text: string;
 }
@@ -43,7 +43,8 @@ quordutl backup verify backups`,
     utl.requireFormat("simple", "json");
     await withSource(invocation, flags, async (source) => {
       const failures: string[] = [];
-      for await (const { timeline, result, text } of examine(source, flags.timeline || undefined)) {
+      const findings = examine(source, flags.timeline || undefined, examineLogRange);
+      for await (const { timeline, result, text } of findings) {
         if (result === "failed") failures.push(text);
         utl.show({
           simple: (page) => page.line(`${result.padEnd(6)} timeline ${timeline}: ${text}`),
@@ -60,14 +61,18 @@ quordutl backup verify backups`,
 /**
  * Goes on after a failure, so that the user learns which snapshots are still good. An object that
  * is deleted meanwhile is not a failure in itself: listing the objects again shows whether the
- * backup still needs it.
+ * backup still needs it. `check` reads the objects of one range, and fails as a replay does.
  */
-async function* examine(first: Source, only: string | undefined): AsyncIterable<Finding> {
+export async function* examine(
+  first: Source,
+  only: string | undefined,
+  check: typeof examineLogRange,
+): AsyncIterable<Finding> {
   let source = first;
   for (let pass = 1; ; pass++) {
     let [hasShrunk, isNewestDeleted] = [false, false];
     for (const timeline of chosenOf(source, only)) {
-      const deleted = yield* examineContent(source, timeline);
+      const deleted = yield* examineContent(source, timeline, check);
       hasShrunk ||= deleted.length > 0;
       isNewestDeleted = deleted.includes(timeline.snapshots.at(-1)!);
     }
@@ -122,6 +127,7 @@ async function absencesIn(source: Source, only: string | undefined): Promise<Fin
 async function* examineContent(
   source: Source,
   timeline: Timeline,
+  check: typeof examineLogRange,
 ): AsyncGenerator<Finding, Snapshot[]> {
   const { id, snapshots, spans } = timeline;
   const deleted: Snapshot[] = [];
@@ -134,7 +140,7 @@ async function* examineContent(
     const logRange = { timeline, snapshot, expected: replayed, lastIndex, isLast };
     replayed = undefined;
     try {
-      replayed = yield* examineLogRange(source, logRange);
+      replayed = yield* check(source, logRange);
     } catch (error) {
       source.archive.signal?.throwIfAborted();
       const piece = error instanceof ArchiveError && error.problem === "missing" && error.piece;

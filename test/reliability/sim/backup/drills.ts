@@ -11,6 +11,8 @@ import { Violation } from "./world.ts";
 
 /** A restored cluster is taken to make fewer revisions than this. */
 const BUMP = 1000;
+/** The rate of a member that takes puts as fast as it can. */
+const REVISIONS_PER_MS = 30;
 
 interface Drill {
   readonly founding: bigint;
@@ -52,6 +54,26 @@ export class Drills {
         else this.#running = undefined;
       });
     restoreFrom(1);
+  }
+
+  /** Restores one member twice from a copy of the destination, which takes no record. */
+  async fromCopy(): Promise<void> {
+    const { world, cluster } = this.#env;
+    const copy = await readCatalog(this.#restorer.archive);
+    const times = copy.timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => timeMs));
+    const firstMs = world.clock("writer");
+    // The clock helps only if it is not behind the backup.
+    if (times.length === 0 || Math.max(...times) > firstMs) return;
+    const laterMs = world.between(1000, 600_000);
+    const options = { bump: BUMP, revision: cluster.latest.revision, founding: 0n, member: 1n };
+    const revisionAt = (nowMs: number): number =>
+      newRevisionOf({ ...copy, records: [] }, { ...options, isAlone: true, nowMs }).revision;
+    const [seen, second] = [
+      revisionAt(firstMs) + REVISIONS_PER_MS * laterMs,
+      revisionAt(firstMs + laterMs),
+    ];
+    if (second <= seen)
+      throw new Violation(`a restore from a copy begins at ${second}, not above ${seen}`);
   }
 
   /** Nothing is promised about restores whose records the destination has lost. */

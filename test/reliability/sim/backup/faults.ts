@@ -20,9 +20,10 @@ export const FAULTS = {
       bytes: bytes.subarray(0, run.world.random.oneIn(2) ? 0 : bytes.length >> 1),
       harm: { kind: "cut", atMs: run.world.nowMs },
     })),
-  rot({ store, world }: Run) {
+  rot({ store, world, judge }: Run) {
     const [name, stored] = [...store.objects].findLast(([n]) => n.endsWith(".snapshot")) ?? [];
     if (name === undefined || stored!.harm !== undefined) return;
+    judge.hasRotted = true;
     const bytes = stored!.bytes.map((byte, at) => (at === 50 ? ~byte : byte));
     store.objects.set(name, { ...stored!, bytes, harm: { kind: "rot", atMs: world.nowMs } });
   },
@@ -42,6 +43,8 @@ export const FAULTS = {
   hide: (run: Run) => setStoreMode(run, "hiding"),
   confirm: (run: Run) => setStoreMode(run, "confirming"),
   forget: (run: Run) => setStoreMode(run, "forgetting"),
+  drop: (run: Run) => setStoreMode(run, "dropping"),
+  page: (run: Run) => setStoreMode(run, "proxied"),
   delay({ env, world }: Run) {
     env.delayMs = world.between(1000, DELAY_MS_MAX);
     later(world, () => (env.delayMs = 50));
@@ -79,7 +82,7 @@ export const FAULTS = {
     cluster.put();
   },
   restore: ({ cluster }: Run) => cluster.begin("restore"),
-  drill: ({ drills }: Run) => drills.begin(),
+  drill: ({ drills }: Run) => drills.fromCopy().then(() => drills.begin()),
   "lost-disk"({ cluster, judge }: Run) {
     cluster.begin("lost-disk");
     judge.mayAsk = true;

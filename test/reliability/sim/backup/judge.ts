@@ -31,6 +31,7 @@ export class Judge {
   /** Whether a restore of the latest state may ask for the timeline. */
   mayAsk = false;
   wasClockWrong = false;
+  hasRotted = false;
   keyChangedMs = 0;
   readonly #env: Environment;
   readonly #restorer: Restorer;
@@ -84,22 +85,46 @@ export class Judge {
     const left = await readCatalog(this.#restorer.archive);
     const after = new Set(await this.#allReachable(left));
     await this.#verify(left);
+    await this.#verifyDuringPruning(listed, left);
     const isDone = event.kind === "pruned" && event.error === undefined;
     if (isDone && listed.retention !== undefined) this.#checkExpired(left);
     const lost = before.filter((moment) => !after.has(moment));
     const recent = lost.find(({ trueMs }) => trueMs > world.nowMs - retentionMs + SLACK_MS);
-    // Retention cannot know that the content of the snapshot on which it relies is damaged.
+    // Retention cannot know that the content of the snapshot on which it relies is damaged,
+    // unless that snapshot is empty.
     const isMisled = [...this.#restorer.store.objects].some(
-      ([name, { harm }]) => harm !== undefined && name.endsWith(".snapshot"),
+      ([name, { harm, bytes }]) =>
+        harm !== undefined && bytes.length > 0 && name.endsWith(".snapshot"),
     );
     if (recent === undefined || isMisled) return event;
     const age = `${(world.nowMs - recent.trueMs) / 1000} s`;
     throw new Violation(`retention has deleted revision ${recent.revision}, which is ${age} old`);
   }
 
+  /** Whether the store has ever lost an object, or a part of one. */
+  get wasHarmed(): boolean {
+    return this.#harmedMs > -Infinity;
+  }
+
+  /** `verify` fails if the snapshot of a timeline is damaged, and passes if nothing was. */
+  async #verifyDuringPruning(listed: Catalog, left: Catalog): Promise<void> {
+    if (left.timelines.length === 0) return;
+    const failure = await this.#verifier.failureOf(listed);
+    const { objects } = this.#restorer.store;
+    const damaged = left.timelines
+      .flatMap(({ snapshots }) => snapshots)
+      .find(({ name }) => objects.get(name)!.harm !== undefined);
+    if (failure === undefined && damaged !== undefined) {
+      throw new Violation(`verify passes, but ${damaged.name} is damaged`);
+    }
+    if (failure !== undefined && !this.wasHarmed && !this.hasRotted) {
+      throw new Violation(`the store has lost nothing, but verify says: ${failure}`);
+    }
+  }
+
   #verify(catalog: Catalog): Promise<void> {
     const { wasClockWrong } = this;
-    return this.#verifier.check(catalog, { isHarmed: this.#harmedMs > -Infinity, wasClockWrong });
+    return this.#verifier.check(catalog, { isHarmed: this.wasHarmed, wasClockWrong });
   }
 
   /** One snapshot before the window is enough. The longest pause lengthens the window. */
@@ -154,7 +179,15 @@ export class Judge {
       const keyId = this.#env.archive.keys[0]?.id;
       const old = neededForLatest(timeline!)?.find(({ run }) => run.keyId !== keyId);
       if (old !== undefined) throw new Violation(`the latest state needs the key of ${old.name}`);
+      if (keyId !== undefined) await this.#checkWithNewestKey(catalog, timeline!);
     }
+  }
+
+  async #checkWithNewestKey(catalog: Catalog, { id }: Timeline): Promise<void> {
+    const keys = this.#env.archive.keys.slice(0, 1);
+    const restore = () => this.#restorer.restore(catalog, { kind: "latest" }, id, keys);
+    const moment = await this.#attempt(restore);
+    if (moment instanceof ArchiveError && moment.problem === "key") throw refusal(moment);
   }
 
   #ageMsMax({ status }: Process): number {

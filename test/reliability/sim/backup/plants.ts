@@ -229,7 +229,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     ),
   ),
   ...under(
-    `src/${STORES}/s3-upload.test.ts`,
+    ["drop"],
     plant(
       "backup-upload-believed",
       "an upload to S3 counts without a proof",
@@ -239,7 +239,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     ),
   ),
   ...under(
-    `src/${STORES}/s3.test.ts`,
+    ["page"],
     plant(
       "backup-page-is-an-answer",
       "a proxy's page passes for an answer of S3",
@@ -266,7 +266,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     ),
   ),
   ...under(
-    "src/storage/archive/pruning.test.ts",
+    ["by-hand"],
     plant(
       "backup-retention-not-recorded",
       "the destination gets no record of its retention",
@@ -276,7 +276,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     ),
   ),
   ...under(
-    "src/storage/archive/catalog.test.ts",
+    ["key"],
     plant(
       "backup-needs-every-key",
       "a restore needs the keys of objects that it does not read",
@@ -286,7 +286,27 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     ),
   ),
   ...under(
-    `src/${COMMANDS}/backup.test.ts`,
+    ["rot"],
+    plant(
+      "backup-verify-ignores-damage",
+      "`verify` passes although a snapshot cannot be read",
+      `${COMMANDS}/verify.ts`,
+      'result: "failed", text: reasonOf(error)',
+      'result: "gap", text: reasonOf(error)',
+    ),
+  ),
+  ...under(
+    ["cut"],
+    plant(
+      "backup-empty-snapshot-replaces",
+      "retention relies on a snapshot of 0 bytes",
+      `${PLANS}/retention.ts`,
+      "boolean => bytes > 0",
+      "boolean => true",
+    ),
+  ),
+  ...under(
+    ["stop"],
     plant(
       "backup-verify-trips-on-retention",
       "`verify` fails for an object that retention deletes meanwhile",
@@ -294,6 +314,9 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       "if (piece && !isListed(",
       "if (false && !isListed(",
     ),
+  ),
+  ...under(
+    ["drill"],
     plant(
       "backup-copy-repeats-revisions",
       "a second restore from a copy without the record repeats revisions",
@@ -301,6 +324,9 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       "REVISIONS_PER_MS_MAX = 200",
       "REVISIONS_PER_MS_MAX = 0",
     ),
+  ),
+  ...under(
+    `src/${COMMANDS}/backup.test.ts`,
     plant(
       "backup-lost-found-is-content",
       "`lost+found` keeps a restore out of a new volume",

@@ -42,9 +42,19 @@ export class Restorer {
   }
 
   /** Undefined if the stamps within a segment are ambiguous. Rejects as a restore does. */
-  restore(catalog: Catalog, target: Target, timeline?: string): Promise<Moment | undefined> {
+  restore(
+    catalog: Catalog,
+    target: Target,
+    timeline?: string,
+    keys = this.archive.keys,
+  ): Promise<Moment | undefined> {
     const replay = (plan: RestorePlan) => this.#replay(plan, target);
-    return withFallback(this.archive, catalog, { target, timeline }, replay);
+    return withFallback({ store: this.store, keys }, catalog, { target, timeline }, replay);
+  }
+
+  /** Reads an object as a replay would. Rejects with an `ArchiveError` if it is missing or bad. */
+  async read(piece: Piece): Promise<void> {
+    await (piece.kind === "snapshot" ? this.#stateOf(piece) : this.#entriesOf(piece));
   }
 
   /** The moments to which the unharmed objects of a timeline lead. */

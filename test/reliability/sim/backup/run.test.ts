@@ -9,7 +9,7 @@ const SAMPLE: readonly (readonly Fault[])[] = [
   ["lose", "cut", "confirm", "kill"],
   ["empty", "replace", "hide", "key"],
   ["delay", "hang", "forget", "away", "full", "stop"],
-  ["clock", "by-hand", "rot", "drill"],
+  ["clock", "by-hand", "rot", "drill", "drop", "page"],
   ["member", "program", "gap", "restore", "lost-disk"],
 ];
 

@@ -4,6 +4,7 @@ import { type Fault, FAULTS, numberedKey } from "./faults.ts";
 import { Judge } from "./judge.ts";
 import { Process, type Environment } from "./process.ts";
 import { Restorer } from "./restorer.ts";
+import { S3Front } from "./s3.ts";
 import { Store } from "./store.ts";
 import { Violation, World } from "./world.ts";
 
@@ -48,7 +49,8 @@ export class Run {
     this.faults = faults ?? Array.from({ length: world.between(1, 4) }, () => world.pick(all)!);
     this.wrongClocks = world.pick(CLOCKS)!;
     this.cluster = new Cluster(world);
-    this.store = new Store(world);
+    const isS3 = this.faults.includes("drop") || this.faults.includes("page");
+    this.store = isS3 ? new S3Front(world) : new Store(world);
     this.env = {
       world,
       cluster: this.cluster,
@@ -79,12 +81,12 @@ export class Run {
   }
 
   /**
-   * A manual run with `--once`, and a short retention or none, while the destination has a record
-   * of the service's retention.
+   * A manual run with `--once`, and a short retention or none, unless the destination has lost the
+   * record of the service's retention.
    */
   byHand(): void {
     const names = [...this.store.objects.keys()];
-    if (!names.some((name) => name.includes("/retention-"))) return;
+    if (this.judge.wasHarmed && !names.some((name) => name.includes("/retention-"))) return;
     const retentionMs = this.world.pick([undefined, 10_000]);
     const onEnd = (): void => {};
     const hand = new Process(this.env, { name: "by hand", isOnce: true, retentionMs, onEnd });
@@ -113,12 +115,12 @@ export class Run {
     this.world.after(LOOK_MS, () => this.judge.look(this.service).then(() => this.#look()));
   }
 
-  #fail(): void {
+  async #fail(): Promise<void> {
     const { world } = this;
     if (world.nowMs > FAULTS_END_MS) return;
     const fault = world.pick(this.faults)!;
     world.note(`FAULT ${fault}`);
-    FAULTS[fault](this);
+    await FAULTS[fault](this);
     world.after(world.between(1000, 3 * MINUTE_MS), () => this.#fail());
   }
 }

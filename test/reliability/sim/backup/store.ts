@@ -20,8 +20,18 @@ export interface Stored {
  * - `hiding`: new objects are in no list, and cannot be read
  * - `confirming`: some uploads succeed, but store nothing
  * - `forgetting`: some calls fail after they have done all or a part of their work
+ * - `dropping`: S3 answers uploads with 200 and without an ETag, and stores nothing
+ * - `proxied`: a proxy answers deletions in S3 with 200 and a web page
  */
-export type StoreMode = "well" | "away" | "full" | "hiding" | "confirming" | "forgetting";
+export type StoreMode =
+  | "well"
+  | "away"
+  | "full"
+  | "hiding"
+  | "confirming"
+  | "forgetting"
+  | "dropping"
+  | "proxied";
 
 const HIDDEN_MS = 20_000;
 

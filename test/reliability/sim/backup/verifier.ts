@@ -1,9 +1,12 @@
 /**
- * Judges what `verify` concludes from names. If it reports no loss, no moment of the retention has
- * been lost in the middle of a timeline. It reports none for a store that has lost nothing.
+ * Judges `verify`. If the names show no loss, no moment of the retention has been lost in the
+ * middle of a timeline. They show none for a store that has lost nothing.
  */
+import type { Source } from "../../../../src/commands/quordutl/backup/source.ts";
+import { examine } from "../../../../src/commands/quordutl/backup/verify.ts";
 import {
   absencesOf,
+  advancing,
   type Catalog,
   hasLog,
   type Timeline,
@@ -49,6 +52,28 @@ export class Verifier {
       }
       if (loss === undefined && !past.wasClockWrong) this.#checkGaps(timeline, stored);
     }
+  }
+
+  /**
+   * Runs the real `verify` with the model in place of a replay, and returns its first failure.
+   * With a catalog from before a pruning, retention seems to run meanwhile.
+   */
+  async failureOf(catalog: Catalog): Promise<string | undefined> {
+    const restorer = this.#restorer;
+    const source = { archive: restorer.archive, catalog } as Source;
+    const findings = examine(
+      source,
+      undefined,
+      async function* (_, { timeline, snapshot, lastIndex }) {
+        const log = advancing(timeline.segments, snapshot.index);
+        await restorer.read(snapshot);
+        for (const segment of log)
+          if (segment.firstIndex <= lastIndex) await restorer.read(segment);
+        yield { timeline: timeline.id, result: "ok", text: snapshot.name };
+        return undefined;
+      },
+    );
+    return (await Array.fromAsync(findings)).find(({ result }) => result === "failed")?.text;
   }
 
   async #lossOf(catalog: Catalog, timeline: Timeline): Promise<string | undefined> {
