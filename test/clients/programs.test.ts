@@ -13,7 +13,7 @@ import { ctlProgram, serverProgram } from "../lib/binaries.ts";
 import { endWithUs, freshDir, WITH_EARLY_USR1 } from "../lib/processes.ts";
 import { atTerminal } from "../lib/terminal.ts";
 import { until } from "../lib/until.ts";
-import { clientOf, oneMember } from "./sdk/fixture.ts";
+import { clientOf, oneMember } from "../lib/clients/fixture.ts";
 
 const member = await oneMember();
 const CTL = [ctlProgram("quord"), `--endpoints=${member.endpoint}`, "--command-timeout=1m"];

@@ -13,9 +13,9 @@ import { endWithUs, type Member, run, startMember } from "../lib/processes.ts";
 import { startProxy } from "../lib/proxy.ts";
 import { atTerminal } from "../lib/terminal.ts";
 import { until } from "../lib/until.ts";
-import { Fixture } from "./discovery/directory/fixture.ts";
+import { Fixture } from "../lib/clients/fixture.ts";
 import { mount } from "../../src/server/http-api/mount.testkit.ts";
-import { ApiClient } from "../lib/api-client.ts";
+import { ApiClient } from "../lib/clients/api-client.ts";
 
 const FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=12", "--max-request-bytes=100000"];
 

@@ -6,7 +6,7 @@ import { Catalog } from "./index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
-import { offers, shown, startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { offers, shown, startFixture } from "../../../test/lib/clients/fixture.ts";
 
 const A = { service: "api", address: "a:1" };
 

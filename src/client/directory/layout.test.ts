@@ -15,7 +15,7 @@ import {
   storeTxn,
   undrain,
 } from "./index.ts";
-import { startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { startFixture } from "../../../test/lib/clients/fixture.ts";
 
 const A = { service: "api", address: "a:1" };
 

@@ -2,12 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { drain, undrain } from "./index.ts";
 import { until } from "../../../test/lib/until.ts";
-import {
-  offers,
-  shown,
-  Fixture,
-  startFixture,
-} from "../../../test/clients/discovery/directory/fixture.ts";
+import { offers, shown, Fixture, startFixture } from "../../../test/lib/clients/fixture.ts";
 
 const A = { service: "api", address: "a:1" };
 const B = { service: "api", address: "b:1" };

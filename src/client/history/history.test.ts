@@ -1,7 +1,6 @@
 import { startMember } from "../../../test/lib/processes.ts";
-import { ApiClient } from "../../../test/lib/api-client.ts";
-import { describeCluster, SERVER_FLAGS } from "../../../test/clients/history/fixture.ts";
-import { compactionClaims, listClaims, userClaims } from "./revisions.testkit.ts";
+import { describeCluster, Fixture } from "../../../test/lib/clients/fixture.ts";
+import { compactionClaims, listClaims, SERVER_FLAGS, userClaims } from "./revisions.testkit.ts";
 import { timeClaims } from "./times.testkit.ts";
 
 describeCluster(
@@ -9,7 +8,7 @@ describeCluster(
   async (opened) => {
     const member = await startMember("quord", { flags: SERVER_FLAGS });
     opened.defer(async () => void (await member.kill()));
-    return { endpoint: member.endpoint, api: new ApiClient(member.endpoint), hasTimes: true };
+    return new Fixture({ endpoints: member.endpoint, timeoutMs: 60_000 });
   },
   [listClaims, timeClaims, compactionClaims, userClaims],
 );

@@ -6,17 +6,14 @@ import { test } from "node:test";
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { history, prefixRange, StatusError } from "../core/index.ts";
 import { changesPage, type Source, sourceOf } from "./index.ts";
-import { startTestServer } from "../../server/embedded/index.ts";
 import { CODE } from "../../wire/proto/index.ts";
-import { Fixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { writeAtRandom } from "./revisions.testkit.ts";
 
 const range = prefixRange(textToBytes("m/"));
 
 test("a replay finds what the member lists, and takes over behind any of its pages", async (t) => {
-  const server = await startTestServer();
-  const fixture = new Fixture({ endpoints: server.endpoints });
-  t.after(() => fixture.close().then(() => server.close()));
+  const { fixture } = await startFixture(t);
   const written = await writeAtRandom(fixture.client, 8);
   const source = sourceOf(fixture.rpc, () => ({}));
   const older: Source = {

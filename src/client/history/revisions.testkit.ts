@@ -9,7 +9,9 @@ import {
   op,
   PermissionDeniedError,
 } from "../sdk/index.ts";
-import type { Claims } from "../../../test/clients/history/fixture.ts";
+import type { Claims } from "../../../test/lib/clients/fixture.ts";
+
+export const SERVER_FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=6000"];
 
 export const lineOf = ({ revision, key, entry, previous }: Change): string =>
   `${revision} ${key} ${previous?.text} ${entry?.text}`;
@@ -56,7 +58,7 @@ export const listClaims: Claims = (fixture) => {
     assert.deepEqual(await listed({ limit: 5 }), lines.slice(0, 5));
     assert.deepEqual(await listed({ since, until }), between);
     const query = `history?prefix=m/&previous=true&limit=3&since=${since}&until=${until}`;
-    assert.deepEqual((await fixture().changes(query)).map(lineOfJson), between);
+    assert.deepEqual((await fixture().api.changes(query)).map(lineOfJson), between);
     const { out } = await fixture().ctl("history m/3 -w json");
     const text = (base64?: string) => base64 && atob(base64);
     const printed = out
@@ -116,7 +118,7 @@ export const listClaims: Claims = (fixture) => {
       found.map(({ type, key, before, after }) => `${type} ${key} ${before?.text} ${after?.text}`),
       expected,
     );
-    const sent = await fixture().changes(`diff?prefix=n/&from=${from}&limit=4`);
+    const sent = await fixture().api.changes(`diff?prefix=n/&from=${from}&limit=4`);
     assert.deepEqual(
       sent.map(({ type, key, before, after }) => `${type} ${key} ${before?.value} ${after?.value}`),
       expected,
@@ -137,9 +139,9 @@ export const compactionClaims: Claims = (fixture) => {
     const expected = [`${compacted + 1} c/a 2 3`, `${kept} c/a undefined 2`];
     assert.deepEqual((await history.toArray()).map(lineOf), expected);
     assert.equal(history.compactRevision, compacted);
-    const sent = await fixture().changes("history?prefix=c/&previous=true&limit=1");
+    const sent = await fixture().api.changes("history?prefix=c/&previous=true&limit=1");
     assert.deepEqual(sent.map(lineOfJson), expected);
-    const left = await fixture().changes("history?prefix=n/&limit=500&values=false");
+    const left = await fixture().api.changes("history?prefix=n/&limit=500&values=false");
     assert.equal(new Set(left.map(({ key }) => key)).size, await client.count({ prefix: "n/" }));
     const { out, err } = await fixture().ctl("history c/a");
     assert.match(out, /changed c\/a\n {4}\(the value before is compacted\)\n {4}\+ 2\n$/);
@@ -193,7 +195,7 @@ export const compactionClaims: Claims = (fixture) => {
         await assert.rejects(call, hint, String(call));
       }
     }
-    assert.deepEqual(await fixture().changes(`history?since=${latest}`), []);
+    assert.deepEqual(await fixture().api.changes(`history?since=${latest}`), []);
     assert.equal((await client.revisionAt(latest)).revision, latest);
     assert.match((await fixture().ctl("get f --rev=1772359500")).err, /is a future revision\n$/);
   });
@@ -237,7 +239,7 @@ export const userClaims: Claims = (fixture) => {
     if (!hasTimes) return;
     const { out } = await alice.ctl("history shop/ --prefix --by alice --keys-only");
     assert.match(out, new RegExp(`^revision ${revision}  .*  by alice\n  added   shop/a\n$`));
-    assert.equal((await alice.changes("history?prefix=shop/&by=root")).length, 1);
+    assert.equal((await alice.api.changes("history?prefix=shop/&by=root")).length, 1);
     assert.equal((await alice.client.history("shop/a", { by: "nobody" }).toArray()).length, 0);
   });
 };

@@ -5,7 +5,14 @@ import { CompactedError, InvalidArgumentError, TimeUnknownError } from "../sdk/i
 import { ctlProgram } from "../../../test/lib/binaries.ts";
 import { run } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
-import { type Claims, mark, PATIENT } from "../../../test/clients/history/fixture.ts";
+import { type Claims, PATIENT } from "../../../test/lib/clients/fixture.ts";
+
+/** A time after all writes so far, and before all later ones. The servers have this clock, too. */
+async function mark(): Promise<Date> {
+  const begun = Date.now();
+  await until(() => Date.now() > begun + 2);
+  return new Date(begun + 1);
+}
 
 export const timeClaims: Claims = (fixture) => {
   let before: Date;
@@ -49,8 +56,8 @@ export const timeClaims: Claims = (fixture) => {
     const all = { prefix: "t/" };
     assert.equal(keysOf(await client.diff(all, { from: before, to }).toArray()), "t/b");
     assert.equal(keysOf(await client.history(all, { since: from, until: at }).toArray()), "t/b");
-    assert.equal(keysOf(await fixture().changes(`diff?from=${from}&to=${to}`)), "t/b");
-    assert.equal(keysOf(await fixture().changes(`history?since=${to}&limit=1`)), "t/b,t/a");
+    assert.equal(keysOf(await fixture().api.changes(`diff?from=${from}&to=${to}`)), "t/b");
+    assert.equal(keysOf(await fixture().api.changes(`history?since=${to}&limit=1`)), "t/b,t/a");
     const { next } = (await fixture().api.get("history?since=1h+ago&until=now&limit=1")).json;
     assert.match(next, /since=\d{4}-[^&]*Z&until=\d+&/);
   });

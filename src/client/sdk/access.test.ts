@@ -10,7 +10,8 @@ import { Pki } from "../../../test/lib/pki.ts";
 import { freePort } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { metric } from "../../../test/lib/cluster/metrics.ts";
-import { clientOf, Link, oneMember, PROGRAM, take } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember, PROGRAM, take } from "../../../test/lib/clients/fixture.ts";
+import { Link } from "../../../test/lib/clients/link.ts";
 
 const pki = new Pki();
 pki.issue("server", { hosts: "DNS:localhost,DNS:store.test,IP:127.0.0.1" });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AuthError, type Keys, PermissionDeniedError } from "./index.ts";
 import { freePort } from "../../../test/lib/processes.ts";
-import { clientOf, oneMember } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember } from "../../../test/lib/clients/fixture.ts";
 
 const member = await oneMember(["--bcrypt-cost=4", "--strict-reconfig-check=false"]);
 const peerUrls = async (): Promise<string[]> => [`http://127.0.0.1:${await freePort()}`];

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { z } from "zod";
 import { compare, discover, op, register, watchCache, watchConfig } from "./index.ts";
 import { Space } from "./space.ts";
-import { clientOf, oneMember, take } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember, take } from "../../../test/lib/clients/fixture.ts";
 
 const member = await oneMember();
 const wrong = (value: unknown) => value as never;

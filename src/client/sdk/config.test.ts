@@ -8,7 +8,8 @@ import { z } from "zod";
 import { op, TimeoutError, watchConfig } from "./index.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
-import { clientOf, Link, oneMember } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember } from "../../../test/lib/clients/fixture.ts";
+import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
 const Pool = z

@@ -7,7 +7,8 @@ import { Cluster } from "../../../test/lib/cluster/cluster.ts";
 import { freePort } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { metric } from "../../../test/lib/cluster/metrics.ts";
-import { clientOf, Link, oneMember, PROGRAM, take } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember, PROGRAM, take } from "../../../test/lib/clients/fixture.ts";
+import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
 const PATIENT = { timeoutMs: 60_000 };

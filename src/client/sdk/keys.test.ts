@@ -23,7 +23,8 @@ import {
 } from "./index.ts";
 import { Space } from "./space.ts";
 import { freePort } from "../../../test/lib/processes.ts";
-import { clientOf, Link, oneMember, PROGRAM, take } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember, PROGRAM, take } from "../../../test/lib/clients/fixture.ts";
+import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
 

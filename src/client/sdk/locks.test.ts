@@ -9,7 +9,8 @@ import { ctlProgram, peer } from "../../../test/lib/binaries.ts";
 import { run } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { watchersAt } from "../../../test/clients/proxy/app.ts";
-import { clientOf, Link, oneMember } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember } from "../../../test/lib/clients/fixture.ts";
+import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
 

@@ -9,7 +9,8 @@ import { peer } from "../../../test/lib/binaries.ts";
 import { Client } from "../../../test/lib/grpc.ts";
 import { startProxy } from "../../../test/lib/proxy.ts";
 import { until } from "../../../test/lib/until.ts";
-import { clientOf, Link, oneMember } from "../../../test/clients/sdk/fixture.ts";
+import { clientOf, oneMember } from "../../../test/lib/clients/fixture.ts";
+import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
 

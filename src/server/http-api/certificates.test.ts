@@ -7,10 +7,10 @@ import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
 import { Pki } from "../../../test/lib/pki.ts";
 import { freePort, startMember } from "../../../test/lib/processes.ts";
-import { Fixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { Fixture } from "../../../test/lib/clients/fixture.ts";
 import { statusOf } from "./contract.testkit.ts";
 import { mount } from "./mount.testkit.ts";
-import { basic, type Headers } from "../../../test/lib/api-client.ts";
+import { basic, type Headers } from "../../../test/lib/clients/api-client.ts";
 import { enableUsers } from "./users-contract.testkit.ts";
 
 const pki = new Pki();

@@ -5,7 +5,7 @@ import { textToBytes } from "../../common/base/index.ts";
 import { type Client, kv, lease } from "../../client/core/index.ts";
 import { drain, undrain } from "../../client/directory/index.ts";
 import { until } from "../../../test/lib/until.ts";
-import type { Answer, ApiClient } from "../../../test/lib/api-client.ts";
+import type { Answer, ApiClient } from "../../../test/lib/clients/api-client.ts";
 
 /** A cluster without users, and the API in front of it. */
 export interface Target {

@@ -10,9 +10,9 @@ import { HostQueues } from "./calls/host-queues.ts";
 import { jsonList } from "./handlers/json.ts";
 import { metrics } from "../../../test/lib/cluster/metrics.ts";
 import { until } from "../../../test/lib/until.ts";
-import { startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { mount } from "./mount.testkit.ts";
-import { ApiClient, SOCKETS_MEGABYTES } from "../../../test/lib/api-client.ts";
+import { ApiClient, SOCKETS_MEGABYTES } from "../../../test/lib/clients/api-client.ts";
 
 function heapBytes(): number {
   setFlagsFromString("--expose-gc");

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { Prng } from "../../common/base/index.ts";
-import type { ApiClient } from "../../../test/lib/api-client.ts";
+import type { ApiClient } from "../../../test/lib/clients/api-client.ts";
 
 const METHODS = ["GET", "PUT", "DELETE", "HEAD", "POST", "OPTIONS"];
 const NUMBERS = [

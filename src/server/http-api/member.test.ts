@@ -10,11 +10,11 @@ import { OPENAPI } from "./openapi.ts";
 import { ROUTES } from "./routes.ts";
 import { metrics } from "../../../test/lib/cluster/metrics.ts";
 import { until } from "../../../test/lib/until.ts";
-import { startFixture } from "../../../test/clients/discovery/directory/fixture.ts";
+import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { countNewLeases, statusOf } from "./contract.testkit.ts";
 import { fuzz } from "./fuzz.testkit.ts";
 import { mount } from "./mount.testkit.ts";
-import { basic, ApiClient, SOCKETS_MEGABYTES } from "../../../test/lib/api-client.ts";
+import { basic, ApiClient, SOCKETS_MEGABYTES } from "../../../test/lib/clients/api-client.ts";
 
 const apiOf = ({ endpoints }: { endpoints: string[] }): ApiClient => new ApiClient(endpoints[0]!);
 

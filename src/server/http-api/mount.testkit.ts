@@ -7,7 +7,7 @@ import type { Client } from "../../client/core/index.ts";
 import { Http1Server, Intake, Web } from "../grpc-and-json/index.ts";
 import { type ClientMount, httpApiOfClient } from "./index.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
-import { ApiClient } from "../../../test/lib/api-client.ts";
+import { ApiClient } from "../../../test/lib/clients/api-client.ts";
 
 export async function mount(client: Client, options: Partial<ClientMount> = {}) {
   const onError = assert.ifError;

@@ -1,9 +1,7 @@
 /** Runs the contracts against one server of `/v1/`. */
-import { after, before, describe } from "node:test";
-import { Fixture } from "../../../test/clients/discovery/directory/fixture.ts";
-import { CONTRACTS, type Target } from "./contract.testkit.ts";
+import { describeCluster, Fixture } from "../../../test/lib/clients/fixture.ts";
+import { CONTRACTS } from "./contract.testkit.ts";
 import { mount } from "./mount.testkit.ts";
-import { ApiClient } from "../../../test/lib/api-client.ts";
 import { ROOT_USER, usersContract } from "./users-contract.testkit.ts";
 
 export interface Cluster {
@@ -17,21 +15,12 @@ export function describeContracts(
   start: () => Promise<Cluster>,
   { isMounted, contracts = CONTRACTS }: { isMounted: boolean; contracts?: typeof CONTRACTS },
 ): void {
-  describe(name, () => {
-    const opened = new AsyncDisposableStack();
-    let target: Target;
-    before(async () => {
-      const { endpoints } = opened.adopt(
-        await start(),
-        async (cluster) => void (await cluster.close()),
-      );
-      const { rpc } = opened.adopt(new Fixture({ endpoints, user: ROOT_USER }), (fixture) =>
-        fixture.close(),
-      );
-      const api = isMounted ? opened.use(await mount(rpc)).api : new ApiClient(endpoints[0]!);
-      target = { api, rpc };
-    });
-    after(() => opened.disposeAsync());
-    for (const contract of [...contracts, usersContract]) contract(() => target);
-  });
+  const open = async (opened: AsyncDisposableStack): Promise<Fixture> => {
+    const cluster = await start();
+    opened.defer(async () => void (await cluster.close()));
+    const fixture = new Fixture({ endpoints: cluster.endpoints, user: ROOT_USER });
+    if (isMounted) fixture.api = opened.use(await mount(fixture.rpc)).api;
+    return fixture;
+  };
+  describeCluster(name, open, [...contracts, usersContract]);
 }

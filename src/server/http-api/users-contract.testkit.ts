@@ -11,7 +11,7 @@ import {
 } from "../../client/core/index.ts";
 import { api as messages } from "../../wire/proto/index.ts";
 import { claim, countNewLeases, type Target, statusOf } from "./contract.testkit.ts";
-import { basic } from "../../../test/lib/api-client.ts";
+import { basic } from "../../../test/lib/clients/api-client.ts";
 
 export const ROOT_USER = { name: "root", password: "root's" };
 

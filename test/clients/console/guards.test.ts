@@ -9,7 +9,7 @@ import { Problem } from "../../../src/server/http-api/index.ts";
 import { ROUTES as V1 } from "../../../src/server/http-api/routes.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { startFixture } from "../discovery/directory/fixture.ts";
+import { startFixture } from "../../lib/clients/fixture.ts";
 import { Caller, codeOf } from "./caller.ts";
 
 const SCRIPT = "console.log(1);".repeat(100);

@@ -4,7 +4,7 @@ import { test, type TestContext } from "node:test";
 import type { Match, Matches } from "../../../src/apps/console/api/search-types.ts";
 import { openConsole } from "../../../src/apps/console/index.ts";
 import { eventually } from "../../lib/until.ts";
-import { startFixture } from "../discovery/directory/fixture.ts";
+import { startFixture } from "../../lib/clients/fixture.ts";
 import { Caller } from "./caller.ts";
 
 async function opened(t: TestContext) {

@@ -18,11 +18,12 @@ import type { Program } from "../../lib/cluster/node.ts";
 import { memoryMib } from "../../lib/memory.ts";
 import { endWithUs, freePort } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
-import { ApiClient } from "../../lib/api-client.ts";
-import { type Claims, describeCluster, PATIENT, Fixture, SERVER_FLAGS } from "./fixture.ts";
+import { ApiClient } from "../../lib/clients/api-client.ts";
+import { type Claims, describeCluster, PATIENT, Fixture } from "../../lib/clients/fixture.ts";
 import {
   compactionClaims,
   listClaims,
+  SERVER_FLAGS,
   userClaims,
   writeAtRandom,
 } from "../../../src/client/history/revisions.testkit.ts";
@@ -57,7 +58,8 @@ function describeServer(program: Program, { isProxied = false, more = [] as Clai
     const proxy = isProxied ? await startProxy("grpc-proxy", [member!]) : undefined;
     opened.defer(async () => void (await proxy?.kill()));
     const api = await startAgent(opened, member!);
-    return { endpoint: proxy?.endpoint ?? member!, api, hasTimes };
+    const fixture = new Fixture({ endpoints: proxy?.endpoint ?? member!, timeoutMs: 60_000 });
+    return Object.assign(fixture, { api, hasTimes });
   };
   const claims = [listClaims, hasTimes ? timeClaims : noTimeClaims, ...more, compactionClaims];
   describeCluster(program + (isProxied ? " behind a proxy" : ""), open, [...claims, userClaims]);
@@ -111,7 +113,7 @@ test("in a mixed cluster, a list goes on at whichever member gets the next page"
   await using opened = new AsyncDisposableStack();
   const [quord, etcd] = await startCluster(opened, ["quord", "etcd"]);
   const apis = [new ApiClient(quord!), await startAgent(opened, etcd!)];
-  const { client } = new Fixture({ endpoint: quord!, api: apis[0]!, hasTimes: true }, opened);
+  const { client } = opened.use(new Fixture({ endpoints: quord!, timeoutMs: 60_000 }));
   const lines = await writeAtRandom(client, 6);
   await client.txn().do(op.put("m/z", "1"), op.put("m/a", "1"), op.put("m/x", "1")).commit();
   const keys: string[] = [];

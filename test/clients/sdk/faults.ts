@@ -16,7 +16,8 @@ import { Cluster, type ClusterOptions } from "../../lib/cluster/cluster.ts";
 import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
 import { endWithUs } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { clientOf, Link, PROGRAM, take } from "./fixture.ts";
+import { clientOf, PROGRAM, take } from "../../lib/clients/fixture.ts";
+import { Link } from "../../lib/clients/link.ts";
 
 const KILLS = Number(process.env["QUORD_CLIENT_KILLS"] ?? 100);
 const prng = new Prng(Number(process.env["QUORD_CLIENT_SEED"] ?? 1));

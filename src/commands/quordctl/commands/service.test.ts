@@ -8,7 +8,7 @@ import { assertRefused, assertShown, runCtl } from "../testkit.ts";
 import { ctlProgram } from "../../../../test/lib/binaries.ts";
 import { endWithUs } from "../../../../test/lib/processes.ts";
 import { until } from "../../../../test/lib/until.ts";
-import { startFixture } from "../../../../test/clients/discovery/directory/fixture.ts";
+import { startFixture } from "../../../../test/lib/clients/fixture.ts";
 
 const hasSpoken = ({ stdout }: ChildProcess): boolean => (stdout as Socket).bytesRead > 0;
 

@@ -11,7 +11,7 @@ import { Cluster } from "../../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../../lib/cluster/command.ts";
 import type { Program } from "../../../lib/cluster/node.ts";
 import { SCENARIOS } from "./scenarios.ts";
-import { Fixture } from "./fixture.ts";
+import { Fixture } from "../../../lib/clients/fixture.ts";
 
 const QUICK = ["resolver", "election", "outage", "full"];
 

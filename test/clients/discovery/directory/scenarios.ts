@@ -13,7 +13,7 @@ import type { Cluster } from "../../../lib/cluster/cluster.ts";
 import { metric } from "../../../lib/cluster/metrics.ts";
 import { endWithUs } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { offers, shown, type Fixture } from "./fixture.ts";
+import { offers, shown, type Fixture } from "../../../lib/clients/fixture.ts";
 
 interface Setting {
   readonly cluster: Cluster;

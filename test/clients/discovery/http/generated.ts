@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { EXIT_SKIPPED } from "../../../lib/binaries.ts";
 import { freshDir, startMember } from "../../../lib/processes.ts";
 import { needProgram } from "../../../lib/system-programs.ts";
-import { ApiClient } from "../../../lib/api-client.ts";
+import { ApiClient } from "../../../lib/clients/api-client.ts";
 
 const REQUIREMENTS = join(import.meta.dirname, "generator-requirements.txt");
 const IS_FIT = "import pip, sys; assert sys.version_info >= (3, 11)";

@@ -16,9 +16,9 @@ import { readArguments, say } from "../../../lib/cluster/command.ts";
 import { freePort } from "../../../lib/processes.ts";
 import { needProgram, QUIET_CHROMIUM } from "../../../lib/system-programs.ts";
 import { eventually, until } from "../../../lib/until.ts";
-import { Fixture } from "../directory/fixture.ts";
+import { Fixture } from "../../../lib/clients/fixture.ts";
 import { mount } from "../../../../src/server/http-api/mount.testkit.ts";
-import { type Events, ApiClient } from "../../../lib/api-client.ts";
+import { type Events, ApiClient } from "../../../lib/clients/api-client.ts";
 
 const kills = readArguments(["kills"]).number("kills", { full: 50, quick: 3 });
 const executablePath = needProgram("chromium");

@@ -15,7 +15,7 @@ import { Pki } from "../../../lib/pki.ts";
 import { endWithUs, freePort, freshDir, run, startMember } from "../../../lib/processes.ts";
 import { needProgram } from "../../../lib/system-programs.ts";
 import { until } from "../../../lib/until.ts";
-import { Fixture } from "../directory/fixture.ts";
+import { Fixture } from "../../../lib/clients/fixture.ts";
 import {
   claim,
   CONTRACTS,
@@ -26,7 +26,7 @@ import {
 import { fuzz } from "../../../../src/server/http-api/fuzz.testkit.ts";
 import { mount } from "../../../../src/server/http-api/mount.testkit.ts";
 import { describeContracts } from "../../../../src/server/http-api/run-contracts.testkit.ts";
-import { basic } from "../../../lib/api-client.ts";
+import { basic } from "../../../lib/clients/api-client.ts";
 import { enableUsers } from "../../../../src/server/http-api/users-contract.testkit.ts";
 
 const args = readArguments(["requests"]);

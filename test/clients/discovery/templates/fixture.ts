@@ -20,7 +20,7 @@ import { Logger } from "../../../../src/common/observe/index.ts";
 import type { ClusterNode } from "../../../lib/cluster/node.ts";
 import { freshDir } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { clientOf } from "../../sdk/fixture.ts";
+import { clientOf } from "../../../lib/clients/fixture.ts";
 
 /** Adds the file `out` to the file `reloads`, unless the file `broken` exists. */
 export const RELOAD = ["sh", "-c", "test ! -e broken && cat out >> reloads"];

@@ -6,7 +6,7 @@ import { describe, test, type TestContext } from "node:test";
 import { op } from "../../../../src/client/sdk/index.ts";
 import { AgentProcess } from "../../../lib/agent.ts";
 import { until } from "../../../lib/until.ts";
-import { clientOf, oneMember } from "../../sdk/fixture.ts";
+import { clientOf, oneMember } from "../../../lib/clients/fixture.ts";
 import { Fixture } from "./fixture.ts";
 
 const member = await oneMember();

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { op } from "../../../../src/client/sdk/index.ts";
 import { until } from "../../../lib/until.ts";
-import { oneMember } from "../../sdk/fixture.ts";
+import { oneMember } from "../../../lib/clients/fixture.ts";
 import { fails, RELOAD, Fixture } from "./fixture.ts";
 
 const member = await oneMember();

@@ -1,31 +1,7 @@
-/** Real members for the tests of the client. `npm run suite -- client` sets the program. */
 import { connect as dial, createServer, type Socket } from "node:net";
-import { after, type TestContext } from "node:test";
-import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";
-import { Cluster } from "../../lib/cluster/cluster.ts";
-import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
-import { freePort } from "../../lib/processes.ts";
-
-export const PROGRAM = (process.env["QUORD_CLIENT_PROGRAM"] ?? "quord") as Program;
-
-/** A member for the tests of one file. */
-export async function oneMember(flags: readonly string[] = []): Promise<ClusterNode> {
-  const cluster = await Cluster.start({ programs: [PROGRAM], flags });
-  after(() => cluster.stop());
-  return cluster.nodes[0]!;
-}
-
-/** A client that is closed after the test. */
-export function clientOf(
-  t: TestContext,
-  to: { readonly endpoint: string } | Cluster,
-  options: Partial<ClientOptions> = {},
-): Client {
-  const endpoints = (to instanceof Cluster ? to.nodes : [to]).map(({ endpoint }) => endpoint);
-  const client = connect({ endpoints, ...options });
-  t.after(() => client.close());
-  return client;
-}
+import type { TestContext } from "node:test";
+import type { ClusterNode } from "../cluster/node.ts";
+import { freePort } from "../processes.ts";
 
 /** A TCP proxy between a client and a member. While it is cut, bytes are dropped silently. */
 export class Link {
@@ -82,11 +58,4 @@ export class Link {
     from.on("data", (bytes) => this.#isCut || to.write(bytes));
     from.on("error", () => {}).on("close", () => to.destroy());
   }
-}
-
-/** Takes the next `count` items, and then ends the iteration. */
-export async function take<T>(items: AsyncIterable<T>, count: number): Promise<T[]> {
-  const taken: T[] = [];
-  for await (const item of items) if (taken.push(item) === count) break;
-  return taken;
 }

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { z } from "zod";
-import { OPENAPI } from "../../src/server/http-api/openapi.ts";
+import { OPENAPI } from "../../../src/server/http-api/openapi.ts";
 
 export type Headers = Readonly<Record<string, string>>;
 
@@ -77,6 +77,18 @@ export class ApiClient {
     assert.equal(response.statusCode, 200);
     assert.equal(response.headers["content-type"], "text/event-stream; charset=utf-8");
     return new Events(response);
+  }
+
+  /** The changes of all pages of a request for a history or a difference. */
+  async changes(path: string): Promise<any[]> {
+    const changes = [];
+    for (let next: string | undefined = path; next !== undefined; ) {
+      const { status, text, json } = await this.get(next);
+      assert.equal(status, 200, text);
+      changes.push(...json.changes);
+      next = json.next?.slice("/v1/".length);
+    }
+    return changes;
   }
 
   /** The keys and directories of all pages, and the pages themselves. */
