@@ -11,7 +11,7 @@ import type { ConsoleProcess } from "./process.ts";
 import type { Fixture } from "./fixture.ts";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-const WAIT_MS = Number(process.env["QUORD_SCENE_WAIT_MS"] ?? 45_000);
+const WAIT_MS = Number(process.env["QUORD_SCENARIO_WAIT_MS"] ?? 45_000);
 const WIDE = { width: 1280, height: 800 };
 const NARROW = { width: 390, height: 800 };
 /** Without motion no spinner costs CPU time, and axe sees no color that is halfway to another. */

@@ -4,7 +4,7 @@
  * texts, only usage lines, commands and flags are compared. The sentences are quord's own, and
  * their examples are run.
  *
- *   npm run suite -- cli [--only REGEXP] [--scene REGEXP] [--server etcd|quord]
+ *   npm run suite -- cli [--only REGEXP] [--scenario REGEXP] [--server etcd|quord]
  */
 import { parseArgs } from "node:util";
 import { ctlProgram, type Kind } from "../../lib/binaries.ts";
@@ -78,12 +78,12 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       only: { type: "string", default: "" },
-      scene: { type: "string", default: "" },
+      scenario: { type: "string", default: "" },
       server: { type: "string", default: "" },
     },
   });
   const tally: Tally = { compared: 0, differing: 0 };
-  const scenarios = SCENARIOS.filter(({ name }) => new RegExp(values.scene).test(name));
+  const scenarios = SCENARIOS.filter(({ name }) => new RegExp(values.scenario).test(name));
   for (const kind of ["etcd", "quord"] as const) {
     if (values.server !== "" && values.server !== kind) continue;
     for (const scenario of scenarios) {
@@ -92,11 +92,11 @@ async function main(): Promise<number> {
     }
   }
   // etcdutl and quordutl need no server.
-  const files = /files/.test(values.scene) || values.scene + values.server === "";
+  const files = /files/.test(values.scenario) || values.scenario + values.server === "";
   const { compared: fileLines, differing: fileDiffering } = files
     ? await compareUtl(new RegExp(values.only))
     : { compared: 0, differing: 0 };
-  const examples = /^(examples)?$/.test(values.scene)
+  const examples = /^(examples)?$/.test(values.scenario)
     ? await tryExamples(new RegExp(values.only))
     : { tried: 0, failed: 0 };
   const distinct = scenarios.reduce((sum, { lines }) => sum + lines.length, 0);

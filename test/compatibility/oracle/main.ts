@@ -4,7 +4,7 @@
  * comparisons that need servers with flags of their own.
  *
  *   npm run suite -- oracle [--seed N] [--requests 100000] [--skip GROUP,...] [--only GROUP,...]
- *                     [--scenes quota,periodic,access,coordination,users,jwt,revision|all|none]
+ *                     [--scenarios quota,periodic,access,coordination,users,jwt,revision|all|none]
  *                     [--peer etcd|quord] [--self] [--members 3]
  *
  * A difference prints the seed, the number of the request, the request and both answers. With
@@ -127,7 +127,7 @@ async function main(): Promise<number> {
       requests: { type: "string", default: "100000" },
       skip: { type: "string", default: "" },
       only: { type: "string", default: "" },
-      scenes: { type: "string", default: "" },
+      scenarios: { type: "string", default: "" },
       peer: { type: "string", default: "etcd" },
       self: { type: "boolean", default: false },
       members: { type: "string", default: "1" },
@@ -145,7 +145,7 @@ async function main(): Promise<number> {
   if (options.requests > 0 && !skip!.includes("random")) {
     isEqual = await play("random", options, [], (session) => mainScenario(session, options));
   }
-  for (const name of isEqual ? chosenScenarios(values.scenes, values.members) : []) {
+  for (const name of isEqual ? chosenScenarios(values.scenarios, values.members) : []) {
     const { flags, run, wrap } = SCENARIOS[name]!;
     const own = { ...options, make: wrap?.(options.make) ?? options.make };
     isEqual =

@@ -2,7 +2,7 @@
  * `quordctl member replace` with real processes under load. The command is killed after each step,
  * and run again with the same arguments at another member.
  *
- *   npm run suite -- replace [--quick] [--programs quord,etcd,etcd-3.5] [--scenes REGEXP]
+ *   npm run suite -- replace [--quick] [--programs quord,etcd,etcd-3.5] [--scenarios REGEXP]
  */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -24,7 +24,7 @@ const CALM = "--election-timeout=5000";
 const RUNS_MAX = 12;
 const CHANGE = /^(Moved|Removed|Added|Promoted) /;
 
-const args = readArguments(["programs", "scenes"]);
+const args = readArguments(["programs", "scenarios"]);
 
 const ctl = (words: readonly string[]): Promise<Ran> =>
   run(ctlProgram("quord"), [...PATIENT, ...words], { timeoutMs: 180_000 });
@@ -234,7 +234,7 @@ const SCENARIOS: Readonly<Record<string, (program: Program) => Promise<string[]>
 
 await runCommand("replace", async () => {
   const programs = args.text("programs") ?? (args.isQuick ? "quord" : "quord,etcd");
-  const wanted = new RegExp(args.text("scenes") ?? (args.isQuick ? "three, dead" : ""));
+  const wanted = new RegExp(args.text("scenarios") ?? (args.isQuick ? "three, dead" : ""));
   const problems: string[] = [];
   for (const program of programs.split(",") as Program[]) {
     for (const [name, scenario] of Object.entries(SCENARIOS)) {

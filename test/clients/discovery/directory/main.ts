@@ -1,7 +1,7 @@
 /**
  * The directory of services on real clusters of quord and etcd, with Go's gRPC resolver.
  *
- *   npm run suite -- directory [--quick] [--programs quord,etcd] [--scenes outage,pause]
+ *   npm run suite -- directory [--quick] [--programs quord,etcd] [--scenarios outage,pause]
  *                              [--ttl 10] [--outage 300]
  *
  * --quick runs four scenarios side by side, most with one member, and only reports times.
@@ -15,11 +15,11 @@ import { Fixture } from "../../../lib/clients/fixture.ts";
 
 const QUICK = ["resolver", "election", "outage", "full"];
 
-const args = readArguments(["programs", "scenes", "ttl", "outage"]);
+const args = readArguments(["programs", "scenarios", "ttl", "outage"]);
 needPeer("resolver");
 const { isQuick } = args;
 const programs = (args.text("programs") ?? "quord,etcd").split(",") as Program[];
-const names = args.text("scenes")?.split(",") ?? (isQuick ? QUICK : Object.keys(SCENARIOS));
+const names = args.text("scenarios")?.split(",") ?? (isQuick ? QUICK : Object.keys(SCENARIOS));
 const ttlSeconds = args.number("ttl", { full: 10, quick: 6 });
 const outageSeconds = args.number("outage", { full: 300, quick: 7 });
 
