@@ -6,7 +6,7 @@ import { commands, licenses, manual } from "./contents.ts";
 import type { Executables } from "./executables.ts";
 import type { Linux } from "./platforms.ts";
 import { ownFile, run, under, writeTree } from "./system.ts";
-import { BUILD_TIME, type Compression, tarXz } from "./tar.ts";
+import { BUILD_TIME, type Compression, tar, tarXz } from "./tar.ts";
 
 /** For dpkg a tilde marks a pre-release. */
 const VERSION = QUORD_VERSION.replace("-", "~");
@@ -62,6 +62,9 @@ export function writeDeb(
   });
   const cwd = writeTree({ "debian-binary": "2.0\n" });
   tarXz(control, ".", join(cwd, "control.tar.xz"), "light");
-  tarXz(data, ".", join(cwd, "data.tar.xz"), compression);
-  run(["ar", "rcD", out, "debian-binary", "control.tar.xz", "data.tar.xz"], { cwd });
+  // The checks install a light package six times, and xz would take most of that time.
+  const name = compression === "light" ? "data.tar" : "data.tar.xz";
+  if (compression === "light") tar(data, ["--create", "--file", join(cwd, name), "."]);
+  else tarXz(data, ".", join(cwd, name), compression);
+  run(["ar", "rcD", out, "debian-binary", "control.tar.xz", name], { cwd });
 }

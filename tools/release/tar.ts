@@ -1,7 +1,7 @@
 /** Writes tar files that depend neither on the build machine's users nor on its order of files. */
 import { run } from "./system.ts";
 
-/** `light` is for tests: it is many times faster, and the files are three times as big. */
+/** `light` is for tests: it is many times faster, and the files are several times as big. */
 export type Compression = "best" | "light";
 
 /** The time of all files, in seconds since 1970. */
