@@ -3,7 +3,11 @@
  * file of `scenarios/` has the scenarios of a view. Halfway through, the leader is killed. With
  * etcd, the claims of `sign-ins.ts` follow.
  *
- *   npm run suite -- console [--only REGEXP] [--server quord|etcd] [--screenshots DIR] [--keep]
+ *   npm run suite -- console [--quick] [--only REGEXP] [--server quord|etcd]
+ *                            [--screenshots DIR] [--keep]
+ *
+ * `--quick` plays every fourth scenario of each view and all of `safety.ts` with quord, and the
+ * second scenario of each view with etcd.
  *
  * `--only` is matched against "FILE: CLAIM". `--keep` plays nothing: it prints a link, and another
  * for each Enter. Without nginx, or without a version of etcd, only what needs it is skipped.
@@ -14,14 +18,16 @@ import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { type Kind, peer } from "../../lib/binaries.ts";
 import { runCommand, say } from "../../lib/cluster/command.ts";
+import { everyNth } from "../../lib/sample.ts";
 import { findProgram } from "../../lib/system-programs.ts";
 import { play, type Scenarios } from "./scenario.ts";
 import { checkSignIns, TOKENS } from "./sign-ins.ts";
 import { Fixture } from "./fixture.ts";
 
 const text = { type: "string" } as const;
+const flag = { type: "boolean" } as const;
 const { values } = parseArgs({
-  options: { only: text, server: text, screenshots: text, keep: { type: "boolean" } },
+  options: { only: text, server: text, screenshots: text, keep: flag, quick: flag },
 });
 const kinds: Kind[] = values.server === undefined ? ["quord", "etcd"] : [values.server as Kind];
 let chosenCount = 0;
@@ -41,6 +47,12 @@ function isHere(program: string, path: string | undefined, claim: string): boole
   return path !== undefined;
 }
 
+function sampleOf<T>(scenarios: readonly T[], file: string, kind: Kind): readonly T[] {
+  if (!values.quick) return scenarios;
+  if (kind === "etcd") return scenarios.slice(1, 2);
+  return file === "safety.ts" ? scenarios : everyNth(scenarios, 4);
+}
+
 async function chosenScenarios(kind: Kind): Promise<[string, Scenarios[string]][]> {
   const folder = join(import.meta.dirname, "scenarios");
   const all: Record<string, Scenarios[string]> = {};
@@ -50,7 +62,7 @@ async function chosenScenarios(kind: Kind): Promise<[string, Scenarios[string]][
       ...exported["scenarios"],
       ...(kind === kinds[0] && exported["browserScenarios"]),
     };
-    for (const [claim, scenario] of Object.entries(scenarios))
+    for (const [claim, scenario] of sampleOf(Object.entries(scenarios), file, kind))
       all[`${file.slice(0, -3)}: ${claim}`] = scenario;
   }
   return Object.entries(all)

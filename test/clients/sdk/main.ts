@@ -4,13 +4,16 @@
  *   npm run suite -- client [--quick] [--programs quord,etcd,etcd-3.6,etcd-3.5]
  *                           [--kills 100] [--seed N]
  *
- * --quick has few kills, and runs the programs side by side: most tests wait for timeouts.
+ * --quick has few kills, and runs the programs side by side: most tests wait for timeouts. The
+ * versions of etcd share the files among them. quord gets only `faults.ts`, because `npm test` runs
+ * the other files with quord.
  */
 import { globSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../lib/binaries.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { run } from "../../lib/processes.ts";
+import { everyNth } from "../../lib/sample.ts";
 
 const args = readArguments(["programs", "kills"]);
 const programs = (args.text("programs") ?? "quord,etcd,etcd-3.6,etcd-3.5").split(",");
@@ -19,6 +22,13 @@ const files = globSync([
   join(import.meta.dirname, "faults.ts"),
 ]);
 const firstPort = Number(process.env["QUORD_TEST_PORT_FIRST"] ?? 23_000);
+
+function filesOf(program: string): string[] {
+  if (!args.isQuick) return files;
+  if (program === "quord") return files.filter((file) => !file.endsWith(".test.ts"));
+  const versions = programs.filter((name) => name !== "quord");
+  return everyNth(files.toSorted(), versions.length, versions.indexOf(program));
+}
 
 async function problemsOf(program: string, i: number): Promise<string[]> {
   const variables = [
@@ -34,7 +44,7 @@ async function problemsOf(program: string, i: number): Promise<string[]> {
     "--test",
     "--test-concurrency=1",
     "--test-reporter=spec",
-    ...files,
+    ...filesOf(program),
   ];
   const { code, stdout } = await run("env", [...variables, ...tests], {
     timeoutMs: (args.isQuick ? 10 : 60) * 60_000,

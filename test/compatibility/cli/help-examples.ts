@@ -20,6 +20,7 @@ import {
   spawnMember,
   startMember,
 } from "../../lib/processes.ts";
+import { everyNthOfKind } from "../../lib/sample.ts";
 import { until } from "../../lib/until.ts";
 import { type HelpPage, helpPages } from "./help-pages.ts";
 
@@ -41,15 +42,20 @@ interface Result {
   readonly failed: number;
 }
 
-/** Tries the examples of the commands whose names match; prints those that fail. */
-export async function tryExamples(only: RegExp): Promise<Result> {
+/**
+ * Tries the examples of the commands whose names match; prints those that fail. With `isQuick`, it
+ * tries every fourth subcommand of each command.
+ */
+export async function tryExamples(only: RegExp, { isQuick = false } = {}): Promise<Result> {
   const pages: HelpPage[] = [];
   for (const [name, path] of Object.entries(PROGRAMS)) {
     const help = async (words: readonly string[]) =>
       (await promisify(execFile)(path, [...words, "--help"])).stdout;
+    const isKept = everyNthOfKind(isQuick ? 4 : 1);
     for (const page of await helpPages(help)) {
       const command = `${name} ${page.command}`;
-      if (page.example !== "" && only.test(command)) pages.push({ ...page, command });
+      if (page.example === "" || !only.test(command)) continue;
+      if (isKept(page.command.split(" ")[0]!)) pages.push({ ...page, command });
     }
   }
   let failed = 0;

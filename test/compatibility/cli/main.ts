@@ -4,12 +4,15 @@
  * texts, only usage lines, commands and flags are compared. The sentences are quord's own, and
  * their examples are run.
  *
- *   npm run suite -- cli [--only REGEXP] [--scenario REGEXP] [--server etcd|quord]
+ *   npm run suite -- cli [--quick] [--only REGEXP] [--scenario REGEXP] [--server etcd|quord]
+ *
+ * `--quick` runs the lines that `sample.ts` chooses, and a part of the examples.
  */
 import { parseArgs } from "node:util";
 import { ctlProgram, type Kind } from "../../lib/binaries.ts";
 import { ADVERTISED, startMember } from "../../lib/processes.ts";
 import { SCENARIOS } from "./lines.ts";
+import { sampleOf } from "./sample.ts";
 import { evenOut, startCluster } from "./cluster.ts";
 import { type Line, type Scenario, type Served, type Shown, Side } from "./side.ts";
 import { compareUtl } from "./utl.ts";
@@ -77,13 +80,15 @@ function readable(bytes: string, at: number): string {
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
+      quick: { type: "boolean", default: false },
       only: { type: "string", default: "" },
       scenario: { type: "string", default: "" },
       server: { type: "string", default: "" },
     },
   });
   const tally: Tally = { compared: 0, differing: 0 };
-  const scenarios = SCENARIOS.filter(({ name }) => new RegExp(values.scenario).test(name));
+  const all = values.quick ? SCENARIOS.map(sampleOf) : SCENARIOS;
+  const scenarios = all.filter(({ name }) => new RegExp(values.scenario).test(name));
   for (const kind of ["etcd", "quord"] as const) {
     if (values.server !== "" && values.server !== kind) continue;
     for (const scenario of scenarios) {
@@ -97,7 +102,7 @@ async function main(): Promise<number> {
     ? await compareUtl(new RegExp(values.only))
     : { compared: 0, differing: 0 };
   const examples = /^(examples)?$/.test(values.scenario)
-    ? await tryExamples(new RegExp(values.only))
+    ? await tryExamples(new RegExp(values.only), { isQuick: values.quick })
     : { tried: 0, failed: 0 };
   const distinct = scenarios.reduce((sum, { lines }) => sum + lines.length, 0);
   const compared = tally.compared + fileLines;

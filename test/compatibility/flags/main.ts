@@ -3,7 +3,9 @@
  * log the same settings, or both must end with the same status. Both must say the same of what is
  * wrong or doubtful.
  *
- *   npm run suite -- flags [--only REGEXP]
+ *   npm run suite -- flags [--quick] [--only REGEXP]
+ *
+ * `--quick` runs every third case.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -11,6 +13,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { type Kind, needPeer, serverProgram } from "../../lib/binaries.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../../lib/processes.ts";
+import { everyNth } from "../../lib/sample.ts";
 import { CASES, type Case } from "./lines.ts";
 
 const TIMEOUT_MS = 20_000;
@@ -121,9 +124,12 @@ function settingsIn(output: string): string[] {
 }
 
 async function main(): Promise<number> {
-  const { values } = parseArgs({ options: { only: { type: "string", default: "" } } });
+  const { values } = parseArgs({
+    options: { only: { type: "string", default: "" }, quick: { type: "boolean" } },
+  });
   needPeer("etcd");
-  const tests = CASES.filter(({ name }) => new RegExp(values.only).test(name));
+  const cases = values.quick ? everyNth(CASES, 3) : CASES;
+  const tests = cases.filter(({ name }) => new RegExp(values.only).test(name));
   let differing = 0;
   for (const test of tests) {
     const place = { client: await freePort(), peer: await freePort() };

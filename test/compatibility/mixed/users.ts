@@ -2,7 +2,9 @@
  * Users between quord and etcd: in clusters of both, in snapshots and directories that move from
  * one to the other, and in JWTs that one signs and the other verifies.
  *
- *   npm run suite -- users
+ *   npm run suite -- users [--quick]
+ *
+ * `--quick` tries one size of each method of signing.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -155,11 +157,12 @@ async function signedTokens(method: string): Promise<void> {
   say(`${method}: each verifies the tokens of the other`);
 }
 
-readArguments([]);
+const { isQuick } = readArguments([]);
+const methods = [...JWT_METHODS.keys()].filter((name) => !isQuick || !/384|512/.test(name));
 await runCommand("users", async () => {
   await mixedCluster("etcd", "quord");
   await mixedCluster("quord", "etcd");
-  for (const method of JWT_METHODS.keys()) await signedTokens(method);
+  for (const method of methods) await signedTokens(method);
   await handOver("quord", "etcd");
   for (const from of ["etcd", "etcd-3.6", "etcd-3.5"] as const) await handOver(from, "quord");
   return [];

@@ -1,12 +1,14 @@
 /**
- * `npm run suite -- examples [NAME...]`: packs quord, installs the package into a copy of each folder of
- * examples/, and runs the folder as its README says. The folder `consumer` beside this file runs in
- * the same way, and gets the code examples of quord's own README. Its copy of the package then runs
- * with each kind of TLS on the oldest supported Node.js, on the checkout's, and on the newest.
+ * `npm run suite -- examples [--quick] [NAME...]`: packs quord, installs the package into a copy of
+ * each folder of examples/, and runs the folder as its README says. The folder `consumer` beside
+ * this file runs in the same way, and gets the code examples of quord's own README. Its copy of the
+ * package then runs with each kind of TLS on the oldest supported Node.js, on the checkout's, and
+ * on the newest. With `--quick`, the three share the kinds among them.
  */
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { parseArgs } from "node:util";
 import { skip } from "../../lib/cluster/command.ts";
 import { ROOT } from "../../lib/binaries.ts";
 import { freshDir, run } from "../../lib/processes.ts";
@@ -25,7 +27,10 @@ if (!(await hasNamespaces())) skip("needs ip and namespaces");
 for (const name of Object.keys(process.env)) if (name.startsWith("npm_")) delete process.env[name];
 process.env["NO_COLOR"] = "1";
 
-const names = process.argv.slice(2);
+const { values, positionals: names } = parseArgs({
+  options: { quick: { type: "boolean" } },
+  allowPositionals: true,
+});
 const folders = [CONSUMER, ...EXAMPLES].filter(
   (folder) => names.length === 0 || names.includes(basename(folder)),
 );
@@ -62,9 +67,11 @@ async function checkTls(folder: string): Promise<string> {
     `node-linux-${process.arch}@${NODE_NEWEST}`,
   );
   let output = "";
-  for (const owner of [folder, ROOT, newest]) {
+  const owners = [folder, ROOT, newest];
+  for (const [at, owner] of owners.entries()) {
     const node = join(owner, "node_modules/.bin/node");
     const command = [process.execPath, join(import.meta.dirname, "tls.check.ts"), folder, node];
+    if (values.quick) command.push(`${owners.length}`, `${at}`);
     output += await runBlocks(folder, [{ language: "sh", code: command.map(quoted).join(" ") }]);
   }
   return output;

@@ -24,7 +24,7 @@ export interface Installation {
 }
 
 /** Declares the tests of an installation. */
-export function testTls(installation: Installation): void {
+export function testTls(installation: Installation, kinds: readonly Kind[] = KINDS): void {
   void test(`TLS of ${installation.name}`, { concurrency: 2 }, async (all) => {
     const plain = await new Fixture(all, installation).member("http");
     const tryKind = async (t: TestContext, kind: Kind): Promise<void> => {
@@ -37,7 +37,7 @@ export function testTls(installation: Installation): void {
         );
       }
     };
-    await Promise.all(KINDS.map((kind) => all.test(kind.name, (t) => tryKind(t, kind))));
+    await Promise.all(kinds.map((kind) => all.test(kind.name, (t) => tryKind(t, kind))));
   });
 }
 

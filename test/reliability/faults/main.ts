@@ -64,7 +64,10 @@ async function underLoad(
   await running;
 }
 
-/** Runs one server with one kind of fault, and returns a description of the outcome. */
+/**
+ * Runs one server with one kind of fault, and returns a description of the outcome. From round to
+ * round, and from fault to fault, one call and all calls from then on fail in turn.
+ */
 async function tryOut(fault: Fault, prng: Prng, round: number): Promise<string> {
   const parent = freshDir();
   const dir = join(parent, "data");
@@ -75,7 +78,8 @@ async function tryOut(fault: Fault, prng: Prng, round: number): Promise<string> 
   const { paddingBytes = 0 } = fault;
   await underLoad(member, { prng, writes, round: 0 }, CALM_MS);
   // Strace counts calls for each thread by itself.
-  const when = `${1 + prng.below(fault.afterMax)}${round % 2 === 0 ? "+" : ""}`;
+  const isLasting = (round + FAULTS.indexOf(fault)) % 2 === 0;
+  const when = `${1 + prng.below(fault.afterMax)}${isLasting ? "+" : ""}`;
   const [effect, record] = [`error=${fault.error}:when=${when}`, join(parent, "strace")];
   const heal = await inject(member.pid, { calls: fault.calls, effect, record });
   await underLoad(member, { prng, writes, round: 1, paddingBytes }, FAULTY_MS);
