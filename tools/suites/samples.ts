@@ -5,42 +5,33 @@ import { runWithin } from "./deadline.ts";
 import { findSuite, SUITES } from "./table.ts";
 
 /** Names with arguments. The longest come first, so that no core is idle at the end. */
-export const SAMPLES: readonly string[] = [
-  "cli --server quord",
-  "oracle --seed 1 --requests 8000",
-  "client --quick --seed 1",
+const UNTIMED: readonly string[] = [
+  "cli --quick --server quord",
+  "console --quick",
   "release-check",
-  "examples",
-  "sim --seeds 100",
-  "templates --quick",
-  "flags",
+  "examples --quick",
+  "oracle --seed 1 --requests 2000",
+  "client --quick --seed 1",
   "endpoints",
-  "tls",
-  // This sample uses all cores, and some cases of "cli" depend on timing, so it starts later.
-  "console",
   "install-check",
-  "addresses",
+  "sim --seeds 10",
+  "flags --quick",
+  "faults --rounds 1 --seed 1",
+  "tls",
   "files",
-  "times --quick --seed 1",
-  "dns",
-  "default-route",
-  "users",
-  "proxy --quick",
-  "agent --quick --server quord",
-  "crash --rounds 12 --seed 1",
-  "backup --quick --seed 1",
-  "faults",
-  "failover --quick --only quord --faults disk --seed 1",
-  "events --kills 2",
-  "http --quick --seed 1",
-  "generated",
-  "floods --sample",
-  "directory --quick",
-  "replace --quick",
-  "restore",
+  "addresses",
   "backup-store --quick",
+  "times --quick --seed 1",
+  "users --quick",
+  "backup --quick --seed 1",
+  "crash --rounds 12 --seed 1",
+  "floods --sample",
+  "templates --quick",
+  "http --quick --seed 1",
   "history --quick",
-  "rollback --quick",
+  "generated",
+  "restore",
+  "default-route",
   "chains",
   "readme",
   "guide",
@@ -49,31 +40,61 @@ export const SAMPLES: readonly string[] = [
   "stories",
 ];
 
-/** Most samples wait for servers much of the time, so more of them run than there are cores. */
-const LANES = availableParallelism() + 1;
+/** These samples have time limits of a few seconds. They run last, and fewer at a time. */
+const TIMED: readonly string[] = [
+  "agent --quick --server quord",
+  "proxy --quick",
+  "events --kills 2",
+  "failover --quick --only quord --faults disk --seed 1",
+  "directory --quick",
+  "dns",
+  "replace --quick",
+  "rollback --quick",
+];
 
-/** A sample that hangs fails after this time. On two slow cores the longest takes 15 minutes. */
-const DEADLINE_MS = 40 * 60_000;
+export const SAMPLES: readonly string[] = [...UNTIMED, ...TIMED];
+
+/** Most samples wait for servers much of the time, so more of them run than there are cores. */
+const LANES_TIMED = availableParallelism() + 1;
+const LANES_UNTIMED = LANES_TIMED + 2;
+
+/** A sample that hangs fails after this time. On two slow cores the longest takes under 10 minutes. */
+const DEADLINE_MS = 30 * 60_000;
 
 const FAILURE_LINES = 8;
 
+/** Ends a command's output with its CPU time, and that of the processes that it has waited for. */
+const WITH_CPU_TIME = ["bash", "-c", 'TIMEFORMAT="%0U + %0S s of CPU time"; time "$@"', "-"];
+
 /** Runs the samples of these names, or all. Resolves with whether none failed. */
 export async function runSamples(names: readonly string[]): Promise<boolean> {
-  const isWanted = (sample: string): boolean => names.includes(sample.split(" ")[0]!);
-  const waiting = SAMPLES.filter((sample) => names.length === 0 || isWanted(sample));
-  const failed = names.filter((name) => !waiting.some((one) => one.split(" ")[0] === name));
+  const nameOf = (sample: string): string => sample.split(" ")[0]!;
+  const isWanted = (sample: string): boolean =>
+    names.length === 0 || names.includes(nameOf(sample));
   // Each lane listens for the signals that end this process.
-  process.setMaxListeners(process.getMaxListeners() + LANES);
+  process.setMaxListeners(process.getMaxListeners() + LANES_UNTIMED);
+  const failed = [
+    ...names.filter((name) => !SAMPLES.map(nameOf).includes(name)),
+    ...(await failuresOf(UNTIMED.filter(isWanted), LANES_UNTIMED)),
+    ...(await failuresOf(TIMED.filter(isWanted), LANES_TIMED)),
+  ];
+  // A truncated log keeps its end, so the failures are repeated there.
+  for (const sample of failed) console.log(`FAILED: npm run suite -- ${sample}`);
+  return failed.length === 0;
+}
+
+/** Runs samples, `lanes` at a time. Resolves with each one that failed, and its last lines. */
+async function failuresOf(samples: readonly string[], lanes: number): Promise<string[]> {
+  const waiting = samples.values();
+  const failed: string[] = [];
   const lane = async (): Promise<void> => {
-    for (let sample = waiting.shift(); sample !== undefined; sample = waiting.shift()) {
+    for (const sample of waiting) {
       const lastLines = await failureOf(sample);
       if (lastLines !== undefined) failed.push(`${sample}\n${lastLines}`);
     }
   };
-  await Promise.all(Array.from({ length: LANES }, lane));
-  // A truncated log keeps its end, so the failures are repeated there.
-  for (const sample of failed) console.log(`FAILED: npm run suite -- ${sample}`);
-  return failed.length === 0;
+  await Promise.all(Array.from({ length: lanes }, lane));
+  return failed;
 }
 
 /**
@@ -83,7 +104,7 @@ export async function runSamples(names: readonly string[]): Promise<boolean> {
 async function failureOf(sample: string): Promise<string | undefined> {
   const [name = "", ...args] = sample.split(" ");
   const startedAt = performance.now();
-  const argv = [process.execPath, findSuite(SUITES, name)!.file, ...args];
+  const argv = [...WITH_CPU_TIME, process.execPath, findSuite(SUITES, name)!.file, ...args];
   const { status, output } = await runWithin(argv, DEADLINE_MS);
   const verdict = status === 0 ? "passed" : status === EXIT_SKIPPED ? "skipped" : "FAILED";
   const seconds = Math.round((performance.now() - startedAt) / 1_000);

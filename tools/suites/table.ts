@@ -30,10 +30,10 @@ export function findSuite(groups: Groups, name: string): Suite | undefined {
 
 export const SUITES: Groups = {
   "Does quord do what etcd does?": table("test/compatibility", [
-    ["oracle", "oracle/main.ts", 5, "etcd", "answers to the same random requests"],
-    ["cli", "cli/main.ts", 3, "etcd", "command lines of quordctl and quordutl"],
-    ["endpoints", "endpoints/main.ts", 1, "etcd", "requests over HTTP/1 and WebSocket"],
-    ["flags", "flags/main.ts", 1, "etcd", "flags, variables and configuration files"],
+    ["oracle", "oracle/main.ts", 20, "etcd", "answers to the same random requests"],
+    ["cli", "cli/main.ts", 15, "etcd", "command lines of quordctl and quordutl"],
+    ["endpoints", "endpoints/main.ts", 2, "etcd", "requests over HTTP/1 and WebSocket"],
+    ["flags", "flags/main.ts", 2, "etcd", "flags, variables and configuration files"],
     ["addresses", "addresses/main.ts", 1, "etcd, root", "names, families, zones, proxies"],
     ["h2spec", "h2spec/main.ts", 1, "etcd", "HTTP/2 on the client port"],
     ["tls", "tls/main.ts", 2, "etcd, openssl, curl", "certificates and ciphers"],
@@ -57,11 +57,11 @@ export const SUITES: Groups = {
     ["e2e", "etcd-suites/e2e.ts", 60, "etcd", "etcd's own suite `e2e`"],
   ]),
   "Is anything lost when things fail?": table("test/reliability", [
-    ["sim", "sim/cluster/main.ts", 3, "", "simulated clusters, from a seed"],
+    ["sim", "sim/cluster/main.ts", 7, "", "simulated clusters, from a seed"],
     ["sim-member", "sim/member/main.ts", 3, "", "a simulated member on a failing disk"],
     ["sim-backup", "sim/backup/main.ts", 5, "", "a simulated backup in a failing store"],
     ["crash", "crash/main.ts", 10, "", "kill -9 under load"],
-    ["faults", "faults/main.ts", 1, "strace", "system calls fail under load"],
+    ["faults", "faults/main.ts", 2, "strace", "system calls fail under load"],
     ["failover", "cluster/failover.ts", 9, "etcd, strace, root", "calls while a leader is lost"],
     ["mixed-faults", "cluster/mixed-faults.ts", 5, "etcd, strace, root", "the same, in a mix"],
     ["kubernetes", "kubernetes/main.ts", 4, "as move, strace, root", "a hung disk and slow DNS"],
@@ -97,7 +97,7 @@ export const SUITES: Groups = {
     [
       "console",
       "console/main.ts",
-      15,
+      8,
       "etcd, chromium, nginx, openssl",
       "the console's views in Chromium",
     ],
