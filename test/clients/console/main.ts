@@ -18,7 +18,7 @@ import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { type Kind, peer } from "../../lib/binaries.ts";
 import { runCommand, say } from "../../lib/cluster/command.ts";
-import { everyNth } from "../../lib/sample.ts";
+import { everyNth } from "../../lib/cluster/sample.ts";
 import { findProgram } from "../../lib/system-programs.ts";
 import { play, type Scenarios } from "./scenario.ts";
 import { checkSignIns, TOKENS } from "./sign-ins.ts";

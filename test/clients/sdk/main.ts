@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { ROOT } from "../../lib/binaries.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { run } from "../../lib/processes.ts";
-import { everyNth } from "../../lib/sample.ts";
+import { everyNth } from "../../lib/cluster/sample.ts";
 
 const args = readArguments(["programs", "kills"]);
 const programs = (args.text("programs") ?? "quord,etcd,etcd-3.6,etcd-3.5").split(",");

@@ -20,7 +20,7 @@ import {
   spawnMember,
   startMember,
 } from "../../lib/processes.ts";
-import { everyNthOfKind } from "../../lib/sample.ts";
+import { everyNthOfKind } from "../../lib/cluster/sample.ts";
 import { until } from "../../lib/until.ts";
 import { type HelpPage, helpPages } from "./help-pages.ts";
 

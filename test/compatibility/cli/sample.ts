@@ -1,5 +1,5 @@
 /** The part of the command lines that `--quick` runs. */
-import { everyNthOfKind } from "../../lib/sample.ts";
+import { everyNthOfKind } from "../../lib/cluster/sample.ts";
 import type { Scenario } from "./side.ts";
 
 /** Commands that change nothing, so that no later line depends on them. */

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { type Kind, needPeer, serverProgram } from "../../lib/binaries.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../../lib/processes.ts";
-import { everyNth } from "../../lib/sample.ts";
+import { everyNth } from "../../lib/cluster/sample.ts";
 import { CASES, type Case } from "./lines.ts";
 
 const TIMEOUT_MS = 20_000;

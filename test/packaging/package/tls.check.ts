@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { everyNth } from "../../lib/sample.ts";
+import { everyNth } from "../../lib/cluster/sample.ts";
 import { testConsole } from "../shipped/console.ts";
 import { KINDS } from "../shipped/kinds.ts";
 import { testTls } from "../shipped/tls.ts";
