@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "node:test";
+import { serverProgram } from "../../../test/lib/binaries.ts";
 import { endWithUs, freePort, freshDir } from "../../../test/lib/processes.ts";
 import { createPeerServer, Transport } from "../../consensus/peer/index.ts";
 import { FakeInbox, transportOptions } from "../../consensus/peer/testkit.ts";
@@ -10,7 +11,6 @@ import { foundByConfig } from "../../server/bootstrap/bootstrap.ts";
 import { makeConfig } from "../../server/config/config.ts";
 import { parseFlags } from "../../server/config/flags.ts";
 
-const MAIN = join(import.meta.dirname, "main.ts");
 const urlOf = (port: number): string => `http://127.0.0.1:${port}`;
 
 test("a member that was removed before it served ends with status 1", async () => {
@@ -29,7 +29,7 @@ test("a member that was removed before it served ends with status 1", async () =
   const transport = new Transport(transportOptions([urlOf(other)]), inbox);
   const server = createPeerServer(Promise.resolve(transport)).listen(other, "127.0.0.1");
   await once(server, "listening");
-  const child = spawn(process.execPath, [MAIN, ...flags], { stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(serverProgram("quord"), flags, { stdio: ["ignore", "pipe", "pipe"] });
   endWithUs(child);
   let log = "";
   for (const output of [child.stdout, child.stderr]) output.on("data", (some) => (log += some));

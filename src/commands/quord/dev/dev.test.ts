@@ -5,14 +5,13 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
+import { serverProgram } from "../../../../test/lib/binaries.ts";
 import { answers } from "../../../../test/lib/probe.ts";
 import { endWithUs, freePortPair, freshDir } from "../../../../test/lib/processes.ts";
 
-const MAIN = join(import.meta.dirname, "../main.ts");
-
 /** A running `quord dev` and its output. */
 function startDev(...args: string[]) {
-  const child = spawn(process.execPath, [MAIN, "dev", ...args], {
+  const child = spawn(serverProgram("quord"), ["dev", ...args], {
     stdio: ["pipe", "pipe", "pipe"],
   });
   endWithUs(child);
