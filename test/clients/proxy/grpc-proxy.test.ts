@@ -386,6 +386,8 @@ test("wrong flags end the proxy with status 1 and the cause", async () => {
 
 test("a txn of any depth gets an answer, with a namespace, with leasing and in the log", async (t) => {
   const deep = await using(t, startMember("quord", { flags: ["--max-txn-ops=10000"] }));
+  const depths = [498, 499, 500, 600, 998, 999, 1000, 1001, 2500, 5000, 100_000, 400];
+  const txns = new Map(depths.map((depth) => [depth, nestedTxn(depth)]));
   for (const flag of [
     "--namespace=deep/",
     "--experimental-leasing-prefix=owner/",
@@ -398,9 +400,9 @@ test("a txn of any depth gets an answer, with a namespace, with leasing and in t
     );
     const client = new Client(endpoint);
     t.after(() => client.close());
-    for (const depth of [498, 499, 500, 600, 998, 999, 1000, 1001, 2500, 5000, 100_000, 400]) {
+    for (const [depth, txn] of txns) {
       const deadline = Date.now() + 20_000;
-      const answer = await client.unary(pathOf(KV.method.txn), nestedTxn(depth), { deadline });
+      const answer = await client.unary(pathOf(KV.method.txn), txn, { deadline });
       const isMalformed = /error unmarshalling request/.test(answer.text);
       assert.ok(answer.code === 0 || (depth > 400 && isMalformed), `${depth}: ${answer.text}`);
     }
