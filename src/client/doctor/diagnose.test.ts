@@ -155,6 +155,15 @@ test("the cluster is said to have no leader only if the silent members are no ma
   assert.equal(title(lost(1), ...away(2, 3)), "No leader is known to m1");
 });
 
+test("a learner that still names its last leader does not hide the loss of the majority", () => {
+  const learner = member(4, { status: { isLearner: true } });
+  assert.equal(
+    brief([sees(lost(2), 4), ...away(1, 3), sees(learner, 2)]),
+    "critical leader, critical member, critical member, note learner",
+  );
+  assert.equal(of([...away(1, 2, 3), sees(learner)]).verdict, "critical");
+});
+
 test("an alarm that all members tell is one finding, with the member that has raised it", () => {
   const status = { errors: ["memberID:2 alarm:NOSPACE "] };
   const { findings } = of([1, 2, 3].map((id) => member(id, { status })));

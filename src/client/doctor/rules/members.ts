@@ -15,7 +15,7 @@ export function leader({ members, failedEndpoints }: Examination): Finding[] {
       .map(({ endpoint }) => endpoint),
   ];
   if (lost.length === 0) return [];
-  if (members.some(hasLeader)) {
+  if (members.some(isVoterWithLeader)) {
     return lost.map((name) => ({
       check: "leader",
       level: "warning",
@@ -40,6 +40,9 @@ export function leader({ members, failedEndpoints }: Examination): Finding[] {
   ];
 }
 
+/** A learner never campaigns, so it still names its last leader after that one is gone. */
+const isVoterWithLeader = (member: Reading): boolean => !member.isLearner && hasLeader(member);
+
 const isLeaderless = (member: ExaminedMember): boolean =>
   member.status === undefined ? member.error?.kind === "leaderless" : !hasLeader(member);
 
@@ -55,9 +58,9 @@ export function absences({ members }: Examination): Finding[] {
         ? "One more failure stops the cluster."
         : `The cluster survives ${counted(spare, "more failure")}.`;
   const count = `Without ${namesOf(absent)}, ${left} of ${counted(voters.length, "voter")} ${left === 1 ? "is" : "are"} left.`;
-  // If any member that answers has a leader, a majority is running, however many members seem
+  // If any voter that answers has a leader, a majority is running, however many members seem
   // absent from here.
-  const level = spare < 0 && !members.some(hasLeader) ? "critical" : "warning";
+  const level = spare < 0 && !members.some(isVoterWithLeader) ? "critical" : "warning";
   return absent.map((member) => {
     const { title, seen, next } = absenceOf(member, members);
     return { check: "member", level, title, detail: `${seen} ${count} ${margin}`, next };
