@@ -171,11 +171,14 @@ test("an alarm that all members tell is one finding, with the member that has ra
   assert.match(findings[0]!.detail, /NOSPACE is raised for m2\./);
 });
 
-test("a full file that is mostly free asks for a defragmentation", () => {
+test("a full file needs a defragmentation only at etcd, and a deletion only if it is in use", () => {
   const next = (dbSizeInUse: number) =>
     of([member(1, { status: { dbSize: 0.9 * QUOTA, dbSizeInUse } })]).findings[0]!.next;
-  assert.match(next(0.1 * QUOTA), /^Run `quordctl defrag --cluster`: 800 MB/);
+  assert.match(next(0.1 * QUOTA), /^800 MB of the file are free/);
   assert.match(next(0.9 * QUOTA), /^Delete keys/);
+  const alarm = of([member(1, { status: { errors: ["alarm:NOSPACE"] } })]).findings[0]!.next;
+  for (const advice of [next(0.1 * QUOTA), next(0.9 * QUOTA), alarm])
+    assert.match(advice, /quord shrinks its file by itself, and etcd needs `quordctl defrag/);
 });
 
 function certificate(name: string, daysLeft: number, daysOfLife = 365): CertificateFacts {

@@ -6,7 +6,7 @@ import type { Buckets } from "../metrics.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
 
 const QUOTA_SHARE = { warning: 0.8, critical: 0.95 };
-/** If at least this share of the file is free, the advice is to defragment. */
+/** If at least this share of the file is free, the advice is only to shrink it. */
 const FREE_SHARE = 0.3;
 
 /**
@@ -28,6 +28,8 @@ const SLOW_SYNCS = [
 ];
 
 const COMPACT = "`quordctl compaction REVISION`";
+const SHRINK = "quord shrinks its file by itself, and etcd needs `quordctl defrag --cluster`.";
+const MAKE_SPACE = `Delete keys that you can spare, and forget old values with ${COMPACT}. After that, ${SHRINK}`;
 
 export interface Alarm {
   /** NOSPACE or CORRUPT. */
@@ -55,7 +57,7 @@ export function alarms({ members }: Examination): Finding[] {
         level: "critical",
         title: "The database is full: writes are refused",
         detail: `${where} Keys can only be read and deleted.`,
-        next: `Delete keys or forget old values with ${COMPACT}, run \`quordctl defrag --cluster\`, and then \`quordctl alarm disarm\`.`,
+        next: `${MAKE_SPACE} When the files have shrunk, run \`quordctl alarm disarm\`.`,
       };
     }
     return {
@@ -92,8 +94,8 @@ export function quota({ members }: Examination): Finding[] {
       detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.`,
       next:
         free >= dbSize * FREE_SHARE
-          ? `Run \`quordctl defrag --cluster\`: ${formatBytes(free)} of the file are free.`
-          : `Delete keys or forget old values with ${COMPACT}, and run \`quordctl defrag --cluster\`. Or raise \`--quota-backend-bytes\`.`,
+          ? `${formatBytes(free)} of the file are free: ${SHRINK}`
+          : `${MAKE_SPACE} Or raise \`--quota-backend-bytes\`.`,
     },
   ];
 }
