@@ -151,7 +151,7 @@ export class Zone {
     // One set of records is enough for ANY (RFC 8482 §4.1).
     const type = asked === TYPE.ANY ? (sets.keys().next().value ?? asked) : asked;
     const countMax = Math.min(isAddress(type) ? addressesMax : Infinity, recordsMax);
-    const found = hosts.flatMap(({ addresses }) => addresses.filter((one) => one.type === type));
+    const found = hosts.length > 0 ? addressesOf(hosts, type) : undefined;
     const answers = sets.get(type)?.next(countMax, found) ?? [];
     return answers.length > 0 ? { code: "NOERROR", ttlSeconds, answers } : this.#denial("NOERROR");
   }
@@ -183,6 +183,10 @@ export class Zone {
       negativeTtlSeconds: this.#options.ttlSeconds,
     });
   }
+}
+
+function addressesOf(hosts: Node["hosts"], type: number): ResourceRecord[] {
+  return hosts.flatMap(({ addresses }) => addresses.filter((one) => one.type === type));
 }
 
 function isAddress(type: number): boolean {
