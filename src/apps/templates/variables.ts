@@ -37,15 +37,16 @@ export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
       if (budget.isSpent()) yield;
     }
   }
-  const [keys, services, all] = [dictionary(), dictionary(), new Map<string, TextPair>()];
+  const [keys, services, all] = [dictionary(), dictionary(), [] as TextPair[]];
   for (const { prefix, folder, pairs } of snapshot.keys) {
     const prefixBytes = Buffer.byteLength(prefix);
     yield* each(pairs, (pair) => {
       const name = folder + pair.name.slice(prefix.length);
-      all.set(name, { key: folder + pair.key.slice(prefixBytes), name, value: pair.value });
+      all.push({ key: folder + pair.key.slice(prefixBytes), name, value: pair.value });
     });
   }
-  const sorted = yield* sortInSlices([...all.values()], (a, b) => (a.key < b.key ? -1 : 1));
+  // The sort is stable, so of two equal keys the one of the later prefix is added last.
+  const sorted = yield* sortInSlices(all, (a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
   yield* each(sorted, ({ name, value }) => add(keys, name, value));
   for (const [name, instances] of snapshot.services) {
     const list: object[] = [];

@@ -19,6 +19,8 @@ const ADVICE =
 /** RFC 8259, §6. */
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
+/** Text in which JSON escapes nothing. Most values are such text, and take a faster way. */
+const SAME_IN_JSON = /^[ !#-;=-[\]-~]*$/;
 /** Within an HTML script, `</` would end the element, and `<!--` could hide its end. */
 const ESCAPED_IN_JSON = /<(?=\/|!--)/g;
 /** YAML forbids these characters, or takes them for line ends. */
@@ -66,6 +68,7 @@ export function number(value: unknown): string {
 
 /** JSON. Stored text is always a string. */
 export function json(value: unknown, indent?: number): string {
+  if (typeof value === "string" && SAME_IN_JSON.test(value)) return `"${value}"`;
   return JSON.stringify(value ?? raw(value), checkMember, indent).replace(ESCAPED_IN_JSON, coded);
 }
 

@@ -4,7 +4,8 @@
  */
 import * as liquid from "liquidjs";
 import { plain, raw } from "./quoting.ts";
-import { evaluate } from "./trust.ts";
+import { isWork } from "./slices.ts";
+import { evaluate, isOnlyWritten } from "./trust.ts";
 
 const CHARACTERS_MAX = 2 ** 23;
 
@@ -25,15 +26,18 @@ export function* renderParts(
   context: liquid.Context,
   output: liquid.Emitter,
 ): Generator<unknown, void, unknown> {
-  for (const part of parts) {
-    if (context.breakCalled || context.continueCalled) return;
+  for (let i = 0; i < parts.length && !context.breakCalled && !context.continueCalled; i++) {
+    const part = parts[i]!;
     try {
-      const isValue = part instanceof liquid.Output || part instanceof liquid.EchoTag;
-      const [expression] = isValue ? (part.arguments() as Iterable<liquid.Value>) : [];
+      const echoed = part instanceof liquid.EchoTag ? [...part.arguments()][0] : undefined;
+      const expression = part instanceof liquid.Output ? part.value : (echoed as liquid.Value);
       if (liquid.TypeGuards.isHTMLToken(part.token)) output.write(part.token.getContent());
       // The tag `raw` returns its text. All other tags write to `output` themselves.
       else if (expression === undefined) output.write((yield part.render(context, output)) ?? "");
-      else {
+      else if (isOnlyWritten(expression)) {
+        const text = expression.value(context, false);
+        output.write((isWork(text) ? yield text : text) as string);
+      } else {
         const { value, trust } = yield* evaluate(expression, context, "raw");
         const text = (trust === "none" ? plain : raw)(liquid.toValue(value));
         if (expression.filters.length === 0) context.memoryLimit.use(text.length);

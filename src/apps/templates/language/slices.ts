@@ -17,14 +17,16 @@ export async function runInSlices<T>(
   workMsMax = WORK_MS_MAX,
 ): Promise<T> {
   const stack = [root as Work];
-  let [value, isError]: [unknown, boolean] = [undefined, false];
+  let value: unknown;
+  let isError = false;
   let [workMs, startedAt] = [0, performance.now()];
   for (let steps = 1, work; (work = stack.at(-1)) !== undefined; steps++) {
     try {
       const result: IteratorResult<unknown> = isError ? work.throw(value) : work.next(value);
-      [value, isError] = [result.value, false];
+      value = result.value;
+      isError = false;
       if (result.done === true) stack.pop();
-      if (typeof (value as Work | undefined)?.throw === "function") stack.push(value as Work);
+      if (isWork(value)) stack.push(value);
     } catch (error) {
       [value, isError] = [error, true];
       stack.pop();
@@ -39,4 +41,8 @@ export async function runInSlices<T>(
   }
   if (isError) throw value;
   return value as T;
+}
+
+export function isWork(value: unknown): value is Work {
+  return typeof (value as Work | undefined)?.throw === "function";
 }

@@ -34,7 +34,13 @@ export class Trusts {
   }
 }
 
-/** A value and its trust. Only `default` accepts a missing value. The caller applies `last`. */
+/** Whether this is a variable with one writing filter. That needs no `evaluate`, which is slow. */
+export function isOnlyWritten({ initial, filters }: Value): boolean {
+  const isWritten = filters.length === 1 && Object.hasOwn(WRITING_FILTERS, filters[0]!.name);
+  return isWritten && TypeGuards.isPropertyAccessToken(initial.postfix[0]);
+}
+
+/** A value and its trust. `last` names the filter that the caller will apply to the value. */
 export function* evaluate(
   expression: Value,
   context: Context,

@@ -86,7 +86,12 @@ export function structureOf(value: unknown): unknown {
 /** The items that a loop or a list filter gets: JSON text is parsed, and a map gives its pairs. */
 export function itemsOf(value: unknown): unknown {
   const structure = structureOf(value);
-  return isDictionary(structure) ? Object.entries(structure) : structure;
+  return isDictionary(structure) ? pairsOf(structure) : structure;
+}
+
+/** As `Object.entries`, which is slower on a map with thousands of names. */
+function pairsOf(map: Dictionary): [string, unknown][] {
+  return Object.keys(map).map((name) => [name, map[name]]);
 }
 
 /** Whether a value is a number, or text that spells one. */
