@@ -58,13 +58,24 @@ claim("a dotted name finds a key in a folder, a key with dots, and a field of JS
   "keys.document.a | default: 2": /keys.document is text/,
 });
 
-claim("a condition asks for a key, and for a folder only if the template uses it by that name", {
+claim("a condition asks for a key, and for a folder only if the template reads it as a map", {
+  '{% assign n = "log" %}{% if keys[n] %}{{ keys[n] | json }}{% else %}off{% endif %}': "off",
+  '{% assign n = "log" %}{% if keys[n] %}{{ keys[n].file }}{% endif %}': "f",
+  "{% if keys.log %}{{ keys.log }}{% elsif keys.log != nil %}on{% else %}off{% endif %}": "off",
+  "{% case keys.log %}{% when nil %}off{% endcase %}": "off",
+  "{% if keys.log %}{% assign log = keys.log %}{{ log.file }}{% endif %}": "f",
+  "{% assign all = keys | lsdir %}{% if all.log %}on{% endif %}": "on",
+  "{% if (keys.log | size) > 0 %}on{% endif %}": "on",
   '{% if keys.log %}{{ keys["log/file"] }}{% else %}off{% endif %}': "off",
   '{% unless keys.ten and keys["log"] -%}off{% endunless %}': "off",
   '{% assign all = keys | under: "" %}{% if all.log %}on{% endif %}': "",
   "{% if keys.log %}{{ keys.log.file }}{% endif %}": "f",
   "{% if keys.log %}{% for pair in keys.log %}{{ pair[1] }}{% endfor %}{% endif %}": "f",
   '{% if keys.log contains "file" %}on{% endif %}': "on",
+});
+
+claim("dots in a comment are no range", {
+  "{% # more to come... %}{% liquid\n# see ../a\necho 1 %}": "1",
 });
 
 claim("stored JSON is a list or a map wherever one is needed, and keeps its numbers", {

@@ -65,7 +65,7 @@ function problemOf(root: string, name: string | undefined, given: Given): string
 function* openRanges(text: string): Generator<Mistake> {
   const tokens = new Tokenizer(text).readTopLevelTokens(liquid.options);
   for (const token of tokens.filter(TypeGuards.isDelimitedToken)) {
-    const code = token.getText().replace(/"[^"]*"|'[^']*'/g, "");
+    const code = token.getText().replace(/"[^"]*"|'[^']*'|#.*/g, "");
     const unchecked = code.replace(/(?:\sin|[^=!<>]=) ?\([^().]*(?:\.[^().]+)*\.\./g, "");
     if (!unchecked.replace(/\( *-?\d{1,9} *\.\./g, "").includes("..")) continue;
     yield { place: token.getPosition(), cause: "a range begins with a number, as in (1..keys.n)" };

@@ -4,7 +4,7 @@ import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
 import { withoutSecrets } from "./files.ts";
 import { liquid } from "./language/liquid.ts";
 import { type Given, type Mistake, mistakesOf, servicesIn } from "./mistakes.ts";
-import { Names, switchesIn } from "./language/names.ts";
+import { mapsIn, Names } from "./language/names.ts";
 import { Output, renderParts } from "./language/renderer.ts";
 import { runInSlices } from "./language/slices.ts";
 import { structures } from "./language/values.ts";
@@ -29,7 +29,7 @@ export class Template {
   readonly services: readonly string[];
   readonly #file: string;
   readonly #parts: Part[];
-  readonly #switches: readonly string[];
+  readonly #maps: Names["maps"];
 
   /** Takes UTF-8, or UTF-16 with a byte order mark. All line ends become LF. */
   constructor(file: string, bytes: Uint8Array, given: Given) {
@@ -44,7 +44,7 @@ export class Template {
     const [mistake] = mistakesOf(this.text, analysis, given);
     if (mistake !== undefined) throw errorOf(file, mistake);
     this.services = servicesIn(analysis);
-    this.#switches = switchesIn(this.text.split("\n"), analysis);
+    this.#maps = mapsIn(this.text.split("\n"), analysis);
     this.warnings = Array.from(warningsOf(this.text), (it) => errorOf(file, it).message);
   }
 
@@ -52,7 +52,7 @@ export class Template {
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Names(variables, liquid.options, {}, { liquid });
-    context.switches = this.#switches;
+    context.maps = this.#maps;
     const output = new Output();
     try {
       await runInSlices(renderParts(this.#parts, context, output));

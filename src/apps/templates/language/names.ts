@@ -10,12 +10,15 @@ import {
   structureOf,
 } from "./values.ts";
 
+type Segments = readonly unknown[];
 type Path = Parameters<Context["_getFromScope"]>[1];
 
 /** Liquid's context, in which a dot also leads into a folder of keys, and into stored JSON. */
 export class Names extends Context {
-  /** Names that count as missing if they resolve to a folder: see `switchesIn`. */
-  switches: readonly string[] = [];
+  /** The result of `mapsIn` for the template. */
+  maps: readonly Segments[] = [];
+  /** True while a tag evaluates its conditions. There, a folder is missing unless it is in `maps`. */
+  isInCondition = false;
 
   override _getFromScope(scope: unknown, path: Path, isStrict = this.strictVariables): unknown {
     const names = typeof path === "string" ? path.split(".") : path;
@@ -25,7 +28,11 @@ export class Names extends Context {
       let count = 1;
       value = this.readProperty(outer as Dictionary, names[at]!);
       const isFinal = typeof value === "object" || (value !== undefined && at + 1 === names.length);
-      if (!isFinal && isDictionary(outer)) [value, count] = entryOf(outer, names.slice(at));
+      if (!isFinal && isDictionary(outer)) {
+        [value, count] = entryOf(outer, names.slice(at));
+        const isAsked = this.isInCondition && at + count === names.length;
+        if (isAsked && allFolders.has(value as object) && !isAmong(this.maps, names)) return;
+      }
       // Invalid JSON or a YAML document is an error. It must not look like a map without the name.
       if (value === undefined && typeof outer === "string" && !isPlain(outer)) {
         throw new Error(
@@ -35,8 +42,7 @@ export class Names extends Context {
       at += count;
       if ((value === undefined || value === null) && isStrict) throw new Missing(names, at, outer);
     }
-    const isFolder = allFolders.has(value as object);
-    return isFolder && this.switches.includes(shown(names, names.length)) ? undefined : value;
+    return value;
   }
 
   /** Filters such as `where` evaluate each item in a child context, which allows missing fields. */
@@ -46,21 +52,30 @@ export class Names extends Context {
   }
 }
 
+/** Matches at a variable that is the list of a loop, or stands before an operation on maps. */
+const AS_MAP =
+  /(?<=\sin[\s(]+)|[^\s|%}]+\s*(?:contains\s|\|\s*(?:size|names|values|under|ls|lsdir|explode)\b)/y;
+/** Matches at a variable that is assigned to another one, and captures the name of that one. */
+const ALIAS = /(?<=\bassign\s+([\w-]+)\s*=\s*)/y;
+
 /**
- * The names that a template uses only as whole conditions. For these, `{% if keys.tls %}` tests the
- * key `tls` and not the folder `tls/`: the key may switch the settings in that folder on or off.
+ * The names that a template reads as maps. For any other, `{% if keys.tls %}` tests the key `tls`
+ * and not the folder `tls/`: the key may switch the settings in that folder on or off.
  */
-export function switchesIn(lines: readonly string[], { variables }: StaticAnalysis): string[] {
-  const uses = Object.values(variables).flatMap((all) =>
-    all.map(({ segments, location: { row, col } }) => ({
-      name: segments.join("."),
-      isCondition:
-        /\b(?:if|elsif|unless|and|or|not)\s+$/.test(lines[row - 1]!.slice(0, col - 1)) &&
-        /^[^\s%]+\s*(?:-?%}|and\b|or\b|$)/.test(lines[row - 1]!.slice(col - 1)),
-    })),
-  );
-  const others = uses.filter(({ isCondition }) => !isCondition).map(({ name }) => `${name}.`);
-  return uses.map(({ name }) => name).filter((it) => !others.some((to) => to.startsWith(`${it}.`)));
+export function mapsIn(lines: readonly string[], { variables }: StaticAnalysis): Segments[] {
+  const uses = Object.values(variables).flat();
+  const found = uses.map(({ segments, location: { row, col } }) => {
+    AS_MAP.lastIndex = ALIAS.lastIndex = col - 1;
+    const map = AS_MAP.test(lines[row - 1]!) ? segments : segments.slice(0, -1);
+    return { segments, map, alias: ALIAS.exec(lines[row - 1]!)?.[1] };
+  });
+  const roots = new Set<unknown>(found.flatMap(({ map }) => map.slice(0, 1)));
+  return found.map(({ segments, map, alias }) => (roots.has(alias) ? segments : map));
+}
+
+/** Whether one of the maps begins with these names. A variable in brackets matches any name. */
+function isAmong(maps: readonly Segments[], names: Segments): boolean {
+  return maps.some((map) => names.every((it, i) => map[i] === it || typeof map[i] === "object"));
 }
 
 /** Liquid's conditions and `default` recognize this error by its `name`, and use nil instead. */

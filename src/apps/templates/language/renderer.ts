@@ -3,6 +3,7 @@
  * through this loop, so it enforces the rule that an untrusted value must be a plain word.
  */
 import * as liquid from "liquidjs";
+import type { Names } from "./names.ts";
 import { plain, raw } from "./quoting.ts";
 import { isWork } from "./slices.ts";
 import { evaluate, isOnlyWritten } from "./trust.ts";
@@ -28,6 +29,7 @@ export function* renderParts(
 ): Generator<unknown, void, unknown> {
   for (let i = 0; i < parts.length && !context.breakCalled && !context.continueCalled; i++) {
     const part = parts[i]!;
+    (context as Names).isInCondition = "branches" in part;
     try {
       const echoed = part instanceof liquid.EchoTag ? [...part.arguments()][0] : undefined;
       const expression = part instanceof liquid.Output ? part.value : (echoed as liquid.Value);
