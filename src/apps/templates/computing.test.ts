@@ -74,6 +74,17 @@ claim("a condition asks for a key, and for a folder only if the template reads i
   '{% if keys.log contains "file" %}on{% endif %}': "on",
 });
 
+test("a condition takes `.size` for the length of a text that has no such field or key", async () => {
+  const values = { a: '{"b":1}', c: "abc", "c/d": "1", e: '{"size":2}' };
+  const source = "{% if keys.a.size == 7 and keys.c.size == 3 and keys.e.size == 2 %}on{% endif %}";
+  assert.equal(await render(`${source} {{ keys.a.size | default: 9 }}`, values), "on 9");
+});
+
+claim("long numbers are sorted, and broken JSON is no empty list", {
+  '"12345678901234567891,12345678901234567890" | split: "," | sort | first': "12345678901234567890",
+  'keys.broken | where: "a", 1 | size': /not valid JSON/,
+});
+
 claim("dots in a comment are no range", {
   "{% # more to come... %}{% liquid\n# see ../a\necho 1 %}": "1",
 });

@@ -127,12 +127,8 @@ async function stateOf(path: string): Promise<FileState | undefined> {
   const stats: Stats | undefined = await fs.stat(path).catch(ifMissing);
   if (stats === undefined) return undefined;
   if (!stats.isFile()) throw new Error(`${path} is not a regular file`);
-  return {
-    bytes: await fs.readFile(path),
-    mode: stats.mode & 0o7777,
-    uid: stats.uid,
-    gid: stats.gid,
-  };
+  const { mode, uid, gid } = stats;
+  return { bytes: await fs.readFile(path), mode: mode & 0o7777, uid, gid };
 }
 
 /** Nobody else can open the file before it has its owner and its mode. */

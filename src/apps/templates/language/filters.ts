@@ -13,6 +13,7 @@ import {
   isDictionary,
   isNumeric,
   itemsOf,
+  looksLikeJson,
   numberOf,
   parseJson,
   relativeTo,
@@ -55,10 +56,11 @@ export const FILTERS: Record<string, Handler> = {
     return exact(items.reduce((sum: number, item) => sum + numberOf(item ?? 0), 0));
   },
   *sort(list, field): Generator<unknown, unknown, unknown[]> {
-    const items = [toValue(list) ?? []].flat();
+    // The order as text also decides between long numbers that JavaScript rounds to the same one.
+    const items = yield usual(this, "sort", list, field);
     const values: unknown[] = field === undefined ? items : yield usual(this, "map", items, field);
     const filled = values.map((value) => value ?? Number.MAX_VALUE);
-    if (!filled.every(isNumeric)) return yield usual(this, "sort", items, field);
+    if (!filled.every(isNumeric)) return items;
     const numbered = items.map((item, i) => ({ item, number: numberOf(filled[i]) }));
     return numbered.sort((a, b) => a.number - b.number).map(({ item }) => item);
   },
@@ -211,6 +213,7 @@ function matcherOf(wanted: unknown): object {
 
 /** Throws if no item has the field. A typo would otherwise give an empty or unsorted list. */
 function checkField(list: unknown, field: unknown): void {
+  if (looksLikeJson(list)) throw new Error("the list is not valid JSON");
   const name = /^[\w-]+/.exec(typeof field === "string" ? field : "")?.[0];
   if (name === undefined || !Array.isArray(list) || list.length === 0) return;
   const has = (item: unknown): boolean =>

@@ -41,12 +41,10 @@ for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
 function writing(name: string, write: (value: unknown, indent?: number) => string): Handler {
   const isJson = name === "json" || name === "yaml";
   return function (value: { toJSON?: unknown } | undefined, indent?: number): string {
-    // Only `json` and `yaml` write a `digitsOf` value as a number. Other filters get its text.
+    // A number of JSON that keeps its digits has `toJSON`. Other filters get these digits as text.
     const input = isJson && typeof value?.toJSON === "function" ? value : toValue(value);
-    const text = write(
-      input,
-      isJson && /[^ \t]/.test(`${indent ?? ""}`) ? numberOf(indent) : indent,
-    );
+    const isCount = isJson && /[^ \t]/.test(`${indent ?? ""}`);
+    const text = write(input, isCount ? numberOf(indent) : indent);
     this.context.memoryLimit.use(text.length);
     return text;
   };

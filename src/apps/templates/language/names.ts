@@ -40,6 +40,16 @@ export class Names extends Context {
         );
       }
       at += count;
+      // `{% if keys.a.size > 0 %}` asks for the length of a text that has no field or key `size`.
+      if (
+        value === undefined &&
+        this.isInCondition &&
+        at === names.length &&
+        names[at - 1] === "size"
+      ) {
+        const text = this._getFromScope(scope, names.slice(0, -1) as Path, false);
+        if (typeof text === "string") return text.length;
+      }
       if ((value === undefined || value === null) && isStrict) throw new Missing(names, at, outer);
     }
     return value;
