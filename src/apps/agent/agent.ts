@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { systemErrorText } from "../../common/base/index.ts";
+import { systemErrorText, SerialQueue } from "../../common/base/index.ts";
 import type { Family, Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { gauge } from "../shared/index.ts";
@@ -18,8 +18,8 @@ export class Agent implements AgentContext {
   #plan: Plan;
   /** The running parts, by name. */
   readonly #running = new Map<string, { readonly part: Part; readonly running: Running }>();
-  /** The last start, reload or stop. Each waits for the one before it. */
-  #work: Promise<unknown> = Promise.resolve();
+  /** Starts, reloads and stops run one at a time. */
+  readonly #queue = new SerialQueue();
   /**
    * A reload is queued and has not read the file yet, so further requests need no reload of their
    * own.
@@ -37,14 +37,14 @@ export class Agent implements AgentContext {
 
   /** Resolves when all ports are open, whether or not the cluster is reachable. */
   start(): Promise<void> {
-    return this.#serially(() => this.#run(this.#plan));
+    return this.#queue.run(() => this.#run(this.#plan));
   }
 
   /** Switches to the plan that `read` gives. If that fails, the current plan stays in force. */
   async reload(read: () => Promise<Plan>): Promise<void> {
     if (this.#isReloadDue || this.#isClosed) return;
     this.#isReloadDue = true;
-    await this.#serially(async () => {
+    await this.#queue.run(async () => {
       this.#isReloadDue = false;
       try {
         await this.#changeTo(await read());
@@ -60,7 +60,7 @@ export class Agent implements AgentContext {
   /** Instances stay registered until their lease ends, so that a restart leaves no gap. */
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#serially(async () => {
+    return this.#queue.run(async () => {
       await Promise.all(Array.from(this.#running.keys(), (name) => this.#stop(name)));
       await this.cluster.close();
     });
@@ -83,12 +83,6 @@ export class Agent implements AgentContext {
       ...(this.#hasReloadFailed ? ["the last reload has failed"] : []),
       ...failing.map(([name]) => `${name} is failing`),
     ];
-  }
-
-  #serially(work: () => Promise<void>): Promise<void> {
-    const done = this.#work.then(work);
-    this.#work = done.catch(() => {});
-    return done;
   }
 
   async #changeTo(plan: Plan): Promise<void> {

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { networkErrorText } from "../../common/base/index.ts";
+import { networkErrorText, SerialQueue } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import type { ResourceRecord } from "../../wire/dns/index.ts";
 import type { LookUp } from "../../wire/sockets/index.ts";
@@ -23,7 +23,7 @@ export class LookUps {
   readonly #closing = new AbortController();
   readonly #logged = new Set<string>();
   #underWay = 0;
-  #lastStart: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
 
   constructor(lookUp: LookUp, logger: Logger) {
     this.#lookUp = lookUp;
@@ -38,7 +38,7 @@ export class LookUps {
     this.#underWay++;
     try {
       // One query may need a hundred look-ups, so each begins in its own turn of the event loop.
-      await (this.#lastStart = this.#lastStart.then(() => new Promise(setImmediate)));
+      await this.#queue.run(() => new Promise(setImmediate));
       signal.throwIfAborted();
       const found = await this.#lookUp(host, signal);
       this.#logged.delete(host);

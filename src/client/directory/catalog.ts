@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { bytesToAnyText } from "../../common/base/index.ts";
+import { bytesToAnyText, SerialQueue } from "../../common/base/index.ts";
 import { eachInSlices } from "../../common/timers/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf } from "../core/index.ts";
@@ -73,7 +73,8 @@ export class Catalog implements CatalogView {
   /** If the cluster is still unreachable at this time, that counts as an outage. */
   #outageAt = Deadline.in(OUTAGE_MS);
   #grace: GracePeriod | undefined;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  /** Runs changes of the table one at a time, so that no half-made change is published. */
+  readonly #queue = new SerialQueue();
 
   /** Begins to follow the cluster, until `close`. */
   constructor(client: Client, { cacheFile, onError }: CatalogOptions) {
@@ -112,7 +113,7 @@ export class Catalog implements CatalogView {
     if (!this.isStale) this.#file?.saveSoon();
     this.#closing.abort();
     await this.#running;
-    await this.#lastChange;
+    await this.#queue.idle();
     await this.#file?.close();
   }
 
@@ -127,8 +128,8 @@ export class Catalog implements CatalogView {
     return new RangeFollower(this.#client, DIRECTORY, {
       signal: this.#closing.signal,
       limits: () => this.#limits(),
-      list: () => this.#inOrder(() => this.#list()),
-      apply: (events) => this.#inOrder(() => this.#apply(events)),
+      list: () => this.#queue.run(() => this.#list()),
+      apply: (events) => this.#queue.run(() => this.#apply(events)),
       onStale: () => {
         if (this.isStale) return;
         this.staleSince = Date.now();
@@ -150,13 +151,6 @@ export class Catalog implements CatalogView {
     return this.#grace ?? this.#table;
   }
 
-  /** Runs changes of the table one at a time, so that no half-made change is published. */
-  #inOrder<T>(change: () => Promise<T>): Promise<T> {
-    const result = this.#lastChange.then(change);
-    this.#lastChange = result.catch(() => {});
-    return result;
-  }
-
   /**
    * Waits for the end of the grace period, and then drops the records that are still missing. If
    * the copy is stale by then, the next `#list` drops them.
@@ -164,7 +158,7 @@ export class Catalog implements CatalogView {
   async #endLater(grace: GracePeriod): Promise<void> {
     const { signal } = this.#closing;
     await grace.awaitOwners(signal);
-    await this.#inOrder(async () => {
+    await this.#queue.run(async () => {
       if (this.#grace !== grace || signal.aborted) return;
       this.#grace = undefined;
       if (this.isStale) return;

@@ -1,4 +1,4 @@
-import { bytesToAnyText, bytesToKey, textToBytes } from "../../common/base/index.ts";
+import { bytesToAnyText, bytesToKey, textToBytes, SerialQueue } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf, prefixEnd } from "../core/index.ts";
@@ -37,7 +37,8 @@ export class PrefixCopy {
   readonly #stale: Set<KeyRange>;
   #pairs = new Map<string, TextPair>();
   #listedRevision = 0;
-  #lastRead: Promise<unknown> = Promise.resolve();
+  /** Keeps an older read from replacing a newer one. Each follower adds one step at a time. */
+  readonly #queue = new SerialQueue();
 
   /** Follows the cluster until the signal is aborted. `onChange` is also called after a failure. */
   constructor(client: Client, all: readonly string[], signal: AbortSignal, onChange: () => void) {
@@ -64,13 +65,13 @@ export class PrefixCopy {
       signal: this.#signal,
       limits: () => this.#limits(),
       list: async () => {
-        const revision = await this.#inOrder(() => this.#list());
+        const revision = await this.#queue.run(() => this.#list());
         this.#stale.delete(range);
         if (!this.isStale) this.failure = undefined;
         this.#onChange();
         return revision;
       },
-      apply: (events) => this.#inOrder(() => this.#apply(events)),
+      apply: (events) => this.#queue.run(() => this.#apply(events)),
       onStale: () => void this.#stale.add(range),
       onError: (error) => {
         this.failure = error.message;
@@ -81,16 +82,6 @@ export class PrefixCopy {
 
   #limits(): CallContext {
     return { signal: this.#signal, deadline: Deadline.in(READ_MS), requireLeader: true };
-  }
-
-  /**
-   * Runs steps one at a time, so that an older read cannot replace a newer one. Each follower has
-   * at most one step waiting.
-   */
-  #inOrder<T>(step: () => Promise<T>): Promise<T> {
-    const result = this.#lastRead.then(step);
-    this.#lastRead = result.catch(() => {});
-    return result;
   }
 
   async #list(): Promise<number> {

@@ -67,3 +67,4 @@ export {
 export { trimEnd } from "./trim.ts";
 export { hexDump, indentJson, isJson } from "./value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";
+export { SerialQueue } from "./serial-queue.ts";

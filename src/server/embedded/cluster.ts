@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { inspect } from "node:util";
+import { SerialQueue } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { checkNone, refuse } from "./arguments.ts";
@@ -40,7 +41,7 @@ export class LocalCluster implements TestCluster {
   readonly #users: readonly User[];
   /** The `--initial-cluster-token`, once a restore has changed it. */
   #token: string | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #closing: Promise<void> | undefined;
   #failure: Error | undefined;
 
@@ -153,7 +154,7 @@ export class LocalCluster implements TestCluster {
   }
 
   close(): Promise<void> {
-    return (this.#closing ??= this.#last.then(async () => {
+    return (this.#closing ??= this.#queue.run(async () => {
       for (const member of this.members) member.close();
       await settle();
       if (this.#failure !== undefined) throw this.#failure;
@@ -187,9 +188,7 @@ export class LocalCluster implements TestCluster {
 
   #inOrder<T>(operation: () => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) return Promise.reject(new Error("the test server is closed"));
-    const result = this.#last.then(operation);
-    this.#last = result.catch(() => {});
-    return result;
+    return this.#queue.run(operation);
   }
 
   #act(action: Action, choose: () => LocalMember[], given: unknown[]): Promise<void> {

@@ -1,3 +1,4 @@
+import { SerialQueue } from "../../../common/base/index.ts";
 import {
   AUTHENTICATE,
   auth,
@@ -41,7 +42,7 @@ export class PasswordCheck {
   readonly #user: { readonly name: string; readonly password: string };
   /** The check holds its own token, because a `Client` would silently replace a refused one. */
   #token: string | undefined;
-  #running: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #next: Promise<boolean> | undefined;
 
   /** `client` must have no user of its own. */
@@ -56,13 +57,10 @@ export class PasswordCheck {
    * for the next check, which they share.
    */
   run(): Promise<boolean> {
-    if (this.#next !== undefined) return this.#next;
-    this.#next = this.#running.then(() => {
+    return (this.#next ??= this.#queue.run(() => {
       this.#next = undefined;
       return this.#check({ deadline: Deadline.in(CALL_MS), requireLeader: true });
-    });
-    this.#running = this.#next.catch(() => {});
-    return this.#next;
+    }));
   }
 
   async #check(context: CallContext): Promise<boolean> {
