@@ -1,3 +1,4 @@
+import { backoffMs } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { Group, TargetError } from "./group.ts";
@@ -8,8 +9,7 @@ const DELAY_MS = 50;
 /** The least time between two reloads. nginx, for example, starts new workers at each reload. */
 const RELOAD_PAUSE_MS = 1_000;
 /** The pause after a failure doubles from the minimum up to the maximum. */
-const RETRY_MS_MIN = 1_000;
-const RETRY_MS_MAX = 30_000;
+const BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
 /** How often `close` checks whether the work that it waits for is stuck on the disk. */
 const CLOSING_MS = 100;
 
@@ -56,7 +56,7 @@ class Job {
   /** By `performance.now()`. Infinity while there is nothing to do. */
   dueAt = 0;
   problem: string | undefined;
-  #retryMs = RETRY_MS_MIN;
+  #failures = 0;
 
   /** A later call never postpones the job, so steady changes cannot starve it. */
   dueBy(time: number): void {
@@ -71,15 +71,14 @@ class Job {
   }
 
   succeeded(): void {
-    [this.problem, this.#retryMs] = [undefined, RETRY_MS_MIN];
+    [this.problem, this.#failures] = [undefined, 0];
   }
 
   /** Schedules the next attempt. Returns whether the problem differs from the previous one. */
   failed(problem: string): boolean {
     const isNew = problem !== this.problem;
     this.problem = problem;
-    this.dueBy(performance.now() + this.#retryMs);
-    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
+    this.dueBy(performance.now() + backoffMs(BACKOFF, this.#failures++));
     return isNew;
   }
 }

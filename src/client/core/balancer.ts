@@ -1,4 +1,5 @@
 import { setMaxListeners } from "node:events";
+import { backoffMs } from "../../common/base/index.ts";
 import { after } from "../../common/timers/index.ts";
 import { CODE } from "../../wire/proto/index.ts";
 import type { LookUp } from "../../wire/sockets/index.ts";
@@ -14,8 +15,7 @@ import { Slot } from "./slot.ts";
 import { isTlsRefusal } from "./channel/socket.ts";
 
 /** The pause between attempts to connect stays short, so that a member's return is noticed soon. */
-const BACKOFF_FIRST_MS = 100;
-const BACKOFF_MAX_MS = 1_000;
+const BACKOFF = { firstMs: 100, maxMs: 1_000 };
 
 /**
  * The start of the error message of a call that was never sent. The grpc-proxy passes the message
@@ -256,8 +256,7 @@ export class Balancer {
     this.#lastError = (refused ?? slot).problem;
     this.#refreshAddressesSoon();
     this.#options.onConnection?.({ kind: "failed", target: slot.target, reason: error.message });
-    const backoff = Math.min(BACKOFF_FIRST_MS * 2 ** slot.failures++, BACKOFF_MAX_MS);
-    slot.timer = after(backoff * (1 - Math.random() / 2), () => {
+    slot.timer = after(backoffMs(BACKOFF, slot.failures++) * (1 - Math.random() / 2), () => {
       slot.isBusy = false;
       if (this.#waiters.size > 0) this.#connectAll();
     });

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../common/base/index.ts";
 /**
  * The shortest time between two writes of a new cause, even if a check alternates between causes.
  */
@@ -5,7 +6,7 @@ const CAUSE_PAUSE_MS = 5_000;
 /**
  * The pause before a changed text with the same cause is stored. It doubles with each such write.
  */
-const DETAIL_PAUSE_MS = { first: 60_000, max: 3_600_000 } as const;
+const DETAIL_BACKOFF = { firstMs: 60_000, maxMs: 3_600_000 };
 
 /**
  * Limits how often the reason of a failing instance is rewritten. A check's text may contain a time
@@ -16,7 +17,7 @@ const DETAIL_PAUSE_MS = { first: 60_000, max: 3_600_000 } as const;
 export class StoredReason {
   #text: string;
   #storedAtMs: number;
-  #detailPauseMs: number = DETAIL_PAUSE_MS.first;
+  #detailWrites = 0;
   #lastCause: string;
 
   constructor(text: string, nowMs: number) {
@@ -30,10 +31,9 @@ export class StoredReason {
     const cause = causeOf(text);
     const isNewCause = cause === this.#lastCause && cause !== causeOf(this.#text);
     this.#lastCause = cause;
-    const pauseMs = isNewCause ? CAUSE_PAUSE_MS : this.#detailPauseMs;
+    const pauseMs = isNewCause ? CAUSE_PAUSE_MS : backoffMs(DETAIL_BACKOFF, this.#detailWrites);
     if (text === this.#text || nowMs - this.#storedAtMs < pauseMs) return this.#text;
-    const { first, max } = DETAIL_PAUSE_MS;
-    this.#detailPauseMs = isNewCause ? first : Math.min(2 * pauseMs, max);
+    this.#detailWrites = isNewCause ? 0 : this.#detailWrites + 1;
     this.#storedAtMs = nowMs;
     return (this.#text = text);
   }

@@ -1,3 +1,4 @@
+import { backoffMs } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { UnavailableError } from "./api/errors.ts";
 import type { CallOptions, Entry, UpdateOptions, Updater } from "./api/keys.ts";
@@ -11,9 +12,9 @@ import { TxnBuilder } from "./txn.ts";
 
 /**
  * After a conflict, `update` pauses for a random time. The upper bound of that time doubles with
- * each conflict, up to this value.
+ * each conflict.
  */
-const PAUSE_MS_MAX = 500;
+const BACKOFF = { firstMs: 4, maxMs: 500 };
 
 /** Reads, changes and writes a key, until no other write has come between. */
 export async function update(
@@ -25,7 +26,7 @@ export async function update(
   const lease = options.lease === undefined ? undefined : leaseIdOf(options.lease);
   const { signal, deadline } = core.contextOf(options);
   const limits = (): CallOptions => ({ signal, timeoutMs: Math.max(deadline!.remainingMs!, 1) });
-  for (let pauseMs = 4; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+  for (let conflicts = 0; ; conflicts++) {
     const entry = firstEntry(await read(core, { key }, limits()));
     const value = await core.wait(Promise.resolve(change(entry)), limits());
     if (value === undefined) return entry;
@@ -36,7 +37,7 @@ export async function update(
     // apply.
     const answer = await (entry === undefined ? swap.commit(limits()) : settle(swap, limits));
     if (answer.succeeded) return answer.results[1];
-    await core.wait(sleep(Math.random() * pauseMs), limits());
+    await core.wait(sleep(Math.random() * backoffMs(BACKOFF, conflicts)), limits());
   }
 }
 

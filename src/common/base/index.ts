@@ -68,3 +68,4 @@ export { trimEnd } from "./trim.ts";
 export { hexDump, indentJson, isJson } from "./value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";
 export { SerialQueue } from "./serial-queue.ts";
+export { backoffMs } from "./backoff.ts";

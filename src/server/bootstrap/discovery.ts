@@ -1,4 +1,4 @@
-import { bytesToText, systemErrorText, textToBytes } from "../../common/base/index.ts";
+import { bytesToText, systemErrorText, textToBytes, backoffMs } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
 import { readTlsFiles } from "../../wire/tls/index.ts";
@@ -18,7 +18,7 @@ import type { BasicLogger } from "../../consensus/member/index.ts";
 import { type Discovery, type DiscoverySecurity, FlagError, startError } from "../config/index.ts";
 
 /** Pauses between attempts double up to this: 256 s (etcd: `maxExponentialRetries`). */
-const DOUBLINGS_MAX = 8;
+const BACKOFF = { firstMs: 2_000, maxMs: 256_000 };
 
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 
@@ -228,8 +228,7 @@ class DiscoveryClient {
         this.#retries = 0;
         return result;
       } catch (error) {
-        this.#retries++;
-        const seconds = 2 ** Math.min(this.#retries, DOUBLINGS_MAX);
+        const seconds = backoffMs(BACKOFF, this.#retries++) / 1000;
         const why = { ...this.fields, error: (error as Error).message };
         logger.warn("failed to reach the discovery service", why);
         logger.warn("retry connecting to discovery service", {

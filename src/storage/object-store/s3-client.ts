@@ -12,6 +12,7 @@ import {
   networkErrorText,
   quoteText,
   readableText,
+  backoffMs,
 } from "../../common/base/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
@@ -132,7 +133,8 @@ export class S3Client {
     signal?.throwIfAborted();
     const mayPass = error instanceof StoreError && error.problem === "unavailable";
     if (!mayPass || tries >= this.#retryPolicy.tries) throw error;
-    await sleep(this.#retryPolicy.pauseMs * 2 ** (tries - 1) * (0.5 + Math.random() / 2), signal);
+    const pauseMs = backoffMs({ firstMs: this.#retryPolicy.pauseMs }, tries - 1);
+    await sleep(pauseMs * (0.5 + Math.random() / 2), signal);
   }
 
   /** Sends the request once. Resolves when the headers of a successful response have arrived. */

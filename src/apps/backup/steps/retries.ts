@@ -1,8 +1,9 @@
+import { backoffMs } from "../../../common/base/index.ts";
 import type { StoreError } from "../../../storage/archive/index.ts";
 import type { Context } from "./context.ts";
 import type { StoreEffect } from "./events.ts";
 
-const PAUSE_MS = { first: 100, most: 2000 };
+const BACKOFF = { firstMs: 100, maxMs: 2000 };
 
 /** Repeats failed reads and uploads, with growing pauses, until they succeed. */
 export class Retries {
@@ -12,7 +13,7 @@ export class Retries {
    * snapshot, since each upload waits for the previous one of its kind.
    */
   readonly #dueMs = new Map<StoreEffect, number>();
-  #pauseMs = PAUSE_MS.first;
+  #pauses = 0;
   #hasUploaded = false;
 
   constructor(context: Context) {
@@ -30,8 +31,7 @@ export class Retries {
     status.failures++;
     if (settings.isOnce || (error.problem === "refused" && !this.#hasUploaded)) return "never";
     if (isNew) logger.warn("the destination fails", { error });
-    this.#dueMs.set(effect, nowMs + this.#pauseMs);
-    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS.most);
+    this.#dueMs.set(effect, nowMs + backoffMs(BACKOFF, this.#pauses++));
     return "again";
   }
 
@@ -41,7 +41,7 @@ export class Retries {
     // The failure is not over while a retry is pending: the destination may have space for
     // segments, but not for the waiting snapshot.
     if (this.#dueMs.size > 0) return;
-    this.#pauseMs = PAUSE_MS.first;
+    this.#pauses = 0;
     if (status.problems.delete("destination")) logger.info("the destination works again");
   }
 

@@ -1,4 +1,4 @@
-import { formatDuration } from "../../../common/base/index.ts";
+import { formatDuration, backoffMs } from "../../../common/base/index.ts";
 import type { Context } from "./context.ts";
 import type { Failure } from "./events.ts";
 
@@ -141,7 +141,7 @@ export class Rounds {
       const error = new Error(`no member could be backed up:${reasons.join("")}`);
       return { kind: "give-up", error };
     }
-    const pauseMs = Math.min(PAUSE_MS.first * 2 ** this.#count, mostMs);
+    const pauseMs = backoffMs({ firstMs: PAUSE_MS.first, maxMs: mostMs }, this.#count);
     return { kind: "pause", untilMs: nowMs + pauseMs, isForSnapshot: false };
   }
 
