@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { systemErrorText } from "../../common/base/index.ts";
+import { systemErrorText, RepeatedFailures } from "../../common/base/index.ts";
 import type { Family, Logger } from "../../common/observe/index.ts";
 import { CODE } from "../../wire/proto/index.ts";
 import type { Reloaded } from "../../wire/tls/index.ts";
@@ -36,7 +36,7 @@ export class Cluster {
   #catalog: Catalog | undefined;
   #owner: { readonly registrar: Registrar; readonly ttlSeconds: number } | undefined;
   /** The endpoints whose failure has already been logged. */
-  readonly #failing = new Set<string>();
+  readonly #failing = new RepeatedFailures();
 
   constructor(settings: ClusterSettings, options: ClusterOptions) {
     this.#options = options;
@@ -140,12 +140,11 @@ export class Cluster {
     const { endpoint, ip } = event.target;
     const id = `${endpoint} ${ip}`;
     if (event.kind === "opened") {
-      this.#failing.delete(id);
+      this.#failing.end(id);
       logger.info("connected to a member", { endpoint, ip });
     } else if (event.kind === "lost") {
       logger.warn("lost the connection to a member", { endpoint, ip, error: event.reason });
-    } else if (event.kind === "failed" && !this.#failing.has(id)) {
-      this.#failing.add(id);
+    } else if (event.kind === "failed" && this.#failing.isNew({ subject: id })) {
       logger.warn("cannot connect to a member", { endpoint, ip, error: event.reason });
     }
   }

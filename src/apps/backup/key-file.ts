@@ -1,4 +1,5 @@
 import { stat } from "node:fs/promises";
+import { RepeatedFailures } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { type Archive, readKeysAgain } from "../../storage/archive/index.ts";
@@ -27,12 +28,11 @@ export async function followKeyFile(
     return;
   }
   let ids = keys.map(({ id }) => id);
-  let problem: string | undefined;
+  const failures = new RepeatedFailures();
   for (await sleep(POLL_MS, signal); !signal.aborted; await sleep(POLL_MS, signal)) {
     try {
       const found = await readKeysAgain(keyFile);
-      if (problem !== undefined) logger.info("the key file can be used again");
-      problem = undefined;
+      if (failures.end()) logger.info("the key file can be used again");
       const [before, now] = [ids, found.map(({ id }) => id)];
       if (now.join() === before.join()) continue;
       logger.info("the key file has changed", { encrypting: now[0], keys: now.join() });
@@ -44,8 +44,7 @@ export async function followKeyFile(
       onChange(found);
     } catch (error) {
       const { message } = error as Error;
-      if (message !== problem) logger.warn("keeping the keys as they were", { error });
-      problem = message;
+      if (failures.isNew({ message })) logger.warn("keeping the keys as they were", { error });
       status.failures++;
     }
   }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { bytesToAnyText, SerialQueue } from "../../common/base/index.ts";
+import { bytesToAnyText, SerialQueue, RepeatedFailures } from "../../common/base/index.ts";
 import { eachInSlices } from "../../common/timers/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf } from "../core/index.ts";
@@ -7,7 +7,6 @@ import { RangeFollower } from "../recipes/index.ts";
 import { CatalogFile } from "./catalog-file.ts";
 import { GracePeriod } from "./grace.ts";
 import type { Instance } from "./instance.ts";
-import { RepeatedFailures } from "./repeated-failures.ts";
 import { DIRECTORY } from "./layout.ts";
 import { type Listing, NOTHING, Table } from "./table.ts";
 
@@ -69,7 +68,8 @@ export class Catalog implements CatalogView {
   readonly #subscribers = new Set<(services: ReadonlySet<string>) => void>();
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  readonly #failures = new RepeatedFailures();
+  /** At most 16 messages are reported in one outage, because each may name another port. */
+  readonly #failures = new RepeatedFailures(16);
   /** If the cluster is still unreachable at this time, that counts as an outage. */
   #outageAt = Deadline.in(OUTAGE_MS);
   #grace: GracePeriod | undefined;
@@ -137,7 +137,7 @@ export class Catalog implements CatalogView {
         this.#notify(new Set());
       },
       onError: (error) => {
-        if (this.#failures.isNew(error)) onError(error);
+        if (this.#failures.isNew({ subject: error.message })) onError(error);
       },
     });
   }
@@ -185,7 +185,7 @@ export class Catalog implements CatalogView {
     for await (const pairs of pages)
       await eachInSlices(pairs, (pair) => gone.delete(this.#editor.put(pair)));
     await eachInSlices(gone, (key) => this.#editor.delete(key));
-    this.#failures.end();
+    this.#failures.clear();
     await this.#publish({ revision, staleSince: undefined });
     if (grace !== undefined) void this.#endLater(grace);
     return revision;

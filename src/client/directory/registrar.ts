@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { RepeatedFailures } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { api, Init } from "../../wire/proto/index.ts";
 import {
@@ -13,7 +14,6 @@ import {
 } from "../core/index.ts";
 import { keepAliveOnce, ResumableLease } from "../recipes/index.ts";
 import { type Offer, offerProblem } from "./instance.ts";
-import { RepeatedFailures } from "./repeated-failures.ts";
 import { isPassing, type Named, storeTxn } from "./layout.ts";
 import {
   hasRival,
@@ -95,7 +95,8 @@ export class Registrar {
   readonly #running: Promise<void>;
   #pause = new AbortController();
   #flushes: PromiseWithResolvers<void>[] = [];
-  readonly #failures = new RepeatedFailures();
+  /** At most 16 messages are reported in one outage, because each may name another port. */
+  readonly #failures = new RepeatedFailures(16);
 
   constructor(client: Client, { ttlSeconds, onError }: RegistrarOptions) {
     this.#client = client;
@@ -189,7 +190,7 @@ export class Registrar {
       }
       try {
         await this.#round();
-        this.#failures.end();
+        this.#failures.clear();
         if (this.#flushes.length > 0 && this.#isSettled)
           for (const flush of this.#flushes.splice(0)) flush.resolve();
         await sleep(auditAt.remainingMs!, this.#pause.signal);
@@ -334,7 +335,7 @@ export class Registrar {
   }
 
   #fail(error: StatusError): void {
-    if (this.#failures.isNew(error)) this.#onError(error);
+    if (this.#failures.isNew({ subject: error.message })) this.#onError(error);
     if (!isTransient(error)) for (const flush of this.#flushes.splice(0)) flush.reject(error);
   }
 

@@ -69,3 +69,4 @@ export { hexDump, indentJson, isJson } from "./value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";
 export { SerialQueue } from "./serial-queue.ts";
 export { backoffMs } from "./backoff.ts";
+export { RepeatedFailures } from "./repeated-failures.ts";

@@ -1,3 +1,4 @@
+import { RepeatedFailures } from "../../common/base/index.ts";
 /** The variables of OpenTelemetry's specification, for the settings that have no flag. */
 import type { ReadFile } from "../../common/files/index.ts";
 import { readTlsFiles, readUsableAuthorities, Reloaded } from "../../wire/tls/index.ts";
@@ -62,7 +63,7 @@ class Variables {
   readonly #env: Environment;
   readonly #onInvalid: OnInvalid;
   /** The last problem of each variable. Files are read many times, and reported once. */
-  readonly #reported = new Map<string, string>();
+  readonly #failures = new RepeatedFailures();
 
   constructor(env: Environment, onInvalid: OnInvalid) {
     this.#env = env;
@@ -97,8 +98,8 @@ class Variables {
       return read();
     } catch (error) {
       const problem = place + (error as Error).message;
-      if (this.#reported.get(variable) !== problem) this.#onInvalid(variable, problem);
-      this.#reported.set(variable, problem);
+      if (this.#failures.isNew({ subject: variable, message: problem }))
+        this.#onInvalid(variable, problem);
       return undefined;
     }
   }

@@ -1,4 +1,4 @@
-import { readableText } from "../../../common/base/index.ts";
+import { readableText, RepeatedFailures } from "../../../common/base/index.ts";
 import { Exit } from "../../../common/command-line/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
 import { type Client, Deadline, describeError, prefixRange } from "../../../client/core/index.ts";
@@ -44,7 +44,7 @@ class Changes {
   readonly #restarts: Restarts;
   /** Resolved if the keys may have changed since they were last read. */
   #mayHaveChanged = Promise.withResolvers<void>();
-  #lastProblem = "";
+  readonly #failures = new RepeatedFailures();
 
   constructor(restarts: Restarts) {
     this.#restarts = restarts;
@@ -74,7 +74,7 @@ class Changes {
       this.#mayHaveChanged = Promise.withResolvers();
       try {
         const next = await prepare();
-        this.#lastProblem = "";
+        this.#failures.end();
         if (changedNames(running, next).length > 0) return next;
       } catch (error) {
         if (!(error instanceof Exit)) throw error;
@@ -88,8 +88,7 @@ class Changes {
 
   #report(problem: string): void {
     const { ctl, client } = this.#restarts;
-    if (problem === this.#lastProblem || client.isClosed) return;
-    this.#lastProblem = problem;
+    if (client.isClosed || !this.#failures.isNew({ message: problem })) return;
     ctl.err(`quordctl: the program keeps its variables: ${readableText(problem)}\n`);
   }
 }
