@@ -1,8 +1,8 @@
 import { type Logger, metricsPage } from "../../common/observe/index.ts";
-import { type HostPort, Listener } from "../../wire/sockets/index.ts";
-import { Http1Server, Intake, type PageMaker, Web } from "../../server/grpc-and-json/index.ts";
+import type { HostPort } from "../../wire/sockets/index.ts";
+import { type PageMaker, Web } from "../../server/grpc-and-json/index.ts";
 import { healthPage, processFamilies, readProcess } from "../../server/monitoring/index.ts";
-import { clientTurnBudget } from "../../server/serve/index.ts";
+import { listenHttp1 } from "../../server/serve/index.ts";
 import type { Status } from "./steps/status.ts";
 
 const CONNECTIONS_MAX = 256;
@@ -25,13 +25,6 @@ export async function servePages(place: HostPort, status: Status, logger: Logger
   ]);
   const onError = (error: unknown): void => logger.error("serving HTTP failed", { error });
   const web = new Web({ pages: { folders: [], find: (path) => makers.get(path) }, onError });
-  const intake = new Intake(clientTurnBudget({ pendingProposals: 0 }));
-  const http1 = new Http1Server({ web, intake, onError });
-  const listener = new Listener({
-    connectionsMax: CONNECTIONS_MAX,
-    onHttp1: (socket, head, ready) => http1.accept(socket, head, ready),
-    onHttp2: (socket) => socket.destroy(),
-    onError,
-  });
-  await listener.listen({ kind: "tcp", secure: false, ...place });
+  const options = { web, connectionsMax: CONNECTIONS_MAX, onError };
+  await listenHttp1({ kind: "tcp", secure: false, ...place }, options);
 }

@@ -1,8 +1,7 @@
 import { isIP } from "node:net";
 import { hostname } from "node:os";
-import { Http1Server, Intake } from "../../server/grpc-and-json/index.ts";
-import { clientTurnBudget } from "../../server/serve/index.ts";
-import { type HostPort, joinHostPort, Listener } from "../../wire/sockets/index.ts";
+import { listenHttp1 } from "../../server/serve/index.ts";
+import { type HostPort, joinHostPort } from "../../wire/sockets/index.ts";
 import type { Connection } from "./access/connection.ts";
 import { LinkAuthenticator } from "./access/link-authenticator.ts";
 import { TeamAuthenticator } from "./access/team-authenticator.ts";
@@ -66,21 +65,14 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
     external,
     onBug: onError,
   });
-  const http1 = new Http1Server({
+  const address = { kind: "tcp", secure: tls !== undefined, ...listen } as const;
+  const listener = await listenHttp1(address, {
     web: { serve: (exchange) => site.serve(exchange), upgrade: () => undefined, serveSocket() {} },
-    intake: new Intake(clientTurnBudget({ pendingProposals: 0 })),
-    onError,
-  });
-  const listener = new Listener({
     secure: tls?.secure,
     connectionsMax: CONNECTIONS_MAX,
-    onHttp1: (socket, head, ready) => http1.accept(socket, head, ready),
-    onHttp2: (socket) => socket.destroy(),
     onError,
-  });
-  const close = (): void => [listener, http1, authenticator].forEach((part) => part.close());
-  await listener.listen({ kind: "tcp", secure: tls !== undefined, ...listen }).catch((error) => {
-    close();
+  }).catch((error) => {
+    authenticator.close();
     throw error;
   });
   const isEverywhere = ["", "0.0.0.0", "::"].includes(listen.host);
@@ -89,6 +81,6 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
   return {
     newLink: () =>
       authenticator instanceof LinkAuthenticator ? `${url}#code=${authenticator.newCode()}` : url,
-    close,
+    close: () => [listener, authenticator].forEach((part) => part.close()),
   };
 }

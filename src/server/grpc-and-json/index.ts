@@ -12,7 +12,7 @@ export { Gateway } from "./gateway.ts";
 export { kept } from "./gateway-call.ts";
 export { callType, ROUTES } from "./gateway-routes.ts";
 export { GrpcServer, type GrpcServerOptions } from "./grpc-server.ts";
-export { Http1Server } from "./http1-server.ts";
+export { Http1Server, type Http1ServerOptions } from "./http1-server.ts";
 export { Intake, type TurnBudget } from "./intake.ts";
 export { type EncodedField, encodedFields, inParts } from "./json-parts.ts";
 export { type Parts, PartWriter } from "./part-writer.ts";

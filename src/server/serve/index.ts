@@ -10,3 +10,4 @@ export { type Front, newFront } from "./front.ts";
 export { KvServer } from "./kv-server.ts";
 export { type Running, serve } from "./serve.ts";
 export { logRunning, ownName, reportFailure } from "./start-failure.ts";
+export { listenHttp1 } from "./http1-port.ts";

@@ -1,8 +1,8 @@
-import { type Address, Listener, placeOf, type Secure } from "../../../wire/sockets/index.ts";
+import { type Address, placeOf, type Secure } from "../../../wire/sockets/index.ts";
 import { TlsIdentity, tlsServer, type TlsSettings } from "../../../wire/tls/index.ts";
-import { hasKnownHost, Http1Server, Intake, Web } from "../../../server/grpc-and-json/index.ts";
+import { hasKnownHost, Intake, Web } from "../../../server/grpc-and-json/index.ts";
 import { httpApiOfClient } from "../../../server/http-api/index.ts";
-import { clientTurnBudget } from "../../../server/serve/index.ts";
+import { clientTurnBudget, listenHttp1 } from "../../../server/serve/index.ts";
 import type { Running, AgentContext } from "../part.ts";
 import { agentPages } from "./pages.ts";
 
@@ -77,16 +77,11 @@ export class HttpServer implements Running {
       (head) => address.kind === "unix" || hasKnownHost(head, hosts),
     );
     const web = new Web({ pages, httpApi, onError });
-    const http1 = new Http1Server({ web, intake: this.#intake, onError });
-    const listener = new Listener({
-      secure: address.kind === "tcp" ? this.#secure : undefined,
-      connectionsMax: CONNECTIONS_MAX,
-      onHttp1: (socket, head, ready) => http1.accept(socket, head, ready),
-      onHttp2: (socket) => socket.destroy(),
-      onError,
-    });
-    this.#open.push(listener, http1, httpApi);
-    await listener.listen(address);
+    const secure = address.kind === "tcp" ? this.#secure : undefined;
+    const options = { web, secure, connectionsMax: CONNECTIONS_MAX, onError };
+    this.#open.push(httpApi);
+    const listener = await listenHttp1(address, options, this.#intake);
+    this.#open.unshift(listener);
     const bound = address.kind === "tcp" ? { ...address, port: listener.port } : address;
     logger.info("serving HTTP", { address: placeOf(bound) });
   }
