@@ -1,9 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { RepeatedFailures } from "../../common/base/index.ts";
-import { sleep } from "../../common/timers/index.ts";
 import type { api, Init } from "../../wire/proto/index.ts";
 import {
-  type CallContext,
   canceled,
   type Client,
   Deadline,
@@ -12,7 +10,7 @@ import {
   StatusError,
   within,
 } from "../core/index.ts";
-import { keepAliveOnce, ResumableLease } from "../recipes/index.ts";
+import { CALL_MS, keepAliveOnce, LeaseKeeper, type Pause, RETRY } from "../recipes/index.ts";
 import { type Offer, offerProblem } from "./instance.ts";
 import { isPassing, type Named, storeTxn } from "./layout.ts";
 import {
@@ -31,12 +29,6 @@ const BATCH_SIZE = 40;
  * refused writes.
  */
 const AUDIT_MS = 5_000;
-const RETRY_MS = 250;
-/**
- * The timeout of one call. Without it, a write that went to a failed leader would take many
- * seconds.
- */
-const CALL_MS = 2_000;
 const RIVAL = "another owner has registered this instance, so this one stands by";
 
 export interface RegistrarOptions {
@@ -69,12 +61,11 @@ interface OwnedInstance extends Named {
  * operator's drain moves the record without the owner's help, and a periodic audit finds keys that
  * were deleted or restored. If two owners register the same instance, the last one to store a
  * change holds it. The earlier owner waits until the record is gone, so the two never keep
- * overwriting each other.
+ * overwriting each other. After `close` without `withdraw`, the instances stay for at least two
+ * thirds of the TTL, and the next owner can take them over in that time.
  */
-export class Registrar {
-  readonly #client: Client;
+export class Registrar extends LeaseKeeper {
   readonly #onError: (error: Error) => void;
-  readonly #lease: ResumableLease;
   /**
    * The pause between attempts while the database is full. It is short enough to keep the previous
    * owner's lease alive: see `#fallBackWhenFull`.
@@ -91,30 +82,27 @@ export class Registrar {
    * refused, it is tried again.
    */
   readonly #written = new Set<string>();
-  readonly #closing = new AbortController();
-  readonly #running: Promise<void>;
-  #pause = new AbortController();
+  #auditAt = Deadline.in(AUDIT_MS);
   #flushes: PromiseWithResolvers<void>[] = [];
   /** At most 16 messages are reported in one outage, because each may name another port. */
   readonly #failures = new RepeatedFailures(16);
 
   constructor(client: Client, { ttlSeconds, onError }: RegistrarOptions) {
-    this.#client = client;
-    this.#onError = onError;
-    this.#fullRetryMs = Math.min((ttlSeconds * 1_000) / 3, CALL_MS);
-    this.#lease = new ResumableLease(client, {
+    super(client, {
       ttlSeconds,
-      onEnd: () => this.#pause.abort(),
+      onEnd: () => this.wake(),
       // Every restore from a backup breaks the stream, and no other sign of it is reliable. So all
       // instances are checked for each new stream.
       onStream: () => this.#review(this.#instances.keys()),
     });
-    this.#running = this.#run();
+    this.#onError = onError;
+    this.#fullRetryMs = Math.min((ttlSeconds * 1_000) / 3, CALL_MS);
+    this.start();
   }
 
   /** Whether all instances are stored, and the lease is known not to have expired. */
   get isRegistered(): boolean {
-    return this.#instances.size === 0 || (this.#lease.isAlive && this.#isSettled);
+    return this.#instances.size === 0 || (this.lease.isAlive && this.#isSettled);
   }
 
   /**
@@ -145,23 +133,11 @@ export class Registrar {
    * `StatusError` when the cluster refuses a change, or when the registrar is closed.
    */
   async flush(): Promise<void> {
-    if (this.#closing.signal.aborted) throw canceled();
+    if (this.closing.signal.aborted) throw canceled();
     if (this.#isSettled) return;
     const flush = Promise.withResolvers<void>();
     this.#flushes.push(flush);
     await flush.promise;
-  }
-
-  /**
-   * With `withdraw`, the instances are removed at once, or when the lease expires if the cluster is
-   * unreachable. Without `withdraw` they stay for at least two thirds of the TTL, and the next
-   * owner can take them over in that time.
-   */
-  async close({ withdraw }: { readonly withdraw: boolean }): Promise<void> {
-    this.#closing.abort();
-    this.#pause.abort();
-    await this.#running;
-    if (withdraw) await this.#lease.revoke({ deadline: Deadline.in(CALL_MS) }).catch(() => {});
   }
 
   get #isSettled(): boolean {
@@ -176,40 +152,33 @@ export class Registrar {
 
   #review(ids: Iterable<string>): void {
     for (const id of ids) this.#due.add(id);
-    this.#pause.abort();
+    this.wake();
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#closing;
-    let auditAt = Deadline.in(AUDIT_MS);
-    while (!signal.aborted && !this.#client.isClosed) {
-      this.#pause = new AbortController();
-      if (auditAt.expired) {
-        auditAt = Deadline.in(AUDIT_MS);
-        this.#planAudit();
-      }
-      try {
-        await this.#round();
-        this.#failures.clear();
-        if (this.#flushes.length > 0 && this.#isSettled)
-          for (const flush of this.#flushes.splice(0)) flush.resolve();
-        await sleep(auditAt.remainingMs!, this.#pause.signal);
-      } catch (error) {
-        if (!(error instanceof StatusError)) throw error;
-        if (error.is("leaseNotFound")) this.#lease.release();
-        else if (!signal.aborted) this.#fail(error);
-        // The database may stay full for hours, so retries are slow. A change of an instance ends
-        // this pause early.
-        if (isFull(error)) await sleep(this.#fullRetryMs, this.#pause.signal);
-        else await sleep(isTransient(error) ? RETRY_MS : CALL_MS, signal);
-      }
-    }
-    this.#closing.abort();
-    this.#lease.release();
+  protected async round(): Promise<Pause> {
+    if (this.#auditAt.expired) this.#planAudit();
+    await this.#reconcileDue();
+    this.#failures.clear();
+    if (this.#flushes.length > 0 && this.#isSettled)
+      for (const flush of this.#flushes.splice(0)) flush.resolve();
+    return { ms: this.#auditAt.remainingMs!, endsOnWake: true };
+  }
+
+  protected failed(error: StatusError): Pause {
+    if (this.#failures.isNew({ subject: error.message })) this.#onError(error);
+    if (isTransient(error)) return RETRY;
+    for (const flush of this.#flushes.splice(0)) flush.reject(error);
+    // The database may stay full for hours, so retries are slow. A change of an instance ends
+    // this pause early.
+    return isFull(error) ? { ms: this.#fullRetryMs, endsOnWake: true } : { ms: CALL_MS };
+  }
+
+  protected stopped(): void {
     for (const flush of this.#flushes.splice(0)) flush.reject(canceled());
   }
 
   #planAudit(): void {
+    this.#auditAt = Deadline.in(AUDIT_MS);
     for (const [id, { isSettled }] of this.#instances) if (!isSettled) this.#due.add(id);
     for (const [id, owned] of Array.from(this.#instances).slice(0, BATCH_SIZE)) {
       this.#instances.delete(id);
@@ -222,9 +191,9 @@ export class Registrar {
    * Reconciles all due instances, batch by batch. If the database is full, the error is thrown only
    * after the last batch, because every batch may have deletes, which still succeed.
    */
-  async #round(): Promise<void> {
+  async #reconcileDue(): Promise<void> {
     if (this.#instances.size === 0) return;
-    let full = this.#lease.isRenewed ? undefined : await noteFull(this.#obtainLease());
+    let full = this.lease.isRenewed ? undefined : await noteFull(this.#obtainLease());
     const due = Array.from(this.#due);
     for (let at = 0; at < due.length; at += BATCH_SIZE) {
       const ids = due.slice(at, at + BATCH_SIZE);
@@ -241,7 +210,7 @@ export class Registrar {
   }
 
   #obtainLease(): Promise<void> {
-    return this.#lease.obtain(this.#context(), () => {
+    return this.lease.obtain(this.context(), () => {
       for (const [id, owned] of this.#instances) {
         owned.isSettled = false;
         this.#due.add(id);
@@ -273,7 +242,7 @@ export class Registrar {
 
   async #reconcile(batch: readonly OwnedInstance[]): Promise<void> {
     if (batch.length === 0) return;
-    const lease = this.#lease.id;
+    const lease = this.lease.id;
     const found = instanceKeysOf(await this.#call(instanceKeysTxn(batch)));
     const removals = batch.flatMap(({ offer }, at) =>
       offer ? [] : withdrawals(found[at]!, lease),
@@ -314,10 +283,10 @@ export class Registrar {
       const { up } = instanceKeys;
       if (up === undefined) continue;
       if (!isPassing(owned.offer!)) success.push({ requestDeleteRange: { key: up.key } });
-      else if (hasRival(instanceKeys, this.#lease.id)) borrowed.add(up.lease);
+      else if (hasRival(instanceKeys, this.lease.id)) borrowed.add(up.lease);
     }
     if (success.length > 0) await this.#call({ success });
-    for (const id of borrowed) await within(keepAliveOnce(this.#client, id), this.#context());
+    for (const id of borrowed) await within(keepAliveOnce(this.client, id), this.context());
   }
 
   #settle(owned: OwnedInstance): void {
@@ -334,21 +303,12 @@ export class Registrar {
     this.#onError(new Error(`${owned.service} at ${owned.address}: ${cause.message}`, { cause }));
   }
 
-  #fail(error: StatusError): void {
-    if (this.#failures.isNew({ subject: error.message })) this.#onError(error);
-    if (!isTransient(error)) for (const flush of this.#flushes.splice(0)) flush.reject(error);
-  }
-
   async #write(txns: readonly Init<api.TxnRequest>[]): Promise<void> {
     if (txns.length > 0) await this.#call({ success: txns.map((requestTxn) => ({ requestTxn })) });
   }
 
   #call(txn: Init<api.TxnRequest>): Promise<api.TxnResponse> {
-    return this.#client.call(kv.txn, txn, this.#context());
-  }
-
-  #context(): CallContext {
-    return { signal: this.#closing.signal, deadline: Deadline.in(CALL_MS), requireLeader: true };
+    return this.client.call(kv.txn, txn, this.context());
   }
 }
 

@@ -11,7 +11,7 @@ export { PrefixCopy, type TextPair, textPairOf } from "./prefix-copy.ts";
 export { type Copy, RangeFollower } from "./range-follower.ts";
 export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
 export { attemptMsFor, Session } from "./session.ts";
-export { ResumableLease } from "./resumable-lease.ts";
+export { CALL_MS, LeaseKeeper, type Pause, RETRY } from "./lease-keeper.ts";
 export { oldestOf, queueOf, waitForDelete, waitWhile } from "./waiting.ts";
 export { type WatchAnswer, WatchClient } from "./watch-client.ts";
 export { NO_RESUME, WATCH, Watch, whyCanceled } from "./watch.ts";

@@ -1,17 +1,11 @@
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { fail } from "../../wire/proto/index.ts";
-import { type CallContext, type Client, Deadline, kv, StatusError } from "../core/index.ts";
-import { ResumableLease } from "./resumable-lease.ts";
+import { type CallContext, type Client, kv, StatusError } from "../core/index.ts";
+import { LeaseKeeper, type Pause, RETRY } from "./lease-keeper.ts";
 import { waitWhile } from "./waiting.ts";
 
 const HEARTBEATS_PER_TTL = 6;
-const RETRY_MS = 250;
-/**
- * The timeout of one write. Without it, a write that went to a failed leader would take many
- * seconds.
- */
-const WRITE_MS = 2_000;
 
 /** One instance of a service. */
 export interface EndpointRecord {
@@ -57,65 +51,51 @@ export interface RegistrationOptions {
  *
  * A full database refuses puts, so a registration writes only missing keys.
  */
-export class Registration {
-  readonly #client: Client;
+export class Registration extends LeaseKeeper {
   readonly #options: RegistrationOptions;
-  readonly #closing = new AbortController();
-  readonly #running: Promise<void>;
-  readonly #lease: ResumableLease;
   /** Whether the keys were on the lease when they were last checked. */
   #hasKeys = false;
   /** Aborted when the keys may be missing. */
   #stored = new AbortController();
 
   constructor(client: Client, options: RegistrationOptions) {
-    this.#client = client;
+    super(client, { ttlSeconds: options.ttlSeconds, renewalsPerTtl: HEARTBEATS_PER_TTL });
     this.#options = options;
-    const { ttlSeconds } = options;
-    this.#lease = new ResumableLease(client, { ttlSeconds, renewalsPerTtl: HEARTBEATS_PER_TTL });
-    this.#running = this.#run();
+    this.start();
   }
 
   get isRegistered(): boolean {
-    return this.#hasKeys && this.#lease.isAlive;
-  }
-
-  /** Withdraws the keys. If that fails, they go when the lease expires. */
-  async close(): Promise<void> {
-    this.#closing.abort();
-    this.#stored.abort();
-    await this.#running;
-    await this.#lease.revoke({ deadline: Deadline.in(WRITE_MS) }).catch(() => {});
+    return this.#hasKeys && this.lease.isAlive;
   }
 
   get #heartbeatMs(): number {
     return (this.#options.ttlSeconds * 1_000) / HEARTBEATS_PER_TTL;
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#closing;
-    const heartbeatMs = this.#heartbeatMs;
-    while (!signal.aborted && !this.#client.isClosed) {
-      try {
-        const isHealthy = (await this.#options.isHealthy?.()) ?? true;
-        const context = { signal, deadline: Deadline.in(WRITE_MS), requireLeader: true };
-        await (isHealthy ? this.#store(context) : this.#withdraw(context));
-        if (!signal.aborted) await sleep(heartbeatMs, isHealthy ? this.#stored.signal : signal);
-      } catch (error) {
-        if (!(error instanceof StatusError)) throw error;
-        if (error.is("leaseNotFound")) this.#lease.release();
-        else if (!signal.aborted) this.#options.onError(error);
-        this.#stored.abort();
-        await sleep(error.isOutage || error.is("leaseNotFound") ? RETRY_MS : heartbeatMs, signal);
-      }
+  protected async round(): Promise<Pause> {
+    try {
+      const isHealthy = (await this.#options.isHealthy?.()) ?? true;
+      await (isHealthy ? this.#store(this.context()) : this.#withdraw(this.context()));
+      return { ms: this.#heartbeatMs, endsOnWake: isHealthy };
+    } catch (error) {
+      this.#stored.abort();
+      throw error;
     }
+  }
+
+  protected failed(error: StatusError): Pause {
+    this.#options.onError(error);
+    return error.isOutage ? RETRY : { ms: this.#heartbeatMs };
+  }
+
+  protected stopped(): void {
     this.#stored.abort();
   }
 
   async #store(context: CallContext): Promise<void> {
-    if (!this.#lease.isRenewed) {
+    if (!this.lease.isRenewed) {
       this.#stored.abort();
-      await this.#lease.obtain(context, () => (this.#hasKeys = false));
+      await this.lease.obtain(context, () => (this.#hasKeys = false));
     }
     if (!this.#stored.signal.aborted) return;
     const stored = (this.#stored = new AbortController());
@@ -127,17 +107,16 @@ export class Registration {
   /** Aborts `stored` when the keys may be missing, and also when the watch has failed. */
   async #watchKeys(stored: AbortController): Promise<void> {
     const { signal } = stored;
-    const areThere = (): Promise<boolean> => {
-      const context = { signal, deadline: Deadline.in(WRITE_MS), requireLeader: true };
-      return this.#findKeys(context).catch(() => false);
-    };
+    const areThere = (): Promise<boolean> =>
+      this.#findKeys(this.context(signal)).catch(() => false);
     try {
-      await waitWhile(this.#client, this.#options.pairs[0]!.key, areThere, signal);
+      await waitWhile(this.client, this.#options.pairs[0]!.key, areThere, signal);
     } catch (error) {
       // A user who may write the key but not read it cannot watch it, so a deletion goes unnoticed.
       if ((error as Error).message.endsWith(fail("permissionDenied").message)) return;
       await sleep(this.#heartbeatMs, signal);
     }
+    if (!signal.aborted) this.wake();
     stored.abort();
   }
 
@@ -146,8 +125,8 @@ export class Registration {
     for (const { key } of this.#options.pairs) {
       if (!this.#hasKeys) break;
       try {
-        const { kvs } = await this.#client.call(kv.range, { key }, context);
-        if (kvs[0]?.lease !== this.#lease.id) this.#hasKeys = false;
+        const { kvs } = await this.client.call(kv.range, { key }, context);
+        if (kvs[0]?.lease !== this.lease.id) this.#hasKeys = false;
       } catch (error) {
         if (!(error instanceof StatusError) || !error.is("permissionDenied")) throw error;
       }
@@ -157,14 +136,14 @@ export class Registration {
 
   async #writeKeys(context: CallContext): Promise<void> {
     const success = this.#options.pairs.map((pair) => ({
-      requestPut: { ...pair, lease: this.#lease.id },
+      requestPut: { ...pair, lease: this.lease.id },
     }));
-    await this.#client.call(kv.txn, { success }, context);
+    await this.client.call(kv.txn, { success }, context);
     this.#hasKeys = true;
   }
 
   async #withdraw(context: CallContext): Promise<void> {
-    await this.#lease.revoke(context);
+    await this.lease.revoke(context);
     this.#options.onState();
   }
 }
