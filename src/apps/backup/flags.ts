@@ -103,7 +103,7 @@ export async function optionsOf(
     access: {
       ...credentialsOf(flags),
       dial: async (endpoint, limits) => dial(endpoint, { ...limits, tls: await tls?.fresh() }),
-      patienceMs: flags["dial-timeout"],
+      timeoutMs: flags["dial-timeout"],
     },
     archive: openArchive(flags.to, { flags, given, env }),
     isOnce: flags.once,

@@ -23,7 +23,7 @@ export interface Access extends Credentials, Pick<ClientOptions, "dial"> {
    * The backup disconnects from a member that takes longer than this to accept the login, or to
    * show that it is up to date.
    */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** A member commits its page file before a snapshot, which may take long on a busy disk. */
@@ -36,13 +36,13 @@ const SNAPSHOT_SILENCE_MS = 60_000;
  */
 export class Link {
   readonly #client: Client;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #ended = new AbortController();
   readonly #signal: AbortSignal;
   #holders = 1;
 
-  constructor(endpoint: string, { patienceMs, dial, ...user }: Access, signal: AbortSignal) {
-    this.#patienceMs = patienceMs;
+  constructor(endpoint: string, { timeoutMs, dial, ...user }: Access, signal: AbortSignal) {
+    this.#timeoutMs = timeoutMs;
     this.#signal = AbortSignal.any([signal, this.#ended.signal]);
     let dials = 0;
     this.#client = new Client({
@@ -51,7 +51,7 @@ export class Link {
       endpoints: [endpoint],
       lookUp: undefined,
       attemptsMax: 1,
-      dialTimeoutMs: patienceMs,
+      dialTimeoutMs: timeoutMs,
       dial: (...args) =>
         dials++ === 0 ? dial(...args) : Promise.reject(new Error("the member is stopping")),
       onConnection: (event) => "reason" in event && this.#ended.abort(new Error(event.reason)),
@@ -66,12 +66,12 @@ export class Link {
     try {
       // Only the time spent waiting for the member counts toward its timeout, not the time that the
       // caller takes to handle a batch.
-      for (let leftMs = this.#patienceMs; ; ) {
+      for (let leftMs = this.#timeoutMs; ; ) {
         const deadline = Deadline.in(leftMs);
         const response = await this.#wait(stream.next(), deadline, silent);
         if (response === undefined) throw new Error("the member has ended the stream");
         const { header, revision, confirmedIndex } = response;
-        leftMs = confirmedIndex > 0 ? this.#patienceMs : deadline.remainingMs!;
+        leftMs = confirmedIndex > 0 ? this.#timeoutMs : deadline.remainingMs!;
         settings ??= response.settings!;
         const entries = unpackEntries(response.entries);
         yield { clusterId: header!.clusterId, settings, entries, revision, confirmedIndex };
@@ -84,7 +84,7 @@ export class Link {
   /** Resolves to the id of the cluster once the member has all acknowledged writes. */
   async caughtUp(): Promise<bigint> {
     const read = this.#client.call(kv.range, { key: Uint8Array.of(0), countOnly: true });
-    return (await this.#wait(read, Deadline.in(this.#patienceMs))).header!.clusterId;
+    return (await this.#wait(read, Deadline.in(this.#timeoutMs))).header!.clusterId;
   }
 
   /**
@@ -120,7 +120,7 @@ export class Link {
     opening: Promise<S>,
     request: Parameters<S["send"]>[0],
   ): Promise<S> {
-    const stream = await this.#wait(opening, Deadline.in(this.#patienceMs));
+    const stream = await this.#wait(opening, Deadline.in(this.#timeoutMs));
     stream.send(request);
     stream.end();
     return stream;

@@ -80,7 +80,7 @@ async function examineMember(
   if (status === undefined && error?.kind !== "denied") return { member: bare, connections: [] };
   const [reported, page] = await Promise.all([
     survey.connections(endpoint),
-    readMetrics(endpoint, options, survey.patienceMs),
+    readMetrics(endpoint, options, survey.timeoutMs),
   ]);
   const { metrics, certificates } = page;
   const connections = [reported ?? [], metrics ? connectionsIn(metrics) : []].flat();

@@ -18,7 +18,7 @@ const unary = (path: string): Uint8Array =>
 
 async function endpointOfB(given: string, tls?: ClientTls): Promise<string> {
   const client = fakeClient({ unary }, { endpoints: [given] });
-  const survey = new Survey(client, { patienceMs: 60_000, tls });
+  const survey = new Survey(client, { timeoutMs: 60_000, tls });
   const { readings } = await survey.look().finally(() => client.close());
   return readings[1]!.endpoint;
 }
@@ -34,7 +34,7 @@ test("a user of TLS calls a member that has only a plain URL only by naming it",
     const dialed = new Set<string>();
     const dial = async (endpoint: string) => (dialed.add(endpoint), new FakeConnection({ unary }));
     const client = fakeClient({ unary }, { endpoints, dial });
-    const asking = new Survey(client, { patienceMs: 60_000, tls: undefined });
+    const asking = new Survey(client, { timeoutMs: 60_000, tls: undefined });
     const { readings } = await asking.look();
     await asking.measure({ durationMs: 1, depth: 1 }).finally(() => client.close());
     return { isCalled: dialed.has("http://c:1"), error: readings[2]!.error };

@@ -74,7 +74,7 @@ type Answer = { readonly endpoint: string; readonly status: api.StatusResponse }
 
 export interface SurveyOptions {
   /** How long to wait for each answer of a member. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** The TLS settings of the client. */
   readonly tls: ClientTls | undefined;
   /** If false, only the members that answer at the user's endpoints are asked. */
@@ -83,7 +83,7 @@ export interface SurveyOptions {
 
 /** Asks the members of a cluster about their work, and follows changes of the membership. */
 export class Survey {
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   readonly #model: Client;
   readonly #connections: MemberConnections;
   readonly #wholeCluster: boolean;
@@ -98,8 +98,8 @@ export class Survey {
   #targets: Target[] = [];
 
   /** `model` has the user's endpoints and credentials. Closing `model` ends the survey. */
-  constructor(model: Client, { patienceMs, tls, wholeCluster = true }: SurveyOptions) {
-    this.patienceMs = patienceMs;
+  constructor(model: Client, { timeoutMs, tls, wholeCluster = true }: SurveyOptions) {
+    this.timeoutMs = timeoutMs;
     this.#model = model;
     this.#wholeCluster = wholeCluster;
     this.#tls = tls;
@@ -209,7 +209,7 @@ export class Survey {
     if (first.status === undefined) return first;
     const begun = performance.now();
     const activity = await this.#connections
-      .call(first.endpoint, insight.activity, request, request.durationMs + this.patienceMs)
+      .call(first.endpoint, insight.activity, request, request.durationMs + this.timeoutMs)
       .catch(asStatusError);
     const hasFailed = activity instanceof StatusError;
     if (hasFailed && activity.code !== CODE.unimplemented) {
@@ -247,7 +247,7 @@ export class Survey {
   }
 
   #call<R>(endpoint: string, method: Unary<object, R>): Promise<R> {
-    return this.#connections.call(endpoint, method, {}, this.patienceMs);
+    return this.#connections.call(endpoint, method, {}, this.timeoutMs);
   }
 
   /**

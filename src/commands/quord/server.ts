@@ -114,7 +114,7 @@ async function orText<T>(name: string, work: Promise<T>): Promise<T> {
 
 /** Reads all settings and opens the log. Undefined after `--version`, which starts no server. */
 async function configure(argv: readonly string[]): Promise<Config | undefined> {
-  const line = parseFlags(argv, process.env, say);
+  const line = parseFlags(argv, process.env, onNote);
   if (parseBool(line.values.get("version") ?? "false")) {
     new Descriptor(1).write(`etcd Version: ${SERVER_VERSION}\n${buildText()}`);
     return undefined;
@@ -124,14 +124,14 @@ async function configure(argv: readonly string[]): Promise<Config | undefined> {
   const { flags, opened } = openLog(withoutRefusedLeftovers(file ?? line));
   logger.flush();
   logger = opened;
-  const config = makeConfig(flags, { say, defaultHost });
+  const config = makeConfig(flags, { onNote, defaultHost });
   if (file !== undefined) {
     logger.info(LOADED, { path });
     for (const key of file.unknownKeys)
       logger.warn("unknown key in the configuration file", { key });
     for (const warning of file.warnings) logger.warn("check the configuration file", { warning });
   }
-  flagWarnings(flags).forEach(say);
+  flagWarnings(flags).forEach(onNote);
   logRunning(logger, argv);
   if (flags.values.get("data-dir") === undefined) {
     logger.warn("'data-dir' was empty; using default", { "data-dir": config.dataDir });
@@ -159,7 +159,7 @@ function openLog(flags: ParsedFlags): { flags: ParsedFlags; opened: Logger } {
   }
 }
 
-function say({ level, message, fields }: Note): void {
+function onNote({ level, message, fields }: Note): void {
   if (level === "info") logger.info(message, fields);
   else logger.warn(message, fields);
 }

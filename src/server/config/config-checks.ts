@@ -12,9 +12,9 @@ const ELECTION_MS_MAX = 50_000;
 export const UNADVERTISED =
   "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
-/** Throws FlagError. Calls `say` for settings that are allowed but not advised. */
-export function checkSettings(settings: Settings, gates: Features, say: OnNote): void {
-  checkUrls(settings, say);
+/** Throws FlagError. Calls `onNote` for settings that are allowed but not advised. */
+export function checkSettings(settings: Settings, gates: Features, onNote: OnNote): void {
+  checkUrls(settings, onNote);
   checkBootstrapChoice(settings);
   checkTimes(settings);
   const mustAdvertise = !settings.isFromFile && settings.isSet("listen-client-urls");
@@ -23,7 +23,7 @@ export function checkSettings(settings: Settings, gates: Features, say: OnNote):
   }
   checkCompactionMode(settings.text("auto-compaction-mode"));
   checkTracing(settings);
-  checkGates(gates, say);
+  checkGates(gates, onNote);
   const hashCheckMs = settings.ms("compact-hash-check-time");
   if (hashCheckMs <= 0) {
     const set = formatDuration(hashCheckMs);
@@ -33,7 +33,7 @@ export function checkSettings(settings: Settings, gates: Features, say: OnNote):
     const message =
       "it isn't recommended to use default name, please set a value for --name. " +
       "Note that etcd might run into issue when multiple members have the same default name";
-    say({ level: "warn", message, fields: { name: FLAGS.name.default } });
+    onNote({ level: "warn", message, fields: { name: FLAGS.name.default } });
   }
   checkTlsVersions((flag) => settings.text(flag), {
     hasSuites: settings.text("cipher-suites") !== "",
@@ -55,7 +55,7 @@ function checkHold(settings: Settings): void {
   throw new FlagError(`--max-cluster-version must be 3.5, 3.6 or 3.7 (set to ${version})`);
 }
 
-function checkUrls(settings: Settings, say: OnNote): void {
+function checkUrls(settings: Settings, onNote: OnNote): void {
   checkBound(settings.urls("listen-peer-urls"));
   checkBound(settings.urls("listen-client-urls"));
   const httpUrls = settings.urls("listen-client-http-urls");
@@ -63,7 +63,7 @@ function checkUrls(settings: Settings, say: OnNote): void {
   if (httpUrls.length === 0) {
     const message =
       "Running http and grpc server on single port. This is not recommended for production.";
-    say({ level: "warn", message });
+    onNote({ level: "warn", message });
   }
   checkBound(settings.urls("listen-metrics-urls"));
   checkAdvertised(settings, "initial-advertise-peer-urls", '"host:port"');
@@ -195,13 +195,13 @@ function checkAutoTls(settings: Settings, side: "client" | "peer"): void {
   );
 }
 
-function checkGates(gates: Features, say: OnNote): void {
+function checkGates(gates: Features, onNote: OnNote): void {
   const [isOn, isKept] = [gates.get("LeaseCheckpoint"), gates.get("LeaseCheckpointPersist")];
   if (isOn && !isKept) {
     const message =
       "Detected that checkpointing is enabled without persistence. " +
       "Consider enabling feature gate LeaseCheckpointPersist";
-    say({ level: "warn", message });
+    onNote({ level: "warn", message });
   }
   if (isOn || !isKept) return;
   throw new FlagError(

@@ -145,7 +145,7 @@ const BATCH_OPERATIONS_DEFAULT = 10_000;
 const NAME_DEFAULT = FLAGS.name.default;
 
 export interface ConfigOptions {
-  readonly say?: OnNote;
+  readonly onNote?: OnNote;
   /** The address by which other machines reach this one, if the system can tell. */
   readonly defaultHost?: () => string | undefined;
 }
@@ -153,14 +153,14 @@ export interface ConfigOptions {
 /** Checks the flags and converts them. Throws FlagError, with etcd's text where there is one. */
 export function makeConfig(
   flags: ParsedFlags,
-  { say = () => {}, defaultHost = () => undefined }: ConfigOptions = {},
+  { onNote = () => {}, defaultHost = () => undefined }: ConfigOptions = {},
 ): Config {
   const settings = new Settings(flags);
   const featureGates = parseFeatures(settings.text("feature-gates"));
-  const times = peerTimes(settings, say);
-  checkSettings(settings, featureGates, say);
+  const times = peerTimes(settings, onNote);
+  checkSettings(settings, featureGates, onNote);
   const name = settings.text("name");
-  const advertising = { say, defaultHost };
+  const advertising = { onNote, defaultHost };
   const advertisePeerUrls = advertised(settings, PEER_URLS, advertising);
   return {
     name,
@@ -172,7 +172,7 @@ export function makeConfig(
     preVote: settings.isOn("pre-vote"),
     ...listeners(settings),
     localAddress: featureGates.get("SetMemberLocalAddr")
-      ? localAddressIn(advertisePeerUrls, say)
+      ? localAddressIn(advertisePeerUrls, onNote)
       : undefined,
     peerTls: tlsSettings(settings, "peer"),
     clientTls: tlsSettings(settings, "client"),
@@ -198,7 +198,7 @@ export function makeConfig(
     learnersMax: settings.number("max-learners"),
     maxClusterVersion: settings.text("max-cluster-version"),
     ...limits(settings),
-    ...intervals(settings, say),
+    ...intervals(settings, onNote),
     ...autoCompaction(settings),
     ...services(settings),
     tracing: tracing(settings),
@@ -368,14 +368,14 @@ const CLIENT_URLS = { listen: "listen-client-urls", advertise: "advertise-client
 function advertised(
   settings: Settings,
   { listen, advertise }: typeof PEER_URLS | typeof CLIENT_URLS,
-  { say, defaultHost }: Required<ConfigOptions>,
+  { onNote, defaultHost }: Required<ConfigOptions>,
 ): string[] {
   const urls = settings.urls(advertise);
   const port = /^https?:\/\/0\.0\.0\.0:(\d+)$/.exec(settings.urls(listen)[0]!)?.[1];
   if (port === undefined || urls.join() !== FLAGS[advertise].default) return urls;
   const host = defaultHost();
   if (host === undefined) return urls;
-  say({ level: "info", message: "detected default host for advertise", fields: { host } });
+  onNote({ level: "info", message: "detected default host for advertise", fields: { host } });
   return [`http://${joinHostPort(host, Number(port))}`];
 }
 

@@ -136,9 +136,9 @@ test("variables set flags; a flag that the command line sets as well is refused"
     '1 verify invalid value "x" for ETCD_PRE_VOTE: parse error',
   );
   const said: string[] = [];
-  const say = ({ level, message }: Note) => said.push(`${level} ${message}`);
+  const onNote = ({ level, message }: Note) => said.push(`${level} ${message}`);
   const env = { ETCD_MAX_WALS: "7", ETCD_ODD: "x", ETCD_VERSION: "3" };
-  assert.equal(parseFlags([], env, say).values.get("max-wals"), "7");
+  assert.equal(parseFlags([], env, onNote).values.get("max-wals"), "7");
   assert.deepEqual(said, [
     "warn cannot set special environment variable",
     "info recognized and used environment variable",
@@ -169,9 +169,9 @@ test("values are read as Go reads them", () => {
 
 test("timeouts between members are at least 5 seconds", () => {
   const said: string[] = [];
-  const say = ({ message }: Note) => said.push(message);
+  const onNote = ({ message }: Note) => said.push(message);
   const flags = ["--name=m", "--raft-read-timeout=7s", "--raft-write-timeout=4s"];
-  const { peerTimes } = makeConfig(parseFlags(flags, {}), { say });
+  const { peerTimes } = makeConfig(parseFlags(flags, {}), { onNote });
   assert.deepEqual(peerTimes, { readTimeoutMs: 7000, writeTimeoutMs: 5000 });
   assert.equal(said[0], "raft-write-timeout increased to minimum value: 5s");
 });
@@ -229,8 +229,8 @@ test("deprecated flags and flags without effect give a warning", () => {
     ],
   );
   const said: string[] = [];
-  const say = ({ message }: Note) => said.push(message);
-  makeConfig(parseFlags(["--feature-gates=LeaseCheckpoint=true"], {}), { say });
+  const onNote = ({ message }: Note) => said.push(message);
+  makeConfig(parseFlags(["--feature-gates=LeaseCheckpoint=true"], {}), { onNote });
   assert.match(said.join("\n"), /^Running http and grpc.*\nDetected that.*\nit isn't recommended/);
 });
 

@@ -97,13 +97,13 @@ export class HelpRequest extends Error {}
 /** Called for settings that are allowed but deserve a line in the log. */
 export type OnNote = (note: Note) => void;
 
-const sayNothing: OnNote = () => {};
+const ignoreNote: OnNote = () => {};
 
 /** Reads the command line and the environment. Throws FlagError or HelpRequest. */
 export function parseFlags(
   argv: readonly string[],
   env: Environment,
-  say: OnNote = sayNothing,
+  onNote: OnNote = ignoreNote,
 ): ParsedFlags {
   const values = parseArguments(argv);
   const isRun = !parseBool(values.get("version") ?? "false");
@@ -115,7 +115,7 @@ export function parseFlags(
     return accept({ values: current, originOf: () => "line" }, "flags");
   }
   const onCommandLine = new Set(values.keys());
-  addEnvironment(values, env, say);
+  addEnvironment(values, env, onNote);
   const originOf = (name: string) => (onCommandLine.has(name) ? "line" : "variable");
   return accept({ values, originOf }, "flags");
 }
@@ -191,12 +191,12 @@ function store(values: Values, name: string, value: string): void {
 }
 
 /** Adds variables such as `ETCD_DATA_DIR` for flags that the command line does not set. */
-function addEnvironment(values: Values, env: Environment, say: OnNote): void {
+function addEnvironment(values: Values, env: Environment, onNote: OnNote): void {
   const given = new Set([...values.keys()].map(variableOf));
   const used = new Set<string>();
   if (env["ETCD_VERSION"]) {
     const fields = { key: "ETCD_VERSION", value: env["ETCD_VERSION"] };
-    say({ level: "warn", message: "cannot set special environment variable", fields });
+    onNote({ level: "warn", message: "cannot set special environment variable", fields });
     used.add("ETCD_VERSION");
   }
   let problem: FlagError | undefined;
@@ -208,9 +208,9 @@ function addEnvironment(values: Values, env: Environment, say: OnNote): void {
     // an unknown variable.
     if (OLD_FLAGS.has(name) && valueProblem(syntaxOf(name)!, value) !== undefined) continue;
     used.add(variable);
-    problem = readVariable(values, name, value, say) ?? problem;
+    problem = readVariable(values, name, value, onNote) ?? problem;
   }
-  checkVariables(env, { given, used }, say);
+  checkVariables(env, { given, used }, onNote);
   if (problem !== undefined) throw problem;
 }
 
@@ -218,7 +218,7 @@ function readVariable(
   values: Values,
   name: string,
   value: string,
-  say: OnNote,
+  onNote: OnNote,
 ): FlagError | undefined {
   const variable = variableOf(name);
   const problem = valueProblem(syntaxOf(name)!, value);
@@ -226,7 +226,7 @@ function readVariable(
     return new FlagError(`invalid value ${quoteText(value)} for ${variable}: ${problem}`);
   }
   store(values, name, value);
-  say({
+  onNote({
     level: "info",
     message: "recognized and used environment variable",
     fields: { "variable-name": variable, "variable-value": value },
@@ -237,7 +237,7 @@ function readVariable(
 function checkVariables(
   env: Environment,
   { given, used }: { given: ReadonlySet<string>; used: ReadonlySet<string> },
-  say: OnNote,
+  onNote: OnNote,
 ): void {
   for (const [variable, value] of Object.entries(env)) {
     if (used.has(variable) || value === undefined || !variable.startsWith("ETCD_")) continue;
@@ -249,7 +249,7 @@ function checkVariables(
         { "environment-variable": variable },
       );
     }
-    say({
+    onNote({
       level: "warn",
       message: "unrecognized environment variable",
       fields: { "environment-variable": `${variable}=${value}` },

@@ -6,11 +6,11 @@ import { FlagError, parseFlags } from "./flags.ts";
 /** The value in effect, the warning about it, or the error. */
 function outcome(flags: string, value: (config: Config) => unknown): unknown {
   const notes: string[] = [];
-  const say = ({ level, message }: { level: string; message: string }) => {
+  const onNote = ({ level, message }: { level: string; message: string }) => {
     if (level === "warn" && message.startsWith("adjusting")) notes.push(message);
   };
   try {
-    const made = value(makeConfig(parseFlags(flags.split(" "), {}), { say }));
+    const made = value(makeConfig(parseFlags(flags.split(" "), {}), { onNote }));
     return notes.length === 0 ? made : [made, ...notes];
   } catch (error) {
     assert.ok(error instanceof FlagError, String(error));

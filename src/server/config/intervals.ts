@@ -17,7 +17,7 @@ const GRPC = {
   intervalMsMin: 1000,
 };
 
-export function intervals(settings: Settings, say: OnNote) {
+export function intervals(settings: Settings, onNote: OnNote) {
   return {
     batchIntervalMs: settings.ms("backend-batch-interval") || BATCH_MS_DEFAULT,
     compactionPauseMs: settings.ms("compaction-sleep-interval") || COMPACTION_PAUSE_MS_DEFAULT,
@@ -26,7 +26,7 @@ export function intervals(settings: Settings, say: OnNote) {
     corruptCheckMs: corruptCheckMs(settings),
     compactHashCheckMs: settings.ms("compact-hash-check-time"),
     downgradeCheckMs: settings.ms("downgrade-check-time"),
-    watchProgressMs: watchProgressMs(settings, say),
+    watchProgressMs: watchProgressMs(settings, onNote),
     keepAlive: keepAlive((flag) => settings.ms(flag)),
   };
 }
@@ -35,12 +35,12 @@ export function intervals(settings: Settings, say: OnNote) {
  * Timeouts below the minimum are raised to it: peers send keep-alives only often enough for the
  * minimum.
  */
-export function peerTimes(settings: Settings, say: OnNote) {
+export function peerTimes(settings: Settings, onNote: OnNote) {
   const atLeast = (name: "raft-read-timeout" | "raft-write-timeout"): number => {
     const least = FLAGS[name].default;
     const [ms, msMin] = [settings.ms(name), parseDurationMs(least)];
     if (ms >= msMin) return ms;
-    say({ level: "info", message: `${name} increased to minimum value: ${least}` });
+    onNote({ level: "info", message: `${name} increased to minimum value: ${least}` });
     return msMin;
   };
   return {
@@ -62,14 +62,14 @@ function crash(text: string, name: FlagName, must: string, ms: number): FlagErro
 }
 
 /** 0 stands for the default, not for "never". */
-function watchProgressMs(settings: Settings, say: OnNote): number {
+function watchProgressMs(settings: Settings, onNote: OnNote): number {
   const name = "watch-progress-notify-interval";
   const ms = settings.ms(name);
   if (ms <= 0) return parseDurationMs(FLAGS[name].default);
   if (ms >= PROGRESS_MS_MIN) return ms;
   const fields = { "min-watch-progress-notify-interval": formatDuration(PROGRESS_MS_MIN) };
   const message = "adjusting watch progress notify interval to minimum period";
-  say({ level: "warn", message, fields });
+  onNote({ level: "warn", message, fields });
   return PROGRESS_MS_MIN;
 }
 

@@ -8,10 +8,10 @@ const LOOPBACK_OR_ANY = /^(127\..*|0\.0\.0\.0|::1?)$/;
  * The source address for connections to peers, with the feature gate `SetMemberLocalAddr`: the
  * first advertised IP address that other machines can reach. Undefined if the URLs have none.
  */
-export function localAddressIn(peerUrls: readonly string[], say: OnNote): string | undefined {
+export function localAddressIn(peerUrls: readonly string[], onNote: OnNote): string | undefined {
   const fields = { "advertise-peer-urls": peerUrls };
   const searching = "searching for a suitable member local address in AdvertisePeerURLs";
-  say({ level: "info", message: searching, fields });
+  onNote({ level: "info", message: searching, fields });
   const found = peerUrls
     .map(parseAddress)
     .flatMap((address) =>
@@ -20,8 +20,12 @@ export function localAddressIn(peerUrls: readonly string[], say: OnNote): string
     .find((host) => isIP(host) !== 0 && !LOOPBACK_OR_ANY.test(host));
   if (found === undefined) {
     const message = "unable to set a member local address due to lack of suitable local addresses";
-    say({ level: "warn", message, fields });
+    onNote({ level: "warn", message, fields });
   } else
-    say({ level: "info", message: "setting member local address", fields: { LocalAddr: found } });
+    onNote({
+      level: "info",
+      message: "setting member local address",
+      fields: { LocalAddr: found },
+    });
   return found;
 }

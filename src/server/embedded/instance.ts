@@ -9,9 +9,9 @@ import type { Config } from "../config/index.ts";
 import { inlinePasswords } from "../credentials/index.ts";
 import { type Host, machine, MemoryGauge } from "../process/index.ts";
 import {
-  type Front,
+  type Frontend,
   KvServer,
-  newFront,
+  newFrontend,
   openCredentials,
   prepareClientTls,
 } from "../serve/index.ts";
@@ -50,7 +50,7 @@ export class Instance {
   readonly #killed = new AbortController();
   #keepAlives: ServerCall[] = [];
   #links: MemoryLinks | undefined;
-  #front: Front | undefined;
+  #frontend: Frontend | undefined;
 
   constructor(options: InstanceOptions) {
     this.#options = options;
@@ -61,7 +61,7 @@ export class Instance {
     const { config, logger, port, onFatal } = this.#options;
     const server = await this.#open();
     this.member = server.member;
-    this.#front = newFront(server, {
+    this.#frontend = newFrontend(server, {
       config,
       logger,
       memory: this.#memory,
@@ -75,7 +75,7 @@ export class Instance {
       onError: onFatal,
     });
     this.#links?.start();
-    this.#serve(server, this.#front).catch(onFatal);
+    this.#serve(server, this.#frontend).catch(onFatal);
   }
 
   /** Ends the streams that renew leases. Returns their number. */
@@ -100,8 +100,8 @@ export class Instance {
     this.#killed.abort();
     this.clock.stop();
     void this.#links?.stop();
-    this.#front?.ports.close();
-    this.#front?.grpc.close();
+    this.#frontend?.ports.close();
+    this.#frontend?.grpc.close();
   }
 
   #addKeepAlive(call: ServerCall): void {
@@ -128,7 +128,7 @@ export class Instance {
         logger,
         memory: this.#memory,
         credentials: { tokens, passwords: inlinePasswords(config.auth.bcryptCost) },
-        flush: () => this.#front?.grpc.flushAll(),
+        flush: () => this.#frontend?.grpc.flushAll(),
         connect: (inbox) =>
           (this.#links = new MemoryLinks(inbox, { network, side, time, onRemoved })),
         onRemoved,
@@ -138,7 +138,7 @@ export class Instance {
     );
   }
 
-  async #serve(server: KvServer, { ports }: Front): Promise<void> {
+  async #serve(server: KvServer, { ports }: Frontend): Promise<void> {
     await server.start();
     // If the member was killed meanwhile, this never resolves, and no client is served.
     await this.clock.nextTurn();

@@ -35,7 +35,7 @@ function overHttp1(bytes: Uint8Array): Upload {
   });
   const head = `PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: ${bytes.length}\r\n\r\n`;
   for (const part of [Buffer.from(head), bytes]) connection.receive(part);
-  while (connection.canGoOn) connection.goOn();
+  while (connection.canStep) connection.step();
   return { exchange, isTaken, leave: () => connection.abort() };
 }
 

@@ -64,8 +64,8 @@ export class Gateway {
       const slices = this.#serveBody(route, exchange, reply, body);
       let isGone = false;
       exchange.onGone = () => (isGone = true);
-      const goOn = () => !isGone && slices.next().done !== true;
-      const serve = () => this.#reading.wake({ goOn, pause: () => {} });
+      const step = () => !isGone && slices.next().done !== true;
+      const serve = () => this.#reading.wake({ step, pause: () => {} });
       if (body.length > AT_ONCE_BYTES) exchange.whenCapacity(serve);
       else serve();
     });

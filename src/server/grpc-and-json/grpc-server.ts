@@ -255,7 +255,7 @@ class SocketConnection implements Worker {
     writeOutput(this.#socket, this.grpc);
     if (this.grpc.closeReason !== undefined) this.#end();
     // The connection may now have capacity for an answer that has waited.
-    else if (this.grpc.canGoOn) this.#server.intake.wait(this);
+    else if (this.grpc.canStep) this.#server.intake.wait(this);
   }
 
   tick(nowMs: number): void {
@@ -276,17 +276,17 @@ class SocketConnection implements Worker {
   // --- Worker ----------------------------------------------------------------------------------
 
   /** Reads a piece of the input, or makes an answer that waited. */
-  goOn(): boolean {
+  step(): boolean {
     this.#receiving = true;
     this.#contained(() => {
       if (this.#input.length > 0) this.#readPiece();
-      else if (this.grpc.canGoOn) this.grpc.goOn();
+      else if (this.grpc.canStep) this.grpc.step();
     });
     this.#receiving = false;
-    if (this.#input.length > 0 || this.grpc.canGoOn) return true;
+    if (this.#input.length > 0 || this.grpc.canStep) return true;
     this.#flushOrWait();
     if (this.#socket.isPaused()) this.#socket.resume();
-    return this.grpc.canGoOn;
+    return this.grpc.canStep;
   }
 
   #readPiece(): void {

@@ -109,11 +109,11 @@ class SocketConnection implements Worker {
 
   // --- Worker ------------------------------------------------------------------------------------
 
-  goOn(): boolean {
+  step(): boolean {
     if (this.#isGivenAway) return false;
     const work = this.#work.shift();
     try {
-      if (work === undefined) this.#http.goOn();
+      if (work === undefined) this.#http.step();
       else work();
     } catch (error) {
       this.#server.options.onError(error);
@@ -121,8 +121,8 @@ class SocketConnection implements Worker {
     }
     if (this.#work.length > 0) return true;
     // The next request is read after this answer was sent.
-    if (!this.#http.canGoOn) this.pause();
-    return this.#http.canGoOn;
+    if (!this.#http.canStep) this.pause();
+    return this.#http.canStep;
   }
 
   pause(): void {

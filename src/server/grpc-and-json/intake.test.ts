@@ -44,7 +44,7 @@ class Client implements Worker {
     this.#done = done;
   }
 
-  goOn(): boolean {
+  step(): boolean {
     this.left--;
     this.#done();
     return this.left > 0;
@@ -113,12 +113,12 @@ test("a thousand clients that go at once are closed over many turns", () => {
 test("a socket that drains again and again does not keep a turn going", () => {
   const turns = new CountedTurns(4);
   const intake = new Intake(turns);
-  const goOn = (): boolean => {
+  const step = (): boolean => {
     turns.done();
     writes++;
     return false;
   };
-  const reader = { goOn, pause: () => {} };
+  const reader = { step, pause: () => {} };
   let writes = 0;
   for (let i = 0; i < 100; i++) intake.drained(reader);
   assert.equal(writes, 4);

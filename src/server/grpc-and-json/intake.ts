@@ -9,7 +9,7 @@ export const SHORT_BYTES = 4096;
  */
 export interface Worker {
   /** Does one piece of work. Returns whether there is more to do now. */
-  goOn(): boolean;
+  step(): boolean;
   /**
    * Called when the worker's share of this turn is over, even if no work is left. Sends the output
    * so far, and stops reading the socket if input waits.
@@ -54,7 +54,7 @@ export class Intake {
     const mustWait = bytes > SHORT_BYTES && !this.hasTime;
     if (mustWait) this.wait(worker);
     if (this.#queue.has(worker)) return worker.pause();
-    while (worker.goOn()) {
+    while (worker.step()) {
       if (this.hasTime) continue;
       this.wait(worker);
       return worker.pause();
@@ -77,11 +77,11 @@ export class Intake {
    */
   whenTime(work: () => void): void {
     if (this.hasTime) return work();
-    const goOn = (): boolean => {
+    const step = (): boolean => {
       work();
       return false;
     };
-    this.wait({ goOn, pause: () => {} });
+    this.wait({ step, pause: () => {} });
   }
 
   /** Queues a connection for a later turn. */
@@ -100,7 +100,7 @@ export class Intake {
     for (const worker of this.#queue) {
       this.#queue.delete(worker);
       served.add(worker);
-      if (worker.goOn()) this.#queue.add(worker);
+      if (worker.step()) this.#queue.add(worker);
       if (!this.hasTime) break;
     }
     for (const worker of served) worker.pause();

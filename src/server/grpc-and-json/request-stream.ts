@@ -69,7 +69,7 @@ export class RequestStream implements Worker {
     this.#wake();
   }
 
-  goOn(): boolean {
+  step(): boolean {
     if (!this.#sink.isOpen()) return false;
     if (this.#sink.unreadBytes() >= BUFFERED_BYTES_MAX) {
       after(LOOK_MS, () => this.#options.intake.wake(this)).unref();

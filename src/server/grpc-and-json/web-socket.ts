@@ -108,7 +108,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   /** Reads some messages, unless the client does not read the answers to earlier ones. */
-  goOn(): boolean {
+  step(): boolean {
     if (this.#hasDrained) {
       this.#hasDrained = false;
       this.onDrain();
@@ -175,7 +175,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
     this.#body?.release();
   }
 
-  /** `goOn` already stops reading while the client does not read, so the work need not wait. */
+  /** `step` already stops reading while the client does not read, so the work need not wait. */
   whenCapacity(work: () => void): void {
     work();
   }

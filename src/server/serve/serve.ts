@@ -15,7 +15,7 @@ import {
 import { cgroupLimitBytes, collectGarbage, machine, MemoryGauge } from "../process/index.ts";
 import { openCredentials } from "./credentials.ts";
 import type { DirectoryGuard } from "./directory-guard.ts";
-import { type Front, newFront } from "./front.ts";
+import { type Frontend, newFrontend } from "./frontend.ts";
 import { type ClientPorts, openClientPorts } from "./client-ports.ts";
 import { Links } from "./links.ts";
 import { KvServer, type KvServerOptions } from "./kv-server.ts";
@@ -60,14 +60,14 @@ export async function serve(
   const openPorts = await openClientPorts(config, logger);
   const tracer = config.tracing && (await openTracer(config.tracing, logger));
   // The member flushes replies, and needs this function before there is a gRPC server.
-  let front: Front | undefined = undefined;
+  let frontend: Frontend | undefined = undefined;
   const server = await openServer(config, links.guard, {
     logger,
     memory,
     credentials: openCredentials(config, logger),
     bootstrap: () => bootstrap(config, logger, () => links.beginBootstrap()),
     checkPeers: async (others) => checkVersions(await askVersions(others, config), config),
-    flush: () => front?.grpc.flushAll(),
+    flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,
     onFatal,
@@ -76,7 +76,7 @@ export async function serve(
   memory.watch((ms, work) => member.every(ms, work));
   const traced = tracer?.around(api.serve) ?? api.serve;
   const stderr = new Descriptor(2);
-  front = newFront(server, {
+  frontend = newFrontend(server, {
     config,
     logger,
     memory,
@@ -87,7 +87,7 @@ export async function serve(
     onGrpcCall: withHeaderLog(traced, process.env["GODEBUG"], (text) => stderr.write(text)),
     onError: onFatal,
   });
-  const { grpc, ports, loop } = front;
+  const { grpc, ports, loop } = frontend;
   await ports.listenForMetrics(config);
   const unwatchFiles = watchOpenFiles(logger);
   const endCalls = async () => {

@@ -17,10 +17,10 @@ export function reportFailure(error: unknown, logger: Logger, argv: readonly str
     return 1;
   }
   const { reportStyle, message, fields } = error;
-  const say = (text: string) => new Descriptor(2).write(`${text}\n`);
-  if (reportStyle === "usage") say(`${message}\n${hint(ownName()).trimEnd()}`);
-  else if (reportStyle === "panic") say(`panic: ${message}`);
-  else if (reportStyle === "text") say(message);
+  const print = (text: string) => new Descriptor(2).write(`${text}\n`);
+  if (reportStyle === "usage") print(`${message}\n${hint(ownName()).trimEnd()}`);
+  else if (reportStyle === "panic") print(`panic: ${message}`);
+  else if (reportStyle === "text") print(message);
   else if (reportStyle === "fatal") logger.fatal(message, fields);
   else if (reportStyle === "start") logger.fatal(NOT_STARTED, { error: message });
   else if (reportStyle === "discovery") {

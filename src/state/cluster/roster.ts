@@ -35,23 +35,23 @@ export function rosterAt(
 /** A sentence for each fault of the page file's members that matters to raft. */
 export function faultsOf(stored: Roster, { members }: Roster): string[] {
   const faults: string[] = [];
-  const say = (id: bigint, text: string) => faults.push(`member ${idToHex(id)} ${text}`);
+  const report = (id: bigint, text: string) => faults.push(`member ${idToHex(id)} ${text}`);
   for (const { id } of stored.members) {
     if (members.some((member) => member.id === id)) continue;
-    say(id, "is in the page file, but not in the cluster");
+    report(id, "is in the page file, but not in the cluster");
   }
   for (const member of members) {
     const { id, peerUrls } = member;
     const copy = stored.members.find((other) => other.id === id);
     if (copy === undefined) {
-      say(id, "is in the cluster, but not in the page file");
+      report(id, "is in the cluster, but not in the page file");
       continue;
     }
     if (copy.isLearner !== member.isLearner) {
-      say(id, `is a ${roleOf(member)}, but a ${roleOf(copy)} in the page file`);
+      report(id, `is a ${roleOf(member)}, but a ${roleOf(copy)} in the page file`);
     }
     if (copy.peerUrls.join() !== peerUrls.join()) {
-      say(id, `is at ${peerUrls.join()}, but at ${copy.peerUrls.join()} in the page file`);
+      report(id, `is at ${peerUrls.join()}, but at ${copy.peerUrls.join()} in the page file`);
     }
   }
   return faults;

@@ -134,7 +134,7 @@ export class Shrinker {
     const tree = this.#trees[0]!;
     const path = pathTo(tree, this.#from);
     this.#moveBelow(tree, path, pagesMax);
-    this.#goOnFrom(path.next);
+    this.#resumeFrom(path.next);
     const cost = PAGE_COST + countOf(path.levels.at(-1)!) * ROW_COST;
     return cost + (this.#movedNow - before) * 2 * PAGE_COST;
   }
@@ -149,7 +149,7 @@ export class Shrinker {
     this.#moved = 0;
   }
 
-  #goOnFrom(next: Uint8Array | undefined): void {
+  #resumeFrom(next: Uint8Array | undefined): void {
     this.#from = next === undefined ? EMPTY_BYTES : copyBytes(next);
     if (next !== undefined) return;
     this.#trees.shift();

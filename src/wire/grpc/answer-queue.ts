@@ -13,7 +13,7 @@ export interface AnswerQueueOptions {
    * has.
    */
   readonly mayWork?: (() => boolean) | undefined;
-  /** Called when work is queued: `goOn` has to be called in a later turn. */
+  /** Called when work is queued: `step` has to be called in a later turn. */
   readonly wantsTurn?: (() => void) | undefined;
 }
 
@@ -50,7 +50,7 @@ export class AnswerQueue {
   /** Removes the work of a call that is over, or that gives up its slot. */
   forget(call: AnsweredCall): void {
     if (this.#waiting.size > 0) this.#waiting.delete(call);
-    if (this.#making.size > 0 && this.#making.delete(call) && this.canGoOn) {
+    if (this.#making.size > 0 && this.#making.delete(call) && this.canStep) {
       this.#options.wantsTurn?.();
     }
   }
@@ -61,12 +61,12 @@ export class AnswerQueue {
   }
 
   /** Whether work waits and the client has capacity for another answer. */
-  get canGoOn(): boolean {
+  get canStep(): boolean {
     return this.#waiting.size > 0 && this.#hasCapacity;
   }
 
   /** Runs the oldest work. */
-  goOn(): void {
+  step(): void {
     for (const [call, work] of this.#waiting) {
       this.#waiting.delete(call);
       return this.#begin(call, work);

@@ -94,7 +94,7 @@ class Pair {
 
   /** Runs the server's work that has waited. */
   turn(): void {
-    while (this.#server.canGoOn) this.#server.goOn();
+    while (this.#server.canStep) this.#server.step();
   }
 
   /** Passes the server's output to the client. */

@@ -27,7 +27,7 @@ interface ServerOptions extends Omit<ConnectionOptions<StreamHandler>, "role" | 
    * has.
    */
   readonly mayWork?: () => boolean;
-  /** Called when work is queued: `goOn` has to be called in a later turn. */
+  /** Called when work is queued: `step` has to be called in a later turn. */
   readonly wantsTurn?: () => void;
   /** The client's address, for the log. */
   readonly remote?: () => string;
@@ -113,14 +113,14 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
     return this.#http.receive(bytes, nowMs, bytesSoft);
   }
 
-  /** Whether `goOn` can make an answer now. */
-  get canGoOn(): boolean {
-    return this.answers.canGoOn;
+  /** Whether `step` can make an answer now. */
+  get canStep(): boolean {
+    return this.answers.canStep;
   }
 
   /** Makes the answer that has waited longest. */
-  goOn(): void {
-    this.answers.goOn();
+  step(): void {
+    this.answers.step();
   }
 
   /** Whether all output is answers to pings, which can wait for other output. */

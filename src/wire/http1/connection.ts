@@ -82,16 +82,16 @@ export class Http1Connection implements RequestPorts {
     return this.#input.length > 0;
   }
 
-  /** Takes bytes from the socket, which must not change any more. `goOn` reads them. */
+  /** Takes bytes from the socket, which must not change any more. `step` reads them. */
   receive(bytes: Uint8Array): void {
     if (bytes.length > 0 && !this.isOver) this.#input.push(bytes);
   }
 
   /**
-   * Whether `goOn` has something to do: there is input, and no answer has to be sent before it is
+   * Whether `step` has something to do: there is input, and no answer has to be sent before it is
    * read.
    */
-  get canGoOn(): boolean {
+  get canStep(): boolean {
     if (this.isOver || (this.#input.length === 0 && !this.#hasEnded)) return false;
     return this.#body !== undefined || this.#isFree;
   }
@@ -107,8 +107,8 @@ export class Http1Connection implements RequestPorts {
   }
 
   /** Reads one head, or one chunk of a body. */
-  goOn(): void {
-    if (!this.canGoOn) return;
+  step(): void {
+    if (!this.canStep) return;
     const bytes = this.#input[0];
     if (bytes === undefined) return this.#endEarly();
     if (this.#body !== undefined) this.#readBody(this.#body, bytes);

@@ -42,13 +42,13 @@ class Subject {
     for (const end of ends) {
       this.connection.receive(keyToBytes(text.slice(from, end)));
       from = end;
-      this.goOn();
+      this.step();
     }
     return this;
   }
 
-  goOn(): void {
-    while (this.connection.canGoOn) this.connection.goOn();
+  step(): void {
+    while (this.connection.canStep) this.connection.step();
   }
 
   /** Takes and sends the output. */
@@ -61,7 +61,7 @@ class Subject {
   /** Feeds requests and returns all answers. */
   talk(text: string, cuts?: readonly number[]): string {
     this.feed(text, cuts);
-    for (let before = ""; before !== this.flush(); before = this.sent) this.goOn();
+    for (let before = ""; before !== this.flush(); before = this.sent) this.step();
     return this.sent;
   }
 }
@@ -89,10 +89,10 @@ test("of many requests in one piece each is begun when the answer before it has 
   subject.feed(get("/x").repeat(2000));
   assert.equal(subject.requests.length, 1);
   assert.ok(subject.connection.isFull, "no more is to be read");
-  subject.goOn();
+  subject.step();
   assert.equal(subject.requests.length, 1, "the answer is made, and yet to leave");
   subject.flush();
-  subject.goOn();
+  subject.step();
   assert.equal(subject.requests.length, 2);
   assert.equal(subject.talk(""), ok("/x").repeat(2000));
   assert.ok(!subject.connection.isFull);

@@ -136,7 +136,7 @@ describe("a backup", { concurrency: true }, () => {
   for (const fault of ["cut off", "paused", "killed"] as const) {
     test(`goes on in the same timeline when its member is ${fault}`, async (t) => {
       const { servers, fixture, put } = await setUp(t, 3);
-      const backup = await fixture.start({ access: { dial, patienceMs: 2000 } });
+      const backup = await fixture.start({ access: { dial, timeoutMs: 2000 } });
       await fixture.complete(backup);
       const [member] = servers.members;
       if (fault === "cut off") await servers.partition([member!]);
@@ -188,7 +188,7 @@ describe("a backup", { concurrency: true }, () => {
     const users = { root: "the-password", guest: { password: "other" } };
     const { fixture, clients } = await setUp(t, 1, { users });
     const as = (username: string, password: string) => ({
-      access: { dial, patienceMs: 30_000, username, password },
+      access: { dial, timeoutMs: 30_000, username, password },
     });
     const logIn = () =>
       clients[0]!.call(Auth.method.authenticate, { name: "root", password: users.root });

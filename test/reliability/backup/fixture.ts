@@ -78,7 +78,7 @@ class Fixture {
   make(changes: Partial<RunnerOptions> = {}): Runner {
     return new Runner({
       endpoints: this.#endpoints,
-      access: { dial, patienceMs: 30_000 },
+      access: { dial, timeoutMs: 30_000 },
       archive: this.archive,
       isOnce: false,
       uploadIntervalMs: 10,

@@ -122,7 +122,7 @@ function acceptsHttp1(input: Buffer): boolean {
   });
   for (let at = 0; at < input.length; at += 100) {
     connection.receive(input.subarray(at, at + 100));
-    while (connection.canGoOn) connection.goOn();
+    while (connection.canStep) connection.step();
   }
   return isServed;
 }

@@ -26,7 +26,7 @@ export class Principal {
   ) {
     this.client = client;
     this.survey = new Survey(client, {
-      patienceMs: MEMBER_TIMEOUT_MS,
+      timeoutMs: MEMBER_TIMEOUT_MS,
       tls: connection.tls?.current(),
     });
     this.name = name;

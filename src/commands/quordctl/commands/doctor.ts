@@ -27,8 +27,8 @@ quordctl doctor --write-out=json`,
     ctl.requireFormat("simple", "json");
     const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
     const tls = (await ctl.connection()).tls?.current();
-    const patienceMs = ctl.flags["command-timeout"];
-    const look = () => examine(new Survey(client, { patienceMs, tls }), { tls });
+    const timeoutMs = ctl.flags["command-timeout"];
+    const look = () => examine(new Survey(client, { timeoutMs, tls }), { tls });
     let examination = await look();
     // Try once more: a load balancer may have sent the connection to the one member that is down.
     const isSilent = examination.failedEndpoints.every(({ error }) => error.kind === "down");

@@ -59,11 +59,9 @@ quordctl top --count=2 --depth=3 --write-out=json`,
 /** Throws `Exit` if no endpoint answers. */
 async function openSurvey(ctl: Ctl, options: { wholeCluster: boolean }): Promise<Survey> {
   const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
-  const patienceMs = ctl.given("command-timeout")
-    ? ctl.flags["command-timeout"]
-    : MEMBER_TIMEOUT_MS;
+  const timeoutMs = ctl.given("command-timeout") ? ctl.flags["command-timeout"] : MEMBER_TIMEOUT_MS;
   const tls = (await ctl.connection()).tls?.current();
-  const survey = new Survey(client, { ...options, patienceMs, tls });
+  const survey = new Survey(client, { ...options, timeoutMs, tls });
   const misses = await survey.open();
   for (const { error } of misses) checkRights(error);
   const problems = misses.map(({ endpoint, error }) => `${endpoint}: ${error.reason}`);

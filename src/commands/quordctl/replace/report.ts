@@ -16,22 +16,22 @@ export function stepReport(step: Step, { isDryRun }: { readonly isDryRun: boolea
   const id = member.id === NO_ID ? undefined : hexId(member);
   const json = { step: step.kind, id, name: member.name };
   const who = id === undefined ? member.name : label(member);
-  const say = (done: string, planned: string, rest: string): Report => ({
+  const report = (done: string, planned: string, rest: string): Report => ({
     text: `${isDryRun ? `Would ${planned}` : done} ${readableText(rest)}`,
     json,
   });
   switch (step.kind) {
     case "move-leader":
-      return say("Moved", "move", `the leadership from ${label(step.from)} to ${who}`);
+      return report("Moved", "move", `the leadership from ${label(step.from)} to ${who}`);
     case "remove":
-      return say("Removed", "remove", who);
+      return report("Removed", "remove", who);
     case "add":
-      return say("Added", "add", `${who} as a learner at ${member.peerUrls.join()}`);
+      return report("Added", "add", `${who} as a learner at ${member.peerUrls.join()}`);
     case "promote":
-      return say("Promoted", "promote", who);
+      return report("Promoted", "promote", who);
     case "start": {
       const { flags, variables } = startSettings(member, step.others);
-      const lead = say("Start", "wait until you start", `${who} on an empty data directory,`);
+      const lead = report("Start", "wait until you start", `${who} on an empty data directory,`);
       return { text: startText(lead.text, flags, variables), json: { ...json, flags, variables } };
     }
   }

@@ -56,7 +56,7 @@ export class SharedScheduler {
     this.#isScheduled = true;
     void this.#time.nextTurn().then(() => {
       this.#isScheduled = false;
-      this.#take()?.goOn();
+      this.#take()?.resume();
       this.#schedule();
     });
   }
@@ -106,7 +106,7 @@ class SharedJob implements Job {
     });
   }
 
-  goOn(): void {
+  resume(): void {
     const resume = this.#resume;
     this.#resume = undefined;
     resume?.();

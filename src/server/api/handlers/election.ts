@@ -59,7 +59,7 @@ async function runFor(
 /** Replaces the value of a candidate that campaigns a second time. */
 async function renew(client: LocalClient, leader: api.LeaderKey, value: Uint8Array): Promise<void> {
   try {
-    await say(client, leader, value);
+    await putLeaderValue(client, leader, value);
   } catch (error) {
     await tryToResign(client, leader);
     throw error;
@@ -71,11 +71,15 @@ export function proclaim(context: HandlerContext, bytes: Uint8Array, call: Serve
   serveRecipe(context, call, api.ProclaimResponse, async (client) => {
     if (leader === undefined) throw refused(NO_LEADER_KEY);
     const lease = await client.lease(leader.lease);
-    return { header: await say(client, { ...leader, lease }, value) };
+    return { header: await putLeaderValue(client, { ...leader, lease }, value) };
   });
 }
 
-async function say(client: LocalClient, { key, rev, lease }: api.LeaderKey, value: Uint8Array) {
+async function putLeaderValue(
+  client: LocalClient,
+  { key, rev, lease }: api.LeaderKey,
+  value: Uint8Array,
+) {
   const { header, succeeded } = await client.txn({
     compare: [createdAt(key, rev)],
     success: [{ requestPut: { key, value, lease } }],

@@ -64,7 +64,7 @@ export function Space({ members }: { members: readonly MemberInfo[] }) {
   );
 }
 
-/** Counts the space of a prefix, one request after the other. `goOn` retries a failed step. */
+/** Counts the space of a prefix, one request after the other. `resume` retries a failed step. */
 function useCount(prefix: Uint8Array) {
   const [tally, setTally] = useState<Tally>();
   const [mode, setMode] = useState<"unasked" | "asked" | "stopped">("unasked");
@@ -93,23 +93,23 @@ function useCount(prefix: Uint8Array) {
     step().catch((error: unknown) => abort.signal.aborted || setProblem(problemOf(error)));
     return () => abort.abort();
   }, [isRunning, tally]);
-  const goOn = () => {
+  const resume = () => {
     setProblem(undefined);
     if (tally !== undefined) setMode("asked");
   };
   useTimer(() => setProblem(undefined), problem?.isTransient ? RETRY_MS : undefined);
-  return { tally, problem, isRunning, goOn, stop: () => setMode("stopped") };
+  return { tally, problem, isRunning, resume, stop: () => setMode("stopped") };
 }
 
 const isLoose = (row: FolderSpace, prefix: Uint8Array): boolean =>
   keyOf(row).length === prefix.length;
 
 function Count({ prefix }: { prefix: Uint8Array }) {
-  const { tally, problem, isRunning, goOn, stop } = useCount(prefix);
+  const { tally, problem, isRunning, resume, stop } = useCount(prefix);
   if (tally === undefined) {
     const needs =
       "permission to read all keys of the prefix. Above, you can type one that you may read";
-    return problem ? <Failure problem={problem} needs={needs} onRetry={goOn} /> : <Loading />;
+    return problem ? <Failure problem={problem} needs={needs} onRetry={resume} /> : <Loading />;
   }
   const { keys, bytes, next } = tally;
   if (keys === 0 && next === undefined)
@@ -119,7 +119,7 @@ function Count({ prefix }: { prefix: Uint8Array }) {
       </Empty>
     );
   const button = (
-    <Button icon={isRunning ? "pause" : "play"} onClick={isRunning ? stop : goOn}>
+    <Button icon={isRunning ? "pause" : "play"} onClick={isRunning ? stop : resume}>
       {isRunning ? "Pause" : "Count the rest"}
     </Button>
   );

@@ -10,7 +10,7 @@ import { clientTurnBudget } from "./turn-budget.ts";
 import type { KvServer } from "./kv-server.ts";
 import { newWebs } from "./web.ts";
 
-export interface FrontOptions
+export interface FrontendOptions
   extends Pick<PortsOptions, "openPorts" | "tls" | "logger" | "onError">,
     Pick<Sources, "config" | "memory" | "network"> {
   readonly onCall: CallHandler;
@@ -19,14 +19,14 @@ export interface FrontOptions
 }
 
 /** The parts between the clients and a server. The caller starts and stops them. */
-export interface Front {
+export interface Frontend {
   readonly grpc: GrpcServer;
   readonly ports: ClientPorts;
   readonly loop: LoopMeter;
 }
 
 /** Puts gRPC, the JSON gateway and the pages in front of a server. */
-export function newFront({ member, api }: KvServer, options: FrontOptions): Front {
+export function newFrontend({ member, api }: KvServer, options: FrontendOptions): Frontend {
   const { config, memory, network, logger, onCall, onGrpcCall = onCall, onError } = options;
   const stats = methodStats(config);
   const grpc = new GrpcServer({
