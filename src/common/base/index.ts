@@ -67,6 +67,6 @@ export {
 export { trimEnd } from "./trim.ts";
 export { hexDump, indentJson, isJson } from "./value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";
-export { SerialQueue } from "./serial-queue.ts";
-export { backoffMs } from "./backoff.ts";
-export { RepeatedFailures } from "./repeated-failures.ts";
+export { SerialQueue } from "./tasks/serial-queue.ts";
+export { backoffMs } from "./tasks/backoff.ts";
+export { RepeatedFailures } from "./tasks/repeated-failures.ts";
