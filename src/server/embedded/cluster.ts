@@ -154,7 +154,7 @@ export class LocalCluster implements TestCluster {
   }
 
   close(): Promise<void> {
-    return (this.#closing ??= this.#queue.run(async () => {
+    return (this.#closing ??= this.#queue.idle().then(async () => {
       for (const member of this.members) member.close();
       await settle();
       if (this.#failure !== undefined) throw this.#failure;
