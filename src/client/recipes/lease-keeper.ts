@@ -51,7 +51,7 @@ export abstract class LeaseKeeper {
     this.#woken.abort();
   }
 
-  protected context(signal = this.closing.signal): CallContext {
+  protected context(signal: AbortSignal = this.closing.signal): CallContext {
     return { signal, deadline: Deadline.in(CALL_MS), requireLeader: true };
   }
 
