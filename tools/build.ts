@@ -1,6 +1,6 @@
 /**
  * Builds what users run: one bundled file per command in dist/. Node runs the TypeScript sources as
- * they are, but a test that starts a program of bin/ runs the last build.
+ * they are, but the programs of bin/ run the last build. Tests and suites build when needed.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -10,6 +10,7 @@ import { BUNDLED_FILE, bundledPackages } from "./bundled.ts";
 import { callers } from "./callers.ts";
 import { commitOf } from "./commit.ts";
 import { buildConsolePage } from "./console/build.ts";
+import { digestOfSources, recordBuild } from "./last-build.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
@@ -116,6 +117,7 @@ const LICENSES = {
 /** What esbuild has read for each bundle. */
 const metafiles: Metafile[] = [];
 
+const sources = digestOfSources(root);
 rmSync(`${root}dist`, { recursive: true, force: true });
 const start = await startOfProcess();
 for (const [name, entry] of Object.entries(COMMANDS)) {
@@ -150,6 +152,7 @@ for (const [library, file] of Object.entries(LICENSES)) {
 const [page] = await Promise.all([buildConsolePage(), buildLibraries(), buildSnapshot()]);
 const packages = bundledPackages(root, [...metafiles, page]);
 writeFileSync(`${root}${BUNDLED_FILE}`, `${JSON.stringify(packages, undefined, 2)}\n`);
+recordBuild(root, sources);
 
 /** Builds a bundle for Node with the common options and these, and records what is in it. */
 async function bundleWith(options: BuildOptions): Promise<void> {

@@ -1,4 +1,4 @@
-/** `npm test` loads this file before each file of tests. */
+/** `npm test` loads this file in each process of tests. */
 import { enableCompileCache } from "node:module";
 import fc from "fast-check";
 
@@ -18,8 +18,8 @@ if (process.env["npm_lifecycle_event"] === "test" && "NODE_TEST_CONTEXT" in proc
 
 // The fuzzers count steps by V8's coverage, which misses code that is cached or loaded earlier.
 if (process.argv[1]?.endsWith("security/fuzz/fuzz.test.ts") !== true) {
-  // Each file of tests is a process, and would strip the types of the same sources again.
-  enableCompileCache();
+  // Without the cache, each process would strip the types of the same sources again.
+  if (!process.env["NODE_V8_COVERAGE"]) enableCompileCache();
   const { spareMemory } = await import("../../src/common/base/index.ts");
   spareMemory.spoils = true;
 }

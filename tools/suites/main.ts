@@ -8,6 +8,7 @@
  */
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
+import { buildIfStale } from "../last-build.ts";
 import { runSamples } from "./samples.ts";
 import { BENCHMARKS, findSuite, type Groups, type Suite, SUITES } from "./table.ts";
 
@@ -26,9 +27,11 @@ const [script, name, ...args] = process.argv.slice(2);
 const groups = script === "bench" ? BENCHMARKS : SUITES;
 const suite = findSuite(groups, name ?? "");
 if (suite !== undefined) {
+  buildIfStale(ROOT);
   // The suite takes the place of this process, so that signals and the exit status are its own.
   process.execve!(process.execPath, [process.execPath, join(ROOT, suite.file), ...args]);
 } else if (script === "suite" && name === "samples") {
+  buildIfStale(ROOT);
   process.exitCode = (await runSamples(args)) ? 0 : 1;
 } else {
   console.log(`Usage: npm run ${script} -- NAME [ARGUMENT...]\n\n${listOf(groups)}\n`);

@@ -1,3 +1,4 @@
+// Needs its own process: the system's certificate authorities are read only once.
 /** Only the proxies of these tests know the name `s3.test`, and they forward it to loopback. */
 import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";

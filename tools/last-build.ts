@@ -1,0 +1,46 @@
+/** Finds out whether dist/ was built from the present sources, and builds it if it was not. */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, globSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { join, matchesGlob } from "node:path";
+
+const DIGEST_FILE = "dist/sources.sha256";
+const INPUTS = ["{src,tools}/**/*.*", "bin/quord", "package*.json", "tsconfig.json"];
+const NOT_INPUTS = /(\.test|testkit)\.ts$|^tools\/(interop|runtime|suites|tests|tidy)\//;
+
+/** Whether the build may read this file. `path` starts at the root of the checkout. */
+export function isBuildInput(path: string): boolean {
+  return INPUTS.some((glob) => matchesGlob(path, glob)) && !NOT_INPUTS.test(path);
+}
+
+/** A digest of the names and contents of all files that the build may read. */
+export function digestOfSources(root: string): string {
+  const hash = createHash("sha256");
+  for (const path of globSync(INPUTS, { cwd: root }).sort()) {
+    if (NOT_INPUTS.test(path) || !statSync(join(root, path)).isFile()) continue;
+    const content = readFileSync(join(root, path));
+    hash.update(`${path} ${content.length}\n`).update(content);
+  }
+  return hash.digest("hex");
+}
+
+/**
+ * Records the digest that the sources had when the build began. A build calls this last, so that a
+ * build that fails leaves no record.
+ */
+export function recordBuild(root: string, digest: string): void {
+  writeFileSync(join(root, DIGEST_FILE), digest);
+}
+
+export function isBuildStale(root: string): boolean {
+  const file = join(root, DIGEST_FILE);
+  return !existsSync(file) || readFileSync(file, "utf8") !== digestOfSources(root);
+}
+
+/** Ends the process if the build fails. The build has then printed why. */
+export function buildIfStale(root: string): void {
+  if (!isBuildStale(root)) return;
+  console.error("The sources have changed, so dist/ is built first.");
+  const build = join(root, "tools/build.ts");
+  if (spawnSync(process.execPath, [build], { stdio: "inherit" }).status !== 0) process.exit(1);
+}

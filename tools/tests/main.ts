@@ -1,0 +1,82 @@
+/**
+ * `npm test`: builds dist/ if it is stale, and runs tests with node:test.
+ *
+ *   npm test                                all tests
+ *   npm test -- PATH...                     these files, and the tests in these folders
+ *   npm test -- --changed [--since COMMIT]  the tests that changes since HEAD or COMMIT reach
+ *   npm test -- --name PATTERN              only tests whose names match
+ *   npm test -- --coverage                  also reports which lines of src/ the tests have run
+ */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism, tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
+import { run } from "node:test";
+import { spec } from "node:test/reporters";
+import { parseArgs } from "node:util";
+import { ROOT } from "../../test/lib/binaries.ts";
+import { buildIfStale } from "../last-build.ts";
+import { readSources } from "../tidy/sources.ts";
+import { groupTests } from "./groups.ts";
+import { allTests, changedFiles, testsReachedBy, testsUnder } from "./select.ts";
+
+/** Many tests wait for other processes or for the disk, so one process per core would idle. */
+const PROCESSES = 2 * availableParallelism();
+
+const { values: flags, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    changed: { type: "boolean", default: false },
+    since: { type: "string", default: "HEAD" },
+    name: { type: "string", multiple: true, default: [] },
+    coverage: { type: "boolean", default: false },
+  },
+});
+
+const files = chosenTests();
+buildIfStale(ROOT);
+const scripts = mkdtempSync(join(tmpdir(), "quord-tests-"));
+process.on("exit", () => rmSync(scripts, { recursive: true }));
+const stop = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
+
+// The run has failed unless its closing summary says otherwise.
+process.exitCode = 1;
+run({
+  files: groupTests(files, (file) => readFileSync(join(ROOT, file), "utf8")).map(scriptOf),
+  cwd: ROOT,
+  concurrency: PROCESSES,
+  signal: stop.signal,
+  execArgv: ["--import", join(ROOT, "test/lib/preload.ts")],
+  ...(flags.name.length > 0 && { testNamePatterns: flags.name }),
+  coverage: flags.coverage,
+  coverageIncludeGlobs: ["src/**"],
+  coverageExcludeGlobs: ["**/*.test.ts", "**/*testkit.ts", "**/gen/**"],
+})
+  .on("test:summary", ({ file, success }) => {
+    if (file === undefined && success) process.exitCode = 0;
+  })
+  .compose(new spec())
+  .pipe(process.stdout);
+
+function chosenTests(): string[] {
+  const tests = flags.changed
+    ? testsReachedBy(changedFiles(ROOT, flags.since), readSources(ROOT))
+    : allTests(ROOT);
+  if (positionals.length === 0) return tests;
+  const paths = positionals.map((path) =>
+    relative(ROOT, resolve(process.env["INIT_CWD"] ?? "", path)),
+  );
+  const empty = paths.find((path) => testsUnder([path], allTests(ROOT)).length === 0);
+  if (empty === undefined) return testsUnder(paths, tests);
+  console.error(`There are no tests in ${empty}.`);
+  process.exit(2);
+}
+
+/** node:test starts one process for each file, so a group needs a script that loads its files. */
+function scriptOf(group: readonly string[]): string {
+  if (group.length === 1) return group[0]!;
+  const script = join(scripts, `${group[0]!.replaceAll("/", "-")}-and-others.mjs`);
+  const runner = JSON.stringify(import.meta.resolve("./shared-process.ts"));
+  writeFileSync(script, `await (await import(${runner})).runFiles(${JSON.stringify(group)});\n`);
+  return script;
+}

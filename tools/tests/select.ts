@@ -1,0 +1,53 @@
+/** Chooses files of tests. All paths start at the root of the checkout. */
+import { execFileSync } from "node:child_process";
+import { globSync } from "node:fs";
+import { isBuildInput } from "../last-build.ts";
+import type { Source } from "../tidy/sources.ts";
+
+/** Test code that names the built programs or their folders. */
+const USES_BUILD = /\b(server|ctl|utl)Program\(|["'/](bin|dist)["'/]/;
+
+export function allTests(root: string): string[] {
+  return globSync("{src,test,tools,bench}/**/*.test.ts", { cwd: root }).sort();
+}
+
+/** The tests that are one of the paths, or lie in one of them. */
+export function testsUnder(paths: readonly string[], tests: readonly string[]): string[] {
+  return tests.filter((test) => paths.some((path) => `${test}/`.startsWith(`${path}/`)));
+}
+
+/** The files that differ from a commit, and those that git does not know yet. */
+export function changedFiles(root: string, commit: string): string[] {
+  const git = (...args: string[]) => execFileSync("git", args, { cwd: root, encoding: "utf8" });
+  const changed = git("diff", "-z", "--name-only", "--no-renames", commit, "--");
+  const added = git("ls-files", "-z", "--others", "--exclude-standard");
+  return (changed + added).split("\0").filter((path) => path !== "");
+}
+
+/**
+ * The tests that import a changed file, directly or not. A change of the product also reaches the
+ * tests that run the build. Imports do not show who reads a file of data, so such a file reaches
+ * all tests. Prose reaches only the tests of tools/, which check the manual.
+ */
+export function testsReachedBy(changed: readonly string[], sources: readonly Source[]): string[] {
+  const tests = sources.map(({ path }) => path).filter((path) => path.endsWith(".test.ts"));
+  const isData = (path: string) => !/\.(tsx?|md)$/.test(path);
+  if (changed.some((path) => isData(path) || path === "test/lib/preload.ts")) return tests;
+  const reached = new Set(changed);
+  const isBuildChanged = changed.some(isBuildInput);
+  const isProseChanged = changed.some((path) => path.endsWith(".md"));
+  for (const { path, text, isTest } of sources) {
+    if (isBuildChanged && isTest && USES_BUILD.test(text)) reached.add(path);
+    if (isProseChanged && /^tools\/.*\.test\.ts$/.test(path)) reached.add(path);
+  }
+  const importers = Map.groupBy(
+    sources.flatMap(({ path, imports }) => imports.map((one) => ({ ...one, path }))),
+    ({ target }) => target,
+  );
+  // The loop also visits the files that it adds.
+  for (const file of reached) {
+    for (const { path, isTypeOnly } of importers.get(file) ?? [])
+      if (!isTypeOnly) reached.add(path);
+  }
+  return tests.filter((test) => reached.has(test));
+}
