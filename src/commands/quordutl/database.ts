@@ -125,9 +125,10 @@ export function waitForLock(utl: Utl, path: string): (fd: number) => Promise<voi
       try {
         return await lockFile(fd, path);
       } catch (error) {
-        if (!(error instanceof LockError) || performance.now() >= until) throw error;
+        if (!(error instanceof LockError)) throw error;
+        if (!isWaiting) utl.log("bbolt/db.go:239", "waiting for the lock on the db file", { path });
+        if (performance.now() >= until) throw error;
       }
-      if (!isWaiting) utl.log("bbolt/db.go:239", "waiting for the lock on the db file", { path });
       await sleep(LOCK_RETRY_MS);
     }
   };
