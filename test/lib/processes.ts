@@ -239,14 +239,16 @@ function memberOf(child: ChildProcess, facts: Facts): Member {
 async function serving(facts: Facts, exited: Promise<Exit>, log: () => string): Promise<void> {
   let exit: Exit | undefined;
   void exited.then((value) => (exit = value));
-  const deadline = performance.now() + SERVE_TIMEOUT_MS;
+  const startedAt = performance.now();
   for (;;) {
     if (await answers(facts.ports.client)) return;
     if (exit !== undefined) {
       throw new Error(`${facts.kind} ended (${exit.code ?? exit.signal}) before serving\n${log()}`);
     }
-    if (performance.now() > deadline) throw new Error(`${facts.kind} does not answer\n${log()}`);
-    await sleep(2);
+    const waitedMs = performance.now() - startedAt;
+    if (waitedMs > SERVE_TIMEOUT_MS) throw new Error(`${facts.kind} does not answer\n${log()}`);
+    // Each attempt costs a connection. With this pause, a measured start is at most 2 % too long.
+    await sleep(Math.max(2, waitedMs / 50));
   }
 }
 
