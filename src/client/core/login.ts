@@ -35,7 +35,10 @@ type Authenticate = (user: User) => Promise<{ token: string }>;
 
 /** The token of a client's user. Calls that need a new token at the same time share one sign-in. */
 export class Login {
-  /** Undefined until the first sign-in has ended; empty if calls need no token. */
+  /**
+   * The token is undefined while a sign-in is needed: before the first one succeeds, and again
+   * after `expire` has dropped it. It is empty if calls are sent without a token.
+   */
   token: string | undefined;
   /** The error of `askCredentials`, until it succeeds again. */
   askFailure: unknown;

@@ -90,8 +90,10 @@ export async function* rollbackChanges(
 }
 
 /**
- * Rejects with `StatusError`: `rollbackConflict` if the range has changed, and `TxnOverLimit` at a
- * limit of etcd. A rollback that is made twice changes nothing the second time.
+ * Rolls the range back to the revision `to`. Rejects with the `StatusError` `rollbackConflict` if
+ * the range has changed after `seen`, and with `TxnOverLimit` at a limit of etcd. Repeating a
+ * rollback writes nothing more: with the same `seen` it is a conflict, and without `seen` it finds
+ * nothing to change.
  */
 export async function rollBack(source: Source, query: RollbackQuery): Promise<RolledBack> {
   const { range, to, seen } = query;

@@ -3,7 +3,8 @@ import type { api } from "../../wire/proto/index.ts";
 import { whyCanceled } from "./watch.ts";
 
 /**
- * A burst ends when it has this many events. Flow control holds further ones back at the member.
+ * A burst takes no further response once it has this many events. Responses are never split, so a
+ * burst can be larger. Flow control holds later events back at the member.
  */
 const EVENTS_MAX = 2_000;
 /** A rest that is shorter than this needs no timer: it lasts one turn of the event loop. */

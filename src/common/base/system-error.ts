@@ -102,7 +102,7 @@ export function networkErrorText(error: SystemError): string {
   return `${where}${GO_CALLS[syscall] ?? syscall}: ${errnoText(error)}`;
 }
 
-/** Go's text for a name that no DNS server could resolve. */
+/** Go gives this text when a lookup fails for another reason than an unknown name. */
 const SERVER = "server misbehaving";
 
 /** The network and the address. */

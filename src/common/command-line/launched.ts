@@ -52,7 +52,8 @@ export function isExecutable(): boolean {
 export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   if (isExecutable()) {
     env["QUORD_CALLED"] = basename(process.argv0);
-    // The prelude has passed QUORD_NODE_OPTIONS to Node under this name.
+    // The executable's start-up code (tools/release/prelude.c) has copied QUORD_NODE_OPTIONS to
+    // NODE_OPTIONS for Node. The copy is removed here, so that child processes do not inherit it.
     if (env["NODE_OPTIONS"] === env["QUORD_NODE_OPTIONS"]) delete env["NODE_OPTIONS"];
   }
   if (env["QUORD_TUNED"] !== undefined) delete env["GLIBC_TUNABLES"];

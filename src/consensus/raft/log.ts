@@ -251,8 +251,8 @@ export class RaftLog {
   }
 
   /**
-   * Returns entries from `from` on: at most `bytesMax` bytes, but at least one. Undefined if `from`
-   * is compacted.
+   * Returns entries from `from` on: at most `bytesMax` bytes, but at least one if there is any.
+   * Undefined if `from` is compacted.
    */
   entries(from: number, bytesMax: number): Entry[] | undefined {
     const to = this.lastIndex + 1;

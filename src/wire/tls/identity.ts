@@ -125,7 +125,10 @@ export class TlsIdentity {
     }
   }
 
-  /** The options for the `TLSSocket` of an accepted connection. Throws if `check` would. */
+  /**
+   * The options for the `TLSSocket` of an accepted connection. Throws if a file that they need
+   * cannot be loaded.
+   */
   server(): TLSSocketOptions {
     return {
       isServer: true,
@@ -136,7 +139,7 @@ export class TlsIdentity {
     };
   }
 
-  /** The rules for the certificates of clients. Throws if `check` would. */
+  /** The rules for the certificates of clients. Throws if the authorities cannot be loaded. */
   trustInClients(): Trust {
     return {
       roots: this.#roots(),
@@ -145,7 +148,10 @@ export class TlsIdentity {
     };
   }
 
-  /** This side of a connection to a server, after a `refresh`. Rejects if `check` would throw. */
+  /**
+   * Reloads the files that have changed, and returns the TLS settings for connecting to a server.
+   * Rejects if the client's certificate, its key or the trusted authorities cannot be loaded.
+   */
   async client(): Promise<ClientSide> {
     await this.refresh();
     const secureContext = this.#shown.current();

@@ -82,7 +82,10 @@ function renamer(from: Uint8Array, to: Uint8Array): (key: Uint8Array) => Uint8Ar
   return (key) => concatBytes([to, key.subarray(from.length)]);
 }
 
-/** Mirrors until a call fails, and prints the number of copied keys at intervals. */
+/**
+ * Mirrors until a call fails or the watch ends. At intervals it prints one total, which counts the
+ * keys of the first copy and every later put and deletion.
+ */
 async function run(ctl: Ctl, mirror: Mirror, revision: number): Promise<void> {
   const reporting = every(TOTAL_EVERY_MS, () => ctl.out(`${mirror.total}\n`));
   try {

@@ -46,9 +46,10 @@ export interface Launch {
 }
 
 /**
- * Prepares the launch. The program gets the caller's environment without quordctl's credentials,
- * plus `variables`. A shell restores the signal settings and limits that Node has changed, and then
- * runs the program with `exec`. Throws `Exit`.
+ * Returns the command line and the environment with which to start the program. The environment is
+ * the caller's, without quordctl's credentials, plus `variables`. Usually a shell first restores
+ * the signal settings and limits that Node has changed. The program starts directly if there is no
+ * shell, or if the shell would drop a variable and no signal must stay ignored. Throws `Exit`.
  */
 export function launchOf(
   command: readonly string[],

@@ -172,8 +172,10 @@ async function* listLogRange(
 }
 
 /**
- * Yields the changes in a snapshot's own history, except those that the replay of the earlier
- * log range has `reached`. Returns true if a compaction has removed changes between the two.
+ * Yields the changes in a snapshot's own history that come after `reached`, the point where the
+ * replay of the earlier log range ended. If a compaction may have removed changes after both that
+ * point and `query.since`, it yields a note and returns true. If `reached` has a replay, it then
+ * also yields the deletions between that replay and the snapshot.
  */
 async function* changesInSnapshot(
   source: Source,

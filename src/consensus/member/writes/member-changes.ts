@@ -78,7 +78,11 @@ export class MemberChanges {
     }
   }
 
-  /** See `Proposals.abandon`. */
+  /**
+   * Fails all pending changes, because this member cannot apply entries. A change that was not yet
+   * proposed fails with `refusal`. The others fail with a timeout, because other members may apply
+   * them.
+   */
   abandon(refusal: Failure): void {
     for (const pending of this.#pending.values()) {
       this.#fail(pending, pending.term === undefined ? refusal : fail("timeout"));
