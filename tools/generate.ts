@@ -1,6 +1,7 @@
 /**
  * Run `node tools/generate.ts` after a change of a schema in proto/. It writes src/wire/proto/gen:
- * codecs that tests compare with quord's own, and descriptors for the reflection service.
+ * the tables of messages and methods, descriptors for the reflection service, and codecs that tests
+ * compare with quord's own.
  *
  * npm installs the generator and the compiler into a temporary folder, so that building and testing
  * quord does not need them.
@@ -10,6 +11,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Reader } from "../src/wire/proto/wire.ts";
+import { tableSources } from "./proto-tables.ts";
 
 const PACKAGES = ["@bufbuild/buf@1.75.0", "@bufbuild/protoc-gen-es@2.17.0"];
 const root = join(import.meta.dirname, "..");
@@ -103,7 +105,10 @@ const image = buf(
   "-o",
   "-",
 );
-const files = [...byteFields(image)].map(([, file]) => describe(file));
+const files = fieldsAt(image, 1);
+for (const [name, source] of Object.entries(tableSources(files))) {
+  writeFileSync(join(out, name), source);
+}
 writeFileSync(
   join(out, "descriptors.ts"),
   `/** Generated from proto/ by tools/generate.ts: what the reflection service answers. */
@@ -117,7 +122,7 @@ export interface FileDescriptor {
 }
 
 export const FILE_DESCRIPTORS: readonly FileDescriptor[] = [
-${files.join(",\n")},
+${files.map(describe).join(",\n")},
 ];
 `,
 );

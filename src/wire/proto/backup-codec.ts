@@ -1,5 +1,5 @@
 /** Entries of the log as they leave a member for a backup: `EntriesResponse.entries`. */
-import { InternalAuthenticateRequest } from "./api/internal.ts";
+import { InternalAuthenticateRequest } from "./api.ts";
 import { REQUEST } from "./internal-codec.ts";
 import { ENTRY_TYPE, type Entry } from "./raft-types.ts";
 import { entryBytes, readEntry, writeEntry } from "./raftpb.ts";

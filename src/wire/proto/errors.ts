@@ -1,4 +1,4 @@
-import { ROLLBACK_LIMITS as ROLLBACK } from "./api/history.ts";
+import { ROLLBACK_LIMITS as ROLLBACK } from "./api.ts";
 
 /** gRPC status numbers. */
 export const CODE = {

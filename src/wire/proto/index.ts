@@ -1,6 +1,6 @@
 /**
  * The messages of etcd's API, of raft and of the log, as protobuf, JSON and text, and the errors
- * that clients get. `api/` describes most messages as tables; the hot ones have codecs of their own.
+ * that clients get. `api.ts` has most messages as tables; the hot ones have codecs of their own.
  */
 export {
   COMPARE_RESULT,
@@ -47,7 +47,7 @@ export {
 } from "./internal-codec.ts";
 export { packEntry, unpackEntries } from "./backup-codec.ts";
 /** The tables and types of all messages of the API, for example `api.RangeResponse`. */
-export * as api from "./api/index.ts";
+export * as api from "./api.ts";
 export {
   CODE,
   codeName,

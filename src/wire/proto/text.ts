@@ -1,6 +1,6 @@
 import { quoteBytes, quoteText } from "../../common/base/index.ts";
 import { InternalRequest, REQUEST } from "./internal-codec.ts";
-import * as api from "./api/index.ts";
+import * as api from "./api.ts";
 import { isUnset } from "./json.ts";
 import { decodeMessage, type FieldInfo, hasMoreFields, type Schema } from "./schema.ts";
 import { ProtoError } from "./wire.ts";

@@ -6,9 +6,11 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { Permission, UserAddOptions } from "../authpb/auth_pb.ts";
+import { file_authpb_auth } from "../authpb/auth_pb.ts";
+import type { ResponseHeader } from "./header_pb.ts";
+import { file_etcdserverpb_header } from "./header_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
-import { file_authpb_auth, type Permission, type UserAddOptions } from "../authpb/auth_pb.ts";
-import { file_etcdserverpb_header, type ResponseHeader } from "./header_pb.ts";
 
 /**
  * Describes the file etcdserverpb/auth.proto.

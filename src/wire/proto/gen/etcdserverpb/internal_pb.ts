@@ -6,12 +6,17 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGetRequest, AuthRoleGrantPermissionRequest, AuthRoleListRequest, AuthRoleRevokePermissionRequest, AuthStatusRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGetRequest, AuthUserGrantRoleRequest, AuthUserListRequest, AuthUserRevokeRoleRequest } from "./auth_pb.ts";
+import { file_etcdserverpb_auth } from "./auth_pb.ts";
+import type { CompactionRequest, DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "./kv_pb.ts";
+import { file_etcdserverpb_kv } from "./kv_pb.ts";
+import type { LeaseCheckpointRequest, LeaseGrantRequest, LeaseRevokeRequest } from "./lease_pb.ts";
+import { file_etcdserverpb_lease } from "./lease_pb.ts";
+import type { AlarmRequest, DowngradeVersionTestRequest } from "./maintenance_pb.ts";
+import { file_etcdserverpb_maintenance } from "./maintenance_pb.ts";
+import type { ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../membershippb/membership_pb.ts";
+import { file_membershippb_membership } from "../membershippb/membership_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
-import { type AuthDisableRequest, type AuthEnableRequest, type AuthRoleAddRequest, type AuthRoleDeleteRequest, type AuthRoleGetRequest, type AuthRoleGrantPermissionRequest, type AuthRoleListRequest, type AuthRoleRevokePermissionRequest, type AuthStatusRequest, type AuthUserAddRequest, type AuthUserChangePasswordRequest, type AuthUserDeleteRequest, type AuthUserGetRequest, type AuthUserGrantRoleRequest, type AuthUserListRequest, type AuthUserRevokeRoleRequest, file_etcdserverpb_auth } from "./auth_pb.ts";
-import { type CompactionRequest, type DeleteRangeRequest, file_etcdserverpb_kv, type PutRequest, type RangeRequest, type TxnRequest } from "./kv_pb.ts";
-import { file_etcdserverpb_lease, type LeaseCheckpointRequest, type LeaseGrantRequest, type LeaseRevokeRequest } from "./lease_pb.ts";
-import { type AlarmRequest, type DowngradeVersionTestRequest, file_etcdserverpb_maintenance } from "./maintenance_pb.ts";
-import { type ClusterMemberAttrSetRequest, type ClusterVersionSetRequest, type DowngradeInfoSetRequest, file_membershippb_membership } from "../membershippb/membership_pb.ts";
 
 /**
  * Describes the file etcdserverpb/internal.proto.
@@ -78,7 +83,7 @@ export const InternalAuthenticateRequestSchema: GenMessage<InternalAuthenticateR
  */
 export type InternalRaftRequest = Message<"etcdserverpb.InternalRaftRequest"> & {
   /**
-   * From before there was a header.
+   * The request id in old entries, from before there was a header.
    *
    * @generated from field: uint64 ID = 1;
    */

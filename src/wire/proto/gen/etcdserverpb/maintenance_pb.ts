@@ -6,8 +6,9 @@
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { ResponseHeader } from "./header_pb.ts";
+import { file_etcdserverpb_header } from "./header_pb.ts";
 import type { Message, UnknownEnum } from "@bufbuild/protobuf";
-import { file_etcdserverpb_header, type ResponseHeader } from "./header_pb.ts";
 
 /**
  * Describes the file etcdserverpb/maintenance.proto.

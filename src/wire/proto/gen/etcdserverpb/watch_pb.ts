@@ -6,9 +6,11 @@
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { ResponseHeader } from "./header_pb.ts";
+import { file_etcdserverpb_header } from "./header_pb.ts";
+import type { Event } from "../mvccpb/kv_pb.ts";
+import { file_mvccpb_kv } from "../mvccpb/kv_pb.ts";
 import type { Message, UnknownEnum } from "@bufbuild/protobuf";
-import { file_etcdserverpb_header, type ResponseHeader } from "./header_pb.ts";
-import { type Event, file_mvccpb_kv } from "../mvccpb/kv_pb.ts";
 
 /**
  * Describes the file etcdserverpb/watch.proto.

@@ -6,8 +6,9 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { LeaseTimeToLiveRequest, LeaseTimeToLiveResponse } from "../etcdserverpb/lease_pb.ts";
+import { file_etcdserverpb_lease } from "../etcdserverpb/lease_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
-import { file_etcdserverpb_lease, type LeaseTimeToLiveRequest, type LeaseTimeToLiveResponse } from "../etcdserverpb/lease_pb.ts";
 
 /**
  * Describes the file leasepb/lease.proto.

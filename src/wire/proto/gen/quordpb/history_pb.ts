@@ -178,6 +178,8 @@ export const ChangeSchema: GenMessage<Change> = /*@__PURE__*/
   messageDesc(file_quordpb_history, 2);
 
 /**
+ * What caused a revision. The numbers are also stored in the log and in the page file.
+ *
  * @generated from enum quordpb.Change.Cause
  */
 export const Change_Cause = {
@@ -212,6 +214,8 @@ export const Change_Cause = {
 } as const;
 
 /**
+ * What caused a revision. The numbers are also stored in the log and in the page file.
+ *
  * @generated from enum quordpb.Change.Cause
  */
 export type Change_Cause = (typeof Change_Cause)[keyof typeof Change_Cause] | UnknownEnum;

@@ -231,7 +231,7 @@ export type RevisionAgesResponse = Message<"quordpb.RevisionAgesResponse"> & {
   header?: ResponseHeader | undefined;
 
   /**
-   * Ascending. Each span begins behind the last revision of the span before it.
+   * Ascending. Each span begins after the last revision of the span before it.
    *
    * @generated from field: repeated quordpb.RevisionSpan spans = 2;
    */

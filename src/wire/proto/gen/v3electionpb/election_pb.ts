@@ -6,9 +6,11 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { ResponseHeader } from "../etcdserverpb/header_pb.ts";
+import { file_etcdserverpb_header } from "../etcdserverpb/header_pb.ts";
+import type { KeyValue } from "../mvccpb/kv_pb.ts";
+import { file_mvccpb_kv } from "../mvccpb/kv_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
-import { file_etcdserverpb_header, type ResponseHeader } from "../etcdserverpb/header_pb.ts";
-import { file_mvccpb_kv, type KeyValue } from "../mvccpb/kv_pb.ts";
 
 /**
  * Describes the file v3electionpb/election.proto.

@@ -6,8 +6,9 @@
 
 import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { ConfState } from "../raftpb/raft_pb.ts";
+import { file_raftpb_raft } from "../raftpb/raft_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
-import { type ConfState, file_raftpb_raft } from "../raftpb/raft_pb.ts";
 
 /**
  * Describes the file walpb/record.proto.
