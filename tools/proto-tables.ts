@@ -1,6 +1,6 @@
 /**
- * Turns the descriptors of proto/ into the sources of two tables: that of the messages, in the terms
- * of src/wire/proto/schema.ts, and that of the methods. `tools/generate.ts` writes them.
+ * Turns the descriptors of proto/ into the sources of two tables: that of the messages, in the
+ * terms of src/wire/proto/schema.ts, and that of the methods. `tools/generate.ts` writes them.
  */
 import {
   create,

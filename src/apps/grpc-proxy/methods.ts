@@ -20,8 +20,7 @@ export type Method = Unary<unknown, unknown>;
  * those entries, because they know which calls may be retried.
  */
 function* allMethods(): Iterable<Method> {
-  for (const { method, request, response } of ROUTES.values())
-    yield unary(method, request, response);
+  for (const route of ROUTES.values()) yield unary(route);
   const ofQuord = [backup, history, insight];
   for (const service of [kv, lease, cluster, maintenance, auth, ...ofQuord, { health }]) {
     for (const method of Object.values(service)) yield { retry: "once", ...method };

@@ -3,14 +3,21 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { compareBytes } from "../../common/base/index.ts";
 import { MockTimers } from "../../common/timers/testkit.ts";
-import { api, decodeMessage, encodeMessage, fail } from "../../wire/proto/index.ts";
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  fail,
+  FROM_KEY,
+  prefixEnd,
+} from "../../wire/proto/index.ts";
 import { keepAlive } from "../recipes/keep-alive.ts";
 import { Mutex } from "../recipes/mutex.ts";
 import { Session } from "../recipes/session.ts";
 import { describeError, type FailedAttempt } from "./client.ts";
 import { Deadline } from "./deadline.ts";
 import { authorityOf, parseEndpoint } from "./channel/endpoint.ts";
-import { FROM_KEY, kv, prefixEnd } from "./calls/kv.ts";
+import { kv } from "./calls/methods.ts";
 import { FakeConnection, fakeClient } from "./testkit.ts";
 import { StatusError } from "./calls/connection.ts";
 

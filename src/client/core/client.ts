@@ -1,17 +1,17 @@
 import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import {
-  api,
   CODE,
   decodeMessage,
   encodeMessage,
   errorNames,
   fail,
   type Init,
+  RPC,
 } from "../../wire/proto/index.ts";
 import { Balancer, type BalancerOptions } from "./balancer.ts";
-import { type MessageStream, type Streaming, type Unary, unary } from "./calls/call.ts";
-import { cluster } from "./calls/cluster.ts";
+import { type MessageStream, type Method, type Unary, unary } from "./calls/call.ts";
+import { cluster } from "./calls/methods.ts";
 import {
   type CallOptions,
   type ClientConnection,
@@ -30,12 +30,7 @@ const BACKOFF_JITTER = 0.1;
 /** The pause after `askCredentials` has failed. */
 const ASK_AGAIN_MS = 250;
 
-export const AUTHENTICATE = unary(
-  "/etcdserverpb.Auth/Authenticate",
-  api.AuthenticateRequest,
-  api.AuthenticateResponse,
-  "repeatable",
-);
+export const AUTHENTICATE = unary(RPC.Auth.Authenticate, "repeatable");
 
 /** One failed attempt of a call, for the log. */
 export interface FailedAttempt {
@@ -177,7 +172,7 @@ export class Client {
 
   /** Opens a stream. The stream is not opened again when it breaks. */
   async stream<Q, R>(
-    method: Streaming<Q, R>,
+    method: Method<Q, R>,
     context: CallContext = {},
   ): Promise<MessageStream<Q, R>> {
     const stream = await this.forwardStream(method, context);
@@ -193,7 +188,7 @@ export class Client {
 
   /** Like `stream`, with encoded messages. */
   async forwardStream(
-    method: Streaming<unknown, unknown>,
+    method: Method<unknown, unknown>,
     context: CallContext,
   ): Promise<MessageStream<Uint8Array, Uint8Array>> {
     if (context.deadline?.expired === true) throw late(true);
@@ -315,12 +310,12 @@ export class Client {
     return { metadata, signal, timeoutMs, receiveBytesMax };
   }
 
-  #enter({ path, request }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
+  #enter({ path, request }: Method<unknown, unknown>, bytes: Uint8Array): Uint8Array {
     return this.#namespace.covers(path) ? this.#namespace.enterAtOnce(request, bytes) : bytes;
   }
 
   #leave(
-    { path, response }: Streaming<unknown, unknown>,
+    { path, response }: Method<unknown, unknown>,
     bytes: Uint8Array,
   ): Uint8Array | Promise<Uint8Array> {
     return this.#namespace.covers(path) ? this.#namespace.leave(response, bytes) : bytes;

@@ -3,11 +3,9 @@
  * etcd's API and the types of a connection; `channel/` is one connection to one member;
  * `balancer.ts` chooses the member; `client.ts` decides whether a call may be repeated.
  */
+export { FROM_KEY, prefixEnd, prefixRange } from "../../wire/proto/index.ts";
 export { type ConnectionEvent, UNREACHABLE } from "./balancer.ts";
-export { auth } from "./calls/auth.ts";
-export { backup } from "./calls/backup.ts";
-export { type MessageStream, streaming, type Unary, unary } from "./calls/call.ts";
-export { cluster } from "./calls/cluster.ts";
+export { type MessageStream, type Unary, unary } from "./calls/call.ts";
 export {
   type ClientConnection,
   type ClientTls,
@@ -15,11 +13,17 @@ export {
   type DialOptions,
   StatusError,
 } from "./calls/connection.ts";
-export { history } from "./calls/history.ts";
-export { insight } from "./calls/insight.ts";
-export { folderPrefix, FROM_KEY, kv, prefixEnd, prefixRange } from "./calls/kv.ts";
-export { lease } from "./calls/lease.ts";
-export { health, maintenance } from "./calls/maintenance.ts";
+export {
+  auth,
+  backup,
+  cluster,
+  health,
+  history,
+  insight,
+  kv,
+  lease,
+  maintenance,
+} from "./calls/methods.ts";
 export { dial } from "./channel/dial.ts";
 export { checkEndpoint, parseEndpoint, tlsFor } from "./channel/endpoint.ts";
 export { fetchPage } from "./channel/page.ts";
@@ -34,6 +38,7 @@ export {
 export { type CallContext, canceled, within } from "./context.ts";
 export { Deadline } from "./deadline.ts";
 export { errorNameOf, wasRefused } from "./failure.ts";
+export { folderPrefix } from "./folder-prefix.ts";
 export { type Credentials, isStaleToken } from "./login.ts";
 export { asStatusError, MemberConnections } from "./member-connections.ts";
 export { type Page, pagesOf } from "./pages.ts";

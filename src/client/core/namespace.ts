@@ -10,12 +10,13 @@ import {
   api,
   BYTES,
   type FieldInfo,
+  FROM_KEY,
+  prefixEnd,
   ProtoError,
   Reader,
   type Schema,
   Writer,
 } from "../../wire/proto/index.ts";
-import { FROM_KEY, prefixEnd } from "./calls/kv.ts";
 
 /** Limit of nested transactions, which protects the stack. */
 const DEPTH_MAX = 1_000;

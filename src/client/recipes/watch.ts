@@ -1,5 +1,5 @@
 import { sleep } from "../../common/timers/index.ts";
-import { api, CODE, fail, type Init } from "../../wire/proto/index.ts";
+import { type api, CODE, fail, type Init, RPC } from "../../wire/proto/index.ts";
 import {
   type CallContext,
   type Client,
@@ -7,10 +7,9 @@ import {
   kv,
   type MessageStream,
   StatusError,
-  streaming,
 } from "../core/index.ts";
 
-export const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, api.WatchResponse);
+export const WATCH = RPC.Watch.Watch;
 /** The pause before a watch resumes grows by one step with each failure in a row. */
 const RESUME_STEP_MS = 25;
 const RESUME_MAX_MS = 250;

@@ -65,7 +65,7 @@ export class GatewayCall implements ServerCall {
   #hasBegun = false;
 
   constructor({ route, reply, metadata, timeoutMs, stats }: GatewayCallOptions) {
-    this.path = route.method;
+    this.path = route.path;
     this.metadata = metadata;
     this.#route = route;
     this.#reply = reply;
@@ -156,8 +156,8 @@ export class GatewayCall implements ServerCall {
    * once.
    */
   #halfClosed(): void {
-    const { type, method } = this.#route;
-    const isInQueue = METHODS.get(method)?.kind === "waiting";
+    const { type, path } = this.#route;
+    const isInQueue = METHODS.get(path)?.kind === "waiting";
     const unaryMs = isInQueue ? HALF_CLOSED_IN_QUEUE_MS : HALF_CLOSED_MS;
     after(type === "unary" ? unaryMs : 0, () => this.end(CANCELED)).unref();
   }

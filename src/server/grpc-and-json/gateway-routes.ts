@@ -1,254 +1,86 @@
 import type { CallType } from "../../wire/grpc/index.ts";
-import { api, type Schema } from "../../wire/proto/index.ts";
+import { RPC, type Schema } from "../../wire/proto/index.ts";
 
 /** The gRPC method for a path of the gateway, and its messages. */
 export interface Route {
-  readonly method: string;
+  /** The path of the method in gRPC. */
+  readonly path: string;
   readonly type: CallType;
   readonly request: Schema<object>;
   readonly response: Schema<object>;
 }
 
-/**
- * Paths under /v3/, as grpc-gateway names them for etcd's API. RangeStream has none, as in etcd.
- */
-const TABLE: readonly (readonly [string, string, Schema<object>, Schema<object>])[] = [
-  ["kv/range", "etcdserverpb.KV/Range", api.RangeRequest, api.RangeResponse],
-  ["kv/put", "etcdserverpb.KV/Put", api.PutRequest, api.PutResponse],
-  [
-    "kv/deleterange",
-    "etcdserverpb.KV/DeleteRange",
-    api.DeleteRangeRequest,
-    api.DeleteRangeResponse,
-  ],
-  ["kv/txn", "etcdserverpb.KV/Txn", api.TxnRequest, api.TxnResponse],
-  ["kv/compaction", "etcdserverpb.KV/Compact", api.CompactionRequest, api.CompactionResponse],
-  ["watch", "etcdserverpb.Watch/Watch", api.WatchRequest, api.WatchResponse],
-  ["lease/grant", "etcdserverpb.Lease/LeaseGrant", api.LeaseGrantRequest, api.LeaseGrantResponse],
-  [
-    "lease/revoke",
-    "etcdserverpb.Lease/LeaseRevoke",
-    api.LeaseRevokeRequest,
-    api.LeaseRevokeResponse,
-  ],
-  [
-    "lease/timetolive",
-    "etcdserverpb.Lease/LeaseTimeToLive",
-    api.LeaseTimeToLiveRequest,
-    api.LeaseTimeToLiveResponse,
-  ],
-  [
-    "lease/leases",
-    "etcdserverpb.Lease/LeaseLeases",
-    api.LeaseLeasesRequest,
-    api.LeaseLeasesResponse,
-  ],
-  [
-    "kv/lease/revoke",
-    "etcdserverpb.Lease/LeaseRevoke",
-    api.LeaseRevokeRequest,
-    api.LeaseRevokeResponse,
-  ],
-  [
-    "kv/lease/timetolive",
-    "etcdserverpb.Lease/LeaseTimeToLive",
-    api.LeaseTimeToLiveRequest,
-    api.LeaseTimeToLiveResponse,
-  ],
-  [
-    "kv/lease/leases",
-    "etcdserverpb.Lease/LeaseLeases",
-    api.LeaseLeasesRequest,
-    api.LeaseLeasesResponse,
-  ],
-  [
-    "lease/keepalive",
-    "etcdserverpb.Lease/LeaseKeepAlive",
-    api.LeaseKeepAliveRequest,
-    api.LeaseKeepAliveResponse,
-  ],
-  [
-    "cluster/member/add",
-    "etcdserverpb.Cluster/MemberAdd",
-    api.MemberAddRequest,
-    api.MemberAddResponse,
-  ],
-  [
-    "cluster/member/remove",
-    "etcdserverpb.Cluster/MemberRemove",
-    api.MemberRemoveRequest,
-    api.MemberRemoveResponse,
-  ],
-  [
-    "cluster/member/update",
-    "etcdserverpb.Cluster/MemberUpdate",
-    api.MemberUpdateRequest,
-    api.MemberUpdateResponse,
-  ],
-  [
-    "cluster/member/list",
-    "etcdserverpb.Cluster/MemberList",
-    api.MemberListRequest,
-    api.MemberListResponse,
-  ],
-  [
-    "cluster/member/promote",
-    "etcdserverpb.Cluster/MemberPromote",
-    api.MemberPromoteRequest,
-    api.MemberPromoteResponse,
-  ],
-  ["maintenance/alarm", "etcdserverpb.Maintenance/Alarm", api.AlarmRequest, api.AlarmResponse],
-  ["maintenance/status", "etcdserverpb.Maintenance/Status", api.StatusRequest, api.StatusResponse],
-  [
-    "maintenance/defragment",
-    "etcdserverpb.Maintenance/Defragment",
-    api.DefragmentRequest,
-    api.DefragmentResponse,
-  ],
-  ["maintenance/hash", "etcdserverpb.Maintenance/Hash", api.HashRequest, api.HashResponse],
-  ["maintenance/hashkv", "etcdserverpb.Maintenance/HashKV", api.HashKVRequest, api.HashKVResponse],
-  [
-    "maintenance/snapshot",
-    "etcdserverpb.Maintenance/Snapshot",
-    api.SnapshotRequest,
-    api.SnapshotResponse,
-  ],
-  [
-    "maintenance/transfer-leadership",
-    "etcdserverpb.Maintenance/MoveLeader",
-    api.MoveLeaderRequest,
-    api.MoveLeaderResponse,
-  ],
-  [
-    "maintenance/downgrade",
-    "etcdserverpb.Maintenance/Downgrade",
-    api.DowngradeRequest,
-    api.DowngradeResponse,
-  ],
-  ["auth/enable", "etcdserverpb.Auth/AuthEnable", api.AuthEnableRequest, api.AuthEnableResponse],
-  [
-    "auth/disable",
-    "etcdserverpb.Auth/AuthDisable",
-    api.AuthDisableRequest,
-    api.AuthDisableResponse,
-  ],
-  ["auth/status", "etcdserverpb.Auth/AuthStatus", api.AuthStatusRequest, api.AuthStatusResponse],
-  [
-    "auth/authenticate",
-    "etcdserverpb.Auth/Authenticate",
-    api.AuthenticateRequest,
-    api.AuthenticateResponse,
-  ],
-  ["auth/user/add", "etcdserverpb.Auth/UserAdd", api.AuthUserAddRequest, api.AuthUserAddResponse],
-  ["auth/user/get", "etcdserverpb.Auth/UserGet", api.AuthUserGetRequest, api.AuthUserGetResponse],
-  [
-    "auth/user/list",
-    "etcdserverpb.Auth/UserList",
-    api.AuthUserListRequest,
-    api.AuthUserListResponse,
-  ],
-  [
-    "auth/user/delete",
-    "etcdserverpb.Auth/UserDelete",
-    api.AuthUserDeleteRequest,
-    api.AuthUserDeleteResponse,
-  ],
-  [
-    "auth/user/changepw",
-    "etcdserverpb.Auth/UserChangePassword",
-    api.AuthUserChangePasswordRequest,
-    api.AuthUserChangePasswordResponse,
-  ],
-  [
-    "auth/user/grant",
-    "etcdserverpb.Auth/UserGrantRole",
-    api.AuthUserGrantRoleRequest,
-    api.AuthUserGrantRoleResponse,
-  ],
-  [
-    "auth/user/revoke",
-    "etcdserverpb.Auth/UserRevokeRole",
-    api.AuthUserRevokeRoleRequest,
-    api.AuthUserRevokeRoleResponse,
-  ],
-  ["auth/role/add", "etcdserverpb.Auth/RoleAdd", api.AuthRoleAddRequest, api.AuthRoleAddResponse],
-  ["auth/role/get", "etcdserverpb.Auth/RoleGet", api.AuthRoleGetRequest, api.AuthRoleGetResponse],
-  [
-    "auth/role/list",
-    "etcdserverpb.Auth/RoleList",
-    api.AuthRoleListRequest,
-    api.AuthRoleListResponse,
-  ],
-  [
-    "auth/role/delete",
-    "etcdserverpb.Auth/RoleDelete",
-    api.AuthRoleDeleteRequest,
-    api.AuthRoleDeleteResponse,
-  ],
-  [
-    "auth/role/grant",
-    "etcdserverpb.Auth/RoleGrantPermission",
-    api.AuthRoleGrantPermissionRequest,
-    api.AuthRoleGrantPermissionResponse,
-  ],
-  [
-    "auth/role/revoke",
-    "etcdserverpb.Auth/RoleRevokePermission",
-    api.AuthRoleRevokePermissionRequest,
-    api.AuthRoleRevokePermissionResponse,
-  ],
-  ["lock/lock", "v3lockpb.Lock/Lock", api.LockRequest, api.LockResponse],
-  ["lock/unlock", "v3lockpb.Lock/Unlock", api.UnlockRequest, api.UnlockResponse],
-  [
-    "election/campaign",
-    "v3electionpb.Election/Campaign",
-    api.CampaignRequest,
-    api.CampaignResponse,
-  ],
-  [
-    "election/proclaim",
-    "v3electionpb.Election/Proclaim",
-    api.ProclaimRequest,
-    api.ProclaimResponse,
-  ],
-  ["election/leader", "v3electionpb.Election/Leader", api.LeaderRequest, api.LeaderResponse],
-  ["election/resign", "v3electionpb.Election/Resign", api.ResignRequest, api.ResignResponse],
-  ["election/observe", "v3electionpb.Election/Observe", api.LeaderRequest, api.LeaderResponse],
-  ["quord/changes", "quordpb.History/Changes", api.ChangesRequest, api.ChangesResponse],
-  [
-    "quord/revision-at",
-    "quordpb.History/RevisionAt",
-    api.RevisionAtRequest,
-    api.RevisionAtResponse,
-  ],
-  ["quord/times", "quordpb.History/Times", api.TimesRequest, api.TimesResponse],
-  ["quord/rollback", "quordpb.History/Rollback", api.RollbackRequest, api.RollbackResponse],
-  ["quord/activity", "quordpb.Insight/Activity", api.ActivityRequest, api.ActivityResponse],
-  ["quord/ages", "quordpb.Insight/RevisionAges", api.RevisionAgesRequest, api.RevisionAgesResponse],
-  ["quord/peers", "quordpb.Insight/Peers", api.PeersRequest, api.PeersResponse],
-];
+/** The gateway's paths, as grpc-gateway names them for etcd. RangeStream has none, as in etcd. */
+export const ROUTES: ReadonlyMap<string, Route> = new Map(
+  Object.entries<Route>({
+    "/v3/kv/range": RPC.KV.Range,
+    "/v3/kv/put": RPC.KV.Put,
+    "/v3/kv/deleterange": RPC.KV.DeleteRange,
+    "/v3/kv/txn": RPC.KV.Txn,
+    "/v3/kv/compaction": RPC.KV.Compact,
+    "/v3/watch": RPC.Watch.Watch,
+    "/v3/lease/grant": RPC.Lease.LeaseGrant,
+    "/v3/lease/revoke": RPC.Lease.LeaseRevoke,
+    "/v3/lease/timetolive": RPC.Lease.LeaseTimeToLive,
+    "/v3/lease/leases": RPC.Lease.LeaseLeases,
+    "/v3/kv/lease/revoke": RPC.Lease.LeaseRevoke,
+    "/v3/kv/lease/timetolive": RPC.Lease.LeaseTimeToLive,
+    "/v3/kv/lease/leases": RPC.Lease.LeaseLeases,
+    "/v3/lease/keepalive": RPC.Lease.LeaseKeepAlive,
+    "/v3/cluster/member/add": RPC.Cluster.MemberAdd,
+    "/v3/cluster/member/remove": RPC.Cluster.MemberRemove,
+    "/v3/cluster/member/update": RPC.Cluster.MemberUpdate,
+    "/v3/cluster/member/list": RPC.Cluster.MemberList,
+    "/v3/cluster/member/promote": RPC.Cluster.MemberPromote,
+    "/v3/maintenance/alarm": RPC.Maintenance.Alarm,
+    "/v3/maintenance/status": RPC.Maintenance.Status,
+    "/v3/maintenance/defragment": RPC.Maintenance.Defragment,
+    "/v3/maintenance/hash": RPC.Maintenance.Hash,
+    "/v3/maintenance/hashkv": RPC.Maintenance.HashKV,
+    "/v3/maintenance/snapshot": RPC.Maintenance.Snapshot,
+    "/v3/maintenance/transfer-leadership": RPC.Maintenance.MoveLeader,
+    "/v3/maintenance/downgrade": RPC.Maintenance.Downgrade,
+    "/v3/auth/enable": RPC.Auth.AuthEnable,
+    "/v3/auth/disable": RPC.Auth.AuthDisable,
+    "/v3/auth/status": RPC.Auth.AuthStatus,
+    "/v3/auth/authenticate": RPC.Auth.Authenticate,
+    "/v3/auth/user/add": RPC.Auth.UserAdd,
+    "/v3/auth/user/get": RPC.Auth.UserGet,
+    "/v3/auth/user/list": RPC.Auth.UserList,
+    "/v3/auth/user/delete": RPC.Auth.UserDelete,
+    "/v3/auth/user/changepw": RPC.Auth.UserChangePassword,
+    "/v3/auth/user/grant": RPC.Auth.UserGrantRole,
+    "/v3/auth/user/revoke": RPC.Auth.UserRevokeRole,
+    "/v3/auth/role/add": RPC.Auth.RoleAdd,
+    "/v3/auth/role/get": RPC.Auth.RoleGet,
+    "/v3/auth/role/list": RPC.Auth.RoleList,
+    "/v3/auth/role/delete": RPC.Auth.RoleDelete,
+    "/v3/auth/role/grant": RPC.Auth.RoleGrantPermission,
+    "/v3/auth/role/revoke": RPC.Auth.RoleRevokePermission,
+    "/v3/lock/lock": RPC.Lock.Lock,
+    "/v3/lock/unlock": RPC.Lock.Unlock,
+    "/v3/election/campaign": RPC.Election.Campaign,
+    "/v3/election/proclaim": RPC.Election.Proclaim,
+    "/v3/election/leader": RPC.Election.Leader,
+    "/v3/election/resign": RPC.Election.Resign,
+    "/v3/election/observe": RPC.Election.Observe,
+    "/v3/quord/changes": RPC.History.Changes,
+    "/v3/quord/revision-at": RPC.History.RevisionAt,
+    "/v3/quord/times": RPC.History.Times,
+    "/v3/quord/rollback": RPC.History.Rollback,
+    "/v3/quord/activity": RPC.Insight.Activity,
+    "/v3/quord/ages": RPC.Insight.RevisionAges,
+    "/v3/quord/peers": RPC.Insight.Peers,
+  }),
+);
 
-const STREAMS: ReadonlyMap<string, CallType> = new Map([
-  ["/etcdserverpb.Watch/Watch", "bidi_stream"],
-  ["/etcdserverpb.Lease/LeaseKeepAlive", "bidi_stream"],
-  ["/etcdserverpb.KV/RangeStream", "server_stream"],
-  ["/etcdserverpb.Maintenance/Snapshot", "server_stream"],
-  ["/v3electionpb.Election/Observe", "server_stream"],
-  ["/quordpb.Backup/Entries", "server_stream"],
-  ["/grpc.health.v1.Health/Watch", "server_stream"],
-  ["/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", "bidi_stream"],
-  ["/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", "bidi_stream"],
-]);
+const CALL_TYPES: ReadonlyMap<string, CallType> = new Map(
+  Object.values(RPC)
+    .flatMap((service) => Object.values<Route>(service))
+    .map(({ path, type }) => [path, type]),
+);
 
 /** Whether a method takes and returns one message or many. */
 export function callType(path: string): CallType {
-  return STREAMS.get(path) ?? "unary";
+  return CALL_TYPES.get(path) ?? "unary";
 }
-
-/** All paths of the gateway. */
-export const ROUTES: ReadonlyMap<string, Route> = new Map(
-  TABLE.map(([path, method, request, response]) => [
-    `/v3/${path}`,
-    { method: `/${method}`, type: callType(`/${method}`), request, response },
-  ]),
-);

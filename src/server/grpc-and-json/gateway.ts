@@ -83,7 +83,7 @@ export class Gateway {
     const call = this.#begin(route, exchange, reply, timeoutMs);
     // Such a call may wait long for other clients. From here on it holds no more resources than a
     // call over gRPC.
-    if (route.type !== "unary" || METHODS.get(route.method)?.kind === "waiting")
+    if (route.type !== "unary" || METHODS.get(route.path)?.kind === "waiting")
       exchange.releaseCapacity();
     const message = read.kind === "message" ? read.message : EMPTY_BYTES;
     if (call.isOpen) this.#receive(call, message);
@@ -136,7 +136,7 @@ export class Gateway {
     timeoutMs: number | undefined,
   ): GatewayCall {
     const metadata = gatewayMetadata(exchange);
-    const stats = this.#stats?.get(route.method);
+    const stats = this.#stats?.get(route.path);
     const call = new GatewayCall({ route, reply, metadata, timeoutMs, stats });
     if (timeoutMs !== undefined && timeoutMs < INSTANT_MS) call.end(DEADLINE_EXCEEDED);
     else this.#onCall(call);

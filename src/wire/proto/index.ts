@@ -57,6 +57,7 @@ export {
   fail,
 } from "./errors.ts";
 export { FILE_DESCRIPTORS, type FileDescriptor } from "./gen/descriptors.ts";
+export { RPC } from "./gen/methods.ts";
 export { messageToJson } from "./json.ts";
 export { jsonToProtobuf } from "./json-read.ts";
 export { FROM_KEY, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";

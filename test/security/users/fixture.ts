@@ -21,7 +21,7 @@ export function pathOf(method: string): string {
 /** Other methods without a route of the gateway take a range, or are sent an empty message. */
 function encode(path: string, request: object): Uint8Array {
   if (path.includes("ServerReflection")) return encodeMessage(api.ServerReflectionRequest, request);
-  const route = [...ROUTES.values()].find(({ method }) => method === path);
+  const route = [...ROUTES.values()].find((route) => route.path === path);
   return encodeMessage((route?.request ?? api.RangeRequest) as Schema<object>, request);
 }
 

@@ -4,36 +4,20 @@ import type { StatusError } from "./connection.ts";
 /** Whether a call may be sent again after the connection broke under it. */
 export type RetryPolicy = "repeatable" | "once";
 
-/** A call with one request and one answer. */
-export interface Unary<Q, R> {
+/** A method of the API, with its messages. */
+export interface Method<Q, R> {
   readonly path: string;
   readonly request: Schema<Q>;
   readonly response: Schema<R>;
+}
+
+/** A call with one request and one answer. */
+export interface Unary<Q, R> extends Method<Q, R> {
   readonly retry: RetryPolicy;
 }
 
-/** A call with many answers, many requests, or both. */
-export interface Streaming<Q, R> {
-  readonly path: string;
-  readonly request: Schema<Q>;
-  readonly response: Schema<R>;
-}
-
-export function unary<Q, R>(
-  path: string,
-  request: Schema<Q>,
-  response: Schema<R>,
-  retry: RetryPolicy = "once",
-): Unary<Q, R> {
-  return { path, request, response, retry };
-}
-
-export function streaming<Q, R>(
-  path: string,
-  request: Schema<Q>,
-  response: Schema<R>,
-): Streaming<Q, R> {
-  return { path, request, response };
+export function unary<Q, R>(method: Method<Q, R>, retry: RetryPolicy = "once"): Unary<Q, R> {
+  return { ...method, retry };
 }
 
 /** Messages in both directions, decoded. */

@@ -11,7 +11,7 @@ import { CODE } from "../../../wire/proto/index.ts";
 import { DeadlineWatch, destroyAfter, writeOutput } from "../../../wire/sockets/index.ts";
 import { PulledStream, UnaryEvents } from "./channel-calls.ts";
 import type { Address } from "./endpoint.ts";
-import { health } from "../calls/maintenance.ts";
+import { health } from "../calls/methods.ts";
 import { SilenceDetector } from "./silence.ts";
 import { openSocket, peerOf, readError } from "./socket.ts";
 import {
