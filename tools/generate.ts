@@ -1,7 +1,7 @@
 /**
- * Run `node tools/generate.ts` after a change of a schema in proto/. It writes src/wire/proto/gen:
- * the tables of messages and methods, descriptors for the reflection service, and codecs that tests
- * compare with quord's own.
+ * Run `node tools/generate.ts` after a change of a schema in proto/. It writes the tables of
+ * messages and methods and the descriptors for the reflection service into src/wire/proto/gen, and
+ * the codecs that tests compare with quord's own into test/lib/gen.
  *
  * npm installs the generator and the compiler into a temporary folder, so that building and testing
  * quord does not need them.
@@ -17,6 +17,7 @@ const PACKAGES = ["@bufbuild/buf@1.75.0", "@bufbuild/protoc-gen-es@2.17.0"];
 const root = join(import.meta.dirname, "..");
 const home = process.env.QUORD_GENERATOR_DIR ?? join(tmpdir(), "quord-generator");
 const out = join(root, "src/wire/proto/gen");
+const outForTests = join(root, "test/lib/gen");
 
 /** Without enums, and with `.ts` in imports: the result runs under type stripping. */
 const template = {
@@ -25,7 +26,7 @@ const template = {
   plugins: [
     {
       local: join(home, "node_modules/.bin/protoc-gen-es"),
-      out,
+      out: outForTests,
       opt: ["target=ts", "import_extension=ts", "erasable_syntax=true"],
     },
   ],
@@ -43,9 +44,8 @@ const buf = (...args: string[]): Buffer =>
     stdio: ["ignore", "pipe", "inherit"],
   });
 
-rmSync(out, { recursive: true, force: true });
+rmSync(outForTests, { recursive: true, force: true });
 buf("generate", "--template", JSON.stringify(template));
-writeFileSync(join(out, "README.md"), "Generated from `proto/` by `tools/generate.ts`.\n");
 
 /** The fields of an encoded message, each as its number and bytes; other wire types are skipped. */
 function* byteFields(bytes: Uint8Array): Generator<[number: number, value: Uint8Array]> {

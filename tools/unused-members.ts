@@ -71,7 +71,7 @@ function survey({ rootFiles, program }: Project, root: string): [Member[], Map<s
     const owner = isClassDeclaration(node) ? node : inside;
     node.forEachChild((child) => read(child, owner, isProduct));
   };
-  for (const path of rootFiles.filter((file) => !file.includes("/proto/gen/"))) {
+  for (const path of rootFiles.filter((file) => !file.includes("/gen/"))) {
     const isProduct = path.startsWith(join(root, "src/")) && !TEST_FILE.test(path);
     read(program.getSourceFile(path)!, undefined, isProduct);
   }

@@ -39,7 +39,7 @@ const IMPORTS: readonly RegExp[] = [
 /** All sources of the checkout but the generated ones. */
 export function readSources(root: string): Source[] {
   return globSync("{src,test,tools,bench}/**/*.{ts,tsx}", { cwd: root })
-    .filter((path) => !path.startsWith("src/wire/proto/gen/"))
+    .filter((path) => !path.includes("/gen/"))
     .sort()
     .map((path) => parseSource(path, readFileSync(join(root, path), "utf8")));
 }

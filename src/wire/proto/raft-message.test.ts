@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { bytesToHex } from "../../common/base/index.ts";
-import * as gen from "./gen/raftpb/raft_pb.ts";
+import * as gen from "../../../test/lib/gen/raftpb/raft_pb.ts";
 import {
   type Message,
   ProtoError,

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { bytesToHex, hexToBytes } from "../../common/base/index.ts";
-import * as gen from "./gen/raftpb/raft_pb.ts";
-import * as genWal from "./gen/walpb/record_pb.ts";
+import * as gen from "../../../test/lib/gen/raftpb/raft_pb.ts";
+import * as genWal from "../../../test/lib/gen/walpb/record_pb.ts";
 import {
   decodeLogMetadata,
   encodeLogMetadata,

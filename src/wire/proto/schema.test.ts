@@ -11,25 +11,25 @@ import {
   toJsonString,
 } from "@bufbuild/protobuf";
 import fc from "fast-check";
-import * as authpb from "./gen/authpb/auth_pb.ts";
-import * as auth from "./gen/etcdserverpb/auth_pb.ts";
-import * as cluster from "./gen/etcdserverpb/cluster_pb.ts";
-import * as header from "./gen/etcdserverpb/header_pb.ts";
-import * as internal from "./gen/etcdserverpb/internal_pb.ts";
-import * as kv from "./gen/etcdserverpb/kv_pb.ts";
-import * as lease from "./gen/etcdserverpb/lease_pb.ts";
-import * as maintenance from "./gen/etcdserverpb/maintenance_pb.ts";
-import * as watch from "./gen/etcdserverpb/watch_pb.ts";
-import * as health from "./gen/grpc/health/v1/health_pb.ts";
-import * as reflection from "./gen/grpc/reflection/v1/reflection_pb.ts";
-import * as membership from "./gen/membershippb/membership_pb.ts";
-import * as mvccpb from "./gen/mvccpb/kv_pb.ts";
-import * as backup from "./gen/quordpb/backup_pb.ts";
-import * as history from "./gen/quordpb/history_pb.ts";
-import * as insight from "./gen/quordpb/insight_pb.ts";
-import * as election from "./gen/v3electionpb/election_pb.ts";
-import * as leasepb from "./gen/leasepb/lease_pb.ts";
-import * as lock from "./gen/v3lockpb/lock_pb.ts";
+import * as authpb from "../../../test/lib/gen/authpb/auth_pb.ts";
+import * as auth from "../../../test/lib/gen/etcdserverpb/auth_pb.ts";
+import * as cluster from "../../../test/lib/gen/etcdserverpb/cluster_pb.ts";
+import * as header from "../../../test/lib/gen/etcdserverpb/header_pb.ts";
+import * as internal from "../../../test/lib/gen/etcdserverpb/internal_pb.ts";
+import * as kv from "../../../test/lib/gen/etcdserverpb/kv_pb.ts";
+import * as lease from "../../../test/lib/gen/etcdserverpb/lease_pb.ts";
+import * as maintenance from "../../../test/lib/gen/etcdserverpb/maintenance_pb.ts";
+import * as watch from "../../../test/lib/gen/etcdserverpb/watch_pb.ts";
+import * as health from "../../../test/lib/gen/grpc/health/v1/health_pb.ts";
+import * as reflection from "../../../test/lib/gen/grpc/reflection/v1/reflection_pb.ts";
+import * as membership from "../../../test/lib/gen/membershippb/membership_pb.ts";
+import * as mvccpb from "../../../test/lib/gen/mvccpb/kv_pb.ts";
+import * as backup from "../../../test/lib/gen/quordpb/backup_pb.ts";
+import * as history from "../../../test/lib/gen/quordpb/history_pb.ts";
+import * as insight from "../../../test/lib/gen/quordpb/insight_pb.ts";
+import * as election from "../../../test/lib/gen/v3electionpb/election_pb.ts";
+import * as leasepb from "../../../test/lib/gen/leasepb/lease_pb.ts";
+import * as lock from "../../../test/lib/gen/v3lockpb/lock_pb.ts";
 import {
   api,
   decodeMessage,

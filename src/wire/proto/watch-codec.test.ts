@@ -10,8 +10,8 @@ import {
   WatchProgressRequestSchema,
   WatchRequestSchema,
   WatchResponseSchema,
-} from "./gen/etcdserverpb/watch_pb.ts";
-import { EventSchema, KeyValueSchema } from "./gen/mvccpb/kv_pb.ts";
+} from "../../../test/lib/gen/etcdserverpb/watch_pb.ts";
+import { EventSchema, KeyValueSchema } from "../../../test/lib/gen/mvccpb/kv_pb.ts";
 import {
   decodeWatchRequest,
   encodeEventField,

@@ -8,7 +8,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { History } from "../../../src/wire/proto/gen/quordpb/history_pb.ts";
+import { History } from "../../lib/gen/quordpb/history_pb.ts";
 import { KV, Maintenance } from "../../lib/api.ts";
 import { ctlProgram, utlProgram } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";

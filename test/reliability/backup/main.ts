@@ -13,7 +13,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Prng } from "../../../src/common/base/index.ts";
 import { openArchive, readCatalog } from "../../../src/storage/archive/index.ts";
-import { History } from "../../../src/wire/proto/gen/quordpb/history_pb.ts";
+import { History } from "../../lib/gen/quordpb/history_pb.ts";
 import { KV, Maintenance } from "../../lib/api.ts";
 import { needPeer, serverProgram, utlProgram } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";

@@ -4,8 +4,8 @@
  */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, MessageInitShape } from "@bufbuild/protobuf";
-import { Election } from "../../../../src/wire/proto/gen/v3electionpb/election_pb.ts";
-import { Lock } from "../../../../src/wire/proto/gen/v3lockpb/lock_pb.ts";
+import { Election } from "../../../lib/gen/v3electionpb/election_pb.ts";
+import { Lock } from "../../../lib/gen/v3lockpb/lock_pb.ts";
 import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "../../../lib/api.ts";
 import { type ClientTls, pathOf } from "../../../lib/grpc.ts";
 import { Pki } from "../../../lib/pki.ts";
