@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { api, encodeMessage } from "../../wire/proto/index.ts";
-import type { ClientTls } from "../core/index.ts";
+import { api, CODE, encodeMessage } from "../../wire/proto/index.ts";
+import { type ClientTls, StatusError } from "../core/index.ts";
 import { FakeConnection, fakeClient } from "../core/testkit.ts";
 import { Survey } from "./survey.ts";
 
@@ -43,4 +43,20 @@ test("a user of TLS calls a member that has only a plain URL only by naming it",
   assert.deepEqual([isCalled, error?.kind], [false, "plain"]);
   assert.equal((await survey("https://a:1", "http://c:1")).isCalled, true);
   assert.equal((await survey("a:1")).isCalled, true);
+});
+
+test("a member without a usable URL is read at the balancer that has led to it before", async () => {
+  let memberId = 3n;
+  const balanced = (path: string): Uint8Array => {
+    if (path.endsWith("/Status"))
+      return encodeMessage(api.StatusResponse, { header: { memberId } });
+    if (memberId === 3n) return unary(path);
+    throw new StatusError(CODE.permissionDenied, "no list");
+  };
+  const client = fakeClient({ unary: balanced }, { endpoints: ["https://balancer:1"] });
+  const survey = new Survey(client, { timeoutMs: 60_000, tls: undefined });
+  await survey.look();
+  memberId = 1n;
+  const { readings } = await survey.look().finally(() => client.close());
+  assert.equal(readings[2]!.error?.kind, "stranger");
 });

@@ -233,7 +233,7 @@ export class Survey {
     if (!this.#mayCall(endpoint)) return { ...target, error: PLAIN };
     const read = async (url: string): Promise<Reading> => readingOf(target, await ask(url));
     const urls = (this.#advertised.get(id) ?? []).filter((url) => this.#mayCall(url));
-    if (this.#given.get(endpoint) !== id) return bestOf(urls.map(read));
+    if (this.#given.get(endpoint) !== id && urls.length > 0) return bestOf(urls.map(read));
     const first = await read(endpoint);
     if (first.error?.kind !== "stranger") return first;
     return bestOf([Promise.resolve(first), ...urls.map(read)]);
