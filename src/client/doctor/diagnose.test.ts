@@ -90,6 +90,8 @@ const CASES: readonly (readonly [story: string, members: ExaminedMember[], findi
   ["a tunnel to a member that lacks one peer", [sees(m2, 1), ...away(1, 3)], "warning member"],
   ["the members are known, and none answers any more", away(1, 2),
     "critical endpoint, critical endpoint, warning voters"],
+  ["none answers any more, and one may not be asked", [...away(1, 2), silent(3, "plain")],
+    "critical endpoint, critical endpoint"],
   ["only the leader does not answer here", [m2, m3, ...away(1)], ""],
   ["a follower that sees only the leader of five", [sees(m2, 1), ...away(1, 3, 4, 5)],
     "warning member, warning member, warning member"],

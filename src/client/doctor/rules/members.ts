@@ -109,7 +109,7 @@ function absenceOf(
 /** Endpoints that do not work for this client, although their members may run. */
 export function endpoints({ members, failedEndpoints }: Examination): Finding[] {
   const isAnyThere = [...members, ...failedEndpoints].some(
-    ({ error }) => error?.kind !== "down" && error?.kind !== "tls" && error?.kind !== "unstarted",
+    ({ error }) => !["down", "tls", "plain", "unstarted"].includes(error?.kind ?? ""),
   );
   // If nothing answers, nothing is known of the members, but this client can no longer work.
   const kinds = isAnyThere ? ["tls"] : ["tls", "down"];
