@@ -250,6 +250,13 @@ test("a mount's stream resets after a restore, and ends when the mount closes", 
   assert.equal(await events.next(), undefined);
 });
 
+test("a cluster with a bumped revision takes no `since` of a watch for a Unix time", async () => {
+  await using server = await startTestServer();
+  await server.restore(await server.snapshot(), { bumpRevision: 1e9 });
+  const { status, text: events } = await apiOf(server).get("watch?since=1000000500&once=true");
+  assert.deepEqual([status, events.includes('"reason":"restored"')], [200, true], events);
+});
+
 test("a member that is cut off says what may have happened, and ends its streams", async () => {
   await using members = await cluster(3);
   const leader = await members.leader();

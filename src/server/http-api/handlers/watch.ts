@@ -86,12 +86,8 @@ class EventStream {
 
   /** Resolves when the client has gone, or `once` is fulfilled. Rejects with `StatusError`. */
   async run(known: number | undefined, { isEventId }: { isEventId: boolean }): Promise<void> {
-    let position: Position | typeof DONE = known === undefined ? "start" : await this.#check(known);
-    // A `since` in the future may date from before a restore, and leads to a reset. It is refused
-    // only if it looks like a Unix time.
-    if (position === "restored" && !isEventId && unixTimeMs(known!) !== undefined) {
-      throw new FutureRevision(known!);
-    }
+    let position: Position | typeof DONE =
+      known === undefined ? "start" : await this.#check(known, { isEventId });
     while (position !== DONE && !this.#session.isClosed) {
       position = await (typeof position === "number"
         ? this.#follow(position)
@@ -122,14 +118,17 @@ class EventStream {
 
   /**
    * Checks the client's revision. If that is ahead of a linearizable read, a restore has taken the
-   * cluster back.
+   * cluster back, or `since` is a Unix time. After a bump, real revisions look like such times.
    */
-  async #check(known: number): Promise<Position> {
+  async #check(known: number, { isEventId }: { isEventId: boolean }): Promise<Position> {
     const { header } = await this.#session.call(kv.range, {
       key: this.#range.key,
       countOnly: true,
     });
-    return known > header!.revision ? "restored" : known;
+    if (known <= header!.revision) return known;
+    const isTime = unixTimeMs(known) !== undefined && unixTimeMs(header!.revision) === undefined;
+    if (isTime && !isEventId) throw new FutureRevision(known);
+    return "restored";
   }
 
   /** Sends all keys of the present revision. */
