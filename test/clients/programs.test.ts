@@ -184,9 +184,10 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
     const key = "services/api/a:1";
     await until(async () => (await client.get(key)) !== undefined);
     const look = `say(require("child_process").execSync("${CTL.join(" ")} get ${key}").length > 0)`;
-    for (const signal of ["SIGHUP", "SIGTERM"]) {
+    // Java goes on after SIGQUIT, which only asks it for a dump of its threads.
+    for (const signal of ["SIGHUP", "SIGQUIT", "SIGTERM"]) {
       running.type(`process.once("${signal}", () => ${look}); process.kill(first, "${signal}")\n`);
-      await running.says(signal === "SIGHUP" ? "true" : "false");
+      await running.says(signal === "SIGTERM" ? "false" : `${signal} true`);
     }
     running.type("process.exit(0)\n");
     assert.equal(await running.status(), 0);

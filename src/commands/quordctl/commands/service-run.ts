@@ -14,7 +14,7 @@ export const serviceRun = defineSub({
   short: "Run a program, and keep it registered while it lives",
   long: `
 The program gets quordctl's input, output and signals, and quordctl ends with
-its status. SIGTERM, SIGINT and SIGQUIT withdraw the instance first.
+its status. SIGTERM and SIGINT withdraw the instance first.
 
 The program goes on while the cluster is away. Nothing checks its health:
 "quord agent" does that. An address such as :8080 gets this machine's address on

@@ -26,8 +26,8 @@ export interface SupervisorOptions {
    */
   readonly hasOwnGroup: boolean;
   /**
-   * Called at the first SIGINT, SIGQUIT or SIGTERM. The signal is forwarded to the program only
-   * after the promise has resolved.
+   * Called at the first SIGINT or SIGTERM. The signal is forwarded to the program only after the
+   * promise has resolved. SIGQUIT does not count, since Java only prints its threads and goes on.
    */
   readonly beforeEnd?: () => Promise<void>;
 }
@@ -105,7 +105,7 @@ export class Supervisor {
       inheritanceOf(process.env).ignored.includes(signal) && (program?.ignores(signal) ?? true);
     const isEnd = ENDING.includes(signal) && !isIgnored;
     this.isEnding ||= isEnd;
-    if (isEnd) this.#ending ??= this.#options.beforeEnd?.();
+    if (isEnd && signal !== "SIGQUIT") this.#ending ??= this.#options.beforeEnd?.();
     const receiver = (await this.#groupSignals?.receiverOf(signal)) ?? "process";
     // Some programs, such as timeout(1), move to a group of their own.
     const isApart = this.#options.hasOwnGroup || program?.group !== stateOf(process.pid)?.group;
