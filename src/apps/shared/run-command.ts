@@ -53,6 +53,11 @@ export interface CommandOptions {
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** The working directory. Default: that of this process. */
   readonly cwd?: string | undefined;
+  /**
+   * Closes the output after the run, so that a background process gets SIGPIPE when it writes.
+   * Otherwise a command that runs again and again would pile up such processes and their readers.
+   */
+  readonly closesOutput?: boolean | undefined;
 }
 
 export interface CommandResult {
@@ -82,7 +87,7 @@ export async function runCommand(
       stdio: ["ignore", "pipe", "pipe"],
       detached: true,
     });
-    const takeOutput = collectOutput(child);
+    const takeOutput = collectOutput(child, options);
     const failure = await endOf(child, options);
     if (child.exitCode === null && child.signalCode === null) {
       survivors.add(id);
@@ -146,7 +151,10 @@ function endOf(
 }
 
 /** Returns a function that waits a moment for the rest of the output, and resolves with all. */
-function collectOutput(child: ChildProcess): () => Promise<string> {
+function collectOutput(
+  child: ChildProcess,
+  { closesOutput }: CommandOptions,
+): () => Promise<string> {
   const output = new ByteCollector();
   // The streams are missing if the process had no file descriptors left for them.
   const streams = [child.stdout, child.stderr];
@@ -159,7 +167,10 @@ function collectOutput(child: ChildProcess): () => Promise<string> {
   child.once("close", () => closed.abort());
   return async () => {
     await sleep(OUTPUT_AFTER_EXIT_MS, closed.signal);
-    for (const stream of streams) if (stream?.readable) discardRest(stream as Socket);
+    for (const stream of streams) {
+      if (closesOutput) stream?.destroy();
+      else if (stream?.readable) discardRest(stream as Socket);
+    }
     return bytesToText(output.take()).trim();
   };
 }

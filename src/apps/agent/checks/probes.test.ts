@@ -1,12 +1,15 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
+import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Server as GrpcServer, ServerCredentials, status } from "@grpc/grpc-js";
 import { Pki } from "../../../../test/lib/pki.ts";
-import { freePort } from "../../../../test/lib/processes.ts";
+import { freePort, freshDir } from "../../../../test/lib/processes.ts";
+import { until } from "../../../../test/lib/until.ts";
 import { api, decodeMessage, encodeMessage } from "../../../wire/proto/index.ts";
 import { Setting } from "../setting.ts";
 import { probeOf } from "./probes.ts";
@@ -131,4 +134,11 @@ test("a command runs beside the file, and the beginning of its output is the rea
   assert.equal(await run("command: [test, -f, ca.crt]", 1), "passes");
   const reason = await run('command: [sh, -c, "echo disk; echo full; seq 999; exit 2"]', 1);
   assert.match(reason, /^exit status 2: disk full 1 2 3 .{184}$/);
+});
+
+test("nothing keeps reading from a process that a command leaves in the background", async () => {
+  const mark = join(freshDir(), "closed");
+  const writer = `trap '' PIPE; for n in $(seq 600); do echo || exec touch ${mark}; sleep 0.1; done`;
+  assert.equal(await run(`command: [sh, -c, "(${writer}) &"]`, 1), "passes");
+  await until(() => existsSync(mark));
 });

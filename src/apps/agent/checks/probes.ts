@@ -83,7 +83,8 @@ function grpcProbe({ place, service, tls }: TargetOf<"grpc">): Probe {
 /** Passes on the exit status 0. */
 function commandProbe({ command, cwd }: TargetOf<"command">): Probe {
   return async (signal) => {
-    const { failure, output } = await runCommand(command, { ...NO_TIMEOUT, signal, cwd });
+    const options = { ...NO_TIMEOUT, signal, cwd, closesOutput: true };
+    const { failure, output } = await runCommand(command, options);
     if (failure === undefined) return;
     const beginning = output.replace(/\s+/g, " ").slice(0, OUTPUT_CHARS_MAX).toWellFormed();
     throw new Error(beginning === "" ? failure : `${failure}: ${beginning}`);
