@@ -37,7 +37,8 @@ export function presenceOf(member: ExaminedMember, all: readonly ExaminedMember[
     voters.filter(({ id }) => id === one.id || one.peers?.includes(id)).length >= majority;
   if (witnesses.some(leads)) return "down";
   if (witnesses.length > 0) return "disconnected";
-  if (all.some(({ status }) => status?.leader === member.id)) return "running";
+  // A learner still names its last leader after that one is gone.
+  if (voters.some(({ status }) => status?.leader === member.id)) return "running";
   const doMostAnswer = voters.filter(hasAnswered).length >= majority;
   return doMostAnswer && member.error?.kind === "down" ? "unreachable" : "unknown";
 }
