@@ -3,10 +3,10 @@
  * its ES module exports the same objects: a program that loads both has each error class once.
  */
 import { writeFileSync } from "node:fs";
-import { isBuiltin } from "node:module";
+import { createRequire, isBuiltin } from "node:module";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
-import { type Declaration, LIBRARIES, publicDeclarations, ROOT } from "./declarations.ts";
+import { LIBRARIES, ROOT, writeTypes } from "./types.ts";
 
 /**
  * With these references, a user's project needs neither Node's types nor a recent `lib` for
@@ -27,13 +27,12 @@ const builtins: Plugin = {
 };
 
 export async function buildLibraries(): Promise<void> {
-  const [libraries] = await Promise.all([publicDeclarations(), bundle()]);
-  for (const [name, declarations] of libraries) {
-    const values = declarations.filter((one) => one.isExported && isValue(one));
-    const names = [...new Set(values.map((value) => value.name))];
+  await Promise.all([writeTypes(join(ROOT, "dist/types")), bundle()]);
+  for (const [name, module] of Object.entries(LIBRARIES)) {
+    const names = Object.keys(createRequire(import.meta.url)(join(ROOT, `dist/${name}.cjs`)));
     write(`${name}.mjs`, [`export { ${names.join(", ")} } from "./${name}.cjs";`]);
     write(`${name}.d.mts`, [`export * from "./${name}.cjs";`]);
-    write(`${name}.d.cts`, [HEAD, ...declarations.map(statement), "export {};"]);
+    write(`${name}.d.cts`, [HEAD, `export * from "./types/${module}/index.js";`]);
   }
 }
 
@@ -56,12 +55,6 @@ async function bundle(): Promise<void> {
     plugins: [builtins],
     logLevel: "warning",
   });
-}
-
-const isValue = ({ code }: Declaration): boolean => !/^(interface|type) /.test(code);
-
-function statement({ comment, code, isExported }: Declaration): string {
-  return `${comment}${isExported ? "export " : ""}declare ${code}`;
 }
 
 function write(name: string, lines: readonly string[]): void {

@@ -4,17 +4,45 @@
  * `--check` it fails if a page is stale instead.
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Node, SourceFile } from "typescript/unstable/ast";
+import { isExportDeclaration, isIdentifier, isImportDeclaration } from "typescript/unstable/ast/is";
+import { API } from "typescript/unstable/sync";
 import { flagsPage } from "../flags-page.ts";
-import { type Declaration, publicDeclarations, ROOT } from "./declarations.ts";
+import { LIBRARIES, ROOT, writeTypes } from "./types.ts";
 
 const NOTE = "<!-- `npm run reference` writes this page from the types. -->";
 const SEPARATOR = "\n// ---\n";
 
-for (const [name, declarations] of await publicDeclarations()) {
-  const head = `# \`quord/${name}\`\n\nThe [guide](../guides/${name}.md) shows these types in use.`;
-  publish(`docs/reference/${name}-api.md`, `${head}\n\n${reference(declarations)}\n`);
+interface Declaration {
+  readonly name: string;
+  /** The docstring with its delimiters, or an empty text. */
+  readonly comment: string;
+  /** The statement without `export` and `declare`. */
+  readonly code: string;
+}
+
+const types = mkdtempSync(join(tmpdir(), "quord-reference-"));
+const api = new API({ cwd: types });
+try {
+  await writeTypes(types);
+  const config = join(types, "tsconfig.json");
+  writeFileSync(config, JSON.stringify({ compilerOptions: { noLib: true } }));
+  const { program } = api.updateSnapshot({ openProject: config }).getProjects()[0]!;
+  const parsed = (path: string): SourceFile => program.getSourceFile(path)!;
+  for (const [name, module] of Object.entries(LIBRARIES)) {
+    const files = globSync(join(types, module, "**/*.d.ts"))
+      .sort()
+      .map(parsed);
+    const declarations = inOrderOf(parsed(join(types, module, "index.d.ts")), files);
+    const head = `# \`quord/${name}\`\n\nThe [guide](../guides/${name}.md) shows these types in use.`;
+    publish(`docs/reference/${name}-api.md`, `${head}\n\n${reference(declarations)}\n`);
+  }
+} finally {
+  api.close();
+  rmSync(types, { recursive: true });
 }
 publish("docs/reference/flags.md", flagsPage());
 
@@ -24,6 +52,36 @@ function publish(page: string, text: string): void {
     console.error(`${page} does not match the source: run "npm run reference"`);
     process.exitCode = 1;
   }
+}
+
+/** The declarations of `files`: the exports of `entryPoint` in their order, and then the others. */
+function inOrderOf(entryPoint: SourceFile, files: readonly SourceFile[]): Declaration[] {
+  const all = files
+    .flatMap(({ statements }) => [...statements])
+    .filter((statement) => !isImportDeclaration(statement) && !isExportDeclaration(statement))
+    .map(declarationOf);
+  const exported = [...entryPoint.statements]
+    .filter((statement) => !isImportDeclaration(statement))
+    .flatMap((statement) => {
+      const names = identifiersIn(statement);
+      return isExportDeclaration(statement) ? names : names.slice(0, 1);
+    });
+  const names = new Set([...exported, ...all.map(({ name }) => name)]);
+  return [...names].flatMap((name) => all.filter((declaration) => declaration.name === name));
+}
+
+function declarationOf(statement: Node): Declaration {
+  return {
+    name: identifiersIn(statement)[0]!,
+    comment: statement.jsDoc?.at(-1)?.getText() ?? "",
+    code: statement.getText().replace(/^(export )?(declare )?/, ""),
+  };
+}
+
+function identifiersIn(node: Node): string[] {
+  const found = isIdentifier(node) ? [node.text] : [];
+  node.forEachChild((child) => void found.push(...identifiersIn(child)));
+  return found;
 }
 
 function reference(declarations: readonly Declaration[]): string {

@@ -1,6 +1,6 @@
 import { api, type Init } from "../../wire/proto/index.ts";
 import type { Keys } from "./api/keys.ts";
-import type { Comparison, Comparisons, Operations, Relation, Txn } from "./api/txn.ts";
+import type { Comparisons, Operations, Relation, Txn } from "./api/txn.ts";
 import {
   bytesOf,
   checkNames,
@@ -29,11 +29,6 @@ function condition(keys: Keys, relation: Relation, operand: Init<api.Compare>): 
   if (result === undefined)
     throw new TypeError(`the relation must be =, !=, < or >, not ${relation}`);
   return { kind: "comparison", request: [{ ...rangeOf(keys), result, ...operand }] };
-}
-
-export function allOf(...comparisons: Comparison[]): Condition {
-  const request = (comparisons as Condition[]).flatMap((each) => each.request);
-  return { kind: "comparison", request };
 }
 
 /** An id above 2^53 has lost digits if it comes as a number. */

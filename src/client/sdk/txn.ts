@@ -14,6 +14,11 @@ export interface Condition extends Comparison {
   readonly request: readonly Init<api.Compare>[];
 }
 
+export function allOf(...comparisons: Comparison[]): Condition {
+  const request = (comparisons as Condition[]).flatMap((each) => each.request);
+  return { kind: "comparison", request };
+}
+
 /** The internal form of an `Operation`. */
 export interface Step<Result = unknown> extends Operation<Result> {
   readonly request: Init<api.RequestOp>;
