@@ -10,6 +10,8 @@ import { pathToFileURL } from "node:url";
 export async function runFiles(files: readonly string[]): Promise<void> {
   const env = { ...process.env };
   process.on("exit", failUnfinished);
+  // The timers of a member do not keep a process alive, and one within a test may have no port.
+  const keepAlive = setInterval(() => {}, 60_000);
   for (const file of files) {
     // The message about a hang in test/lib/preload.ts names this argument, too.
     const path = (process.argv[1] = resolve(file));
@@ -18,6 +20,7 @@ export async function runFiles(files: readonly string[]): Promise<void> {
     for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name];
     Object.assign(process.env, env);
   }
+  clearInterval(keepAlive);
   process.off("exit", failUnfinished);
 }
 

@@ -66,12 +66,12 @@ export class MemberChanges {
     }
   }
 
-  /** See `Proposals.forgetTerms`. */
+  /** From now on, all changes that were proposed count as proposed in term 0. */
   forgetTerms(): void {
     for (const pending of this.#pending.values()) pending.term &&= 0;
   }
 
-  /** See `Proposals.failBefore`. */
+  /** Fails the changes that were proposed in terms before this one. */
   failBefore(term: number, failure: Failure): void {
     for (const pending of this.#pending.values()) {
       if (pending.term !== undefined && pending.term < term) this.#fail(pending, failure);
