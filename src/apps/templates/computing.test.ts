@@ -85,6 +85,11 @@ claim("long numbers are sorted, and broken JSON is no empty list", {
   'keys.broken | where: "a", 1 | size': /not valid JSON/,
 });
 
+claim("a loop takes a stored limit, and the next one goes on from there", {
+  "{% for i in (1..3) limit: keys.one %}{% endfor %}{% for i in (1..3) offset: continue %}{{ i }}{% endfor %}":
+    "23",
+});
+
 claim("dots in a comment are no range", {
   "{% # more to come... %}{% liquid\n# see ../a\necho 1 %}": "1",
 });
@@ -165,6 +170,8 @@ test("no filter and no loop takes text that is not a number for 0", async () => 
     ...["(1..keys.x)", "(keys.x..3)", "(1..3) limit: keys.x", "(1..3) offset: keys.x"].map(
       (list) => `{% for i in ${list} %}{% endfor %}`,
     ),
+    "{% if (1..keys.x) contains 2 %}{% endif %}",
+    '{{ keys | has_exp: "it", "(keys.x..3) contains 2" }}',
     "{% assign all = (1..keys.x) %}{{ 1 | truncatewords: 1 }}",
   ];
   for (const source of sources) {

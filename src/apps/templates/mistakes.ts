@@ -1,7 +1,6 @@
 /** Mistakes that Liquid's parser accepts, but that can be found without asking the cluster. */
-import { type StaticAnalysis, Tokenizer, TypeGuards } from "liquidjs";
+import type { StaticAnalysis } from "liquidjs";
 import { nameProblem } from "../../client/directory/index.ts";
-import { liquid } from "./language/liquid.ts";
 import type { TemplateOptions } from "./options.ts";
 
 /** Among the services of a template, this stands for all that have enough instances. */
@@ -32,7 +31,6 @@ export function* mistakesOf(text: string, uses: StaticAnalysis, given: Given): G
     const cause = problemOf(String(root), typeof name === "string" ? name : undefined, given);
     if (cause !== undefined) yield { place, cause };
   }
-  yield* openRanges(text);
 }
 
 /** The services that a template's text names, and `*` if it may use others. */
@@ -56,18 +54,4 @@ function problemOf(root: string, name: string | undefined, given: Given): string
   const names = all[root as keyof typeof all];
   if (name === undefined ? names !== undefined : names?.includes(name)) return undefined;
   return `${name ?? root} is not among the ${root} of this template: add it in the agent's file`;
-}
-
-/**
- * Finds ranges with an unchecked start. Liquid counts up by 1, so from a stored 2^53 it would count
- * until memory is full. Only the ranges of `for` and `assign` are checked at run time.
- */
-function* openRanges(text: string): Generator<Mistake> {
-  const tokens = new Tokenizer(text).readTopLevelTokens(liquid.options);
-  for (const token of tokens.filter(TypeGuards.isDelimitedToken)) {
-    const code = token.getText().replace(/"[^"]*"|'[^']*'|#.*/g, "");
-    const unchecked = code.replace(/(?:\sin|[^=!<>]=) ?\([^().]*(?:\.[^().]+)*\.\./g, "");
-    if (!unchecked.replace(/\( *-?\d{1,9} *\.\./g, "").includes("..")) continue;
-    yield { place: token.getPosition(), cause: "a range begins with a number, as in (1..keys.n)" };
-  }
 }

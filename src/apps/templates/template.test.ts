@@ -202,7 +202,9 @@ test("stored values cannot make a rendering grow without bound", async () => {
   await assert.rejects(render("{% for i in (1..keys.n) %}{% endfor %}", values), /memory/);
   const ends = { a: `${2 ** 53}`, b: `${2 ** 53 + 2}` };
   await assert.rejects(render("{% for i in (keys.a..keys.b) %}{% endfor %}", ends), /above 2\^53/);
-  await assert.rejects(render("{% if (keys.a..keys.b) %}{% endif %}"), /begins with a number/);
+  await assert.rejects(render("{% if (keys.a..keys.b) %}{% endif %}", ends), /above 2\^53/);
+  const inText = '{{ keys | has_exp: "it", "(keys.a..keys.b)" }}';
+  await assert.rejects(render(inText, ends), /above 2\^53/);
   const slow = '{{ keys.x | regex_match: "^(a+)+$" }}';
   assert.equal(await render(slow, { x: `${"a".repeat(99)}b` }), "false");
   const spaces = { list: `a${" ".repeat(2 ** 20)}b ` };

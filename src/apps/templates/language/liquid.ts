@@ -3,6 +3,7 @@ import { Liquid, toValue } from "liquidjs";
 import { FILTERS, type Handler } from "./filters.ts";
 import { OPERATORS } from "./operators.ts";
 import { WRITING_FILTERS } from "./quoting.ts";
+import { checkRanges } from "./ranges.ts";
 import { renderParts } from "./renderer.ts";
 import { TAGS } from "./tags.ts";
 import { dictionary, numberOf } from "./values.ts";
@@ -28,6 +29,7 @@ export const liquid = new Liquid({
   // Without a locale, Liquid loads the tables of Intl to find one.
   locale: "en-US",
 });
+checkRanges();
 liquid.renderer.renderTemplates = renderParts;
 for (const [name, tag] of Object.entries(TAGS)) liquid.registerTag(name, tag);
 for (const [name, filter] of Object.entries(FILTERS)) liquid.registerFilter(name, filter);

@@ -3,9 +3,10 @@ import * as liquid from "liquidjs";
 import type { Context, Emitter } from "liquidjs";
 import { equals } from "./operators.ts";
 import { isPlain } from "./quoting.ts";
+import { asInteger } from "./ranges.ts";
 import { Output, renderParts } from "./renderer.ts";
 import { evaluate, type Result, Trusts } from "./trust.ts";
-import { type Dictionary, itemsOf, looksLikeJson, numberOf } from "./values.ts";
+import { type Dictionary, itemsOf, looksLikeJson } from "./values.ts";
 
 /** Liquid's own `assign` would turn a missing key into nil. */
 class Assign extends liquid.AssignTag {
@@ -49,6 +50,10 @@ class For extends liquid.ForTag {
     if (hasFilters && Object.keys(this.hash.hash).length > 0) {
       throw new Error("put the list and its filters in parentheses: (list | sort) limit: 2");
     }
+    for (const name of ["limit", "offset"]) {
+      const count = this.hash.hash[name];
+      if (count && count.getText() !== "continue") this.hash.hash[name] = asInteger(count);
+    }
     const { begin, end } = this.collection;
     const range: [number, number] = [begin, hasFilters ? tagEnd : end];
     const tokenizer = new liquid.Tokenizer(input, undefined, undefined, range, true);
@@ -68,20 +73,10 @@ class For extends liquid.ForTag {
     const isLiteral = trust === "literal" && Array.isArray(items) && items.length > 0;
     const { loops } = Trusts.of(context);
     loops.push({ name: this.variable, trust: isLiteral ? "literal" : "none" });
-    // Liquid's loop evaluates `collection` and `hash` itself, so it gets stand-ins for both.
+    // Liquid's loop evaluates `collection` itself, so it gets a stand-in.
     const collection = { content: items, getText: () => this.collection.getText() };
-    const hash = { render: (inner: Context) => this.#modifiers(inner) };
-    const view: unknown = Object.assign(Object.create(this), { collection, hash });
-    yield super.render.call(view, context, output);
+    yield super.render.call(Object.assign(Object.create(this), { collection }), context, output);
     loops.pop();
-  }
-
-  *#modifiers(context: Context): Generator<unknown, Dictionary, Dictionary> {
-    const modifiers = yield this.hash.render(context);
-    for (const name of ["limit", "offset"]) {
-      if (typeof modifiers[name] === "string") modifiers[name] = numberOf(modifiers[name]);
-    }
-    return modifiers;
   }
 }
 

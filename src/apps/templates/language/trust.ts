@@ -1,7 +1,7 @@
 /** Decides which results of expressions may be written even though they are not plain words. */
 import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
-import { allFolders, numberOf, structureOf } from "./values.ts";
+import { allFolders, structureOf } from "./values.ts";
 
 /**
  * - `literal`: made of the template's own text alone.
@@ -48,13 +48,8 @@ export function* evaluate(
 ): Generator<unknown, Result> {
   const { initial, filters } = expression;
   const trusts = Trusts.of(context);
-  const [first] = initial.postfix;
-  for (const end of TypeGuards.isRangeToken(first) ? [first.lhs, first.rhs] : []) {
-    const number = numberOf(yield evalToken(end, context));
-    if (Math.abs(number) > Number.MAX_SAFE_INTEGER) throw new Error("the range ends above 2^53");
-  }
   let value: unknown = yield initial.evaluate(context, filters[0]?.name === "default");
-  let trust = trusts.in(first);
+  let trust = trusts.in(initial.postfix[0]);
   for (const [i, filter] of filters.entries()) {
     const { name, args } = filter;
     // `default` also replaces a literal `false`, and a folder that is about to be written as text.
