@@ -58,6 +58,17 @@ claim("a dotted name finds a key in a folder, a key with dots, and a field of JS
   "keys.document.a | default: 2": /keys.document is text/,
 });
 
+claim("after an empty default, a folder is empty text unless it is read as a map", {
+  'keys.log | default: "" | split: "," | size': "0",
+  'keys.log | default: "" | upcase | append: "x"': "x",
+  '{{ keys.log | default: "" | slice: 0, 7 }}{{ keys.log | default: "" | join }}': "",
+  '"a" | append: (keys.log | default: "")': "a",
+  '{% assign it = keys.log | default: "" %}{{ it }}{% if it != blank %}on{% endif %}': "",
+  '{% assign it = keys.log | default: "" %}{% if it != "" %}{{ it.file }}{% endif %}': "f",
+  '{% for it in keys.db | default: "" | reverse %}{{ it[1] }}{% endfor %}': "4h",
+  '(keys.log | default: "") contains "file"': "true",
+});
+
 claim("a condition asks for a key, and for a folder only if the template reads it as a map", {
   '{% assign n = "log" %}{% if keys[n] %}{{ keys[n] | json }}{% else %}off{% endif %}': "off",
   '{% assign n = "log" %}{% if keys[n] %}{{ keys[n].file }}{% endif %}': "f",

@@ -9,6 +9,7 @@ import {
   allFolders,
   type Dictionary,
   dictionary,
+  FolderOrEmpty,
   foldersOf,
   isDictionary,
   isNumeric,
@@ -43,7 +44,7 @@ export const FILTERS: Record<string, Handler> = {
     return (Array.isArray(items) ? items : textOf(items)).length;
   },
   join(value, separator) {
-    const items = [structureOf(value)].flat(2).map((item) => raw(toValue(item) ?? ""));
+    const items = [structureOf(toValue(value))].flat(2).map((item) => raw(toValue(item) ?? ""));
     return usual(this, "join", items, separator);
   },
   // For the separator " ", Liquid's own filter takes quadratic time on a long run of spaces.
@@ -122,7 +123,7 @@ for (const [name, inner] of Object.entries(FILTERS)) {
     if (takesCount && args.length > 0) args[0] = numberOf(args[0]);
     if (isRounded) exact(numberOf(value));
     if (isArithmetic) return exact(inner.call(this, numberOf(value), ...args), { isRounded });
-    const input = takesList ? itemsOf(value) : value;
+    const input = takesList ? itemsOf(name === "slice" ? toValue(value) : value) : value;
     if (takesField) checkField(input, args[0]);
     if (takesWanted && args.length > 1) args[1] = matcherOf(args[1]);
     if (name === "slice" && args.length > 1) args[1] = numberOf(args[1]);
@@ -138,9 +139,11 @@ function usual(call: Call, name: string, value: unknown, argument: unknown): unk
 /** The filter `default`. It keeps `false`. With a text as fallback, a folder counts as missing. */
 function orDefault(drop: unknown, fallback: unknown): unknown {
   const value: unknown = toValue(drop);
-  const wantsText = fallback !== "" && typeof structureOf(fallback) !== "object";
-  if (allFolders.has(value as object)) return wantsText ? fallback : value;
-  return (Array.isArray(value) ? value.length === 0 : (value ?? "") === "") ? fallback : drop;
+  if (!allFolders.has(value as object)) {
+    return (Array.isArray(value) ? value.length === 0 : (value ?? "") === "") ? fallback : drop;
+  }
+  if (fallback === "") return Object.assign(new FolderOrEmpty(), { folder: value });
+  return typeof structureOf(fallback) === "object" ? value : fallback;
 }
 
 function textOf(value: unknown): string {

@@ -31,7 +31,7 @@ export class Names extends Context {
       if (!isFinal && isDictionary(outer)) {
         [value, count] = entryOf(outer, names.slice(at));
         const isAsked = this.isInCondition && at + count === names.length;
-        if (isAsked && allFolders.has(value as object) && !isAmong(this.maps, names)) return;
+        if (isAsked && allFolders.has(value as object) && !this.readsAsMap(names)) return;
       }
       // Invalid JSON or a YAML document is an error. It must not look like a map without the name.
       if (value === undefined && typeof outer === "string" && !isPlain(outer)) {
@@ -53,6 +53,13 @@ export class Names extends Context {
       if ((value === undefined || value === null) && isStrict) throw new Missing(names, at, outer);
     }
     return value;
+  }
+
+  /** Whether one of `maps` begins with these names. A variable in brackets matches any name. */
+  readsAsMap(names: Segments): boolean {
+    return this.maps.some((map) =>
+      names.every((it, i) => map[i] === it || typeof map[i] === "object"),
+    );
   }
 
   /** Filters such as `where` evaluate each item in a child context, which allows missing fields. */
@@ -81,11 +88,6 @@ export function mapsIn(lines: readonly string[], { variables }: StaticAnalysis):
   });
   const roots = new Set<unknown>(found.flatMap(({ map }) => map.slice(0, 1)));
   return found.map(({ segments, map, alias }) => (roots.has(alias) ? segments : map));
-}
-
-/** Whether one of the maps begins with these names. A variable in brackets matches any name. */
-function isAmong(maps: readonly Segments[], names: Segments): boolean {
-  return maps.some((map) => names.every((it, i) => map[i] === it || typeof map[i] === "object"));
 }
 
 /** Liquid's conditions and `default` recognize this error by its `name`, and use nil instead. */

@@ -59,8 +59,8 @@ function order(left: unknown, right: unknown): number {
 
 /** Finds an item in a list, a name in a map, or a substring. A JSON list of words is a list. */
 export function contains(whole: unknown, part: unknown): boolean {
-  if (isDictionary(whole)) return whole[`${toValue(part)}`] !== undefined;
   const [items, text] = [structureOf(whole), toValue(part)];
+  if (isDictionary(items) && typeof whole !== "string") return items[`${text}`] !== undefined;
   const isList = Array.isArray(items);
   if (isList && items.some((item) => equals(item, part))) return true;
   if (typeof whole !== "string") return false;

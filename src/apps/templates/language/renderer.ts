@@ -40,7 +40,7 @@ export function* renderParts(
         const text = expression.value(context, false);
         output.write((isWork(text) ? yield text : text) as string);
       } else {
-        const { value, trust } = yield* evaluate(expression, context, "raw");
+        const { value, trust } = yield* evaluate(expression, context);
         const text = (trust === "none" ? plain : raw)(liquid.toValue(value));
         if (expression.filters.length === 0) context.memoryLimit.use(text.length);
         output.write(text);

@@ -1,23 +1,24 @@
 /** The tags that differ from Liquid's. Tags that set a variable also record its `Trust`. */
 import * as liquid from "liquidjs";
-import type { Context, Emitter } from "liquidjs";
+import type { Emitter } from "liquidjs";
+import type { Names } from "./names.ts";
 import { equals } from "./operators.ts";
 import { isPlain } from "./quoting.ts";
 import { asInteger } from "./ranges.ts";
 import { Output, renderParts } from "./renderer.ts";
 import { evaluate, type Result, Trusts } from "./trust.ts";
-import { type Dictionary, itemsOf, looksLikeJson } from "./values.ts";
+import { type Dictionary, FolderOrEmpty, itemsOf, looksLikeJson } from "./values.ts";
 
 /** Liquid's own `assign` would turn a missing key into nil. */
 class Assign extends liquid.AssignTag {
-  override *render(context: Context): Generator<unknown, void, unknown> {
+  override *render(context: Names): Generator<unknown, void, unknown> {
     const [[name], [value]] = [this.localScope(), this.arguments()];
     assign(context, name!.content, yield* evaluate(value as liquid.Value, context));
   }
 }
 
 class Capture extends liquid.CaptureTag {
-  override *render(context: Context): Generator<unknown, void, string> {
+  override *render(context: Names): Generator<unknown, void, string> {
     const output = new Output();
     yield renderParts(this.templates, context, output);
     assign(context, this.variable, { value: output.buffer, trust: "checked" });
@@ -26,7 +27,7 @@ class Capture extends liquid.CaptureTag {
 
 /** `case` with quord's `equals`, so that `when` compares as `==` does. */
 class Case extends liquid.CaseTag {
-  override *render(context: Context, output: Emitter): Generator<unknown, void, unknown> {
+  override *render(context: Names, output: Emitter): Generator<unknown, void, unknown> {
     const value: unknown = yield this.value.value(context, true);
     let hasMatched = false;
     for (const { values, templates } of this.branches) {
@@ -65,7 +66,7 @@ class For extends liquid.ForTag {
     yield* super.arguments();
   }
 
-  override *render(context: Context, output: Emitter): Generator<unknown, void, never> {
+  override *render(context: Names, output: Emitter): Generator<unknown, void, never> {
     const { value, trust } = yield* evaluate(this.#list, context);
     const items = itemsOf(value);
     if (looksLikeJson(items) && !isPlain(items)) throw new Error("the list is not valid JSON");
@@ -82,7 +83,8 @@ class For extends liquid.ForTag {
 
 export const TAGS = { assign: Assign, capture: Capture, case: Case, for: For };
 
-function assign(context: Context, name: string, { value, trust }: Result): void {
+function assign(context: Names, name: string, { value, trust }: Result): void {
+  if (value instanceof FolderOrEmpty) value = context.readsAsMap([name]) ? value.folder : "";
   (context.bottom() as Dictionary)[name] = value;
   Trusts.of(context).assigned.set(name, trust);
 }

@@ -1,7 +1,7 @@
 /** Decides which results of expressions may be written even though they are not plain words. */
 import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
-import { allFolders, structureOf } from "./values.ts";
+import { structureOf } from "./values.ts";
 
 /**
  * - `literal`: made of the template's own text alone.
@@ -40,23 +40,16 @@ export function isOnlyWritten({ initial, filters }: Value): boolean {
   return isWritten && TypeGuards.isPropertyAccessToken(initial.postfix[0]);
 }
 
-/** A value and its trust. `last` names the filter that the caller will apply to the value. */
-export function* evaluate(
-  expression: Value,
-  context: Context,
-  last = "",
-): Generator<unknown, Result> {
+/** A value and its trust. */
+export function* evaluate(expression: Value, context: Context): Generator<unknown, Result> {
   const { initial, filters } = expression;
   const trusts = Trusts.of(context);
   let value: unknown = yield initial.evaluate(context, filters[0]?.name === "default");
   let trust = trusts.in(initial.postfix[0]);
-  for (const [i, filter] of filters.entries()) {
+  for (const filter of filters) {
     const { name, args } = filter;
-    // `default` also replaces a literal `false`, and a folder that is about to be written as text.
-    const isWritten = Object.hasOwn(WRITING_FILTERS, filters[i + 1]?.name ?? last);
-    const isEmpty = (args[0] as { content?: unknown } | undefined)?.content === "";
-    const isFolder = allFolders.has(value as object) && isWritten && isEmpty;
-    const isUnset = isFolder || (value === false && trust === "literal" && args.length === 1);
+    // `default` keeps a stored `false`, but replaces the template's own.
+    const isUnset = value === false && trust === "literal" && args.length === 1;
     const input = name === "default" && isUnset ? undefined : value;
     value = yield filter.render(input, context);
     if (Object.hasOwn(WRITING_FILTERS, name)) {

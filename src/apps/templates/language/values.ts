@@ -54,6 +54,12 @@ function digitsOf(text: string): Drop {
   return Object.assign(Object.create(Drop.prototype) as Drop, { valueOf: () => text, toJSON });
 }
 
+/** What `default: ""` makes of a folder: empty text, in which `structureOf` finds the folder. */
+export class FolderOrEmpty extends Drop {
+  folder: unknown;
+  override valueOf = (): string => "";
+}
+
 /** Undefined if the text is not JSON. The parser's error is dropped, as it could quote a secret. */
 export function parseJson(text: string): unknown {
   try {
@@ -78,7 +84,7 @@ export const structures = new Map<string, unknown>();
 
 /** The list or the map that a text holds as JSON. Any other value stays as it is. */
 export function structureOf(value: unknown): unknown {
-  if (!looksLikeJson(value)) return value;
+  if (!looksLikeJson(value)) return value instanceof FolderOrEmpty ? value.folder : value;
   if (!structures.has(value)) structures.set(value, parseJson(value));
   return structures.get(value) ?? value;
 }
