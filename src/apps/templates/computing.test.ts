@@ -91,6 +91,11 @@ test("a condition takes `.size` for the length of a text that has no such field 
   assert.equal(await render(`${source} {{ keys.a.size | default: 9 }}`, values), "on 9");
 });
 
+claim("numbers that keep their digits are compared by them", {
+  '"[1.0,2,1.0,2]" | uniq | json': "[1.0,2]",
+  '{{ "12345678901234567891" > keys.app.id }} {{ keys.app.id < "9999999999999999" }}': "true false",
+});
+
 claim("long numbers are sorted, and broken JSON is no empty list", {
   '"12345678901234567891,12345678901234567890" | split: "," | sort | first': "12345678901234567890",
   'keys.broken | where: "a", 1 | size': /not valid JSON/,

@@ -65,6 +65,13 @@ export const FILTERS: Record<string, Handler> = {
     const numbered = items.map((item, i) => ({ item, number: numberOf(filled[i]) }));
     return numbered.sort((a, b) => a.number - b.number).map(({ item }) => item);
   },
+  uniq(list) {
+    // A number of JSON that keeps its digits, such as 1.0, is an object.
+    return Array.from(
+      Map.groupBy(usual(this, "uniq", list) as unknown[], toValue).values(),
+      ([it]) => it,
+    );
+  },
   to_integer: (value) => exact(Math.trunc(numberOf(value))),
   seconds(value) {
     try {
@@ -132,7 +139,7 @@ for (const [name, inner] of Object.entries(FILTERS)) {
   };
 }
 
-function usual(call: Call, name: string, value: unknown, argument: unknown): unknown {
+function usual(call: Call, name: string, value: unknown, argument?: unknown): unknown {
   return (filters[name] as Handler).call(call, value, argument);
 }
 

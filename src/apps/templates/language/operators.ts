@@ -7,6 +7,8 @@ const FALSE = /^(?:false|no|off|0)$/i;
 const NO_SWITCH = 'the value is neither true nor false; to compare text, write "true" in quotes';
 /** A number with a unit, such as `30s` or `1.5 GiB`. Comparing these as text would mislead. */
 const QUANTITY = /^-?\d[\d.]* ?[a-z\xb5%]/i;
+/** As numbers, JavaScript would round long ids. */
+const LONG_INTEGER = /^-?\d{16,99}$/;
 
 export const OPERATORS: typeof defaultOperators = {
   ...defaultOperators,
@@ -52,6 +54,8 @@ function order(left: unknown, right: unknown): number {
   if (typeof a === "string" && typeof b === "string" && !(isNumeric(a) && isNumeric(b))) {
     if (!QUANTITY.test(a) && !QUANTITY.test(b)) return a < b ? -1 : Number(a > b);
   }
+  const areLong = [a, b].every((it) => typeof it === "string" && LONG_INTEGER.test(it));
+  if (areLong) return Number(BigInt(a as string) - BigInt(b as string));
   // Liquid evaluates both sides of `and`, so a guard cannot help: a missing value must not throw.
   if ((a ?? "") === "" || (b ?? "") === "") return Number(a) - Number(b);
   return numberOf(a) - numberOf(b);
