@@ -66,6 +66,9 @@ claim("after an empty default, a folder is empty text unless it is read as a map
   '{% assign it = keys.log | default: "" %}{{ it }}{% if it != blank %}on{% endif %}': "",
   '{% assign it = keys.log | default: "" %}{% if it != "" %}{{ it.file }}{% endif %}': "f",
   '{% for it in keys.db | default: "" | reverse %}{{ it[1] }}{% endfor %}': "4h",
+  '{% assign it = keys.log | default: "" %}{% assign all = it | split: "," %}{{ all.size }}': "0",
+  '{% assign it = keys.log | default: "" %}{{ it | size }}{{ keys.none | push: it | json }}':
+    '1[""]',
   '(keys.log | default: "") contains "file"': "true",
 });
 
@@ -75,6 +78,7 @@ claim("a condition asks for a key, and for a folder only if the template reads i
   "{% if keys.log %}{{ keys.log }}{% elsif keys.log != nil %}on{% else %}off{% endif %}": "off",
   "{% case keys.log %}{% when nil %}off{% endcase %}": "off",
   "{% if keys.log %}{% assign log = keys.log %}{{ log.file }}{% endif %}": "f",
+  '{% if keys.log %}{% assign all = keys.log | split: "," %}{{ all[0] }}{% endif %}': "",
   "{% assign all = keys | lsdir %}{% if all.log %}on{% endif %}": "on",
   "{% if (keys.log | size) > 0 %}on{% endif %}": "on",
   '{% if keys.log %}{{ keys["log/file"] }}{% else %}off{% endif %}': "off",

@@ -4,6 +4,7 @@ import { isPlain } from "./quoting.ts";
 import {
   allFolders,
   type Dictionary,
+  FolderOrEmpty,
   foldersOf,
   isDictionary,
   relativeTo,
@@ -31,7 +32,7 @@ export class Names extends Context {
       if (!isFinal && isDictionary(outer)) {
         [value, count] = entryOf(outer, names.slice(at));
         const isAsked = this.isInCondition && at + count === names.length;
-        if (isAsked && allFolders.has(value as object) && !this.readsAsMap(names)) return;
+        if (isAsked && allFolders.has(value as object) && !this.#readsAsMap(names)) return;
       }
       // Invalid JSON or a YAML document is an error. It must not look like a map without the name.
       if (value === undefined && typeof outer === "string" && !isPlain(outer)) {
@@ -41,22 +42,19 @@ export class Names extends Context {
       }
       at += count;
       // `{% if keys.a.size > 0 %}` asks for the length of a text that has no field or key `size`.
-      if (
-        value === undefined &&
-        this.isInCondition &&
-        at === names.length &&
-        names[at - 1] === "size"
-      ) {
+      const isSize = value === undefined && at === names.length && names.at(-1) === "size";
+      if (isSize && this.isInCondition) {
         const text = this._getFromScope(scope, names.slice(0, -1) as Path, false);
         if (typeof text === "string") return text.length;
       }
       if ((value === undefined || value === null) && isStrict) throw new Missing(names, at, outer);
     }
-    return value;
+    if (!this.isInCondition || !(value instanceof FolderOrEmpty)) return value;
+    return this.#readsAsMap(names) ? value.folder : "";
   }
 
   /** Whether one of `maps` begins with these names. A variable in brackets matches any name. */
-  readsAsMap(names: Segments): boolean {
+  #readsAsMap(names: Segments): boolean {
     return this.maps.some((map) =>
       names.every((it, i) => map[i] === it || typeof map[i] === "object"),
     );
@@ -72,8 +70,8 @@ export class Names extends Context {
 /** Matches at a variable that is the list of a loop, or stands before an operation on maps. */
 const AS_MAP =
   /(?<=\sin[\s(]+)|[^\s|%}]+\s*(?:contains\s|\|\s*(?:size|names|values|under|ls|lsdir|explode)\b)/y;
-/** Matches at a variable that is assigned to another one, and captures the name of that one. */
-const ALIAS = /(?<=\bassign\s+([\w-]+)\s*=\s*)/y;
+/** Matches at a variable that is assigned, and not parsed as text. Captures the other name. */
+const ALIAS = /(?<=\bassign\s+([\w-]+)\s*=\s*)(?![^%]*\|\s*(?:split|parse_))/y;
 
 /**
  * The names that a template reads as maps. For any other, `{% if keys.tls %}` tests the key `tls`

@@ -7,7 +7,7 @@ import { isPlain } from "./quoting.ts";
 import { asInteger } from "./ranges.ts";
 import { Output, renderParts } from "./renderer.ts";
 import { evaluate, type Result, Trusts } from "./trust.ts";
-import { type Dictionary, FolderOrEmpty, itemsOf, looksLikeJson } from "./values.ts";
+import { type Dictionary, itemsOf, looksLikeJson } from "./values.ts";
 
 /** Liquid's own `assign` would turn a missing key into nil. */
 class Assign extends liquid.AssignTag {
@@ -84,7 +84,6 @@ class For extends liquid.ForTag {
 export const TAGS = { assign: Assign, capture: Capture, case: Case, for: For };
 
 function assign(context: Names, name: string, { value, trust }: Result): void {
-  if (value instanceof FolderOrEmpty) value = context.readsAsMap([name]) ? value.folder : "";
   (context.bottom() as Dictionary)[name] = value;
   Trusts.of(context).assigned.set(name, trust);
 }

@@ -58,6 +58,7 @@ function digitsOf(text: string): Drop {
 export class FolderOrEmpty extends Drop {
   folder: unknown;
   override valueOf = (): string => "";
+  toJSON = this.valueOf;
 }
 
 /** Undefined if the text is not JSON. The parser's error is dropped, as it could quote a secret. */
