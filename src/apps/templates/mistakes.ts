@@ -33,12 +33,6 @@ export function* mistakesOf(text: string, uses: StaticAnalysis, given: Given): G
   }
 }
 
-/** The services that a template's text names, and `*` if it may use others. */
-export function servicesIn({ globals }: StaticAnalysis): string[] {
-  const uses = globals["services"] ?? [];
-  return uses.map(({ segments: [, name] }) => (typeof name === "string" ? name : ALL_SERVICES));
-}
-
 /** Checks a name up front: in a condition or before `default`, a typo would count as missing. */
 function problemOf(root: string, name: string | undefined, given: Given): string | undefined {
   const { prefix, services = [ALL_SERVICES], env, files, vars } = given;

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Context, Liquid } from "liquidjs";
+import { Liquid } from "liquidjs";
 import { liquid } from "./language/liquid.ts";
+import { Names } from "./language/names.ts";
 import { Output, renderParts } from "./language/renderer.ts";
 import { runInSlices } from "./language/slices.ts";
 import { Template } from "./template.ts";
@@ -223,7 +224,7 @@ test("a rendering ends at its limit of time, with its place", async () => {
   const loops = liquid.parse(
     "{% for i in (1..3000) %}{% for j in (1..3000) %}{% endfor %}{% endfor %}",
   );
-  const context = new Context({}, liquid.options, {}, { liquid });
+  const context = new Names({}, liquid.options, {}, { liquid });
   const work = renderParts(loops, context, new Output());
   await assert.rejects(runInSlices(work, 3), /the rendering takes more than 3ms, line:1/);
 });

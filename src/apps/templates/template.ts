@@ -3,7 +3,7 @@ import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
 import { withoutSecrets } from "./files.ts";
 import { liquid } from "./language/liquid.ts";
-import { type Given, type Mistake, mistakesOf, servicesIn } from "./mistakes.ts";
+import { ALL_SERVICES, type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { mapsIn, Names } from "./language/names.ts";
 import { Output, renderParts } from "./language/renderer.ts";
 import { runInSlices } from "./language/slices.ts";
@@ -43,7 +43,8 @@ export class Template {
     const analysis = liquid.analyzeSync(this.#parts);
     const [mistake] = mistakesOf(this.text, analysis, given);
     if (mistake !== undefined) throw errorOf(file, mistake);
-    this.services = servicesIn(analysis);
+    const named = analysis.globals["services"]?.map(({ segments }) => segments[1]) ?? [];
+    this.services = named.map((name) => (typeof name === "string" ? name : ALL_SERVICES));
     this.#maps = mapsIn(this.text.split("\n"), analysis);
     this.warnings = Array.from(warningsOf(this.text), (it) => errorOf(file, it).message);
   }

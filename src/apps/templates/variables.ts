@@ -2,11 +2,9 @@
 import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
 import type { TextPair } from "../../client/recipes/index.ts";
-import { SliceBudget, type Slices, sortInSlices } from "../../common/base/index.ts";
+import { type Slices, sortInSlices } from "../../common/base/index.ts";
 import type { Texts } from "./files.ts";
-import { add, type Dictionary, dictionary } from "./language/values.ts";
-
-const ITEM_NANOSECONDS = 1_500;
+import { type Dictionary, dictionary } from "./language/values.ts";
 
 /** What a template sees of an instance. */
 export type Listed = Pick<Instance, "address" | "tags" | "metadata">;
@@ -27,35 +25,33 @@ export interface Snapshot {
   readonly local: Readonly<Record<string, Texts | undefined>>;
 }
 
-/** The keys are sorted, so that equal states give equal files on all machines. */
+/** For `runInSlices`. The keys are sorted, so that equal states give equal files on all machines. */
 export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
-  const budget = new SliceBudget();
-  function* each<T>(items: Iterable<T>, work: (item: T) => unknown): Slices<void> {
-    for (const item of items) {
-      work(item);
-      budget.spend(ITEM_NANOSECONDS);
-      if (budget.isSpent()) yield;
-    }
-  }
   const [keys, services, all] = [dictionary(), dictionary(), [] as TextPair[]];
   for (const { prefix, folder, pairs } of snapshot.keys) {
     const prefixBytes = Buffer.byteLength(prefix);
-    yield* each(pairs, (pair) => {
+    for (const pair of pairs) {
       const name = folder + pair.name.slice(prefix.length);
       all.push({ key: folder + pair.key.slice(prefixBytes), name, value: pair.value });
-    });
+      yield;
+    }
   }
   // The sort is stable, so of two equal keys the one of the later prefix is added last.
   const sorted = yield* sortInSlices(all, (a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
-  yield* each(sorted, ({ name, value }) => add(keys, name, value));
+  for (const { name, value } of sorted) {
+    keys[name] = value;
+    yield;
+  }
   for (const [name, instances] of snapshot.services) {
-    const list: object[] = [];
-    add(services, name, list);
-    yield* each(instances, (instance) => list.push(variableOf(instance)));
+    const list: object[] = (services[name] = []);
+    for (const instance of instances) {
+      list.push(variableOf(instance));
+      yield;
+    }
   }
   const variables = dictionary(Object.entries({ keys, services }));
   for (const [name, texts] of Object.entries(snapshot.local)) {
-    if (texts !== undefined) add(variables, name, dictionary(Object.entries(texts)));
+    if (texts !== undefined) variables[name] = dictionary(Object.entries(texts));
   }
   return variables;
 }

@@ -2,9 +2,9 @@
 import { type FilterImplOptions, filters, type Token, toValue, TypeGuards } from "liquidjs";
 import { RE2JS } from "re2js";
 import { parseDurationMs } from "../../../common/command-line/index.ts";
+import type { Names } from "./names.ts";
 import { contains, equals } from "./operators.ts";
 import { raw } from "./quoting.ts";
-import { Trusts } from "./trust.ts";
 import {
   allFolders,
   type Dictionary,
@@ -90,7 +90,7 @@ export const FILTERS: Record<string, Handler> = {
     return patternOf(this, pattern).test(textOf(value));
   },
   regex_replace(value, pattern, replacement) {
-    const isStored = Trusts.of(this.context).in(this.token.args[1] as Token) === "none";
+    const isStored = (this.context as Names).trusts.in(this.token.args[1] as Token) === "none";
     // Go's tools write `${1}` for the first group, and `$0` for the whole match.
     const given = raw(replacement);
     const own = given.replace(/\$0(?!\d)|\$\{0\}/g, "$$&").replace(/\$\{(\d)\}/g, "$$0$1");

@@ -1,11 +1,10 @@
 /** Liquid (https://liquidjs.com), made strict, and without access to files or random numbers. */
-import { Liquid, toValue } from "liquidjs";
+import { Liquid, Tokenizer, toValue, TypeGuards } from "liquidjs";
 import { FILTERS, type Handler } from "./filters.ts";
 import { OPERATORS } from "./operators.ts";
 import { WRITING_FILTERS } from "./quoting.ts";
-import { checkRanges } from "./ranges.ts";
 import { renderParts } from "./renderer.ts";
-import { TAGS } from "./tags.ts";
+import { asInteger, TAGS } from "./tags.ts";
 import { dictionary, numberOf } from "./values.ts";
 
 /** How many characters and list items all filters and ranges of one rendering may create. */
@@ -29,7 +28,6 @@ export const liquid = new Liquid({
   // Without a locale, Liquid loads the tables of Intl to find one.
   locale: "en-US",
 });
-checkRanges();
 liquid.renderer.renderTemplates = renderParts;
 for (const [name, tag] of Object.entries(TAGS)) liquid.registerTag(name, tag);
 for (const [name, filter] of Object.entries(FILTERS)) liquid.registerFilter(name, filter);
@@ -38,6 +36,15 @@ for (const [name, write] of Object.entries(WRITING_FILTERS)) {
 }
 for (const name of REMOVED_TAGS) delete liquid.tags[name];
 for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
+
+// Liquid takes `(1..keys.n)` for empty if the key is `30s`, and from 2^53 it counts until memory is
+// full. No option reaches a range, so this changes the parser for the whole process.
+const { readGroupOrRange } = Tokenizer.prototype;
+Tokenizer.prototype.readGroupOrRange = function (this: Tokenizer) {
+  const token = readGroupOrRange.call(this);
+  if (!TypeGuards.isRangeToken(token)) return token;
+  return Object.assign(token, { lhs: asInteger(token.lhs), rhs: asInteger(token.rhs) });
+};
 
 /** Wraps a writing filter, so that its result counts against the memory limit. */
 function writing(name: string, write: (value: unknown, indent?: number) => string): Handler {

@@ -1,6 +1,7 @@
 /** Resolves a dotted name such as `keys.db.host` to its value. */
 import { Context, type StaticAnalysis, toValue } from "liquidjs";
 import { isPlain } from "./quoting.ts";
+import { Trusts } from "./trust.ts";
 import {
   allFolders,
   type Dictionary,
@@ -16,6 +17,7 @@ type Path = Parameters<Context["_getFromScope"]>[1];
 
 /** Liquid's context, in which a dot also leads into a folder of keys, and into stored JSON. */
 export class Names extends Context {
+  readonly trusts = new Trusts();
   /** The result of `mapsIn` for the template. */
   maps: readonly Segments[] = [];
   /** True while a tag evaluates its conditions. There, a folder is missing unless it is in `maps`. */
@@ -27,7 +29,9 @@ export class Names extends Context {
     for (let at = 0; at < names.length && value !== undefined && value !== null; ) {
       const outer = structureOf(value);
       let count = 1;
-      value = this.readProperty(outer as Dictionary, names[at]!);
+      // Liquid would answer a map's missing `size` with the number of its entries.
+      const isKey = names[at] === "size" && isDictionary(outer);
+      value = isKey ? outer["size"] : this.readProperty(outer as Dictionary, names[at]!);
       const isFinal = typeof value === "object" || (value !== undefined && at + 1 === names.length);
       if (!isFinal && isDictionary(outer)) {
         [value, count] = entryOf(outer, names.slice(at));

@@ -24,12 +24,12 @@ export class Output implements liquid.Emitter {
 /** Yields to `runInSlices`. Throws `LiquidError`. */
 export function* renderParts(
   parts: readonly liquid.Template[],
-  context: liquid.Context,
+  context: Names,
   output: liquid.Emitter,
 ): Generator<unknown, void, unknown> {
   for (let i = 0; i < parts.length && !context.breakCalled && !context.continueCalled; i++) {
     const part = parts[i]!;
-    (context as Names).isInCondition = "branches" in part;
+    context.isInCondition = "branches" in part;
     try {
       const echoed = part instanceof liquid.EchoTag ? [...part.arguments()][0] : undefined;
       const expression = part instanceof liquid.Output ? part.value : (echoed as liquid.Value);

@@ -4,9 +4,8 @@ import type { Emitter } from "liquidjs";
 import type { Names } from "./names.ts";
 import { equals } from "./operators.ts";
 import { isPlain } from "./quoting.ts";
-import { asInteger } from "./ranges.ts";
 import { Output, renderParts } from "./renderer.ts";
-import { evaluate, type Result, Trusts } from "./trust.ts";
+import { evaluate, type Result } from "./trust.ts";
 import { type Dictionary, itemsOf, looksLikeJson } from "./values.ts";
 
 /** Liquid's own `assign` would turn a missing key into nil. */
@@ -46,7 +45,6 @@ class For extends liquid.ForTag {
 
   constructor(...all: ConstructorParameters<typeof liquid.ForTag>) {
     super(...all);
-    const { input, N: tagEnd } = this.tokenizer;
     const hasFilters = this.tokenizer.remaining().trimStart().startsWith("|");
     if (hasFilters && Object.keys(this.hash.hash).length > 0) {
       throw new Error("put the list and its filters in parentheses: (list | sort) limit: 2");
@@ -55,10 +53,9 @@ class For extends liquid.ForTag {
       const count = this.hash.hash[name];
       if (count && count.getText() !== "continue") this.hash.hash[name] = asInteger(count);
     }
-    const { begin, end } = this.collection;
-    const range: [number, number] = [begin, hasFilters ? tagEnd : end];
-    const tokenizer = new liquid.Tokenizer(input, undefined, undefined, range, true);
-    this.#list = new liquid.Value(tokenizer.readFilteredValue(), this.liquid);
+    const initial = new liquid.Expression([this.collection]);
+    const filters = hasFilters ? this.tokenizer.readFilters() : [];
+    this.#list = new liquid.Value({ initial, filters } as never, this.liquid);
   }
 
   override *arguments(): ReturnType<liquid.ForTag["arguments"]> {
@@ -72,7 +69,7 @@ class For extends liquid.ForTag {
     if (looksLikeJson(items) && !isPlain(items)) throw new Error("the list is not valid JSON");
     // An empty list runs `else`, where the name means the outer variable, which may be untrusted.
     const isLiteral = trust === "literal" && Array.isArray(items) && items.length > 0;
-    const { loops } = Trusts.of(context);
+    const { loops } = context.trusts;
     loops.push({ name: this.variable, trust: isLiteral ? "literal" : "none" });
     // Liquid's loop evaluates `collection` itself, so it gets a stand-in.
     const collection = { content: items, getText: () => this.collection.getText() };
@@ -83,7 +80,13 @@ class For extends liquid.ForTag {
 
 export const TAGS = { assign: Assign, capture: Capture, case: Case, for: For };
 
+/** The token for `(VALUE | to_integer)`. */
+export function asInteger(value: liquid.Token): liquid.Token {
+  const group = new liquid.Tokenizer("0 | to_integer").readFilteredValue();
+  return Object.assign(group, { initial: new liquid.Expression([value]) });
+}
+
 function assign(context: Names, name: string, { value, trust }: Result): void {
   (context.bottom() as Dictionary)[name] = value;
-  Trusts.of(context).assigned.set(name, trust);
+  context.trusts.assigned.set(name, trust);
 }

@@ -1,5 +1,6 @@
 /** Decides which results of expressions may be written even though they are not plain words. */
-import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
+import { evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
+import type { Names } from "./names.ts";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
 import { structureOf } from "./values.ts";
 
@@ -20,10 +21,6 @@ export class Trusts {
   readonly assigned = new Map<string, Trust>();
   readonly loops: { readonly name: string; readonly trust: Trust }[] = [];
 
-  static of(context: Context): Trusts {
-    return context.getRegister("trusts") ?? context.setRegister("trusts", new Trusts());
-  }
-
   /** The trust in a literal, in a variable, or in a part of one. */
   in(token: Token | undefined): Trust {
     if (token === undefined || "content" in token) return "literal";
@@ -41,9 +38,9 @@ export function isOnlyWritten({ initial, filters }: Value): boolean {
 }
 
 /** A value and its trust. */
-export function* evaluate(expression: Value, context: Context): Generator<unknown, Result> {
+export function* evaluate(expression: Value, context: Names): Generator<unknown, Result> {
   const { initial, filters } = expression;
-  const trusts = Trusts.of(context);
+  const { trusts } = context;
   let value: unknown = yield initial.evaluate(context, filters[0]?.name === "default");
   let trust = trusts.in(initial.postfix[0]);
   for (const filter of filters) {

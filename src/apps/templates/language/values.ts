@@ -3,18 +3,11 @@ import { Drop, toValue } from "liquidjs";
 
 export type Dictionary = Record<string, unknown>;
 
-/** A map for Liquid in which no name is special, not even `__proto__` or `size`. */
+/** A map in which no name is special, not even `__proto__`. */
 export function dictionary(pairs: Iterable<readonly [string, unknown]> = []): Dictionary {
   const map: Dictionary = Object.create(null);
-  // Liquid would answer a missing `size` with the number of entries.
-  Object.defineProperty(map, "size", { configurable: true });
-  for (const [name, value] of pairs) add(map, name, value);
+  for (const [name, value] of pairs) map[name] = value;
   return map;
-}
-
-export function add(map: Dictionary, name: string, value: unknown): void {
-  if (name === "size") delete map[name];
-  map[name] = value;
 }
 
 export function isDictionary(value: unknown): value is Dictionary {
@@ -33,11 +26,10 @@ export function foldersOf(map: Dictionary): Dictionary {
     const at = name.indexOf("/");
     if (at < 0) continue;
     const [first, rest] = [name.slice(0, at), name.slice(at + 1)];
-    if (folders[first] === undefined) add(folders, first, dictionary());
-    const folder = folders[first] as Dictionary;
+    const folder = (folders[first] ??= dictionary()) as Dictionary;
     allFolders.add(folder);
     // Some tools mark a folder with an empty key such as `db/`.
-    if (rest !== "" || map[name] !== "") add(folder, rest, map[name]);
+    if (rest !== "" || map[name] !== "") folder[rest] = map[name];
   }
   foldersByMap.set(map, folders);
   return folders;
@@ -93,12 +85,9 @@ export function structureOf(value: unknown): unknown {
 /** The items that a loop or a list filter gets: JSON text is parsed, and a map gives its pairs. */
 export function itemsOf(value: unknown): unknown {
   const structure = structureOf(value);
-  return isDictionary(structure) ? pairsOf(structure) : structure;
-}
-
-/** As `Object.entries`, which is slower on a map with thousands of names. */
-function pairsOf(map: Dictionary): [string, unknown][] {
-  return Object.keys(map).map((name) => [name, map[name]]);
+  if (!isDictionary(structure)) return structure;
+  // `Object.entries` is slower on a map with thousands of names.
+  return Object.keys(structure).map((name) => [name, structure[name]]);
 }
 
 /** Whether a value is a number, or text that spells one. */
