@@ -63,7 +63,8 @@ export class Group {
       if (reading.kind !== "ready") continue;
       this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
       const bytes = await blame(loaded, loaded.template.render(reading.snapshot));
-      const change = await this.#serially(() => this.#step(loaded, file.changeTo(loaded, bytes)));
+      const compare = () => this.#step(loaded, file.changeTo(loaded, bytes, this.#id));
+      const change = await this.#serially(compare);
       if (change !== undefined) changes.push(change);
     }
     return changes;
@@ -71,14 +72,13 @@ export class Group {
 
   /** Replaces all files or none. If the process dies in between, the next `recover` undoes it. */
   replace(changes: readonly file.Change[]): Promise<void> {
-    const next = ({ path, loaded }: file.Change): string => file.nextOf(path, loaded, this.#id);
     return this.#serially(async () => {
       try {
-        await this.#each(changes, (change) => file.prepare(change, next(change)));
-        await this.#checkAndRename(changes, next);
+        await this.#each(changes, file.prepare);
+        await this.#checkAndRename(changes);
       } finally {
         await this.#recover();
-        await this.#each(changes, (change) => rm(next(change), { force: true }));
+        await this.#each(changes, ({ next }) => rm(next, { force: true }));
       }
     });
   }
@@ -108,16 +108,13 @@ export class Group {
    * All checks run before the first rename. A check may read other files of the group, as nginx
    * reads its includes. So a failed check runs again once the files that passed are in place.
    */
-  async #checkAndRename(
-    changes: readonly file.Change[],
-    next: (change: file.Change) => string,
-  ): Promise<void> {
+  async #checkAndRename(changes: readonly file.Change[]): Promise<void> {
     const [first, ...others] = changes as [file.Change, ...file.Change[]];
     for (let left = changes; left.length > 0; ) {
       const failures = new Map<file.Change, TargetError>();
       for (const change of left) {
-        const { loaded } = change;
-        const check = loaded.options.check?.map((text) => text.split(FILE_MARK).join(next(change)));
+        const { loaded, next } = change;
+        const check = loaded.options.check?.map((text) => text.split(FILE_MARK).join(next));
         const failure = check && (await this.#run("check", loaded, check, timeoutOf(loaded)));
         if (failure !== undefined) failures.set(change, failure);
       }
@@ -136,7 +133,7 @@ export class Group {
       if (failure === undefined && first.loaded.options.reload !== undefined) {
         await this.#each(changes, ({ path }) => file.mark(path, "reload"));
       }
-      await this.#each(passed, (change) => rename(next(change), change.path));
+      await this.#each(passed, ({ next, path }) => rename(next, path));
       await this.#each(passed, ({ path }) => syncFolderOf(path));
       left = [...failures.keys()];
     }

@@ -10,5 +10,5 @@
 export type { Sources } from "./inputs.ts";
 export { type RunningTemplate, startTemplates } from "./runner.ts";
 export { ALL_SERVICES } from "./mistakes.ts";
-export { type OnceOptions, type Rendered, renderOnce } from "./once.ts";
+export { type OnceOptions, renderOnce } from "./once.ts";
 export { type LoadedTemplate, loadTemplate, type TemplateOptions } from "./options.ts";

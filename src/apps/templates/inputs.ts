@@ -14,16 +14,15 @@ export interface Sources {
   catalog(): CatalogView;
 }
 
-/** `shortage` names the services that have too few instances. */
-export type Reading = { readonly shortage?: string | undefined } & (
-  | { readonly kind: "ready"; readonly snapshot: Snapshot }
+/** `cause` says what is lacking. With `ready` and `short`, these are the instances of services. */
+export type Reading =
+  | { readonly kind: "ready"; readonly snapshot: Snapshot; readonly cause?: string | undefined }
   /** A read is in progress, or the catalog is stale (the catalog's owner logs that). */
-  | { readonly kind: "waiting" }
+  | { readonly kind: "waiting"; readonly cause?: undefined }
   /** Keys or files cannot be read, or there are fewer keys than the options ask for. */
   | { readonly kind: "lacking"; readonly cause: string }
   /** This file waits for more instances. The other files of its group may still be written. */
-  | { readonly kind: "short" }
-);
+  | { readonly kind: "short"; readonly cause: string | undefined };
 
 /**
  * The inputs of templates whose files change together. If read without an `await` between them, all
@@ -37,8 +36,11 @@ export function inputsOf(
 ): Inputs[] {
   const prefixes = all.flatMap(prefixesOf).map(({ prefix }) => prefix);
   const keys = new PrefixCopy(from.client, prefixes, signal, onChange);
-  return all.map((options) => new Inputs(options, keys, onChange).follow(from, signal));
+  return all.map((options) => new Inputs(options, { from, keys, signal }, onChange));
 }
+
+/** What the templates of one group have in common. */
+type Shared = { readonly from: Sources; readonly keys: PrefixCopy; readonly signal: AbortSignal };
 
 /** The inputs of one template. `read` decides whether they suffice to render the file. */
 export class Inputs {
@@ -50,15 +52,11 @@ export class Inputs {
   #catalog: CatalogView | undefined;
   #last: LastLists | undefined;
 
-  constructor(options: TemplateOptions, keys: PrefixCopy, onChange: () => void) {
+  constructor(options: TemplateOptions, { from, keys, signal }: Shared, onChange: () => void) {
     [this.#options, this.#keys, this.#onChange] = [options, keys, onChange];
-  }
-
-  /** Begins to follow the files and the services. */
-  follow(from: Sources, signal: AbortSignal): this {
-    const [{ files, services = [] }, onChange] = [this.#options, this.#onChange];
+    const { files, services = [] } = options;
     if (files) void followFiles(files, signal, (state) => ((this.#files = state), onChange()));
-    if (services.length === 0) return this;
+    if (services.length === 0) return;
     const catalog = (this.#catalog = from.catalog());
     let wasStale = catalog.isStale;
     const unsubscribe = catalog.subscribe((changed) => {
@@ -66,7 +64,6 @@ export class Inputs {
       wasStale = catalog.isStale;
     });
     signal.addEventListener("abort", unsubscribe);
-    return this;
   }
 
   /** With `mayHold`, a service with too few instances keeps its last list, and blocks nothing. */
@@ -88,11 +85,11 @@ export class Inputs {
       const cause = `keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`;
       if (count < minKeys) return { kind: "lacking", cause };
     }
-    const { services, shortage } = this.#services();
-    if (services === undefined) return { kind: "short", shortage };
+    const { services, shortage: cause } = this.#services();
+    if (services === undefined) return { kind: "short", cause };
     const set = Object.entries(process.env).filter(([name]) => names?.includes(name));
     const env = names && (Object.fromEntries(set) as Texts);
-    return { kind: "ready", snapshot: { keys, services, local: { env, vars, files } }, shortage };
+    return { kind: "ready", snapshot: { keys, services, local: { env, vars, files } }, cause };
   }
 
   /** The lists of instances to render. If the result has no `services`, the file must wait. */

@@ -20,22 +20,16 @@ export interface OnceOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Rendered {
-  /** Whether a file was replaced; in a dry run, whether it would be. */
-  readonly isChanged: boolean;
-  /** In a dry run, the change as a unified diff that is safe for a terminal. Otherwise "". */
-  readonly diff: string;
-}
-
 /**
  * Brings the files of a group up to date, and runs a pending reload. Rejects at the first failure,
- * with an error that names the target and is safe for a terminal.
+ * with an error that names the target and is safe for a terminal. A dry run resolves with the
+ * changes as a unified diff, which is also safe; any other run resolves with "".
  */
 export async function renderOnce(
   members: readonly LoadedTemplate[],
   from: Sources,
   options: OnceOptions,
-): Promise<Rendered> {
+): Promise<string> {
   const { isDryRun, signal } = options;
   const reading = new AbortController();
   const all = members.map((loaded) => loaded.options);
@@ -46,11 +40,10 @@ export async function renderOnce(
     const readings = await whenReady(members, inputs, options);
     reading.abort();
     const changes = await group.changesFor(readings);
-    const isChanged = changes.length > 0;
-    if (isDryRun) return { isChanged, diff: readableLines(changes.map(diffOf).join("")) };
-    if (isChanged) await group.replace(changes);
+    if (isDryRun) return readableLines(changes.map(diffOf).join(""));
+    if (changes.length > 0) await group.replace(changes);
     await group.reload();
-    return { isChanged, diff: "" };
+    return "";
   } catch (error) {
     reading.abort();
     const { target, message } = error as TargetError;
@@ -69,11 +62,7 @@ async function whenReady(
     const late = readings.findIndex(({ kind }) => kind !== "ready");
     if (late < 0) return readings;
     if (performance.now() < end) continue;
-    const reading = readings[late]!;
-    const cause =
-      reading.kind === "lacking"
-        ? reading.cause
-        : (reading.shortage ?? "no answer from the cluster");
+    const cause = readings[late]!.cause ?? "no answer from the cluster";
     throw new TargetError(members[late]!, `gave up after ${formatDuration(timeoutMs)}: ${cause}`);
   }
 }

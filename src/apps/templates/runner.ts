@@ -177,7 +177,7 @@ class Runner {
     this.#writing.succeeded();
   }
 
-  #noteShortage(loaded: LoadedTemplate, { kind, shortage: error }: Reading): void {
+  #noteShortage(loaded: LoadedTemplate, { kind, cause: error }: Reading): void {
     const [before, { target }] = [this.shortages.get(loaded), loaded.options];
     const news = kind === "ready" ? "a service is held back" : "the old file stays";
     if (error !== undefined && error !== before) this.#logger.warn(news, { target, error });

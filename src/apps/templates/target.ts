@@ -9,7 +9,6 @@
  *
  * No such name matches `*.conf` or the like in a shell or in glob(3), which skip a leading dot.
  */
-import type { Stats } from "node:fs";
 import * as fs from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { equalBytes } from "../../common/base/index.ts";
@@ -36,6 +35,8 @@ export interface Change extends Located {
   /** Undefined if there is no file yet. */
   readonly before: FileState | undefined;
   readonly after: FileState;
+  /** The path of the temporary file. */
+  readonly next: string;
 }
 
 export async function locate(loaded: LoadedTemplate): Promise<Located> {
@@ -46,6 +47,7 @@ export async function locate(loaded: LoadedTemplate): Promise<Located> {
 export async function changeTo(
   loaded: LoadedTemplate,
   bytes: Uint8Array,
+  id: string,
 ): Promise<Change | undefined> {
   const { path } = await locate(loaded);
   const before = await stateOf(path);
@@ -54,20 +56,14 @@ export async function changeTo(
   const after = { bytes, mode, uid, gid };
   const hasSameAccess = before?.mode === mode && before.uid === uid && before.gid === gid;
   if (hasSameAccess && equalBytes(before.bytes, bytes)) return undefined;
-  return { loaded, path, before, after };
-}
-
-/**
- * The path of the temporary file. With a `check` it has the target's extensions, which many
- * validators need. Otherwise it has none, since Go's globs do not skip names with a leading dot.
- */
-export function nextOf(path: string, { options }: LoadedTemplate, id: string): string {
-  const endings = options.check && /\..*/s.exec(basename(options.target))?.[0];
-  return beside(path, `new-${id}${endings ?? ""}`);
+  // For a `check`, the temporary file has the target's extensions, which many validators need.
+  // Otherwise it has none, since Go's globs do not skip names with a leading dot.
+  const endings = loaded.options.check && /\..*/s.exec(basename(loaded.options.target))?.[0];
+  return { loaded, path, before, after, next: beside(path, `new-${id}${endings ?? ""}`) };
 }
 
 /** Writes the temporary file, and removes the temporary files that killed processes have left. */
-export async function prepare({ path, after }: Change, next: string): Promise<void> {
+export async function prepare({ path, after, next }: Change): Promise<void> {
   const [folder, start] = [dirname(path), basename(beside(path, "new-"))];
   await makeDirectoriesInPool(folder, NEW_FOLDER_MODE);
   const names = (await fs.readdir(folder)).filter((name) => name.startsWith(start));
@@ -124,7 +120,7 @@ async function followLinks(path: string): Promise<string> {
 }
 
 async function stateOf(path: string): Promise<FileState | undefined> {
-  const stats: Stats | undefined = await fs.stat(path).catch(ifMissing);
+  const stats = await fs.stat(path).catch(ifMissing);
   if (stats === undefined) return undefined;
   if (!stats.isFile()) throw new Error(`${path} is not a regular file`);
   const { mode, uid, gid } = stats;

@@ -40,7 +40,7 @@ function partOf(group: readonly LoadedTemplate[]): Part {
     warnings: group.flatMap(({ template }) => template.warnings),
     start: ({ cluster, logger }) => asRunning(startTemplates(group, cluster, logger), files),
     once: async ({ cluster }, once) => {
-      const { diff } = await renderOnce(group, cluster, once);
+      const diff = await renderOnce(group, cluster, once);
       once.stdout.write(diff);
     },
   };

@@ -5,7 +5,6 @@ import type { TestContext } from "node:test";
 import {
   type LoadedTemplate,
   loadTemplate,
-  type Rendered,
   renderOnce,
   type RunningTemplate,
   type Sources,
@@ -102,7 +101,7 @@ export class Fixture {
   once(
     options: Partial<TemplateOptions> = {},
     how: { timeoutMs?: number; isDryRun?: boolean } = {},
-  ): Promise<Rendered> {
+  ): Promise<string> {
     const once = { timeoutMs: 60_000, ...how };
     return renderOnce([this.load(options)], this.#sources(), once);
   }

@@ -114,7 +114,7 @@ describe("what a template reads", { concurrency: true }, () => {
     assert.equal(statSync(fixture.target).mode & 0o777, 0o600);
     fixture.write("secret", "wrong'secret\n");
     await fails(running, /^check: exit status 1: PATH eu '…'\\''…'$/);
-    const { diff } = await fixture.once(options, { isDryRun: true });
+    const diff = await fixture.once(options, { isDryRun: true });
     assert.match(diff, /^[^\n]*out differs; [^\n]*\n$/);
   });
 });

@@ -180,10 +180,12 @@ describe("one rendering", () => {
     fixture.write("out", "old\n");
     fixture.write(".out.quord-new-0123", "of a killed agent");
     const check = ["sh", "-c", "(cat out {file}; dirname {file}; ls -l {file}) > seen"];
-    assert.deepEqual(await fixture.once({ check, mode: 0o640 }), { isChanged: true, diff: "" });
+    assert.equal(await fixture.once({ check, mode: 0o640 }), "");
     assert.ok(fixture.read("seen")!.startsWith(`old\nnew\n${fixture.dir}\n-rw-r-----`));
     assert.deepEqual([fixture.read("out"), hiddenFiles(fixture)], ["new\n", []]);
-    assert.equal((await fixture.once({ check })).isChanged, false);
+    const { ino } = statSync(fixture.target);
+    await fixture.once({ check });
+    assert.equal(statSync(fixture.target).ino, ino);
   });
 
   test("takes `shop` for `shop/`, which leaves out `shopping/`", async (t) => {
@@ -268,7 +270,7 @@ describe("one rendering", () => {
     fixture.write("out", "same\nold\n");
     await fixture.keys.put("a", "\x1b[2Jnew");
     const options = { check: ["false", "{file}"], reload: ["false"], mode: 0o600 };
-    const { diff } = await fixture.once(options, { isDryRun: true });
+    const diff = await fixture.once(options, { isDryRun: true });
     assert.match(diff, /^--- .*out\tmode 06\d\d.*\n\+\+\+ .*out\tmode 0600/);
     assert.ok(diff.endsWith("\n@@ -1,2 +1,2 @@\n same\n-old\n+\\x1b[2Jnew\n"), diff);
     assert.deepEqual([fixture.read("out"), hiddenFiles(fixture)], ["same\nold\n", []]);
