@@ -84,20 +84,18 @@ export class Group {
   }
 
   /** Puts the old files back if a replacement has stopped halfway. */
-  recover(): Promise<void> {
-    return this.#serially(() => this.#recover());
+  async recover(): Promise<void> {
+    await this.#serially(() => this.#recover());
   }
 
   /** Runs `reload` if a marker file says that one is pending. Resolves with whether it ran. */
   reload(): Promise<boolean> {
     return this.#serially(async () => {
-      if (this.#members[0]!.options.reload === undefined) return false;
-      await this.#recover();
-      const owed = await this.#marked("reload");
+      const command = this.#members[0]!.options.reload;
+      if (command === undefined) return false;
+      const owed = await this.#marked(await this.#recover(), "reload");
       if (owed.length === 0) return false;
-      const timeoutMs = Math.max(...owed.map(({ loaded }) => timeoutOf(loaded)));
-      const { loaded } = owed[0]!;
-      const failure = await this.#run("reload", loaded, loaded.options.reload!, timeoutMs);
+      const failure = await this.#run("reload", owed, command);
       if (failure !== undefined) throw failure;
       await this.#each(owed, ({ path }) => file.unmark(path, "reload"));
       return true;
@@ -115,7 +113,7 @@ export class Group {
       for (const change of left) {
         const { loaded, next } = change;
         const check = loaded.options.check?.map((text) => text.split(FILE_MARK).join(next));
-        const failure = check && (await this.#run("check", loaded, check, timeoutOf(loaded)));
+        const failure = check && (await this.#run("check", [change], check));
         if (failure !== undefined) failures.set(change, failure);
       }
       const passed = left.filter((change) => !failures.has(change));
@@ -140,29 +138,29 @@ export class Group {
     await this.#step(first.loaded, file.unmark(first.path, "undo"));
   }
 
-  async #recover(): Promise<void> {
-    const [all, marked] = [await this.#located(), await this.#marked("undo")];
+  /** Resolves with the files of the group. */
+  async #recover(): Promise<file.Located[]> {
+    const all = await Promise.all(this.#members.map((it) => this.#step(it, file.locate(it))));
+    const marked = await this.#marked(all, "undo");
     if (marked.length > 0) await this.#each(all, ({ path }) => file.restoreOld(path));
     await this.#each(marked, ({ path }) => file.unmark(path, "undo"));
     await this.#each(all, ({ path }) => file.dropOld(path));
+    return all;
   }
 
-  #located(): Promise<file.Located[]> {
-    return Promise.all(this.#members.map((loaded) => this.#step(loaded, file.locate(loaded))));
-  }
-
-  async #marked(mark: file.Mark): Promise<file.Located[]> {
-    const all = await this.#located();
+  async #marked(all: readonly file.Located[], mark: file.Mark): Promise<file.Located[]> {
     const has = await this.#each(all, ({ path }) => file.hasMark(path, mark));
     return all.filter((_, i) => has[i]);
   }
 
+  /** Runs a command for some files, with the longest of their timeouts. */
   async #run(
     name: string,
-    loaded: LoadedTemplate,
+    files: readonly file.Located[],
     command: readonly string[],
-    timeoutMs: number,
   ): Promise<TargetError | undefined> {
+    const { loaded } = files[0]!;
+    const timeoutMs = Math.max(...files.map((it) => it.loaded.options.timeoutMs ?? TIMEOUT_MS));
     const options = { timeoutMs, cwd: loaded.options.cwd, signal: this.#signal };
     this.#waitingSince = Infinity;
     const { failure, output } = await runCommand(command, options);
@@ -202,8 +200,6 @@ export class Group {
     }
   }
 }
-
-const timeoutOf = ({ options }: LoadedTemplate): number => options.timeoutMs ?? TIMEOUT_MS;
 
 function blame<T>(loaded: LoadedTemplate, work: Promise<T>): Promise<T> {
   return work.catch((error: Error) => {

@@ -63,13 +63,6 @@ class Job {
     this.dueAt = Math.min(this.dueAt, time);
   }
 
-  /** Whether the job should run now. A true answer also clears the due time. */
-  take(): boolean {
-    if (this.dueAt > performance.now()) return false;
-    this.dueAt = Infinity;
-    return true;
-  }
-
   succeeded(): void {
     [this.problem, this.#failures] = [undefined, 0];
   }
@@ -147,7 +140,8 @@ class Runner {
   }
 
   async #run(job: Job, warning: string, work: () => Promise<void>): Promise<void> {
-    if (!job.take()) return;
+    if (job.dueAt > performance.now()) return;
+    job.dueAt = Infinity;
     try {
       await work();
     } catch (error) {
