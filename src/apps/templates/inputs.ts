@@ -14,7 +14,7 @@ export interface Sources {
   catalog(): CatalogView;
 }
 
-/** `cause` says what is lacking. With `ready` and `short`, these are the instances of services. */
+/** `cause` says what is lacking. For `ready` and `short`, it names the services that are short. */
 export type Reading =
   | { readonly kind: "ready"; readonly snapshot: Snapshot; readonly cause?: string | undefined }
   /** A read is in progress, or the catalog is stale (the catalog's owner logs that). */

@@ -67,10 +67,8 @@ export const FILTERS: Record<string, Handler> = {
   },
   uniq(list) {
     // A number of JSON that keeps its digits, such as 1.0, is an object.
-    return Array.from(
-      Map.groupBy(usual(this, "uniq", list) as unknown[], toValue).values(),
-      ([it]) => it,
-    );
+    const groups = Map.groupBy(usual(this, "uniq", list) as unknown[], toValue);
+    return Array.from(groups.values(), ([first]) => first);
   },
   to_integer: (value) => exact(Math.trunc(numberOf(value))),
   seconds(value) {
