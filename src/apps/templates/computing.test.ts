@@ -69,6 +69,7 @@ claim("after an empty default, a folder is empty text unless it is read as a map
   '{% assign it = keys.log | default: "" %}{% assign all = it | split: "," %}{{ all.size }}': "0",
   '{% assign it = keys.log | default: "" %}{{ it | size }}{{ keys.none | push: it | json }}':
     '1[""]',
+  '{% assign it = keys.log | default: "" %}{% if it.size == 0 %}{{ it.size }}{% endif %}': "0",
   '(keys.log | default: "") contains "file"': "true",
 });
 

@@ -31,7 +31,8 @@ export class Names extends Context {
       let count = 1;
       // Liquid would answer a map's missing `size` with the number of its entries.
       const isKey = names[at] === "size" && isDictionary(outer);
-      value = isKey ? outer["size"] : this.readProperty(outer as Dictionary, names[at]!);
+      if (isKey) value = outer["size"] ?? (value instanceof FolderOrEmpty ? 0 : undefined);
+      else value = this.readProperty(outer as Dictionary, names[at]!);
       const isFinal = typeof value === "object" || (value !== undefined && at + 1 === names.length);
       if (!isFinal && isDictionary(outer)) {
         [value, count] = entryOf(outer, names.slice(at));
