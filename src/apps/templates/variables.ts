@@ -30,30 +30,31 @@ export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   const [keys, services, all] = [dictionary(), dictionary(), [] as TextPair[]];
   for (const { prefix, folder, pairs } of snapshot.keys) {
     const prefixBytes = Buffer.byteLength(prefix);
-    for (const pair of pairs) {
+    yield* each(pairs, (pair) => {
       const name = folder + pair.name.slice(prefix.length);
       all.push({ key: folder + pair.key.slice(prefixBytes), name, value: pair.value });
-      yield;
-    }
+    });
   }
   // The sort is stable, so of two equal keys the one of the later prefix is added last.
   const sorted = yield* sortInSlices(all, (a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
-  for (const { name, value } of sorted) {
-    keys[name] = value;
-    yield;
-  }
+  yield* each(sorted, ({ name, value }) => (keys[name] = value));
   for (const [name, instances] of snapshot.services) {
     const list: object[] = (services[name] = []);
-    for (const instance of instances) {
-      list.push(variableOf(instance));
-      yield;
-    }
+    yield* each(instances, (instance) => list.push(variableOf(instance)));
   }
   const variables = dictionary(Object.entries({ keys, services }));
   for (const [name, texts] of Object.entries(snapshot.local)) {
     if (texts !== undefined) variables[name] = dictionary(Object.entries(texts));
   }
   return variables;
+}
+
+/** Yields often enough for short slices. A yield for each item would cost more than the work. */
+function* each<T>(items: readonly T[], work: (item: T) => unknown): Slices<void> {
+  for (let i = 0; i < items.length; i++) {
+    work(items[i]!);
+    if (i % 32 === 0) yield;
+  }
 }
 
 function variableOf({ address, tags, metadata }: Listed): object {
