@@ -76,7 +76,7 @@ function expressionsOf(root: string, config: string): Expression[] {
   try {
     const { rootFiles, program } = api.updateSnapshot({ openProject: config }).getProjects()[0]!;
     for (const path of rootFiles) {
-      const isProduct = path.startsWith(join(root, "src/")) && !path.endsWith(".test.ts");
+      const isProduct = path.startsWith(join(root, "src/")) && !/(\.test|testkit)\.ts$/.test(path);
       if (isProduct) visit(program.getSourceFile(path)!);
     }
   } finally {
