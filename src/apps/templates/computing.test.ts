@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { FILTERS } from "./language/filters.ts";
+import { dictionary } from "./language/values.ts";
 import { instance, render } from "./testkit.ts";
 
 const KEYS = {
@@ -262,4 +264,19 @@ test("the manual's example of members and tags works", async () => {
     "server pg-1 a:5433 backup\nserver pg.2 b:5433\nprimary host=b port=5433\n\n" +
       "upstream api { server c:80; }",
   );
+});
+
+test("by_tag reads an instance as often among many tags as among few", () => {
+  const readsAmong = (count: number): number => {
+    let reads = 0;
+    const all = Array.from({ length: count }, (_, i) => {
+      const tags = Object.defineProperty(["", "all", "all"], 0, { get: () => (reads++, `t${i}`) });
+      return { tags };
+    });
+    const groups = FILTERS["by_tag"]!.call(undefined as never, dictionary([["api", all]]));
+    assert.equal(Object.keys(groups).length, count + 1);
+    assert.equal(groups.all.api.length, count);
+    return reads / count;
+  };
+  assert.equal(readsAmong(200), readsAmong(2));
 });

@@ -108,12 +108,8 @@ export const FILTERS: Record<string, Handler> = {
   ls: (map) => dictionary(Object.entries(mapOf(map)).filter(([name]) => /^[^/]+$/.test(name))),
   lsdir: (map) => foldersOf(mapOf(map)),
   explode: (map) => exploded(mapOf(map)),
-  tagged: (from, tag) => tagged(from, raw(tag)),
-  by_tag(from) {
-    const tags = instancesOf(isDictionary(from) ? Object.values(from).flat() : from);
-    const names = [...new Set(tags.flatMap((instance) => instance.tags))].sort();
-    return dictionary(names.map((tag) => [tag, tagged(from, tag)]));
-  },
+  tagged: (from, tag) => byTag(from)[raw(tag)] ?? (isDictionary(from) ? dictionary() : []),
+  by_tag: byTag,
 };
 
 // Stored values are text. These wrappers parse them for the filters that take numbers or lists.
@@ -199,11 +195,16 @@ function exploded(map: Dictionary): Dictionary {
   return dictionary([...Object.entries(tree), ...inner]);
 }
 
-/** The instances with a tag; of a map of services, those services that have such instances. */
-function tagged(from: unknown, tag: string): unknown[] | Dictionary {
-  if (!isDictionary(from)) return instancesOf(from).filter(({ tags }) => tags.includes(tag));
-  const lists = Object.entries(from).map(([name, list]) => [name, tagged(list, tag)] as const);
-  return dictionary(lists.filter(([, list]) => list.length !== 0));
+/** Maps each tag to its instances; for a map of services, to a map of those that have any. */
+function byTag(from: unknown): Dictionary {
+  const lists = isDictionary(from) ? Object.entries(from) : [["", from] as const];
+  const groups: Record<string, Record<string, unknown[]>> = Object.create(null);
+  for (const [name, list] of lists)
+    for (const instance of instancesOf(list))
+      for (const tag of new Set(instance.tags))
+        ((groups[tag] ??= Object.create(null))[name] ??= []).push(instance);
+  const tags = Object.keys(groups).sort();
+  return dictionary(tags.map((tag) => [tag, isDictionary(from) ? groups[tag] : groups[tag]![""]]));
 }
 
 function instancesOf(list: unknown): { readonly tags: readonly string[] }[] {
