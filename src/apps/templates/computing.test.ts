@@ -103,6 +103,17 @@ claim("numbers that keep their digits are compared by them", {
   '{{ "12345678901234567891" > keys.app.id }} {{ keys.app.id < "9999999999999999" }}': "true false",
 });
 
+test("a long id of JSON that JavaScript prints unchanged differs from its neighbor", async () => {
+  const source = "{{ keys.ids[0] == keys.ids[1] }} {{ keys.ids[0] < keys.ids[1] }}";
+  const ids = "[1234567890123456800,1234567890123456801]";
+  assert.equal(await render(source, { ids }), "false true");
+});
+
+claim("a loop does not ignore a limit that follows its filters", {
+  "{% for i in (1..3) | sort, limit: 2 %}{{ i }}{% endfor %}": /filters in parentheses/,
+  "{% for i in (1..3) | slice: 0, 3, offset: 1 %}{{ i }}{% endfor %}": /filters in parentheses/,
+});
+
 claim("long numbers are sorted, and broken JSON is no empty list", {
   '"12345678901234567891,12345678901234567890" | split: "," | sort | first': "12345678901234567890",
   'keys.broken | where: "a", 1 | size': /not valid JSON/,

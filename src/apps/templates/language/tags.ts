@@ -45,8 +45,9 @@ class For extends liquid.ForTag {
 
   constructor(...all: ConstructorParameters<typeof liquid.ForTag>) {
     super(...all);
-    const hasFilters = this.tokenizer.remaining().trimStart().startsWith("|");
-    if (hasFilters && Object.keys(this.hash.hash).length > 0) {
+    const filters = /^\s*\|/.test(this.tokenizer.remaining()) ? this.tokenizer.readFilters() : [];
+    const isFollowed = !this.tokenizer.end() || filters.some((it) => it.args.some(Array.isArray));
+    if (filters.length > 0 && (isFollowed || Object.keys(this.hash.hash).length > 0)) {
       throw new Error("put the list and its filters in parentheses: (list | sort) limit: 2");
     }
     for (const name of ["limit", "offset"]) {
@@ -54,7 +55,6 @@ class For extends liquid.ForTag {
       if (count && count.getText() !== "continue") this.hash.hash[name] = asInteger(count);
     }
     const initial = new liquid.Expression([this.collection]);
-    const filters = hasFilters ? this.tokenizer.readFilters() : [];
     this.#list = new liquid.Value({ initial, filters } as never, this.liquid);
   }
 

@@ -41,7 +41,8 @@ export function relativeTo(map: Dictionary, path: string): string {
 }
 
 /** Keeps the digits of a JSON number that JavaScript would change, such as `1.10` or a long id. */
-function digitsOf(text: string): Drop {
+function jsonNumber(value: number, text: string): number | Drop {
+  if (text === `${value}` && Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
   const toJSON = (): unknown => (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON(text);
   return Object.assign(Object.create(Drop.prototype) as Drop, { valueOf: () => text, toJSON });
 }
@@ -57,8 +58,7 @@ export class FolderOrEmpty extends Drop {
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text.trim(), (_name, value: unknown, context?: { source?: string }) => {
-      const source = context?.source;
-      if (typeof value === "number") return source === `${value}` ? value : digitsOf(source!);
+      if (typeof value === "number") return jsonNumber(value, context!.source!);
       const isMap = typeof value === "object" && value !== null && !Array.isArray(value);
       return isMap ? dictionary(Object.entries(value)) : value;
     });
