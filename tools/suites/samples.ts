@@ -5,7 +5,7 @@ import { runWithin } from "./deadline.ts";
 import { findSuite, SUITES } from "./table.ts";
 
 /** Names with arguments. The longest come first, so that no core is idle at the end. */
-const UNTIMED: readonly string[] = [
+export const SAMPLES: readonly string[] = [
   "cli --quick --server quord",
   "console --quick",
   "release-check",
@@ -38,10 +38,7 @@ const UNTIMED: readonly string[] = [
   "traces",
   "h2spec",
   "stories",
-];
-
-/** These samples have time limits of a few seconds. They run last, and fewer at a time. */
-const TIMED: readonly string[] = [
+  // These samples have time limits of a few seconds, so they run after the costly ones.
   "agent --quick --server quord",
   "proxy --quick",
   "events --kills 2",
@@ -52,11 +49,8 @@ const TIMED: readonly string[] = [
   "rollback --quick",
 ];
 
-export const SAMPLES: readonly string[] = [...UNTIMED, ...TIMED];
-
 /** Most samples wait for servers much of the time, so more of them run than there are cores. */
-const LANES_TIMED = availableParallelism() + 1;
-const LANES_UNTIMED = LANES_TIMED + 2;
+const LANES = availableParallelism() + 1;
 
 /** A sample that hangs fails after this time. On two slow cores the longest takes under 10 minutes. */
 const DEADLINE_MS = 30 * 60_000;
@@ -72,19 +66,18 @@ export async function runSamples(names: readonly string[]): Promise<boolean> {
   const isWanted = (sample: string): boolean =>
     names.length === 0 || names.includes(nameOf(sample));
   // Each lane listens for the signals that end this process.
-  process.setMaxListeners(process.getMaxListeners() + LANES_UNTIMED);
+  process.setMaxListeners(process.getMaxListeners() + LANES);
   const failed = [
     ...names.filter((name) => !SAMPLES.map(nameOf).includes(name)),
-    ...(await failuresOf(UNTIMED.filter(isWanted), LANES_UNTIMED)),
-    ...(await failuresOf(TIMED.filter(isWanted), LANES_TIMED)),
+    ...(await failuresOf(SAMPLES.filter(isWanted))),
   ];
   // A truncated log keeps its end, so the failures are repeated there.
   for (const sample of failed) console.log(`FAILED: npm run suite -- ${sample}`);
   return failed.length === 0;
 }
 
-/** Runs samples, `lanes` at a time. Resolves with each one that failed, and its last lines. */
-async function failuresOf(samples: readonly string[], lanes: number): Promise<string[]> {
+/** Runs samples, `LANES` at a time. Resolves with each one that failed, and its last lines. */
+async function failuresOf(samples: readonly string[]): Promise<string[]> {
   const waiting = samples.values();
   const failed: string[] = [];
   const lane = async (): Promise<void> => {
@@ -93,7 +86,7 @@ async function failuresOf(samples: readonly string[], lanes: number): Promise<st
       if (lastLines !== undefined) failed.push(`${sample}\n${lastLines}`);
     }
   };
-  await Promise.all(Array.from({ length: lanes }, lane));
+  await Promise.all(Array.from({ length: LANES }, lane));
   return failed;
 }
 
