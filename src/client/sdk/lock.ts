@@ -9,9 +9,8 @@ import { bytesOf, checkElectionOptions, checkOptions, ttlOf } from "./arguments.
 import type { Core } from "./core.ts";
 import { KeptLease, REVOKE_MS } from "./lease.ts";
 import { compare, op } from "./operations.ts";
-import { allOf } from "./txn.ts";
 import { beginLockEntry } from "./lock-entries.ts";
-import { TxnBuilder } from "./txn.ts";
+import { allOf, TxnBuilder } from "./txn.ts";
 import { RELEASED, withLockOf } from "./with-lock.ts";
 
 interface LockRequest {
