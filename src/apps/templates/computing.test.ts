@@ -291,3 +291,12 @@ test("by_tag reads an instance as often among many tags as among few", () => {
   };
   assert.equal(readsAmong(200), readsAmong(2));
 });
+
+claim("tagged compares tags exactly, also in stored JSON", {
+  [`'[{"tags":[1]},{"tags":["1",{}]}]' | parse_json | tagged: "1" | size`]: "1",
+});
+
+claim("a loop's filter may have a named argument", {
+  "{% for it in keys.hosts | default: keys.none, allow_false: true %}{{ it }}{% endfor %}":
+    "10.0.0.11b",
+});

@@ -108,7 +108,7 @@ export const FILTERS: Record<string, Handler> = {
   ls: (map) => dictionary(Object.entries(mapOf(map)).filter(([name]) => /^[^/]+$/.test(name))),
   lsdir: (map) => foldersOf(mapOf(map)),
   explode: (map) => exploded(mapOf(map)),
-  tagged: (from, tag) => byTag(from)[raw(tag)] ?? (isDictionary(from) ? dictionary() : []),
+  tagged: (from, tag) => tagged(from, raw(tag)),
   by_tag: byTag,
 };
 
@@ -195,7 +195,14 @@ function exploded(map: Dictionary): Dictionary {
   return dictionary([...Object.entries(tree), ...inner]);
 }
 
-/** Maps each tag to its instances; for a map of services, to a map of those that have any. */
+/** The instances with a tag; of a map of services, those services that have such instances. */
+function tagged(from: unknown, tag: string): unknown[] | Dictionary {
+  if (!isDictionary(from)) return instancesOf(from).filter(({ tags }) => tags.includes(tag));
+  const lists = Object.entries(from).map(([name, list]) => [name, tagged(list, tag)] as const);
+  return dictionary(lists.filter(([, list]) => list.length !== 0));
+}
+
+/** Maps each tag to what `tagged` gives for it, in one pass over the instances. */
 function byTag(from: unknown): Dictionary {
   const lists = isDictionary(from) ? Object.entries(from) : [["", from] as const];
   const groups: Record<string, Record<string, unknown[]>> = Object.create(null);

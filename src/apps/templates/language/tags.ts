@@ -46,7 +46,7 @@ class For extends liquid.ForTag {
   constructor(...all: ConstructorParameters<typeof liquid.ForTag>) {
     super(...all);
     const filters = /^\s*\|/.test(this.tokenizer.remaining()) ? this.tokenizer.readFilters() : [];
-    const isFollowed = !this.tokenizer.end() || filters.some((it) => it.args.some(Array.isArray));
+    const isFollowed = !this.tokenizer.end() || /,\s*(?:limit|offset)\s*:/.test(this.token.args);
     if (filters.length > 0 && (isFollowed || Object.keys(this.hash.hash).length > 0)) {
       throw new Error("put the list and its filters in parentheses: (list | sort) limit: 2");
     }
