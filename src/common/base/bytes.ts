@@ -23,7 +23,10 @@ export function copyBytes(source: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** A view of `length` bytes from `start` on: half the cost of `subarray`, which also clamps. */
+/**
+ * A view of `length` bytes from `start` on, at half the cost of `subarray`. Unlike `subarray`, it
+ * does not clamp the range to `bytes`.
+ */
 export function viewBytes(bytes: Uint8Array, start: number, length: number): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset + start, length);
 }
@@ -135,7 +138,8 @@ export function bytesToBase64(bytes: Uint8Array): string {
 
 /**
  * Reads both base64 alphabets, with or without padding, as Go's lenient readers do: these skip line
- * breaks, but count them when they decide whether there is padding. Undefined: not base64.
+ * breaks, but count them when they decide whether there is padding. Returns undefined if the text
+ * is not base64, or mixes the two alphabets.
  */
 export function base64ToBytes(text: string): Uint8Array | undefined {
   const bytes = Buffer.from(text, "base64");

@@ -75,7 +75,7 @@ const LOAD = [SIMD, 0x00, 0, 0];
 const STORE = [SIMD, 0x0b, 0, 0];
 const XOR = [SIMD, 0x51];
 
-/** A number below 8,192, in two bytes of LEB128. */
+/** Encodes a number below 8,192 as two bytes of LEB128, WebAssembly's variable-length integer. */
 const leb = (value: number): number[] => [0x80 | (value & 0x7f), value >> 7];
 const sized = (...bytes: number[]): number[] => [...leb(bytes.length), ...bytes];
 

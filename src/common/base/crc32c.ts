@@ -9,9 +9,9 @@ import { FOLD_BYTES_MAX, CrcFolder, REST_BYTES } from "./crc32c-fold.ts";
 const FOLD_BYTES_MIN = 640;
 
 /**
- * At `256 * k + byte`: the register after this byte and k zero bytes. The tables are built on first
- * use, because the loops start V8's optimizing compiler. A program without checksums saves that
- * compiler's memory.
+ * The entry at `256 * k + byte` is the CRC register after that byte followed by k zero bytes. The
+ * tables are built on first use, because the loops start V8's optimizing compiler. A program
+ * without checksums saves that compiler's memory.
  */
 let madeTables: Int32Array | undefined;
 

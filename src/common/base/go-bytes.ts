@@ -7,7 +7,7 @@ export function formatBytes(bytes: number): string {
   return `${value < 10 ? value.toFixed(1) : roundToEven(value)} ${unit}`;
 }
 
-/** Rounds to the next whole number, and halves to the even one, as Go does. */
+/** Rounds to the nearest whole number, and halves to the even one, as Go does. */
 function roundToEven(value: number): number {
   const floor = Math.floor(value);
   if (value - floor !== 0.5) return Math.round(value);

@@ -20,7 +20,7 @@ export function urlProblem(text: string): string | undefined {
   return path === "" ? undefined : `URL must not contain a path: ${url}`;
 }
 
-/** Why a text is not a URL, in the words of Go's `url.Parse`. */
+/** Why a text is not a URL, in the words of Go's `url.Parse`; undefined if it is a URL. */
 export function parseProblem(url: string): string | undefined {
   const [whole = "", ...fragment] = url.split("#");
   const syntax = syntaxProblem(whole);
@@ -91,7 +91,10 @@ function literalProblem(host: string): string | undefined {
   return `invalid host: ParseAddr(${quoteText(address)}): unable to parse IP`;
 }
 
-/** The address may have a zone. `node:net` could check this, too, but takes long to load. */
+/**
+ * Whether the address is IPv6, ignoring a zone after `%25`. `node:net` could check this, too, but
+ * takes long to load.
+ */
 function isIPv6(address: string): boolean {
   return URL.canParse(`http://[${address.split("%25", 1)[0]}]`);
 }
@@ -110,7 +113,10 @@ function escapeProblem(text: string): string | undefined {
   return bad === null ? undefined : `invalid URL escape ${quoteText(bad[0])}`;
 }
 
-/** Host names may escape only bytes that are not ASCII. */
+/**
+ * Checks the characters and escapes of a host. An escape is allowed only for a byte that is not
+ * ASCII, and for the percent sign (`%25`).
+ */
 function hostEscapeProblem(host: string): string | undefined {
   const bad =
     /%(?![89a-fA-F][0-9a-fA-F]|25).{0,2}|[^A-Za-z0-9!"$&'()*+,\-.:;<=>[\]_~%\u0080-\uffff]/;

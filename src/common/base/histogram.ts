@@ -9,7 +9,7 @@ export function exponentialBounds(start: number, factor: number, count: number):
 export class Histogram {
   /** Upper bounds, ascending. Each bound belongs to its bucket. */
   readonly bounds: Float64Array;
-  /** Values in each bucket; the last one is for those above all bounds. */
+  /** The number of values in each bucket. The last bucket counts the values above all bounds. */
   readonly counts: Float64Array;
   sum = 0;
 

@@ -9,7 +9,10 @@ const PLACES_MIN = 8;
 export class IdMap<V> {
   /** Ascending. The slots from `#first` up to, not including, `#end` are in use. */
   #ids = new Float64Array(PLACES_MIN);
-  /** Undefined where an id was deleted. The slot `#first` always has a value. */
+  /**
+   * The value of each slot; undefined where an id was deleted. Unless the map is empty, the slot
+   * `#first` has a value.
+   */
   readonly #values: (V | undefined)[] = [];
   #first = 0;
   #end = 0;

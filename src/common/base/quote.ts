@@ -16,7 +16,8 @@ const SHORT = new Map([
 ]);
 
 /**
- * The expression is compiled on first use, because that is slow and most programs never need it.
+ * Whether Go's `%q` prints a code point unescaped. The regular expression is compiled on first use,
+ * because that is slow and most programs never need it.
  */
 const isPrintable = (rune: number) =>
   /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u.test(String.fromCodePoint(rune));
@@ -32,7 +33,7 @@ function escapeRune(rune: number): string {
   return rune < 0x10000 ? `\\u${hex(rune, 4)}` : `\\U${hex(rune, 8)}`;
 }
 
-/** Bytes that are not UTF-8 are written as `\xNN`, one by one. */
+/** Quotes bytes as Go's `%q` does. Each byte that is not valid UTF-8 is written as `\xNN`. */
 export function quoteBytes(bytes: Uint8Array): string {
   let quoted = '"';
   for (let at = 0; at < bytes.length; ) {
@@ -81,7 +82,10 @@ function runeAt(bytes: Uint8Array, at: number, size: number): number {
   return rune;
 }
 
-/** A key as it is, or in Go's quotes if a part of it would be invisible or ambiguous. */
+/**
+ * A key as plain text. The key is quoted as by Go's `%q` if it begins or ends with a space, or has
+ * a character that `%q` escapes.
+ */
 export function readableKey(key: Uint8Array): string {
   const quoted = quoteBytes(key);
   return /\\|^" | "$/.test(quoted) ? quoted : quoted.slice(1, -1);

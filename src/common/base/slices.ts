@@ -63,7 +63,10 @@ export function* retry<T>(operation: () => T): Slices<T> {
   }
 }
 
-/** As `retry`, but returns the result at once if no page is missed, as is usual. */
+/**
+ * Calls `operation` and returns its result. If it misses a page, which is rare, this returns sliced
+ * work that calls it again, as `retry` does.
+ */
 export function retryIfMissed<T>(operation: () => T): T | Slices<T> {
   try {
     return operation();

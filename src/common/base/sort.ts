@@ -1,6 +1,9 @@
 import type { Slices } from "./slices.ts";
 
-/** Elements sorted at once, and merge steps between two yields: each takes about a millisecond. */
+/**
+ * `RUN_LENGTH` elements are sorted in one slice, and `STEPS_PER_SLICE` elements are merged in one
+ * slice. Either takes about a millisecond.
+ */
 const RUN_LENGTH = 2000;
 const STEPS_PER_SLICE = 10_000;
 

@@ -6,10 +6,14 @@ const SPARE_BYTES_MIN = 16 * 1024;
 /**
  * Large buffers for reuse. A new buffer costs far more than filling it: the system clears each of
  * its pages at the first touch, and V8 collects the whole heap after every few dozen MiB of them.
- * Giving a buffer back is optional, since the garbage collector frees the others.
+ * Giving a buffer back is optional, since the garbage collector frees a buffer that is not given
+ * back.
  */
 export class SpareMemory {
-  /** The limit for all spare buffers together. Buffers beyond it are dropped. */
+  /**
+   * The limit for all spare buffers together. If a buffer that is given back does not fit, buffers
+   * of other sizes are dropped first, and then that buffer itself.
+   */
   bytesMax = 4 * 1024 * 1024;
   /** For tests: overwrites each buffer that is given back, so that a use after that is noticed. */
   spoils = false;
@@ -45,8 +49,8 @@ export class SpareMemory {
   }
 
   /**
-   * Drops buffers of other sizes until `size` fits. Otherwise the buffers of an earlier workload
-   * would keep out those of the current one.
+   * Drops buffers of other sizes until a buffer of `size` bytes fits, and returns whether it does.
+   * Otherwise the buffers of an earlier workload would keep out those of the current one.
    */
   #makeSpace(size: number): boolean {
     const fits = (): boolean => this.#bytes + size <= this.bytesMax;

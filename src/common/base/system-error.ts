@@ -9,7 +9,7 @@ export interface SystemError {
   /** The file; for a rename, also its new name. */
   readonly path?: string | undefined;
   readonly dest?: string | undefined;
-  /** One for each address that was tried. */
+  /** The errors of the single attempts, if Node has tried several addresses of a host. */
   readonly errors?: readonly SystemError[] | undefined;
 }
 
@@ -59,12 +59,12 @@ const TEXTS: Readonly<Record<string, string>> = {
   EXDEV: "invalid cross-device link",
 };
 
-/** The text of a system error in Go; undefined for an error that does not come from the system. */
+/** Go's text for an error code such as `ENOENT`; undefined for a code that `TEXTS` lacks. */
 export function errnoWord(code: string | undefined): string | undefined {
   return TEXTS[code ?? ""];
 }
 
-/** As `errnoWord`; for other errors, their message. */
+/** Go's text for the error's code, or the error's own message if `TEXTS` lacks that code. */
 export function errnoText({ message, code }: Pick<SystemError, "message" | "code">): string {
   return errnoWord(code) ?? message;
 }
@@ -105,7 +105,7 @@ export function networkErrorText(error: SystemError): string {
 /** Go gives this text when a lookup fails for another reason than an unknown name. */
 const SERVER = "server misbehaving";
 
-/** The network and the address. */
+/** The network and the address as Go's errors name them: `tcp host:port` or `unix path`. */
 function goAddress(address: string, port: number | undefined): string {
   if (port === undefined) return `unix ${address}`;
   return `tcp ${address.includes(":") ? `[${address}]` : address}:${port}`;

@@ -5,7 +5,7 @@ const DUMP_LINE_BYTES = 16;
 /** Deeper JSON is not indented further, or the output would grow with the square of its size. */
 const JSON_DEPTH_MAX = 32;
 
-/** Whether the text is an object or a list of JSON. */
+/** Whether the text is a valid JSON object or array. Other JSON values do not count. */
 export function isJson(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false;
   try {
@@ -16,7 +16,10 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Changes only white space. `JSON.stringify` would round long numbers and reorder members. */
+/**
+ * Indents JSON text, and changes only its white space. Parsing it for `JSON.stringify` would round
+ * long numbers and reorder members.
+ */
 export function indentJson(json: string): string {
   let depth = 0;
   const newline = (): string => `\n${"  ".repeat(Math.min(depth, JSON_DEPTH_MAX))}`;
@@ -40,7 +43,10 @@ export function indentJson(json: string): string {
   });
 }
 
-/** Lines of 16 bytes each: their offset, the bytes in hex, and those that are ASCII. */
+/**
+ * Lines of 16 bytes each: the offset, the bytes in hex, and the bytes as ASCII with a dot for each
+ * unprintable one.
+ */
 export function hexDump(value: Uint8Array): string[] {
   const lines: string[] = [];
   for (let at = 0; at < value.length; at += DUMP_LINE_BYTES) {

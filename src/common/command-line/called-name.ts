@@ -1,6 +1,7 @@
 /**
  * The name that a program was called by, such as `etcdctl` through a link of `quord shims`. Help
- * texts and completion scripts use this name.
+ * texts and completion scripts use this name. Returns `own` if the launcher has passed no name, or
+ * one with unusual characters.
  */
 export function calledName(env: NodeJS.ProcessEnv, own: string): string {
   const name = env["QUORD_CALLED"] ?? "";

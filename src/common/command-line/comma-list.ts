@@ -1,9 +1,9 @@
 import { GoTextError } from "./go-text.ts";
 
 /**
- * Splits a text at its commas, as Go's `encoding/csv` splits a first line. A field in quotes may
- * hold commas. Quotes also arrive from files of environment variables, whose readers do not strip
- * them. Throws `GoTextError`.
+ * Splits a text at its commas, as Go's `encoding/csv` splits the first line of a file. A field in
+ * double quotes may hold commas, and loses its quotes. That also matters for a value from a file of
+ * environment variables, whose reader may leave quotes in it. Throws `GoTextError` for bad CSV.
  */
 export function commaList(value: string): string[] {
   if (value === "") return [];
@@ -34,7 +34,7 @@ function bareField(text: string, start: number): Field {
   return { field, end };
 }
 
-/** Two quotes within the field stand for one. */
+/** Reads a field in double quotes. Two quotes within the field stand for one. */
 function quotedField(text: string, start: number): Field {
   let field = "";
   for (let from = start + 1; ; ) {
@@ -52,7 +52,7 @@ function quotedField(text: string, start: number): Field {
   }
 }
 
-/** Go counts columns in bytes. */
+/** The error for bad CSV at the index `place`. Its column is counted in bytes, as in Go. */
 function malformed(text: string, place: number, why: string): GoTextError {
   const lines = text.slice(0, place).split("\n");
   const column = Buffer.byteLength(lines.at(-1)!) + 1;

@@ -28,7 +28,10 @@ export interface Command<C> {
   readonly commands?: readonly Command<C>[];
   /** Leaves `[flags]` out of the usage line. */
   readonly plainUseLine?: boolean;
-  /** Completion candidates for the next argument, as name, tab and description; see `complete`. */
+  /**
+   * Returns the shell's completion candidates for the argument after `args`. A candidate is a name,
+   * optionally followed by a tab and a description.
+   */
   readonly offers?: (args: readonly string[]) => Promise<readonly string[]> | readonly string[];
   /** Loads the rest of the command when the command is called, so that programs start fast. */
   readonly load?: () => Promise<CommandBody<C>>;
@@ -85,7 +88,7 @@ export const EXIT = {
   badArgs: 128,
 } as const;
 
-/** Refuses the command line. */
+/** Throws an `Exit` with this message and the exit status for bad arguments. */
 export function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);
 }
@@ -125,7 +128,8 @@ export async function runProgram<C>(program: Program<C>, argv: readonly string[]
     const { answerCompletion } = await import("./complete.ts");
     return answerCompletion(program, argv);
   }
-  // The command `version` prints only etcd's lines, because scripts compare them.
+  // Only the flag `--version` prints the details of the build. The command `version` prints just
+  // the lines that etcd's does, because scripts compare them.
   if (argv.length === 1 && argv[0] === "--version") {
     program.out(buildText());
     return EXIT.ok;
@@ -199,7 +203,10 @@ export function helpCommand<C>(program: () => Program<C>, group?: string): Comma
 
 // --- Finding the command ---
 
-/** Finds the command that a line names, for programs that read command lines themselves. */
+/**
+ * Finds the command that a command line names, for programs that parse command lines themselves.
+ * Returns undefined if the first word is not a command of the root.
+ */
 export async function findCommand<C>(
   root: Command<C>,
   argv: readonly string[],
@@ -210,7 +217,7 @@ export async function findCommand<C>(
 
 interface Found<C> {
   readonly path: Path<C>;
-  /** The line without the names of commands. */
+  /** The command line without the names of commands. */
   readonly rest: readonly string[];
 }
 
@@ -224,6 +231,7 @@ async function find<C>(path: Path<C>, argv: readonly string[]): Promise<Found<C>
 
 /**
  * The index of the first argument that is neither a flag nor a flag's value; -1 if there is none.
+ * The search ends at `--`, and skips empty arguments.
  */
 function firstArgument(argv: readonly string[], flags: Flags): number {
   for (let at = 0; at < argv.length; at++) {
@@ -242,7 +250,10 @@ function takesNext(arg: string, flags: Flags): boolean {
   return arg.length === 2 && short?.kind !== "bool";
 }
 
-/** Finds a command by its name, or by a beginning that no other name has. */
+/**
+ * Finds a command by its name, or by a prefix that fits only one name. A command that etcd's tool
+ * lacks (`isExtra`) is found only by its full name.
+ */
 function matching<C>(commands: readonly Command<C>[], typed: string): Command<C> | undefined {
   const exact = commands.find((command) => nameOf(command) === typed);
   const candidates = commands.filter(

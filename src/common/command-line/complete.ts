@@ -15,7 +15,7 @@ import { type Flag, FlagSet, type Flags, UsageError } from "./flags.ts";
  * after a tab, and on the last line a number that tells the shell what to add.
  */
 
-/** Asks for candidates without their descriptions. */
+/** A shell passes this argument in place of `__complete` to get candidates without descriptions. */
 const WITHOUT_DESCRIPTIONS = "__completeNoDesc";
 
 /**
@@ -142,7 +142,10 @@ function completeFlag(flags: FlagSet, word: string): Completion {
 const requiredFlags = (flags: FlagSet, word: string) =>
   namesOf(flags, word, (flag) => flag.isRequired === true);
 
-/** The names of flags that can still be given. */
+/**
+ * The completion candidates among the flags that `isMeant` accepts and that begin with `word`. A
+ * flag that is already given is left out, unless it takes a list.
+ */
 function namesOf(flags: FlagSet, word: string, isMeant: (flag: Flag) => boolean): string[] {
   return Object.entries(flags.specs)
     .filter(([name, flag]) => isMeant(flag) && (!flags.given.has(name) || flag.kind === "strings"))

@@ -27,7 +27,10 @@ export function variableOf(flag: string): string {
   return `ETCDCTL_${flag.toUpperCase().replaceAll("-", "_")}`;
 }
 
-/** The name and password in the values of `--user` and `--password`; the latter may be missing. */
+/**
+ * The user's name and password. If `--password` is given, all of `--user` is the name. Otherwise
+ * `--user` is split at its first colon, and without a colon the password is undefined.
+ */
 export function userOf(flags: { readonly user: string; readonly password: string }): {
   readonly name: string;
   readonly password: string | undefined;

@@ -18,7 +18,7 @@ export class FieldLines {
     this.#page.line(`"${name}" : ${quoteBytes(bytes)}`);
   }
 
-  /** Texts in quotes, all on one line. */
+  /** Adds one line with the name and all values, each in double quotes. */
   quotedList(name: string, values: readonly string[]): void {
     this.#page.line(`"${name}" :${values.map((value) => ` ${quoteText(value)}`).join("")}`);
   }

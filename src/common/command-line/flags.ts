@@ -8,7 +8,10 @@ import { GoTextError, parseBool, parseDurationMs, parseInt64, parseUint64 } from
  */
 export class UsageError extends Error {}
 
-/** The error of `--help` in command lines that a program reads itself, without a help text. */
+/**
+ * The message for `--help` or `-h` if the `FlagSet` has no such flag, as when a program parses a
+ * command line itself.
+ */
 const HELP_REQUESTED = "pflag: help requested";
 
 type Kind = "bool" | "string" | "int" | "uint" | "duration" | "strings";
@@ -22,7 +25,7 @@ export interface Flag<T = unknown> {
   readonly short?: string;
   /** The command does not run without this flag. */
   readonly isRequired?: true;
-  /** The values that a shell offers. */
+  /** What a shell's completion offers as the flag's value: directories, or the listed words. */
   readonly offers?: "directories" | readonly string[];
 }
 
@@ -44,7 +47,10 @@ export const uintFlag = (usage: string, fallback = 0): Flag<number> =>
 /** A time in milliseconds; on the command line as in Go: `5s`, `1m30s`. */
 export const durationFlag = (usage: string, fallback: number): Flag<number> =>
   flag("duration", usage, fallback);
-/** A list with commas between, see `commaList`. Each further use of the flag adds to the list. */
+/**
+ * A flag whose value is a comma-separated list (CSV). The first use of the flag replaces the
+ * default, and each further use adds to the list.
+ */
 export const stringsFlag = (usage: string, fallback: readonly string[]): Flag<readonly string[]> =>
   flag("strings", usage, fallback);
 
@@ -52,7 +58,7 @@ function flag<T>(kind: Kind, usage: string, fallback: T, short?: string): Flag<T
   return short === undefined ? { kind, usage, fallback } : { kind, usage, fallback, short };
 }
 
-/** The command does not run without this flag. */
+/** Returns a copy of a flag that is marked as required: the command does not run without it. */
 export const required = <T>(of: Flag<T>): Flag<T> => ({ ...of, isRequired: true });
 
 /** Lets shells offer these values for a flag. */
@@ -67,7 +73,7 @@ export class FlagSet {
   readonly values: Record<string, unknown> = {};
   /** Names of the flags that were given. */
   readonly given = new Set<string>();
-  /** The rest of the command line, without the flags. */
+  /** The positional arguments: the command line without the flags and their values. */
   readonly args: string[] = [];
 
   constructor(specs: Flags) {
@@ -84,7 +90,10 @@ export class FlagSet {
     throw new UsageError(`required flag(s) ${missing.map(quoteText).join(", ")} not set`);
   }
 
-  /** Throws `UsageError`. Flags may stand anywhere before `--`. */
+  /**
+   * Fills `values`, `given` and `args` from a command line. Flags may stand anywhere before `--`.
+   * Throws `UsageError` for an unknown flag, or a missing or invalid value.
+   */
   parse(argv: readonly string[]): void {
     const rest = [...argv];
     while (rest.length > 0) {
@@ -113,7 +122,10 @@ export class FlagSet {
     else throw new UsageError(`flag needs an argument: --${name}`);
   }
 
-  /** `-abc`, `-wjson`, `-w=json` or `-w` with the value in the next argument. */
+  /**
+   * Parses single-letter flags: `-abc`, `-wjson`, `-w=json`, or `-w` with its value in the next
+   * argument.
+   */
   #shorts(letters: string, rest: string[]): void {
     for (let left = letters; left !== ""; ) {
       const letter = left[0]!;

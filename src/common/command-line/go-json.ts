@@ -1,11 +1,11 @@
 import { bytesToBase64 } from "../base/index.ts";
 
 /**
- * JSON as Go's `encoding/json` writes structures: 64-bit numbers as numbers, bytes as
- * base64, and what HTML could misread escaped.
+ * JSON as Go's `encoding/json` writes it: a bigint as a number, bytes as base64, and `<`, `>`, `&`,
+ * U+2028 and U+2029 as `\u` escapes.
  */
 
-/** JSON that is text already, to be put into a bigger value. */
+/** Text that is already JSON. `goJson` inserts it unchanged. */
 export class RawJson {
   readonly text: string;
 
@@ -14,7 +14,7 @@ export class RawJson {
   }
 }
 
-/** Any value; members that are undefined are left out, null stays. */
+/** Encodes a value as JSON. Members that are undefined are left out; those that are null stay. */
 export function goJson(value: unknown): string {
   if (value instanceof RawJson) return value.text;
   if (value instanceof Uint8Array) return `"${bytesToBase64(value)}"`;

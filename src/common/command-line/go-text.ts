@@ -11,7 +11,10 @@ export class GoTextError extends Error {}
 const INT64_MAX = 2n ** 63n - 1n;
 const INT64_MIN = -(2n ** 63n);
 
-/** `strconv.ParseInt(text, base, 64)`. Base 0 goes by the prefix and allows underscores. */
+/**
+ * Parses as Go's `strconv.ParseInt(text, base, 64)`. With base 0, a prefix such as `0x` selects the
+ * base, and underscores are allowed. Throws `GoTextError`.
+ */
 export function parseInt64(text: string, base: 0 | 10 | 16): bigint {
   const match = /^([+-]?)(.+)$/s.exec(text);
   const digits = match === null ? undefined : toLiteral(match[2]!, base);
@@ -30,7 +33,7 @@ export function parseUint64(text: string, base: 0 | 10 | 16): bigint {
   return value;
 }
 
-/** The digits as a literal for `BigInt`. */
+/** The digits as a literal for `BigInt`; undefined if they are not valid in this base. */
 function toLiteral(digits: string, base: 0 | 10 | 16): string | undefined {
   if (base === 10) return /^[0-9]+$/.test(digits) ? digits : undefined;
   if (base === 16) return /^[0-9a-fA-F]+$/.test(digits) ? `0x${digits}` : undefined;
@@ -89,7 +92,10 @@ export function parseDurationMs(text: string): number {
   return Number(isNegative ? -ns : ns) / 1e6;
 }
 
-/** Go reads no more digits than it can keep, and drops parts of a nanosecond. */
+/**
+ * The nanoseconds of the digits after the decimal point, for a unit of `size` nanoseconds. Digits
+ * after the 18th are ignored, and parts of a nanosecond are dropped, as in Go.
+ */
 function fractionNs(digits: string, size: number): bigint {
   const kept = digits.slice(0, 18);
   return BigInt(Math.trunc(Number(kept) * (size / 10 ** kept.length)));

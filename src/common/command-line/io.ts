@@ -31,8 +31,8 @@ export async function runMain(main: Main, argv: readonly string[]): Promise<void
   process.exitCode = 1;
   const io = processIo();
   const status = await main(argv, process.env, io);
-  // A file call that has just ended still counts as busy. Wait one turn, so that it does not force
-  // the slower exit through a shell (see `exitWithoutThreads`).
+  // A file call that has just ended still counts as busy for one turn. If the thread pool is busy,
+  // `exitWithoutThreads` in launched.ts takes the slower exit through a shell.
   if (isPoolBusy()) await new Promise(setImmediate);
   await Promise.all([io.stdout.flushed(), io.stderr.flushed()]);
   process.exit(status);

@@ -39,7 +39,8 @@ const POOL_THREADS = 24;
 
 const SHELL = "/bin/sh";
 /**
- * Exiting through a shell takes a few milliseconds, so tools that ran shorter than this avoid it.
+ * Exiting through a shell takes a few milliseconds, so a tool that ran shorter than this exits
+ * directly, unless its thread pool is busy.
  */
 const SHORT_RUN_SECONDS = 1;
 
@@ -76,7 +77,8 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
  * Makes `process.exit` end the process without waiting for its threads. A thread of the pool may
  * hang in a look-up or on a disk, and a thread of V8 may wait for a garbage collection that the
  * main thread never runs (nodejs/node#54918). Node has no `_exit`, so the process replaces itself
- * with a shell that exits with the status.
+ * with a shell that exits with the status. A tool exits the normal way after a short run if its
+ * thread pool is idle, and so does any process that cannot run the shell.
  */
 function exitWithoutThreads({ isTool }: { readonly isTool: boolean }): void {
   const internals = process as unknown as { reallyExit(status: number): never };
@@ -122,8 +124,8 @@ export function keepBlocking(stream: NodeJS.ReadStream | NodeJS.WriteStream): vo
 }
 
 /**
- * Makes a signal end process 1, as in a container. The kernel ignores a signal to process 1 if the
- * process has no handler for it.
+ * Makes a signal end process 1 of a container, unless the program has its own handler for it. The
+ * kernel ignores a signal to process 1 if the process has no handler for it.
  */
 function endFirst(signal: NodeJS.Signals): void {
   process.on(signal, () => {

@@ -18,7 +18,8 @@ const STATUS_BROKEN_PIPE = 141;
 
 /**
  * Standard output or standard error, written synchronously. Node's own streams do the same, but
- * loading them takes a tenth of the time of a short command.
+ * loading them takes a tenth of the time of a short command. If the descriptor is non-blocking and
+ * full, all further output goes through Node's stream.
  */
 export class Descriptor implements Output {
   readonly #fd: 1 | 2;
@@ -54,7 +55,10 @@ export class Descriptor implements Output {
     });
   }
 
-  /** Returns how many bytes were written. */
+  /**
+   * Tries one synchronous write, and returns how many bytes are dealt with. If the write would
+   * block, it switches to Node's stream and returns 0. Bytes that fail otherwise count as written.
+   */
   #some(bytes: Uint8Array): number {
     try {
       return writeSync(this.#fd, bytes);
@@ -70,7 +74,10 @@ export class Descriptor implements Output {
     }
   }
 
-  /** A failure of standard output ends the program. One of standard error only loses messages. */
+  /**
+   * Ends the program with status 141 if the reader of either output is gone. Any other failure ends
+   * the program for standard output, and only loses messages for standard error.
+   */
   #fail(error: NodeJS.ErrnoException): void {
     if (isGone(error.code)) process.exit(STATUS_BROKEN_PIPE);
     if (this.#fd === 2) return;

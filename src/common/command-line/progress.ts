@@ -13,8 +13,9 @@ export interface ProgressOptions {
   /** Standard error. */
   readonly out: Output;
   /**
-   * The format of the result. Only `simple` is for people; beside other formats nothing is shown,
-   * because both outputs may be the same terminal.
+   * The format of the command's result. Progress is shown beside `simple`, the format for people.
+   * Beside other formats it is shown only if `isLogged` is set and `out` is not a terminal, because
+   * standard output and standard error may be the same terminal.
    */
   readonly format: Format;
   readonly what: string;
@@ -44,7 +45,10 @@ export class Progress {
     this.#nextAt = isShown ? performance.now() + SILENT_MS : Infinity;
   }
 
-  /** Shows how much is done, unless the last update was just now. */
+  /**
+   * Shows how much is done. Does nothing in the first second, too soon after the last update, or if
+   * the options and the kind of output rule out a display.
+   */
   update(done: number): void {
     const now = performance.now();
     if (now < this.#nextAt) return;

@@ -11,7 +11,7 @@ export function rawArgs(argv: readonly string[]): readonly string[] {
   return readList("/proc/self/cmdline")?.slice(-argv.length) ?? argv;
 }
 
-/** The same for the environment. */
+/** As `rawArgs`, for the environment: values that are not UTF-8 are read again from the system. */
 export function rawEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const lossy = Object.keys(env).filter((name) => env[name]?.includes("\ufffd"));
   if (lossy.length === 0) return env;

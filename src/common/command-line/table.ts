@@ -5,7 +5,9 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** A table in box drawing characters: titles centred and in capitals, cells to the right. */
+/**
+ * A table in box drawing characters: titles centred and in capitals, cells aligned to the right.
+ */
 export function drawTable(page: Page, { header, rows }: Table): void {
   const titles = header.map((title) => title.toUpperCase().replaceAll("_", " "));
   const widths = titles.map((title, column) =>

@@ -13,7 +13,7 @@ export interface HelpStyle {
   readonly ownName: string;
   /** The headings under which the root lists its commands, in order; none for one plain list. */
   readonly groups: readonly string[];
-  /** Whether the help of each command shows the root's flags, too. */
+  /** Whether help texts show the root's flags. If false, not even the root's own help does. */
   readonly rootFlagsShown: boolean;
   /** The last line of every help text; none when empty. */
   readonly helpFooter: string;

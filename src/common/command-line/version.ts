@@ -1,4 +1,7 @@
-/** The build replaces this name with a text. Without a build, the name is undefined. */
+/**
+ * The build replaces this identifier with the commit. It is undefined when the sources run
+ * unbundled.
+ */
 declare const BUILT_FROM_COMMIT: string | undefined;
 
 /** quord's own version; `package.json` says the same (there is a test for it). */

@@ -8,7 +8,7 @@ export type Format = "simple" | "fields" | "json" | "protobuf" | "table";
 
 export const FORMATS: readonly string[] = ["simple", "fields", "json", "protobuf", "table"];
 
-/** An answer in the formats of `--write-out`. A missing format is not supported. */
+/** A command's result, with one function for each format of `--write-out` that it supports. */
 export interface View<L extends FieldLines = FieldLines> {
   simple(page: Page): void;
   readonly fields?: (lines: L) => void;
@@ -18,7 +18,7 @@ export interface View<L extends FieldLines = FieldLines> {
   readonly table?: () => Table;
 }
 
-/** Throws `Exit` if the answer does not support the format. */
+/** Renders a result in a format. Throws `Exit` if the view does not support the format. */
 export function render<L extends FieldLines>(
   view: View<L>,
   format: Format,

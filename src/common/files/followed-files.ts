@@ -10,10 +10,11 @@ type Found = Buffer | NodeJS.ErrnoException;
 
 export interface FollowedFilesEvents {
   /**
-   * The files were read. `hasChanged` is false if this was only a retry after a transient error.
+   * Called after the files were read. `contents` throws for a file whose read failed. `hasChanged`
+   * is false if this was only a retry after a transient error.
    */
   read(contents: ReadFile, context: { readonly hasChanged: boolean }): void;
-  /** A check has not ended in time. */
+  /** Called when a check of the files has not ended within `CHECK_MS_MAX`. */
   late?(): void;
 }
 
@@ -26,7 +27,7 @@ export class FollowedFiles {
   readonly #events: FollowedFilesEvents;
   /** The state of the files when they were last read. */
   #stamp: string | undefined;
-  /** The last read failed with an error that may be transient, such as EMFILE. */
+  /** Whether the last read failed with an error that may be transient: any but ENOENT. */
   #mustRetry = false;
   /** Resolves when the check under way has ended, or is late. */
   #checking: Promise<void> | undefined;
@@ -51,8 +52,9 @@ export class FollowedFiles {
   }
 
   /**
-   * Resolves when every change before this call has been read: after 1 s at the latest, and at once
-   * while an earlier check is late. Never rejects.
+   * Checks the files, and reads them again if they have changed. Resolves when every change before
+   * this call has been read, or else after 1 s at the latest. While an earlier check is overdue, it
+   * resolves at once without checking. Never rejects.
    */
   async refresh(): Promise<void> {
     // A check that is under way may have looked before the change.

@@ -26,7 +26,9 @@ export async function makeDirectoriesInPool(
   return first ?? path;
 }
 
-/** The synchronous variant, for a tool or a program that does not serve yet. */
+/**
+ * As `makeDirectoriesInPool`, but synchronous: for a tool, or a program that does not serve yet.
+ */
 export function makeDirectories(given: string, mode = 0o777): string | undefined {
   const path = resolve(given);
   const isThere = (): boolean => isDirectory(path, statSync(path, { throwIfNoEntry: false }));
@@ -41,7 +43,7 @@ export function makeDirectories(given: string, mode = 0o777): string | undefined
   return first ?? path;
 }
 
-/** Another process may have created the directory meanwhile. */
+/** Whether `mkdir` failed because the path exists: another process may have just created it. */
 const isTaken = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === "EEXIST";
 
 function absent(error: NodeJS.ErrnoException): undefined {

@@ -19,8 +19,9 @@ export const readFileNow: ReadFile = (path) => {
 const reading = new Map<string, Promise<Buffer>>();
 
 /**
- * Reads in the thread pool. Rejects with the system's error, or after 5 s with ETIMEDOUT. Callers
- * share a read that is under way, so a file that hangs holds one thread however often it is tried.
+ * Reads in the thread pool. Rejects with the system's error, or after `timeoutMs` (5 s by default)
+ * with ETIMEDOUT. Callers share a read that is under way, so a file that hangs holds one thread
+ * however often it is tried.
  */
 export function readFileInTime(path: string, timeoutMs: number = READ_MS_MAX): Promise<Buffer> {
   const read = reading.get(path) ?? readFile(path).finally(() => reading.delete(path));

@@ -13,7 +13,7 @@ export function at<Log>(log: Log, where: string): Log {
   return log;
 }
 
-/** Returns the position that was set for this log line, if any. */
+/** Returns the source position that `at` has set for this log line, if any, and clears it. */
 export function takePlace(): string | undefined {
   const said = place;
   place = undefined;

@@ -8,7 +8,9 @@ import { PendingLines } from "./pending-lines.ts";
 /** The file that the next lines go to. */
 export interface WriteTarget {
   readonly fd: number;
-  /** How many bytes of the pending lines fit into the file. Only whole lines are counted. */
+  /**
+   * How many bytes of the pending lines to write to this file. They always end with a whole line.
+   */
   readonly bytes: number;
 }
 
@@ -113,7 +115,10 @@ export class FileSink implements Sink {
     this.#spare?.flush();
   }
 
-  /** Whether the file hangs. Blocks for a while if a write is still running. */
+  /**
+   * Whether the file hangs: a call has run for over `HUNG_MS`, or a running write does not end
+   * while this method blocks for up to `LAST_WAIT_MS`.
+   */
   #isHung(): boolean {
     const step = this.#step;
     if (step === undefined) return false;

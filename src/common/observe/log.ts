@@ -22,7 +22,7 @@ export interface LoggerOptions {
   readonly name?: string;
 }
 
-/** The sinks of a log and of all named logs made from it. */
+/** The state that a logger shares with all loggers that `named` makes from it. */
 interface Destination {
   readonly least: number;
   readonly toLine: (entry: LogEntry) => string;

@@ -41,8 +41,8 @@ export class LoopMeter {
   }
 
   /**
-   * Begins to measure after `afterMs`. That loads a module of Node, which would delay the start of
-   * a member.
+   * Begins to measure after `afterMs`. Measuring loads a module of Node, so beginning at once would
+   * delay the start of a member.
    */
   start(afterMs: number): void {
     this.#timer = after(afterMs, () => this.#begin()).unref();

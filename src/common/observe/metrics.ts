@@ -11,7 +11,7 @@ export interface Family {
   /** A summary is a histogram without its buckets. */
   readonly type: "counter" | "gauge" | "histogram" | "summary";
   readonly help: string;
-  /** The current values. A name without values is left out. */
+  /** Returns the current series. A family without series is left out of the metrics page. */
   samples(): Iterable<Sample>;
 }
 

@@ -40,7 +40,7 @@ export class PendingLines {
     this.#bytes += rest.length;
   }
 
-  /** Counts lines that were lost elsewhere. */
+  /** Adds to the count of lost lines, for lines that the sink could not write. */
   lose(lines: number): void {
     this.#lost += lines;
   }

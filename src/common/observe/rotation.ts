@@ -76,7 +76,10 @@ export class RotatingFile implements LogFile {
     await this.#tidying;
   }
 
-  /** The end of the last line that fits into the file. The first line always fits. */
+  /**
+   * The end of the last line that fits into the file. The first line is included even if it does
+   * not fit.
+   */
   #fitting(lines: Buffer): number {
     let end = endOfLine(lines, 0);
     while (end < lines.length) {

@@ -1,6 +1,6 @@
 /**
- * As in etcd (zap's sampler): of equal lines in one second, the first hundred are written, then
- * each hundredth.
+ * As in etcd (zap's sampler): of the lines with the same level and message in one second, the first
+ * hundred are written, then each hundredth.
  */
 const FIRST = 100;
 const THEREAFTER = 100;

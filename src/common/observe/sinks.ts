@@ -53,7 +53,8 @@ export class StreamSink implements Sink {
       while (at < chunk.length) at += writeSync(this.#fd, chunk, at);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "EAGAIN") return chunk.subarray(at);
-      // The log's reader is gone. The process continues.
+      // Any other error means that the log's reader is gone. The rest of the chunk is dropped, and
+      // the process continues.
     }
     return chunk.subarray(chunk.length);
   }
@@ -64,13 +65,15 @@ const unblocked: Socket[] = [];
 
 const STREAM_NAMES = { 1: "/dev/stdout", 2: "/dev/stderr" };
 
-/** Standard output (1) or standard error (2). */
+/** The sink for standard output (1) or standard error (2). */
 export function standardSink(fd: 1 | 2): Sink {
   if (fstatSync(fd).isFile()) return new FileSink(new PlainFile(STREAM_NAMES[fd], fd));
   return streamSink(fd);
 }
 
-/** For a pipe, a socket or a terminal. */
+/**
+ * The sink for a pipe, a socket or a terminal. It drops lines rather than wait for a slow reader.
+ */
 export function streamSink(fd: number): Sink {
   const stat = fstatSync(fd);
   try {

@@ -13,7 +13,10 @@ export interface TimePoint {
 
 export interface PointOptions {
   readonly nowMs?: number;
-  /** Resolves a zone that the text names, unless it is a plain offset. Throws `PointError`. */
+  /**
+   * Resolves the zone that the text names, or the default zone if it names none. It is not called
+   * for UTC or a plain offset. Throws `PointError`.
+   */
   readonly zoneOf?: (name: string | undefined) => Zone;
 }
 
@@ -49,7 +52,8 @@ type Fields = Readonly<Record<string, string | undefined>>;
 /**
  * Reads `42` (a revision), `15m ago`, `10:05`, `yesterday 23:50`, `2026-03-01 10:05:30 UTC` or RFC
  * 3339. A time of day alone means today, and a day alone means its start. Throws `PointError`, also
- * for the future, and for a local time that the zone has skipped or has repeated.
+ * for a time more than a minute in the future, and for a local time that the zone has skipped or
+ * has repeated.
  */
 export function parsePoint(text: string, options: PointOptions = {}): Point {
   const { nowMs = Date.now(), zoneOf = findZone } = options;
@@ -86,7 +90,7 @@ export function describeTime(timeMs: number, zone: Zone = shownZone()): string {
 
 /**
  * Reads a number as a Unix time in seconds, ms, µs or ns, if one of these gives a date between 2001
- * and 2106.
+ * and 2106. Returns that time in milliseconds, or else undefined.
  */
 export function unixTimeMs(count: number): number | undefined {
   const readings = [count * 1e3, count, count / 1e3, count / 1e6];
@@ -124,7 +128,10 @@ function ageMs(words: string): number {
   return Math.round(ms);
 }
 
-/** Undefined unless the words are a day, a clock or both, perhaps with a zone. */
+/**
+ * Splits the words into a day, a time of day and a zone. Returns undefined unless they are a day, a
+ * time of day or both, with an optional zone.
+ */
 function fieldsOf(words: string): Fields | undefined {
   const fields: Fields = {};
   let rest = words;
@@ -167,7 +174,10 @@ function clockMs({ hour = "0", minute = "0", second = "0", fraction = "", half }
   return (hours * 60 + Number(minute)) * MINUTE_MS + Number(second) * 1000 + ms;
 }
 
-/** The one time at which a zone's clocks show `wallMs`. No zone changes twice within two days. */
+/**
+ * The one time at which a zone's clocks show `wallMs`. Throws `PointError` if the clocks skipped
+ * that time or showed it twice. It assumes that no zone changes its offset twice within two days.
+ */
 function onlyTime(wallMs: number, zone: Zone): number {
   const near = new Set([wallMs - DAY_MS, wallMs + DAY_MS].map((ms) => zone.offsetMsAt(ms)));
   const offsets = [...near].filter((offsetMs) => zone.offsetMsAt(wallMs - offsetMs) === offsetMs);

@@ -1,7 +1,7 @@
 import { realpathSync } from "node:fs";
 import { quoteText } from "../base/index.ts";
 
-/** Why a text names no point. The message says what to write in its place. */
+/** The error for a text that is not a valid revision, time or zone. The message is for the user. */
 export class PointError extends Error {}
 
 export interface Zone {
@@ -25,7 +25,7 @@ export function fixedZone(text: string): Zone | undefined {
 
 /**
  * The zone with this name in the tz database, or the user's zone if there is no name. Throws
- * `PointError`.
+ * `PointError` if the zone is unknown, or if the name has no slash, as in an abbreviation.
  */
 export function findZone(name: string | undefined): Zone {
   if (name === undefined) {
@@ -72,7 +72,9 @@ function fileOf(setting: string): string {
   }
 }
 
-/** The zone that the tz database has under this name, abbreviations too. */
+/**
+ * The zone that the tz database has under this name or abbreviation; undefined if there is none.
+ */
 export function namedZone(name: string): Zone | undefined {
   let format: Intl.DateTimeFormat;
   try {

@@ -1,6 +1,9 @@
 import { SLICE } from "../base/index.ts";
 
-/** Calls `work` for each item, and lets other work run after each slice of the loop. */
+/**
+ * Calls `work` for each item without awaiting it, and yields to the event loop about once a
+ * millisecond.
+ */
 export async function eachInSlices<T>(
   items: Iterable<T>,
   work: (item: T) => unknown,

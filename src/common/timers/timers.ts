@@ -12,8 +12,9 @@ export class Timer {
   }
 
   stop(): void {
-    // Node keeps the expiry of a cleared timer that is unref'd, which must not get into the tools'
-    // start-up snapshot: see `resetTimers` in tools/snapshot/entry.ts.
+    // The timer is ref'd before it is cleared. Node would keep the expiry of an unref'd one, and
+    // that must not get into the tools' start-up snapshot: see `resetTimers` in
+    // tools/snapshot/entry.ts.
     clearTimeout(this.#handle.ref());
     // If a user's test has faked `clearTimeout`, the real timer is still running. It must not keep
     // the process alive.
@@ -26,7 +27,10 @@ export class Timer {
   }
 }
 
-/** Calls `work` once after `ms`: at once if that is not positive, never if it is Infinity. */
+/**
+ * Calls `work` once after `ms`, and never synchronously. If `ms` is not positive, the call comes as
+ * soon as possible; if it is Infinity, never.
+ */
 export function after(ms: number, work: () => void): Timer {
   if (ms <= STEP_MS_MAX) return new Timer(setTimeout(work, Math.max(0, ms)));
   const timer = every(ms, () => {

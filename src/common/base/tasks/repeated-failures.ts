@@ -11,7 +11,10 @@ export class RepeatedFailures {
     this.#subjectsMax = subjectsMax;
   }
 
-  /** Notes a failure. True if the subject was not failing, or was failing with another message. */
+  /**
+   * Records a failure. Returns true if the subject was not failing, or was failing with another
+   * message. Always returns false, and records nothing, while `subjectsMax` subjects are failing.
+   */
   isNew({ subject = "", message = "" }: { subject?: string; message?: string } = {}): boolean {
     if (this.#messages.get(subject) === message || this.#messages.size >= this.#subjectsMax)
       return false;
