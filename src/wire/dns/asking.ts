@@ -77,7 +77,10 @@ export function decodeReply(message: Uint8Array, query: Uint8Array): Reply | und
   return readAnswers(message, HEADER_BYTES + repeated.bytes.length, asked.type);
 }
 
-/** The server has already followed any aliases (CNAME), so records of other types are skipped. */
+/**
+ * Reads the answer records of `type`, or returns "failed" if one is malformed. The server has
+ * already followed any aliases (CNAME), so records of other types are skipped.
+ */
 function readAnswers(message: Uint8Array, start: number, type: number): Reply {
   const answers: Answer[] = [];
   for (let at = start, left = u16At(message, 6); left > 0; left--) {
@@ -103,7 +106,10 @@ function textOf(message: Uint8Array, type: number, start: number, end: number): 
   return Array.from({ length: 8 }, (_, i) => u16At(message, start + 2 * i).toString(16)).join(":");
 }
 
-/** Returns undefined for a malformed name, such as one whose compression pointers form a loop. */
+/**
+ * Reads a name and follows its compression pointers. Returns undefined for a malformed name, such
+ * as one whose pointers form a loop.
+ */
 function readName(message: Uint8Array, start: number): string | undefined {
   const labels: string[] = [];
   for (let at = start, steps = 0; at < message.length && steps < NAME_BYTES_MAX; steps++) {

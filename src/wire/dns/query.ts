@@ -66,7 +66,8 @@ export function decodeQuery(message: Uint8Array): Query | undefined {
 }
 
 /**
- * Refuses a compression pointer, because the message has no earlier name that it could point to.
+ * Reads the first question of a message; undefined if it is malformed. A compression pointer counts
+ * as malformed, because the message has no earlier name that it could point to.
  */
 export function readQuestion(message: Uint8Array): Question | undefined {
   const labels: Octets[] = [];

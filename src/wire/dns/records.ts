@@ -38,7 +38,7 @@ export function encodeLabel(label: string): Octets {
   return String.fromCharCode(label.length) + label;
 }
 
-/** A for 4 bytes, AAAA for 16. */
+/** An A record for an address of 4 bytes, or an AAAA record for one of 16 bytes. */
 export function addressRecord(address: Uint8Array): ResourceRecord {
   assert(address.length === 4 || address.length === 16, "an address has 4 or 16 bytes");
   const type = address.length === 4 ? TYPE.A : TYPE.AAAA;
@@ -47,7 +47,10 @@ export function addressRecord(address: Uint8Array): ResourceRecord {
   return { type, data, glue: undefined };
 }
 
-/** HAProxy sends nothing to a server of weight 0. */
+/**
+ * Every SRV record has priority 1 and weight 1, because HAProxy sends nothing to a server of weight
+ * 0.
+ */
 const PRIORITY_AND_WEIGHT = u16(1) + u16(1);
 
 export function srvRecord(host: Host, port: number): ResourceRecord {
@@ -71,7 +74,7 @@ export interface Soa {
   /** Results of `encodeName`. */
   readonly server: Octets;
   readonly mailbox: Octets;
-  /** Counts modulo 2^32. */
+  /** The version of the zone. It is sent modulo 2^32. */
   readonly serial: number;
   /** How long a resolver may keep a negative answer (RFC 2308 §4). */
   readonly negativeTtlSeconds: number;

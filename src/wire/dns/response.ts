@@ -20,7 +20,9 @@ import { type ResourceRecord, SRV_TARGET_AT } from "./records.ts";
 export type Transport = "udp" | "tcp";
 
 export interface Response {
-  /** NOERROR and NXDOMAIN are authoritative. */
+  /**
+   * The response code. With NOERROR and NXDOMAIN, the response gets the flag AA (authoritative).
+   */
   readonly code: CodeName;
   readonly ttlSeconds: number;
   /** Records of the name in the question. Only as many are taken as fit. */

@@ -1,7 +1,10 @@
 /** The part of a call that the queue uses. */
 interface AnsweredCall {
   readonly isOpen: boolean;
-  /** The call stays open, but has given up its slot, perhaps already within its queued work. */
+  /**
+   * True if the call stays open but no longer counts against `MAKING_MAX`. The call may set this
+   * while its queued work runs.
+   */
   readonly hasReleasedCapacity?: boolean;
 }
 
@@ -9,8 +12,8 @@ export interface AnswerQueueOptions {
   /** Whether the client has read enough earlier answers that another may be made for it. */
   readonly hasCapacity: () => boolean;
   /**
-   * Whether this turn of the event loop has time for work that can wait. Without it, every turn
-   * has.
+   * Whether this turn of the event loop has time for work that can wait. If the function is not
+   * given, work never waits for time.
    */
   readonly mayWork?: (() => boolean) | undefined;
   /** Called when work is queued: `step` has to be called in a later turn. */
@@ -36,7 +39,11 @@ export class AnswerQueue {
     this.#options = options;
   }
 
-  /** Runs `work` now, or later after the work before it. Work that has begun is not interrupted. */
+  /**
+   * Runs `work` at once if nothing waits, the client has capacity and the turn has time, or if the
+   * call's answer is already in progress. Otherwise `work` is queued after earlier work until
+   * `step` runs it.
+   */
   add(call: AnsweredCall, work: () => void): void {
     if (this.#waiting.size === 0 && this.#hasCapacity && (this.#options.mayWork?.() ?? true)) {
       this.#begin(call, work);
@@ -47,7 +54,10 @@ export class AnswerQueue {
     }
   }
 
-  /** Removes the work of a call that is over, or that gives up its slot. */
+  /**
+   * Drops a call's waiting work and frees its slot, when the call has ended or released its
+   * capacity.
+   */
   forget(call: AnsweredCall): void {
     if (this.#waiting.size > 0) this.#waiting.delete(call);
     if (this.#making.size > 0 && this.#making.delete(call) && this.canStep) {

@@ -23,7 +23,7 @@ export interface ServerCall {
   readonly isOpen: boolean;
   /** Bytes of the answer that were not sent yet. */
   readonly bufferedBytes: number;
-  /** The same for all calls of the connection, if calls share one. */
+  /** The unsent bytes of all calls on this call's connection, if calls share a connection. */
   readonly connectionBufferedBytes?: number;
   /** For the application's own use. */
   context: unknown;
@@ -44,8 +44,9 @@ export interface ServerCall {
 
   /**
    * Calls `work`, which makes an answer, when the client has read most of its earlier answers and
-   * the turn of the event loop has time left. `work` is not called if the call ends first. A call
-   * without this method always has capacity.
+   * the turn of the event loop has time left. `work` is not called if the call ends first. If too
+   * many calls of the client are waiting, the call is refused instead. A call without this method
+   * always has capacity.
    */
   whenCapacity?(work: () => void): void;
   /** Answers a unary call with one message and the status OK. */
@@ -76,7 +77,11 @@ export interface PlainCall {
   onCancel: () => void;
   onDrain: () => void;
 
-  /** See `ServerCall`. */
+  /**
+   * Calls `work`, which makes an answer, when the client has read most of its earlier answers and
+   * the turn has time left. `work` is not called if the call ends first, or if too many calls are
+   * waiting: then the stream is reset.
+   */
   whenCapacity(work: () => void): void;
   /**
    * Gives up the slot that `whenCapacity` took, for a call whose answer may take arbitrarily long.

@@ -24,8 +24,8 @@ export function callerOf(address: string, metadata: Metadata, commonName?: strin
   const token = metadata.get("token") ?? metadata.get("authorization");
   const caller = { address, token: token?.replace(/^Bearer /, "") };
   if (commonName === undefined) return caller;
-  // A JSON gateway in front of the member shows its own certificate, not its client's
-  // (CVE-2018-16886).
+  // The common name is ignored for a call from a JSON gateway, because the gateway shows its own
+  // certificate, not its client's (CVE-2018-16886).
   const isFromGateway = metadata.get("grpcgateway-accept") !== undefined;
   return isFromGateway ? caller : { ...caller, commonName };
 }

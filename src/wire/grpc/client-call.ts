@@ -24,7 +24,10 @@ import { formatTimeout } from "./timeout.ts";
 
 /** The callbacks of a call. `onEnd` is called once, and last. */
 export interface ClientCallEvents {
-  /** Called with each response message. Unless "owned", it is valid during the callback. */
+  /**
+   * Called with each response message. The bytes are valid only during the callback, unless
+   * `ownership` is "owned".
+   */
   onMessage(message: Uint8Array, ownership: Ownership): void;
   onEnd(status: GrpcStatus, trailers: Metadata): void;
   /** Called when there is capacity again after `send` has returned false. */
@@ -47,8 +50,8 @@ export interface ClientCallOptions {
 const NO_METADATA = new Metadata([]);
 
 /**
- * One call of a client. Messages can be sent at once, even before the server's limit permits the
- * call.
+ * One call of a client. Messages can be sent at once: while the server's limit of concurrent
+ * streams delays the call, they are buffered.
  */
 export class GrpcClientCall extends Expiring implements MessageSink {
   readonly path: string;
@@ -80,7 +83,10 @@ export class GrpcClientCall extends Expiring implements MessageSink {
     return this.#open;
   }
 
-  /** Sends a message. If it returns false, wait for `onDrain` before the next one. */
+  /**
+   * Sends a message. Returns false if the caller should wait for `onDrain` before the next one.
+   * After the call has ended or is half-closed, it drops the message and returns false.
+   */
   send(message: Uint8Array, ownership: Ownership = "copy"): boolean {
     if (!this.#open || this.#halfClosed) return false;
     if (this.#stream === undefined) {
@@ -114,8 +120,8 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   /** Cancels the call. `onEnd` is called with `status`. */
   cancel(status: GrpcStatus = CANCELED): void {
     const { resets, nowMs } = this.#connection;
-    // If many calls are cancelled at once, send no reset for those that have a deadline, because
-    // the server limits resets. It ends these calls at their deadlines.
+    // The server limits the rate of resets. Above this client's own lower limit, a half-closed call
+    // with a deadline is ended only locally, with no reset: the server ends it at its deadline.
     const endsAnyway = this.#open && this.#halfClosed && this.deadlineMs !== undefined;
     if (endsAnyway && !resets.take(nowMs)) this.#end(status, NO_METADATA);
     else this.#giveUp(ErrorCode.cancel, status);

@@ -26,7 +26,7 @@ export interface GrpcClientOptions
   /** Longest response message. */
   readonly messageBytesMax: number;
   readonly wantsFlush: () => void;
-  /** Called when the server has sent its settings, and when it is shutting down. */
+  /** Called when the server has sent its settings, and when it announces its shutdown (GOAWAY). */
   readonly changed: () => void;
 }
 
@@ -49,7 +49,7 @@ export class GrpcClientConnection implements ConnectionHandler<GrpcClientCall> {
   readonly resets: RateLimit = new RateLimit({ burst: 500, perSecond: 50 });
   readonly #common: readonly EncodedField[];
   readonly #paths = new Map<string, EncodedField>();
-  /** The last field of each name of the metadata. Most calls repeat these. */
+  /** For each metadata name, the field that was encoded last. Most calls repeat the same value. */
   readonly #metadata = new Map<string, EncodedField>();
   #waiting: GrpcClientCall[] = [];
   #closing = false;

@@ -2,9 +2,9 @@
 const SLOTS = 1024;
 const SLOT_MS = 16;
 
-/** An item with a deadline, which can be removed before that. */
+/** An item with a deadline. It can be removed from the wheel before it expires. */
 export abstract class Expiring {
-  /** The time in the caller's clock; undefined for never. */
+  /** The deadline in the clock of the wheel's owner; undefined if there is none. */
   deadlineMs: number | undefined = undefined;
   /** The neighbours in a slot of the wheel. An item that is in no slot points to itself. */
   next: Expiring = this;

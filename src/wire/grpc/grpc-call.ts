@@ -22,7 +22,8 @@ import { CANCELED, Code, encodeMessage, type GrpcStatus, OK } from "./status.ts"
 /** Longer replies are not compressed: that would block the event loop. */
 const GZIP_BYTES_MAX = 1024 * 1024;
 /**
- * Incomplete request messages that one connection may hold. Ordinary clients stay far below this.
+ * The most bytes of incomplete request messages that one connection may hold. The call that exceeds
+ * this is ended with ResourceExhausted. Ordinary clients stay far below it.
  */
 const PARTIAL_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -214,7 +215,8 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   }
 
   #halfClose(): void {
-    // As in grpc-go, a body may end within the five bytes before a message.
+    // A body that ends within a message is an error. As in grpc-go, one that ends within the five
+    // bytes of a message's prefix is a normal half-close.
     if (this.#partialBytes >= PREFIX_BYTES) {
       this.end({ code: Code.unknown, message: "unexpected EOF" });
     } else this.onHalfClose(this);

@@ -10,7 +10,10 @@ import type { Ownership } from "../http2/index.ts";
  */
 export const PREFIX_BYTES = 5;
 
-/** A message's buffer is smaller than this multiple of the bytes that have arrived. */
+/**
+ * Limits the buffer of an incomplete message to this multiple of the bytes that have arrived, or of
+ * `PART_BYTES` if that is more.
+ */
 const GROWTH = 4;
 /** For sizing the buffer, at least this many bytes are assumed to have arrived. */
 const PART_BYTES = 256;
@@ -36,7 +39,10 @@ export function isOneMessage(bytes: Uint8Array, start: number, end: number): boo
 
 /** Splits the body of a call into messages. */
 export class MessageReader {
-  /** The bytes of the prefix so far: how many, the flag, and the length. */
+  /**
+   * What has arrived of the five-byte prefix: the count of bytes, the compression flag, and the
+   * message's length.
+   */
   #prefixBytes = 0;
   #flag = 0;
   #length = 0;
@@ -112,7 +118,7 @@ class PartialMessage {
     this.#length = length;
   }
 
-  /** Returns the message when it is complete. */
+  /** Appends a part. Returns the message if it is now complete, and otherwise undefined. */
   add(part: Uint8Array): Uint8Array | undefined {
     const needed = this.arrivedBytes + part.length;
     if (needed > this.#buffer.length) this.#grow(needed);
@@ -142,7 +148,7 @@ class PartialMessage {
   }
 }
 
-/** The five bytes before a message. The next call reuses the result. */
+/** The five-byte prefix of a message. The next call overwrites the returned buffer. */
 export function messagePrefix(flag: number, length: number): Uint8Array {
   prefix[0] = flag;
   prefix[1] = length >>> 24;

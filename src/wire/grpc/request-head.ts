@@ -30,9 +30,9 @@ export class RequestHead {
   /** False for an ordinary HTTP request, by its content type. */
   isGrpc = false;
   readonly refusal: Refusal | undefined;
-  /** Where calls with this head are counted. The first call sets this. */
+  /** The counters of this head's method. The first call with this head sets the field. */
   stats: MethodStats | undefined = undefined;
-  /** The client that sends this head; found when a call is first asked for its caller. */
+  /** The client that sends this head. The field is set when a call's `caller` is first read. */
   caller: Caller | undefined = undefined;
   readonly #list: HeaderList;
   #metadata: Metadata | undefined = undefined;

@@ -23,8 +23,8 @@ interface ServerOptions extends Omit<ConnectionOptions<StreamHandler>, "role" | 
   /** Called when there is output to take, or the connection has closed. */
   readonly wantsFlush: () => void;
   /**
-   * Whether this turn of the event loop has time for work that can wait. Without it, every turn
-   * has.
+   * Whether this turn of the event loop has time for work that can wait. If the function is not
+   * given, work never waits for time.
    */
   readonly mayWork?: () => boolean;
   /** Called when work is queued: `step` has to be called in a later turn. */
@@ -33,7 +33,7 @@ interface ServerOptions extends Omit<ConnectionOptions<StreamHandler>, "role" | 
   readonly remote?: () => string;
   /** The server's address, for traces. */
   readonly local?: () => string;
-  /** See `Caller`. */
+  /** The common name of the client's verified certificate, if callers may be identified by it. */
   readonly commonName?: string | undefined;
   /**
    * Serves requests that are not gRPC. Without it they are refused with status 415, as by grpc-go.

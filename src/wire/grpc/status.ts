@@ -16,7 +16,10 @@ export const OK: GrpcStatus = { code: CODE.ok, message: "" };
 
 const PLAIN = /^[ -$&-~]*$/;
 
-/** Encodes a text as `grpc-message`: UTF-8, with %XX for all bytes that are not visible ASCII. */
+/**
+ * Encodes a text as `grpc-message`: UTF-8, with %XX for the percent sign and for each byte that is
+ * not printable ASCII.
+ */
 export function encodeMessage(text: string): string {
   if (PLAIN.test(text)) return text;
   let encoded = "";

@@ -10,7 +10,7 @@ export const TIMEOUT_UNIT_MS: Readonly<Record<string, number>> = {
   n: 1e-6,
 };
 
-/** A shorter timeout has expired before the call begins, as in Go. */
+/** A call whose timeout is shorter than this fails with DeadlineExceeded at once, as in grpc-go. */
 export const INSTANT_MS = 1e-3;
 
 /** Parses a `grpc-timeout` into milliseconds. Returns grpc-go's error text if it is malformed. */

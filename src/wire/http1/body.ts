@@ -1,7 +1,10 @@
 import { trimEnd } from "../../common/base/index.ts";
 import { type BodyLength, parseFields } from "./head.ts";
 
-/** Longest line before a chunk, with its extensions and its end. */
+/**
+ * The longest line of a chunked body's framing: a chunk's size with its extensions, or a trailer
+ * field. The line end counts.
+ */
 const LINE_BYTES_MAX = 4096;
 /**
  * The most framing bytes of a chunked body, beyond an allowance for each chunk. No ordinary client
@@ -42,7 +45,10 @@ export class BodyReader {
     else this.isDone = length === 0;
   }
 
-  /** Reads `bytes` from `from` on. Returns where the body ended, or the end of the bytes. */
+  /**
+   * Reads `bytes` from `from` on. Returns the offset at which it stopped: at the end of the body,
+   * at a `problem`, or at the end of `bytes`.
+   */
   read(bytes: Uint8Array, from: number): number {
     let at = from;
     while (at < bytes.length && !this.isDone && this.problem === undefined) {
@@ -91,7 +97,10 @@ export class BodyReader {
     } else this.#beginChunk(line);
   }
 
-  /** The fields of a trailer are checked and dropped. A bare LF does not end the body. */
+  /**
+   * Reads one line of the trailer, whose fields are checked and dropped. The empty line that ends
+   * the body must be CRLF: a bare LF is an error.
+   */
   #readTrailer(line: string): void {
     const field = line.replace(/\r?\n$/, "");
     if (field !== "") this.#trailer.push(field);
@@ -100,8 +109,9 @@ export class BodyReader {
   }
 
   /**
-   * As strict as Go's `net/http/internal/chunked.go`: if a proxy read a line differently, it would
-   * see different requests. Blanks may only end the line.
+   * Parses the size line of a chunk as strictly as Go's `net/http/internal/chunked.go`: if a proxy
+   * read a line differently, it would see different requests. Blanks after the size are allowed
+   * only at the end of the line.
    */
   #beginChunk(line: string): void {
     const size = trimEnd(line.slice(0, -2), " \t").split(";", 1)[0]!;

@@ -15,7 +15,10 @@ import { refusalText } from "./response.ts";
 /** Longest head: the first line of a request and all its fields. */
 const HEAD_BYTES_MAX = 64 * 1024;
 
-/** Output up to this size does not stop the handler that writes it. */
+/**
+ * When more output than this is unsent, the handler may stop writing, so it gets `onDrain` once the
+ * output is sent.
+ */
 const FULL_BYTES = 64 * 1024;
 
 const LF = 0x0a;
@@ -41,7 +44,7 @@ export interface Http1Options {
  */
 export class Http1Connection implements RequestPorts {
   readonly #options: Http1Options;
-  /** Bytes that were received and not read yet. Those of the first chunk before `#at` are done. */
+  /** Bytes that were received and not parsed yet. In the first chunk, parsing has reached `#at`. */
   #input: Uint8Array[] = [];
   #at = 0;
   /** The line that is being received. */
@@ -106,7 +109,10 @@ export class Http1Connection implements RequestPorts {
     return this.#body === undefined && this.#at >= bytes;
   }
 
-  /** Reads one head, or one chunk of a body. */
+  /**
+   * Parses the next head or part of a body, but no further than the end of the oldest input buffer.
+   * If the input has ended, it handles that.
+   */
   step(): void {
     if (!this.canStep) return;
     const bytes = this.#input[0];
@@ -146,7 +152,9 @@ export class Http1Connection implements RequestPorts {
     return bytes;
   }
 
-  /** Does nothing, because no buffer is reused. See `OutputSource`. */
+  /**
+   * Does nothing, because HTTP/1 reuses no output buffer. The interface `OutputSource` demands it.
+   */
   reuseOutput(): void {}
 
   /** Call this when the socket has sent all output, as far as the socket can tell. */
@@ -189,7 +197,10 @@ export class Http1Connection implements RequestPorts {
     this.#options.wantsFlush();
   }
 
-  /** The connection changes to another protocol. Returns what was already received of that. */
+  /**
+   * Gives the connection to another protocol. Returns the rest of the current input buffer, which
+   * belongs to that protocol.
+   */
   takeOver(): Uint8Array {
     const rest = this.#input[0]?.subarray(this.#at) ?? EMPTY_BYTES;
     this.#finish();

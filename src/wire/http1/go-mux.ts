@@ -1,6 +1,6 @@
 /** Redirects paths as Go's `http.ServeMux` does. */
 
-/** The path without double slashes and dots. */
+/** The path without repeated slashes, and with `.` and `..` resolved. A final slash stays. */
 export function cleanPath(path: string): string {
   if (path === "") return "/";
   const parts: string[] = [];
@@ -12,7 +12,10 @@ export function cleanPath(path: string): string {
   return path.endsWith("/") && clean !== "/" ? `${clean}/` : clean;
 }
 
-/** Where a request is redirected; undefined if the path is served. */
+/**
+ * Where a request is redirected: to its clean path, with a final slash added if that names one of
+ * `folders`. Returns undefined if the path is served as it is.
+ */
 export function redirection(path: string, folders: readonly string[]): string | undefined {
   const clean = cleanPath(path);
   if (folders.includes(`${clean}/`)) return `${clean}/`;

@@ -28,8 +28,8 @@ export interface RequestHead {
   /** The client asks to close the connection after the answer. */
   readonly closes: boolean;
   /**
-   * "continue": the client sends the body after a response of status 100. No other value has a
-   * meaning.
+   * What the field `Expect` asks for. With "continue", the client sends the body only after a
+   * response of status 100. A request with "something else" is answered with status 417.
    */
   readonly expects: "nothing" | "continue" | "something else";
 }
@@ -135,7 +135,10 @@ function unfolded(lines: readonly string[]): string[] {
 
 const trimmed = (text: string) => trimEnd(text.replace(/^[ \t]+/, ""), " \t");
 
-/** A name may contain spaces here, because Go refuses those later, with another text. */
+/**
+ * Splits a line into name and value; undefined if it is malformed. A space in the name passes here,
+ * because `parseHead` refuses it later with another text, as Go does.
+ */
 function parseField(line: string): [string, string] | undefined {
   const colon = line.indexOf(":");
   const name = line.slice(0, colon);
@@ -145,7 +148,10 @@ function parseField(line: string): [string, string] | undefined {
   return [name.toLowerCase(), trimmed(value)];
 }
 
-/** Refuses heads whose length two servers might read differently (request smuggling). */
+/**
+ * The length of the body by `Transfer-Encoding` or `Content-Length`; chunks win if both are given.
+ * Refuses other heads whose length two servers might read differently (request smuggling).
+ */
 function bodyLengthOf(
   values: (name: string) => readonly string[],
   isChunkable: boolean,

@@ -51,7 +51,10 @@ export class Http1Request {
     if (this.head.expects === "continue") this.#connection.write(CONTINUE);
   }
 
-  /** The whole answer. */
+  /**
+   * Sends the whole answer, without the body for a HEAD request. Does nothing if the request is
+   * over.
+   */
   respond(status: number, fields: Fields, body: Uint8Array): void {
     if (!this.#isOpen) return;
     const head = this.#head(status, fields, body.length);
@@ -93,7 +96,10 @@ export class Http1Request {
     this.#closes = true;
   }
 
-  /** Gives the connection to another protocol. Returns what was already received of that. */
+  /**
+   * Gives the connection to another protocol. Returns the bytes of that protocol that have already
+   * arrived.
+   */
   takeOver(): Uint8Array {
     this.#isOpen = false;
     return this.#connection.takeOver();
@@ -120,7 +126,10 @@ export class Http1Request {
     );
   }
 
-  /** The `Connection` field, if the client's version of HTTP has the other behaviour by default. */
+  /**
+   * The value of the `Connection` field; undefined if the default of the client's HTTP version
+   * already says whether the connection stays open.
+   */
   #connectionField(hasLength: boolean): "close" | "keep-alive" | undefined {
     const isOld = this.head.minor === 0;
     if (this.#closes) return isOld ? undefined : "close";

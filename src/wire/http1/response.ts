@@ -54,7 +54,8 @@ export function responseHead(head: ResponseHead): string {
   const { status, fields, date, minor, length, isChunked, connection } = head;
   const own: readonly (readonly [string, string | undefined])[] = [
     ["Date", date],
-    // With 304, the field would give the length of the body that is not sent (RFC 9110 §8.6).
+    // A 304 gets no Content-Length, because there it would have to be the length of the body that
+    // is not sent (RFC 9110 §8.6).
     ["Content-Length", status === 304 ? undefined : length?.toString()],
     ["Connection", connection],
     ["Transfer-Encoding", isChunked ? "chunked" : undefined],

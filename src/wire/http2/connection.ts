@@ -117,7 +117,7 @@ export class Connection<Owner> {
 
   // --- In ----------------------------------------------------------------------------------------
 
-  /** Takes bytes from the socket, see `FrameReader.feed`. No input makes this throw. */
+  /** Returns the bytes used: no frame begins after `bytesSoft`. Bad input closes, never throws. */
   receive(bytes: Uint8Array, nowMs: number, bytesSoft?: number): number {
     if (this.closeReason !== undefined) return bytes.length;
     this.nowMs = nowMs;
@@ -133,7 +133,7 @@ export class Connection<Owner> {
     }
   }
 
-  /** Checks keepalive and shutdown. Call this about once a second. */
+  /** Checks keepalive, stalled output and a graceful shutdown. Call this about once a second. */
   tick(nowMs: number): void {
     if (this.closeReason !== undefined) return;
     this.nowMs = nowMs;
@@ -147,13 +147,13 @@ export class Connection<Owner> {
     this.#flushSoon();
   }
 
-  /** Checks that the peer is alive: it must acknowledge even empty settings (§6.5.3). */
+  /** Sends empty settings, which a live peer must acknowledge (§6.5.3). Does not wait for that. */
   probe(): void {
     if (this.isOpen) this.#control.settings([]);
     this.#flushSoon();
   }
 
-  /** The socket is closed. The handler is called for each open stream. */
+  /** Call this when the socket has closed. The handler's `reset` is called for each open stream. */
   abort(text: string): void {
     this.#finish({ code: ErrorCode.noError, text, byPeer: true });
   }
@@ -263,7 +263,7 @@ export class Connection<Owner> {
     this.#flushSoon();
   }
 
-  /** For servers: refuses new streams, and closes when the open ones have ended. */
+  /** For servers: sends GOAWAY, takes new streams until the peer knows, and closes once idle. */
   drain(): void {
     if (!this.isOpen) return;
     this.#shutdown.begin(this.nowMs);
@@ -323,7 +323,7 @@ export class Connection<Owner> {
     this.#handler.reset(stream, code, "us");
   }
 
-  /** Resets a stream after an error of the peer, which counts like a reset by the peer. */
+  /** Sends RST_STREAM after an error of the peer, and counts it against the limit of resets. */
   refuse(id: number, code: number): void {
     this.floods.resets.count(this.nowMs);
     if (this.#streams.get(id) === undefined) this.#streams.closed.add(id, { resetByUs: true });
@@ -338,7 +338,7 @@ export class Connection<Owner> {
     this.#closeWhenDone();
   }
 
-  /** Sends the final GOAWAY, once the peer should know of the shutdown. */
+  /** Sends the final GOAWAY, once the peer has answered the shutdown's ping or is late with it. */
   nameLastStream(): void {
     this.#streams.serveNoMore();
     this.#shutdown.end(this.#streams.lastPeerId);
@@ -376,7 +376,7 @@ export class Connection<Owner> {
 
   #askFlush(): void {
     if (this.#flushAsked) return;
-    // If the output can wait, `wantsFlush` is called again with the next output.
+    // Answers to pings need no flush yet, so the next output must call `wantsFlush` again.
     this.#flushAsked = !this.canWait;
     this.#handler.wantsFlush();
   }

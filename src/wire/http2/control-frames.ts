@@ -5,7 +5,7 @@ import type { OutputBuffer } from "./output.ts";
 /** Writes the frames that carry no application bytes. */
 export class ControlFrames {
   readonly #out: OutputBuffer;
-  /** Bytes of the output that answer pings. */
+  /** The bytes of the pending output that are answers to pings. */
   pongBytes = 0;
 
   constructor(out: OutputBuffer) {

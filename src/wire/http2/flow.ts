@@ -38,7 +38,10 @@ export class FlowWindows {
     return this.repay(size);
   }
 
-  /** Returns how many bytes to grant now, or 0. */
+  /**
+   * Grants the peer the owed bytes if they are at least half of the window `size`. Returns how many
+   * bytes to announce in a WINDOW_UPDATE, or 0.
+   */
   repay(size: number): number {
     if (this.owedBytes < size >>> 1) return 0;
     const grant = this.owedBytes;

@@ -56,7 +56,10 @@ export class FrameHandler<Owner> implements FrameSink {
     this.#reader = new FrameReader(this, { expectPreface: parts.role === "server" });
   }
 
-  /** Takes bytes from the socket. Throws ConnectionError if the peer breaks a rule. */
+  /**
+   * Processes bytes from the socket, and returns how many it has used. Throws ConnectionError if
+   * the peer breaks a rule.
+   */
   receive(bytes: Uint8Array, bytesSoft?: number): number {
     return this.#reader.feed(bytes, bytesSoft);
   }
@@ -124,8 +127,9 @@ export class FrameHandler<Owner> implements FrameSink {
     const code = readUint32(bytes, start);
     const stream = streams.get(id);
     // Two kinds of reset are harmless: NO_ERROR for a request that is already answered, and the
-    // reset of a watch, which a client cannot end otherwise. All other resets discard work of the
-    // server.
+    // reset of a streaming call such as a watch, which a client cannot end otherwise, if its answer
+    // has begun and nothing is queued. All other resets discard work of the server, and count
+    // against the flood limit.
     const harmless =
       stream === undefined
         ? code === ErrorCode.noError

@@ -23,10 +23,11 @@ export interface ConnectionHandler<Owner> {
   /** The stream has capacity again after `canSend` has returned false. */
   writable(stream: Stream<Owner>): void;
   /**
-   * There is output to take, or the connection has closed. Called once until the output is taken.
+   * There is output to take, or the connection has closed. Called once until the output is taken,
+   * but again for further output while only answers to pings are pending.
    */
   wantsFlush(): void;
-  /** The peer has sent its limits, or is shutting down. */
+  /** The peer has sent SETTINGS, or has announced its shutdown with GOAWAY. */
   peerChanged(): void;
 }
 

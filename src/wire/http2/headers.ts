@@ -84,7 +84,10 @@ export class HeaderList {
   bytes = 0;
   /** The list is longer than allowed, and has only its first fields. */
   tooLarge = false;
-  /** What the module `grpc` has parsed from this list, so that equal blocks are parsed once. */
+  /**
+   * A cache for the module `grpc`: what it has parsed from this list, so that equal blocks are
+   * parsed once.
+   */
   derived: unknown = undefined;
   #seen: number | undefined = undefined;
   #contentLength = -1;
@@ -101,7 +104,10 @@ export class HeaderList {
     return undefined;
   }
 
-  /** The declared length of the body, or -1. Valid after one of the checks below. */
+  /**
+   * The declared length of the body, or -1 if there is none. Valid only after `isRequest`,
+   * `isResponse` or `isTrailers` was called.
+   */
   get contentLength(): number {
     return this.#contentLength;
   }

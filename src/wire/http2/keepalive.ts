@@ -31,7 +31,9 @@ export class Keepalive {
     this.#pingedMs = -1;
   }
 
-  /** Returns what to do now. Call this more often than either of the two times. */
+  /**
+   * Returns what to do now. Call this at intervals shorter than both `intervalMs` and `timeoutMs`.
+   */
   check(nowMs: number, openStreams: number): "nothing" | "ping" | "dead" {
     if (this.#pingedMs >= 0) {
       return nowMs - this.#pingedMs >= this.#options.timeoutMs ? "dead" : "nothing";
@@ -47,8 +49,8 @@ export interface PingPolicy {
   /** The shortest time that is allowed between two pings of a client. */
   readonly intervalMsMin: number;
   /**
-   * Whether this also applies without open streams. If not, only one ping in two hours is allowed
-   * then.
+   * Whether `intervalMsMin` also applies while no stream is open. If not, only one ping in two
+   * hours is allowed then.
    */
   readonly withoutStreams: boolean;
 }
@@ -72,7 +74,10 @@ export class PingLimiter {
     this.#entitled = true;
   }
 
-  /** Counts a ping. Returns false if the client has sent too many. */
+  /**
+   * Counts a ping. Returns false once more than `PING_STRIKES_MAX` pings have come too soon since
+   * the server last sent data or headers.
+   */
   permits(nowMs: number, openStreams: number): boolean {
     const since = nowMs - this.#lastMs;
     this.#lastMs = nowMs;

@@ -5,7 +5,10 @@
 
 /** Bytes that a peer may send on a stream before it has to wait. Most requests are shorter. */
 export const STREAM_WINDOW_BYTES = 1024 * 1024;
-/** The same for all streams of a connection: enough for a few long requests at once. */
+/**
+ * Bytes that a peer may send on all streams together before it has to wait: enough for a few long
+ * requests at once.
+ */
 export const CONNECTION_WINDOW_BYTES = 4 * 1024 * 1024;
 
 /**
@@ -31,11 +34,14 @@ export const OUTPUT_BYTES_MAX = 4 * 1024 * 1024;
 /** A handler should wait when its stream has more than this queued. */
 export const STREAM_QUEUE_BYTES = 512 * 1024;
 /**
- * A handler should also wait when all streams of the connection together have more than this
- * queued.
+ * A handler whose stream has anything queued should also wait when all streams of the connection
+ * together have more than this queued.
  */
 export const CONNECTION_QUEUE_BYTES = 16 * 1024 * 1024;
-/** No more answers are made while complete answers of this total size are queued. */
+/**
+ * No more answers are made while complete answers of this total size are queued, provided that
+ * there are at least `ANSWERS_MIN` of them.
+ */
 export const ANSWER_BYTES = 256 * 1024;
 /**
  * `ANSWER_BYTES` applies only from this many queued answers on, so that one very long answer does
@@ -50,12 +56,15 @@ export const CONNECTION_QUEUE_BYTES_MAX = 256 * 1024 * 1024;
 /** A peer with more than `CONNECTION_QUEUE_BYTES` queued must read this much in `STALL_MS_MAX`. */
 export const STALL_BYTES_MIN = 1024 * 1024;
 /**
- * A peer that does not read `STALL_BYTES_MIN` within this time is disconnected, because its queued
- * answers take memory that others need.
+ * A peer with more than `CONNECTION_QUEUE_BYTES` queued that does not read `STALL_BYTES_MIN` within
+ * this time is disconnected, because its queued answers take memory that others need.
  */
 export const STALL_MS_MAX = 60_000;
 
-/** Closed streams that are remembered. Late frames for a stream that was reset are no error. */
+/**
+ * How many closed streams are remembered, so that late frames for a stream that this side has reset
+ * are not taken for an error.
+ */
 export const CLOSED_STREAMS_REMEMBERED = 256;
 
 /** A rate limit: `burst` events at once, and `perSecond` on average. */
@@ -75,7 +84,9 @@ export const SETTINGS_RATE: Rate = { burst: 100, perSecond: 10 };
 export const PRIORITY_RATE: Rate = { burst: 1000, perSecond: 100 };
 /** Frames without content: DATA, HEADERS or CONTINUATION of 0 bytes (CVE-2019-9518). */
 export const EMPTY_RATE: Rate = { burst: 100, perSecond: 10 };
-/** WINDOW_UPDATE frames beyond `WINDOW_UPDATES_PER_DATA_FRAME` (CVE-2019-9511, 9517). */
+/**
+ * The rate of WINDOW_UPDATE frames beyond those that sent DATA frames permit (CVE-2019-9511, 9517).
+ */
 export const WINDOW_UPDATE_RATE: Rate = { burst: 1000, perSecond: 100 };
 /**
  * WINDOW_UPDATE frames that a DATA frame permits: a receiver may send two for the stream and two
@@ -85,7 +96,10 @@ export const WINDOW_UPDATES_PER_DATA_FRAME = 4;
 /** Frames of unknown types. They must be ignored, but they cost time. */
 export const UNKNOWN_RATE: Rate = { burst: 1000, perSecond: 100 };
 
-/** The limits for pings in grpc-go's servers. */
+/**
+ * As in grpc-go's servers, a client may send this many pings too soon. Without open streams, a ping
+ * within two hours of the last is too soon, unless the `PingPolicy` allows it.
+ */
 export const PING_STRIKES_MAX = 2;
 export const PING_INTERVAL_WITHOUT_STREAMS_MS = 2 * 60 * 60 * 1000;
 /**
@@ -114,7 +128,7 @@ export class RateLimit {
     return true;
   }
 
-  /** Returns tokens, after an event that permits the peer more. */
+  /** Puts tokens back, up to `burst`, after an event that entitles the peer to send more. */
   give(count: number): void {
     this.#tokens = Math.min(this.#rate.burst, this.#tokens + count);
   }

@@ -6,16 +6,16 @@ const BUFFER_BYTES = 16 * 1024;
 /** Buffers that are kept for reuse: 1 MiB in total. More are rarely needed in one turn. */
 const POOLED_BUFFERS_MAX = 64;
 /**
- * Larger buffers have the size of `BUFFER_BYTES`, doubled up to this often. Two of each size are
- * kept for reuse, 4 MiB in total: allocating a buffer for each long reply would keep the garbage
- * collector busy.
+ * Larger buffers have the size of `BUFFER_BYTES`, doubled up to this many times. Two of each size
+ * are kept for reuse, 4 MiB in total: allocating a buffer for each long reply would keep the
+ * garbage collector busy.
  */
 const DOUBLINGS_MAX = 6;
 const POOLED_LARGE_MAX = 2;
 
 /**
- * Buffers that the socket may hold and that are reused afterwards. More are left to the garbage
- * collector.
+ * The most buffers that are tracked for reuse while the socket holds them. At this limit, the
+ * tracked ones are left to the garbage collector.
  */
 const TAKEN_MAX = 16;
 
@@ -97,7 +97,7 @@ export class OutputBuffer {
     writeFrameHeader(this.bytes, at, length, type, flags, streamId);
   }
 
-  /** Returns the output. The caller owns the bytes. */
+  /** Returns the output and empties the buffer. The bytes stay valid until `reuse` is called. */
   take(): Uint8Array {
     const taken = this.bytes.subarray(0, this.length);
     if (this.#taken.length === TAKEN_MAX) this.#taken.length = 0;

@@ -68,7 +68,10 @@ export class Receiver<Owner> {
     return this.#streams.size < this.#streamsMax && queuedBytes <= CONNECTION_QUEUE_BYTES_MAX;
   }
 
-  /** Throws within an incomplete header block, after which only CONTINUATION is allowed (§4.3). */
+  /**
+   * Throws ConnectionError if a header block is incomplete: only CONTINUATION may follow then
+   * (§4.3).
+   */
   requireWholeBlock(): void {
     if (this.#blocks.isPartial) violation("header block interrupted");
   }
@@ -118,7 +121,8 @@ export class Receiver<Owner> {
     if (list.tooLarge) return this.#events.fault(stream, ErrorCode.frameSizeError);
     if (stream.headReceived) return this.#trailers(stream, list, last);
     if (!list.isResponse()) return this.#events.fault(stream, ErrorCode.protocolError);
-    // After an interim response the real one follows.
+    // An interim response (status 1xx) is skipped, because the final response follows. It must not
+    // end the stream.
     if (list.get(":status")!.startsWith("1")) {
       if (last) this.#events.fault(stream, ErrorCode.protocolError);
       return;
@@ -148,8 +152,8 @@ export class Receiver<Owner> {
   }
 
   /**
-   * Handles HEADERS for a closed stream: the peer has sent them before it knew of the reset, or by
-   * mistake (§5.1, §5.1.1).
+   * Handles HEADERS for a closed stream. They are ignored if the peer may have sent them before it
+   * knew of a reset or GOAWAY, and are a connection error otherwise (§5.1, §5.1.1).
    */
   #lateHeaders(id: number): void {
     if (this.#streams.isLeftOver(id)) return;
@@ -196,14 +200,17 @@ export class Receiver<Owner> {
 
   #lateData(id: number): void {
     if (this.#streams.isIdle(id)) violation("DATA on an idle stream");
-    // Streams that are not remembered count as reset by this side. Many unary calls are answered
-    // before their END_STREAM arrives, which is no attack.
+    // DATA for a closed stream is ignored, unless a server remembers that the peer had ended the
+    // stream. Many unary calls are answered before their END_STREAM arrives, which is no attack.
     const ended = this.#role === "server" && this.#streams.closed.wasEndedByPeer(id);
     if (ended && this.#streams.isServed(id)) this.#events.refuse(id, ErrorCode.streamClosed);
   }
 }
 
-/** Checks the body against the length that its header list declares. */
+/**
+ * Counts body bytes against the declared Content-Length. Returns false if the body is too long, or
+ * ends too short.
+ */
 function countBody<Owner>(stream: Stream<Owner>, bytes: number, last: boolean): boolean {
   if (stream.bodyBytesLeft < 0) return true;
   stream.bodyBytesLeft -= bytes;

@@ -5,8 +5,9 @@ import type { OutputBuffer } from "./output.ts";
 export const PIECE_BYTES = 4096;
 
 /**
- * Who owns the bytes: this queue, because they were copied or given to it, or the caller, who has
- * lent them for one call.
+ * Who owns a piece's bytes. The queue owns those that it has "copied" or was given ("owned",
+ * "recycled"), and gives a "recycled" buffer to `spareMemory` once it is sent. The caller owns
+ * "lent" bytes, which are valid for one call only.
  */
 type Source = "copied" | "owned" | "recycled" | "lent";
 
@@ -83,8 +84,8 @@ export class SendQueue {
   }
 
   /**
-   * Removes the first piece. The array is compacted only after 64 removals, because moving the
-   * other pieces each time would cost more.
+   * Removes the first piece. The array is compacted only when it is empty or after 64 removals,
+   * because moving the other pieces each time would cost more.
    */
   #dropFirst(): void {
     this.#pieces[this.#first++] = SENT;

@@ -102,7 +102,7 @@ export class Sender<Owner> {
     else this.#complete(stream, fields);
   }
 
-  /** Ends the stream's output: after the queued bytes come `trailers`. */
+  /** Ends the stream's output: `trailers` are sent after the queued bytes. */
   #complete(stream: Stream<Owner>, trailers: readonly EncodedField[]): void {
     stream.trailers = trailers;
     this.#answers++;

@@ -10,7 +10,8 @@ export function checkSetting(id: number, value: number, role: Role): void {
   if (id === Setting.initialWindowSize && value > WINDOW_BYTES_MAX) {
     throw new ConnectionError(ErrorCode.flowControlError, "bad INITIAL_WINDOW_SIZE");
   }
-  // The value is not used, because no frame of this side is longer than all peers accept.
+  // The value is only checked, not used: this side sends no frame above the size that every peer
+  // must accept.
   if (id === Setting.maxFrameSize && (value < FRAME_PAYLOAD_BYTES || value > 0xff_ffff)) {
     violation("bad MAX_FRAME_SIZE");
   }

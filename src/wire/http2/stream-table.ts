@@ -57,7 +57,9 @@ export class StreamTable<Owner> {
     return id % 2 === 0 || id > this.lastId;
   }
 
-  /** Refuses streams that the client opens from now on. */
+  /**
+   * Marks the streams that the client opens from now on as not served: their frames are ignored.
+   */
   serveNoMore(): void {
     this.#lastServedId = this.lastId;
   }

@@ -22,11 +22,11 @@ export class Stream<Owner> {
   closed = false;
   /** Body bytes that the peer has declared and not sent yet, or -1. */
   bodyBytesLeft = -1;
-  /** Body bytes that wait until the peer grants more, if there are any. */
+  /** Body bytes that wait for flow control or for space in the output. Created at first need. */
   queue: SendQueue | undefined = undefined;
   /** Trailers to send after the queued bytes. */
   trailers: readonly EncodedField[] | undefined = undefined;
-  /** The stream is in the queue of those that can send. */
+  /** The stream is in the sender's round-robin list of streams that have data to send. */
   isEnqueued = false;
   /** The consumer cannot keep up, so the peer is granted no more bytes. */
   paused = false;

@@ -20,7 +20,10 @@ const REST_OF_LINE = /[^\n]*/y;
 const SPACES_AND_QUOTE = /(?:[^\S\n]|\u200b)+["'`]/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
-/** Values by their keys. Adds the names of the variables to `names`. Throws `KeyFileError`. */
+/**
+ * Returns the values of a `.env` file by their keys. A key is the variable's name, unless a
+ * `quord-key` comment gives another. Adds the variables' names to `names`. Throws `KeyFileError`.
+ */
 export function readDotenv(source: Source, names: string[] = []): Map<string, string> {
   const texts = new Map<string, string>();
   const claim = source.uniqueNames();
@@ -45,7 +48,7 @@ export function readDotenv(source: Source, names: string[] = []): Map<string, st
   return texts;
 }
 
-/** `end` is the end of the assignment's last line. */
+/** Reads one `NAME=VALUE`. `end` is the end of the assignment's last line. */
 function assignmentAt(source: Source, start: number): { name: string; value: string; end: number } {
   let at = start;
   const take = (expression: RegExp): string => {
@@ -60,7 +63,8 @@ function assignmentAt(source: Source, start: number): { name: string; value: str
   if (name === "" || take(/=/y) === "") source.fail(at, "expected NAME=VALUE");
   const valueAt = at;
   const blanks = take(BLANKS);
-  // An unquoted value is trimmed, but quotes after a no-break space would become part of the value.
+  // A no-break space before an opening quote is refused, because the value would then be read as
+  // unquoted, with the quotes as a part of it.
   if (source.match(SPACES_AND_QUOTE, at) !== undefined) source.refusePastedSpace(at);
   const quote = take(/["'`]/y);
   if (quote === "") {
@@ -91,7 +95,10 @@ function unescaped(text: string): string {
   return text.replaceAll(/\\([nrt"\\$`])/g, (_, letter: string) => ESCAPES[letter] ?? letter);
 }
 
-/** Throws `KeyFileError`. */
+/**
+ * The assignments of a `.env` file, each after a `quord-key` comment if its key differs from its
+ * name. Throws `KeyFileError` for a value that cannot be quoted safely.
+ */
 export function writeDotenv(variables: readonly Variable[]): string[] {
   return variables.flatMap((variable) => {
     const key = bytesToText(variable.entry.name);

@@ -1,13 +1,16 @@
 import { quoteBytes } from "../../common/base/index.ts";
 
-/** A key and its value. Both may be any bytes, or none. */
+/** A key and its value. Both may be any bytes, and may be empty. */
 export interface Entry {
   /** The key without the prefix that all keys of the file share. */
   readonly name: Uint8Array;
   readonly value: Uint8Array;
 }
 
-/** The message names a line and a column of a file, or a key. It shows no value. */
+/**
+ * An error in a file of keys. Its message names a line and a column, or a key, and never shows a
+ * value.
+ */
 export class KeyFileError extends Error {}
 
 /** Throws `KeyFileError` with the message `the key "NAME" ` followed by `problem`. */

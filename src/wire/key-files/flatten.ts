@@ -4,7 +4,7 @@
  */
 import type { Source } from "./source.ts";
 
-/** Levels of maps and lists. A deeper file is refused. */
+/** The most levels of nested maps and lists. A deeper file is refused. */
 export const DEPTH_MAX = 100;
 export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
 /**
@@ -19,8 +19,8 @@ const CHARACTERS_OF_ANY_FILE = 2 ** 22;
 export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /**
- * `at` is an index into the source text. Texts are kept as they were typed, and bytes that are not
- * UTF-8 appear as in `bytesToAnyText`.
+ * A parsed file. `at` is an index into the source text. Texts are kept as they were typed, and
+ * bytes that are not UTF-8 appear as in `bytesToAnyText`.
  */
 export type Tree =
   | { readonly kind: "text" | "literal"; readonly at: number; readonly text: string }
@@ -33,7 +33,10 @@ export interface Member {
   readonly value: Tree;
 }
 
-/** Values by their keys. A file without a tree has none. Throws `KeyFileError`. */
+/**
+ * Returns the values of a tree by their keys; none if `root` is undefined, as for an empty file.
+ * Throws `KeyFileError`.
+ */
 export function flatten(source: Source, root: Tree | undefined): Map<string, string> {
   const texts = new Map<string, string>();
   if (root === undefined) return texts;

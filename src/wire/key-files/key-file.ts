@@ -19,9 +19,9 @@ export function formatOfName(name: string): KeyFileFormat | undefined {
 }
 
 /**
- * The keys of a file, in byte order. Without a format, the file's first line decides. `document`
- * selects one of the non-empty documents of a YAML file, counting from 1. With 0, the file must not
- * have more than one. Throws `KeyFileError` with a line and a column.
+ * The keys of a file, in byte order. Without a format, the first line that is neither blank nor a
+ * comment decides. `document` selects one of the non-empty documents of a YAML file, counting from
+ * 1. With 0, the file must not have more than one. Throws `KeyFileError` with a line and a column.
  */
 export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document = 0): Entry[] {
   const source = new Source(bytes);
@@ -41,8 +41,8 @@ export function variableNamesIn(bytes: Uint8Array, format?: KeyFileFormat): stri
 
 /**
  * Returns the file's lines without line endings. In `.env`, one item may contain line feeds within
- * a value. `naming` is for `.env`, see `variablesOf`. Throws `KeyFileError` with a key that the
- * format cannot hold.
+ * a value. `naming` says which keys become which variables, and applies only to `.env`. Throws
+ * `KeyFileError` with a key that the format cannot hold.
  */
 export function writeKeyFile(
   entries: readonly Entry[],

@@ -31,7 +31,9 @@ export function pastedSpaceProblem(text: string, at: number): string | undefined
     : `a no-break space (U+${code}) stands in place of a space`;
 }
 
-/** The index of a no-break space that stands where YAML wants a blank. */
+/**
+ * The index of a no-break space that stands where YAML needs a blank; undefined if there is none.
+ */
 export function pastedSpaceInYaml(text: string): number | undefined {
   if (text.search(NO_BREAK_SPACES) < 0) return undefined;
   let start = 0;

@@ -5,7 +5,7 @@ import type { Source } from "./source.ts";
 const BLANKS = /[ \t\n]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y;
 
-/** Undefined for a file of blanks. Throws `KeyFileError`. */
+/** Parses a JSON file. Returns undefined if it has only white space. Throws `KeyFileError`. */
 export function readJson(source: Source): Tree | undefined {
   return new JsonReader(source).file();
 }

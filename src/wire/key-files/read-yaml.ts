@@ -10,7 +10,10 @@ import type { Source } from "./source.ts";
 const ALIASED_NODES_MAX = 1_000_000;
 const STANDARD_TAG = /^tag:yaml\.org,2002:(str|binary|int|float|bool|null|timestamp|map|seq)$/;
 
-/** Undefined for a file without content. See `readKeyFile` for `document`. Throws `KeyFileError`. */
+/**
+ * Parses one document of a YAML file; undefined if the file has no content. `document` counts the
+ * non-empty documents from 1. With 0, the file must not have more than one. Throws `KeyFileError`.
+ */
 export function readYaml(source: Source, document: number): Tree | undefined {
   const pasted = pastedSpaceInYaml(source.text);
   if (pasted !== undefined) source.refusePastedSpace(pasted);
@@ -19,7 +22,8 @@ export function readYaml(source: Source, document: number): Tree | undefined {
     resolveKnownTags: false,
     merge: false,
     prettyErrors: false,
-    // The library's search for equal names takes quadratic time.
+    // The library's check for duplicate names takes quadratic time, so `YamlReader` does that
+    // check.
     uniqueKeys: false,
   });
   const [error] = "empty" in documents ? documents.errors : documents.flatMap((one) => one.errors);
@@ -42,7 +46,7 @@ function isNothing(node: ParsedNode | null): boolean {
 class YamlReader {
   readonly #source: Source;
   readonly #anchors = new Map<string, { readonly tree: Tree; readonly nodes: number }>();
-  /** Nodes so far, with those that aliases stand for. */
+  /** The number of nodes read so far, including those that aliases expand to. */
   #nodes = 0;
   #aliasedNodes = 0;
 
@@ -92,7 +96,10 @@ class YamlReader {
     return { kind: isLiteral ? "literal" : "text", at, text };
   }
 
-  /** Own members win over merged ones, and earlier merged ones over later (yaml.org/type/merge). */
+  /**
+   * Reads a map. Its own members win over those merged with `<<`, and earlier merged ones win over
+   * later ones (yaml.org/type/merge).
+   */
   #members({ items }: YAMLMap.Parsed): Member[] {
     const source: Source = this.#source;
     const claim = source.uniqueNames();

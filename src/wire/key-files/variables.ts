@@ -33,7 +33,10 @@ const DANGEROUS = [
 
 /** Which keys become variables, and under which names. */
 export interface Naming {
-  /** Names, and beginnings that end in `*`. Other keys are left out. Default: all. */
+  /**
+   * The names of the variables to make. One that ends in `*` matches every name with that prefix.
+   * Keys with other names are left out. Default: all.
+   */
   readonly allowed?: readonly string[];
   /** Keeps the case of the key. Without this, all letters become capitals. */
   readonly keepsCase?: boolean;

@@ -17,11 +17,14 @@ const IMPLICIT_NAME_MAX = 1000;
 /** Characters that control a terminal, or that YAML forbids or reads as a line break. */
 const HIDDEN = /(?=[\0-\uFFFF])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\uFFFE\uFFFF]/gu;
 
-/** A value, or a folder. Stray bytes in texts are as in `bytesToAnyText`. */
+/**
+ * A name with its value, or with the members of a folder. Bytes that are not UTF-8 appear in the
+ * texts as `bytesToAnyText` encodes them.
+ */
 type Branch = readonly [name: string, content: string | readonly Branch[]];
 type Leaf = readonly [name: string, value: string];
 
-/** Throws `KeyFileError` for bytes that are not UTF-8. */
+/** The lines of a JSON file. Throws `KeyFileError` for a key or value that is not UTF-8. */
 export function writeJson(entries: readonly Entry[]): string[] {
   const leaves = entries.map(leafOf);
   const binary = leaves.findIndex((leaf) => !leaf.every((text) => text.isWellFormed()));
@@ -37,7 +40,10 @@ function leafOf({ name, value }: Entry): Leaf {
   return [bytesToAnyText(name), bytesToAnyText(value)];
 }
 
-/** Slashes at the beginning of a name stay in it, so `/a//b` is `/b` in the folder `/a`. */
+/**
+ * Groups keys into folders at their slashes. Slashes at the beginning of a name stay in it, so
+ * `/a//b` is `/b` in the folder `/a`.
+ */
 function nest(leaves: readonly Leaf[], level = 1, pathLength = 0): Branch[] {
   if (level === LEVELS_MAX) return [...leaves];
   const groups = Map.groupBy(leaves, ([name]) => /^\/*[^/]*/.exec(name)![0]);
@@ -89,7 +95,8 @@ function* yamlLines(branches: readonly Branch[], indent: string): Generator<stri
 
 /**
  * The value without quotes, if it is JSON that any reader keeps as it is: `8` and `[1,2]`, but not
- * `1.10`. An object with members needs quotes, or it would come back as several keys.
+ * `1.10`. An object with members needs quotes, or it would come back as several keys. Returns
+ * undefined if the value needs quotes.
  */
 function asJson(text: string): string | undefined {
   if (/^(true|false|null|\{\})$/.test(text)) return text;

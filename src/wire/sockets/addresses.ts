@@ -30,7 +30,7 @@ export function parseAddress(url: string): Address {
   return parseTcpAddress(url);
 }
 
-/** The same for `http` and `https` only. */
+/** As `parseAddress`, but only for `http` and `https`. Throws for other texts. */
 export function parseTcpAddress(url: string): TcpAddress {
   const tcp = TCP.exec(url);
   if (tcp === null) throw new Error(`not an address to listen on: ${url}`);
@@ -66,16 +66,16 @@ export function joinHostPort(host: string, port: number | undefined): string {
 }
 
 /**
- * An IPv4 address in its usual form. A socket for both families shows it as an IPv6 address:
- * `::ffff:192.0.2.1`.
+ * Unwraps an IPv4 address that a dual-stack socket shows in IPv6 form, such as `::ffff:192.0.2.1`.
+ * Other addresses do not change.
  */
 export function plainAddress(address: string): string {
   return address.replace(/^::ffff:(\d+\.\d+\.\d+\.\d+)$/i, "$1");
 }
 
 /**
- * The normal form of an address, because an IPv6 address can be written in many ways. Names do not
- * change.
+ * The canonical short form of an IPv6 address, which can be written in many ways. IPv4 addresses
+ * and host names do not change.
  */
 export function shortAddress(host: string): string {
   const [address = "", zone] = host.split("%");

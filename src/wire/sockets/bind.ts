@@ -21,9 +21,9 @@ interface BindOptions {
 }
 
 /**
- * Resolves when `server` listens. If a name has several addresses, the first IPv4 address is used,
- * as by Go's `net.Listen`. A socket file of an earlier run is replaced. Rejects with Go's text and
- * Node's code.
+ * Resolves when `server` listens. If a name has several addresses, the first that this machine has
+ * is used, and IPv4 is tried first, as by Go's `net.Listen`. A socket file of an earlier run is
+ * replaced. Rejects with Go's text and Node's code.
  */
 export async function listenOn(
   server: Server,
@@ -85,12 +85,17 @@ const TOO_LONG = ` (the path of a socket has at most ${PATH_BYTES_MAX} bytes)`;
 const isTooLong = ({ path = "" }: ListenOptions): boolean =>
   Buffer.byteLength(path) > PATH_BYTES_MAX;
 
-/** Node reports EACCES for a socket in a missing folder. */
+/**
+ * The error's code, but ENOENT for a unix socket in a missing folder, where Node reports EACCES.
+ */
 function codeOf({ code }: NodeJS.ErrnoException, { path }: ListenOptions): string | undefined {
   return path !== undefined && !existsSync(dirname(path)) ? "ENOENT" : code;
 }
 
-/** Removes a socket file, or an empty folder as Go's `os.Remove` does. */
+/**
+ * Removes whatever file, or empty folder, is at the socket's path, as Go's `os.Remove` does. A
+ * missing file is no error.
+ */
 function removeSocketFile(path: string): void {
   const isFolder = lstatSync(path, { throwIfNoEntry: false })?.isDirectory();
   try {

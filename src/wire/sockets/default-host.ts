@@ -39,8 +39,8 @@ export function defaultHost(): string | undefined {
 export function withDefaultHost(address: string): string {
   const place = splitHostPort(address);
   if (place === undefined || !address.startsWith(":")) return address;
-  // `defaultHost` reads the routing table, which works even if a filter or a sandbox blocks the
-  // question to the kernel.
+  // The last resort, `defaultHost`, reads the routing table. That works even if a filter or a
+  // sandbox blocks the UDP socket that the other two functions need.
   const host = ipv4Source() ?? lasting(ipv6Source()) ?? defaultHost();
   if (host === undefined) throw new Error("this machine has no default route; name the host");
   return joinHostPort(host, place.port);
@@ -64,7 +64,8 @@ function ipv6Source(): string | undefined {
 
 /**
  * The source address that the kernel chooses for a destination, by metrics, `src`, rules and the
- * gateway's subnet. Connecting a UDP socket only looks the route up. Nothing is sent.
+ * gateway's subnet. Connecting a UDP socket only looks the route up. Nothing is sent. Returns
+ * undefined without a route, or if other machines could not use the address.
  */
 function sourceFor(destination: string, family: 4 | 6): string | undefined {
   const socket = process.getBuiltinModule("node:dgram").createSocket({
@@ -86,8 +87,8 @@ function sourceFor(destination: string, family: 4 | 6): string | undefined {
 
 /**
  * Replaces a temporary IPv6 address (RFC 8981), which the system prefers but which expires within
- * days, with the stable address of the same network. The columns of `if_inet6` are address,
- * interface, prefix length, scope and flags.
+ * days, with the stable address of the same network, if there is one. Any other address is returned
+ * as it is. The columns of `if_inet6` are address, interface, prefix length, scope and flags.
  */
 function lasting(address: string | undefined): string | undefined {
   const own = readTable("if_inet6").map(([digits = "", , , , flags = "0"]) => ({
@@ -136,7 +137,7 @@ function ipv6Interface(): string {
 
 const isUp = (flags = "0"): boolean => (Number.parseInt(flags, 16) & UP) !== 0;
 
-/** The columns of each line. */
+/** The columns of each line of a file in `/proc/net`; no lines if the file cannot be read. */
 function readTable(file: string): string[][] {
   try {
     const lines = readFileSync(`/proc/net/${file}`, "utf8").trim().split("\n");

@@ -5,7 +5,7 @@ import { joinHostPort, PORT_MAX } from "./addresses.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { type LookUp, systemLookUp } from "./names/look-up.ts";
 
-/** The next address is tried after this time, as in Go. */
+/** If an address has not answered after this time, the next one is tried as well, as in Go. */
 const STEP_MS = 300;
 
 /** A port of a host, or a unix socket. */

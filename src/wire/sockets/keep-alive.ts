@@ -1,7 +1,8 @@
 import type { Socket } from "node:net";
 
 /**
- * As on etcd's connections: the first probe after 30 s without traffic, the next ones every 15 s.
+ * The operating system probes a connection after 30 s without traffic, and then every 15 s, as on
+ * etcd's connections.
  */
 const IDLE_MS = 30_000;
 const INTERVAL_MS = 15_000;

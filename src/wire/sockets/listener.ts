@@ -10,7 +10,7 @@ const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 /** The first byte of a client that speaks TLS: the type of a handshake record (RFC 8446 §5.1). */
 const TLS_HANDSHAKE = 0x16;
 
-/** How often, at least, the listener looks for connections whose first request is overdue. */
+/** The longest time between two checks for connections whose first request is overdue. */
 const SWEEP_MS = 1000;
 
 /** The protocol of a connection, known from its first bytes or from the TLS handshake (ALPN). */
@@ -38,11 +38,14 @@ export interface ListenerOptions extends PortOptions {
   readonly onHttp2: Takeover;
   /** Serves all other connections. Without this handler they are closed. */
   readonly onHttp1?: Takeover | undefined;
-  /** Limit for the first request head or the HTTP/2 settings, from accepting or from `admit`. */
+  /**
+   * How long a client has to send its first request head or its HTTP/2 settings, counted from the
+   * accept, or with TLS from the end of the handshake. Default: 10 s.
+   */
   readonly headTimeoutMs?: number;
-  /** Without it connections are not encrypted. */
+  /** Runs the TLS handshake of each connection. Without it, connections are not encrypted. */
   readonly secure?: Secure | undefined;
-  /** Serves clients without TLS as well, although there is `secure`. */
+  /** Also serves clients that do not speak TLS, even though `secure` is given. */
   readonly allowsPlain?: boolean;
 }
 

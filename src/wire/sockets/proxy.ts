@@ -22,12 +22,14 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /**
  * The proxy for a server, by Go's rules: `HTTPS_PROXY` or `HTTP_PROXY`, depending on the scheme.
  * This machine and the hosts in `NO_PROXY` are reached directly. The variables' names may be in
- * lower case.
+ * lower case. Returns undefined for a direct connection, also if the variable is empty or
+ * malformed.
  */
 export function proxyFor(target: ProxiedTarget, env: Environment): Proxy | undefined {
   const variable = (name: string) => env[name] || env[name.toLowerCase()] || "";
   const isSecure = target.scheme === "https";
-  // In a CGI script, HTTP_PROXY is a field of the request, which any client can set.
+  // In a CGI script, HTTP_PROXY is ignored: it comes from a header of the request, which any client
+  // can set.
   if (!isSecure && variable("REQUEST_METHOD") !== "") return undefined;
   if (isLoopback(target.host)) return undefined;
   const rules = variable("NO_PROXY").split(",");
@@ -47,6 +49,7 @@ const PROXY =
 /**
  * Parses `http://user:password@host:port/path`. All parts but the host are optional. Text before an
  * @ is never taken as the host, because messages show the host and must not show a password.
+ * Returns undefined for other texts.
  */
 function readProxy(text: string): Proxy | undefined {
   const match = PROXY.exec(text);

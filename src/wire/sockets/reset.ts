@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 /** The TCP connection below each TLS connection. */
 const carriers = new WeakMap<Socket, Socket>();
 
-/** Call this for each TLS connection that may be reset. */
+/** Records the TCP connection below a TLS socket, so that `resetConnection` can reset it. */
 export function carriedBy(socket: Socket, carrier: Socket): void {
   carriers.set(socket, carrier);
 }

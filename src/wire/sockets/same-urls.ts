@@ -4,21 +4,22 @@ import { joinHostPort, parseAddress, placeOf, shortAddress, urlOf } from "./addr
 import type { ConnectionLogger } from "./connection-logger.ts";
 import { ipv4First, type LookUp, systemLookUp } from "./names/look-up.ts";
 
-/** Names are looked up again for this long, with a pause between, as by etcd. */
+/** A look-up that fails is retried every `RETRY_MS`, for up to `RESOLVE_MS_MAX`, as by etcd. */
 const RESOLVE_MS_MAX = 30_000;
 const RETRY_MS = 1000;
 
 interface Options {
   readonly logger: Pick<ConnectionLogger, "info" | "warn">;
   readonly lookUp?: LookUp;
-  /** The time of `performance.now()` after which no name is looked up. */
+  /** The deadline for look-ups, in the clock of `performance.now()`. Default: 30 s from now. */
   readonly until?: number;
 }
 
 /**
  * Why two lists of URLs have different addresses, in etcd's words; undefined if they are the same.
  * Names are looked up only if the texts differ (etcd: `netutil.URLStringsEqual`). If a host has
- * several addresses, one that matches is enough; etcd compares only the first.
+ * several addresses, one that matches is enough; etcd compares only the first. If a name cannot be
+ * resolved in time, the result is that error's text.
  */
 export async function whyUrlsDiffer(
   a: readonly string[],
@@ -48,10 +49,11 @@ export async function whyUrlsDiffer(
 }
 
 /**
- * Pairs each list of URLs in `here` with the list in `there` that has the same addresses. `why`
- * explains the first list that has no partner. Lists with identical texts are paired first, without
- * a look-up, so a member whose name no longer resolves causes no delay. The remaining look-ups
- * share one deadline.
+ * Pairs each list of URLs in `here` with the list in `there` that has the same addresses. Pairing
+ * stops at the first list that has no partner, and `why` says how it differs from the last
+ * candidate. `why` is empty if all are paired, or if no candidate was left. Lists with identical
+ * texts are paired first, without a look-up, so a member whose name no longer resolves causes no
+ * delay. The remaining look-ups share one deadline.
  */
 export async function pairUrls<Urls extends readonly string[]>(
   here: readonly Urls[],
@@ -106,7 +108,10 @@ function normal(url: string): string {
   return urlOf({ ...address, host: shortAddress(address.host).toLowerCase() });
 }
 
-/** The URL with its host replaced by each of the host's addresses. */
+/**
+ * The URL with its host replaced by each of the host's addresses. The URL of a unix socket or of
+ * `localhost` is not resolved. Retries a failed look-up until `until`, and then throws.
+ */
 async function resolveUrl(
   url: string,
   { logger, lookUp = systemLookUp }: Options,

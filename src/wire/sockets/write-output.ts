@@ -12,7 +12,10 @@ export interface OutputSource {
 /** A socket gets no more output while this much waits in it. Its event `drain` asks for more. */
 const SOCKET_BYTES_MAX = 1024 * 1024;
 
-/** Writes the output in as few writes as possible. Returns the number of bytes. */
+/**
+ * Writes output to the socket until none is left, or the socket is closed or holds
+ * `SOCKET_BYTES_MAX`. Returns the number of bytes written.
+ */
 export function writeOutput(socket: Socket, source: OutputSource): number {
   let written = 0;
   reuseIfSent(socket, source);

@@ -2,7 +2,8 @@
  * Tells the other side why its certificate is refused. Node lets OpenSSL accept every certificate,
  * and has no call that sends an alert afterwards, so this file writes the one record itself.
  *
- * Node emits "secure" before it sends the last messages of its side. The alert takes their place:
+ * Node emits "secure" before it sends the last messages of its side. The alert takes the place of
+ * these messages:
  *
  *   TLS 1.3, client   for Finished: the first and only record under the client's handshake key
  *   TLS 1.3, server   for session tickets: the same under the server's application key
@@ -14,7 +15,7 @@ import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { writeBelowTls } from "./node-internals.ts";
 
-/** RFC 8446 §6. */
+/** The numbers of the TLS alerts that quord sends (RFC 8446 §6). */
 export const ALERT = {
   badCertificate: 42,
   certificateExpired: 45,
@@ -51,7 +52,10 @@ const SECRETS = {
  */
 export type SendAlert = (alert: number) => void;
 
-/** Call this before the handshake of `socket`, which runs over `raw`. */
+/**
+ * Returns the function that sends an alert on `socket`, which runs over `raw`. Call this before the
+ * handshake, because it must catch a secret of the handshake.
+ */
 export function prepareAlert(raw: Socket, socket: TLSSocket, side: "client" | "server"): SendAlert {
   let secret: string | undefined;
   socket.on("keylog", (line) => (secret ??= SECRETS[side].exec(line.toString("latin1"))?.[1]));

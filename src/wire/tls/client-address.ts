@@ -3,7 +3,8 @@ import { type Certificate, hostProblem } from "../x509/index.ts";
 
 /**
  * Why a client's certificate is not valid for the client's address; undefined if it is, or if it
- * has no names (etcd: `checkCertSAN`). Names are resolved, and the address is resolved to names.
+ * lists neither IP addresses nor DNS names (etcd: `checkCertSAN`). A DNS name matches if it
+ * resolves to the address, or if the address resolves to it.
  */
 export async function addressProblem(
   certificate: Certificate,

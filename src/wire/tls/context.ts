@@ -32,8 +32,8 @@ export function newContext(options: ContextOptions): SecureContext {
   } = options;
   const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = constants;
   const all = authorities?.certificates ?? [];
-  // A client sends no root: the server does not need it, and its serial number may be on a
-  // revocation list.
+  // A client sends no revoked authority and no root. The server does not need the root, whose
+  // serial number may be on a revocation list.
   const known =
     side === "server"
       ? all

@@ -21,7 +21,7 @@ import { type LoadContext, Reloaded } from "./reloaded.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 import { newContext } from "./context.ts";
 
-/** Paths. An empty text means no file. */
+/** The paths of a certificate and its key. An empty text means no file. */
 interface PairFiles {
   readonly certFile: string;
   readonly keyFile: string;
@@ -53,8 +53,9 @@ export function readTlsFiles(files: TlsFiles, context = FIRST): TlsTexts {
 }
 
 /**
- * The same for a client that may outlive its certificate. `complete` turns each version of the
- * files into the client's settings, and may refuse a version by throwing.
+ * Like `readTlsFiles`, but the result can be refreshed, for a client that may outlive its
+ * certificate. `complete` turns each version of the files into the client's settings, and may
+ * refuse a version by throwing.
  */
 export function followTlsFiles<T extends object>(
   files: TlsFiles,
@@ -124,7 +125,11 @@ export function revocationsIn(
   return new Reloaded({ files: [file], logger, load: ({ read }) => revokedSerials(read(file)) });
 }
 
-/** A reload also refuses files that look half written, because the old contents can stay in use. */
+/**
+ * Reads a certificate with its key, and throws if they are invalid. A reload is stricter, because
+ * the old pair can stay in use: it also refuses a half-written certificate file, and a pair that
+ * OpenSSL cannot use.
+ */
 function readKeyPair({ certFile, keyFile }: PairFiles, { read, isReload }: LoadContext): KeyPair {
   if (certFile === "" || keyFile === "") {
     throw new Error(

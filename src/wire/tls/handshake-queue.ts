@@ -14,7 +14,7 @@ const STEP_MS = 1;
 
 /** The server's side of a TLS handshake, as the queue sees it. */
 export interface Handshake {
-  /** Answers the client's first message, and reads on. */
+  /** Answers the client's first message, and continues to read its input. */
   begin(): void;
   /** Leaves the client's input unread until `resume`. */
   suspend(): void;

@@ -41,9 +41,9 @@ interface HandshakeOptions {
 }
 
 /**
- * Runs the TLS handshake on a connection to a server, and judges the server's certificates. Rejects
- * with Go's text for those, with Node's error, or after the timeout or the signal. The connection
- * is closed then.
+ * Runs the TLS handshake on a connection to a server, and judges the server's certificates. Closes
+ * the connection and rejects if the certificates are refused (with Go's text), if the handshake
+ * fails, after the timeout, or when the signal is aborted.
  */
 export function handshake(
   raw: Socket,
@@ -59,7 +59,8 @@ export function handshake(
     // A server with several certificates chooses one by this name, which has no final dot.
     ...(isIP(host) === 0 && { servername: host.replace(/\.$/, "") }),
     ...(protocol !== undefined && { ALPNProtocols: [protocol].flat() }),
-    // `verdictOn` below replaces Node's check. No caller gets the socket before that has passed.
+    // `verdictOn` below replaces Node's check of the certificates. No caller gets the socket before
+    // that has passed, unless `trust` is "anybody".
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
   });

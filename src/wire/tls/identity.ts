@@ -27,18 +27,24 @@ export interface TlsSettings {
   readonly clientCertFile: string;
   readonly clientKeyFile: string;
   readonly trustedCaFile: string;
-  /** Clients must send a certificate. This is also so with `trustedCaFile`. */
+  /**
+   * Clients must send a certificate, whose common name then names a user. `trustedCaFile` alone
+   * also makes a certificate mandatory.
+   */
   readonly clientCertAuth: boolean;
   /** Revocation lists, in DER or PEM. */
   readonly crlFile: string;
-  /** The allowed common names and hosts. The other side's certificate must have one of them. */
+  /**
+   * The allowed common names and hosts. If one of these lists is not empty, the other side's
+   * certificate must match an entry of it. Only one list may be set.
+   */
   readonly allowedNames: readonly string[];
   readonly allowedHosts: readonly string[];
   /**
    * Accepts any certificate of a server. The connection is encrypted, but the server may be anyone.
    */
   readonly trustsAnybody: boolean;
-  /** Does not compare clients' addresses with their certificates. */
+  /** If set, a client's IP address need not match the names and addresses in its certificate. */
   readonly skipsClientHosts: boolean;
   /** Suites of TLS 1.2, by Go's names. An empty list means the default ones. */
   readonly cipherSuites: readonly string[];

@@ -1,7 +1,7 @@
 /**
- * Internals of Node that a TLS server needs and that its typed interface lacks. With `tls.Server`
- * one of them would be unnecessary, but that class cannot take a prepared context. If a release of
- * Node removes one, the function that uses it throws.
+ * Internals of Node that a TLS server needs and that its typed interface lacks. With `tls.Server`,
+ * `_releaseControl` would be unnecessary, but that class cannot take a prepared context. If a
+ * release of Node removes one, the function that uses it throws.
  */
 import { writeSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -31,7 +31,10 @@ export function setReading(raw: Socket, { isReading }: { readonly isReading: boo
   else handle.readStop();
 }
 
-/** Writes a few bytes at once to a connection whose stream a TLS socket has taken over. */
+/**
+ * Writes a few bytes at once to a connection whose stream a TLS socket has taken over. Errors are
+ * ignored.
+ */
 export function writeBelowTls(raw: Socket, bytes: Uint8Array): void {
   const handle = internals(raw)["_handle"];
   try {

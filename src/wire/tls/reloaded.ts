@@ -6,7 +6,7 @@ import type { ConnectionLogger } from "../sockets/index.ts";
 export interface LoadContext {
   /** Reads any of the files that are followed. */
   readonly read: ReadFile;
-  /** False until there has been a good value. */
+  /** False until the files have once been loaded without an error. */
   readonly isReload: boolean;
 }
 
@@ -55,7 +55,10 @@ export class Reloaded<T extends object> {
     return this.#files.refresh();
   }
 
-  /** `refresh`, then `current`. */
+  /**
+   * Reloads the files if they have changed, and returns the newest good value. Rejects if there is
+   * none.
+   */
   async fresh(): Promise<T> {
     await this.refresh();
     return this.current();

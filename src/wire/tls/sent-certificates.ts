@@ -12,7 +12,8 @@ import type { Certificate } from "../x509/index.ts";
 type Chain = readonly Buffer[];
 
 /**
- * The bytes of certificates that may leak freely. The memory that leaks is about six times that.
+ * Until this many bytes of certificates have leaked, `allCertificates` is called freely. After
+ * that, cached chains are preferred. The memory that leaks is about six times the bytes counted.
  */
 const ALLOWANCE_BYTES = 4 * 1024 * 1024;
 /**
@@ -51,7 +52,9 @@ export class LeakLedger {
   readonly #known = new Map<string, Chain>();
 
   /**
-   * Whether more may leak. A stranger is a client or server whose leaf has not been verified yet.
+   * Whether `allCertificates` may be called again. For a stranger, a client or server whose leaf
+   * has not been verified yet, that also ends when refused handshakes have leaked
+   * `ALLOWANCE_BYTES`.
    */
   affords({ isStranger }: { readonly isStranger: boolean }): boolean {
     const { accepted, refused } = this.#leakedBytes;

@@ -33,7 +33,10 @@ export interface ServerHandshakeOptions {
 export class ServerHandshake implements Handshake {
   readonly #raw: Socket;
   readonly #options: ServerHandshakeOptions;
-  /** Go's prefix for errors of reading. A closed socket no longer knows its addresses. */
+  /**
+   * Go's prefix for read errors, with both addresses. It is computed early, because a closed socket
+   * no longer knows its addresses.
+   */
   readonly #way: string;
   /** Input from before `begin`. */
   #hello: Buffer = Buffer.alloc(0);
@@ -48,7 +51,10 @@ export class ServerHandshake implements Handshake {
     this.#way = `read tcp ${local}->${endText(raw.remoteAddress, raw.remotePort)}`;
   }
 
-  /** `head` is what the connection has received so far. A silent client does not join the queue. */
+  /**
+   * Waits for the client's first bytes, and then joins the queue. `head` is what the connection has
+   * received so far. A client that sends nothing is closed after the timeout.
+   */
   start(head: Buffer): void {
     const raw = this.#raw;
     // Otherwise Node would wait for the rest of a handshake after the client has disconnected.
@@ -121,7 +127,7 @@ export class ServerHandshake implements Handshake {
     if (this.#finish()) this.#options.onFailed(reason, this.#socket);
   }
 
-  /** Returns false if the handshake has ended before. */
+  /** Marks the handshake as over, and leaves the queue. Returns false if it was over already. */
   #finish(): boolean {
     if (this.#isOver) return false;
     this.#isOver = true;

@@ -48,7 +48,7 @@ interface Refusal {
    * scanners do.
    */
   readonly reason: string;
-  /** The client's certificate, if an authority vouches for it. */
+  /** The client's certificate, if it has a valid chain to a trusted authority. */
   readonly leaf?: Certificate;
 }
 

@@ -33,11 +33,16 @@ export type Verdict =
       readonly reason: string;
       /** The alert that a server in Go sends. */
       readonly alert: number;
-      /** Set if an authority vouches for the leaf. */
+      /**
+       * Set if the leaf has a valid chain to a trusted authority, but was refused by another rule.
+       */
       readonly leaf?: Certificate;
     };
 
-/** A longer chain is refused unparsed. The 100 kB that OpenSSL accepts can hold hundreds. */
+/**
+ * A chain with more certificates is refused unparsed. The 100 kB that OpenSSL accepts can hold
+ * hundreds.
+ */
 const CERTIFICATES_MAX = 32;
 
 const ledger = new LeakLedger();
@@ -58,8 +63,9 @@ export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Ve
   const known = ledger.substituteFor(linked);
   const second = known && judge(known, trust, purpose);
   if (second?.kind === "accepted") return second;
-  // Judging only the linked certificates grants nothing new: the other side could have left out the
-  // others.
+  // If no more memory may leak, the verdict rests on the cached chain or on the linked
+  // certificates. That grants nothing new: the other side could have left out its other
+  // certificates.
   if (!ledger.affords({ isStranger: first.kind === "refused" })) return second ?? first;
 
   const all = allCertificates(socket);

@@ -27,14 +27,17 @@ export interface Certificate extends Extensions {
   readonly serial: string;
   readonly issuer: DistinguishedName;
   readonly subject: DistinguishedName;
-  /** Both are included. */
+  /** The period of validity in milliseconds since 1970. Both ends belong to it. */
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
   readonly key: PublicKey;
   readonly signature: Signature;
 }
 
-/** Reads one certificate, in time linear in its size. Throws with the texts of `x509.ParseCertificate`. */
+/**
+ * Reads one certificate, in time linear in its size. Throws with the texts of Go's
+ * `x509.ParseCertificate`.
+ */
 export function parseCertificate(der: Buffer): Certificate {
   const all = new Fields(der, "malformed certificate");
   const outer = all.enter();
@@ -56,7 +59,8 @@ export function parseCertificate(der: Buffer): Certificate {
   const extensions = readRest(body, version);
   const { bytes, unused } = outer.bits("malformed signature");
   if (all.tag !== undefined) fail("trailing data");
-  // Every algorithm signs with whole bytes.
+  // Every algorithm signs with whole bytes, so a signature with unused bits is replaced by an empty
+  // one, which never verifies.
   const signature = { algorithm, signed, value: unused === 0 ? bytes : Buffer.alloc(0) };
   return {
     der,

@@ -102,7 +102,7 @@ export class Fields {
     return bytes.subarray(1).reduce((sum, byte) => sum * 256 + byte, bytes.readInt8());
   }
 
-  /** A bit string. `unused` counts the bits that fill its last byte. */
+  /** A bit string. `unused` counts the padding bits at the end of its last byte. */
   bits(problem = this.#problem): { readonly bytes: Buffer; readonly unused: number } {
     const contents = this.take(BIT_STRING, problem);
     const unused = contents[0] ?? fail(problem);

@@ -8,7 +8,7 @@ export interface Extensions {
   readonly isAuthority?: boolean;
   /** How many authorities may be between this one and a leaf. */
   readonly pathLengthMax?: number;
-  /** From the key usage. Go looks at no other bit of that extension. */
+  /** The bit `keyCertSign` of the key usage, which is the only bit that Go checks. */
   readonly maySignCertificates?: boolean;
   /** Extended key usages, as object identifiers. */
   readonly usages?: readonly string[];
@@ -23,7 +23,10 @@ export interface Extensions {
   readonly requireExplicitPolicy?: number;
   readonly inhibitPolicyMapping?: number;
   readonly inhibitAnyPolicy?: number;
-  /** An extension is marked critical and is not understood. The certificate is never valid. */
+  /**
+   * True if an extension is marked critical and is not understood. Such a certificate is never
+   * valid.
+   */
   readonly hasUnhandledCritical?: boolean;
 }
 
@@ -93,7 +96,7 @@ function isUnderstood(found: Extensions | undefined): boolean {
 
 const KEY_CERT_SIGN = 0x04;
 
-/** If none of the nine usages is set, all are allowed. */
+/** Reads the key usage. If none of its nine bits is set, it restricts nothing. */
 function keyUsage(value: Fields): Extensions {
   const [first = 0, second = 0] = value.bits().bytes;
   return first === 0 && second < 0x80 ? {} : { maySignCertificates: (first & KEY_CERT_SIGN) !== 0 };

@@ -34,7 +34,9 @@ function matches(name: string, host: string): boolean {
   return isHostName(wanted) && [wanted, wanted.replace(/^[^.]+\./, "*.")].includes(pattern);
 }
 
-/** `toLowerCase` alone would turn the Kelvin sign into a k. */
+/**
+ * Lowers the case of ASCII letters only. `toLowerCase` alone would turn the Kelvin sign into a k.
+ */
 const lowerAscii = (text: string): string => text.replace(/[A-Z]+/g, (run) => run.toLowerCase());
 const isHostName = (text: string): boolean =>
   text.split(".").every((label) => /^\w[\w-]*$/.test(label));

@@ -67,7 +67,10 @@ function skipped(blocks: readonly PemBlock[]): string {
   return `after skipping PEM blocks of the following types: [${types}]`;
 }
 
-/** The label of a block does not tell the format: programs write all kinds of labels. */
+/**
+ * Tries each format of private key in turn, because a PEM block's label does not reliably tell the
+ * format.
+ */
 function parseKey(der: Buffer): KeyObject {
   for (const type of ["pkcs8", "pkcs1", "sec1"] as const) {
     try {

@@ -110,13 +110,19 @@ function breach(name: string, isPermitted: boolean, ban: string | undefined): st
   return ban === undefined ? undefined : `${name} is excluded by constraint ${quoteText(ban)}`;
 }
 
-/** A domain with a leading dot holds only the names below it. The empty domain holds all names. */
+/**
+ * Whether a name is the domain or lies below it. A domain with a leading dot holds only the names
+ * below it. The empty domain holds all names.
+ */
 function isInDomain(name: string, domain: string): boolean {
   if (!name.endsWith(domain)) return false;
   return domain === "" || domain.startsWith(".") || (name.at(-domain.length - 1) ?? ".") === ".";
 }
 
-/** A wildcard is excluded if it can stand for an excluded name. */
+/**
+ * Whether a name is in the domain, or is a wildcard that could stand for the domain. Exclusions are
+ * checked this way.
+ */
 function mayBeInDomain(name: string, domain: string): boolean {
   if (isInDomain(name, domain)) return true;
   return name.startsWith("*") && domain.includes(".") && parentOf(name) === parentOf(domain);
@@ -124,7 +130,10 @@ function mayBeInDomain(name: string, domain: string): boolean {
 
 const parentOf = (name: string): string => name.replace(/^[^.]*/, "");
 
-/** A mapped address is valid for an IPv4 host, so `::/0` must not permit it. */
+/**
+ * Whether an address is in a network of the same family. An IPv4 address that is mapped to IPv6
+ * matches only a mapped network: it is valid for an IPv4 host, so `::/0` must not permit it.
+ */
 function isInNetwork(address: Buffer, network: Buffer): boolean {
   const { length } = address;
   if (network.length !== 2 * length || isMapped(address) !== isMapped(network)) return false;
@@ -154,7 +163,10 @@ function uriProblem(uri: string): string | undefined {
 /** A local part in quotes or without (RFC 2821 §4.1.2). */
 const LOCAL_PART = /^(?:"((?:[ !#-[\]-~]|\\[ -~])*)"|((?:[\w!#$%&'*+/=?^`{|}~.-]|\\[ -~])+))@/;
 
-/** An e-mail address without quotes and escapes, with its domain in lower case. */
+/**
+ * An e-mail address without quotes and escapes, with its domain in lower case; undefined if the
+ * text is not a valid address.
+ */
 function mailboxOf(
   text: string,
 ): { readonly address: string; readonly domain: string } | undefined {

@@ -3,7 +3,7 @@ import { isAscii, isUtf8 } from "node:buffer";
 import { parseProblem, quoteText } from "../../common/base/index.ts";
 import { fail, Fields, SEQUENCE, SET, TAGGED } from "./der.ts";
 
-/** RFC 5280 §4.1.2.4. */
+/** The name of a subject or an issuer (RFC 5280 §4.1.2.4). */
 export interface DistinguishedName {
   /** The encoded name. As in Go, names are equal only if their bytes are. */
   readonly id: string;

@@ -1,6 +1,6 @@
 import type { Certificate } from "./certificate.ts";
 
-/** 2.5.29.32.0 */
+/** The object identifier of anyPolicy, 2.5.29.32.0, as hexadecimal DER contents. */
 const ANY_POLICY = "551d2000";
 
 /**

@@ -75,7 +75,8 @@ const NAME = field(
 const SERVER_AUTH = oid(0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01);
 
 /**
- * A random serial number. It must be positive, and begin with neither a zero byte nor a high bit.
+ * A random serial number. Its first byte is neither zero nor above 0x7f, so that DER reads it as a
+ * positive integer without padding.
  */
 function serialNumber(): Buffer {
   const number = randomBytes(16);
@@ -83,7 +84,10 @@ function serialNumber(): Buffer {
   return number;
 }
 
-/** Encodes a time. Years from 2050 on have four digits. */
+/**
+ * Encodes a time: as UTCTime with a two-digit year before 2050, and as GeneralizedTime from then
+ * on.
+ */
 function time(date: Date): Buffer {
   const digits = date.toISOString().replace(/\.\d+|[-:T]/g, "");
   const isShort = date.getUTCFullYear() < 2050;
@@ -105,7 +109,7 @@ function extensions(hosts: readonly string[], point: Uint8Array): Buffer[] {
   ): Buffer => field(SEQUENCE, oid(...id), flag, field(OCTET_STRING, value));
   const names = [...hosts.filter((host) => isIP(host) === 0), ...hosts.filter(isIP)];
   return [
-    // Digital signature, key encipherment, certificate signing.
+    // The key usages are digital signature, key encipherment and the signing of revocation lists.
     extension(KEY_USAGE, bits(Uint8Array.of(0b1010_0010), 1), critical),
     extension(EXTENDED_KEY_USAGE, field(SEQUENCE, SERVER_AUTH)),
     extension(BASIC_CONSTRAINTS, field(SEQUENCE, field(BOOLEAN, Uint8Array.of(0xff))), critical),

@@ -159,12 +159,16 @@ export function readAlgorithm(fields: Fields): Algorithm | undefined {
   try {
     return readPss(parameters.enter());
   } catch {
-    // Do not throw: a root's own signature is never checked, so the root stays usable.
+    // Unusual parameters make the algorithm unknown, and do not throw. A root with such a signature
+    // stays usable, because a root's own signature is never checked.
     return undefined;
   }
 }
 
-/** Go wants one hash for message and mask, and a salt as long as that hash (RFC 4055 §3.1). */
+/**
+ * Reads the parameters of RSA-PSS (RFC 4055 §3.1). As in Go, the result is undefined unless message
+ * and mask use the same hash, and the salt is as long as that hash.
+ */
 function readPss(fields: Fields): Algorithm | undefined {
   const algorithm = readPssHash(fields.enter(NESTED));
   const mask = readIdentifier(fields.enter(NESTED + 1).enter());

@@ -32,7 +32,7 @@ const CANDIDATES_MAX = 100;
 const SENT_KEYS_MAX = 16;
 /** The most comparisons of a name with a name constraint. */
 const COMPARISONS_MAX = 250_000;
-/** As in Go's `crypto/tls`. */
+/** The largest RSA key that the other side may send, as in Go's `crypto/tls`. */
 const RSA_BITS_MAX = 8192;
 
 const USAGES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2", any: "2.5.29.37.0" };
@@ -146,8 +146,8 @@ function ownProblem(certificate: Certificate, nowMs: number): string | undefined
 const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
 
 /**
- * Why a certificate may not sign others. One before version 3 always may, because it has no
- * extension that could mark it as an authority.
+ * Why a certificate may not sign others; undefined if it may. A certificate before version 3 passes
+ * this check, because it has no extension that could mark it as an authority.
  */
 function signerProblem({
   version,
@@ -168,7 +168,10 @@ function placeProblem(
   return "x509: too many intermediates for path length constraint";
 }
 
-/** The extended key usages of authorities limit the leaf, too. */
+/**
+ * Why the chain may not be used for this purpose. The extended key usages of each authority must
+ * allow the purpose, as must those of the leaf.
+ */
 function usageProblem(chain: Chain, { usage }: Purpose): string | undefined {
   const allows = ({ usages }: Certificate): boolean =>
     usages === undefined || usages.includes(USAGES[usage]) || usages.includes(USAGES.any);

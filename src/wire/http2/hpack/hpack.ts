@@ -32,7 +32,8 @@ class DynamicTable<Entry extends Sized> {
   #bytes = 0;
   #bytesMax = HEADER_TABLE_BYTES;
   /**
-   * Changes with the entries, so that results which depend on them can be recognised as outdated.
+   * Increases with each insertion and resize, so that cached header lists can be recognised as
+   * outdated.
    */
   version = 0;
 
@@ -44,7 +45,10 @@ class DynamicTable<Entry extends Sized> {
     return this.#entries[this.#entries.length - 1 - index];
   }
 
-  /** The index of this entry, or -1. Equal entries do not count. */
+  /**
+   * The index of this very object, or -1. An entry that only has the same name and value does not
+   * match.
+   */
   indexOf(entry: Entry): number {
     const at = this.#entries.lastIndexOf(entry);
     return at < 0 ? -1 : this.#entries.length - 1 - at;
@@ -71,7 +75,8 @@ class DynamicTable<Entry extends Sized> {
 }
 
 /**
- * Decoded blocks that are kept, if they consist of indices only. A client sends few different ones.
+ * The size of the cache of decoded blocks. Only short blocks that consist of table indices are
+ * cached, and a client sends few different ones.
  */
 const REMEMBERED_BLOCKS = 16;
 const REMEMBERED_BLOCK_BYTES = 64;
@@ -236,8 +241,8 @@ function scratch(length: number): Uint8Array {
 }
 
 /**
- * Longer texts are made by a call into Node. For shorter ones the call would cost more than it
- * saves.
+ * Longer strings are decoded by Node's `Buffer`. For shorter ones, that call costs more than
+ * `String.fromCharCode`.
  */
 const SHORT_TEXT_BYTES = 256;
 

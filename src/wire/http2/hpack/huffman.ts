@@ -30,12 +30,13 @@ export const CODE_BITS: readonly number[] = [
 const END_OF_STRING = 256;
 const ROOT = 0;
 
+/** The step for input that is not a valid code. */
+const FAILED = -1;
 /**
  * The decoder's steps, by state and four bits of input. Bits 0-8 are the symbol + 1, or 0 for none.
  * Bits 9-17 are the next state. A step is computed when it is first needed, because computing all
- * of them takes as long as a short command. It is 0 before.
+ * of them takes as long as a short command. Until then, the step is 0.
  */
-const FAILED = -1;
 const STEPS = new Int32Array(257 * 16);
 /** States in which a string may end: after the last symbol there are fewer than eight 1 bits. */
 const MAY_END = new Uint8Array(257).fill(1, ROOT, ROOT + 1);

@@ -21,10 +21,16 @@ import { fullNames, type ResolvConf } from "./resolv-conf.ts";
 /** The limit of a look-up, with all its search domains, servers and attempts. */
 export const LOOK_UP_MS_MAX = 15_000;
 
-/** Some servers never answer for IPv6. Once the IPv4 answer is conclusive, wait only this long. */
+/**
+ * Some servers never answer for IPv6. Once the IPv4 query has found addresses, or that the name
+ * does not exist, the IPv6 answer gets only this long.
+ */
 const IPV6_MS_MAX = 500;
 
-/** An empty list means that the name has no records. A string says why there is no answer. */
+/**
+ * The records of a look-up; an empty list if the name has none or does not exist. "failed" means
+ * that the servers gave an error, and "silent" that they did not answer in time.
+ */
 export type Outcome = readonly Answer[] | "failed" | "silent";
 
 /** "host" asks for the addresses of both families. */

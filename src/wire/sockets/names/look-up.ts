@@ -21,7 +21,10 @@ export const systemLookUp: LookUp = (host, signal) =>
     ? waitFor(addressesOf(host), host, signal)
     : Promise.resolve([{ address: host, family: isIP(host) }]);
 
-/** The same, but only these DNS servers are asked, and no search domain is added. */
+/**
+ * Like `systemLookUp`, but asks only these DNS servers: `/etc/hosts` is ignored, and no search
+ * domain is added.
+ */
 export function lookUpAt(servers: readonly HostPort[]): LookUp {
   const ask = async (host: string): Promise<LookupAddress[]> => {
     const conf = { ...(await thisMachine()).resolvConf, servers, domains: [] };
@@ -57,7 +60,10 @@ export function ipv4First(found: readonly LookupAddress[]): LookupAddress[] {
   return found.toSorted((a, b) => a.family - b.family);
 }
 
-/** Keeps the process alive until the answer, the limit or the signal. */
+/**
+ * Settles as `answer` does, and keeps the process alive meanwhile. Rejects earlier if the time
+ * limit of a look-up passes or the signal is aborted.
+ */
 export function waitFor<T>(answer: Promise<T>, host: string, signal?: AbortSignal): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   // `askDns` has the same limit. The extra second lets it report its own, more exact error first.

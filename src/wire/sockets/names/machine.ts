@@ -26,7 +26,8 @@ const files = new FollowedFiles(PATHS, {
     machine = {
       name,
       hosts: hosts?.toLowerCase() ?? "",
-      // The C library may read what this process cannot, as under Node's `--permission`.
+      // If a file could not be read, look-ups are left to the C library. It may be able to read
+      // what this process cannot, as under Node's `--permission`.
       nsswitch: areRead ? nsswitch! : "hosts: system",
       resolvConf: readResolvConf(resolvConf ?? "", name, process.env),
     };
@@ -34,7 +35,10 @@ const files = new FollowedFiles(PATHS, {
   },
 });
 
-/** The current contents of the files, or the last known ones if they cannot be read in time. */
+/**
+ * The current contents of the files, or the last known ones if they cannot be read in time. The
+ * first call waits until they have been read once.
+ */
 export async function thisMachine(): Promise<Machine> {
   await files.refresh();
   await first.promise;

@@ -6,13 +6,16 @@ export interface ResolvConf {
   readonly servers: readonly HostPort[];
   /** Domains that are added to short names. */
   readonly domains: readonly string[];
-  /** Names with at least this many dots are tried unchanged first, others last. */
+  /**
+   * A name with at least this many dots is tried unchanged before the search domains are added. A
+   * name with fewer dots is tried unchanged last.
+   */
   readonly dots: number;
   /** How long one server has for one query. */
   readonly timeoutMs: number;
-  /** How often the list of servers is gone through. */
+  /** How many times each server is tried for one query. */
   readonly attempts: number;
-  /** Such as `edns0`. */
+  /** The words of the `options` lines, such as `edns0`. */
   readonly options: readonly string[];
 }
 
@@ -21,7 +24,10 @@ const SERVERS_MAX = 3;
 /** The variables that change what the file says. */
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Reads `resolv.conf`. Without a domain there, the domain of the machine's own name counts. */
+/**
+ * Parses the text of `resolv.conf`. `LOCALDOMAIN` and `RES_OPTIONS` in `env` override it. Without a
+ * search domain, the domain of the machine's own name is used.
+ */
 export function readResolvConf(text: string, hostName: string, env: Variables = {}): ResolvConf {
   const { LOCALDOMAIN: search, RES_OPTIONS: more = "" } = env;
   const lines = [...text.split("\n"), search ? `search ${search}` : "", `options ${more}`];

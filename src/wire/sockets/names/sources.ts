@@ -13,7 +13,10 @@ const NAME_FILTERS: Readonly<Record<string, RegExp>> = {
   mdns6_minimal: /\.local$/,
 };
 
-/** The sources to try for a name in lower case, in their order, by the text of `nsswitch.conf`. */
+/**
+ * The sources to try for `name`, in the order that the text of `nsswitch.conf` gives. `name` must
+ * be in lower case.
+ */
 export function sourcesFor(name: string, nsswitch: string, hostName: string): Source[] {
   const lines = nsswitch.split("\n").map((line) => line.split("#", 1)[0]!.trim());
   const line = lines.findLast((one) => /^hosts\s*:/.test(one)) ?? "hosts: files dns";
@@ -29,7 +32,10 @@ export function sourcesFor(name: string, nsswitch: string, hostName: string): So
   });
 }
 
-/** All addresses that the text of a hosts file has for a name. Both are in lower case. */
+/**
+ * All addresses that the text of a hosts file has for a name. The text and the name must be in
+ * lower case.
+ */
 export function addressesInHosts(hosts: string, name: string): string[] {
   const bare = name.replace(/\.$/, "");
   const isWord = (at: number): boolean =>
@@ -42,7 +48,7 @@ export function addressesInHosts(hosts: string, name: string): string[] {
 
 /** All names that the text of a hosts file has for an address. */
 export function namesInHosts(hosts: string, address: string): string[] {
-  // An IPv6 address can be written in many ways.
+  // An IPv6 address can be written in many ways, so every line with a colon is parsed for one.
   return entriesWith(hosts, isIP(address) === 6 ? ":" : address, () => true)
     .filter((entry) => entry.address === address)
     .flatMap(({ names }) => names);

@@ -24,7 +24,7 @@ export interface ClientRecord extends Rank {
 
 /**
  * The members in the SRV records of a domain, those with TLS first. `name` is the suffix of the
- * service, or "". Rejects with etcd's text if there are no records at all.
+ * service, or "". Rejects with etcd's text if neither look-up, with TLS or without, finds a record.
  */
 export async function lookUpClientRecords(domain: string, name: string): Promise<ClientRecord[]> {
   const lookUp = async (service: string, scheme: string): Promise<ClientRecord[]> => {
