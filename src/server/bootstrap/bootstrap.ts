@@ -21,7 +21,10 @@ export interface Bootstrap {
   readonly members: readonly ClusterMember[];
   /** True when these members begin the cluster; false when this member joins a running one. */
   readonly isFounder: boolean;
-  /** Whether a running member lists client URLs for this id, as it does once the id has served. */
+  /**
+   * Whether a running member lists client URLs for this member's id. It does so if a member with
+   * this id has served clients before.
+   */
   readonly hasServed: boolean;
 }
 
@@ -51,7 +54,10 @@ export async function bootstrap(
   return { ...founding, ...(await askFounders(founding, config)) };
 }
 
-/** The settings with `initialCluster` from DNS, if they name a domain. */
+/**
+ * Returns the settings with `initialCluster` read from DNS, or unchanged if `--discovery-srv` is
+ * not set. Throws FlagError if the lookup fails or no record is this member's.
+ */
 async function withInitialCluster(config: Config, logger: BasicLogger): Promise<Config> {
   const { discoverySrv, name } = config;
   if (discoverySrv.domain === "") return config;
@@ -87,7 +93,10 @@ async function discoverMembers(
   return found(config, names);
 }
 
-/** Founds the cluster that `--initial-cluster` names, without any check. */
+/**
+ * Founds the cluster that `--initial-cluster` names. Unlike `bootstrap`, it neither checks the
+ * advertised URLs nor asks other members.
+ */
 export function foundByConfig(config: Config): Bootstrap {
   return found(config, readNames(config.initialCluster));
 }

@@ -76,8 +76,9 @@ function failure({ discovery }: DiscoveryOptions, why: string): FlagError {
 }
 
 /**
- * Any TLS option turns TLS on (etcd: `newTLSConfig` of its client); an endpoint with a scheme
- * overrides that. Throws when a certificate or key cannot be used.
+ * The TLS options for the discovery service, or undefined for plain TCP. Any TLS flag turns TLS on
+ * (etcd: `newTLSConfig` of its client); an endpoint with a scheme overrides that. Throws when a
+ * certificate or key cannot be used.
  */
 function security(secure: DiscoverySecurity): ClientTls | undefined {
   const { isPlain, unverified, certFile, keyFile, caFile } = secure;

@@ -68,7 +68,10 @@ export async function join(names: UrlsMap, options: JoinOptions): Promise<Bootst
   return { ids, members, isFounder: false, hasServed: hasServed(self.id, running.members) };
 }
 
-/** Asks the founders that run already. Throws FlagError if their versions do not fit. */
+/**
+ * Asks the other founders that already run whether this member's id has served clients before.
+ * Throws FlagError if their versions do not fit this member.
+ */
 export async function askFounders(
   { members, ids }: Bootstrap,
   config: Config,
@@ -87,7 +90,7 @@ function hasServed(self: bigint, listed: readonly ClusterMember[]): boolean {
   return listed.some(({ id, clientUrls }) => id === self && clientUrls.length > 0);
 }
 
-/** URLs of all but one member, sorted. */
+/** The peer URLs of all members except the one called `name`, sorted. */
 function otherUrls(members: readonly ClusterMember[], name: string): string[] {
   return members
     .filter((member) => member.name !== name)
@@ -119,7 +122,8 @@ async function askForMembers(
 
 /**
  * Returns the configured members with the ids that they have in the running cluster, and whether
- * they are learners. Throws FlagError unless these are all members of the running cluster.
+ * they are learners. Throws FlagError unless the configured and the running members match one to
+ * one by their peer URLs.
  */
 async function matchMembers(
   running: Running,
@@ -173,7 +177,10 @@ async function isCompatible(
   return false;
 }
 
-/** The first answer suffices: the log tells every member the same. */
+/**
+ * Asks the other members whether a downgrade is enabled; false if none answers. One answer
+ * suffices, because all members read that state from the same raft log.
+ */
 async function isDowngradeEnabled(
   others: readonly ClusterMember[],
   { config, logger }: JoinOptions,

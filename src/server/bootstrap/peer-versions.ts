@@ -26,7 +26,10 @@ export async function askVersions(
   return (await Promise.all(asked)).flat();
 }
 
-/** Throws FlagError if the cluster of these members is too old, or too new for the version hold. */
+/**
+ * Throws FlagError if the cluster of these members is too old for quord, or if its version is above
+ * `--max-cluster-version`.
+ */
 export function checkVersions(peers: readonly PeerVersions[], config: Config): void {
   const ofHold = peers.map(({ cluster }) => refusalOfHold(cluster, config.maxClusterVersion));
   const refusal = refusalOfPeers(peers) ?? ofHold.find((text) => text !== undefined);

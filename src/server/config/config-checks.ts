@@ -8,7 +8,10 @@ import { Settings } from "./settings.ts";
 
 const ELECTION_MS_MAX = 50_000;
 
-/** etcd reports this mistake twice: see `reportFailure`. */
+/**
+ * The text is exported so that `reportFailure` can add a second line to the log for this mistake,
+ * as etcd does.
+ */
 export const UNADVERTISED =
   "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
@@ -71,7 +74,10 @@ function checkUrls(settings: Settings, onNote: OnNote): void {
   checkAdvertised(settings, "advertise-client-urls", form);
 }
 
-/** URLs to listen on need an IP address: a host name may resolve to another address tomorrow. */
+/**
+ * A URL to listen on needs an IP address, `localhost` or the path of a socket. Other host names are
+ * refused, because they may resolve to another address tomorrow.
+ */
 function checkBound(urls: readonly string[]): void {
   for (const url of urls) {
     const host = hostOf(url);
@@ -81,8 +87,8 @@ function checkBound(urls: readonly string[]): void {
 }
 
 /**
- * Also accepts an address with an IPv6 zone, which etcd accepts in advertised URLs but refuses
- * here.
+ * Whether the host is an IP address. An IPv6 zone (`%eth0`) is allowed, although etcd allows it
+ * only in advertised URLs and not in URLs to listen on.
  */
 const isAddress = (host: string): boolean => isIP(host.split("%", 1)[0]!) !== 0;
 
@@ -174,8 +180,8 @@ export function checkTlsVersions(
 }
 
 /**
- * With a self-signed certificate etcd accepts every peer or client, so flags that would restrict
- * them are refused.
+ * With auto-TLS and no certificate files, etcd accepts every peer or client. In that case flags
+ * that would restrict who connects are refused, because they would have no effect.
  */
 function checkAutoTls(settings: Settings, side: "client" | "peer"): void {
   const prefix = side === "peer" ? "peer-" : "";

@@ -22,7 +22,7 @@ export interface Config {
   readonly electionTickAdvance: boolean;
   readonly preVote: boolean;
   readonly listenClientUrls: readonly string[];
-  /** Serve HTTP without gRPC; when this list is empty, the client URLs serve both. */
+  /** These URLs serve HTTP without gRPC. When the list is empty, `listenClientUrls` serve both. */
   readonly listenClientHttpUrls: readonly string[];
   readonly listenPeerUrls: readonly string[];
   readonly listenMetricsUrls: readonly string[];
@@ -92,7 +92,10 @@ export interface Config {
   readonly cors: readonly string[];
   /** Allowed values of the header `Host`; `*` or an empty list allows all. */
   readonly hostWhitelist: readonly string[];
-  /** Adds this machine's origins and hosts to both lists. An empty list then allows only those. */
+  /**
+   * Adds the loopback origins to `cors` and the loopback hosts to `hostWhitelist`. An empty list
+   * then allows only those, instead of all.
+   */
   readonly hasLoopbackPages: boolean;
   readonly auth: {
     /** `--auth-token` as it was given. `serve/credentials.ts` reads it, and the files it names. */
@@ -101,7 +104,7 @@ export interface Config {
     readonly bcryptCost: number;
   };
   readonly featureGates: Features;
-  /** The gates that the settings name. */
+  /** The gates that `--feature-gates` sets, by name or by stage, with their values. */
   readonly givenGates: ReadonlyMap<string, boolean>;
   readonly features: {
     readonly compactHashCheck: boolean;
@@ -131,7 +134,7 @@ export interface Discovery {
 
 /** TLS of connections to the discovery service. An empty text stands for no file. */
 export interface DiscoverySecurity {
-  /** Without TLS, unless an option below or the URL of an endpoint asks for it. */
+  /** If true, connections use no TLS, unless an option below or an endpoint's URL asks for it. */
   readonly isPlain: boolean;
   /** TLS without verifying the server's certificate. */
   readonly unverified: boolean;
@@ -257,7 +260,7 @@ export function tlsVersions(
   };
 }
 
-/** In the order of the flag: errors name the first unknown suite. */
+/** The suites keep the order of the flag, because an error must name the first unknown one. */
 function cipherSuites(settings: Settings): string[] {
   return settings.isSet("cipher-suites") ? settings.text("cipher-suites").split(",") : [];
 }
@@ -362,8 +365,8 @@ const PEER_URLS = { listen: "listen-peer-urls", advertise: "initial-advertise-pe
 const CLIENT_URLS = { listen: "listen-client-urls", advertise: "advertise-client-urls" } as const;
 
 /**
- * The URLs to advertise. If the member listens on all addresses, the default `localhost` is
- * replaced by the machine's address, which others need.
+ * The URLs to advertise. If the flag has its default, `localhost`, and the first URL to listen on
+ * is `0.0.0.0`, the machine's own address is advertised instead, if the system can tell it.
  */
 function advertised(
   settings: Settings,
@@ -380,8 +383,8 @@ function advertised(
 }
 
 /**
- * The value of `--initial-cluster`. It names only this member if no flag describes a cluster, and
- * also until discovery has found the others.
+ * The value of `--initial-cluster`. It names only this member if the flag is not set, or if the
+ * discovery service will name the others. It is empty with `--discovery-srv`, where DNS names all.
  */
 function initialCluster(settings: Settings, name: string, peerUrls: readonly string[]): string {
   const alone = peerUrls.map((url) => `${name}=${url}`).join(",");

@@ -28,7 +28,7 @@ export type GateName = keyof typeof GATES;
 /** Each of these sets all gates of its stage that are not set by their own name. */
 const WHOLE_STAGES: Readonly<Record<string, Stage>> = { AllAlpha: "ALPHA", AllBeta: "BETA" };
 
-/** Whether each gate is open. */
+/** Whether each feature gate is enabled. */
 export type Features = ReadonlyMap<GateName | "AllAlpha" | "AllBeta", boolean>;
 
 /** What is wrong with a list of `Gate=true` pairs, in etcd's words; undefined when it is valid. */

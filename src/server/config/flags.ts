@@ -72,13 +72,13 @@ export interface ParsedFlags {
   readonly values: ReadonlyMap<FlagName, string>;
   /** All values come from the configuration file, or none does. */
   readonly source: "flags" | "file";
-  /** A warning for each setting of an older etcd. `values` has the successors. */
+  /** A warning for each setting of an older etcd. `values` has the flags that replace them. */
   readonly outdated: readonly string[];
   /** Whether the command line gives the removed flag `--discovery` a URL. */
   readonly hasV2Discovery: boolean;
   /**
-   * Old variables and keys that set their successors. `leftovers.ts` removes those that cannot be
-   * used from `given`.
+   * The variables and configuration keys of older etcd releases that have set a current flag. If
+   * the member cannot start with one of them, `leftovers.ts` removes it here and from `given`.
    */
   readonly leftovers: readonly Leftover[];
   readonly given: Given;
@@ -120,7 +120,10 @@ export function parseFlags(
   return accept({ values, originOf }, "flags");
 }
 
-/** Translates old settings. Throws RefusedFlags if that finds problems. */
+/**
+ * Translates the settings of older etcd releases into current flags. Throws RefusedFlags if an old
+ * flag on the command line is not supported or contradicts a current one.
+ */
 export function accept(given: Given, source: ParsedFlags["source"]): ParsedFlags {
   const { warnings, problems, ...translated } = translate(given);
   const flags = { ...translated, source, outdated: warnings, given };
@@ -183,7 +186,7 @@ function setFlag(values: Values, name: string, value: string): void {
   throw new FlagError(message, "usage");
 }
 
-/** The last value of a flag counts; those of `--feature-gates` are joined. */
+/** A repeated flag keeps its last value. Only the values of `--feature-gates` are joined. */
 function store(values: Values, name: string, value: string): void {
   const before = values.get(name);
   const adds = syntaxOf(name)!.kind === "gates" && before !== undefined;
@@ -204,8 +207,8 @@ function addEnvironment(values: Values, env: Environment, onNote: OnNote): void 
     const variable = variableOf(name);
     const value = env[variable];
     if (given.has(variable) || used.has(variable) || !value) continue;
-    // A malformed value of an old variable is skipped: no etcd ever used one, and 3.7 only warns of
-    // an unknown variable.
+    // A malformed value of an old variable is skipped. An older etcd would not have started with
+    // it, and etcd 3.7 only warns that the variable is unknown.
     if (OLD_FLAGS.has(name) && valueProblem(syntaxOf(name)!, value) !== undefined) continue;
     used.add(variable);
     problem = readVariable(values, name, value, onNote) ?? problem;

@@ -32,8 +32,8 @@ export function intervals(settings: Settings, onNote: OnNote) {
 }
 
 /**
- * Timeouts below the minimum are raised to it: peers send keep-alives only often enough for the
- * minimum.
+ * Reads the timeouts of peer connections. A value below the flag's default is raised to the
+ * default, because peers send keep-alives too seldom for a shorter timeout.
  */
 export function peerTimes(settings: Settings, onNote: OnNote) {
   const atLeast = (name: "raft-read-timeout" | "raft-write-timeout"): number => {
@@ -61,7 +61,10 @@ function crash(text: string, name: FlagName, must: string, ms: number): FlagErro
   return new FlagError(`${text}\n${cause}`, "panic");
 }
 
-/** 0 stands for the default, not for "never". */
+/**
+ * A value of 0 or less stands for the default interval, not for "never". A positive value below
+ * `PROGRESS_MS_MIN` is raised to it, with a warning.
+ */
 function watchProgressMs(settings: Settings, onNote: OnNote): number {
   const name = "watch-progress-notify-interval";
   const ms = settings.ms(name);
@@ -73,7 +76,11 @@ function watchProgressMs(settings: Settings, onNote: OnNote): number {
   return PROGRESS_MS_MIN;
 }
 
-/** etcd's help says that 0 disables pings; in fact grpc-go then uses its own defaults. */
+/**
+ * Reads the keep-alive times of gRPC. etcd's help says that 0 disables pings; in fact grpc-go then
+ * uses its own defaults, and so does quord. If either the interval or the timeout is 0 or less,
+ * both get their defaults.
+ */
 export function keepAlive(
   ms: (flag: `grpc-keepalive-${"min-time" | "interval" | "timeout"}`) => number,
 ): { minMs: number; intervalMs: number; timeoutMs: number } {
@@ -92,7 +99,11 @@ export function keepAlive(
 
 type CompactionMode = "periodic" | "revision";
 
-/** A number is in hours or revisions. A duration in mode `revision` counts as its nanoseconds. */
+/**
+ * Reads the mode and the retention of automatic compaction. A plain number counts hours in mode
+ * `periodic`, and revisions in mode `revision`. In mode `revision` a duration such as `1s` is taken
+ * as its number of nanoseconds.
+ */
 export function autoCompaction(settings: Settings) {
   const mode: CompactionMode =
     settings.text("auto-compaction-mode") === "revision" ? "revision" : "periodic";

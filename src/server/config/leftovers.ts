@@ -10,7 +10,10 @@ import { FlagError, type ParsedFlags } from "./flags.ts";
 import { logOptions } from "./log-options.ts";
 import { type Leftover, translate } from "./old-flags.ts";
 
-/** The settings without the leftovers that the checks of the flags refuse. */
+/**
+ * Drops each leftover that makes the checks of the flags fail, and adds a warning for it. If the
+ * checks fail without any leftover too, the settings are returned unchanged.
+ */
 export function withoutRefusedLeftovers(flags: ParsedFlags): ParsedFlags {
   const { leftovers } = flags;
   if (leftovers.length === 0 || problemOf(flags) === undefined) return flags;
@@ -48,9 +51,10 @@ function problemOf(flags: ParsedFlags): string | undefined {
 }
 
 /**
- * A member reads `--peer-trusted-ca-file` even if it has no certificate, and so no TLS port for
- * these authorities to guard. Only then may an unreadable file be ignored. With a certificate the
- * start must fail, because the port would let everybody in.
+ * Why `--peer-trusted-ca-file` cannot be read, but only if the member has no peer certificate;
+ * otherwise undefined. Without a certificate there is no TLS port, so an unreadable file may be
+ * dropped as a leftover. With one the start must fail instead, because without the file the port
+ * would let everybody in.
  */
 function peerAuthoritiesProblem({
   certFile,

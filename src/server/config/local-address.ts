@@ -6,7 +6,7 @@ const LOOPBACK_OR_ANY = /^(127\..*|0\.0\.0\.0|::1?)$/;
 
 /**
  * The source address for connections to peers, with the feature gate `SetMemberLocalAddr`: the
- * first advertised IP address that other machines can reach. Undefined if the URLs have none.
+ * first advertised IP address that is neither loopback nor a wildcard. Undefined if there is none.
  */
 export function localAddressIn(peerUrls: readonly string[], onNote: OnNote): string | undefined {
   const fields = { "advertise-peer-urls": peerUrls };

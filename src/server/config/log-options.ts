@@ -4,7 +4,10 @@ import { FlagError, type ParsedFlags } from "./flags.ts";
 import { parseRotation } from "./rotation-config.ts";
 import { Settings } from "./settings.ts";
 
-/** Checked before other flags, because their errors go to the log. Throws FlagError. */
+/**
+ * Reads the flags for the log. They are checked before all others, because errors in the other
+ * flags are written to the log. Throws FlagError.
+ */
 export function logOptions(flags: ParsedFlags): LogOptions {
   const settings = new Settings(flags);
   checkLogger(settings.text("logger"));

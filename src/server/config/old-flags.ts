@@ -115,7 +115,10 @@ export const OLD_FLAGS: ReadonlyMap<string, OldFlag> = new Map([
   }),
 ]);
 
-/** Former defaults of flags that still exist. Today's default takes their place. */
+/**
+ * Former defaults of flags that still exist. A flag that is set to such a value counts as not set,
+ * with a warning, so today's default applies.
+ */
 const OLD_DEFAULTS: ReadonlyMap<string, string> = new Map<FlagName, string>([
   ["auto-compaction-mode", ""],
   ["discovery-fallback", "proxy"],

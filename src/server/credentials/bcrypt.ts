@@ -16,7 +16,7 @@ export function bcryptHash(password: string, cost: number): string {
   return hashSync(password, genSaltSync(cost).replace("2b", "2a"));
 }
 
-/** False also if `hash` is not a bcrypt text. */
+/** Whether the password matches the hash. False also if `hash` is not a bcrypt text. */
 export function bcryptMatches(password: string, hash: string): boolean {
   const parts = BCRYPT_TEXT.exec(hash)?.groups;
   if (parts === undefined) return false;
@@ -24,7 +24,7 @@ export function bcryptMatches(password: string, hash: string): boolean {
   return compareSync(password, `$2a$${cost}$${canonical(parts.salt!)}${parts.digest}`);
 }
 
-/** The last digit of a salt has four unused bits, which some generators leave set. */
+/** Clears the four unused bits in the last digit of a salt, which some generators leave set. */
 function canonical(salt: string): string {
   return salt.slice(0, -1) + DIGITS[DIGITS.indexOf(salt.at(-1)!) & 0b110000];
 }

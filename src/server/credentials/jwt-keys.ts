@@ -32,7 +32,7 @@ export const JWT_METHODS: ReadonlyMap<string, KeyKind> = new Map([
   ["EdDSA", { name: "Ed25519", type: "ed25519" }],
 ]);
 
-/** RFC 7518 section 3.3. */
+/** The smallest RSA key that RFC 7518 section 3.3 allows. */
 const RSA_BITS_MIN = 2048;
 
 const MISSING = "auth: missing key data";

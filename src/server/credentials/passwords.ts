@@ -10,11 +10,17 @@ import type { BcryptJob } from "./bcrypt-thread.ts";
 /** The thread needs about 10 MiB, so it ends after this time without a job. */
 const IDLE_MS = 10_000;
 
-/** How long right passwords are recognized without bcrypt, and how many. See SECURITY.md. */
+/**
+ * Correct passwords are cached, so that a repeated log-in skips bcrypt. The whole cache is dropped
+ * after this time, and takes at most `REMEMBERED_MAX` entries. SECURITY.md has the risks.
+ */
 const REMEMBER_MS = 60_000;
 const REMEMBERED_MAX = 10_000;
 
-/** Keyed hashes of passwords that were right, each together with its bcrypt text. */
+/**
+ * The cache of correct passwords. Each digest is an HMAC, under the random `key`, of a password
+ * together with the bcrypt text that it matched.
+ */
 interface Remembered {
   readonly key: Buffer;
   readonly digests: Set<string>;
@@ -39,7 +45,10 @@ export class Passwords implements PasswordPort {
     return this.#run<string>({ password, cost: this.#cost });
   }
 
-  /** A wrong password always costs a whole bcrypt: remembering does not speed up guessing. */
+  /**
+   * Whether the password matches the bcrypt text. Only correct passwords are cached, so a wrong one
+   * always costs a whole bcrypt and the cache does not speed up guessing.
+   */
   async matches(password: string, hash: string): Promise<boolean | Failure> {
     const { key, digests } = (this.#remembered ??= this.#beginRemembering());
     const pair = JSON.stringify([hash, password]);

@@ -66,9 +66,9 @@ export interface Booted {
 }
 
 /**
- * Entries stay in memory from one snapshot record of the log to the next, and some stay longer, for
- * slow followers. This bounds their bytes. etcd bounds only their number, which for large entries
- * means gigabytes.
+ * Log entries stay in memory until the next snapshot record. `SNAPSHOT_BYTES` of entries cause such
+ * a record, and after it at most `SNAPSHOT_CATCH_UP_BYTES` are kept for slow followers. etcd bounds
+ * only the number of entries, which for large entries means gigabytes.
  */
 const SNAPSHOT_BYTES = 64 * 1024 * 1024;
 const SNAPSHOT_CATCH_UP_BYTES = 16 * 1024 * 1024;
@@ -166,7 +166,10 @@ async function openLog(
   return { wal: opened.wal, opened };
 }
 
-/** Replaces the member's page file by a newer one that a leader sent, and syncs what is in use. */
+/**
+ * If the page file that was opened is a leader's snapshot, moves it into the place of the member's
+ * outdated one. In any case syncs the page file.
+ */
 async function settlePageFile(
   { pageFile, outdated, log }: Examined,
   snapshots: SnapshotFiles,

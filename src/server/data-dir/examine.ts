@@ -41,7 +41,10 @@ export interface ExamineOptions {
   readonly snapshots: SnapshotFiles;
   /** Finds the cluster of a member whose log does not name it. */
   readonly bootstrap: () => Promise<Bootstrap>;
-  /** Asks the other members of a cluster below 3.5, and rejects if an old etcd still runs. */
+  /**
+   * Called with the other members if the cluster's version is below 3.5, unless
+   * `--force-new-cluster` is set. It rejects if one of them still runs an etcd that is too old.
+   */
   readonly checkPeers?: ((others: readonly ClusterMember[]) => Promise<void>) | undefined;
 }
 
@@ -49,7 +52,7 @@ export interface ExamineOptions {
 export interface Examined extends Opened {
   /** Undefined in a new directory. */
   readonly log: WalContent | undefined;
-  /** Set if the log does not name the cluster. */
+  /** The cluster that `bootstrap` has found. Set only if there is no log, or an empty one. */
   readonly bootstrap: Bootstrap | undefined;
   /** The member's own page file, if `pageFile` is a newer one that a leader sent. */
   readonly outdated: PageFile | undefined;
@@ -61,7 +64,10 @@ interface Opened {
   readonly pageFile: PageFile;
   readonly db: Db;
   readonly state: State;
-  /** See `Audit`. */
+  /**
+   * The index of the last entry of an old etcd that a new member of quord could not apply, so that
+   * it must get a snapshot instead; 0 if there is none.
+   */
   readonly unsendableIndex: number;
 }
 
@@ -137,8 +143,9 @@ async function readState(
 }
 
 /**
- * The path of the page file. Opening creates a missing file, which is right only when the log holds
- * all entries; otherwise a leader may have sent a page file with the entries before the log.
+ * The path of the page file to open. If `db` is missing, opening creates it empty, which is right
+ * only when the log holds all entries. If the log begins with a snapshot instead, returns the page
+ * file that a leader sent for that snapshot, and throws BootError if there is none.
  */
 async function pageFilePath(
   dir: DataDir,
@@ -156,6 +163,8 @@ async function pageFilePath(
 /**
  * Opens the page file that a leader sent, if the log continues that file instead of the member's
  * own: a crash came after the log had recorded the snapshot and before the file was renamed.
+ * Returns undefined if the member's own file is new enough. Throws BootError if it is not and the
+ * leader's is missing.
  */
 async function openNewerSnapshot(
   own: PageFile,
@@ -177,7 +186,10 @@ async function storedIndexIn(file: PageFile): Promise<number> {
   return withPages(file, () => storedIndexOf(db));
 }
 
-/** Whether a crash has left a log without its first entries, which name the founders. */
+/**
+ * Whether the log has no snapshot and no committed entry. A crash during the first start leaves
+ * such a log, which may lack the entries that name the founders.
+ */
 function isEmpty({ snapshot, hardState }: WalContent): boolean {
   return snapshot.index === 0 && (hardState?.commit ?? 0) === 0;
 }

@@ -53,7 +53,7 @@ export async function forceNewCluster(
   });
 }
 
-/** Applies an entry that changes the members. */
+/** Updates the set of member ids if the entry changes the members; ignores other entries. */
 function follow(members: Set<bigint>, { type, data }: Entry): void {
   if (type !== ENTRY_TYPE.confChange) return;
   const change = decodeConfChange(data);
@@ -61,7 +61,10 @@ function follow(members: Set<bigint>, { type, data }: Entry): void {
   else members.add(change.nodeId);
 }
 
-/** If the member itself has to be added, that comes first: there must always be a voter. */
+/**
+ * The entries that remove all members but `self`, with the indexes that follow `after`. If `self`
+ * is not a member, an entry that adds it comes first, because there must always be a voter.
+ */
 function removals(
   members: ReadonlySet<bigint>,
   self: bigint,

@@ -44,8 +44,8 @@ export interface Inspection {
 
 /**
  * Files that change while they are read look damaged, each time at another place. So a refusal
- * counts only when it repeats. After `strict` different refusals, the log is read in a mode that
- * allows for its growth.
+ * counts only when the next attempt gives the same one, or at attempt `max`. After `strict`
+ * attempts, the log is read in a mode that allows for its growth.
  */
 const ATTEMPTS = { strict: 2, max: 6 };
 

@@ -24,7 +24,10 @@ export function logRequestLimit(logger: Logger, bytesMax: number): void {
   });
 }
 
-/** Reading a large page file is the longest part of a start. */
+/**
+ * Logs the size and the revision of the store once it is read, which ends the longest part of a
+ * start.
+ */
 export function logStore(logger: Logger, db: Db, store: Store): void {
   const bytes = db.sizeInPages * db.pageSize;
   const inUse = bytes - db.freePages * db.pageSize;
@@ -84,7 +87,8 @@ export function logSync(logger: Logger, seconds: number): void {
 const START_LOOK_MS = 5000;
 
 /**
- * Logs each file call that holds up the start. After the start, the member monitors its own disk.
+ * Until `start` settles, logs an error every `START_LOOK_MS` if the oldest pending file call is
+ * still the same as at the check before. After the start, the member monitors its own disk.
  */
 export async function logHangsDuring(
   start: Promise<unknown>,

@@ -26,8 +26,9 @@ export interface LogFiles {
 }
 
 /**
- * Reads the snapshot and the entries of a directory that an older etcd may have written. Undefined
- * if the page file can be trusted. Changes nothing. Throws Unsupported, BootError and DiskError.
+ * Reads the snapshot and the entries of a directory that an older etcd may have written, to find
+ * its true members. Undefined if the page file's member list can be trusted. Changes nothing.
+ * Throws Unsupported, BootError and DiskError.
  */
 export async function auditDirectory(
   state: State,

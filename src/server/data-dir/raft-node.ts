@@ -10,10 +10,16 @@ import { raftLog } from "./raft-log.ts";
 /** Bounds of raft (etcd: `maxSizePerMsg`, `maxInflightMsgs`). */
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 const INFLIGHT_MESSAGES_MAX = 512;
-/** Bytes on their way to one follower: a slow follower must not take the memory of the others. */
+/**
+ * The most bytes of entries that one follower may have unacknowledged, so that a slow follower
+ * cannot use up the leader's memory.
+ */
 const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024;
 
-/** The log as raft has it in memory, and the index up to which the page file replaces it. */
+/**
+ * The log as raft has it in memory, and the index of its snapshot. Entries up to that index are not
+ * in `storage`: the page file holds their effects.
+ */
 export interface RestoredLog {
   readonly storage: MemoryStorage;
   readonly snapshotIndex: number;

@@ -38,7 +38,10 @@ export function refuseGap({ storedIndex }: State, log: WalContent | undefined, p
   if (storedIndex > lastIndex) throw missingEntries(path, storedIndex, lastIndex);
 }
 
-/** Refuses a member that cannot start among these members. Throws BootError. */
+/**
+ * Throws BootError if this member was removed from its cluster, or if it is a learner and
+ * `--force-new-cluster` is set.
+ */
 export function refuseMember(id: bigint, { members, removedIds }: Roster, config: Config): void {
   if (removedIds.includes(id)) throw new BootError("this member was removed from its cluster");
   if (config.forceNewCluster && members.some((member) => member.id === id && member.isLearner)) {
@@ -47,8 +50,10 @@ export function refuseMember(id: bigint, { members, removedIds }: Roster, config
 }
 
 /**
- * Refuses a page file that has lost its own member, which could then never lead. The log shows the
- * loss, because it has checksums. `--force-new-cluster` adds the member again. Throws BootError.
+ * Throws BootError if the log's snapshot names this member as a voter, but the page file lists it
+ * neither as a member nor as removed. The member could then never lead. The page file is the
+ * damaged one, because only the log has checksums. `--force-new-cluster` skips the check, because
+ * it adds the member again.
  */
 export function refuseLostMember(
   { members, removedIds }: Roster,

@@ -21,7 +21,8 @@ interface Sleeper {
 }
 
 /**
- * The time of a member from its start until it is killed: real time, plus what `push` has added.
+ * The clock of one run of a member: real time, plus the milliseconds that `push` has added. A kill
+ * stops its timers for good.
  */
 export class MemberClock implements TimePort {
   /** Closed while the member is paused: its time goes on, but its work waits. */

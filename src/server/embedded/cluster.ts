@@ -16,8 +16,8 @@ import { readUsers, type User } from "./users.ts";
 /** A wait fails after polling this many times. Polls are at least a millisecond apart. */
 const LOOKS_MAX = 30_000;
 /**
- * Polls while waiting for clients to reopen their keep-alive streams. A client may never do that,
- * so this wait is short and ends without an error.
+ * How many times `#renewLeases` polls while it waits for clients to reopen their keep-alive
+ * streams. A client may never do that, so this wait is short and ends without an error.
  */
 const RENEWAL_LOOKS_MAX = 500;
 
@@ -323,8 +323,8 @@ export class LocalCluster implements TestCluster {
   }
 
   /**
-   * Awaits `work`. If a member fails, its work never settles, so a parallel poll reports the
-   * failure.
+   * Awaits `work`. If a member stops with an error, `work` would never settle, so `#until` polls
+   * beside it and rejects with that error, or at its own time limit.
    */
   async #finish<T>(what: string, work: Promise<T>): Promise<T> {
     let isOver = false;
@@ -332,7 +332,10 @@ export class LocalCluster implements TestCluster {
     return work;
   }
 
-  /** Resolves to the first result of `look` that is not false. */
+  /**
+   * Polls `look`, and resolves to its first result that is not false. Rejects if a member has
+   * stopped with an error, or after `LOOKS_MAX` polls.
+   */
   async #until<T>(what: string, look: () => T | false | Promise<T | false>): Promise<T> {
     for (let looks = 0; looks < LOOKS_MAX; looks++) {
       if (this.#failure !== undefined) throw this.#failure;

@@ -75,8 +75,8 @@ export class MemoryLinks implements NetworkPort {
   removePeer(): void {}
 
   /**
-   * Reports a link as active since for ever. Otherwise the membership could not be changed in the
-   * link's first 5 seconds.
+   * Returns -Infinity, "active since for ever", for a peer that can be reached, and otherwise
+   * undefined. With the real time, membership changes would be refused in a link's first 5 seconds.
    */
   activeSince(id: bigint): number | undefined {
     const isPeer = id !== this.#inbox.ids.memberId && this.#reach(id) !== undefined;
@@ -163,7 +163,7 @@ async function upload(
   return { kind: "value", value: await sink.finish() };
 }
 
-/** The bytes of a message are valid only while it is being sent. */
+/** Makes a deep copy, because the sender may reuse the bytes of a message after `send` returns. */
 function copyOf(message: Message): Message {
   const writer = new Writer(128);
   writeRaftMessage(writer, message);

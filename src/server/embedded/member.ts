@@ -12,7 +12,10 @@ export type Action = "kill" | "restart" | "pause" | "resume";
 export interface MemberContext {
   readonly settings: Settings;
   readonly network: Network;
-  /** `given` has the arguments that the test has passed. The action refuses any. */
+  /**
+   * Has the cluster run the action on this member. `given` has the arguments that the test passed
+   * to the method; the action rejects with a TypeError if there are any.
+   */
   readonly act: (action: Action, member: LocalMember, given: unknown[]) => Promise<void>;
   readonly onFatal: (error: Error) => void;
 }

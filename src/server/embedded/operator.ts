@@ -61,7 +61,9 @@ export class Operator {
     return this.#disarm(this.#leader.state.alarms.list(NOSPACE));
   }
 
-  /** Turns authentication on, unless there are no users. */
+  /**
+   * Adds the users with their roles, and turns authentication on. Does nothing for an empty list.
+   */
   async addUsers(users: readonly User[]): Promise<void> {
     if (users.length === 0) return;
     for (const { name, hashedPassword, permissions } of users) {

@@ -8,7 +8,10 @@ class PipeEnd extends Duplex {
   other!: PipeEnd;
   /** Holds the input back. The other end waits with its next write meanwhile. */
   readonly gate = new Gate();
-  /** Completes the write of the other end, which waits while this end has too much unread. */
+  /**
+   * The callback of the other end's pending write. It is kept here while this end's read buffer is
+   * full, and `_read` calls it.
+   */
   #onCapacity: (() => void) | undefined;
 
   setKeepAlive(): this {

@@ -54,13 +54,16 @@ export interface TestServer extends AsyncDisposable {
    * of the start. Clients stay connected, and their watches receive the deletions. Revisions go on.
    */
   reset(): Promise<void>;
-  /** Kills all members, see `TestMember.kill`. */
+  /** Stops all members as `kill -9` does: connections break, and the data stay. */
   kill(): Promise<void>;
   /** Restarts all members with their data. Resolves when they serve clients. */
   restart(): Promise<void>;
-  /** Pauses all members, see `TestMember.pause`. */
+  /** Freezes all running members as `kill -STOP` does: connections stay open, without answers. */
   pause(): Promise<void>;
-  /** Resumes all members, see `TestMember.resume`. */
+  /**
+   * Ends the pause of all members. Resolves when they have caught up, or at once without a
+   * majority.
+   */
   resume(): Promise<void>;
   /**
    * Raises the alarm NOSPACE, as a database does at its quota: puts and new leases are refused,

@@ -14,7 +14,7 @@ const PASSWORD_BYTES_MAX = 72;
 
 const { READ, READWRITE } = api.PERMISSION_TYPE;
 
-/** A user, in the terms of the log. */
+/** A user in the form that the requests for the raft log take: with the password hashed. */
 export interface User {
   readonly name: string;
   readonly hashedPassword: string;

@@ -14,8 +14,8 @@ export interface AccessOptions {
   readonly hostWhitelist: readonly string[];
   readonly cors: readonly string[];
   /**
-   * Also allows origins on loopback, and hosts that no DNS answer can redirect. An empty list then
-   * allows only those.
+   * Also allows origins on loopback, and hosts that DNS rebinding cannot fake, such as IP addresses
+   * and `localhost`. An empty list then allows only those, instead of all.
    */
   readonly hasLoopbackPages?: boolean;
 }
@@ -48,9 +48,9 @@ export class Access {
   }
 
   /**
-   * False if the request comes from a web page that may not call, on any port. CORS alone is not
-   * enough: a browser sends a simple POST without a preflight, and has no CORS for a WebSocket (RFC
-   * 6455 §10.2).
+   * False if the request comes from a web page whose origin is not allowed. With
+   * `hasLoopbackPages`, also false if its host is not allowed. CORS alone is not enough: a browser
+   * sends a simple POST without a preflight, and has no CORS for a WebSocket (RFC 6455 §10.2).
    */
   admits(head: Head): boolean {
     if (this.#hasLoopbackPages && this.refuse(head) !== undefined) return false;

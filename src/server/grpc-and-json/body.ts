@@ -16,13 +16,13 @@ export const TOO_MANY_BODIES = "too many long request bodies are under way";
 
 let heldBytes = 0;
 /**
- * Long bodies that no handler has taken yet, beginning with the one that has been silent longest.
+ * The long bodies that no handler has taken yet, in the order of their last chunk, oldest first.
  */
 const arriving = new Set<Body>();
 
 /**
- * Collects a request body, within its own limit and `HELD_BYTES_MAX`. Further bytes are read and
- * dropped.
+ * Collects a request body. If the body exceeds its own limit or finds no space under
+ * `HELD_BYTES_MAX`, all of it is dropped, also the bytes that still arrive, and `whole` says why.
  */
 export class Body {
   readonly #bytesMax: number;

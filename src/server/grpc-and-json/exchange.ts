@@ -57,7 +57,11 @@ export interface Exchange extends RequestHead {
    * answers that its connection works on at a time.
    */
   releaseCapacity(): void;
-  /** See `ServerCall`. Several pieces of work may wait at once. */
+  /**
+   * Runs `work`, which makes an answer, when the connection has capacity for it: at once, or in a
+   * later turn. It may never run if the client disconnects. Several pieces of work may wait at
+   * once.
+   */
   whenCapacity(work: () => void): void;
   /** The whole response. */
   respond(status: number, fields: Fields, body: string | Uint8Array): void;
@@ -97,7 +101,10 @@ export class Target {
   }
 }
 
-/** Bytes that are not UTF-8 become U+FFFD, which no known path contains. */
+/**
+ * Decodes the `%` escapes of a path; undefined if one is malformed. Bytes that are not UTF-8 become
+ * U+FFFD, which no known path contains.
+ */
 function unescape(text: string): string | undefined {
   if (!text.includes("%")) return text;
   if (/%(?![0-9a-f]{2})/i.test(text)) return undefined;

@@ -153,7 +153,7 @@ export class GatewayCall implements ServerCall {
 
   /**
    * The client has closed its sending side. A stream never ends by itself, so it is cancelled at
-   * once.
+   * once. A unary call is cancelled only if it has no reply within a grace period.
    */
   #halfClosed(): void {
     const { type, path } = this.#route;
@@ -186,7 +186,10 @@ function whole(parts: Iterable<string>): string {
   return [...parts].join("");
 }
 
-/** Keeps a message for later conversion: copies it, unless its buffer now belongs to the call. */
+/**
+ * Returns a message that stays valid for later conversion: a copy, unless the sender has given its
+ * buffer away ("owned" or "recycled").
+ */
 export function kept(message: Message, ownership: Ownership | undefined): Message {
   if (ownership === "owned" || ownership === "recycled") return message;
   return message instanceof Uint8Array ? copyBytes(message) : message.map(copyBytes);

@@ -3,7 +3,7 @@ import type { RequestHead } from "./exchange.ts";
 
 const PREFIX = "grpc-metadata-";
 
-/** Registered HTTP fields. In the metadata of a call, their names get a prefix. */
+/** Standard HTTP fields. In the metadata of a call, their names get the prefix `grpcgateway-`. */
 const PERMANENT = new Set([
   "accept",
   "accept-charset",
@@ -55,7 +55,7 @@ function metadataName(field: string): string | undefined {
   return field.startsWith(PREFIX) ? field.slice(PREFIX.length) : undefined;
 }
 
-/** `Grpc-Timeout` in milliseconds; undefined without the field, null if it is malformed. */
+/** `Grpc-Timeout` in milliseconds; undefined if it is missing or 0, null if it is malformed. */
 export function gatewayTimeoutMs(head: RequestHead): number | undefined | null {
   const text = head.field("grpc-timeout");
   if (text === undefined || text === "") return undefined;

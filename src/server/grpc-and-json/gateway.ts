@@ -16,7 +16,7 @@ import { Intake } from "./intake.ts";
 import { JsonReply } from "./json-reply.ts";
 import { RequestStream } from "./request-stream.ts";
 
-/** Reading a longer body takes milliseconds, so it waits until the event loop has time. */
+/** Parsing a body longer than this takes milliseconds, so it waits for `Exchange.whenCapacity`. */
 const AT_ONCE_BYTES = 64 * 1024;
 
 export interface GatewayOptions {
@@ -32,7 +32,10 @@ export class Gateway {
   readonly #messageBytesMax: number;
   readonly #bodyBytesMax: number;
   readonly #stats: ReadonlyMap<string, MethodStats> | undefined;
-  /** Requests that take more than one slice to read share one slice of each turn. */
+  /**
+   * Schedules the parsing of requests. Each request gets its first slice at once. Those that need
+   * more take turns, with one slice for all of them in each turn of the event loop.
+   */
   readonly #reading = new Intake({ turnIsSpent: () => true, soon: setImmediate });
 
   constructor(options: GatewayOptions) {
@@ -81,8 +84,8 @@ export class Gateway {
       return reply.fail({ code: CODE.invalidArgument, message: read.text });
     }
     const call = this.#begin(route, exchange, reply, timeoutMs);
-    // Such a call may wait long for other clients. From here on it holds no more resources than a
-    // call over gRPC.
+    // A stream, or a call for a lock or an election, may stay open for long. So it gives back the
+    // memory of its body and its place among the answers that the connection works on.
     if (route.type !== "unary" || METHODS.get(route.path)?.kind === "waiting")
       exchange.releaseCapacity();
     const message = read.kind === "message" ? read.message : EMPTY_BYTES;

@@ -332,7 +332,7 @@ class SocketConnection implements Worker {
     }
   }
 
-  /** An error of the program in one connection must not end the others. */
+  /** Reports an unexpected exception and closes this connection, so that the others go on. */
   #fail(error: unknown): void {
     this.#input = EMPTY_BYTES;
     this.#server.failed(error);

@@ -15,9 +15,9 @@ const LOOK_MS = 10_000;
 /** How long a client may take to read the last bytes of a closed connection. */
 const LINGER_MS = 1000;
 /**
- * The kernel sends this many bytes at once. Of a longer response it may still hold a part, which it
- * discards if the closed socket gets input. That happens: old clients send a line end after their
- * request.
+ * The kernel sends up to this many bytes at once, so a socket that has written no more may be
+ * destroyed right away. Of a longer response the kernel may still hold a part, which it discards if
+ * the closed socket gets input. Old clients do send a line end after their request.
  */
 const FIRST_FLIGHT_BYTES = 8 * 1024;
 

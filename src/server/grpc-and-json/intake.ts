@@ -17,11 +17,11 @@ export interface Worker {
   pause(): void;
 }
 
-/** Tells `Intake` when to end a turn of the event loop: see `serve/turn-budget.ts`. */
+/** Tells `Intake` when to stop working in this turn of the event loop, and when to go on. */
 export interface TurnBudget {
   /** Whether this turn should end. */
   turnIsSpent(): boolean;
-  /** Calls `work` in the next turn. */
+  /** Calls `work` in a later turn: the next one, or after a delay if the member is overloaded. */
   soon(work: () => void): void;
 }
 
@@ -47,8 +47,8 @@ export class Intake {
 
   /**
    * Serves a connection that has work. `bytes` says how much it has just received. The first piece
-   * is done now, unless the connection received much and the turn is spent. More pieces follow
-   * while there is time.
+   * is done now, unless the connection already waits in the queue, or it received more than
+   * `SHORT_BYTES` and the turn is spent. More pieces follow while there is time.
    */
   wake(worker: Worker, bytes = 0): void {
     const mustWait = bytes > SHORT_BYTES && !this.hasTime;
@@ -62,8 +62,9 @@ export class Intake {
   }
 
   /**
-   * Serves a connection whose socket takes output again. With TLS, Node reports that within the
-   * turn of the write, so a client that reads fast could keep one turn going.
+   * Serves a connection whose socket has drained: now if this turn has time, otherwise later. With
+   * TLS, Node reports the drain within the turn of the write, so without this check a client that
+   * reads fast could keep one turn going.
    */
   drained(worker: Worker): void {
     if (this.hasTime) this.wake(worker);

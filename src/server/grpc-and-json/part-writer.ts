@@ -20,7 +20,10 @@ export class PartWriter {
   #isGone = false;
   #onDone: (() => void) | undefined;
 
-  /** `onDrain` is called when all output was sent and no part waits here. */
+  /**
+   * `onDrain` is called when no part waits here and the unsent output is below
+   * `BUFFERED_BYTES_MAX`.
+   */
   constructor(exchange: Exchange, onDrain: () => void = () => {}) {
     this.#exchange = exchange;
     this.#onDrain = onDrain;

@@ -6,8 +6,8 @@ import { JsonFeed } from "./json-feed.ts";
 import { BUFFERED_BYTES_MAX } from "./part-writer.ts";
 
 /**
- * The input that may wait, in requests of the maximum length. With more, `overflow` of the sink is
- * called.
+ * Unparsed input may be this many times as long as the longest request. With more, `overflow` of
+ * the sink is called.
  */
 const WAITING_REQUESTS_MAX = 4;
 /** How often the stream looks whether a client has read its answers. */

@@ -134,8 +134,9 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   /**
-   * Calls see these fields only. A browser cannot set `Authorization`, so the token may come as a
-   * cookie or a protocol.
+   * Yields only `origin`, `referer` and `authorization`, which become the call's metadata. A
+   * browser cannot set `Authorization` on a WebSocket, so its value is taken from the cookie
+   * `token`, or else from `Sec-WebSocket-Protocol`.
    */
   override *fields(): Iterable<readonly [string, string]> {
     for (const name of ["origin", "referer"]) {

@@ -124,8 +124,9 @@ export class Web {
   }
 
   /**
-   * The gateway never takes a certificate's common name as the user (CVE-2018-16886). As in etcd, a
-   * client whose certificate has a common name is refused while authentication is on.
+   * Whether to refuse a request to the JSON gateway because its client certificate has a common
+   * name while authentication is on, as etcd does. The gateway never takes that name as the user
+   * (CVE-2018-16886).
    */
   #hasIgnoredName({ tls }: RequestHead, path: string): boolean {
     if ((tls?.commonName ?? "") === "") return false;

@@ -15,8 +15,8 @@ export class Coalesced<T> {
   #next: Promise<T> | undefined;
   #latest: Promise<unknown> | undefined;
   /**
-   * The clock of the rate limit. Each run moves it forward by one period, and waits if it is more
-   * than `BURST` periods ahead.
+   * The time up to which the rate limit is used up. Each run moves it forward by one period, and
+   * the run waits until it is at most `BURST` periods ahead of now.
    */
   #paidAt = 0;
 
@@ -29,7 +29,10 @@ export class Coalesced<T> {
     this.#now = time.now;
   }
 
-  /** The result of a run that has not begun yet. */
+  /**
+   * Resolves to the result of the next run, which begins after this call. Callers that ask before
+   * it begins share it.
+   */
   ask(): Promise<T> {
     this.#next ??= this.#begin();
     return this.#next;

@@ -28,7 +28,10 @@ export class Health {
     return healthPage(reason, this.#logger);
   }
 
-  /** The reason why the member is unhealthy. Checks in etcd's order: alarms, the leader, a read. */
+  /**
+   * The reason why the member is unhealthy, or undefined. Checks in etcd's order: alarms that the
+   * query does not exclude, the leader, a read. `serializable=true` skips the last two.
+   */
   async #problem(query: URLSearchParams): Promise<string | undefined> {
     const logger = this.#logger;
     const alarm = this.#alarm(new Set(query.getAll("exclude")));
@@ -63,8 +66,8 @@ export class Health {
 }
 
 /**
- * Why a linearizable read fails, if it does. A stalled disk counts as such a failure, so that the
- * pages need no check that etcd lacks.
+ * Tries a linearizable read, and resolves to why it failed, or to undefined. A stalled disk is
+ * reported here too, without a read, so that the health pages list the same checks as etcd's.
  */
 export async function readProblem(member: Member): Promise<string | undefined> {
   const failure = member.disk.isStalled ? undefined : await member.caughtUp();

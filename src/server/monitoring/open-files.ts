@@ -6,7 +6,8 @@ const EVERY_MS = 600_000;
 const SHARE_MAX = 0.8;
 
 /**
- * Warns while the process is close to its limit of open files. Returns a function that stops it.
+ * Checks the open files now and every ten minutes, and warns if 80% of their limit is used. Returns
+ * a function that stops the checks.
  */
 export function watchOpenFiles(logger: Logger): () => void {
   const look = async () => {

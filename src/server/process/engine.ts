@@ -13,7 +13,7 @@ const COMPILE_CACHE_MS = 2000;
 /**
  * By default, V8's compiler thread frees its memory only when it has compiled all that waits. In a
  * new member that is busy at once, 20 MB pile up until then, and much of that never goes back to
- * the system.
+ * the system. So the process runs with `atOnce`; `late` is V8's default.
  */
 const FREEING = {
   atOnce: "--no-maglev-destroy-on-background",
@@ -21,9 +21,9 @@ const FREEING = {
 };
 
 /**
- * V8 collects the whole heap whenever new buffers add up to a share of the heap's size, and the
- * heap is small: with values of a few KiB, that takes a third of the CPU time. With V8's own
- * largest growth factor, 64 MiB of buffers pile up first.
+ * V8 collects the whole heap whenever new buffers add up to a share of the heap's size. The heap is
+ * small, so with values of a few KiB the collections take a third of the CPU time. `ample` sets
+ * V8's largest growth factor, with which 64 MiB of buffers pile up first; `usual` lets V8 choose.
  */
 const GROWTH = { ample: "--heap-growing-percent=300", usual: "--heap-growing-percent=0" };
 
@@ -42,7 +42,7 @@ const SIZE = {
 /** New buffers of this size together make V8 collect garbage. */
 const OUTSIDE_BYTES = 65 * 1024 * 1024;
 
-/** How often V8 is shown that the process is idle, see `showRest`. */
+/** How often `showRest` runs, and how often unused spare buffers are dropped. */
 const REST_MS = 4000;
 
 /**

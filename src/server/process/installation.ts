@@ -2,13 +2,19 @@
 import { dirname, join, resolve } from "node:path";
 import { isExecutable } from "../../common/command-line/index.ts";
 
-/** The absolute path of `quord`, `quordctl` or `quordutl`. A user may have moved the file away. */
+/**
+ * The absolute path at which `quord`, `quordctl` or `quordutl` is installed. The file is not
+ * checked, and a user may have moved it away.
+ */
 export function commandPath(command: string): string {
   if (!isExecutable()) return join(import.meta.dirname, "..", "bin", command);
   return resolve(dirname(process.execPath), command);
 }
 
-/** The arguments that make `process.execPath` a server like this one. */
+/**
+ * The arguments with which `process.execPath` runs this program again, before any flags: Node's
+ * options and the script, or none for the single executable.
+ */
 export function serverArguments(): readonly string[] {
   if (isExecutable()) return [];
   // The file with which Node was started: the loader of the bundle, or a source.

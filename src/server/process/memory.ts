@@ -9,8 +9,8 @@ const LIGHT_BYTES = 64 * 1024;
 const HEAVY_SHARE = 0.75;
 const LIGHT_SHARE = 0.85;
 /**
- * The share for a read that has waited without success. It is higher, since the allocator may never
- * return free memory.
+ * The share of the limit for the last attempt of a heavy request that has waited `WAIT_MS` in vain.
+ * It is above `HEAVY_SHARE`, since the allocator may never return free memory.
  */
 const WAITED_SHARE = 0.8;
 /** Garbage is collected when memory has grown by this share of the limit since the last collection. */
@@ -18,8 +18,8 @@ const GROWTH_SHARE = 1 / 16;
 /** Time between two collections while heavy requests are refused. */
 const COLLECT_MS = 1000;
 /**
- * The greatest age of a measurement, and its greatest age before a request is refused because of
- * it.
+ * A measurement of memory is reused for up to `SAMPLE_MS`. Before a request is refused, memory is
+ * measured again if the last measurement is older than `SAMPLE_AGAIN_MS`.
  */
 const SAMPLE_MS = 100;
 const SAMPLE_AGAIN_MS = 5;
@@ -100,14 +100,17 @@ export class MemoryGauge implements MemoryPort {
     return Math.min(SPARE_BYTES_MAX, this.limitBytes * CACHE_SHARE);
   }
 
-  /** Measures at intervals too: compactions make garbage while no request asks for memory. */
+  /**
+   * If there is a limit, measures memory on a timer, and not only when a request asks for some:
+   * compactions make garbage while no request comes, and a measurement starts its collection.
+   */
   watch(every: (ms: number, work: () => void) => void): void {
     if (Number.isFinite(this.limitBytes)) every(SAMPLE_MS, () => this.#measure(SAMPLE_AGAIN_MS));
   }
 
   admits(bytes: number, hasBegun = false): boolean {
-    // Measures again before it refuses a read that has begun: the earlier slices usually took far
-    // less memory than was reserved for them.
+    // A read that has begun and does not seem to fit gets a new measurement first: its earlier
+    // slices usually took far less memory than was reserved for them.
     if (hasBegun && this.#promised > 0 && !this.#hasCapacity(bytes, LIGHT_SHARE)) this.#measure(0);
     const share = hasBegun || bytes <= LIGHT_BYTES ? LIGHT_SHARE : HEAVY_SHARE;
     return this.#fits(bytes, share) || this.#refuse();

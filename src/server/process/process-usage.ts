@@ -7,10 +7,10 @@ export async function fileLimit(): Promise<number | undefined> {
   return found === null ? undefined : Number(found[1]);
 }
 
-/** How many files it has open. */
+/** How many files this process has open; undefined without /proc. */
 export async function openFiles(): Promise<number | undefined> {
   const names = await readdir("/proc/self/fd").catch(() => undefined);
-  // Reading the directory opens one more.
+  // The list includes the descriptor that was opened to read it.
   return names && names.length - 1;
 }
 

@@ -17,9 +17,9 @@ interface Stop {
 }
 
 /**
- * SIGTERM and SIGINT stop the member; then the process ends by the same signal. More signals in the
- * meantime are ignored. Until this function is called, a signal ends the process at once. All of
- * this is what etcd does.
+ * SIGTERM and SIGINT stop the member; then the process ends by the same signal, or with status 0 as
+ * the main process of a container. More signals in the meantime are ignored. Until this function is
+ * called, a signal ends the process at once. All of this is what etcd does.
  */
 export function stopOnSignals({ logger, stop, die }: Stop): void {
   let isStopping = false;

@@ -3,7 +3,10 @@ import type { TimePort } from "../../consensus/member/index.ts";
 
 /** Time in each turn of the event loop for sliced work, all callers together. */
 const TURN_MS = 4;
-/** Share of each turn that is guaranteed to callers that pass `since`. */
+/**
+ * A caller of `turnIsSpent` that passes `since` may work this long from that time on, even if the
+ * turn is spent.
+ */
 const OWN_SHARE_MS = 2;
 
 /** The clock and the turns of the event loop. */

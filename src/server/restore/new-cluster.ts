@@ -25,7 +25,10 @@ import type { RestoreLog } from "./log.ts";
 /** The term of the first entries of a log, which add the members. */
 const FIRST_TERM = 1;
 
-/** Replaces the members in the database by those of the new cluster. */
+/**
+ * Replaces the members in the database by those of the new cluster, raises the revision by
+ * `revisionBump`, sets the applied index for the new log, and commits.
+ */
 export async function rewriteDatabase(
   logger: RestoreLog,
   { file, db }: { readonly file: PageFile; readonly db: Db },

@@ -71,8 +71,8 @@ export function selfSigned(
 }
 
 /**
- * Logs which files are damaged. The error with which the port will refuse them has Go's text, which
- * names no file.
+ * Logs an error that names both files if they are not a usable key pair. The port will refuse them
+ * later, but with Go's error text, which names no file.
  */
 function reportDamage({ certFile, keyFile }: PairFiles, logger: Logger): void {
   try {

@@ -76,8 +76,8 @@ export class KvServer {
   }
 
   /**
-   * Compares the store with those of the other members, if the settings ask for that. Rejects when
-   * it differs. Call before `start`.
+   * Compares the store with those of the other members, if the gate `InitialCorruptCheck` is on and
+   * this start does not found the cluster. Rejects when it differs. Call before `start`.
    */
   async checkStore(): Promise<void> {
     if (this.#isNew || !this.#config.features.initialCorruptCheck) return;
@@ -88,7 +88,8 @@ export class KvServer {
   }
 
   /**
-   * Stops the member. `endCalls` ends what clients and peers have open; until then all are served,
+   * Hands over the lead, ends the calls that wait, runs `endCalls`, and stops the member.
+   * `endCalls` must close what clients and peers have open. They are served during the hand-over,
    * so that they do not have to wait for an election.
    */
   async stop(endCalls: () => Promise<void>): Promise<void> {

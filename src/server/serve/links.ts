@@ -67,8 +67,8 @@ export class Links {
   }
 
   /**
-   * Call while this member looks for its cluster. Until it serves, it answers peers that it knows
-   * of none.
+   * Call when this member begins to look for its cluster. From then until `serve`, a peer that asks
+   * for the member list is told that this member knows of no cluster.
    */
   beginBootstrap(): void {
     this.#port.beginBootstrap();
@@ -110,7 +110,10 @@ export class Links {
     this.#port.serve(this.#transport!);
   }
 
-  /** This member begins to serve clients. From now on its id belongs to its data directory. */
+  /**
+   * Call when this member begins to serve clients. From then on, other members accept its id only
+   * with this data directory (see `DirectoryGuard`).
+   */
   noteServing(): void {
     if (this.guard.noteServing()) this.#transport!.announce();
   }

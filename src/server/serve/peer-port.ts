@@ -16,7 +16,7 @@ export interface PeerPortOptions {
   readonly identity?: TlsIdentity;
   /** Time to wait for the head of a request on a connection (etcd: `ConnReadTimeout`). */
   readonly readTimeoutMs?: number;
-  /** See `PortOptions`. */
+  /** Sets SO_REUSEPORT, so that other processes may listen on the same ports. */
   readonly reusePort?: boolean;
   /** Keeps foreign web pages out. */
   readonly access?: Access;
@@ -90,7 +90,10 @@ export class PeerPort {
     return createPeerServer(this.#transport.promise, bootstrapping, this.#readTimeoutMs, admits);
   }
 
-  /** Until this member serves, it answers others that it knows of no cluster. */
+  /**
+   * From now until `serve`, a peer that asks for the member list is told that this member knows of
+   * no cluster.
+   */
   beginBootstrap(): void {
     this.#bootstrapping.resolve();
   }

@@ -7,8 +7,8 @@ import { FlagError, hint, UNADVERTISED } from "../config/index.ts";
 const NOT_STARTED = "discovery failed";
 
 /**
- * Reports why the start failed, and returns the exit status. As in etcd, errors in the command line
- * are plain text, and all others are lines of the log.
+ * Reports why the start failed, and returns the exit status. A FlagError's `reportStyle` decides
+ * between plain text on stderr and lines of the log, as in etcd. Other errors go to the log.
  */
 export function reportFailure(error: unknown, logger: Logger, argv: readonly string[]): number {
   if (!(error instanceof FlagError)) {

@@ -7,8 +7,8 @@ import type { TurnBudget } from "../grpc-and-json/index.ts";
 const PROPOSALS_AHEAD_MAX = 1000;
 const BEHIND_MS = 5;
 /**
- * Time for requests of busy clients in one turn of the event loop: when no write waits, and when
- * one does.
+ * Time for the requests of busy clients in one turn of the event loop: `TURN_MS` while no proposal
+ * is pending, and `TURN_MS_BESIDE_WRITES` otherwise.
  */
 const TURN_MS = 4;
 const TURN_MS_BESIDE_WRITES = 1;

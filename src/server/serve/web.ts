@@ -43,7 +43,7 @@ export function newWebs(parts: WebParts): { client: WebOptions; metrics: WebOpti
   return { client, metrics: { pages: common, admits: (head) => access.admits(head), onError } };
 }
 
-/** Loads a handler at its first request, so that a member pays for it only if it is used. */
+/** Loads a handler at its first request, so that a member that gets none never loads the code. */
 function lazily(
   load: () => Promise<Mount["serve"]>,
   onError: (error: unknown) => void,

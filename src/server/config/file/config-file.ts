@@ -59,7 +59,10 @@ interface Result {
   readonly unknownKeys: string[];
 }
 
-/** Reads keys in alphabetical order, as etcd does: the error is about the first wrong one. */
+/**
+ * Reads the keys in alphabetical order, as etcd does, so that both report the same key when several
+ * have a wrong type. Unknown keys are only collected.
+ */
 function readGroup(content: unknown, group: Group, result: Result): void {
   if (!isRecord(content)) {
     const where = group.path === "" ? "Go value" : `Go struct field ${group.outer}.${group.path}`;
@@ -84,7 +87,8 @@ function readField(value: unknown, field: Field, result: Result): void {
   const { flag, type, path } = field;
   try {
     const text = textOfValue(loosened(flag, value), type, path);
-    // Two keys limit the names in certificates. One that is empty must not lift the other's limit.
+    // Two keys of the file set each `*-cert-allowed-*` flag. An empty value is skipped, so that it
+    // cannot erase the names that the other key has set.
     if (text !== "" || !flag.includes("-cert-allowed-")) result.values.set(flag, text);
   } catch (error) {
     // etcd 3.7 skips an old key even if its type is wrong, and so does quord. `ca-file` is the
@@ -94,15 +98,18 @@ function readField(value: unknown, field: Field, result: Result): void {
   }
 }
 
-/** Converts the values of keys that take a second type. */
+/**
+ * Some keys accept a second type of value. Converts such a value to the type that the flag has, and
+ * returns all other values as they are.
+ */
 function loosened(flag: string, value: unknown): unknown {
   // YAML reads a version without quotes as a number.
   if (flag === "max-cluster-version" && typeof value === "number") return String(value);
   // YAML reads `on` and `off` without quotes as booleans.
   if (flag === "proxy" && typeof value === "boolean") return value ? "on" : "off";
-  // A number of hours in etcd 3.2.
+  // In etcd 3.2 this key was a number of hours; today it is a text.
   if (flag === "auto-compaction-retention" && typeof value === "bigint") return String(value);
-  // One text in etcd 3.3, a list in 3.4.
+  // This key was one text in etcd 3.3, and a list in 3.4.
   if (flag === "log-output" && typeof value === "string") return [value];
   return value;
 }

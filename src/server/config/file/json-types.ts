@@ -46,7 +46,7 @@ export function textOfValue(value: unknown, type: GoType, path: string): string 
   return type === "time.Duration" ? `${value}ns` : String(value);
 }
 
-/** Takes `10m`, too, where etcd insists on a number of nanoseconds. */
+/** Accepts a duration as a text such as `10m`. etcd accepts only a number of nanoseconds. */
 function durationText(text: string, wrong: () => GoTextError): string {
   try {
     parseDurationMs(text);

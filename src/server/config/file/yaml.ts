@@ -60,7 +60,10 @@ function valueOf(document: Document.Parsed): unknown {
   }
 }
 
-/** Scalars without quotes; the key `<<` merges another map into the map that contains it. */
+/**
+ * Resolves every scalar without quotes by `plainValue`, except `<<`. That one is left to the YAML
+ * library, for which it is the key that merges one map into another.
+ */
 const PLAIN: ScalarTag = {
   tag: "tag:yaml.org,2002:plain",
   default: true,
