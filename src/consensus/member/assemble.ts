@@ -42,7 +42,10 @@ import { Tasks } from "./work/tasks.ts";
 import { requestTimeoutMs } from "./timeouts.ts";
 import { VersionMonitor } from "./membership/version-monitor.ts";
 
-/** What all parts can use. The options of each part name what it needs. */
+/**
+ * The settings, ports and helpers that `assemble` passes to every part of a member. Each part
+ * declares the fields that it needs in an options type of its own.
+ */
 export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -72,7 +75,10 @@ export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly committed: () => Promise<void>;
 }
 
-/** The parts that a write passes through, see `RaftLoop`. */
+/**
+ * The parts that take a write from its proposal through the log to the state. `RaftLoop` drives
+ * them.
+ */
 interface WriteParts {
   readonly loop: RaftLoop;
   readonly proposals: Proposals;
@@ -132,8 +138,9 @@ export interface Parts extends WriteParts, StorageParts, ClusterParts, LeasePart
 type Base = Context & Pick<Parts, "network" | "leadership" | "elections" | "diskMonitor">;
 
 /**
- * Creates the parts of a member and connects them. Some parts need each other. The first of them
- * call the others through functions, and only after all parts were created.
+ * Creates the parts of a member and connects them. Some parts need each other. A part that is
+ * created earlier reaches a later one through `later`, which must not be called before all parts
+ * exist.
  */
 export function assemble(options: MemberOptions): Parts {
   const later = (): Parts => parts;

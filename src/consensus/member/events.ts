@@ -66,7 +66,8 @@ export class Events implements LoopEvents, ApplierEvents {
   // ---- the disk
 
   /**
-   * While this member cannot apply entries, its clients and the leadership should move to another
+   * Called when a stalled disk begins or ceases to make this member refuse calls. While it refuses,
+   * the member does not campaign. Its waiting requests fail, so that their clients try another
    * member.
    */
   refusalChanged(refusal: Failure | undefined): void {
@@ -81,7 +82,10 @@ export class Events implements LoopEvents, ApplierEvents {
 
   // ---- applied entries
 
-  /** This member is now the leader for certain, and begins to count the time of leases. */
+  /**
+   * Called before this member applies the first entry of its term as the leader. Starts to count
+   * the time of leases and marks the lead as established, unless the lead is lost meanwhile.
+   */
   async termBegins(): Promise<void> {
     const { context, leadership, versions, reads } = this.#parts();
     const { state, time, electionMs, ownSlicer } = context;

@@ -116,7 +116,9 @@ export class Member {
     return this.#parts.maintenance.committed();
   }
 
-  /** Resolves when all records that the compaction removes are gone from the durable page file. */
+  /**
+   * Resolves when the compaction to `revision` is finished, and the durable page file shows that.
+   */
   compacted(revision: number): Promise<void> {
     return this.#parts.maintenance.compacted(revision);
   }
@@ -216,7 +218,10 @@ export class Member {
     loop.start();
   }
 
-  /** Tells the cluster the name and client URLs of this member. Resolves when that was applied. */
+  /**
+   * Tells the cluster the name and client URLs of this member. Retries until that was applied, and
+   * resolves then, or when the member stops.
+   */
   async publish(attributes: { name: string; clientUrls: readonly string[] }): Promise<void> {
     const { context, clusterLogger, loop, peerCheck } = this.#parts;
     const request = encodeMessage(api.ClusterMemberAttrSetRequest, {
@@ -228,7 +233,8 @@ export class Member {
       let failure = peerCheck.isNeeded ? await peerCheck.run() : undefined;
       failure ??= await loop.proposeOnce(REQUEST.clusterMemberAttrSet, request);
       if (this.isStopped) return;
-      // While a long log is applied after the start, requests are refused as too many.
+      // These two refusals pass by themselves, so they are not logged. For example, requests are
+      // refused as too many while a long log is applied after the start.
       const isPassing = failure === fail("tooManyRequests") || failure === fail("diskStalled");
       if (!isPassing) clusterLogger.published(published, failure);
       if (failure === undefined) return;
@@ -241,7 +247,7 @@ export class Member {
     return this.versions.known();
   }
 
-  /** Moves the lead to another voter, if there is one. To be called before `stop`. */
+  /** If this member leads, tries to move the lead to another voter. To be called before `stop`. */
   handOver(): Promise<void> {
     return this.#parts.leaderTransfer.beforeStop();
   }

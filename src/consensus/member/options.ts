@@ -23,12 +23,15 @@ export interface MemberConfig {
   readonly warningApplyMs: number;
   readonly warningUnaryMs: number;
   /**
-   * After this many bytes of entries the log gets a snapshot record. Some entries before it are
-   * kept.
+   * After this many bytes of entries the log gets a snapshot record. Of the entries before the
+   * record, about `snapshotCatchUpBytes` at most stay in memory for slow followers.
    */
   readonly snapshotBytes: number;
   readonly snapshotCatchUpBytes: number;
-  /** See `AutoCompactor`. Retention 0: no automatic compaction. */
+  /**
+   * How much history automatic compaction keeps: the retention is in milliseconds in mode
+   * `periodic`, and in revisions in mode `revision`. A retention of 0 turns it off.
+   */
   readonly autoCompactionMode: AutoCompactionMode;
   readonly autoCompactionRetention: number;
   /** How often the leader compares the data of all members; 0: never. */
@@ -42,11 +45,14 @@ export interface MemberConfig {
   readonly checksReconfiguration: boolean;
   /** How often the leader checks whether a downgrade is complete; 0: never. */
   readonly downgradeCheckMs: number;
-  /** The cluster version rises no higher than `3.5` or `3.6`; empty or absent: no limit. */
+  /** The cluster version rises no higher than this, such as `3.5`; empty or absent for no limit. */
   readonly maxClusterVersion?: string;
   /** Whether revokes of leases are still accepted when other requests are refused as too many. */
   readonly prioritizesRevokes: boolean;
-  /** See `LeaseRenewals`; true by default. */
+  /**
+   * Whether a leader that is sure of its lead renews leases without asking a quorum (feature gate
+   * FastLeaseKeepAlive); true by default.
+   */
   readonly renewsFast?: boolean;
 }
 
@@ -58,11 +64,17 @@ export interface MemberOptions {
   readonly state: State;
   readonly db: Db;
   readonly ports: Ports;
-  /** The first sequence number of request ids, see `Proposals`. */
+  /**
+   * The number from which request ids count up. It comes from the wall clock, so that two runs of a
+   * member use different ids.
+   */
   readonly firstSequence: number;
   /** The index of the newest snapshot record of the log. */
   readonly snapshotIndex: number;
-  /** See `LogSnapshotterOptions`. */
+  /**
+   * The index of the last entry of an old etcd that other members could not apply; 0 or absent for
+   * none. The log is cut after it, so that they get a snapshot instead.
+   */
   readonly unsendableIndex?: number;
   readonly snapshotData: SnapshotData;
   /** This member was removed from the cluster: the process must stop. */
@@ -78,6 +90,9 @@ export interface MemberOptions {
   readonly flush: () => void;
   /** A fatal error: the process must stop, and say why. */
   readonly onFatal: (error: unknown) => void;
-  /** Also used by the disk. */
+  /**
+   * The metrics to count in; by default new ones. The caller passes its own if the writer of the
+   * log, which exists before the member, counts in them too.
+   */
   readonly metrics?: MemberMetrics;
 }

@@ -33,11 +33,11 @@ export interface LogPort {
    */
   installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void>;
   /**
-   * The committed entries from an index on, in parts that may be empty, as far as the files have
-   * them. Rejects if a file cannot be read.
+   * Reads the committed entries from index `from` on, in batches that may be empty. Ends where the
+   * log's files have no more. Rejects if a file cannot be read.
    */
   readCommitted(from: number): AsyncIterable<readonly Entry[]>;
-  /** Segments with only earlier entries may be removed. */
+  /** Allows the log to delete the segments whose entries all come before `index`. */
   release(index: number): Promise<void>;
   close(): Promise<void>;
 }
@@ -157,7 +157,7 @@ export interface PeerVersion {
   readonly storage: string;
 }
 
-/** The page file at one point in time. It may change while this is being read. */
+/** The page file at one point in time. The image stays the same while the file goes on changing. */
 export interface SnapshotImage {
   readonly sizeBytes: number;
   /** Fills the bytes with those from the offset on. */
@@ -247,10 +247,12 @@ export interface PeerInbox {
   /** The body of `GET /members`. */
   membersJson(): string;
   version(): PeerVersion;
-  /** Answered after a linearizable read. */
+  /** Answered after a linearizable read; refused at once if no quorum is connected. */
   isDowngradeEnabled(): Promise<PeerReply<boolean>>;
   hashKv(revision: number): Promise<PeerReply<PeerHash>>;
-  /** `token`: the token of the client that has asked the other member. */
+  /**
+   * Promotes a learner for another member, which has forwarded its client's request and `token`.
+   */
   promote(learner: bigint, token?: string): Promise<PeerReply<string>>;
   renewLease(lease: bigint): Promise<PeerReply<number>>;
   renewLeases(leases: readonly bigint[]): Promise<PeerReply<PeerTtls>>;
@@ -313,7 +315,9 @@ export interface Ports {
   /** Creates the links to the other members. They call this member through the inbox. */
   readonly connect: (inbox: PeerInbox) => NetworkPort;
   readonly time: TimePort;
-  /** Milliseconds since 1970. This clock can jump, so it only stamps entries. */
+  /**
+   * Milliseconds since 1970. This clock can jump, so it gives timestamps and never measures waits.
+   */
   readonly wallMs: () => number;
   readonly logger: FullLogger;
   readonly text: TextPort;

@@ -107,7 +107,10 @@ export class RaftLoop {
   #isInPass = false;
   /** How many times gathered requests were proposed. */
   #offers = 0;
-  /** Whether this pass follows the end of a write that began after requests were last proposed. */
+  /**
+   * True in the pass that follows the end of a write, unless requests were proposed during that
+   * write. Gathered requests may then be proposed although another write is under way.
+   */
   #hasWritten = false;
 
   constructor(options: RaftLoopOptions) {
@@ -128,8 +131,9 @@ export class RaftLoop {
   // ---- 1. gather
 
   /**
-   * Adds a request, which is copied, in the name of `identity`. `inTerm`: the request may only be
-   * proposed by this member as the leader of this term.
+   * Adds a copy of a request, in the name of `identity`, for the next pass to propose. If the
+   * request is refused, `waiter.fail` is called at once. With `inTerm`, the request fails unless
+   * this member leads that term when it is proposed.
    */
   propose(
     field: number,
@@ -249,7 +253,10 @@ export class RaftLoop {
     this.#proposals.offer(position, (datas) => this.#node.propose(datas));
   }
 
-  /** Without a leader, requests wait for the next one, or until they time out. */
+  /**
+   * Whether requests have gathered and a leader can take them. Without a leader, or while the lead
+   * is being transferred, they wait until there is one or they time out.
+   */
   #canPropose(): boolean {
     if (!this.#proposals.hasGathered && !this.#changes.hasGathered) return false;
     // Raft is asked directly, because `leadership` does not know of elections since the last Ready.
@@ -284,8 +291,8 @@ export class RaftLoop {
   }
 
   /**
-   * Whether this member's proposal still needs its term. One that comes back from a former leader
-   * keeps the term that it has.
+   * Whether the message is a proposal of this member that `withTerm` has not yet marked with a
+   * term. A proposal that comes back from a former leader is marked already, and keeps its term.
    */
   #isOwnProposal({ type, from, logTerm }: Message): boolean {
     return type === MESSAGE_TYPE.prop && from === this.#options.memberId && logTerm === 0;
@@ -320,7 +327,7 @@ export class RaftLoop {
 
   /**
    * Sends the result of the entry in `state.request` to its client, if the client waits at this
-   * member.
+   * member. If the entry found no space and there is no NOSPACE alarm yet, raises the alarm first.
    */
   reply(applied: Applied): void {
     const { state, spawn } = this.#options;

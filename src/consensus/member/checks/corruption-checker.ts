@@ -98,7 +98,9 @@ export class CorruptionChecker {
   }
 
   /**
-   * On the leader: no member may be ahead of the leader, or have another hash at the same revision.
+   * Runs on the leader. Raises the alarm CORRUPT for the first member that is ahead of the leader,
+   * or has another hash for the same revision and compaction. Members that do not answer are
+   * skipped.
    */
   async checkNow(): Promise<void> {
     const { memberId, logger, store } = this.#options;
@@ -187,7 +189,10 @@ export class CorruptionChecker {
     logger.info("finished compaction hash check", { "number-of-hashes-checked": count });
   }
 
-  /** Returns whether older revisions need not be compared. */
+  /**
+   * Compares the members' hashes of one compaction, and raises alarms if they differ. Returns true
+   * if they differ or all members could be compared, since older revisions then need no check.
+   */
   #compare(own: KvHash, answers: readonly Answer[]): boolean {
     const membersOf = new Map<number, bigint[]>([[own.hash, [this.#options.memberId]]]);
     let checked = 0;
@@ -224,7 +229,10 @@ export class CorruptionChecker {
     return false;
   }
 
-  /** Raises alarms for the members that differ from the majority. */
+  /**
+   * Raises alarms for the members whose hash differs from the majority's. If no hash has a
+   * majority, raises one alarm for the member id 0.
+   */
   #raiseAlarms(
     own: KvHash,
     membersOf: ReadonlyMap<number, readonly bigint[]>,
@@ -307,7 +315,10 @@ function numbered({ hash, hashRevision, compactRevision }: KvHash, n: number): o
   };
 }
 
-/** The log message for an answer that cannot be compared, if there should be one. */
+/**
+ * The warning for a peer that has refused to give its hash; undefined if the reason is not a known
+ * one, or the peer was not reached.
+ */
 function initialRefusal(reply: PeerReply<PeerHash>): string | undefined {
   return reply.kind === "refused" ? INITIAL_REFUSALS.get(reply.failure.message) : undefined;
 }

@@ -45,8 +45,8 @@ export class StorageMetrics {
   readonly logSync = new Histogram(FROM_1_MS);
   logBytes = 0;
   /**
-   * Commits of the page file: the whole commit, moving pages from the end of the file, making new
-   * pages, and writing them.
+   * Durations of commits of the page file. `commit` is the sum of the next three: moving pages from
+   * the end of the file, making new pages, and writing them.
    */
   readonly commit = new Histogram(FROM_1_MS);
   readonly commitRebalance = new Histogram(FROM_1_MS);
@@ -95,9 +95,11 @@ export class MemberMetrics {
     this.failedPromotions.set(reason, (this.failedPromotions.get(reason) ?? 0) + 1);
   }
 
-  /** Entries that took longer than `--warning-apply-duration`. */
+  /** Entries and reads that took longer than `--warning-apply-duration`. */
   slowApplies = 0;
-  /** Requests for a read index that were repeated, and those that timed out. */
+  /**
+   * Requests for a read index that were repeated or answered too late, and those that timed out.
+   */
   slowReadIndexes = 0;
   readIndexesFailed = 0;
 

@@ -51,7 +51,8 @@ export interface Trace {
 }
 
 /**
- * A refused request that is longer is logged only by its size: anybody can send any number of them.
+ * A refused request above this size is logged by its size and not its content, because anybody can
+ * send any number of them.
  */
 const SPELLED_BYTES_MAX = 16 * 1024;
 
@@ -90,7 +91,10 @@ export class RequestLog {
     this.limitMs = this.#logsAll ? -1 : this.#slowMs;
   }
 
-  /** An entry was applied. `applied` has a reply only on the member whose client waits for it. */
+  /**
+   * Logs an applied entry if it was slow or refused, within the rate limit. `applied` has a reply
+   * only on the member whose client waits for it.
+   */
   applied(data: Uint8Array, applied: Applied, ms: number): void {
     const { logger, text } = this.#options;
     const { message } = applied;
@@ -107,13 +111,14 @@ export class RequestLog {
     logger.warn("failed to apply request", fields);
   }
 
-  /** Whether to log a call that took `ms`. */
+  /** Whether to log a call that took `ms`: it is above `limitMs`, and the rate limit admits it. */
   shouldLog(ms: number): boolean {
     return ms > this.limitMs && this.#calls.admits();
   }
 
   /**
-   * Whether to log a read that took `ms`. `ownMs` is the part of that time that counts as applying.
+   * Like `shouldLog`, for a read. Also counts the read as a slow apply if `ownMs`, the part of `ms`
+   * that counts as applying, is above `--warning-apply-duration`.
    */
   shouldLogRead(ms: number, ownMs = ms): boolean {
     if (ms <= this.limitMs) return false;
@@ -187,7 +192,10 @@ export class RequestLog {
     return this.#kept.map(({ at, call }) => ({ ageMs: Math.round(now - at), ...call }));
   }
 
-  /** Writes a trace. Steps that took only a small part of the time are left out. */
+  /**
+   * Logs a trace if the request took longer than `TRACE_MS`. Steps that took only a small part of
+   * that time are left out.
+   */
   trace({ operation, ms, details, steps }: Trace): void {
     if (ms <= TRACE_MS) return;
     const { logger, text } = this.#options;

@@ -18,8 +18,8 @@ const CAMPAIGN_PARTS = 5;
 const RANK_PARTS = 20;
 
 /**
- * The same distance in ticks, for the case that each member notices only at its own next tick that
- * it may campaign.
+ * When a quorum has just connected, the first campaigns of two members begin this many ticks apart.
+ * One tick would be too few, because each member notices the quorum only at its own next tick.
  */
 const RANK_TICKS = 2;
 
@@ -60,19 +60,20 @@ export class Elections {
     const wasBacked = leadership.isBacked;
     leadership.ticked();
     if (leadership.isBacked && !wasBacked) this.#quorumConnected();
-    // The leader was silent for an election timeout. A tick later the others notice, too.
+    // The leader was silent for an election timeout. The campaign waits one more tick, by which
+    // time the other members have noticed the silence too.
     if (node.status().electionElapsed === Math.floor(electionMs / tickMs)) {
       this.#leaderLost(leadership.leader, "nothing was heard of the leader", tickMs);
     }
   }
 
-  /** The process of a member has ended. */
+  /** The process of a member has ended. If it was the leader, an early election begins. */
   gone(id: bigint): void {
     if (id !== this.#options.leadership.leader) return;
     this.#leaderLost(id, "the leader's process is gone", 0);
   }
 
-  /** A member was removed from the cluster. */
+  /** A member was removed from the cluster. If it was the leader, an early election begins. */
   removed(id: bigint): void {
     if (id !== this.#options.leadership.leader) return;
     this.#leaderLost(id, "the leader was removed", 0);
@@ -122,8 +123,9 @@ export class Elections {
   }
 
   /**
-   * Campaigns soon after a quorum is connected: a leader, if there were one, would be heard within
-   * a tick.
+   * Called when this member has become connected to a quorum. If it knows no leader, it campaigns
+   * early: a leader, if there were one, would be heard within a tick. That needs PreVote and
+   * `--initial-election-tick-advance`.
    */
   #quorumConnected(): void {
     const { node, tickMs, preVote, electionTickAdvance } = this.#options;
@@ -147,8 +149,8 @@ export class Elections {
   }
 
   /**
-   * How many voters campaign before this one; -1: this member has no vote. Candidates that began
-   * together would take votes from one another.
+   * How many voters campaign before this one, not counting the lost `leader`; -1 if this member has
+   * no vote. Voters take turns, because candidates that began together would split the vote.
    */
   #rank(leader = NONE): number {
     const { node, memberId } = this.#options;

@@ -30,7 +30,10 @@ export class LeaderTransfer {
     this.#options = options;
   }
 
-  /** Resolves to undefined when the member `to` leads, or to why it does not. */
+  /**
+   * Asks raft to hand the lead to the member `to`. Resolves to undefined when that member leads, or
+   * to an error if it is not a voter, the time is over, or this member stops.
+   */
   async moveTo(
     to: bigint,
     timeoutMs = this.#options.requestTimeoutMs,
@@ -92,9 +95,10 @@ export class LeaderTransfer {
   }
 
   /**
-   * Offers the leadership to one voter after the other, for as long as `isUnfit` holds. Call it
-   * again while that holds. With only two voters the leader stays: the other cannot be elected
-   * without the leader's vote, and the leader can still confirm the other's reads.
+   * Offers the leadership to one connected voter after the other, while this member leads and
+   * `isUnfit` holds. It makes one round, so the caller must call again if that round fails. With
+   * only two voters the leader stays: the other cannot be elected without the leader's vote, and
+   * the leader can still confirm the other's reads.
    */
   async resign(isUnfit: () => boolean): Promise<void> {
     const { leadership, time, electionMs } = this.#options;

@@ -5,7 +5,8 @@ import type { TimePort } from "../ports.ts";
 import { hasQuorum, type VoterOptions } from "./voters.ts";
 
 /**
- * After this much time without a tick, in ticks, another member may have been elected (etcd: 3).
+ * If the process has run no tick for this many tick intervals, it counts as paused: another member
+ * may have been elected meanwhile (etcd: 3).
  */
 const PAUSE_TICKS = 3;
 
@@ -67,7 +68,10 @@ export class Leadership {
     return time.now() - this.#tickedAt >= PAUSE_TICKS * tickMs;
   }
 
-  /** To be read before a quorum is asked, and given to `confirmed` after its answer. */
+  /**
+   * The number of pauses of this process so far. A caller reads it before it asks a quorum, and
+   * passes it to `confirmed` afterwards, so that a pause in between keeps `isCertain` false.
+   */
   get pauses(): number {
     return this.#pauses;
   }
@@ -82,7 +86,8 @@ export class Leadership {
 
   /** To be called with each tick of raft's clock. */
   ticked(): void {
-    // After a pause, this tick comes before all messages that others have sent meanwhile.
+    // The pause is recorded here, because this tick runs before the messages that arrived during
+    // the pause are read. Those may tell of a new leader.
     if (this.#isAfterPause) this.#pauses++;
     this.#tickedAt = this.#options.time.now();
     this.isBacked = hasQuorum(this.#options);
@@ -130,7 +135,8 @@ export class Leadership {
   }
 
   /**
-   * Resolves to the leader as soon as there is one, or to 0 if there is none by the time `until`.
+   * Resolves to the leader once there is one, checking at each tick interval. Resolves to 0 if
+   * there is none by the time `until`, or when this member stops.
    */
   async #known(until: number): Promise<bigint> {
     const { time, tickMs, isStopped } = this.#options;

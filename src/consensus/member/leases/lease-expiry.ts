@@ -68,7 +68,8 @@ export class LeaseExpiry {
   }
 
   /**
-   * Removes the remaining time of a renewed lease from all members. Resolves also if that fails.
+   * Proposes an entry that clears the lease's checkpoint, the remaining time that all members have
+   * stored for it. Resolves when the entry is applied or has failed.
    */
   clearCheckpoint(lease: Lease): Promise<void> {
     const { promise, resolve } = deferred<void>();
@@ -94,7 +95,8 @@ export class LeaseExpiry {
         settle: ({ error }) => this.#revokeDone(error === undefined),
         fail: (failure) => fail(id, failure),
       });
-      // The other leases will be tried again together with this one.
+      // The proposal was refused at once, so the rest would be too. `takeExpired` returns all these
+      // leases again after `retryMs`.
       if (isRefused) return;
     }
   }

@@ -34,8 +34,9 @@ export class LeaseRenewals {
   }
 
   /**
-   * Renews a lease at once if this member certainly leads and the lease has not expired. Returns
-   * its TTL in seconds, or undefined: then `renew` is needed.
+   * Renews a lease without waiting, and returns its TTL in seconds. That needs `renewsFast`, a
+   * member that certainly leads, and a lease that exists, has not expired and has no checkpoint.
+   * Otherwise returns undefined, and the caller must use `renew`.
    */
   renewAtOnce(id: bigint): number | undefined {
     const { state, leadership, renewsFast = true } = this.#options;
@@ -46,7 +47,10 @@ export class LeaseRenewals {
     return this.#renewWithoutLog(lease);
   }
 
-  /** Returns undefined if the renewal has to wait for an entry of the log. */
+  /**
+   * Renews the lease and returns its TTL in seconds. Returns undefined without renewing if the
+   * lease has expired or has a checkpoint: then an entry of the log must come first.
+   */
   #renewWithoutLog(lease: Lease): number | undefined {
     const { state, time } = this.#options;
     const { lessor } = state;
@@ -98,7 +102,10 @@ export class LeaseRenewals {
     );
   }
 
-  /** Another member asks. The request is not forwarded again. */
+  /**
+   * Answers a renewal that another member has forwarded. If this member does not lead, it refuses,
+   * and does not forward the request again.
+   */
   answerRenewal(id: bigint): Promise<PeerReply<number>> {
     return this.#answer(() => this.#renewHere(id), isGoneTtl);
   }
@@ -116,8 +123,8 @@ export class LeaseRenewals {
     isGone?: (value: T) => boolean,
   ): Promise<PeerReply<T>> {
     const { leadership } = this.#options;
-    // etcd gives up here after a second. quord does not: a leader that takes longer to apply would
-    // never answer.
+    // The wait for committed entries to be applied is not cut off after a second, as it is in etcd.
+    // With that limit, a leader that is slow to apply would never answer.
     const value = leadership.isOwn ? await leadership.whileLeaderStays(here()) : undefined;
     if (value === undefined) return { kind: "refused", failure: fail("notPrimaryLessor") };
     if (isFailure(value)) {
@@ -161,7 +168,10 @@ export class LeaseRenewals {
     return work();
   }
 
-  /** Leaves out leases that would wait for the log: they would hold up those of other clients. */
+  /**
+   * Renews a batch as the leader. A lease that would have to wait for the log gets undefined
+   * instead of a TTL, because waiting would hold up the leases of other clients.
+   */
   #renewBatchHere(ids: readonly bigint[]): Promise<PeerTtls | Failure> {
     const renew = (id: bigint): number | undefined => {
       const lease = this.#options.state.lessor.get(id);
@@ -175,8 +185,9 @@ export class LeaseRenewals {
   }
 
   /**
-   * First waits for entries that concern the lease: the revoke of an expired lease, and the removal
-   * of its remaining time from other members.
+   * Renews a lease and resolves to its TTL in seconds, or to 0 if it is gone. An expired lease is
+   * not renewed: the answer waits for its revoke. A lease with a checkpoint first waits for the
+   * entry that clears the checkpoint.
    */
   async #renewAfterLog(id: bigint): Promise<number | Failure> {
     const { state, leaseExpiry, time } = this.#options;

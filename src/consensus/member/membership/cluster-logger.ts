@@ -114,7 +114,7 @@ export class ClusterLogger {
     this.#storageFollowed();
   }
 
-  /** An older storage version is raised together with the cluster version. */
+  /** Logs each step by which the storage version has risen together with the cluster version. */
   #storageFollowed(): void {
     const { version, storageVersion } = this.#members;
     const before = this.#storageVersion || UNNAMED_STORAGE_VERSION;

@@ -16,7 +16,7 @@ export class Inbox implements PeerInbox {
   readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
   readonly #parts: () => Parts;
 
-  /** The parts are looked up with each call: the links to the other members are made first. */
+  /** `parts` is a function, because the links need this inbox before the other parts exist. */
   constructor(ids: Inbox["ids"], parts: () => Parts) {
     this.ids = ids;
     this.#parts = parts;
@@ -69,8 +69,8 @@ export class Inbox implements PeerInbox {
   }
 
   /**
-   * A new member of etcd asks this before it serves. Without a quorum, which may need that member,
-   * the answer must not wait for one.
+   * Answers after a linearizable read. Without a connected quorum it refuses at once instead of
+   * waiting: a new member of etcd asks this before it serves, and the quorum may need that member.
    */
   async isDowngradeEnabled(): Promise<PeerReply<boolean>> {
     const { context, leadership, reads } = this.#parts();

@@ -33,7 +33,10 @@ import type { ChangeWaiter } from "../writes/member-changes.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { ErrorLogger, NetworkPort, PeerReply, TimePort } from "../ports.ts";
 
-/** How long the leader waits for its applied index before it checks a learner. */
+/**
+ * Before it handles a promotion, a member waits at most this long until it has applied all
+ * committed entries.
+ */
 const APPLY_MS_MAX = 1000;
 
 export interface MembershipOptions {
@@ -105,7 +108,10 @@ export class Membership {
     return this.#change({ type: CONF_CHANGE_TYPE.removeNode, nodeId: id, context });
   }
 
-  /** Changes the peer URLs of a member. They are not checked, as in etcd. */
+  /**
+   * Changes the peer URLs of a member. As in etcd, there is no check whether the change could cost
+   * the quorum.
+   */
   async update(id: bigint, peerUrls: readonly string[]): Promise<ChangeOutcome> {
     const member = { id, peerUrls, isLearner: false, name: "", clientUrls: [] };
     return this.#change({
@@ -255,7 +261,7 @@ export class Membership {
     return failure;
   }
 
-  /** Resolves to the members right after the change. */
+  /** Proposes a change. Resolves to the members right after it was applied, or to why it failed. */
   #change(change: Omit<ConfChange, "id">): Promise<ChangeOutcome> {
     const { promise, resolve } = deferred<ChangeOutcome>();
     const { state, logger, memberId } = this.#options;

@@ -23,9 +23,9 @@ export interface PeerCheckOptions {
 }
 
 /**
- * Stops this member before its first proposal if other members are too old for its entries. The
- * server has asked them before it started, but they may have started later. A proposal waits for a
- * leader, so the check waits for one, too.
+ * Stops this member before its first proposal if other members run an etcd too old to apply its
+ * entries. The start has checked their versions already, but a member that was down then may run
+ * now. A proposal has to wait for a leader anyway, so this check waits for one too.
  */
 export class PeerCheck {
   readonly #options: PeerCheckOptions;

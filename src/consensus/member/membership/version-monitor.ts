@@ -76,7 +76,10 @@ export class VersionMonitor {
     if (downgradeCheckMs !== 0) every(downgradeCheckMs, () => spawn(this.#endDowngrade()));
   }
 
-  /** Compares the versions, if this member leads. Also called when it becomes the leader. */
+  /**
+   * If this member leads, asks all members for their versions, and proposes a new cluster version
+   * if one is due. Called at intervals, and when this member becomes the leader.
+   */
   check(): void {
     if (!this.#isLooking) this.#options.spawn(this.#setClusterVersion());
   }
@@ -256,7 +259,9 @@ export class VersionMonitor {
     return failure;
   }
 
-  /** Does not report a failure to the client, as in etcd. */
+  /**
+   * Proposes to end a downgrade. A failure is only logged, and the client sees success, as in etcd.
+   */
   async cancelDowngrade(): Promise<void> {
     const { state, logger, propose, caughtUp } = this.#options;
     let failure = await caughtUp();

@@ -67,9 +67,9 @@ export class LinearizableReads {
   }
 
   /**
-   * Another member asks for the read index. It gets the index of this leader's next batch, so one
-   * heartbeat confirms the reads of all members. Returns false if the message must be passed to
-   * raft.
+   * Handles another member's request for the read index. That member gets the index of this
+   * leader's next batch, so one heartbeat confirms the reads of all members. Returns false if this
+   * member is not an established leader: the caller must then pass the message to raft.
    */
   answer({ from, entries }: Message): boolean {
     const { leadership, node, memberId, send } = this.#options;
@@ -122,9 +122,9 @@ export class LinearizableReads {
   }
 
   /**
-   * A new leader does not know the commit index before the first entry of its own term is
-   * committed. Until then, writes that were acknowledged in earlier terms may be missing here, and
-   * reads wait.
+   * Asks raft for the read index, unless this member is a new leader that has not yet applied an
+   * entry of its own term. Such a leader may lack writes that earlier leaders have acknowledged, so
+   * its reads wait, and `termBegan` asks again.
    */
   #ask(context: bigint): void {
     const { leadership, node, time, asked } = this.#options;
@@ -192,7 +192,10 @@ export class LinearizableReads {
 
 const TIMED_OUT = "timed out waiting for read index response (local node might have slow network)";
 
-/** The context is a request id in big-endian order, so no other process of this member used it. */
+/**
+ * Encodes the context of a read, in 8 bytes, big-endian. The context is a request id, so an answer
+ * that was meant for an earlier run of this member cannot match it.
+ */
 function contextBytes(context: bigint): Uint8Array {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setBigUint64(0, context);

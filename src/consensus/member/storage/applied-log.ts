@@ -4,7 +4,7 @@ import type { State } from "../../../state/apply/index.ts";
 import type { MemoryStorage } from "../../raft/index.ts";
 import type { LogPort, TimePort } from "../ports.ts";
 
-/** Bounds of a slice, which has at least one entry. */
+/** A slice ends after this many entries or bytes. It takes at least one entry, however large. */
 const SLICE_ENTRIES = 2048;
 const SLICE_BYTES = 256 * 1024;
 
@@ -39,8 +39,8 @@ export class AppliedLog {
   }
 
   /**
-   * Updates `end`. Call it only after a batch: within a long entry, the revision may be ahead of
-   * the applied index.
+   * Updates `end`, unless the applied index is beyond the log in memory. Call it only after a
+   * batch: within a long entry, the revision may be ahead of the applied index.
    */
   applied(): void {
     const { state, storage } = this.#options;

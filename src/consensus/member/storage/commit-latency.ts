@@ -1,4 +1,7 @@
-/** Entries that were in the log at a tick, and not yet at the tick before. */
+/**
+ * The log's last index at a tick at which that index had changed. The sample waits until the index
+ * is committed.
+ */
 interface Sample {
   readonly lastIndex: number;
   readonly tick: number;

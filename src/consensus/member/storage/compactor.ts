@@ -74,7 +74,10 @@ export class Compactor {
     else this.#finish(this.#store.compactedRevision);
   }
 
-  /** Runs one slice. Requests are served in the pause after it. */
+  /**
+   * Runs one slice of the compaction, and begins one if none is under way. Unless that was the last
+   * slice, a pause follows, in which requests are served.
+   */
   async step(pausing: () => void): Promise<void> {
     const begun = this.#time.now();
     if (this.#job === undefined) {
@@ -103,8 +106,9 @@ export class Compactor {
   }
 
   /**
-   * Returns the pause before the next batch. At full speed, the time that this batch took counts
-   * towards the pause, since requests were served between its slices too.
+   * Returns the pause before the next batch, in milliseconds. With `mayTakeLong` it is
+   * `CALM.pauses` times the configured pause. Otherwise the time that this batch took is subtracted
+   * from the configured pause, since requests were served between its slices too.
    */
   #endBatch({ mayTakeLong }: { readonly mayTakeLong: boolean }): number {
     const now = this.#time.now();
@@ -132,7 +136,10 @@ export class Compactor {
     });
   }
 
-  /** Whether clients write, and compaction should not hold them up. */
+  /**
+   * Whether the compaction should slow down: clients have written since the last call, no client
+   * waits for the compaction, and it has run for less than `CALM.maxMs`.
+   */
   #mayTakeLong(): boolean {
     const { currentRevision } = this.#store;
     const isBusy = currentRevision !== this.#revision;

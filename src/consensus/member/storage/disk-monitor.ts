@@ -69,8 +69,9 @@ export class DiskMonitor {
   readonly #applying = new Streak();
   #condition: Condition = { kind: "working" };
   /**
-   * The error with which calls of clients are refused. Undefined also if no other voter could take
-   * them.
+   * The error with which calls of clients are refused while the disk blocks entries or is
+   * recovering from that. It stays undefined if there is no other voter to which clients could
+   * turn.
    */
   refusal: Failure | undefined;
   /** How often the disk has stalled since the start. */

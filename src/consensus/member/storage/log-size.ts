@@ -17,17 +17,21 @@ export class LogSize {
     }
   }
 
-  /** Bytes of the entries after the index. */
+  /** Bytes of the entries after the index, counted from the last mark at or before it. */
   bytesAfter(index: number): number {
     return this.#total - (this.#marks.findLast((mark) => mark.index <= index)?.total ?? 0);
   }
 
-  /** The lowest marked index that is followed by no more than this many bytes. */
+  /**
+   * The lowest marked index that is followed by no more than this many bytes; 0 if there is none.
+   */
   indexWithin(bytes: number): number {
     return this.#marks.find((mark) => this.#total - mark.total <= bytes)?.index ?? 0;
   }
 
-  /** Removes the marks before the index. */
+  /**
+   * Removes the marks before the last one at or before the index, which `bytesAfter` still needs.
+   */
   release(index: number): void {
     const first = this.#marks.findLastIndex((mark) => mark.index <= index);
     if (first > 0) this.#marks = this.#marks.slice(first);

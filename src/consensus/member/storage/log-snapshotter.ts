@@ -109,8 +109,8 @@ export class LogSnapshotter {
   }
 
   /**
-   * The record says that the page file contains all entries up to it. So the page file is committed
-   * first.
+   * Writes a snapshot record, and then drops old entries. The record promises that the page file
+   * contains all entries up to it, so the page file is committed first.
    */
   async #save(index: number, term: number): Promise<void> {
     const { storage, log, logger, time, metrics, state } = this.#options;
@@ -147,7 +147,10 @@ export class LogSnapshotter {
     logger.info("saved snapshot to disk", { "snapshot-index": index });
   }
 
-  /** The first index that stays in memory. */
+  /**
+   * The index up to which entries are removed from memory after a snapshot record. Later ones stay
+   * for followers that lag, and for members that are receiving a snapshot.
+   */
   #catchUpFrom(snapshotIndex: number): number {
     const { snapshotCatchUpEntries, snapshotCatchUpBytes, sentSnapshots } = this.#options;
     const within = this.#logged.indexWithin(snapshotCatchUpBytes);

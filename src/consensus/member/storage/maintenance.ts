@@ -30,7 +30,10 @@ export class Maintenance {
     this.#options = options;
   }
 
-  /** Resolves when everything applied before this call is in the durable page file. */
+  /**
+   * Resolves when everything applied before this call is in the durable page file, or when the
+   * member has stopped.
+   */
   async committed(): Promise<void> {
     const { state, pages } = this.#options;
     const index = state.appliedIndex;
@@ -38,7 +41,7 @@ export class Maintenance {
     await this.#commitUntil(() => pages.durable.index >= index);
   }
 
-  /** Commits without waiting for the interval, until the condition holds. */
+  /** Commits without waiting for the interval, until the condition holds or the member stops. */
   async #commitUntil(isDone: () => boolean): Promise<void> {
     const { pages, applier, time, isStopped } = this.#options;
     while (!isDone() && !isStopped()) {

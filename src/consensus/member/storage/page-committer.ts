@@ -91,7 +91,10 @@ export class PageCommitter {
     return this.#due || this.#pending >= 1;
   }
 
-  /** Asks for a commit, and returns whether anything is pending. */
+  /**
+   * Marks a commit as due if there are changes to store, or the file can shrink or be pruned.
+   * Returns whether it is due.
+   */
   requestCommit(): boolean {
     const { pendingOperations, canShrink } = this.#db;
     const { hasUnstoredIndex, times } = this.#state;
@@ -101,9 +104,9 @@ export class PageCommitter {
   }
 
   /**
-   * Commits if a commit is due. While a commit is being written, the changes of the next one
-   * gather. When they are four times the usual size, this waits for the write, and so do all
-   * further entries.
+   * Begins a commit if one is due. If the previous commit is still being written, returns without
+   * one, and changes go on gathering. But once they are four times the usual size, this waits for
+   * the write, and so do all further entries.
    */
   async maybeCommit(pausing: () => void): Promise<void> {
     const pending = this.#pending;
@@ -152,7 +155,10 @@ export class PageCommitter {
     yield* this.#db.shrink(pagesMax);
   }
 
-  /** The write must begin in this function: later reads get the new pages from the file. */
+  /**
+   * Makes a commit and starts to write it. No pause may come between the two: later reads ask the
+   * page file for the new pages, and it knows them only once the write has begun.
+   */
   *#commit(): Slices<void> {
     const { time, stopProcess } = this.#options;
     const position = this.#position();

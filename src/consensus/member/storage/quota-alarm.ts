@@ -59,7 +59,10 @@ export class QuotaAlarm {
     return this.raise();
   }
 
-  /** Clears the alarm if there is space again. To be called about every second. */
+  /**
+   * With `autoDisarmNoSpace`, clears this member's alarm once less than `BACK_SHARE` of the quota
+   * is used. To be called about every second.
+   */
   check(): void {
     const { autoDisarmNoSpace, logger, state } = this.#options;
     const { usedBytes, bytesMax } = state.quota;

@@ -131,7 +131,10 @@ export class ReceivedSnapshots {
     await this.#discard(index, restored);
   }
 
-  /** Gives raft the message. Returns whether a Ready will contain its snapshot. */
+  /**
+   * Gives raft the `snap` message. Returns whether raft has accepted the snapshot, which a later
+   * Ready then contains.
+   */
   #step(message: Message): boolean {
     const { node, wake } = this.#options;
     node.step(message);
@@ -173,7 +176,8 @@ export class ReceivedSnapshots {
 
   async #install(snapshot: Snapshot, hardState: HardState, restored: ReceivedState): Promise<void> {
     const { pages, logSnapshotter, log } = this.#options;
-    // No write to the old file may follow, nor a snapshot record with a lower index.
+    // Commits and snapshot records that are under way must end first: neither a write to the old
+    // page file nor a record with a lower index may follow the installation.
     await pages.flush();
     await logSnapshotter.settled();
     await log.installSnapshot(snapshot, hardState);

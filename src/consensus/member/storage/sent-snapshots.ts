@@ -85,7 +85,10 @@ export class SentSnapshots {
     network.sendSnapshot({ ...message, snapshot: { meta, data } }, image);
   }
 
-  /** The snapshot was sent, or failed. */
+  /**
+   * Called when sending has ended. The entries that were kept for the member are released:
+   * `HELD_MS` after a success, and at once after a failure.
+   */
   sent(to: bigint, isOk: boolean): void {
     const sending = this.#held.get(to);
     if (sending === undefined) return;

@@ -54,7 +54,10 @@ export class StorageLogger {
     });
   }
 
-  /** Returns a function to call at the end, with the milliseconds that it took. */
+  /**
+   * Logs the start of a defragmentation. Returns a function that logs its end, given the
+   * milliseconds that it took.
+   */
   defragmenting(): (tookMs: number) => void {
     const { db, logger, text } = this.#options;
     const { path } = this.#options.pageFile;
@@ -66,7 +69,7 @@ export class StorageLogger {
     };
   }
 
-  /** A client begins to receive the page file. `version`: that of the storage. */
+  /** Logs that a client begins to receive the page file, whose storage version is `version`. */
   sending(bytes: number, version: string): Sending {
     const { logger, text, time } = this.#options;
     const about = { "total-bytes": bytes, size: text.bytes(bytes) };

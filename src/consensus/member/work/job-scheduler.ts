@@ -79,7 +79,10 @@ export class SharedScheduler {
     return job;
   }
 
-  /** Moves a job to the end of the long jobs that progress, but before those that do not yet. */
+  /**
+   * Moves a job to the last of the first `LONG_AT_ONCE` places, so that the long jobs in these
+   * places take turns. Jobs in later places go on waiting.
+   */
   #rotate(job: SharedJob): void {
     this.#long.splice(this.#long.indexOf(job), 1);
     this.#long.splice(LONG_AT_ONCE - 1, 0, job);

@@ -27,7 +27,9 @@ export class Slicer {
     return new Slicer(ports, new DedicatedScheduler(ports.time));
   }
 
-  /** For the work of requests, see `SharedScheduler`. */
+  /**
+   * For the work of requests. Its jobs take turns: one continues in each turn of the event loop.
+   */
   static shared(ports: SlicerPorts): Slicer {
     return new Slicer(ports, new SharedScheduler(ports.time));
   }

@@ -99,7 +99,9 @@ export class Applier {
     return this.#idle.promise;
   }
 
-  /** Resolves after the entry that is being applied. */
+  /**
+   * Stops the applier, and resolves when its current work has ended. Queued batches are left out.
+   */
   stop(): Promise<void> {
     this.#isStopped = true;
     return this.idle();
@@ -139,7 +141,10 @@ export class Applier {
     return undefined;
   }
 
-  /** Waits for `applying`, the entry before `from`, or for the next turn. Then applies the rest. */
+  /**
+   * Waits for `applying`, which is the unfinished work of the entry before `from`; without it,
+   * waits for the next turn. Then applies the entries from `from` on.
+   */
   async #applyLater(
     entries: readonly Entry[],
     from: number,
@@ -230,7 +235,10 @@ export class Applier {
     this.#state.apply(entry, this.#options.proposals);
   }
 
-  /** Most entries end in their first slice, and need no promise. */
+  /**
+   * Runs the slices of an entry and replies. Returns a promise only if the entry needs more than
+   * its first slice, which is rare.
+   */
   #applySlices(slices: Slices<Applied>): Promise<void> | undefined {
     const step = slices.next();
     if (step.done !== true) {

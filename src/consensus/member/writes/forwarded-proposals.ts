@@ -61,7 +61,10 @@ export class ForwardedProposals {
     this.#waitMs = requestTimeoutMs(electionMs) - electionMs;
   }
 
-  /** Gives a proposal to raft. Without a leader that can take it, the proposal waits. */
+  /**
+   * Gives a proposal to raft, or drops it if it is outdated. The proposal waits if no leader can
+   * take it, or if this member leads and its disk blocks.
+   */
   propose(m: Message): void {
     if (this.#isOutdated(m)) return;
     if (this.#isBlocked) return this.#wait(m);
@@ -82,7 +85,11 @@ export class ForwardedProposals {
     return this.#diskMonitor.isBlocking && this.#leads;
   }
 
-  /** Proposals of etcd and of earlier versions of quord have no term, and are never outdated. */
+  /**
+   * Whether a proposal was sent in an earlier term, and its sender may have given it up. One of the
+   * previous term is still good until the new leader has been known for `#lateMs`. Proposals of
+   * etcd and of earlier versions of quord have no term, and are never outdated.
+   */
   #isOutdated({ logTerm }: Message): boolean {
     const { term } = this.#node.status();
     if (logTerm === 0 || logTerm >= term) return false;
@@ -137,7 +144,7 @@ export class ForwardedProposals {
 
   /**
    * Whether this commit index, which is about to be sent to the member, commits one of the member's
-   * proposals.
+   * proposals. If so, these proposals are forgotten, so that they count only once.
    */
   commits(member: bigint, commit: number): boolean {
     const uncommitted = this.#uncommitted.get(member);

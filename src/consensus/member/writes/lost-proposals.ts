@@ -6,7 +6,10 @@ import { lateProposalMs } from "../timeouts.ts";
 import type { MemberChanges } from "./member-changes.ts";
 import type { Proposals } from "./proposals.ts";
 
-/** A factor for the wait, since the leader's clock may run slower than this member's. */
+/**
+ * This member waits this many times `lateProposalMs` for late proposals to reach the new leader,
+ * since the leader's clock may run slower than its own.
+ */
 const CLOCK_MARGIN = 1.25;
 
 export interface LostProposalsOptions {
@@ -22,7 +25,10 @@ type Phase =
   | { readonly kind: "settled" }
   /** The new leader still takes proposals that the former one passes on. */
   | { readonly kind: "arriving"; readonly until: number }
-  /** The new leader takes no more of them. As far as this member knows, none is after `index`. */
+  /**
+   * The new leader takes no more late proposals. Those that it took are at or before `index`, as
+   * far as this member knows, so the member waits until it has applied that index.
+   */
   | { readonly kind: "applying"; readonly index: number };
 
 /**
@@ -41,7 +47,10 @@ export class LostProposals {
     this.#options = options;
   }
 
-  /** The snapshot may contain the entries of waiting requests. No result will come for those. */
+  /**
+   * Called after a snapshot was installed. It may contain the entries of waiting requests, which
+   * then never get a result. So all requests proposed so far fail, unless they are applied soon.
+   */
   snapshotInstalled(): void {
     this.#options.proposals.forgetTerms();
     this.#options.changes.forgetTerms();

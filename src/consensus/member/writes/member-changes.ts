@@ -66,7 +66,7 @@ export class MemberChanges {
     }
   }
 
-  /** From now on, all changes that were proposed count as proposed in term 0. */
+  /** Sets the term of all proposed changes to 0, so that the next `failBefore` fails them. */
   forgetTerms(): void {
     for (const pending of this.#pending.values()) pending.term &&= 0;
   }

@@ -87,7 +87,7 @@ export class Proposals {
   #gathered: Pending[] = [];
   #gatheredBytes = 0;
   #sequence: number;
-  /** Counts the requests that raft dropped or that timed out, for metrics. */
+  /** Counts the requests that were accepted and then failed without a result, for metrics. */
   failed = 0;
   /** The current time. The applier updates it for each entry, to save calls of the clock. */
   nowMs = 0;
@@ -205,8 +205,9 @@ export class Proposals {
   }
 
   /**
-   * Fails the requests that have waited too long, which are the first ones. A request that waited
-   * only for a leader fails with the error of etcd's client library.
+   * Fails the requests that have waited too long; the oldest come first. One that was never
+   * proposed, as when there was no leader, fails with "context deadline exceeded", as in etcd's
+   * client library.
    */
   expire(now: number): void {
     this.nowMs = now;
@@ -226,7 +227,7 @@ export class Proposals {
     if (withdrawn > 0) this.#gathered.splice(0, withdrawn);
   }
 
-  /** From now on, all requests that were proposed count as proposed in term 0. */
+  /** Sets the term of all proposed requests to 0, so that the next `failBefore` fails them. */
   forgetTerms(): void {
     for (const pending of this.#pending.values()) if (pending.data === undefined) pending.term = 0;
   }
