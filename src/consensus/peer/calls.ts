@@ -26,7 +26,7 @@ type Question = Pick<Call, "method" | "path" | "fields" | "body" | "bytesMax">;
 /** Parses an answer. Throws, or returns undefined, if the answer is not valid. */
 type Read<T> = (reply: Reply) => PeerReply<T> | undefined;
 
-/** Sends the request to each URL until there is a valid answer. */
+/** Tries the URLs in order, until one gives a valid answer or the time is over. Never rejects. */
 async function ask<T>(route: PeerRoute, question: Question, read: Read<T>): Promise<PeerReply<T>> {
   const until = performance.now() + route.timeoutMs;
   let reason = "the peer is unknown";
@@ -82,7 +82,10 @@ export function renewLease(route: PeerRoute, lease: bigint): Promise<PeerReply<n
   });
 }
 
-/** The value is empty if the other member does not support batches. */
+/**
+ * Renews a batch of leases. The value has their TTLs, or is empty if the other member does not
+ * support batches.
+ */
 export function renewLeases(
   route: PeerRoute,
   leases: readonly bigint[],

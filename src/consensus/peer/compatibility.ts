@@ -6,9 +6,7 @@ export const WRONG_CLUSTER = "cluster ID mismatch";
 /** Reads a field of a request or response. */
 export type Field = (name: string) => string | undefined;
 
-/**
- * Compares major and minor versions: negative, zero or positive. Undefined texts are equal to all.
- */
+/** Compares major and minor versions: negative, zero or positive. NaN if either is malformed. */
 export function compareMajorMinor(a: string, b: string): number {
   const [left, right] = [majorMinor(a), majorMinor(b)];
   if (left === undefined || right === undefined) return Number.NaN;
@@ -21,8 +19,9 @@ function majorMinor(text: string): number | undefined {
 }
 
 /**
- * Why a raft request is refused: it has another version or another cluster. `unreadable` means that
- * its version is malformed; etcd closes the connection then.
+ * Why a raft request is refused: one of the two servers is too old for the other, or the request is
+ * from another cluster. Undefined if it is accepted. `unreadable` means that a version in it is
+ * malformed; etcd closes the connection then.
  */
 export function refusalOf(
   local: Local,

@@ -22,8 +22,8 @@ const TRUSTED_BYTES = 1024 * 1024;
 
 export interface Decoder {
   /**
-   * Takes bytes of a stream and calls `sink` for each message, with the link's heartbeats. The
-   * bytes are copied, and a message owns its bytes. Throws ProtoError, after which the stream
+   * Takes bytes of a stream and calls `sink` for each message, also for the link's own heartbeats.
+   * The bytes are copied, and a message owns its bytes. Throws ProtoError, after which the stream
    * cannot be read.
    */
   feed(bytes: Uint8Array, sink: (m: Message, bytes: number) => void): void;
@@ -133,7 +133,7 @@ export class MsgAppDecoder extends UnitDecoder {
   #entries: Entry[] = [];
   #entriesBytes = 0;
 
-  /** The ids complete the messages of type 1, which the stream sends without them. */
+  /** A frame of type `FRAME.entries` names no sender or receiver, so its message gets these ids. */
   constructor(ids: { readonly local: bigint; readonly remote: bigint }) {
     super(1);
     this.#local = ids.local;
@@ -183,7 +183,10 @@ export class MsgAppDecoder extends UnitDecoder {
     else this.#expect("commit", 8);
   }
 
-  /** All entries of a frame are one message, so together they have its limit. */
+  /**
+   * Reads the length of the next entry. The entries of a frame become one message, so this throws
+   * if they exceed `MESSAGE_BYTES_MAX` together.
+   */
   #entryLength(bytes: Uint8Array, start: number): number {
     this.#entriesBytes += 8;
     const length = readLength(bytes, start, MESSAGE_BYTES_MAX - this.#entriesBytes);

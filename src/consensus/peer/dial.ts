@@ -69,7 +69,10 @@ export async function dial(target: Target, options: OpenOptions): Promise<Connec
   return Object.assign(connection, { socket });
 }
 
-/** Whether the port is closed, which means that the peer's process has ended. */
+/**
+ * Whether the error says that nothing listens at the address: the port is closed, or the socket's
+ * file is missing. That is taken to mean that the peer's process has ended.
+ */
 export function isRefused(error: unknown): boolean {
   const code = (error as NodeJS.ErrnoException).code;
   return code === "ECONNREFUSED" || code === "ENOENT";

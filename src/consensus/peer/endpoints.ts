@@ -98,7 +98,10 @@ export async function leases(
   refuse(response, path === "/leases" ? 400 : 500, textOf(reply));
 }
 
-/** `POST /quord/leases`. It never answers 404, which would say that this member has no such path. */
+/**
+ * `POST /quord/leases`: renews a batch of leases. It never answers 404, even for unknown leases,
+ * because the sender takes 404 to mean that this member does not support batches.
+ */
 export const leaseBatch: Handler = async ({ local }, request, response) => {
   const body = await postedBody(local, request, response, BATCH_BYTES_MAX);
   if (body === undefined) return;
@@ -201,7 +204,7 @@ function parseRevision(text: string): number | undefined {
   return typeof revision === "number" && !Number.isNaN(revision) ? revision : undefined;
 }
 
-/** Only numbers that are written as an int64 are valid. */
+/** A reviver for `JSON.parse` that turns each number into NaN unless it is written as an int64. */
 function markFractions(_key: string, value: unknown, { source }: { source?: string }): unknown {
   if (typeof value !== "number" || source === undefined) return value;
   const isInt = /^-?\d+$/.test(source) && BigInt.asIntN(64, BigInt(source)) === BigInt(source);

@@ -17,7 +17,10 @@ export interface PeerLogger {
 export interface Guard {
   /** What this member knows about directories. It is sent with each raft request and probe. */
   readonly text: string;
-  /** Why the sender of such a text is refused. `isPeer`: it is in this member's list. */
+  /**
+   * Why the member `id`, which has sent this `text`, is refused; undefined if it is admitted.
+   * `isPeer` says whether the sender is in this member's list.
+   */
   refusalOf(id: bigint, text: string, sender: { readonly isPeer: boolean }): string | undefined;
 }
 
@@ -97,7 +100,7 @@ export class UrlPicker {
     return this.#urls[this.#picked]!;
   }
 
-  /** Chooses the next URL, unless another one is already in use. */
+  /** Moves on to the next URL if the one that has failed is still the one in use. */
   failed(url: string): void {
     if (this.#urls[this.#picked] === url) this.#picked = (this.#picked + 1) % this.#urls.length;
   }

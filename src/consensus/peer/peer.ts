@@ -15,8 +15,9 @@ import { StreamReader } from "./stream-reader.ts";
 import { StreamWriter } from "./stream-writer.ts";
 
 /**
- * How often the streams' writers are checked. etcd does it after a third of its `ConnReadTimeout`.
- * The peer's timeout may be shorter than this member's, and 5 s is the shortest possible.
+ * How often each stream's writer sends a heartbeat and checks for a blocked write. As in etcd, this
+ * is a third of the read timeout. It is a third of the shortest possible one, 5 s, because the
+ * peer's timeout may be shorter than this member's.
  */
 const TICK_MS = 5000 / 3;
 
@@ -184,10 +185,11 @@ export class Peer {
   }
 
   /**
-   * The peer is reachable again after a silence. What was sent meanwhile waits for TCP to repeat
-   * it, at longer and longer intervals. Closing the streams makes the peer open new ones at once.
-   * It would do so itself after a silence, but members of etcd 3.7 do not, because their streams
-   * have no read timeout.
+   * Called when a stream from the peer has connected. If a silence came before, resets the streams
+   * to the peer that were opened before the silence: their bytes wait for TCP to repeat them, at
+   * longer and longer intervals. The reset makes the peer open new ones at once. A member of quord
+   * would do so itself after a silence, but etcd 3.7 does not, because its streams have no read
+   * timeout.
    */
   #renew(): void {
     const since = this.#silentSince;
@@ -200,8 +202,9 @@ export class Peer {
   }
 
   /**
-   * The peer has refused a probe, so its open streams end in both directions. A request that this
-   * member refuses ends none: it may come from another process with the peer's id.
+   * Ends the open streams in both directions, because the peer has refused a probe. In the opposite
+   * case, when this member refuses a request, no stream ends: that request may come from another
+   * process with the peer's id.
    */
   #disconnect(): void {
     for (const kind of KINDS) this.#drop(kind, "reset");
@@ -226,7 +229,10 @@ export class Peer {
     for (const kind of KINDS) this.#writers[kind]?.tick(now);
   }
 
-  /** Closes a stream that is replaced. A reset also discards what the socket has not sent yet. */
+  /**
+   * Closes the stream to the peer, if there is one. A reset also discards what the socket has not
+   * sent yet. If messages may be lost, the peer is reported as unreachable.
+   */
   #drop(kind: StreamKind, how: "close" | "reset"): void {
     const writer = this.#writers[kind];
     if (writer === undefined) return;

@@ -5,7 +5,7 @@ import { hex, type Local, type Remote, REMOVED } from "./local.ts";
 
 /**
  * Checks the answer to a POST of a raft message. Returns undefined on success, else the error.
- * Reports to the member if the peer says that it was removed.
+ * Calls `onRemoved` if the peer says that this member was removed from the cluster.
  */
 export function checkPosted(local: Local, remote: Remote, reply: Reply): string | undefined {
   if (reply.status === 204) return undefined;

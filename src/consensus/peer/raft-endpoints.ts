@@ -45,8 +45,9 @@ function meetSender(transport: Transport, request: IncomingMessage): void {
 }
 
 /**
- * Why the guard refuses the sender. etcd and earlier versions of quord send nothing that it could
- * check.
+ * Why the guard refuses the sender; undefined if it does not. A request without the field
+ * `X-Quord-Directories`, as from etcd or an earlier quord, is not checked. Nor is one of another
+ * cluster.
  */
 function refusalOfSender(transport: Transport, request: IncomingMessage): string | undefined {
   const field = fieldOf(request);
@@ -283,7 +284,11 @@ async function receive(
   return undefined;
 }
 
-/** `/raft/probing`: the time. Probes also bring what a peer has learned since it opened its streams. */
+/**
+ * `/raft/probing`: answers with this member's time, or with 412 if the guard refuses the sender.
+ * The fields of a probe tell the guard what the peer has learned about data directories since it
+ * opened its streams.
+ */
 export const probing: Handler = (transport, request, response) => {
   const refusal = refusalOfSender(transport, request);
   if (refusal !== undefined) return refuse(response, 412, refusal);

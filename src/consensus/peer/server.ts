@@ -91,7 +91,10 @@ async function serve(
   if (!request.complete) drain(request);
 }
 
-/** Reads on for a while after an early answer, so that the peer can finish writing and read it. */
+/**
+ * Discards the rest of a request that was answered before its end, so that the peer can finish
+ * writing and read the answer. Closes the connection if the request has not ended after `DRAIN_MS`.
+ */
 function drain(request: IncomingMessage): void {
   request.removeAllListeners("data");
   request.resume();

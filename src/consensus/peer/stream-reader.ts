@@ -12,11 +12,14 @@ import { IdleTimer } from "./idle-timer.ts";
 
 /** Least time between two attempts to open a stream (etcd: `DialRetryFrequency`). */
 const RETRY_MS = 100;
-/** A member accepts connections while it starts, and answers later. This is the limit for that. */
+/**
+ * How long a request for a stream may wait for its answer. It is long, because a peer accepts
+ * connections while it starts, and answers only later.
+ */
 const START_MS = 60_000;
 /**
- * Meanwhile TCP checks the peer's system at this interval, and gives up after this many unanswered
- * probes.
+ * TCP keep-alive probes a silent peer's system at this interval, and gives up after `PROBES`
+ * unanswered probes. So a request does not wait `START_MS` for a machine that is gone.
  */
 const PROBE_MS = 1000;
 const PROBES = 5;
@@ -66,8 +69,8 @@ export class StreamReader {
   }
 
   /**
-   * The peer has shown that it runs, so a waiting request loses the long timeout for a peer that
-   * starts.
+   * Called when the peer has shown that it runs. A request that still waits for its answer then
+   * gets the usual read timeout instead of `START_MS`.
    */
   expectAnswer(): void {
     this.#stream?.limitSilence();
@@ -256,7 +259,7 @@ class Stream {
     };
   }
 
-  /** Replaces the limit for a peer that starts by the one for a peer that runs. */
+  /** Shortens the allowed silence from `START_MS` to the read timeout. Later calls do nothing. */
   limitSilence(): void {
     if (!this.#isStarting) return;
     this.#isStarting = false;

@@ -16,7 +16,10 @@ const CHUNK_BYTES = 1024 * 1024;
 const BUFFER_BYTES = 8 * 1024;
 /** An upper bound for the fields of a message or of an entry, without the data of entries. */
 const FIELDS_BYTES = 128;
-/** Longest write. On a slow network, shorter writes show in time that the peer still reads. */
+/**
+ * The most bytes in one write to the socket. A much longer write could exceed the write timeout on
+ * a slow network, although the peer still reads.
+ */
 const WRITE_BYTES = 256 * 1024;
 
 /** `00000000\r\n` before a chunk. HTTP allows zeros at the beginning of a length. */
@@ -100,7 +103,10 @@ export class StreamWriter {
     out.length = CHUNK_HEAD_BYTES;
   }
 
-  /** Keeps the link alive, and closes it if the peer does not read. Call this at intervals. */
+  /**
+   * Sends a heartbeat. If the socket is blocked instead, closes the connection once that has lasted
+   * for the write timeout. Call this at intervals.
+   */
   tick(now: number): void {
     if (this.#isClosed) return;
     if (this.#blockedSince === undefined) {

@@ -26,7 +26,10 @@ const STRANGERS_MAX = 64;
 /** How long queued messages may take to be sent when the member stops. */
 const STOP_MS = 200;
 
-/** Sends messages to all peers, and gives their requests what they need of this member. */
+/**
+ * A member's links to all its peers. It sends raft messages and requests to them, and the handlers
+ * of the peer port reach the member through it.
+ */
 export class Transport implements NetworkPort {
   readonly local: Local;
   readonly #peers = new Map<bigint, Peer>();
@@ -107,7 +110,8 @@ export class Transport implements NetworkPort {
   }
 
   /**
-   * Remembers the URLs of an unknown sender. Throws if they are malformed: then the request is not
+   * Remembers the URLs of a sender that is not in the member list, so that it can be answered,
+   * unless `STRANGERS_MAX` are known already. Throws if they are malformed: then the request is not
    * answered.
    */
   meet(id: bigint, urls: readonly string[]): void {

@@ -11,7 +11,7 @@ export interface Call {
   readonly path: string;
   readonly fields?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** Without it the request has a connection of its own. */
+  /** Reuses connections. Without an agent, the request opens a connection of its own. */
   readonly agent?: Agent | undefined;
   readonly identity?: Identity | undefined;
   readonly dialTimeoutMs: number;
@@ -55,8 +55,8 @@ export function newAgent({ keepsThem }: { readonly keepsThem: boolean }): Agent 
 type Created = (error: Error | null, socket?: Socket) => void;
 
 /**
- * Sends a request over HTTP/1.1. Rejects if there is no answer in time. If the peer closes a reused
- * connection just then, the request is repeated; all requests here are safe to repeat.
+ * Sends a request over HTTP/1.1. Rejects if there is no answer in time. If the peer resets a reused
+ * connection, the request is repeated once on a new one; all requests here are safe to repeat.
  */
 export async function call(options: Call): Promise<Reply> {
   try {

@@ -26,8 +26,8 @@ export function refuse(
 }
 
 /**
- * Sends an error and closes the connection before its end, because etcd's handler panics after
- * writing it.
+ * Sends an error, and closes the connection without ending the chunked body. etcd does the same,
+ * because its handler panics after writing the error.
  */
 export function refuseAndCut(response: ServerResponse, status: number, text: string): void {
   head(response, status, { ...ERROR_FIELDS, "Transfer-Encoding": "chunked" });
