@@ -191,7 +191,8 @@ export class Changer {
     const inflights = new Inflights(this.#limits.messagesMax, this.#limits.bytesMax);
     const next = Math.max(this.#lastIndex, 1);
     const progress = new Progress({ next, inflights, isLearner });
-    // Otherwise the next quorum check would count the new member as lost before it could answer.
+    // A new member starts as active. Otherwise the next quorum check could count it as lost before
+    // it has had time to answer.
     progress.recentActive = true;
     draft.progress.set(id, progress);
   }

@@ -33,13 +33,16 @@ export interface RaftConfig {
   readonly inflightMessagesMax: number;
   /** Limit of the data in those messages, in bytes; at least messageBytesMax. */
   readonly inflightBytesMax?: number;
-  /** The storage answers with messages, and `advance` is not used. */
+  /**
+   * If true, a Ready hands out its writes and committed entries as messages to the local storage.
+   * The owner steps their responses when the work is done, and never calls `advance`.
+   */
   readonly asyncStorageWrites?: boolean;
   /** A leader steps down if no quorum has answered within an election timeout. */
   readonly checkQuorum?: boolean;
   /**
-   * A member first asks whether it could win an election. Otherwise its new term would disturb the
-   * leader.
+   * If true, a member asks whether it could win an election before it raises its term. Without
+   * that, a member that cannot win would still force the leader to step down.
    */
   readonly preVote?: boolean;
   readonly readOnly?: ReadOnlyOption;

@@ -32,7 +32,10 @@ export function beginElection(raft: Raft): void {
   maybeCampaign(raft, raft.config.preVote === true ? "preElection" : "election");
 }
 
-/** Campaigns, unless this member is the leader or must not become one. */
+/**
+ * Campaigns, unless this member is the leader, must not become one, or has a committed
+ * configuration change still to apply.
+ */
 export function maybeCampaign(raft: Raft, campaign: Campaign): void {
   const { logger, id, term } = raft;
   if (raft.role === "leader") {
@@ -133,7 +136,8 @@ export function handleVoteResponse(raft: Raft, m: Message): void {
     `${hex(raft.id)} has received ${granted} ${name} votes and ${rejected} vote rejections`,
   );
   if (result === "lost") {
-    // The term of a pre-vote's answer is not used: no member has entered that term.
+    // The member keeps its own term and does not take the answer's: a pre-vote is about the next
+    // term, which no member has entered.
     raft.becomeFollower(raft.term, NONE);
   } else if (result === "won" && raft.role === "preCandidate") {
     startCampaign(raft, "election");

@@ -149,8 +149,9 @@ function handleAppend(raft: Raft, m: Message): void {
     `${hex(raft.id)} [logterm: ${log.term(m.index) ?? 0}, index: ${m.index}] rejected MsgApp ` +
       `[logterm: ${m.logTerm}, index: ${m.index}] from ${hex(to)}`,
   );
-  // Up to the refused entry, the leader's log has no term above that entry's. The hint is the last
-  // entry here with such a term, so that the leader skips all later ones at once.
+  // Up to `m.index`, the leader's log has no term above `m.logTerm`. So the hint is the last entry
+  // here whose term is at most `m.logTerm`: later ones cannot match, and the leader skips them at
+  // once.
   const hint = log.findConflictByTerm(Math.min(m.index, log.lastIndex), m.logTerm);
   raft.send(
     message({
@@ -182,7 +183,10 @@ function handleSnapshot(raft: Raft, to: bigint, snapshot: Snapshot): void {
   raft.send(message({ type: MESSAGE_TYPE.appResp, to, index: answer }));
 }
 
-/** Replaces log and configuration by the snapshot, unless the log already has all its entries. */
+/**
+ * Replaces log and configuration by the snapshot, and returns true. Returns false if the snapshot
+ * does not name this member, or if the log already has its last entry, which is then committed.
+ */
 function maybeRestore(raft: Raft, snapshot: Snapshot): boolean {
   const { log, logger } = raft;
   const { index, term, confState } = snapshot.meta;

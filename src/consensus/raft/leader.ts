@@ -77,7 +77,7 @@ function stepFromMember(raft: Raft, m: Message): void {
 /** Appends proposals and sends them to the followers. */
 export function propose(raft: Raft, entries: readonly Entry[]): Refusal | undefined {
   if (entries.length === 0) panic(`${hex(raft.id)} stepped empty MsgProp`);
-  // A removed leader leads until another one is elected, but it takes no proposals.
+  // Without `stepDownOnRemoval`, a removed leader goes on leading, but it takes no proposals.
   if (!raft.tracker.progress.has(raft.id)) return PROPOSAL_DROPPED;
   if (raft.leadTransferee !== NONE) {
     raft.logger.debug?.(
@@ -155,8 +155,9 @@ function handleRejectedAppend(raft: Raft, m: Message, progress: Progress): void 
     `${hex(raft.id)} received MsgAppResp(rejected, hint: (index ${m.rejectHint}, ` +
       `term ${m.logTerm})) from ${hex(m.from)} for index ${m.index}`,
   );
-  // The follower's entry at the hint has the term `logTerm`. Its log cannot have entries of a
-  // higher term up to there, so the leader skips its own. Old versions send no term.
+  // The follower's entry at the hint has the term `logTerm`, and its earlier entries have no higher
+  // one. So the leader skips back over its own entries of higher terms, which cannot match. Old
+  // versions send no term.
   const hint =
     m.logTerm > 0 ? raft.log.findConflictByTerm(m.rejectHint, m.logTerm).index : m.rejectHint;
   if (!progress.maybeDecrease(m.index, hint)) return;

@@ -69,10 +69,7 @@ export class RaftLog {
     return { term, index };
   }
 
-  /**
-   * The term of an entry, known from the one before the first index to the last one; undefined for
-   * others.
-   */
+  /** The term of an entry from `firstIndex - 1` to `lastIndex`; undefined for other indexes. */
   term(index: number): number | undefined {
     const term = this.unstable.term(index);
     if (term !== undefined) return term;
@@ -85,8 +82,8 @@ export class RaftLog {
   }
 
   /**
-   * Whether a log that ends with `theirs` has all entries that may be committed in this one
-   * (§5.4.1).
+   * Whether a log that ends with `theirs` is at least as up to date as this one: its last term is
+   * higher, or the same with an index at least as high (§5.4.1).
    */
   isUpToDate(theirs: EntryId): boolean {
     const ours = this.lastEntry();
@@ -112,7 +109,10 @@ export class RaftLog {
     return last;
   }
 
-  /** The position in `entries` of the first one that the log does not have. It may be the end. */
+  /**
+   * The position in `entries` of the first one that the log lacks or has with another term;
+   * `entries.length` if the log has them all.
+   */
   #findConflict(entries: readonly Entry[]): number {
     for (let i = 0; i < entries.length; i++) {
       const { index, term } = entries[i]!;
@@ -140,8 +140,9 @@ export class RaftLog {
   }
 
   /**
-   * Estimates where this log and another one differ, which has an entry of `term` at `index`: the
-   * last index up to there whose term is not higher. The result's term is 0 if it is unknown.
+   * Estimates up to where this log matches another one that has an entry of `term` at `index`.
+   * Returns this log's last entry at or before `index` whose term is at most `term`. If the search
+   * reaches an index whose term is unknown, returns that index with term 0.
    */
   findConflictByTerm(index: number, term: number): EntryId {
     for (let at = index; at > 0; at--) {

@@ -25,7 +25,11 @@ export class Progress {
   pendingSnapshot = 0;
   /** Whether the follower has answered since the last quorum check. Always true for the leader. */
   recentActive = false;
-  /** No append messages are sent until the follower answers a heartbeat. */
+  /**
+   * While true, no append messages are sent: a probe is unanswered, the window is full, or a
+   * snapshot has just been sent. An answer to a heartbeat clears it, as does progress of the
+   * follower.
+   */
   paused = false;
   readonly inflights: Inflights;
   isLearner: boolean;
@@ -36,7 +40,7 @@ export class Progress {
     this.isLearner = start.isLearner;
   }
 
-  /** A copy whose role can be changed without the original's. Both use the same window. */
+  /** A copy whose `isLearner` can change without affecting the original. Both share `inflights`. */
   clone(): Progress {
     const { next, inflights, isLearner } = this;
     return Object.assign(new Progress({ next, inflights, isLearner }), this);
@@ -98,9 +102,9 @@ export class Progress {
   }
 
   /**
-   * Notes that the follower has refused an append message after `rejected`. `hint` is where it
-   * thinks that the logs are equal. Returns false if the refusal is outdated, because messages were
-   * repeated or reordered.
+   * Lowers `next`, because the follower has refused the append message whose entries followed the
+   * index `rejected`. `hint` is the highest index up to which the logs may be equal. Returns false,
+   * and changes nothing, if the refusal is outdated because messages were repeated or reordered.
    */
   maybeDecrease(rejected: number, hint: number): boolean {
     if (this.state === "replicate") {

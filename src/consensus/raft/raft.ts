@@ -43,7 +43,7 @@ export class Raft {
   vote = NONE;
   role: Role = "follower";
   lead = NONE;
-  /** The owner knows that this member cannot lead now. It still votes. */
+  /** While true, this member does not campaign, but it still votes. `RawNode.abstain` sets it. */
   isAbstaining = false;
   /** The member to which the leadership is being transferred. */
   leadTransferee = NONE;
@@ -74,7 +74,8 @@ export class Raft {
   electionElapsed = 0;
   heartbeatElapsed = 0;
   /**
-   * Ticks after which this member campaigns. It is a new random number after each change of role.
+   * Ticks after which this member campaigns. It is a new random number each time that the member
+   * becomes a follower, a candidate or the leader.
    */
   electionTimeout = 0;
 
@@ -133,7 +134,10 @@ export class Raft {
     return { term: this.term, vote: this.vote, commit: this.log.committed };
   }
 
-  /** Queues a message. Adds the sender and, except for votes, the term. */
+  /**
+   * Queues a message, and sets its sender if it has none. Sets the current term too, except in
+   * votes and their answers, proposals, and requests for a read index.
+   */
   send(m: Message): void {
     const from = m.from === NONE ? this.id : m.from;
     switch (m.type) {
@@ -212,8 +216,8 @@ export class Raft {
       own.becomeReplicate();
       own.recentActive = true;
     }
-    // The uncommitted entries may contain a configuration change. Waiting for them costs less than
-    // reading them.
+    // The log may contain a configuration change that is not applied yet. The leader assumes so and
+    // refuses new changes until all of it is applied, which costs less than searching the entries.
     this.pendingConfIndex = this.log.lastIndex;
     // Entries of earlier terms are committed only with one of this term (§5.4.2).
     this.appendEntries([EMPTY_ENTRY]);
@@ -238,8 +242,9 @@ export class Raft {
   }
 
   /**
-   * Entries without data are always allowed: a new leader's first entry, and leaving a joint
-   * configuration.
+   * Counts the bytes as uncommitted, or returns false if they would exceed the limit. Any proposal
+   * is allowed while nothing is uncommitted. So are entries without data: a new leader's first
+   * entry, and the one that leaves a joint configuration.
    */
   #reserveUncommitted(bytes: number): boolean {
     const limit = this.config.uncommittedBytesMax ?? Infinity;
@@ -253,12 +258,18 @@ export class Raft {
     this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - bytes);
   }
 
-  /** Commits the entries that a quorum now has. */
+  /**
+   * Commits the entries that a quorum now has, if the last of them is of the current term. Returns
+   * whether the commit index rose.
+   */
   maybeCommit(): boolean {
     return this.log.maybeCommit({ term: this.term, index: this.tracker.committed() });
   }
 
-  /** Whether this member may campaign: a voter that is not waiting for a snapshot. */
+  /**
+   * Whether this member may campaign: it is a voter, does not abstain, and is not installing a
+   * snapshot.
+   */
   get isPromotable(): boolean {
     if (this.isAbstaining) return false;
     const own = this.tracker.progress.get(this.id);

@@ -63,7 +63,7 @@ export interface Status {
   readonly softState: SoftState;
   readonly applied: number;
   readonly leadTransferee: bigint;
-  /** Ticks since the leader's last message. */
+  /** Ticks since the leader's last message, or since the election timer was last reset. */
   readonly electionElapsed: number;
   readonly configuration: Configuration;
   /**
@@ -88,7 +88,7 @@ export class RawNode {
   readonly #isAsync: boolean;
   #previousSoft: SoftState;
   #previousHard: HardState;
-  /** Messages to itself that count when the last Ready is done. */
+  /** Messages from this member to itself, which `advance` steps when the last Ready is done. */
   #onAdvance: Message[] = [];
 
   /**
@@ -251,7 +251,8 @@ export class RawNode {
    * Returns the work to do now. The next call does not return it again. The order: send `messages`
    * at any time; save the snapshot, then entries and hard state; send `messagesAfterAppend`; append
    * the entries to the storage that raft reads; apply `committed`; call `advance`. There is one
-   * Ready at a time.
+   * Ready at a time. With `asyncStorageWrites`, the saving and applying come as messages to the
+   * local storage in `messages` instead, and there is no `advance`.
    */
   ready(): Ready {
     const { unstable } = this.#raft.log;
@@ -353,10 +354,11 @@ export class RawNode {
   }
 
   /**
-   * The message that reports to this member what is durable. If the term has changed by then, it
-   * does not count for the entries: others of the same index and term may have replaced them and be
-   * waiting for a later write. It contains the last index of the log even if the Ready has no
-   * entries, so that no entry stays unstable forever.
+   * Makes the message by which the storage tells this member that a write is durable. If the
+   * member's term has changed when it arrives, its entries are not marked as durable: they may have
+   * been replaced and restored since, by writes that are still under way. The message names the
+   * last unstable entry even if this Ready has no entries, so that a later response makes up for an
+   * ignored one.
    */
   #appendResponse(ready: Ready): Message {
     const { id, term, log } = this.#raft;

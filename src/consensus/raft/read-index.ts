@@ -30,7 +30,10 @@ export class ReadQueue {
     this.#waiting.push({ request, index });
   }
 
-  /** The context of a heartbeat: the number of the latest read, 8 bytes in little endian. */
+  /**
+   * The context of a heartbeat: the number of the latest read, 8 bytes in little endian. Empty if
+   * no read waits.
+   */
   heartbeatContext(): Uint8Array {
     if (this.#waiting.length === 0) return EMPTY_BYTES;
     const position = this.#confirmed + this.#waiting.length;

@@ -4,7 +4,7 @@ import type { Progress } from "./progress.ts";
 import type { Raft } from "./raft.ts";
 import { type Entry, hex, MESSAGE_TYPE, message, panic } from "./types.ts";
 
-/** Sends what keeps the followers' logs equal to the leader's. */
+/** The leader's messages to its followers: appends, snapshots and heartbeats. */
 
 /** Sends entries, or only the commit index, to all members that can take them. */
 export function broadcastAppend(raft: Raft): void {
@@ -12,8 +12,9 @@ export function broadcastAppend(raft: Raft): void {
 }
 
 /**
- * Sends the next entries to a member, if it can take any. A message without entries still has the
- * commit index, and is sent only if `empty`. Returns whether a message was sent.
+ * Sends the next entries to a member, unless its progress is paused; tries a snapshot if the log no
+ * longer has them. A message without entries still has the commit index, and is sent only if
+ * `empty`. Returns whether a message was sent.
  */
 export function maybeSendAppend(
   raft: Raft,
@@ -36,15 +37,19 @@ export function maybeSendAppend(
 }
 
 /**
- * The next entries for a member. There are none while its window is full: then a message without
- * entries is sent at times. Its answer opens the window even if all messages in it were lost.
+ * The next entries for a member; undefined if they are compacted. While its window is full there
+ * are none, so that the leader sends an empty append now and then. The answer to that opens the
+ * window even if all messages in it were lost.
  */
 function nextEntries(raft: Raft, progress: Progress): readonly Entry[] | undefined {
   if (progress.state === "replicate" && progress.inflights.isFull) return [];
   return raft.log.entries(progress.next, raft.config.messageBytesMax);
 }
 
-/** Sends the latest snapshot, because the log no longer has the member's next entry. */
+/**
+ * Sends the latest snapshot, because the log no longer has the member's next entry. Sends nothing,
+ * and returns false, if the member has not answered recently or no snapshot is available.
+ */
 function maybeSendSnapshot(raft: Raft, to: bigint, progress: Progress): boolean {
   const { log, logger, id } = raft;
   if (!progress.recentActive) {

@@ -27,7 +27,8 @@ import {
 } from "./types.ts";
 
 /**
- * Handles a message. Local messages have term 0. Messages are not modified, and may be repeated.
+ * Handles a message. One with term 0, such as a local message or a proposal, skips the comparison
+ * of terms. The message is not modified, and may arrive more than once.
  */
 export function step(raft: Raft, m: Message): Refusal | undefined {
   if (m.term > raft.term && !admitNewerTerm(raft, m)) return undefined;
@@ -59,7 +60,11 @@ function stepRole(raft: Raft, m: Message): Refusal | undefined {
   return raft.role === "follower" ? stepFollower(raft, m) : stepCandidate(raft, m);
 }
 
-/** Handles the term of a message from a later term. Returns false if the message is ignored. */
+/**
+ * Handles a message from a later term: this member becomes a follower in that term, except for a
+ * pre-vote or its grant. Returns false if the message must be ignored: a vote request while the
+ * leader's lease holds.
+ */
 function admitNewerTerm(raft: Raft, m: Message): boolean {
   const { type } = m;
   const isRequest = type === MESSAGE_TYPE.vote || type === MESSAGE_TYPE.preVote;
@@ -74,8 +79,8 @@ function admitNewerTerm(raft: Raft, m: Message): boolean {
     );
     return false;
   }
-  // No member has entered the term of a pre-vote. A refusal has the term of the member that
-  // refuses.
+  // A pre-vote and its grant carry a future term that no member has entered, so this member keeps
+  // its own. A refusal carries the real term of the member that refuses, which is adopted below.
   if (type === MESSAGE_TYPE.preVote) return true;
   if (type === MESSAGE_TYPE.preVoteResp && !m.reject) return true;
   raft.logger.info?.(
@@ -88,7 +93,10 @@ function admitNewerTerm(raft: Raft, m: Message): boolean {
   return true;
 }
 
-/** Whether the leader has sent a message so recently that no election is needed (thesis §4.2.3). */
+/**
+ * Whether the leader was heard within the election timeout, so that vote requests are ignored
+ * (thesis §4.2.3). Always false without `checkQuorum`.
+ */
 function inLease(raft: Raft): boolean {
   const { checkQuorum, electionTicks } = raft.config;
   return checkQuorum === true && raft.lead !== NONE && raft.electionElapsed < electionTicks;
@@ -117,8 +125,8 @@ function handleOlderTerm(raft: Raft, m: Message): void {
 }
 
 /**
- * Handles a response of the storage to a write of an earlier term. Its entries may have been
- * replaced since. A snapshot is always valid.
+ * Handles a response of the storage to a write of an earlier term. Its entries are not marked as
+ * durable, because they may have been replaced since. Its snapshot still counts as installed.
  */
 function handleStaleStorageResponse(raft: Raft, m: Message): void {
   if (m.index !== 0) {

@@ -70,8 +70,8 @@ export interface Logger {
   readonly debug?: ((text: string) => void) | undefined;
   readonly info?: ((text: string) => void) | undefined;
   /**
-   * Texts that etcd's raft logs at level info. They are rare there, and frequent under load with
-   * asynchronous storage.
+   * Takes texts that etcd's raft logs at level info. They have a level of their own here, because
+   * asynchronous storage makes them frequent under load.
    */
   readonly routine?: ((text: string) => void) | undefined;
   readonly warning?: ((text: string) => void) | undefined;

@@ -139,7 +139,10 @@ export class Unstable {
     return this.#settled.slice(from - start, to - start);
   }
 
-  /** Discards the latest durable entries up to `to`, because they were returned as committed. */
+  /**
+   * Discards the cached durable entries once all of them were returned as committed, which is when
+   * `to` has reached the last one.
+   */
   forgetSettled(to: number): void {
     if (to >= this.offset - 1) this.#settled = [];
   }
