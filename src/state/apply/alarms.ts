@@ -35,7 +35,7 @@ export class Alarms {
     this.#changed();
   }
 
-  /** Alarms of the type; of every type for `NONE`. */
+  /** The raised alarms of this type. For the type `NONE`, all raised alarms. */
   list(type: number = NONE): readonly api.AlarmMember[] {
     return type === NONE ? this.#raised : this.#raised.filter(({ alarm }) => alarm === type);
   }

@@ -50,7 +50,7 @@ export function assembleState(db: Db, settings: StateSettings): State {
   });
 }
 
-/** Reads the whole state from its page file. */
+/** Fills `state`, as `assembleState` has made it, with all that the page file `db` holds. */
 export function* readState(state: State, db: Db): Slices<void> {
   yield* db.recoverFreePages();
   yield* retry(() => state.members.restore());

@@ -38,7 +38,7 @@ export interface Correction {
   readonly term: number;
 }
 
-/** The state in the page file. */
+/** What the audit needs of the page file: members, users, and the index of its last entry. */
 interface Stored {
   readonly members: Members;
   readonly auth: AuthStore;
@@ -59,7 +59,10 @@ export function isOfOlderRelease({ version, storageVersion }: Members): boolean 
  * Unsupported for content that quord would lose or could not apply.
  */
 export class Audit {
-  /** The last entry that a new member of quord could not apply; 0 if there is none. */
+  /**
+   * The index of the last entry that was read and sets a password without its hash, as etcd did
+   * before 3.5. A new member of quord could not apply that entry. 0 if there is none.
+   */
   unsendableIndex = 0;
   readonly #stored: Stored;
   readonly #learnersMax: number;
@@ -86,7 +89,10 @@ export class Audit {
     this.#correction = this.#correctionAt(meta);
   }
 
-  /** The members at the page file's last entry; at the snapshot until that entry is read. */
+  /**
+   * The correct members at the last entry that the page file holds. Until `read` has got that
+   * entry, the members at the snapshot.
+   */
   get correction(): Correction {
     return this.#correction;
   }
@@ -97,8 +103,9 @@ export class Audit {
   }
 
   /**
-   * What is wrong with the member list in the page file, as sentences. Before 3.5, a page file may
-   * contain changes of entries after its index; that is not a fault.
+   * What is wrong with the member list in the page file, as sentences. Only differences from both
+   * `correction` and `latest` count, because before 3.5 a page file may contain changes of entries
+   * after its index.
    */
   get faults(): string[] {
     const stored = this.#stored.members.roster();
@@ -115,9 +122,10 @@ export class Audit {
   }
 
   /**
-   * Some releases leave the removed members out of their snapshots, so the removals in the page
-   * file count too. Before 3.5 they do not, because the page file may contain removals of entries
-   * after its index.
+   * The correction after this entry. Some releases leave the removed members out of their
+   * snapshots, so at the page file's last entry, the ids that the page file lists as removed are
+   * added. That is skipped below cluster version 3.5, where the page file may contain removals of
+   * entries after its index.
    */
   #correctionAt({ index, term }: Pick<Entry, "index" | "term">): Correction {
     const { members, storedIndex } = this.#stored;
@@ -136,8 +144,9 @@ export class Audit {
     // Earlier releases of quord took snapshots during a replay, with the member list of a later
     // entry. Checked against that list, an addition that the cluster had refused could be accepted.
     if (this.#isOwnSnapshot && index <= storedIndex && change.kind === "add" && !wasAdded) return;
-    // The limit of learners may have been different at that time, so the page file decides whether
-    // the member was added.
+    // For an entry that the page file holds already, the limit of learners may have been different
+    // when it was applied. If the page file knows the member, no limit applies; otherwise the limit
+    // is at most one.
     const limitThen = wasAdded ? Number.POSITIVE_INFINITY : Math.min(1, this.#learnersMax);
     const learnersMax = index > storedIndex ? this.#learnersMax : limitThen;
     const refusal = refusalOf(change, this.#members, { learnersMax });

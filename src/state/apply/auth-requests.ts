@@ -15,7 +15,10 @@ import { clearPasswordIn, refuseClearPassword } from "./unsupported.ts";
 /** Makes a reply with a header; `fill` writes the other fields. */
 type Reply = (fill?: (w: Writer) => void) => Applied;
 
-/** Members of etcd take these reads through the log. Members of quord read without an entry. */
+/**
+ * Requests that only read users and roles. Members of etcd put them into the log, and quord skips
+ * those entries. Members of quord answer such requests without a log entry.
+ */
 const READS: ReadonlySet<number> = new Set([
   REQUEST.authStatus,
   REQUEST.authUserGet,
@@ -34,7 +37,11 @@ export class AuthRequests {
     this.#changes = new AuthChanges(store, logger);
   }
 
-  /** `index` is the index of the entry. Returns undefined for a request of any other kind. */
+  /**
+   * Applies a request about users, roles or a log-in, from the log entry `index`. Returns undefined
+   * for a request of any other kind. Throws Unsupported for a password without its hash, unless the
+   * request adds a user that exists already.
+   */
   apply(
     request: InternalRequest,
     index: number,
@@ -50,15 +57,18 @@ export class AuthRequests {
     return change && this.#asRoot(request, change, reply);
   }
 
-  /** The member that proposed the entry has checked the password. */
+  /**
+   * Applies a log-in. The password is not checked here: the member that proposed the entry has done
+   * that.
+   */
   #authenticate(body: Uint8Array, index: number, reply: Reply): Applied {
     const { name, simpleToken } = decodeMessage(withAnyText(api.InternalAuthenticateRequest), body);
     const { isEnabled, users, tokens } = this.#store;
     if (!isEnabled) return refuse("authNotEnabled");
     const user = users.get(name);
     if (user === undefined || user.options?.noPassword) return refuse("authFailed");
-    // A member that signs JWTs sends no random part, and no simple token is made: anybody could
-    // guess it.
+    // A member that signs JWTs leaves `simpleToken`, the random part of a token, empty. Then no
+    // simple token is made, because anybody could guess it.
     if (simpleToken === "") return reply();
     const token = tokens.assign(name, simpleToken, index);
     return reply((w) => w.bytesField(2, textToBytes(token)));
@@ -73,7 +83,10 @@ export class AuthRequests {
     return refusal === undefined ? reply() : refuse(refusal);
   }
 
-  /** The change does not begin before its first slice is run. */
+  /**
+   * The change that the request asks for; undefined if the request changes no user or role. The
+   * change is a generator that has not started, so the caller can still refuse it.
+   */
   #changeOf(field: number, body: Uint8Array): Slices<ErrorName | undefined> | undefined {
     const changes = this.#changes;
     switch (field) {

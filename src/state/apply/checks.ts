@@ -45,7 +45,10 @@ export function* checkTxn(request: TxnRequest, opsMax: number): Slices<Refusal> 
 /** The time that checking one operation or compare takes. */
 const OP_NANOSECONDS = 200;
 
-/** Checks the sizes and operations of this level, then nested txns with the rest of the limit. */
+/**
+ * Checks that no list of this txn is longer than `opsMax`, and that its compares and operations are
+ * well formed. For nested txns, the limit is `opsMax` less the longest list of this txn.
+ */
 function* checkTxnForm(request: TxnRequest, opsMax: number, budget: SliceBudget): Slices<Refusal> {
   const { compare, success, failure } = request;
   const ops = Math.max(compare.length, success.length, failure.length);

@@ -5,7 +5,10 @@ import { Unsupported, v2Keys } from "./unsupported.ts";
 interface ClusterRequest {
   readonly field: number;
   readonly body: Uint8Array;
-  /** False during replay: then only the memory changes. */
+  /**
+   * Whether the change is also written to the page file. If false, as when old entries are
+   * replayed, only the member list in memory changes.
+   */
   readonly store: boolean;
 }
 

@@ -33,7 +33,8 @@ interface ChangeRules {
 
 /**
  * Applies a configuration change to the member list and to raft. When the change is refused, raft
- * gets it with node id 0, which changes nothing. Throws PageMiss, and has changed nothing then.
+ * gets it with node id 0, which changes nothing. A replayed change is given neither to the member
+ * list nor to raft. Throws PageMiss, and has changed nothing then.
  */
 export function changeMembers(
   conf: ConfChange,

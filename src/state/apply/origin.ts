@@ -12,9 +12,9 @@ export function originOf({ timeMs, user, cause, field }: InternalRequest): Origi
 }
 
 /**
- * Whether the request could be either the expiry of a lease or a user's revoke. A leader of etcd
- * does not mark which it is, and may have lost the leadership by the time that it proposes the
- * revoke.
+ * Whether the request is a revoke of a lease that could be either an expiry or a user's request: it
+ * has no time, as in entries of etcd, and is from root or from no user. A leader of etcd does not
+ * mark its expiries, and may have lost the leadership by the time that it proposes one.
  */
 export function hasUnclearOrigin({ timeMs, user, field }: InternalRequest): boolean {
   return field === REQUEST.leaseRevoke && timeMs === 0 && (user === ROOT || user === "");

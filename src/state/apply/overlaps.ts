@@ -23,7 +23,7 @@ interface Branch {
   readonly size: number;
 }
 
-/** The branches of a txn. */
+/** The success and failure branches of a txn, ordered by their number of operations. */
 type Fork = readonly [smaller: Branch, larger: Branch];
 
 const NO_OPS: Branch = { ops: [], nested: [], size: 0 };
@@ -83,8 +83,10 @@ class Writes {
   }
 
   /**
-   * Visits a txn. The smaller branch is hidden while the larger one is visited: so no operation is
-   * hidden more than log n times.
+   * Whether a put in either branch of the txn clashes with a write that was visited before. Only
+   * one branch will run, so the writes of the smaller branch are taken out of the counts while the
+   * larger one is visited. Choosing the smaller one means that no write is taken out more than log
+   * n times.
    */
   *clashIn([smaller, larger]: Fork): Slices<boolean> {
     if (yield* this.#clashInBranch(smaller)) return true;

@@ -56,7 +56,10 @@ export class PermissionCheck {
     return undefined;
   }
 
-  /** To revoke or renew a lease, or to attach a key, a user must be able to write all its keys. */
+  /**
+   * To revoke or renew a lease, or to attach a key, a user must be allowed to write all keys that
+   * the lease has. The check passes for a lease that does not exist.
+   */
   *useLease(id: bigint): Refusal {
     if (this.#rights.isRoot || this.#usable.has(id)) return undefined;
     const keys = asBytes(this.#lessor.get(id)?.keys ?? []);

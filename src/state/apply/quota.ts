@@ -9,7 +9,10 @@ import type { Db } from "../../storage/bolt/index.ts";
 export const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
 export const QUOTA_BYTES_ADVISED_MAX = 8 * 1024 ** 3;
 
-/** Estimates of etcd: the bytes of a lease, and those of a pair besides its key and value. */
+/**
+ * What a request costs of the quota, in bytes, as etcd estimates it: for a lease, and for each put
+ * in addition to its key and value.
+ */
 export const LEASE_COST = 64;
 const KEY_VALUE_OVERHEAD = 256;
 
@@ -19,7 +22,7 @@ const KEY_VALUE_OVERHEAD = 256;
  */
 export class Quota {
   readonly #db: Pick<Db, "sizeInPages" | "pageSize">;
-  /** Infinite without a limit. */
+  /** The quota in bytes; infinite if the quota is turned off. */
   readonly bytesMax: number;
 
   /** `bytes` is the configured value: 0 means the default, a negative number no limit. */

@@ -26,7 +26,7 @@ export class Replies {
     return w.view();
   }
 
-  /** The buffer, with nothing but the header in it. */
+  /** Empties the shared writer, writes a response header into it, and returns it. */
   start(revision: number, raftTerm: number): Writer {
     const w = this.#w;
     w.reset();
@@ -34,7 +34,10 @@ export class Replies {
     return w;
   }
 
-  /** etcdserverpb.RangeResponse. */
+  /**
+   * Encodes an etcdserverpb.RangeResponse. If its pairs exceed `ONE_BUFFER_BYTES`, they are not
+   * copied, and the result is a list of parts.
+   */
   range(result: RangeResult, raftTerm: number): Message {
     const w = this.start(result.revision, raftTerm);
     if (result.kvs.byteLength <= ONE_BUFFER_BYTES) {
@@ -54,7 +57,7 @@ export function writeRangeFields(w: Writer, result: RangeResult): void {
   writeRangeTail(w, result);
 }
 
-/** Writes pairs that were framed for this message. */
+/** Copies the pairs into the message. Each pair already has its protobuf tag and length. */
 export function writeFrames(w: Writer, kvs: KeyValueList): void {
   for (const chunk of kvs.chunks) w.raw(chunk);
 }

@@ -73,7 +73,10 @@ export class RollbackPlan {
     this.bytes = query.key.length + query.rangeEnd.length + 2 * COMPARE_BYTES;
   }
 
-  /** Results in the reason why there is no plan, or in undefined. Writes may go on meanwhile. */
+  /**
+   * Computes the plan. Results in undefined on success, or else in the reason why the rollback is
+   * refused. The store may be written between the slices.
+   */
   *prepare(): Slices<ErrorName | undefined> {
     const { to, seen } = this.#query;
     if (Math.max(to, seen) > this.#store.currentRevision) return "futureRev";
@@ -84,8 +87,9 @@ export class RollbackPlan {
   }
 
   /**
-   * The encoded TxnRequest. One compare of the whole range detects any put after `seen`, but no
-   * deletion. So each key that exists also has a compare of its own.
+   * The encoded TxnRequest. Its compares make it fail if the range has changed after `seen`. One
+   * compare of the whole range detects puts but not deletions, so each key that existed at `seen`
+   * also has a compare that it still exists.
    */
   *encode(): Slices<Uint8Array> {
     const { key, rangeEnd, seen } = this.#query;
@@ -157,7 +161,11 @@ export class RollbackPlan {
     return undefined;
   }
 
-  /** The pair is copied, because the store's view of it is valid only until the next read. */
+  /**
+   * The pair that the key had at `revision`; undefined if it had none, or if that revision is
+   * compacted. The pair is copied, because the store's view of it is valid only until the next
+   * read.
+   */
   *#read(key: Uint8Array, revision: number): Slices<KeyValue | undefined> {
     const record = yield* retry(() => this.#store.previousOf(key, revision + 1));
     this.#budget.spend(RECORD_NANOSECONDS + (record?.length ?? 0));

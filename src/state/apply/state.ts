@@ -69,7 +69,10 @@ export interface StateOptions {
    * same value.
    */
   readonly learnersMax: number;
-  /** Called for every finished revision. The list is only valid during the call. */
+  /**
+   * Called after each transaction that has changed a key, with its changes. The list is valid only
+   * during the call.
+   */
   readonly onRevision: (changes: ChangeList) => void;
 }
 
@@ -77,8 +80,8 @@ export interface StateOptions {
 const CHECKPOINTS_PERSIST_VERSION = "3.6.0";
 
 /**
- * Requests that are refused while the CORRUPT alarm is raised (etcd: `corrupt.go`). The handlers
- * refuse other requests before these reach the log.
+ * Requests that are refused while the CORRUPT alarm is raised (etcd: `corrupt.go`). Other requests
+ * are applied in spite of the alarm, unless their handler has refused to propose them.
  */
 const CORRUPT_REFUSES: ReadonlySet<number> = new Set([
   REQUEST.range,
@@ -142,7 +145,7 @@ export class State {
     this.appliedTerm = this.#stored.term;
   }
 
-  /** Replaces the members of an older release, after `restore`. Repeat the call after PageMiss. */
+  /** After `restore`, corrects the member list that an older etcd left. Retry after PageMiss. */
   correct(correction: Correction): void {
     this.members.setRoster(correction.roster);
     this.#stored.correct(correction);
@@ -258,7 +261,7 @@ export class State {
     );
   }
 
-  /** Checks the permissions of the user that the entry names. */
+  /** Makes a permission check for the user who made the current request. */
   #check(): PermissionCheck {
     return new PermissionCheck(this.auth.rightsOf(this.request), this.lessor);
   }
@@ -283,7 +286,7 @@ export class State {
     return this.#reply(term);
   }
 
-  /** A put that needs the previous pair, the keys of its lease, or a page that is not in memory. */
+  /** The slow path of a put: it needs the previous pair, its lease's keys, or an uncached page. */
   *#putLooking(put: PutRequest, term: number, begun?: WriteTxn): Slices<Applied> {
     const refusal = (yield* this.#check().put(put)) ?? (yield* this.#transaction.checkPut(put));
     if (refusal !== undefined) return refuse(refusal);
@@ -404,7 +407,9 @@ export class State {
   }
 
   /**
-   * Replay applies these requests again, in memory only: the page file may not have all of them.
+   * Applies a request about the cluster's version, a member's attributes or a downgrade. If the
+   * entry is replayed (`isNew` is false), the request is still applied, but only in memory, because
+   * the page file may lack its effect.
    */
   #applyCluster(request: InternalRequest, isNew: boolean): Applied | Slices<Applied> {
     const body = request.body.rest();
@@ -416,7 +421,7 @@ export class State {
     });
   }
 
-  /** Applies a committed configuration change, see `changeMembers`. */
+  /** Applies a committed change of members to the member list and, through `toRaft`, to raft. */
   applyConfChange(
     entry: Entry,
     toRaft: (change: ConfChange) => ConfState,
@@ -442,9 +447,10 @@ export class State {
 }
 
 /**
- * Refuses a request that needs space while the NOSPACE alarm is raised. Otherwise the request is
- * applied, as on all other members. When that exceeds this member's own quota, the client still
- * gets the error, and the member that answers the client raises the alarm.
+ * While the NOSPACE alarm is raised, refuses a request whose `cost` is above 0. Otherwise the
+ * request is applied, as on all other members, even if it exceeds this member's own quota. In that
+ * case a successful answer is replaced by the error `noSpace`, and the member that answers the
+ * client raises the alarm.
  */
 function withQuotaCheck(
   { alarms, quota }: State,

@@ -54,8 +54,9 @@ export class StoredPosition {
   }
 
   /**
-   * Takes over the position of a corrected member list. Also fills in configuration and term, which
-   * etcd before 3.5 left out. Throws PageMiss.
+   * Notes that the member list was corrected as of the entry `index`, and has the next commit store
+   * raft's configuration for that list. If `index` is the page file's last entry, also stores its
+   * term. etcd before 3.5 stored neither. Throws PageMiss.
    */
   correct({ roster, index, term }: Correction): void {
     this.#membersIndex = index;
@@ -65,7 +66,10 @@ export class StoredPosition {
     this.#term = term;
   }
 
-  /** Puts the position of the last applied entry into the next commit. Throws PageMiss. */
+  /**
+   * Puts the index and term of the last applied entry into the next commit, if the index has grown,
+   * and also raft's configuration, if it has changed. Throws PageMiss.
+   */
   store(applied: { readonly index: number; readonly term: number }): void {
     if (applied.index > this.#index) {
       this.#meta.put(INDEX, writeU64(applied.index));

@@ -4,7 +4,8 @@ import type { Applied } from "./applied.ts";
 /** Space that is reserved for the header: more than the longest ResponseHeader. */
 const HEADER_SPACE_BYTES = 64;
 /**
- * A reply may be this much longer than the page file. Only a txn that repeats pairs reaches that.
+ * A reply is dropped if it is longer than the page file by more than this. Only a txn that reads
+ * the same pairs several times can reach that length.
  */
 const EXCESS_BYTES_MAX = 128 * 1024 * 1024;
 /** The longest message of gRPC. */
@@ -40,7 +41,7 @@ export class TxnReply {
     if (this.#fields.length > this.#bytesMax || !this.#isWanted()) this.#fields = undefined;
   }
 
-  /** Undefined if the reply was dropped. */
+  /** Puts `header` before the fields, and returns the whole reply; undefined if it was dropped. */
   finish(header: Uint8Array): Applied | undefined {
     const message = this.#fields?.view().subarray(HEADER_SPACE_BYTES - header.length);
     message?.set(header);

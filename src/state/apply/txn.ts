@@ -28,7 +28,7 @@ import type { Lease, Lessor } from "../lease/index.ts";
 import { writeFrames, writeRangeFields } from "./replies.ts";
 import type { TxnReply } from "./txn-reply.ts";
 
-/** Deleted keys that leave their leases in one slice. */
+/** How many deleted keys are detached from their leases in one slice. */
 const DETACHED_IN_A_SLICE = 2000;
 /** Keys of a lease that are deleted in one slice. */
 const DELETED_IN_A_SLICE = 200;
@@ -57,7 +57,10 @@ export function isReadOnly(request: TxnRequest): boolean {
   return ops(request).every((op) => op.kind === "range");
 }
 
-/** Whether a read-only txn may be answered from this member's state without asking the leader. */
+/**
+ * Whether all operations of both branches are serializable ranges. Then this member may answer from
+ * its own state, without asking the leader.
+ */
 export function isSerializable(request: TxnRequest): boolean {
   return ops(request).every((op) => op.kind === "range" && op.range.serializable);
 }
@@ -87,7 +90,11 @@ export class Transaction {
     this.#lessor = lessor;
   }
 
-  /** The plan is void if `revision` is compacted meanwhile. That cannot happen to a log entry. */
+  /**
+   * Evaluates the compares at `revision`, also those of nested txns, and so chooses the branches.
+   * If `revision` is compacted meanwhile, the plan is invalid, and the caller must check for that.
+   * No compaction is scheduled while a log entry is being applied.
+   */
   *plan(request: TxnRequest, revision = this.#store.currentRevision): Slices<Plan> {
     let succeeded = true;
     for (const compare of request.compare) {
@@ -113,7 +120,11 @@ export class Transaction {
     if (rangeEnd.length > 0) this.#budget.spend(WALK_NANOSECONDS);
   }
 
-  /** Counts the work of a nested txn: `--max-txn-ops` bounds each level, but not their product. */
+  /**
+   * If `op` is a nested txn, charges its work to the budget and returns whether the slice should
+   * end. For other operations, returns false. `--max-txn-ops` bounds each level of a txn, but not
+   * the work of all levels together.
+   */
   #endsSlice(op: RequestOp): boolean {
     if (op.kind !== "txn") return false;
     const { compare, success, failure } = op.txn;
@@ -171,8 +182,10 @@ export class Transaction {
   }
 
   /**
-   * All three steps for a txn that only reads. Writes go on between the slices, and all compares
-   * and ranges see `revision`. "again" if a compaction has meanwhile removed what the txn needs.
+   * Plans, checks and runs a txn that only reads, and writes its results into `reply`. The store
+   * may be written between the slices. Compares see `revision`, and so do ranges that name no
+   * revision of their own. Results in undefined on success, in an error's name, or in "again" if a
+   * compaction has meanwhile removed what the txn needs.
    */
   *read(
     request: TxnRequest,
@@ -244,7 +257,10 @@ export class Transaction {
     if (put.prevKv && previous !== undefined) w.messageField(2, previous);
   }
 
-  /** Applies a put. Returns a copy of the previous pair if the put needs it. */
+  /**
+   * Applies a put. Returns a copy of the key's previous pair if there is one and the put sets
+   * `prevKv`, `ignoreValue` or `ignoreLease`; otherwise undefined.
+   */
   *write(put: PutRequest, txn: WriteTxn): Slices<Uint8Array | undefined> {
     let previous: Uint8Array | undefined;
     let { value, lease } = put;
@@ -282,8 +298,9 @@ export class Transaction {
   }
 
   /**
-   * Applies a delete. Returns how many keys it deleted. The keys leave their leases at once,
-   * because a later put of the same txn may attach a key to another lease.
+   * Applies a delete. Returns how many keys it deleted. The keys are detached from their leases now
+   * and not at the end of the txn, because a later put of the same txn may attach a key to another
+   * lease.
    */
   *remove({ key, rangeEnd }: DeleteRangeRequest, txn: WriteTxn): Slices<number> {
     const { changes } = txn;

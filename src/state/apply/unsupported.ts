@@ -24,21 +24,26 @@ export interface ClearPassword {
 }
 
 /**
- * Before 3.5, etcd logged passwords in clear, and each member hashed them while it applied the
- * entry. That would block the event loop. Undefined for all other requests.
+ * The request's user, if the request sets a password in clear and without its hash; otherwise
+ * undefined. Before 3.5, etcd logged passwords in clear, and each member hashed them while it
+ * applied the entry. quord does not, because hashing would block the event loop.
  */
 export function clearPasswordIn(field: number, body: Uint8Array): ClearPassword | undefined {
   const isAdd = field === REQUEST.authUserAdd;
   if (!isAdd && field !== REQUEST.authUserChangePassword) return undefined;
   const added = isAdd ? decodeMessage(withAnyText(api.AuthUserAddRequest), body) : undefined;
-  // With `noPassword`, every release logs a password that came along, and none uses it.
+  // A user with `noPassword` needs no hash. Every release of etcd logs a password that the client
+  // sent anyway, and ignores it.
   if (added?.options?.noPassword) return undefined;
   const { name, password, hashedPassword } =
     added ?? decodeMessage(withAnyText(api.AuthUserChangePasswordRequest), body);
   return password.length > 0 && hashedPassword.length === 0 ? { name, isAdd } : undefined;
 }
 
-/** Throws Unsupported, unless the entry fails before it needs the hash: it adds an existing user. */
+/**
+ * Throws Unsupported for an entry with a password in clear. Returns instead if the entry adds a
+ * user that exists already, because such an entry fails before it needs the hash.
+ */
 export function refuseClearPassword(
   { name, isAdd }: ClearPassword,
   index: number,

@@ -15,7 +15,10 @@ import { sortedNames } from "./records.ts";
 import { ROOT } from "./rights.ts";
 import type { AuthStore } from "./store.ts";
 
-/** The name of a user or role is a key of the page file. */
+/**
+ * The longest name of a user or role. A name is stored as a key of the page file, so it has the
+ * same limit.
+ */
 export const NAME_BYTES_MAX = KEY_BYTES_MAX;
 
 /** Logs each change, with etcd's message and fields. */
@@ -170,7 +173,10 @@ export class AuthChanges {
   }
 }
 
-/** The bcrypt text of a request; undefined if the request does not have it in padded base64. */
+/**
+ * The password's bcrypt hash, decoded from the request's base64; undefined if that is not valid,
+ * padded base64. The hash is empty if the request has none.
+ */
 function hashIn(request: api.AuthUserChangePasswordRequest): Uint8Array | undefined {
   const { password, hashedPassword } = request;
   assert(password === "" || hashedPassword !== "", "log entries are of etcd 3.5 or later");
@@ -183,7 +189,11 @@ function withoutRole(user: api.User, role: string): api.User {
   return { ...user, roles: user.roles.filter((other) => other !== role) };
 }
 
-/** A grant replaces only the first permission with the same key, so a range may occur twice. */
+/**
+ * The permissions of a role after `perm` is granted. If the first permission with the same start
+ * key also has the same range end, `perm` replaces it. Otherwise `perm` is added, so the same range
+ * may occur twice, as in etcd.
+ */
 function granted(permissions: readonly api.Permission[], perm: api.Permission): api.Permission[] {
   const first = permissions.findIndex(({ key }) => equalBytes(key, perm.key));
   if (first >= 0 && isSameRange(permissions[first]!, perm)) return permissions.with(first, perm);

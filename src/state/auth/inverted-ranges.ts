@@ -19,7 +19,10 @@ export interface PermissionTree extends Interval {
   readonly children: (PermissionTree | undefined)[];
 }
 
-/** `intervals`: in the order of the user's roles, and within a role as they are stored. */
+/**
+ * Builds the red-black tree that etcd would build. Its shape depends on the order of `intervals`,
+ * which must be that of the user's roles and, within a role, the stored order.
+ */
 export function treeOf(intervals: readonly Interval[]): PermissionTree | undefined {
   let root: PermissionTree | undefined;
   for (const interval of intervals) {
@@ -29,7 +32,11 @@ export function treeOf(intervals: readonly Interval[]): PermissionTree | undefin
   return root;
 }
 
-/** The search gives up below an interval that lies between `end` and `key`. */
+/**
+ * Whether etcd's search of the tree, for the inverted range from `key` to `end`, reaches an
+ * interval that holds `key`. The search does not go below an interval that lies wholly between
+ * `end` and `key`.
+ */
 export function reaches(
   node: PermissionTree | undefined,
   key: Uint8Array,

@@ -24,7 +24,11 @@ export class KeyRanges {
     }
   }
 
-  /** Whether the union has all keys of the range. See `inverted-ranges.ts` for empty ranges. */
+  /**
+   * Whether the union has all keys of the range. An empty `rangeEnd` means `key` alone, and one
+   * zero byte all keys from `key` on. A range whose end is not above its key is decided as in etcd,
+   * by the search in `inverted-ranges.ts`.
+   */
   covers(key: Uint8Array, rangeEnd: Uint8Array): boolean {
     const interval = this.#lastFrom(key);
     if (interval === undefined) return false;

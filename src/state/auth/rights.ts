@@ -29,13 +29,16 @@ export class Rights {
     return new Rights(permissions, { admin: "permissionDenied" });
   }
 
-  /** Why the user may not administer the cluster. */
+  /** Why the user may not administer the cluster; undefined if the user may. */
   readonly refusalToAdminister: ErrorName | undefined;
   readonly #readable: KeyRanges;
   readonly #writable: KeyRanges;
   readonly #refusal: ErrorName;
 
-  /** `refusals.keys` is the answer for keys outside the permissions. */
+  /**
+   * `refusals.admin` is the error for administrative requests, or undefined to allow them.
+   * `refusals.keys` is the error for keys outside the permissions, by default "permissionDenied".
+   */
   constructor(
     permissions: readonly api.Permission[],
     refusals: { readonly admin: ErrorName | undefined; readonly keys?: ErrorName },

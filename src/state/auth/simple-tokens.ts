@@ -1,10 +1,13 @@
-/** Tokens of one user. One more log-in revokes that user's least recently used token. */
+/**
+ * The most tokens that one user can have. At this bound, a further log-in revokes that user's least
+ * recently used token.
+ */
 export const TOKENS_PER_USER_MAX = 50_000;
 
 /** A token in use moves to the end of its user's list at most this often. */
 const REORDER_MS = 1000;
 
-/** Expired tokens that one call of `expire` removes. */
+/** The most expired tokens that one call of `expire` removes. */
 const EXPIRED_MAX = 2000;
 
 interface Token {
@@ -36,7 +39,10 @@ export class SimpleTokens {
     this.#options = options;
   }
 
-  /** The index of the log entry that a token claims to come from; 0 for any other text. */
+  /**
+   * The index of the log entry that a token claims to come from: the number in the token plus one.
+   * 0 if the text does not have the form of a token.
+   */
   entryOf(text: string): number {
     return Number(/^[a-zA-Z]+\.(\d+)$/.exec(text)?.[1] ?? -1) + 1;
   }
@@ -52,7 +58,10 @@ export class SimpleTokens {
     return token.text;
   }
 
-  /** The user of a valid token. Using a token restarts its time to live. */
+  /**
+   * The user of a token; undefined if the token is unknown or has expired. Each use of a valid
+   * token restarts its time to live.
+   */
   use(text: string): string | undefined {
     const token = this.#byText.get(text);
     const now = this.#options.clock();

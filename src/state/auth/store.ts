@@ -8,7 +8,10 @@ import { SimpleTokens, type TokenOptions } from "./simple-tokens.ts";
 /** A client with neither a token nor a certificate. */
 export const NOBODY: Identity = { user: "", authRevision: 0 };
 
-/** Keys of the bucket `auth`. The values are one byte, and a u64 in big-endian order. */
+/**
+ * Keys of the bucket `auth`. The value of `ENABLED` is one byte, 0 or 1, and that of `REVISION` is
+ * a u64 in big-endian order.
+ */
 const ENABLED = textToBytes("authEnabled");
 const REVISION = textToBytes("authRevision");
 
@@ -46,7 +49,8 @@ export class AuthStore {
 
   /** Replaces users and roles by those of `other`, which must not be used afterwards. */
   replaceWith(other: AuthStore): void {
-    // A snapshot skips entries, and these may have deleted a user or changed a password.
+    // A snapshot skips entries, which may have deleted a user, changed a password or turned
+    // authentication off. The tokens that those entries would have revoked are revoked here.
     this.tokens.revoke((user) => !other.signsIn(user, this.users.get(user)!.password));
     this.#bucket = other.#bucket;
     this.isEnabled = other.isEnabled;
@@ -68,8 +72,9 @@ export class AuthStore {
   }
 
   /**
-   * An identity from before the last change of users or roles may access no keys, but may still
-   * administer, as in etcd.
+   * The rights of an identity; all rights while authentication is off. An identity from before the
+   * last change of users or roles may access no keys. As in etcd, it may still administer if its
+   * user has the role root.
    */
   rightsOf({ user, authRevision }: Identity): Rights {
     if (!this.isEnabled) return Rights.ALL;
@@ -79,7 +84,10 @@ export class AuthStore {
     return new Rights([], { admin: rights.refusalToAdminister, keys });
   }
 
-  /** Undefined if there is no such role. */
+  /**
+   * The permissions of a role; undefined if there is no such role. If the role root exists, it has
+   * `EVERYTHING`, whatever is stored for it.
+   */
   permissionsOf(name: string): readonly api.Permission[] | undefined {
     const role = this.roles.get(name);
     return role !== undefined && name === ROOT ? [EVERYTHING] : role?.keyPermission;

@@ -12,8 +12,8 @@ export type Change =
   | { readonly kind: "update"; readonly id: bigint; readonly peerUrls: readonly string[] };
 
 /**
- * Throws on a change that no member of etcd or quord makes, since some other program has then
- * written the log.
+ * Decodes a configuration change of raft. Throws if its type is unknown, or if its context is
+ * malformed or names another member: neither etcd nor quord writes such a change.
  */
 export function readChange({ type, nodeId: id, context }: ConfChange): Change {
   const text = bytesToText(context);

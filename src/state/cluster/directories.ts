@@ -26,8 +26,8 @@ export interface Directories {
 export const UNKNOWN_DIRECTORY = "unknown";
 
 /**
- * Members whose directories are remembered. At this bound, the oldest record of another member is
- * dropped.
+ * The most members whose directories are remembered. At this bound, the oldest record of another
+ * member is dropped.
  */
 const SERVED_MAX = 64;
 
@@ -37,8 +37,8 @@ export interface Witness extends Directories {
 }
 
 /**
- * A member id that has had two directories, according to what `a` and `b` know. The id of `a` is
- * checked first.
+ * A member id that has had two data directories, according to what `a` and `b` know; undefined if
+ * there is none. If there are several, the id of `a` is preferred, then that of `b`.
  */
 export function findTakenTwice(a: Witness, b: Witness): bigint | undefined {
   if (isOnOtherDirectory(a, b)) return a.id;
@@ -62,7 +62,10 @@ export function withServed(known: Witness, id: bigint, directory: string): Witne
   return { ...known, served };
 }
 
-/** `1 OWN MEMBER=DIRECTORY ...`, for the file and for requests. The 1 is the version of the form. */
+/**
+ * Encodes the directories as `1 OWN MEMBER=DIRECTORY ...`, the form in which a member stores them
+ * in a file and sends them to other members. The 1 is the version of this form.
+ */
 export function directoriesToText({ own, served }: Directories): string {
   const pairs = [...served].map(([id, directory]) => `${idToHex(id)}=${directory}`);
   return ["1", own, ...pairs].join(" ");

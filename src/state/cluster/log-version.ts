@@ -3,8 +3,8 @@ import { BYTES, ENTRY_TYPE, type Entry, ProtoError, Reader } from "../../wire/pr
 import { versionOf } from "./versions.ts";
 
 /**
- * The field of the only request that releases before 3.6 cannot read. The request names the lowest
- * version that can.
+ * The protobuf tag of etcd's `DowngradeVersionTestRequest`, the only request that releases before
+ * 3.6 cannot read. The request names the lowest version that can read it.
  */
 const DOWNGRADE_VERSION_TEST = 9900 * 8 + BYTES;
 const VERSION = 1 * 8 + BYTES;

@@ -27,8 +27,8 @@ export function idFromHex(text: string): bigint {
 
 /**
  * The stored JSON of a member. Field order, omissions and escapes are those of Go's encoder,
- * because other members read it, and snapshots are compared byte by byte. The context of a
- * configuration change has no `id` when it is 0.
+ * because other members read it, and snapshots are compared byte by byte. The field `id` is written
+ * only if `withId` is true.
  */
 export function memberToJson(member: ClusterMember, options: { withId: boolean }): string {
   const fields: string[] = [];

@@ -35,7 +35,10 @@ export class Members {
   #buckets: Buckets;
   #members = new Map<bigint, ClusterMember>();
   #removed = new Set<bigint>();
-  /** See `expect`. A member leaves this map when the log adds or removes it. */
+  /**
+   * Members that a new server knows from its start, before its log has added them (`expect`). A
+   * member leaves this map when the log adds or removes it.
+   */
   #expected = new Map<bigint, ClusterMember>();
   #version = "";
   #storageVersion = "";
@@ -109,7 +112,9 @@ export class Members {
     return this.#expected.size > 0 && [...this.#expected.values()].some(isOther);
   }
 
-  /** From the replicated member list only. */
+  /**
+   * Finds a member in the replicated list. Unlike `get`, ignores members that are only expected.
+   */
   known(id: bigint): ClusterMember | undefined {
     return this.#members.get(id);
   }
@@ -175,8 +180,8 @@ export class Members {
   }
 
   /**
-   * Sets the name and client URLs that a member publishes when it has started. Ignores a removed
-   * member.
+   * Sets the name and client URLs that a member publishes when it has started. Does nothing if the
+   * member is not in the replicated list. Without `store`, only the list in memory changes.
    */
   setAttributes(
     id: bigint,
@@ -222,14 +227,18 @@ export class Members {
     return this.#version;
   }
 
-  /** The version that the page file names. Empty when it names none. */
+  /**
+   * The storage version of the page file. A file that names none has version 3.5.0 if it stores a
+   * term; otherwise the version is empty.
+   */
   get storageVersion(): string {
     return this.#storageVersion;
   }
 
   /**
-   * Sets the cluster version. A higher one also raises the storage version; a lower one leaves it
-   * to `storageVersionDue`.
+   * Sets the cluster version; without `store`, only in memory. With `store`, a version above the
+   * storage version raises that too, except for 3.0.0, the placeholder of a new cluster. This
+   * method never lowers the storage version: `storageVersionDue` tells when that is due.
    */
   setVersion(version: string, options: { store: boolean }): void {
     if (options.store) this.#buckets.cluster.put(CLUSTER_VERSION_KEY, textToBytes(version));
@@ -240,8 +249,10 @@ export class Members {
   }
 
   /**
-   * The cluster version when the storage version still differs. The storage may only go down when
-   * no log entry needs the higher version (etcd: `UpdateStorageVersionIfNeeded`).
+   * The version to which the storage version should change: the cluster version. Undefined if the
+   * two are equal, or if the cluster version is not decided yet (empty or 3.0.0). The caller may
+   * lower the storage version only when no log entry needs the higher one (etcd:
+   * `UpdateStorageVersionIfNeeded`).
    */
   get storageVersionDue(): string | undefined {
     const version = versionOf(this.#version);

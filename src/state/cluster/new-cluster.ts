@@ -2,7 +2,10 @@ import { quoteText } from "../../common/base/index.ts";
 import { idToHex, type ClusterMember } from "./member.ts";
 import type { UrlsMap } from "./urls.ts";
 
-/** How etcd computes ids: see `member-ids`. */
+/**
+ * The hash functions that compute the ids of members and of a cluster, as etcd does. The module
+ * `member-ids` implements them.
+ */
 export interface Hashing {
   readonly memberId: (peerUrls: readonly string[], token: string) => bigint;
   readonly clusterId: (memberIds: readonly bigint[]) => bigint;
@@ -73,7 +76,7 @@ export function memberText(member: ClusterMember): string {
   );
 }
 
-/** The part of that text for the attributes that a member publishes itself. */
+/** A member's name and client URLs as Go prints them: `{Name:a ClientURLs:[url url]}`. */
 export function attributesText(member: Pick<ClusterMember, "name" | "clientUrls">): string {
   return `{Name:${member.name} ClientURLs:[${member.clientUrls.join(" ")}]}`;
 }

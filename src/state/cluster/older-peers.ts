@@ -19,7 +19,7 @@ const HELD = "+held";
 /**
  * The server version that this member reports to other members. `hold` is `--max-cluster-version`:
  * `3.5`, `3.6` or empty. A leader raises the cluster to the lowest version that members report, so
- * one member holds the cluster, also under a leader of etcd.
+ * one member with the flag keeps the cluster version down, even if the leader runs etcd.
  */
 export function versionForPeers(hold = ""): string {
   return hold === "" ? SERVER_VERSION : `${hold}.0${HELD}`;

@@ -5,10 +5,9 @@ import type { ClusterMember } from "./member.ts";
 export interface ClusterView {
   readonly members: readonly ClusterMember[];
   readonly self: bigint;
-  /**
-   * Whether another member has been reachable for `HEALTH_MS`, and whether it is reachable at all.
-   */
+  /** Whether another member has been reachable without a break for `HEALTH_MS`. */
   readonly isConnected: (id: bigint) => boolean;
+  /** Whether another member is reachable now. */
   readonly isActive: (id: bigint) => boolean;
 }
 
@@ -24,7 +23,10 @@ export interface VoterCount {
   readonly quorum: number;
 }
 
-/** An added member counts as not started, a promoted learner as started. */
+/**
+ * Counts the voters as they would be after the change. An added member counts as a voter that has
+ * not started, a promoted learner as one that has.
+ */
 export function votersAfter(
   view: ClusterView,
   change: "add" | "promote" | { readonly remove: bigint },
@@ -91,8 +93,9 @@ export function countConnected(view: ClusterView): number {
 }
 
 /**
- * Whether a learner has enough of the log to vote. `matches` has, for each member, the index up to
- * which its log equals the leader's; undefined when this member is not the leader.
+ * Why a learner may not be promoted yet; undefined if it has `LEARNER_READY_SHARE` of the leader's
+ * log. `matches` has, for each member, the index up to which its log equals the leader's. `matches`
+ * is undefined when this member is not the leader, and the promotion is then refused.
  */
 export function refusalOfLearner(
   matches: ReadonlyMap<bigint, number> | undefined,

@@ -62,7 +62,10 @@ export class Registry {
     return undefined;
   }
 
-  /** Whether `size` other members registered before this key. */
+  /**
+   * Whether at least `size` members have registered before the one with this key. If the key is not
+   * registered, all members count.
+   */
   isFullFor(key: string, size: number): boolean {
     const at = this.#members.findIndex((member) => member.key === key);
     return (at < 0 ? this.#members.length : at) >= size;

@@ -13,8 +13,8 @@ export interface Roster {
 
 /**
  * The members at a snapshot. Raft's configuration decides which members there are and which of them
- * vote. Their URLs and names come from the snapshot's `dump`, or else from the page file. Returns
- * the id of a member that has a peer URL in neither.
+ * vote. Their URLs and names come from the snapshot's `dump`, or else from the page file. If
+ * neither has a peer URL for some member, returns that member's id instead of a roster.
  */
 export function rosterAt(
   { voters, learners }: ConfState,

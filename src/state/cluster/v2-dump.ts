@@ -14,7 +14,8 @@ export interface V2Dump extends Roster {
   /** The keys and directories at the top of the v2 API, such as `/config`. */
   readonly keys: readonly string[];
   /**
-   * Whether quord wrote the dump. It shows in the indices of the nodes, which etcd numbers from 1.
+   * Whether quord wrote the dump, and not etcd. quord gives every node the `CreatedIndex` 0, while
+   * etcd counts from 1.
    */
   readonly isOwn: boolean;
 }

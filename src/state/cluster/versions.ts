@@ -12,10 +12,16 @@ export const CLUSTER_VERSION = "3.7.0";
 /** The version of a new cluster until its leader has heard the versions of all members. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
 
-/** Older members panic when they apply an entry of quord, and again at each restart. */
+/**
+ * The oldest etcd that may be in a cluster with quord. Older members panic when they apply an entry
+ * of quord, and again at each restart.
+ */
 export const MIN_PEER_VERSION = "3.5.0";
 
-/** The first version that the page file names, and the version of a page file that names none. */
+/**
+ * Page files store their version from `FIRST_STORED` on. A file that stores none counts as
+ * `UNNAMED_STORAGE_VERSION`.
+ */
 const FIRST_STORED = "3.6.0";
 export const UNNAMED_STORAGE_VERSION = "3.5.0";
 
@@ -41,7 +47,10 @@ export function textOf(version: number): string {
   return `${Math.floor(version / 1000)}.${version % 1000}.0`;
 }
 
-/** The minor versions between two storage versions, up to `to`; none when `to` is not higher. */
+/**
+ * The minor versions above `from`, up to and including `to`. The list is empty if `to` is not
+ * higher, or if either text is not a version.
+ */
 export function stepsUp(from: string, to: string): string[] {
   const [low, high] = [versionOf(from), versionOf(to)];
   if (low === undefined || high === undefined) return [];
@@ -133,8 +142,9 @@ export type VersionMismatch =
   | { readonly kind: "unknown" };
 
 /**
- * Checks whether this server may join a cluster whose members report these cluster versions. During
- * a downgrade, this server must be one minor version lower.
+ * Why this server may not join a cluster whose members report these cluster versions; undefined if
+ * it may. Usually no version may be above this server's. During a downgrade, each must be exactly
+ * one minor version above it. If no member reports a valid version, the mismatch is "unknown".
  */
 export function findVersionMismatch(
   versions: ReadonlyMap<bigint, string>,
@@ -154,7 +164,7 @@ export function findVersionMismatch(
   return isKnown ? undefined : { kind: "unknown" };
 }
 
-/** Why this server cannot join a cluster of this version; undefined when it can. */
+/** The refusal if the cluster's version is above this server's; otherwise undefined. */
 export function refusalOfClusterVersion(cluster: string): string | undefined {
   return (versionOf(cluster) ?? 0) > versionOf(SERVER_VERSION)!
     ? "invalid downgrade; server version is lower than determined cluster version"

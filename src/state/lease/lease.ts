@@ -5,7 +5,8 @@ import type { Timed } from "./deadline-queue.ts";
 export const FOREVER = Number.POSITIVE_INFINITY;
 
 /**
- * Shared by all leases without keys. There may be very many leases, and most have no key or one.
+ * The empty set that all leases without keys share, to save memory, since there may be very many
+ * leases. Nothing may be added to it.
  */
 export const NO_KEYS: Set<string> = new Set();
 
@@ -16,11 +17,14 @@ export const NO_KEYS: Set<string> = new Set();
 export interface Lease extends Timed {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** The time to live at the last checkpoint; 0 without one. */
+  /** The seconds that the lease had left at its last checkpoint; 0 if it has no checkpoint. */
   remainingSeconds: number;
   /** Attached keys, as `bytesToKey` strings. */
   keys: Set<string>;
-  /** Monotonic milliseconds; infinite when this member is not the leader. */
+  /**
+   * When the lease expires, in milliseconds of the `LeaseClock`; infinite when this member is not
+   * the leader.
+   */
   expiresAt: number;
   /** The item in the queue of checkpoints, if the lease has one. */
   checkpoint: CheckpointDue | undefined;
@@ -50,7 +54,10 @@ export function secondsToLive({ ttlSeconds, remainingSeconds }: Lease): number {
 
 const scratch = new Writer(64);
 
-/** leasepb.Lease: 1 ID, 2 TTL, 3 RemainingTTL. A view until the next call. */
+/**
+ * Encodes a leasepb.Lease, with the fields 1 ID, 2 TTL and 3 RemainingTTL. The result is a view of
+ * a shared buffer, valid until the next call.
+ */
 export function encodeLease(lease: Lease): Uint8Array {
   scratch.reset();
   scratch.bigField(1, lease.id);

@@ -27,7 +27,7 @@ import { spread } from "./spread.ts";
 /** Largest TTL that may be asked for (etcd: `lease.MaxLeaseTTL`). */
 export const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
 
-/** Leases that one call of `takeExpired` looks at. The next call continues. */
+/** The most leases that one call of `takeExpired` looks at. The next call continues. */
 const LOOKS_MAX = 5000;
 
 /** Leases and keys processed in one slice. */
@@ -63,7 +63,8 @@ export class Lessor {
   #leases = new Map<bigint, Lease>();
   #leaseOfKey = new Map<string, Lease>();
   /**
-   * All leases, on the leader only. A renewed lease is moved only when its old deadline is reached.
+   * The leases in the order of their deadlines; empty unless this member is the leader. A renewal
+   * does not move a lease in this queue: `takeExpired` does that when the old deadline is reached.
    */
   readonly #expiries = new DeadlineQueue<Lease>();
   readonly #checkpoints = new DeadlineQueue<CheckpointDue>();
@@ -164,8 +165,8 @@ export class Lessor {
   }
 
   /**
-   * Attaches the key to this lease only. Id 0 only detaches it. The caller has checked that the
-   * lease exists.
+   * Attaches the key to the lease `id`, and detaches it from its previous lease. If `id` is 0 or no
+   * such lease exists, the key is left without a lease.
    */
   attach(id: bigint, key: Uint8Array): void {
     if (id === 0n && this.#leaseOfKey.size === 0) return;
@@ -196,8 +197,9 @@ export class Lessor {
   }
 
   /**
-   * This member became the leader. Every lease gets the time that it had at its last checkpoint,
-   * plus `extendMs`: how much of it has passed since then is unknown.
+   * Starts the expiry of leases, when this member has become the leader. It does not know how long
+   * ago a lease was renewed. So each lease gets the time that it had left at its last checkpoint,
+   * or else its full TTL, plus `extendMs`. With very many leases, `spread` delays some further.
    */
   *promote(now: number, extendMs: number): Slices<void> {
     this.#expiries.clear();
@@ -227,8 +229,8 @@ export class Lessor {
   }
 
   /**
-   * Gives the lease its full time again. Returns its TTL in seconds. The remaining time of a
-   * checkpoint stays, until a replicated checkpoint changes it.
+   * Gives the lease its full time again. Returns its TTL in seconds. `remainingSeconds` of the
+   * lease is not reset here: only a replicated checkpoint changes it.
    */
   renew(lease: Lease, now: number): number {
     assert(this.#primary, "only the primary renews leases");
@@ -241,7 +243,10 @@ export class Lessor {
     return lease.expiresAt <= this.clock.at(now);
   }
 
-  /** Whole seconds, as TimeToLive returns them. */
+  /**
+   * The whole seconds until the lease expires, as TimeToLive returns them. A member that is not the
+   * leader knows no expiry, and returns the full TTL.
+   */
   remainingSeconds(lease: Lease, now: number): number {
     if (lease.expiresAt === FOREVER) return lease.ttlSeconds;
     return Math.trunc((lease.expiresAt - this.clock.at(now)) / 1000);
@@ -271,7 +276,10 @@ export class Lessor {
     return expired;
   }
 
-  /** Whether `takeExpired` has more leases to look at. */
+  /**
+   * Whether the earliest deadline in the queue has passed, so that `takeExpired` has work. The
+   * lease may have been renewed, and so need not have expired.
+   */
   hasDue(now: number): boolean {
     return (this.#expiries.next?.at ?? FOREVER) <= this.clock.at(now);
   }

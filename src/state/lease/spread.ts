@@ -9,7 +9,9 @@ const LEASES_UNSPREAD_MAX = 10_000;
 const EXPIRIES_PER_SECOND = 7500;
 
 /**
- * Moves expiries, given in ascending order, out of seconds with too many of them (etcd: `Promote`).
+ * Delays expiries by whole seconds where more than `EXPIRIES_PER_SECOND` fall into one second
+ * (etcd: `Promote`). `leases` must be in ascending order of expiry. Does nothing unless there are
+ * more than `LEASES_UNSPREAD_MAX` leases.
  */
 export function spread(leases: readonly Lease[]): void {
   if (leases.length <= LEASES_UNSPREAD_MAX) return;

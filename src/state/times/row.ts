@@ -126,7 +126,10 @@ export class RowReader {
     return true;
   }
 
-  /** The same as `count` calls of `next`, but faster. The row must be known to be undamaged. */
+  /**
+   * Has the effect of `count` calls of `next`, but is faster. The row must be known to be
+   * undamaged.
+   */
   advance(count: number): void {
     const reader = this.#reader;
     const { bytes } = reader;

@@ -28,7 +28,11 @@ export type Moment =
   /** The wanted revision may be any from `first` to `last`, whose times are unknown. */
   | { readonly kind: "hole"; readonly first: number; readonly last: number };
 
-/** The newest revision that can be read and is not later than `timeMs`. Throws PageMiss. */
+/**
+ * Finds the newest revision that can be read and was made at `timeMs` or before. The result is
+ * "before" if all such revisions are later, and "hole" if revisions without a known time could be
+ * the answer. Throws PageMiss.
+ */
 export function revisionAt(times: Times, store: Revisions, timeMs: number): Moment {
   const { currentRevision } = store;
   if (currentRevision < FIRST_CHANGE) {
@@ -44,7 +48,11 @@ export function revisionAt(times: Times, store: Revisions, timeMs: number): Mome
   return { kind: "found", revision, timeMs: times.of(revision)!.timeMs, clockWentBack };
 }
 
-/** The oldest revision that may be from `timeMs` or later. */
+/**
+ * The oldest revision that may have been made at `timeMs` or later. Revisions without a known time
+ * count if they lie directly before the first revision known to be that late. If all revisions are
+ * known to be earlier, the result is the number after the last one.
+ */
 export function* revisionSince(times: Times, timeMs: number): Slices<number> {
   const budget = new SliceBudget();
   let oldest = 0;
@@ -92,7 +100,10 @@ function firstFrom(times: Times, oldest: number, timeMs: number): number {
 
 /** The ages in a span differ by at most `share` of the lowest age, or by `ms` if that is more. */
 const SPREAD = { share: 0.02, ms: 100 };
-/** At this bound, the last span takes all older revisions. Only clocks that jump often reach it. */
+/**
+ * Once there are this many spans, the last one takes all older revisions, however much their ages
+ * differ. Only clocks that jump often cause so many spans.
+ */
 const SPANS_MAX = 2000;
 
 /**

@@ -32,14 +32,14 @@ const SEEK_COST = 4000;
 export const SKIP_COST = 50;
 
 /**
- * If compaction leaves at most this many revisions of a row, each gets a row of its own, to save
- * space.
+ * If a compaction removes some revisions of a row and leaves at most this many, the row is replaced
+ * by one small row for each of those, to save space.
  */
 const SURVIVORS_MAX = 16;
 
 /**
- * Stores the origin of a revision that an offline tool has made. It must be the highest revision.
- * Throws PageMiss.
+ * Stores the origin of a revision that an offline tool has made. That must be the highest revision.
+ * Stores nothing if the origin has no valid time. Throws PageMiss.
  */
 export function storeOrigin(db: Db, revision: number, origin: Origin): void {
   if (!isTime(origin.timeMs)) return;
@@ -66,7 +66,10 @@ export class Times {
   #pruning = { revision: -1, previous: -1, next: Number.POSITIVE_INFINITY };
   /** Rows before `#pruning.revision` that have lost records since they were pruned. */
   readonly #stale = new Set<Row>();
-  /** The stored value that was read last. The changes of a page are often near each other. */
+  /**
+   * The stored value that was read last. It is kept because successive look-ups often ask for
+   * revisions of the same row.
+   */
   readonly #recent = { row: undefined as Row | undefined, value: new Writer() };
 
   constructor(bucket: Bucket, store: Store) {
@@ -119,7 +122,10 @@ export class Times {
     this.#stale.clear();
   }
 
-  /** Records the store's newest revision. Without a time it stays unknown. */
+  /**
+   * Records the origin of the store's newest revision. If the origin has no valid time, nothing is
+   * recorded, and its author and cause stay unknown too.
+   */
   add(revision: number, origin: Origin): void {
     if (!isTime(origin.timeMs)) return;
     let open = this.#open;
@@ -128,15 +134,17 @@ export class Times {
       open = this.#open = new RowWriter(revision, origin);
       this.#rows.push(open.row);
     }
-    // A commit stores the open row last. So if any row is unstored, the open row is too, unless it
-    // is new.
+    // This saves a map operation for most revisions. A commit stores the open row last, so while
+    // `#unstored` has any row, it also has the open row, unless that was begun just now.
     const isNoted = this.#unstored.size > 0 && open.row.first < revision;
     if (!isNoted) this.#unstored.set(open.row, open);
   }
 
   // ---- reading
 
-  /** Ascending. Valid until the next write or commit. */
+  /**
+   * The bounds of all rows, in ascending order. The list is valid until the next write or commit.
+   */
   get rows(): readonly Row[] {
     return this.#rows;
   }
@@ -152,7 +160,7 @@ export class Times {
     return low;
   }
 
-  /** Undefined if the origin is unknown. Throws PageMiss. */
+  /** When, by whom and why the revision was made; undefined if that is unknown. Throws PageMiss. */
   of(revision: number): Origin | undefined {
     const row = this.#rowOf(revision);
     if (row === undefined) return undefined;
@@ -186,7 +194,10 @@ export class Times {
 
   // ---- commits
 
-  /** Puts new rows into the next commit, and prunes some old ones. Throws PageMiss: call again. */
+  /**
+   * Puts the new and the grown rows into the next commit. If a compaction has left rows to prune,
+   * also prunes some of them. After a PageMiss, call this again.
+   */
   beforeCommit(): void {
     for (const [row, { value }] of this.#unstored) {
       this.#bucket.put(rowKey(row.first), value);
@@ -234,8 +245,9 @@ export class Times {
   }
 
   /**
-   * Returns the rows that replace a compacted row. The row's own key is written last, because a
-   * PageMiss makes this function run again.
+   * Returns the rows that replace a compacted row: one for each revision that still has a record.
+   * The row stays as it is if all its revisions, or more than `SURVIVORS_MAX`, have one. The row's
+   * own key is written last, because a PageMiss makes this function run again.
    */
   #thin(row: Row, budget: SliceBudget): Row[] {
     const survivors: number[] = [];
