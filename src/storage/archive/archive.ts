@@ -10,7 +10,10 @@ import { type Key, readKeys } from "./keys.ts";
 /** A destination of backups. */
 export interface Archive {
   readonly store: ObjectStore;
-  /** The first key encrypts, and all decrypt. With a key, plain objects are refused. */
+  /**
+   * The first key encrypts new objects, and any of the keys may decrypt. If there is a key, objects
+   * that are not encrypted are refused.
+   */
   readonly keys: readonly Key[];
   /** The file from which the keys were read. */
   readonly keyFile?: string | undefined;
@@ -29,7 +32,8 @@ export const ARCHIVE_FLAGS = {
 export interface ArchiveOptions extends StoreOptions {
   readonly flags: Partial<FlagValues<typeof ARCHIVE_FLAGS>>;
   /**
-   * The names of the flags that were given on the command line. An empty key file flag is refused.
+   * The names of the flags that were given on the command line. They show whether an empty
+   * `--encryption-key-file` was given, which is refused, or was left out.
    */
   readonly given?: ReadonlySet<string>;
   readonly signal?: AbortSignal | undefined;

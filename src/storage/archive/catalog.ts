@@ -33,9 +33,10 @@ export interface CatalogOptions {
 }
 
 /**
- * Lists the archive once. To detect forks, it also reads two segments for each pair of runs that
- * overlap, if it has their keys. Fails with a `StoreError`, or with an `ArchiveError` if the
- * archive holds a second cluster or an unknown format version.
+ * Lists the archive once. To detect forks, it also reads two overlapping segments for each pair of
+ * runs that overlap, and tries further ones if those are bad or their key is missing. Fails with a
+ * `StoreError`, or with an `ArchiveError` if the archive holds a second cluster or an unknown
+ * format version.
  */
 export async function readCatalog(
   archive: Archive,

@@ -63,7 +63,11 @@ function objectKey(secret: Uint8Array, header: Uint8Array, name: string): Uint8A
   return new Uint8Array(hkdfSync("sha256", secret, header.subarray(1, SALT_END), name, 32));
 }
 
-/** Cuts a stream into one or more blocks. Each leaves `spare` bytes of a full block for the tag. */
+/**
+ * Cuts a stream into one or more blocks, and gives each its nonce. A block has at most
+ * `BLOCK_BYTES` less `spare`, which leaves room for the tag that encryption adds. The first block
+ * also leaves room for the header.
+ */
 async function* blocksOf(
   stream: ByteStream,
   header: Uint8Array,

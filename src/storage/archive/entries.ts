@@ -42,7 +42,10 @@ export async function* readEntries(
   }
 }
 
-/** Returns only the segments that add entries beyond `afterIndex` and the segments before them. */
+/**
+ * Returns the segments that end after `afterIndex` and also after every earlier segment of the
+ * list. The other segments add no entry.
+ */
 export function advancing(segments: readonly Segment[], afterIndex: number): Segment[] {
   let last = afterIndex;
   return segments.filter(({ lastIndex }) => {

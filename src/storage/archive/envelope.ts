@@ -69,7 +69,10 @@ export function hasKeyFor({ keys }: Archive, { run }: Piece): boolean {
   return run.keyId === undefined ? keys.length === 0 : keys.some(({ id }) => id === run.keyId);
 }
 
-/** The key of an object; undefined for a plain one. Throws unless the archive's keys fit. */
+/**
+ * The key that decrypts an object; undefined for a plain object in an archive without keys. Throws
+ * an `ArchiveError` if the object's key is missing, or if it is plain although keys were given.
+ */
 export function keyFor(archive: Archive, piece: Piece): Key | undefined {
   const [{ store, keys }, { name, run }] = [archive, piece];
   if (hasKeyFor(archive, piece)) return keys.find(({ id }) => id === run.keyId);

@@ -6,7 +6,10 @@ import { ArchiveError, UnreadableError } from "./errors.ts";
 import type { Piece } from "./names.ts";
 import { planRestore, type RestorePlan, type Target } from "./plans/restore-plan.ts";
 
-/** Each attempt starts again from a snapshot. After this many, the last failure is thrown. */
+/**
+ * The most bad objects that a restore tries to avoid, since each attempt starts again from a
+ * snapshot. The failure of one more object is thrown.
+ */
 const ATTEMPTS_MAX = 32;
 const JUST_DELETED = "it was there when this command began, so retention may just have deleted it";
 
@@ -64,7 +67,10 @@ export async function withFallback<T>(
   }
 }
 
-/** A plan that reads only usable objects and reaches at least as far as `former`, if one exists. */
+/**
+ * A plan in the timeline of `former` that reads only usable objects; undefined if there is none.
+ * Unless the target is a revision, the plan must reach at least the last entry of `former`.
+ */
 function planAround(
   catalog: Catalog,
   target: Target,

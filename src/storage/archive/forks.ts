@@ -71,7 +71,8 @@ function branchesOf({ snapshots, segments }: Timeline): Timeline[] {
     ) {
       const { id, index } = parent;
       seen.add(id);
-      // One of the parent's segments ends exactly at the entry that both runs share: see `LogTail`.
+      // A child run continues from the last entry of one of its parent's segments. So a segment
+      // that begins at or before `index` belongs to both runs as a whole.
       const isShared = (piece: Piece): boolean =>
         piece.kind === "snapshot" ? piece.index <= index : piece.firstIndex <= index;
       parts.push((byRun.get(id) ?? []).filter(isShared));

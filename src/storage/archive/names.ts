@@ -22,7 +22,8 @@ export interface Run {
   /** Undefined: the objects are not encrypted. */
   readonly keyId: string | undefined;
   /**
-   * The run that this run continues, and the index of that run's entry that the member also had.
+   * The earlier run that this run continues, and the index of the last entry that the two runs
+   * share. Undefined for a run that begins a timeline.
    */
   readonly parent: { readonly id: string; readonly index: number } | undefined;
 }
@@ -45,7 +46,10 @@ export interface SegmentPosition {
   /** The lowest and the highest time of the entries. */
   readonly earliestMs: number;
   readonly latestMs: number;
-  /** The run never shipped the entry before this segment, so a gap there is not a lost object. */
+  /**
+   * True if the entry before this segment was never shipped, by this run or by the one that it
+   * continues. A gap before such a segment does not mean that an object was lost.
+   */
   readonly isStart: boolean;
 }
 

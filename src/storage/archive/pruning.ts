@@ -40,8 +40,8 @@ export class Retention {
   /** The last record that was in force. It is written again if the destination loses it. */
   #record: RetentionRecord | undefined;
   /**
-   * Two readings of the clocks. `older` is the very first reading, or at least one retention period
-   * old.
+   * Two readings of the clocks, by which `#measuredMs` detects jumps. `older` is either the first
+   * reading of this process, or one that is at least a retention period old.
    */
   #readings: { readonly older: Now; readonly newer: Now } | undefined;
 
@@ -49,7 +49,11 @@ export class Retention {
     this.#options = options;
   }
 
-  /** Stores the retention record if the destination lacks it. Also call this before any upload. */
+  /**
+   * Decides which retention applies, and stores its record unless the destination has that record
+   * already or its retention is unknown. `prune` calls this; a writer must also call it before its
+   * first upload.
+   */
   async remember(archive: Archive, catalog: Catalog, now: Now): Promise<EffectiveRetention> {
     const settled = this.#settle(catalog, now);
     const { record } = settled;

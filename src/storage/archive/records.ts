@@ -76,7 +76,7 @@ export function rulingRetention(records: readonly ArchiveRecord[]): RetentionRec
     .toSorted((a, b) => b.serial - a.serial || b.keepMs - a.keepMs || a.sinceMs - b.sinceMs)[0];
 }
 
-/** Fails with a `StoreError`. */
+/** Stores a record in the destination. Fails with a `StoreError`. */
 export function writeRecord({ store, signal }: Archive, record: ArchiveRecord): Promise<void> {
   async function* content(): AsyncIterable<Uint8Array> {
     yield textToBytes(`quord backup: a record of a ${record.kind}; its name is its content\n`);

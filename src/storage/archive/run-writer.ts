@@ -27,8 +27,8 @@ export interface SnapshotFacts extends SnapshotPosition {
 export type SegmentFacts = Pick<SegmentPosition, "revision" | "earliestMs" | "latestMs">;
 
 /**
- * Writes one run. After a failure a call may be repeated, also with more entries. A snapshot may be
- * written while segments are; segments go one after the other.
+ * Writes one run. After a failure a call may be repeated, also with more entries. `putSnapshot` may
+ * run at the same time as `putSegment`, but two calls of `putSegment` must not overlap.
  */
 export class RunWriter {
   readonly run: Run;

@@ -43,7 +43,10 @@ export interface OpenedSnapshot {
   readonly file: Chunks;
 }
 
-/** This call and the stream fail with an `ArchiveError` or a `StoreError`. */
+/**
+ * Reads a snapshot's settings, and returns them with a stream of its file. This call and the stream
+ * fail with an `ArchiveError` or a `StoreError`.
+ */
 export async function readSnapshot(archive: Archive, snapshot: Snapshot): Promise<OpenedSnapshot> {
   const stream = new ByteStream(readObject(archive, snapshot));
   const { settings } = await takeDescription(archive, snapshot, stream);

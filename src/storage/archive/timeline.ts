@@ -54,7 +54,10 @@ export const lastMsOf = (piece: Piece): number =>
 export const startOf = (piece: Piece): number =>
   piece.kind === "snapshot" ? piece.index : piece.firstIndex - 1;
 
-/** The time of a timeline's last objects. `lastMs` may be higher, if a clock was once ahead. */
+/**
+ * The time of the timeline's last snapshot or last segment, whichever is later. `lastMs`, the
+ * highest time of any object, may be higher if a clock was once ahead.
+ */
 export const writtenMsOf = ({ snapshots, segments }: Timeline): number =>
   Math.max(snapshots.at(-1)?.timeMs ?? 0, segments.at(-1)?.latestMs ?? 0);
 

@@ -42,7 +42,8 @@ function absenceOf(gap: Gap, timeline: Timeline, { isKept }: { isKept: boolean }
   const { after, until, missingBefore } = gap;
   const text = gapText(gap);
   if (missingBefore !== undefined || until === undefined) return { text, isLoss: isKept };
-  // The segment after the gap is named `start`: its writer never shipped the missing entries.
+  // If a segment follows the gap here, it is named `start`. Its writer never shipped the missing
+  // entries, so nothing was lost.
   if (timeline.segments.some(({ lastIndex }) => lastIndex > after.lastIndex)) {
     return { text, isLoss: false };
   }
@@ -54,8 +55,9 @@ function absenceOf(gap: Gap, timeline: Timeline, { isKept }: { isKept: boolean }
 }
 
 /**
- * The segments before the first snapshot. Segments that have that snapshot's revision are left out,
- * because a new timeline may begin with such segments.
+ * The segments that end before the timeline's first snapshot; all segments if it has no snapshot.
+ * Segments that have the snapshot's revision are left out, because a new timeline may begin with
+ * such segments.
  */
 function orphansOf({ snapshots: [first], segments }: Timeline): readonly Segment[] {
   if (first === undefined) return segments;

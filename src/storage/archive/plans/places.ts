@@ -62,8 +62,10 @@ export function placesOfTime(timeline: Timeline, timeMs: number): Place[] {
 }
 
 /**
- * The indexes after which the entries' timestamps cross `timeMs`. There is one, unless a clock went
- * back. `entries` are those after `afterIndex`, up to a place's `lastIndex`.
+ * The indexes at which a replay to `timeMs` could stop: for each run of entries stamped `timeMs` or
+ * earlier, the last of them. The list has one index, unless a clock went back. Its first index is
+ * `afterIndex` if the first stamped entry is later than `timeMs`. `entries` are those after
+ * `afterIndex`, up to a place's `lastIndex`; entries without a timestamp are ignored.
  */
 export function cutsAt(entries: readonly Entry[], afterIndex: number, timeMs: number): number[] {
   const cuts = [afterIndex];

@@ -38,9 +38,10 @@ export class AmbiguousTime extends ArchiveError {
 }
 
 /**
- * Chooses the objects for a restore. It keeps to objects that pass `isUsable` if these lead to the
- * same moment. It never picks among several timelines or moments that fit the target, and never
- * skips a gap. In these cases it throws an `ArchiveError` that lists what can be restored.
+ * Chooses the objects for a restore. It prefers objects that pass `isUsable`, but uses the others
+ * too if the target cannot be reached without them. It never picks among several timelines or
+ * moments that fit the target, and never skips a gap. In these cases it throws an `ArchiveError`
+ * that lists what can be restored.
  */
 export function planRestore(
   catalog: Catalog,
@@ -89,7 +90,10 @@ function placesOf(timelines: readonly Timeline[], target: Target): Place[] {
   return last?.[0]!.timeline.segments.length === 0 ? last : [];
 }
 
-/** The end of the newest timeline. Throws if "latest" could also mean another timeline. */
+/**
+ * The end of the newest timeline, as a list of one; an empty list if no restore can reach that end.
+ * Throws if "latest" could also mean another timeline.
+ */
 function latestPlaces(timelines: readonly Timeline[]): Place[] {
   const newest = timelines.at(-1)!;
   if (!isWhole(newest)) return [];

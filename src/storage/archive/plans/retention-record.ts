@@ -20,7 +20,10 @@ export interface RetentionOptions {
 export interface EffectiveRetention {
   /** The retention that the process applies when it deletes. */
   readonly keepMs: number;
-  /** The record to store in the destination. Undefined while its retention is unknown. */
+  /**
+   * The record that the destination should have. Undefined if the destination has no record and may
+   * have kept its backups longer; then `keepMs` is Infinity, and nothing is deleted.
+   */
   readonly record: RetentionRecord | undefined;
   /** A warning for users: why the process does not apply the retention that it was given. */
   readonly warning: string | undefined;
@@ -29,7 +32,11 @@ export interface EffectiveRetention {
 export const retentionText = (keepMs: number): string =>
   keepMs === Infinity ? "for ever" : `for ${formatDuration(keepMs)}`;
 
-/** Any process may lengthen the retention, but only one with `mayShorten` shortens it. */
+/**
+ * Decides which retention this process applies. Without an option, it takes the destination's
+ * retention, or else the default. Any process may lengthen the destination's retention, but only
+ * one with `mayShorten` shortens it.
+ */
 export function settleRetention(
   catalog: Catalog,
   options: RetentionOptions,

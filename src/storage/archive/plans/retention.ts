@@ -69,17 +69,21 @@ function isOld(piece: Piece, cutoff: Cutoff): boolean {
   return lastMsOf(piece) <= cutoff.namedMs && (piece.storedMs ?? -Infinity) <= cutoff.storedMs;
 }
 
-/** Emptiness is the only damage that a listing shows. */
+/** Whether the object is not empty. A listing cannot show any other kind of damage. */
 const hasBytes = ({ bytes }: Piece): boolean => bytes > 0;
 
-/** Whether a snapshot may replace all objects before it. */
+/**
+ * Whether the objects before this snapshot may be deleted: the snapshot is not empty, and is older
+ * than the retention window.
+ */
 function mayReplace(snapshot: Snapshot, cutoff: Cutoff): boolean {
   return hasBytes(snapshot) && isOld(snapshot, cutoff);
 }
 
 /**
- * A whole timeline is deleted once a later timeline, which has its data, has a snapshot from before
- * the window.
+ * Whether the whole timeline may be deleted. All its objects must be older than the window. Also,
+ * another timeline must have a later snapshot that is older than the window too, must be restorable
+ * to its end, and must not come from a cluster that began empty.
  */
 function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff): boolean {
   const isLater = (one: Snapshot): boolean =>
@@ -96,7 +100,10 @@ function canRestore({ snapshots, segments, lastIndex }: Timeline): boolean {
   return routeTo(lastIndex, usable) !== undefined;
 }
 
-/** The objects to keep: the newest snapshot before the window, and everything after it. */
+/**
+ * The objects to keep: the newest snapshot before the window, and everything after it. All objects
+ * are kept if the timeline has no such snapshot that is not empty.
+ */
 function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): Piece[] {
   const pieces = piecesOf(timeline);
   // Clocks jump and differ, so the window begins at the lowest index whose time lies in the window.

@@ -51,7 +51,8 @@ export function olderCandidates(timelines: readonly Timeline[], nowMs: number): 
     if (timeline.lastMs > sinceMs && isWhole(timeline)) {
       return [{ timeline, why: `the timeline ${id} was written at the same time as the newest` }];
     }
-    // The store's times alone prove nothing, because copying a destination changes them.
+    // The store's times alone prove nothing, because copying a destination changes them. So the
+    // older timeline must also have a higher revision than the newest.
     if (storedMsOf(timeline) > newestStoredMs && lastRevision > newest.lastRevision) {
       return [{ timeline, why: `the timeline ${id} was stored last, perhaps by a wrong clock` }];
     }
