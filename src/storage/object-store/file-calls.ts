@@ -5,7 +5,10 @@ import { StoreError } from "./store.ts";
 const SILENCE_MS = 60_000;
 /** After a failure, the caller waits only this long for the call that cleans up. */
 const CLEAN_UP_MS = 3000;
-/** The most calls that may hang. They cannot be cancelled, and each holds a thread of the pool. */
+/**
+ * While this many calls hang, `admit` refuses new work. Such calls cannot be cancelled, and each
+ * holds a thread of the pool.
+ */
 const LATE_CALLS_MAX = 4;
 
 /** Calls on a file system that may hang, such as a network share whose server is down. */

@@ -164,7 +164,11 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  /** `folder` is empty or ends with a slash. What another process deletes meanwhile is left out. */
+  /**
+   * Yields the files below `folder`, at any depth, that match the search. `folder` is "" or a
+   * relative path that ends with a slash. Files that another process deletes meanwhile are left
+   * out.
+   */
   async *#filesIn(folder: string, search: Search): AsyncIterable<ListedFile> {
     const { prefix, after, signal } = search;
     const isWanted = (name: string): boolean => name.startsWith(prefix) && name > after;
@@ -189,8 +193,8 @@ export class FolderStore implements ObjectStore {
   }
 
   /**
-   * Whether the folder exists. If not, it may be created. Throws a `StoreError` while its network
-   * share is unmounted.
+   * Whether the folder exists. False means that the caller may create it. Throws a `StoreError`
+   * while its network share is unmounted, or while too many calls hang.
    */
   async #isThere(signal?: AbortSignal): Promise<boolean> {
     this.#calls.admit();

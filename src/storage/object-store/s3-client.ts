@@ -92,7 +92,10 @@ function problemOf(status: number, code: string, message: string): StoreProblem 
   return mayPass ? "unavailable" : "refused";
 }
 
-/** A list of 1,000 objects with the longest names has 1.5 MB. */
+/**
+ * The most bytes that are read of an XML answer. A list of 1,000 objects with the longest names has
+ * only 1.5 MB.
+ */
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 
 export class S3Client {
@@ -128,7 +131,10 @@ export class S3Client {
     }
   }
 
-  /** Waits before another try, or throws the error of this one. */
+  /**
+   * Waits before another try. Throws `error` instead if it is not transient or the tries are used
+   * up, and the signal's reason if the signal is aborted.
+   */
   async pauseOrThrow(error: unknown, tries: number, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
     const mayPass = error instanceof StoreError && error.problem === "unavailable";
@@ -137,7 +143,10 @@ export class S3Client {
     await sleep(pauseMs * (0.5 + Math.random() / 2), signal);
   }
 
-  /** Sends the request once. Resolves when the headers of a successful response have arrived. */
+  /**
+   * Sends the request once. Resolves when the headers of a successful response have arrived.
+   * Rejects with an `S3Error` for any status other than 2xx.
+   */
   async send(request: S3Request): Promise<S3Response> {
     const { url, headers } = await this.#sign(request);
     const response = await this.#exchange(url, headers, request);

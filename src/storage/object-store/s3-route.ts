@@ -18,7 +18,10 @@ export type Route = (url: URL, options: RequestOptions) => ClientRequest;
 const tls = () => process.getBuiltinModule("node:tls");
 const http = (isSecure: boolean) => process.getBuiltinModule(isSecure ? "node:https" : "node:http");
 
-/** A proxy has `timeoutMs` to open a tunnel. */
+/**
+ * Makes the function that sends requests to the bucket's server, directly or through the proxy of
+ * the settings. A proxy has `timeoutMs` to open a tunnel.
+ */
 export function routeTo({ bucketUrl, authorities, proxy }: S3Settings, timeoutMs: number): Route {
   const isSecure = bucketUrl.startsWith("https:");
   if (proxy === undefined || isSecure) {

@@ -13,8 +13,9 @@ import { StoreError } from "./store.ts";
 import { element, textOf } from "./xml.ts";
 
 /**
- * Two parts are in memory: the first one, and the one that is being sent. All parts but the last
- * have this size, as Cloudflare's R2 demands.
+ * The size of a part of a multipart upload; an object up to this size is sent in one request. All
+ * parts but the last have exactly this size, as Cloudflare's R2 demands. An upload holds two parts
+ * in memory: the first one, and the one that is being sent.
  */
 const PART_BYTES = 8 * 1024 * 1024;
 /** S3's limit. */
@@ -32,7 +33,10 @@ interface Sent {
   readonly md5: Buffer;
 }
 
-/** Amazon's ETags under KMS are of the kind `other`. */
+/**
+ * What the ETag of an answer is: the MD5 of the sent bytes, some other text (as from Amazon with
+ * KMS encryption), or missing.
+ */
 type EtagKind = "md5" | "other" | "none";
 
 interface Part extends Sent {
@@ -91,7 +95,8 @@ export class S3Uploader {
       // The parts cost money until they are removed. If this one try fails, `sweep` finds them.
       const abort = { ...object, query, signal: undefined };
       await this.#client.call({ ...abort, method: "DELETE", isOnce: true }).catch(() => {});
-      // Somebody else aborted this upload. A new upload may succeed, so the error is transient.
+      // NoSuchUpload means that somebody else has aborted this upload. A new upload may succeed, so
+      // that error is reported as transient.
       const isGone = error instanceof S3Error && error.code === "NoSuchUpload";
       throw isGone ? new StoreError("unavailable", error.message) : error;
     }
@@ -140,7 +145,10 @@ export class S3Uploader {
     if (!isProved) await this.#prove(upload, parts);
   }
 
-  /** Reads the object back. */
+  /**
+   * Downloads the object, and throws a `StoreError` unless it has the bytes that were sent. After a
+   * success, the kind of ETag that the server gave is trusted.
+   */
   async #prove({ object, read }: Upload, parts: readonly Part[]): Promise<void> {
     const unproved = (why: string): StoreError =>
       new StoreError("unavailable", `${object.what}: the server confirmed the upload, but ${why}`);

@@ -66,8 +66,8 @@ export class S3Store implements ObjectStore {
   }
 
   /**
-   * Uses a listing. An answer to HEAD has no body, so it cannot distinguish S3 from a proxy's page,
-   * or a missing object from a missing bucket.
+   * Finds the object's size by a listing, and not by HEAD. An answer to HEAD has no body, so it
+   * cannot distinguish S3 from a proxy's page, or a missing object from a missing bucket.
    */
   async sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined> {
     for await (const one of this.list(name, signal)) if (one.name === name) return one.bytes;

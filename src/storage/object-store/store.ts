@@ -24,7 +24,7 @@ export interface ObjectStore {
    */
   put(name: string, body: Chunks, signal?: AbortSignal): Promise<void>;
   get(name: string, signal?: AbortSignal): Chunks;
-  /** In bytes, as `list` would show it; undefined if there is no such object. One request. */
+  /** The object's size in bytes, as `list` would show it; undefined if there is no such object. */
   sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /**
    * The objects whose names begin with `prefix`, at any depth, in no certain order. With `after`,
@@ -32,7 +32,8 @@ export interface ObjectStore {
    */
   list(prefix: string, signal?: AbortSignal, after?: string): AsyncIterable<StoredObject>;
   /**
-   * A missing name is no error. If a deletion is refused, the rest are tried before the call fails.
+   * Deletes the objects. A missing name is no error. If a deletion is refused, further names are
+   * still tried, and then the call fails.
    */
   delete(names: readonly string[], signal?: AbortSignal): Promise<void>;
   /** Removes the remains of unfinished uploads under `prefix` that began before `beforeMs`. */
