@@ -8,7 +8,10 @@ import { type Pager } from "./pager.ts";
 import { fillPage, type Spill } from "./spill.ts";
 import { Tree } from "./tree.ts";
 
-/** Root page (0: the bucket is inline, its only page follows) and sequence, 8 bytes each. */
+/**
+ * A bucket's header has its root page and its sequence number, 8 bytes each. Root page 0 means that
+ * the bucket is inline: its only page follows the header.
+ */
 export const BUCKET_HEADER_BYTES = 16;
 const SEQUENCE_AT = 8;
 /** How far pages are filled when a larger one is split, unless a bucket has its own value. */
@@ -41,7 +44,10 @@ export class Bucket {
     this.#sequence = copyBytes(value.subarray(SEQUENCE_AT, BUCKET_HEADER_BYTES));
   }
 
-  /** View of the stored value, valid until the next put, delete or commit. */
+  /**
+   * A view of the key's value, valid until the next put, delete or commit; undefined if the key is
+   * missing. Throws PageMiss.
+   */
   get(key: Uint8Array): Uint8Array | undefined {
     return this.tree.get(key);
   }
@@ -62,12 +68,18 @@ export class Bucket {
     return this.tree.delete(key);
   }
 
-  /** A `passing` cursor is for reading the whole bucket once: see `Cursor`. */
+  /**
+   * A cursor over the bucket's keys. A `passing` cursor is for reading the whole bucket once: it
+   * spares the page cache, but its views are valid only until the next read.
+   */
   cursor(options?: { passing: boolean }): Cursor {
     return new Cursor(this.tree, options);
   }
 
-  /** Writes the bucket into pages and its root into the tree of buckets. Returns the new root. */
+  /**
+   * Writes the bucket into pages and its root into the tree of buckets. Returns the number of the
+   * new root page or, for a bucket that is small enough to be inline, the bytes of its only page.
+   */
   *spill(spill: Spill, buckets: Tree): Slices<number | Uint8Array> {
     const { root } = this.tree;
     assert(typeof root === "number" || root instanceof Node, "a changed bucket has an open root");

@@ -15,9 +15,12 @@ import { type Pager } from "./pager.ts";
 import { ROW_COST } from "./costs.ts";
 import { Walk } from "./walk.ts";
 
-/** Further problems are not reported. */
+/** The most problems that a check reports. Further ones are dropped. */
 const PROBLEMS_MAX = 1000;
-/** The header's count if the real count does not fit. The body then begins with the real count. */
+/**
+ * The count in a free list's page header when the real count does not fit into 16 bits. The real
+ * count is then the first u64 after the header.
+ */
 const COUNT_IN_BODY = 0xffff;
 
 /**

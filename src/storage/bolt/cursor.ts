@@ -33,7 +33,8 @@ export class Cursor {
   /** The level of the leaves, once it is known. Pages above it are read into the cache as usual. */
   #leafDepth = DEPTH_MAX;
   /**
-   * The page number of a leaf that is in reused memory, and `pager.briefReads` when it was read.
+   * The page number of the current leaf if it may lie in reused memory, else 0; and the value of
+   * `pager.briefReads` when the leaf was read.
    */
   #briefLeaf = 0;
   #readAt = 0;
@@ -63,7 +64,7 @@ export class Cursor {
     return countOf(this.#leaf) > 0 || this.#step(-1);
   }
 
-  /** Moves to the first key that is not below `key`. */
+  /** Moves to the first key that is not below `key`. Returns false if there is none. */
   seek(key: Uint8Array): boolean {
     const levels: Level[] = [];
     const indexes: number[] = [];

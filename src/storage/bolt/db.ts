@@ -194,12 +194,15 @@ export class Db {
     return this.#pager.sourceBytes;
   }
 
-  /** All pages from this one on are free. */
+  /** The size of the database in pages, as of the newest commit. The file may be longer. */
   get sizeInPages(): number {
     return this.#pager.limit;
   }
 
-  /** Once the commit in flight is durable, nobody reads the file at or beyond this page. */
+  /**
+   * How many pages of the file may still be read: the largest size among the newest commit, the
+   * newest durable one and the pinned ones. The file may be cut to this length.
+   */
   get readInPages(): number {
     return Math.max(this.#pager.limit, this.#durable?.meta.sizeInPages ?? 0, ...this.#pinnedSizes);
   }
@@ -216,7 +219,8 @@ export class Db {
 
   /**
    * Prepares the next commit to move about `pagesMax` pages from the end of the file into free ones
-   * before them. Does nothing while few pages are free.
+   * before them. While few pages are free, it begins no new pass over the trees, unless a
+   * defragmentation is under way.
    */
   *shrink(pagesMax: number): Slices<void> {
     assert(!this.#pager.isCommitting, "nothing is moved during a commit");
@@ -224,7 +228,11 @@ export class Db {
     yield* this.#shrinker!.run([this.#buckets, ...trees], pagesMax);
   }
 
-  /** Makes `canShrink` true until the file cannot become smaller by moving pages. */
+  /**
+   * Starts a defragmentation: `canShrink` is then true, however few pages are free, until a pass
+   * over the trees moves no page or the limit of passes is reached. The caller still has to call
+   * `shrink` and commit.
+   */
   defragment(): void {
     assert(this.#shrinker !== undefined, "free pages are recovered");
     this.#shrinker.defragment();
@@ -236,7 +244,8 @@ export class Db {
 
   /**
    * Turns all changes into pages. Reads are allowed between the slices, writes are not. The caller
-   * must give the result to the page source before the next read. Undefined when nothing changed.
+   * must give the result to the page source before the next read. Results in undefined if nothing
+   * has changed and no free pages are to be cut off the end.
    */
   *commit(): Slices<Commit | undefined> {
     assert(this.#inFlight === undefined, "one commit at a time is on its way");
@@ -330,7 +339,10 @@ export class Db {
     return this.#pinnedSizes.length;
   }
 
-  /** Checks the newest commit. No commit may be made while the check runs. */
+  /**
+   * Returns a check of the newest commit, which the caller must `run`. No commit may be made while
+   * the check runs.
+   */
   check(): Check {
     assert(this.#meta !== undefined, "something was committed");
     return new Check(this.#pager, this.#meta);

@@ -12,7 +12,11 @@ export class FreePages {
   /** How many pages are free. */
   count = 0;
   #bits: Uint32Array;
-  /** Tree nodes 1 (the whole) to 2 * words - 1; node n has the children 2n and 2n + 1. */
+  /**
+   * For each tree node, the lengths of three runs of free pages: the run at the start of its part
+   * of the file, the run at the end, and the longest. Node 1 covers the whole file, and node n has
+   * the children 2n and 2n + 1.
+   */
   #first: Uint32Array;
   #last: Uint32Array;
   #longest: Uint32Array;
@@ -212,7 +216,8 @@ export class Freelist {
   }
 
   /**
-   * Reserves the lowest run of so many pages, if it lies below page `end`. Returns its first page.
+   * Reserves the lowest run of so many free pages, and returns its first page. Returns undefined,
+   * and reserves nothing, if no such run begins below page `end`.
    */
   reserve(pages: number, end: number): number | undefined {
     const first = this.#free.take(pages);
@@ -240,7 +245,8 @@ export class Freelist {
   }
 
   /**
-   * `runs` has pairs of first page and length: pages that transaction `txid` no longer refers to.
+   * Holds back the pages that transaction `txid` has replaced, until it is durable and no earlier
+   * commit is pinned. `runs` has pairs of first page and length.
    */
   wait(txid: number, runs: readonly number[]): void {
     this.#waiting.push({ txid, runs });

@@ -22,7 +22,10 @@ export class Lookup {
     this.#tree = tree;
   }
 
-  /** View of the value of a key, valid until anything else is read or written. Throws PageMiss. */
+  /**
+   * A view of the key's value, valid until anything else is read or written; undefined if the key
+   * is missing. Throws PageMiss.
+   */
   get(key: Uint8Array): Uint8Array | undefined {
     const { pager } = this.#tree;
     const leaf = this.#isInLeaf(key) ? this.#leaf! : this.#descend(key);

@@ -28,7 +28,7 @@ export interface Meta {
   readonly root: number;
   /** Page of a stored free list, or NO_FREELIST. */
   readonly freelist: number;
-  /** Pages from this one on were never used. */
+  /** The size of the database in pages (bbolt's high water mark). The file may be longer. */
   readonly sizeInPages: number;
   readonly txid: number;
 }

@@ -42,7 +42,9 @@ export class Node {
     return nodeBytes(this.rows, this.isLeaf, 0, this.rows.count);
   }
 
-  /** Inserts a changed child at a row, with a key from `from`. */
+  /**
+   * Inserts a changed child at row `at` of this branch. Its key is that of row `fromRow` in `from`.
+   */
   insertChild(at: number, child: Node, from: Rows, fromRow: number): void {
     this.rows.insert(at, from.source(fromRow), from.keyStart(fromRow), from.keyBytes(fromRow), 0);
     this.children.splice(at, 0, child);
@@ -140,7 +142,10 @@ export function openedChild(branch: Level, index: number): Node | undefined {
   return branch instanceof Node ? branch.children[index] : undefined;
 }
 
-/** The page number of a child. A changed child will get a new one. */
+/**
+ * The page number that the branch has for a child. For a changed child it is outdated, since the
+ * commit will write the child to a new page.
+ */
 export function childId(branch: Level, index: number): number {
   return branch instanceof Node ? branch.rows.page(index) : childPage(branch, index);
 }

@@ -116,8 +116,8 @@ export function findInPage(page: Uint8Array, key: Uint8Array): number {
 }
 
 /**
- * The child to follow for a key, from the result of `find` in a branch: the last one not above the
- * key.
+ * The child to follow for a key, from the result of `find` in a branch: the last child whose key is
+ * not above it, or the first child if all are above it.
  */
 export function childIndex(found: number): number {
   if (found >= 0) return found;

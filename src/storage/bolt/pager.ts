@@ -20,8 +20,8 @@ export interface PageSource {
    */
   read(id: number): Uint8Array | undefined;
   /**
-   * The first page alone, for walks that need no more of a large value. The result is valid as long
-   * as that of `readBriefly`.
+   * As `read`, but the result may lack the overflow pages, for walks that do not need large values.
+   * The result is valid only until the next call of `readFirst` or `readBriefly`.
    */
   readFirst?(id: number): Uint8Array | undefined;
   /**
@@ -34,7 +34,10 @@ export interface PageSource {
 const CHUNK_BYTES = 256 * 1024;
 /** Larger values get memory of their own, so that the rest of the chunk is not wasted. */
 const LARGE_BYTES = CHUNK_BYTES / 4;
-/** Pages share a slab, so that neighbours can be written in one call. */
+/**
+ * The size of the blocks of memory from which a commit's pages are cut. Pages that are adjacent in
+ * a block and in the file are written in one call.
+ */
 const SLAB_BYTES = 1024 * 1024;
 
 /**
@@ -192,7 +195,10 @@ export class Pager {
     return this.addSource(buffer);
   }
 
-  /** Ends the transaction, whose changes are pages now. Returns the pages that it replaced. */
+  /**
+   * Ends the transaction, whose changes are pages now. Returns the pages that it replaced, as pairs
+   * of first page and length.
+   */
   finish(limit: number): number[] {
     const freed = this.#freed;
     this.limit = limit;

@@ -83,7 +83,10 @@ export class Rows {
     this.count += to - from;
   }
 
-  /** Copies the key of a row of another node, and keeps the row's last number. */
+  /**
+   * Gives `row` the key of `otherRow` in `other`. The row's fourth number, in a branch the page of
+   * its child, stays.
+   */
   setKey(row: number, other: Rows, otherRow: number): void {
     const at = otherRow * STRIDE;
     this.#cells.set(other.#cells.subarray(at, at + STRIDE - 1), row * STRIDE);

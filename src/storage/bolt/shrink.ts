@@ -57,7 +57,7 @@ export class Shrinker {
   #from: Uint8Array = EMPTY_BYTES;
   /** The target size of the file: the pass moves the pages at or beyond this page number. */
   #goal = 0;
-  /** Pages moved by the pass, and by the open transaction. */
+  /** How many pages the current pass has moved, and how many the open transaction has moved. */
   #moved = 0;
   #movedNow = 0;
   /** Passes left of a defragmentation. 0: none is under way. */
@@ -72,7 +72,10 @@ export class Shrinker {
     this.#freelist = freelist;
   }
 
-  /** Repeats passes until they gain nothing more. */
+  /**
+   * Starts a defragmentation: `run` then makes passes until one moves no page, at most
+   * `PASSES_MAX`.
+   */
   defragment(): void {
     this.#passesLeft = PASSES_MAX;
   }
@@ -94,7 +97,10 @@ export class Shrinker {
     return tail * pageSize >= GAIN_BYTES_MIN && tail >= limit * FREE_SHARE_MIN;
   }
 
-  /** A commit has written the opened pages, and cut off the free ones at the end. */
+  /**
+   * Call this after each commit, which has written the opened pages and cut off the free ones at
+   * the end.
+   */
   committed(): void {
     this.#trimsAll = false;
     this.#movedNow = 0;
@@ -114,7 +120,10 @@ export class Shrinker {
     return { size: this.#pager.limit - tail, free: this.#freelist.count - tail };
   }
 
-  /** Opens about `pagesMax` pages that the next commit is to move. */
+  /**
+   * Opens pages for the next commit to move: up to about `pagesMax`, from at most `BRANCHES_MAX`
+   * branches. Does nothing if no pass is under way and none is due.
+   */
   *run(trees: Iterable<Tree>, pagesMax: number): Slices<void> {
     if (this.#trees.length === 0) {
       if (!this.#wantsPass()) return;
@@ -191,8 +200,8 @@ export class Shrinker {
   }
 
   /**
-   * Moves a leaf only if a lower place is reserved for it. Otherwise it could move up and down for
-   * ever.
+   * Opens a leaf that lies at or beyond the goal, so that the next commit moves it. The leaf stays
+   * if no lower place can be reserved for it: otherwise it could move up and down for ever.
    */
   #moveLeaf(tree: Tree, path: Path, index: number): void {
     const branch = path.levels.at(-1)!;

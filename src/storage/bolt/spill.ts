@@ -52,7 +52,7 @@ export class Spill {
     this.limit = pager.limit;
   }
 
-  /** Returns the page of the root. */
+  /** Writes the changed nodes of a tree into pages. Returns the number of the new root page. */
   *tree(root: Node, fillPercent: number): Slices<number> {
     const fillBytes = this.#pager.pageSize * Math.min(1, Math.max(FILL_MIN, fillPercent));
     let rows = yield* this.#node(root, fillBytes);
@@ -60,7 +60,10 @@ export class Spill {
     return rows.page(0);
   }
 
-  /** Writes the children first. Returns a branch row for every new page. */
+  /**
+   * Writes a node into pages, after its changed children. Returns a branch row for each page that
+   * the node itself takes.
+   */
   *#node(node: Node, fillBytes: number): Slices<Rows> {
     if (node.isLeaf) return yield* this.#level(node.rows, true, fillBytes, node.home);
     const rows = new Rows(node.rows.count);
@@ -72,7 +75,10 @@ export class Spill {
     return yield* this.#level(rows, false, fillBytes);
   }
 
-  /** Divides rows into pages. The first page goes to `home`. Returns a branch row for each page. */
+  /**
+   * Divides rows into pages. The first page goes to `home` if a run of its length is reserved
+   * there. Returns a branch row for each page.
+   */
   *#level(rows: Rows, isLeaf: boolean, fillBytes: number, home = 0): Slices<Rows> {
     const above = new Rows();
     const { pageSize } = this.#pager;
@@ -96,7 +102,10 @@ export class Spill {
     return above;
   }
 
-  /** Where to write so many pages: at `home` if it is reserved, else at the lowest free place. */
+  /**
+   * Where to write so many pages: at `home` if a run of this length is reserved there, else at the
+   * lowest free run, else at the end of the file, which grows.
+   */
   #place(pages: number, home: number): number {
     if (home !== 0 && this.#freelist.takeReserved(home, pages)) return home;
     const page = this.#freelist.take(pages) ?? this.limit;
@@ -112,8 +121,9 @@ export class Spill {
 }
 
 /**
- * Divides pages where bbolt does: the first page takes what the fill percentage allows, and leaves
- * enough rows for a second page.
+ * The row at which the page that begins with row `from` ends, exclusive. As in bbolt, the page
+ * takes the rows that fit into `fillBytes`, but at least `ROWS_MIN`, and leaves enough rows for
+ * another page.
  */
 function cutAt(rows: Rows, isLeaf: boolean, from: number, fillBytes: number): number {
   const end = rows.count - ROWS_MIN;

@@ -52,7 +52,7 @@ export class Tree {
     return typeof this.root === "number" ? this.pager.read(this.root) : this.root;
   }
 
-  /** View of the value of a key. */
+  /** A view of the key's value; undefined if the key is missing. Throws PageMiss. */
   get(key: Uint8Array): Uint8Array | undefined {
     let level = this.rootLevel();
     for (let depth = 0; depth < DEPTH_MAX; depth++) {
@@ -105,14 +105,20 @@ export class Tree {
     this.#openPath();
   }
 
-  /** Pages were merged, or the root was replaced: forgets the last descent. */
+  /**
+   * Call this after pages were merged or the root was replaced. It forgets the last descent, and
+   * invalidates all cursors.
+   */
   reshaped(): void {
     this.#tail = undefined;
     this.#levels.length = 0;
     this.version++;
   }
 
-  /** The changes are pages now, and the transaction's memory is no longer valid. */
+  /**
+   * Call this when a commit has turned the changes into pages. The tree drops its changed nodes,
+   * whose memory is no longer valid, and goes on from the new `root`.
+   */
   committed(root: number | Uint8Array): void {
     this.root = root;
     this.changed = false;

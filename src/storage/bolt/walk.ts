@@ -62,7 +62,7 @@ export class Walk {
     return inSlices(() => this.#visitSome());
   }
 
-  /** Returns true when all pages are visited. */
+  /** Visits pages for one slice. Returns true when all pages are visited. */
   #visitSome(): boolean {
     while (!this.#budget.isSpent()) {
       const visit = this.#todo.at(-1);
@@ -84,7 +84,10 @@ export class Walk {
     return false;
   }
 
-  /** Marks pages as used. Returns whether all of them were free before. */
+  /**
+   * Marks a run of pages as used, and returns true. If the run reaches beyond the file, or one of
+   * its pages is marked already, reports a problem and returns false.
+   */
   mark(first: number, pages: number): boolean {
     if (first + pages > this.#pager.limit) {
       this.#report(new BoltError(`page ${first} with ${pages - 1} more reaches beyond the file`));
