@@ -30,8 +30,8 @@ export function dataDirPaths({ dataDir, walDir }: { dataDir: string; walDir: str
 }
 
 /**
- * Creates missing directories, and checks that all are writable. Calls `warn` for a directory that
- * other users may read. Throws DataDirError.
+ * Creates missing directories, and checks that all are writable. Calls `warn` for each existing
+ * directory on which its group or other users have any permission. Throws DataDirError.
  */
 export async function prepareDataDir(options: {
   dataDir: string;
@@ -55,7 +55,7 @@ export async function prepareDataDir(options: {
   return paths;
 }
 
-/** Checks that an existing data directory can be read. Throws DataDirError. */
+/** Throws DataDirError if the data directory cannot be listed. A missing directory is no error. */
 export function checkDataDir(path: string): void {
   try {
     readdirSync(path);
@@ -102,7 +102,8 @@ function reasonOf(error: unknown, path: string): string {
   const reason = systemErrorText(error as Error);
   const { code } = error as NodeJS.ErrnoException;
   if (code === "EACCES" || code === "EPERM") return reason + ownersOf(path);
-  // A missing parent cannot be the cause, because it would have been created.
+  // Missing parents are created, so ENOENT means that the parent was deleted just now, or is a
+  // directory such as /proc in which nothing can be created.
   if (code === "ENOENT") return `${reason} (its parent was deleted, or takes no files)`;
   return reason;
 }

@@ -18,9 +18,12 @@ export interface FileIo {
    * it.
    */
   write(fd: number, bytes: Uint8Array, position: number): Promise<number>;
-  /** As `write`, within this turn of the event loop. Optional, see `SegmentFile.write`. */
+  /**
+   * As `write`, but blocks the event loop. `SegmentFile` uses it for small writes, and falls back
+   * to `write` if it is missing.
+   */
   writeSync?(fd: number, bytes: Uint8Array, position: number): number;
-  /** Also for directories. On macOS, libuv uses F_FULLFSYNC. */
+  /** Flushes a file or a directory to the disk (fdatasync). On macOS, libuv uses F_FULLFSYNC. */
   sync(fd: number): Promise<void>;
   truncate(fd: number, length: number): Promise<void>;
   size(fd: number): Promise<number>;
@@ -132,7 +135,10 @@ export async function writeFully(
   }
 }
 
-/** Writes and syncs a file, and replaces an older one. The caller must sync the directory. */
+/**
+ * Creates a file or overwrites an existing one, syncs it, and returns its size in bytes. The caller
+ * must sync the directory.
+ */
 export async function writeNewFile(
   io: FileIo,
   path: string,

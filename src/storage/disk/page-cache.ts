@@ -32,19 +32,27 @@ export class PageCache {
     this.#bytesMax = bytesMax;
   }
 
-  /** Memory in use. Only a single large page can exceed the limit. */
+  /**
+   * The memory that the cache uses. It exceeds the limit only if one page alone is larger than
+   * that.
+   */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** A page. The caller may keep the bytes: they never change. */
+  /**
+   * A cached page; undefined if it is not cached. The caller may keep the bytes: they never change.
+   */
   get(id: number): Uint8Array | undefined {
     const entry = this.#entries.get(id);
     if (entry !== undefined) entry.isLent = true;
     return this.peek(id);
   }
 
-  /** A page. The bytes are valid until the next call of `makeSpace`. */
+  /**
+   * A cached page; undefined if it is not cached. The bytes are valid only until the next call of
+   * `makeSpace`, which may hand their memory out for another page.
+   */
   peek(id: number): Uint8Array | undefined {
     const entry = this.#entries.get(id);
     if (entry === undefined) return undefined;
@@ -52,7 +60,10 @@ export class PageCache {
     return entry.bytes;
   }
 
-  /** Evicts until a page of `length` bytes fits. Returns an evicted page of that size, if any. */
+  /**
+   * Evicts pages until one of `length` bytes fits. Returns the memory of an evicted page for reuse,
+   * if one had exactly that length and no caller may have kept it.
+   */
   makeSpace(length: number): Uint8Array | undefined {
     let memory: Uint8Array | undefined;
     while (this.#bytes + length + ENTRY_BYTES > this.#bytesMax && this.#entries.size > 0) {

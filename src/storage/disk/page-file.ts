@@ -52,7 +52,8 @@ export interface PageFileOptions {
 
 /**
  * The page file. Commits are written so that a crash at any moment leaves the previous commit or
- * this one. After a failed write or sync the content is uncertain, so every later call fails, too.
+ * this one. After a failed write or sync the content is uncertain, so all later calls of `write`,
+ * `shrink`, `load`, `readRaw` and `fill` fail, too.
  */
 export class PageFile {
   /** Changes when the file is renamed. */
@@ -66,8 +67,8 @@ export class PageFile {
   /** The size that the database needed at the last call of `shrink`. */
   #neededBytes = 0;
   /**
-   * Whether this process created the file. If so, no other process can have left unsynced data in
-   * it.
+   * Whether this process created the database in the file. If so, no other process can have left
+   * unsynced data in it, and `secure` has nothing to do.
    */
   #isSecure = false;
   #failure: unknown;
@@ -132,8 +133,8 @@ export class PageFile {
   }
 
   /**
-   * Whether a crash interrupted `#format`. Then the file has a few pages without a meta, and no
-   * data.
+   * Whether the file has no database yet: both meta pages are zeros or missing, and the file has at
+   * most a few pages. That is true of an empty file, and after a crash during `#format`.
    */
   #isUnfinished(meta0: Uint8Array, meta1: Uint8Array): boolean {
     const isBlank = meta0.every((byte) => byte === 0) && meta1.every((byte) => byte === 0);
@@ -161,8 +162,8 @@ export class PageFile {
   /**
    * Makes sure that the content is on the disk. A process that died may have left its last commit
    * only in the system's memory, and after a failed sync a meta page or the length of the file may
-   * never reach the disk. So both are written and synced again before anything relies on them.
-   * Throws DiskError.
+   * never reach the disk. So both are written and synced again before anything relies on them,
+   * unless this process has created the database. Throws DiskError.
    */
   async secure(): Promise<void> {
     if (this.#isSecure) return;
@@ -258,8 +259,9 @@ export class PageFile {
   }
 
   /**
-   * Determines the sizes of file and pages. The second meta lies at the page size, which may be any
-   * of several.
+   * Finds the size of the file and its page size. If the first meta page is invalid, each possible
+   * page size is tried as the offset of the second. Without a valid meta, the page size stays the
+   * default.
    */
   async #measure(): Promise<void> {
     this.#sizeBytes = await this.#io.size(this.fd);
@@ -347,7 +349,7 @@ export async function commitTo(file: PageFile, db: Db): Promise<boolean> {
 
 /**
  * Makes a commit and begins to write it in the same slice: after `commit`, only the file has the
- * new pages.
+ * new pages. Results in undefined if there is nothing to commit.
  */
 export function* writeCommit(
   file: PageFile,

@@ -62,7 +62,10 @@ export class PageReader implements PageSource {
     return bytes;
   }
 
-  /** Does not fill the cache: a walk over all pages would evict everything else. */
+  /**
+   * Reads a page, perhaps without its overflow. The page is not put into the cache, because a walk
+   * over all pages would evict everything else.
+   */
   readFirst(id: number): Uint8Array | undefined {
     const held = this.#cache.peek(id) ?? this.#inFlight?.get(id);
     if (held !== undefined || !this.#isSynchronous) return held;
@@ -71,8 +74,9 @@ export class PageReader implements PageSource {
   }
 
   /**
-   * Puts a page into the cache only when it was read briefly before, and has no overflow. New
-   * memory for a longer page costs more than reading it from the system's cache again.
+   * Reads a page with its overflow, valid until the next brief read. The page is put into the cache
+   * only if it was read briefly before and has no overflow: new memory for a longer page costs more
+   * than reading it from the system's cache again.
    */
   readBriefly(id: number): Uint8Array | undefined {
     const held = this.#cache.peek(id) ?? this.#inFlight?.get(id);
@@ -108,14 +112,15 @@ export class PageReader implements PageSource {
     return bytes;
   }
 
-  /** The file is about to be changed by a commit, or cut. */
+  /** Call this before the file is cut, so that loads that are under way drop their results. */
   fileChanges(): void {
     this.#changes++;
   }
 
   /**
-   * The commit's branches go into the cache, because they will be needed soon. Its leaves do not:
-   * many writes would evict the pages that are in use.
+   * Call this before a commit is written: until `commitEnds`, its pages are read from memory. The
+   * commit's branches go into the cache, because they will be needed soon. Its leaves do not: many
+   * writes would evict the pages that are in use.
    */
   commitBegins(pages: readonly PageWrite[]): void {
     this.#inFlight = new Map();
@@ -132,7 +137,7 @@ export class PageReader implements PageSource {
     return this.#inFlight !== undefined;
   }
 
-  /** The commit is in the file. */
+  /** Call this when the commit is in the file, so that its pages can be read from there. */
   commitEnds(): void {
     this.#forget();
     this.#inFlight = undefined;

@@ -2,9 +2,15 @@ import { allocBytes, EMPTY_BYTES, viewBytes } from "../../common/base/index.ts";
 
 /** The most bytes read ahead at once. Larger reads are hardly faster, and waste more if unused. */
 const AHEAD_BYTES = 256 * 1024;
-/** A read counts as sequential if it begins at most this far after the last one. */
+/**
+ * A read counts as sequential if it goes forward, and begins at most this far after the end of the
+ * last one.
+ */
 const NEAR_BYTES = 64 * 1024;
-/** Memory for a read of more than this is dropped at the next read. Usual values are shorter. */
+/**
+ * A buffer that has grown beyond this size is replaced at the next read from the file. Usual values
+ * are shorter.
+ */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
@@ -30,7 +36,10 @@ export class ReadAhead {
     this.#read = read;
   }
 
-  /** Reads from a file of `fileBytes` bytes. */
+  /**
+   * Returns a view of `length` bytes at `offset`, valid until the next call. `fileBytes` is the
+   * size of the file, beyond which nothing is read ahead.
+   */
   read(offset: number, length: number, fileBytes: number): Uint8Array {
     const step = offset - this.#lastOffset;
     if (step !== 0) this.#isSequential = step > 0 && step <= this.#lastLength + NEAR_BYTES;

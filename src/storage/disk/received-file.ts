@@ -68,7 +68,10 @@ export class ReceivedFile {
     }
   }
 
-  /** Gives the complete file its name. Throws DiskError, and then the file is removed. */
+  /**
+   * Writes the rest, syncs the file, and renames it to `<index>.snap.db`. If that fails, removes
+   * the temporary file and throws DiskError.
+   */
   async finish(index: number): Promise<void> {
     try {
       await this.#sendBlock();

@@ -7,15 +7,21 @@ const PIECE_PAUSE_MS = 50;
 /** Pause before the next attempt when the disk is full. */
 const FULL_DISK_PAUSE_MS = 1000;
 
-/** Longer writes run in a thread. Most requests are shorter, also objects of Kubernetes. */
+/**
+ * Only writes up to this length may block the event loop; longer ones run in a thread. Most
+ * requests are shorter, including Kubernetes objects.
+ */
 const SMALL_BYTES = 8192;
-/** After a write that takes longer than this, all writes run in a thread for some time. */
+/**
+ * After a blocking write that takes longer than `SLOW_WRITE_MS`, all writes run in a thread for
+ * `SLOW_DISK_MS`.
+ */
 const SLOW_WRITE_MS = 3;
 const SLOW_DISK_MS = 1000;
 
 /**
- * With O_DSYNC, one call writes and syncs. On macOS that does not reach the disk: see
- * `FileIo.sync`.
+ * On Linux, segments are opened with O_DSYNC, so one call writes and syncs. Elsewhere a sync
+ * follows each write, because on macOS O_DSYNC does not reach the disk.
  */
 const WRITES_ARE_SYNCED = process.platform === "linux";
 const OPEN_FLAGS = constants.O_RDWR | (WRITES_ARE_SYNCED ? constants.O_DSYNC : 0);
@@ -27,7 +33,10 @@ export interface SegmentPort {
   readonly io: FileIo;
   readonly warn: (text: string) => void;
   readonly time: SegmentTime;
-  /** Whether a small write may block the event loop, see `SegmentFile.#mayBlock`. */
+  /**
+   * Whether the owner of the log allows small writes to block the event loop now. Such writes are
+   * faster than writes in a thread.
+   */
   readonly mayBlock: () => boolean;
 }
 
@@ -125,9 +134,9 @@ export class SegmentFile {
 
   /**
    * Whether to write synchronously. Handing a write to a thread takes as long as a fast disk takes
-   * to sync, which would double the latency for a single client. So small writes block the event
-   * loop, unless the disk was slow lately, zeros are being written to this file, or the owner of
-   * the log forbids it.
+   * to sync, which would double the latency for a single client. So on Linux small writes block the
+   * event loop, unless the disk was slow lately, zeros are being written to this file, or the owner
+   * of the log forbids it.
    */
   #mayBlock(bytes: Uint8Array): boolean {
     const isSmall = bytes.length <= SMALL_BYTES && WRITES_ARE_SYNCED;
@@ -204,8 +213,8 @@ export class SegmentFile {
   }
 
   /**
-   * A full disk is not fatal yet, because records still fit into prepared space. Any other error
-   * is.
+   * Warns that zeros could not be written. A full disk is not fatal yet, because records still fit
+   * into prepared space. Any other error ends the preparation, and makes all later writes fail.
    */
   #pieceFailed(error: DiskError): void {
     this.#port.warn(`cannot prepare space for the log: ${error.message}`);

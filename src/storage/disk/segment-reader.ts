@@ -41,8 +41,8 @@ export class SegmentReader {
   }
 
   /**
-   * Reads on from `nextOffset`. Returns false when the file ends within the next frame. Throws
-   * DiskError.
+   * Fills the window from `nextOffset` on. Returns false, and reads nothing, when the file ends
+   * before the next frame does. Throws DiskError.
    */
   async load(): Promise<boolean> {
     const rest = this.fileBytes - this.nextOffset;
@@ -96,7 +96,10 @@ export class SegmentReader {
   }
 }
 
-/** Prepared space is tens of megabytes long, so eight words are compared at a time. */
+/**
+ * Whether all bytes are zero. Prepared space is tens of megabytes long, so eight words are compared
+ * at a time.
+ */
 function isZero(bytes: Uint8Array): boolean {
   const words = new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length >>> 2);
   let i = 0;

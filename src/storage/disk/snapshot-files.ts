@@ -85,7 +85,10 @@ export class SnapshotFiles {
     return join(this.#options.directory, snapDatabaseName(index));
   }
 
-  /** When this fails, it only warns: the next snapshot removes the file. */
+  /**
+   * Removes the received database of a snapshot. A failure is only logged as a warning, because
+   * `purge` removes the file after a later snapshot.
+   */
   async removeDatabase(index: number): Promise<void> {
     const { warn } = this.#options;
     try {
@@ -96,8 +99,8 @@ export class SnapshotFiles {
   }
 
   /**
-   * Makes a received database the member's own. The old file disappears when it is closed. Returns
-   * the path. Throws DiskError.
+   * Renames a received database to `db`, which makes it the member's page file, and returns that
+   * path. The old page file disappears when it is closed. Throws DiskError.
    */
   async adoptDatabase(index: number): Promise<string> {
     await this.#name(snapDatabaseName(index), "db");
@@ -165,7 +168,10 @@ export class SnapshotFiles {
   }
 }
 
-/** The first of the sorted names, beyond the number to keep. */
+/**
+ * All but the last `kept` of the sorted names. If `kept` is 0, all files are kept, and the list is
+ * empty.
+ */
 function oldest(files: readonly string[], kept: number): readonly string[] {
   return kept === 0 ? [] : files.slice(0, Math.max(0, files.length - kept));
 }

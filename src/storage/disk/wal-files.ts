@@ -37,12 +37,15 @@ import {
 
 /** Prepared space after the records of the last segment. */
 const AHEAD_BYTES = 8 * 1024 * 1024;
-/** When a log is opened, at least this much of its end is written again: see `openTail`. */
+/**
+ * When a log is opened, at least this much of the end of its last segment, or all of a shorter one,
+ * is written again. A process that died may have left those bytes unsynced.
+ */
 const REWRITTEN_BYTES = 1024 * 1024;
 
 /**
- * How densely bookmarks are set, and how many are kept. They cover the newest segments, for backups
- * that lag a little.
+ * A bookmark is a position from which a backup can read the log without starting at the beginning
+ * of a segment. About `perSegment` are set in each segment, and the newest `kept` are remembered.
  */
 const BOOKMARKS = { perSegment: 128, kept: 512 };
 
@@ -165,7 +168,8 @@ export async function openWal(options: WalOptions, found?: WalContent): Promise<
 /**
  * Opens the last segment for appending. A process that died may have left its last writes only in
  * the system's memory, and after a failed sync they may never reach the disk. So the end of the log
- * is written again before anything relies on it: at least everything that is not committed.
+ * is written again before anything relies on it: at least all entries of this segment that are not
+ * committed.
  */
 async function openTail(
   options: WalOptions,
@@ -211,7 +215,10 @@ export class WalFiles {
   #isStateDue = false;
   /** The commit index in the log. */
   #writtenCommit: number;
-  /** The lowest entry that is encoded and not written yet. */
+  /**
+   * The lowest index among the entries that are encoded and not written yet; Infinity if there are
+   * none.
+   */
   #firstIndex = Infinity;
   #queue: Job[] = [];
   #running: Promise<void> | undefined;
@@ -242,7 +249,8 @@ export class WalFiles {
 
   /**
    * Appends entries, then the hard state. Resolves when they are on the disk; without `mustSync` it
-   * resolves at once, and the next synced write includes them. Rejects with DiskError.
+   * may resolve when they are only buffered, and the next synced write includes them. Rejects with
+   * DiskError.
    */
   append(batch: LogBatch): Promise<void> {
     return this.#submit(batch, undefined);
@@ -262,7 +270,10 @@ export class WalFiles {
     return this.#submit({ ...SYNC_ONLY, hardState }, meta);
   }
 
-  /** The committed entries from an index on, see `readCommitted`. A failure is logged, too. */
+  /**
+   * Yields the committed entries from index `from` on, in parts, as far as the segments on the disk
+   * have them without a gap or damage. An error is passed to `warn`, and then thrown.
+   */
   async *readCommitted(from: number): AsyncGenerator<readonly Entry[], void, undefined> {
     try {
       const range = { from, segments: this.#segments, bookmarks: this.#bookmarks };
@@ -273,7 +284,10 @@ export class WalFiles {
     }
   }
 
-  /** Removes old segments without entries above `index`. When this fails, it only warns. */
+  /**
+   * Removes old segments that have no entry above `index`, but keeps at least `segmentsKept`
+   * segments, or all if that is 0. A failure is only logged as a warning.
+   */
   async release(index: number): Promise<void> {
     const { directory, segmentsKept = 5 } = this.#options;
     const purged = segmentsToPurge(this.#segments, { index, keep: segmentsKept });
@@ -347,7 +361,10 @@ export class WalFiles {
     if (this.#tail.position >= this.#segmentBytes / 2) this.#next ??= this.#prepareNext();
   }
 
-  /** Call when all that is encoded has been written. */
+  /**
+   * Sets a bookmark at the end of the log, if enough was written since the last one. Call this only
+   * when all that is encoded has been written.
+   */
   #maybeBookmark(): void {
     const [segment, last] = [this.#segments.at(-1)!, this.#bookmarks.at(-1)];
     const offset = this.#tail.position;
@@ -373,10 +390,10 @@ export class WalFiles {
   }
 
   /**
-   * A write ends with one hard state, which commits no entry of the same write. This rule
-   * distinguishes a torn write from other damage: see `wal/repair.ts`. Other members may have
-   * committed such an entry already; then the next write records that. The first hard state of a
-   * new member keeps its commit index, which came from the cluster.
+   * Encodes the hard state at the end of a write, if the log does not have it yet. Its commit index
+   * is lowered so that it commits no entry of the same write, and the next write records the full
+   * index. By this rule `wal/repair.ts` distinguishes a torn write from other damage. The exception
+   * is a log that has committed nothing yet: a new member's first commit index is written as it is.
    */
   #encodeState(): void {
     const state = this.#hardState;

@@ -20,7 +20,10 @@ import { SegmentReader } from "./segment-reader.ts";
 export interface WalContent extends Recovered {
   /** All segments of the directory, oldest first. */
   readonly segments: readonly SegmentName[];
-  /** The segments that were read: from the one with the snapshot's next entry on. */
+  /**
+   * The last segments, which were read and checked. They hold the snapshot position and all entries
+   * after it.
+   */
   readonly read: readonly SegmentName[];
   readonly tail: TailState;
 }
@@ -37,10 +40,11 @@ export interface TailState {
 }
 
 /**
- * Reads a log and checks every record from the newest committed snapshot position on. Older
- * segments are not read. Throws WalError when the log is damaged before its last write, and
- * DiskError when it cannot be read. `isGrowing`: another process appends to the log, which
- * therefore ends at the first invalid record of its last segment, whatever follows by then.
+ * Reads a log and checks every record from the newest committed snapshot position on. It reads the
+ * last segment, and earlier ones only if the later ones are not enough. Throws WalError when the
+ * log is damaged before its last write, and DiskError when it cannot be read. `isGrowing`: another
+ * process appends to the log, which therefore ends at the first invalid record of its last segment,
+ * whatever follows by then.
  */
 export async function readWal(
   io: FileIo,
@@ -66,8 +70,8 @@ export async function readWal(
 }
 
 /**
- * The first of the last segments without a gap between them. Segments before a gap are left over
- * from a removal that a crash interrupted.
+ * The position in `segments` from which the sequence numbers run to the end without a gap. Segments
+ * before a gap are left over from a removal that a crash interrupted.
  */
 function connectedFrom(segments: readonly SegmentName[]): number {
   let first = segments.length - 1;
@@ -137,9 +141,9 @@ export interface CommittedRange {
 
 /**
  * The committed entries from an index on, while the log is being written. A part, which may be
- * empty, is the work of about a millisecond. The parts end at the end of the log, at damage, and
- * where entries were removed or never written. Throws DiskError, also for a segment that was just
- * removed or completed.
+ * empty, is the work of about a millisecond. The iteration ends without an error at the end of the
+ * log, at damage, and where entries were removed or never written. Throws DiskError, also for a
+ * segment that was just removed or completed.
  */
 export async function* readCommitted(
   io: FileIo,
@@ -169,7 +173,11 @@ export async function* readCommitted(
 
 const PART_RECORDS = 2048;
 
-/** Returns "record" if the window has more, and "malformed" also for a record that is refused. */
+/**
+ * Passes up to `PART_RECORDS` records of the window to `entries`. Returns "record" if it stopped at
+ * that limit, "malformed" if `entries` refused a record, and otherwise the status of the frame at
+ * which it stopped.
+ */
 function acceptSome(file: SegmentReader, entries: CommittedEntries): FrameStatus {
   for (let count = 0; count < PART_RECORDS; count++) {
     const status = file.next();
@@ -207,7 +215,8 @@ async function replaySegment(
 ): Promise<TailState> {
   const sound = await replayRecords(file, replay);
   const offset = file.nextOffset;
-  // `wal/repair.ts` explains these rules.
+  // A segment is whole if it has its first records and only zeros follow its last one. Anything
+  // else is a torn write, which may be cut off, or damage. `wal/repair.ts` has the rules.
   const isBegun = replay.segmentIsBegun;
   const isEnd = (isLast && isGrowing) || (sound && (await file.onlyZerosFrom(offset)));
   if (isBegun && isEnd) {
@@ -228,7 +237,10 @@ async function replaySegment(
   return { offset, crc: replay.crc, fileBytes: file.fileBytes, torn: true };
 }
 
-/** Reads all records. Returns false at an invalid one. */
+/**
+ * Passes the segment's records to `replay`. Returns false at a record that is malformed, is cut
+ * short or has a wrong checksum, and leaves `file.nextOffset` at that record.
+ */
 async function replayRecords(file: SegmentReader, replay: Replay): Promise<boolean> {
   while (await file.load()) {
     let status = file.next();
