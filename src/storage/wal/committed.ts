@@ -33,7 +33,7 @@ export class CommittedEntries {
 
   /**
    * Reads the next record. Returns false if no further entry can be trusted: the checksum is wrong,
-   * or a snapshot of the leader has taken the place of the next entry.
+   * an entry leaves a gap, or a snapshot of the leader has taken the place of the next entry.
    */
   accept(frame: Frame, bytes: Uint8Array): boolean {
     if (frame.crc !== frame.checksum(this.#crc ?? frame.crc, bytes)) return false;
@@ -45,7 +45,10 @@ export class CommittedEntries {
     return true;
   }
 
-  /** The entries that were committed since the last call. They keep their bytes. */
+  /**
+   * The entries that were committed since the last call. Their data are copies, which stay valid
+   * while the log is read on.
+   */
   take(): Entry[] {
     const committed = this.#committed;
     this.#committed = [];

@@ -1,6 +1,6 @@
 /**
- * The log cannot be used: it is damaged before its last record, or contradicts itself. The message
- * names the file and the byte offset.
+ * The log cannot be used: it has damage that is not a torn last write, or contradicts itself. The
+ * message names the file and the byte offset.
  */
 export class WalError extends Error {
   readonly file: string;

@@ -228,7 +228,10 @@ export class Frame {
 
   #value = 0;
 
-  /** Reads a varint of at most 32 bits into `#value`. Returns what follows it, or -1. */
+  /**
+   * Reads a varint of at most 32 bits into `#value`. Returns the position after it, or -1 if it is
+   * too large or cut short.
+   */
   #varint(bytes: Uint8Array, start: number, end: number): number {
     let value = 0;
     for (let i = 0; i < 5 && start + i < end; i++) {

@@ -69,7 +69,11 @@ export class Replay {
    * again.
    */
   #replacedTo = 0;
-  /** The index of that snapshot, until an entry follows it. */
+  /**
+   * The index of a snapshot whose term differs from that of the log's entry at this index, so that
+   * it came from a leader and replaces the log. NO_INDEX if there is none, or once an entry follows
+   * it.
+   */
   #receivedIndex = NO_INDEX;
   readonly #reader = new Reader(new Uint8Array(0));
 
@@ -79,7 +83,10 @@ export class Replay {
     this.#recordsInSegment = 0;
   }
 
-  /** Whether the segment has the records that were synced before the segment got its name. */
+  /**
+   * Whether the current segment's first two records, checksum and metadata, have been read. They
+   * are synced before a segment gets its name, so no crash can tear them.
+   */
   get segmentIsBegun(): boolean {
     return this.#recordsInSegment >= 2;
   }
@@ -123,7 +130,8 @@ export class Replay {
     if (snapshot === undefined || firstSegment === undefined) return undefined;
     if (firstSegment.index > snapshot.index) return undefined;
     this.#checkTerms(snapshot);
-    // No entry has been written since the snapshot has replaced the log.
+    // If a leader's snapshot has replaced the log and no entry was written since, the old entries
+    // after its index are dropped.
     if (this.#receivedIndex === snapshot.index) this.#truncate(snapshot.index + 1);
     const lastIndex = this.#lastIndex(snapshot);
     if (commit > lastIndex) {
@@ -220,8 +228,9 @@ export class Replay {
   }
 
   /**
-   * If the log has the snapshot's entry, this member has made the snapshot, and the entries after
-   * it remain.
+   * Notes a snapshot position. If the log has an entry at its index with the same term, the entries
+   * after it remain valid. If that entry has another term, the snapshot came from a leader and
+   * replaces the log.
    */
   #snapshot(meta: SnapshotMeta): void {
     this.#snapshots.push(meta);

@@ -49,7 +49,7 @@ export function segmentsToPurge(
   return segments.slice(0, Math.max(0, Math.min(needed, segments.length - keep)));
 }
 
-/** A counter in the format of file names. */
+/** A number as 16 hexadecimal digits, as in the names of log and snapshot files. */
 export function hex16(value: number): string {
   return value.toString(16).padStart(16, "0");
 }
