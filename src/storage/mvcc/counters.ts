@@ -2,7 +2,7 @@
 export class StoreCounters {
   ranges = 0;
   puts = 0;
-  /** Range deletes. The number of deleted keys does not matter. */
+  /** Delete operations. Each counts once, however many keys it deletes. */
   deletes = 0;
   /** Transactions of more than one operation. */
   txns = 0;

@@ -45,9 +45,14 @@ export interface PastChange extends Place {
 
 /** Where changes come from. */
 interface Source {
-  /** Looks at the next older record. Throws PageMiss, and then has not moved. */
+  /**
+   * Looks at the next older record, and returns its change; "other" if the query does not want the
+   * record, and "end" if none is left. Throws PageMiss, and then has not moved.
+   */
   next(): PastChange | "other" | "end";
-  /** The place of that record, and what it has cost in nanoseconds. */
+  /**
+   * The place of the record that `next` has just looked at, and the cost of that in nanoseconds.
+   */
   readonly place: Place;
   readonly cost: number;
 }
@@ -59,7 +64,12 @@ interface Search extends ChangeQuery {
   readonly compacted: number;
 }
 
-/** See `Store.changes`. */
+/**
+ * Calls `take` with the changes of a range, newest first, until `take` returns false or the work
+ * limit for one page is reached. Results in the `before` for the next page, or in undefined if no
+ * change is left. Of the changes up to the compacted revision, only the puts whose pairs existed at
+ * that revision are reported.
+ */
 export function* pastChanges(
   state: StoreState,
   query: ChangeQuery,
@@ -130,7 +140,10 @@ class KeyMerge implements Source {
     this.#records = new Lookup(search.state.records.tree);
   }
 
-  /** Finds the first heads. False if the range has too many keys, deleted ones included. */
+  /**
+   * Puts the newest wanted change of each key into the heap. Results in false if the range has more
+   * than `PAGE_WORK.keys` keys, deleted ones included; then this merge cannot be used.
+   */
   *gather(budget: SliceBudget): Slices<boolean> {
     const { state, range, before } = this.#search;
     if (state.index.countLive(range) > PAGE_WORK.keys) return false;
@@ -204,7 +217,8 @@ class BackwardScan implements Source {
     const { key } = this.#pair;
     if (compareBytes(key, range.from) < 0) return "other";
     if (range.to !== undefined && compareBytes(key, range.to) >= 0) return "other";
-    // A compaction under way has yet to remove this record.
+    // Up to the compacted revision, only pairs that existed at that revision are reported. Other
+    // records may still be stored, as when a compaction is under way.
     if (main <= compacted && !state.index.isCurrentAt(compacted, key, main, sub)) return "other";
     this.cost += TAKE_COST;
     return { main, sub, isDelete: isTombstone(recordKey), record: state.replies.copy(record) };

@@ -23,7 +23,10 @@ export class StoreState {
   counters = new StoreCounters();
   /** Records by revision key. Each is an encoded KeyValue. */
   readonly records: Bucket;
-  /** The marks of compaction. */
+  /**
+   * The bucket `meta`, which has the revisions of the last scheduled and the last finished
+   * compaction.
+   */
   readonly meta: Bucket;
   /** Main revision of the last finished transaction. */
   currentRevision = 1;

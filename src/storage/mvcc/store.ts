@@ -19,8 +19,9 @@ import { WriteTxn } from "./txn.ts";
 
 /**
  * The multi-version store. Every change of a key is a record of its own, stored under the revision
- * of the change until compaction removes it. Reads see the last finished transaction, even while
- * the next one is open. A method that throws PageMiss has changed nothing and can be called again.
+ * of the change until compaction removes it. Reads of pairs see the last finished transaction, even
+ * while the next one is open; `count` and `keyCount` include the open one. A method that throws
+ * PageMiss has changed nothing and can be called again.
  */
 export class Store {
   /** Called with the revision of each record that a compaction removes. */
@@ -96,7 +97,10 @@ export class Store {
     return this.#open;
   }
 
-  /** The encoded pair of `key`: a view until the next read or write. Throws PageMiss. */
+  /**
+   * The encoded pair of `key`, as a view that is valid until the next read or write; undefined if
+   * the key does not exist. Throws PageMiss.
+   */
   get(key: Uint8Array): Uint8Array | undefined {
     return this.#recordAt(key, this.#state.currentRevision);
   }
@@ -106,7 +110,11 @@ export class Store {
     return readRange(this.#state, request, this.#state.currentRevision);
   }
 
-  /** See `visitKeys`. */
+  /**
+   * Visits the keys of a range in order, deleted ones too, until `visit` returns false. It reads no
+   * page. Compaction does not wait for the visit, so the caller must check the compacted revision
+   * afterwards.
+   */
   visitKeys(
     key: Uint8Array,
     rangeEnd: Uint8Array,
@@ -115,7 +123,11 @@ export class Store {
     return visitKeys(this.#state.index, keyRange(key, rangeEnd), visit);
   }
 
-  /** Whether a txn's compare holds for every key of its range. `revision` must not be compacted. */
+  /**
+   * Whether a txn's compare holds for every key of its range. If the range has no key, a compare of
+   * values is false, and any other compare takes the property as 0. `revision` must not be
+   * compacted.
+   */
   holds(compare: Compare, revision = this.currentRevision): Slices<boolean> {
     this.#state.counters.ranges++;
     return compareHolds(this.#state, compare, revision);
@@ -151,7 +163,7 @@ export class Store {
   /**
    * Schedules a compaction: from now on the history before `revision` cannot be read, and
    * `runCompaction` removes it. The page file must be committed before the request is answered.
-   * Throws PageMiss.
+   * Returns a refusal if `revision` is compacted already or lies in the future. Throws PageMiss.
    */
   compact(revision: number): RevisionRefusal | undefined {
     return this.#compactions.schedule(revision);
@@ -188,15 +200,19 @@ export class Store {
   }
 
   /**
-   * As `hashKv`, but uses only hashes that are equal on all members with the same compacted
-   * revision.
+   * As `hashKv`, but the result is equal on all members with the same history and compacted
+   * revision. To that end, it ignores a hash that a compaction has made while no key existed, and
+   * computes the hash anew.
    */
   *comparableHash(revision: number): Slices<KvHash | RevisionRefusal> {
     const made = this.compactionHashes().find((hash) => hash.hashRevision === revision);
     return made ?? (yield* hashAt(this.#state, revision));
   }
 
-  /** The comparable hashes of the last ten compactions, ascending by revision. */
+  /**
+   * The hashes that the last compactions have made, at most ten, ascending by revision. Hashes made
+   * while no key existed are left out, because other members may compute a different one.
+   */
   compactionHashes(): readonly KvHash[] {
     return this.#compactions.hashes
       .filter(({ isComparable }) => isComparable)

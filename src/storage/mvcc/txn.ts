@@ -51,7 +51,10 @@ export class WriteTxn {
     return this.changes.length === 0 ? this.#main - 1 : this.#main;
   }
 
-  /** The encoded pair of `key`, with this transaction's changes. See `Store.get`. */
+  /**
+   * The encoded pair of `key`, with this transaction's changes; undefined if the key does not
+   * exist. It is a view that is valid until the next read or write. Throws PageMiss.
+   */
   get(key: Uint8Array): Uint8Array | undefined {
     const { index } = this.#state;
     const slot = index.find(key);
@@ -66,7 +69,10 @@ export class WriteTxn {
     return readRange(this.#state, request, this.revision);
   }
 
-  /** Copies key and value. `value` must not be a view that `get` returned. */
+  /**
+   * Writes a new revision of the key, and returns whether that created the key. Key and value are
+   * copied, but `value` must not be a view that `get` returned.
+   */
   put(key: Uint8Array, value: Uint8Array, lease: bigint): { created: boolean } {
     const { index, records } = this.#state;
     const sub = this.changes.length;
@@ -130,7 +136,11 @@ export class WriteTxn {
     this.changes.addDelete(record);
   }
 
-  /** Makes the changes visible. They can be read until the next transaction begins. */
+  /**
+   * Ends the transaction, and makes its changes visible to readers. The store's revision grows only
+   * if something has changed. The returned list is valid until it is cleared or the next
+   * transaction begins.
+   */
   end(): { revision: number; changes: ChangeList } {
     assert(this.#state.currentRevision === this.#main - 1, "a transaction ends once");
     this.#state.currentRevision = this.revision;

@@ -19,7 +19,7 @@ import type { RevisionRefusal, StoreState } from "../store-state.ts";
 
 /** Records read between two commits, unless configured. */
 const BATCH_RECORDS_DEFAULT = 1000;
-/** Hashes kept, those of the highest revisions. */
+/** How many hashes of compactions are remembered. Those of the highest revisions stay. */
 const HASHES_MAX = 10;
 
 const NONE: ReadonlySet<string> = new Set();
@@ -32,7 +32,9 @@ export interface CompactionResult {
   /** Records removed. */
   readonly deleted: number;
   /**
-   * Undefined when the previous compaction was interrupted: then the hash would not be comparable.
+   * The hash of the history up to `revision`. Undefined if an earlier compaction was unfinished
+   * when this one was scheduled, or if this one was resumed or merged: its hash would not be
+   * comparable.
    */
   readonly hash: KvHash | undefined;
 }
@@ -84,7 +86,10 @@ export class Compactions {
     return this.#hashes;
   }
 
-  /** Schedules a compaction. Throws PageMiss. */
+  /**
+   * Schedules a compaction, or returns the refusal if `revision` is compacted already or lies in
+   * the future. Throws PageMiss.
+   */
   schedule(revision: number): RevisionRefusal | undefined {
     const { compactedRevision, currentRevision, meta } = this.#state;
     if (revision <= compactedRevision) return "compacted";
@@ -109,7 +114,10 @@ export class Compactions {
     return { scheduled: scheduled ?? 0 };
   }
 
-  /** Schedules again what an earlier process did not finish. */
+  /**
+   * Schedules the compaction at revision `scheduled` again, if an earlier process did not finish
+   * it.
+   */
   resume(scheduled: number): void {
     if (scheduled > Math.max(0, this.#state.compactedRevision)) {
       this.#add(scheduled, { isHashed: false });
@@ -279,7 +287,10 @@ class RecordCompaction {
     return true;
   }
 
-  /** Returns the cost in nanoseconds. */
+  /**
+   * Notes the record for removal if the compaction drops it, and adds it to the hash if one is
+   * made. Returns the cost in nanoseconds.
+   */
   #look(record: RecordScan): number {
     if (!this.#isKept(record)) this.#obsolete.push(this.#keyMemory.copy(record.recordKey));
     if (this.#job.isHashed) this.#hasher.add(record);
@@ -292,7 +303,10 @@ class RecordCompaction {
     return tombstone && main === this.#job.revision && !index.hasRowUpTo(key, main);
   }
 
-  /** Called at the end of a slice, because the scan has to find its place again after a removal. */
+  /**
+   * Deletes the records that `#look` has noted. This is put off until a slice or a batch ends,
+   * because the scan has to find its place again after each removal.
+   */
   #removeObsolete(): void {
     for (let key = this.#obsolete.at(-1); key !== undefined; key = this.#obsolete.at(-1)) {
       this.#state.records.delete(key);

@@ -30,7 +30,8 @@ export class KvHasher {
 
   /**
    * `isKept` says whether compaction at the hash's revision would keep a record that is not after
-   * the compacted revision. Undefined when it would keep none: then all records count, as in etcd.
+   * the compacted revision. `isKept` is undefined when compaction would keep no record: then all
+   * records count, as in etcd.
    */
   constructor(compactRevision: number, isKept: ((record: RecordScan) => boolean) | undefined) {
     this.#compactRevision = compactRevision;
@@ -44,7 +45,8 @@ export class KvHasher {
   add(record: RecordScan): void {
     const { main, tombstone } = record;
     if (main <= this.#compactRevision && !this.#isKept(record)) return;
-    // Older releases remove this tombstone and newer ones keep it, so it does not count.
+    // A tombstone exactly at the compacted revision is left out of the hash, because older releases
+    // of etcd remove it and newer ones keep it.
     if (main === this.#compactRevision && tombstone) return;
     this.#hash = crc32c(crc32c(this.#hash, record.recordKey), record.keyValue);
   }
@@ -52,7 +54,7 @@ export class KvHasher {
 
 /**
  * The hash of the store at `revision`; 0 means the current one. A negative revision is before all
- * records. Compactions wait until the hash is made.
+ * records. Compactions that are scheduled meanwhile wait until the hash is made.
  */
 export function* hashAt(state: StoreState, asked: number): Slices<KvHash | RevisionRefusal> {
   const { compactedRevision, currentRevision, index } = state;

@@ -4,7 +4,10 @@ import { NO_SLOT } from "../key-index/key-table.ts";
 import { KeyWalk } from "../key-index/key-walk.ts";
 import type { StoreState } from "../store-state.ts";
 
-/** As `packRows`, for the keys of the index: after a compaction has forgotten most of them. */
+/**
+ * Copies all keys of the index into new chunks, and gives the old chunks back to the system once
+ * the unfinished reads have ended. It is for after a compaction that has removed most keys.
+ */
 export function* packKeys(state: StoreState): Slices<void> {
   const { index } = state;
   const { keys } = index;

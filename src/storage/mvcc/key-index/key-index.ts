@@ -94,8 +94,9 @@ export class KeyIndex {
   }
 
   /**
-   * Adds a put from the page file, and returns its slot. If the key's earlier puts were compacted,
-   * its version and create revision are taken from `row`.
+   * Adds a put from the page file, and returns its slot. For the first record of a key, whose
+   * earlier puts may have been compacted, version and create revision are taken from `row`. For
+   * later records they are computed, as in `put`.
    */
   restorePut(key: Uint8Array, row: Row): number {
     const slot = this.find(key);
@@ -105,8 +106,8 @@ export class KeyIndex {
   }
 
   /**
-   * Adds a tombstone from the page file. If all puts of its key were compacted, it is the first
-   * row.
+   * Adds a tombstone from the page file, and returns the key's slot. If all puts of the key were
+   * compacted, the tombstone is its first row. No row is added for a key that is deleted already.
    */
   restoreTombstone(key: Uint8Array, main: number, sub: number): number {
     let slot = this.find(key);
@@ -173,7 +174,7 @@ export class KeyIndex {
     return kept;
   }
 
-  /** The key must have rows. */
+  /** How many rows the key has. It must have at least one. */
   countRows(slot: number): number {
     return this.rows.chainLength(this.keys.newest(slot), this.keys.oldest(slot));
   }
@@ -209,7 +210,9 @@ export class KeyIndex {
     return row !== NO_ROW && this.rows.main(row) === main && this.rows.sub(row) === sub;
   }
 
-  /** The newest row of the slot that is not after `revision`. */
+  /**
+   * The key's newest row that is not after `revision`, which may be a tombstone; NO_ROW if none is.
+   */
   #lastUpTo(slot: number, revision: number): number {
     const { keys, rows } = this;
     const newest = keys.newest(slot);

@@ -29,7 +29,7 @@ export class Search {
    */
   low = 0;
   high = 0;
-  /** Whether the last node has the key, at the returned place. */
+  /** Whether the node that `lowerBound` searched last has the key itself, at the returned index. */
   found = false;
 }
 
@@ -161,7 +161,10 @@ export class KeyNodes {
     this.free(from);
   }
 
-  /** The first entry whose key is not below `key`. Updates `search`. */
+  /**
+   * The index of the first entry whose key is not below `key`; the count of entries if there is
+   * none. Updates `search`.
+   */
   lowerBound(node: number, key: Uint8Array, search: Search): number {
     const words = this.#words(node);
     const base = this.#base(node);

@@ -106,7 +106,10 @@ export class KeyTable {
     this.#release(slot, granules);
   }
 
-  /** The order of `key` against the key in `slot`. Their first `from` bytes must be equal. */
+  /**
+   * Compares `key` with the key in `slot`: negative if `key` comes first, 0 if they are equal.
+   * Their first `from` bytes must be equal, and are skipped. Sets `matched`.
+   */
   compare(key: Uint8Array, slot: number, from: number): number {
     const chunk = this.#bytes[slot >>> CHUNK_SHIFT]!;
     const length = this.#length(slot);
@@ -135,7 +138,10 @@ export class KeyTable {
     return i;
   }
 
-  /** The digest of the key in `slot` at `from`; see `digestOf`. */
+  /**
+   * Four bytes of the key in `slot`, from offset `from` on, as a number that sorts as the bytes do.
+   * Bytes after the end of the key count as zeros.
+   */
   digest(slot: number, from: number): number {
     const start = startOf(slot);
     return digestIn(this.#bytes[slot >>> CHUNK_SHIFT]!, start + from, start + this.#length(slot));

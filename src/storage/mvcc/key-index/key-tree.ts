@@ -286,7 +286,11 @@ export class KeyTree {
     this.#inner.set(node, at, LIVE, this.#liveIn(child, childLevel));
   }
 
-  /** Splits a full node in the middle; at its end when keys are inserted in ascending order. */
+  /**
+   * Splits a full node, and returns the new right node; NO_NODE if the node is not full. The split
+   * is in the middle. But if the new entry belongs at the end, as when keys ascend, the node stays
+   * full and the right node begins empty.
+   */
   #splitFull(nodes: KeyNodes, node: number, at: number): number {
     if (nodes.count(node) < NODE_ENTRIES_MAX) return NO_NODE;
     return nodes.split(node, at === NODE_ENTRIES_MAX ? at : NODE_ENTRIES_MAX >>> 1);
@@ -335,7 +339,10 @@ export class KeyTree {
     if (last > 0) this.#mergeIfSmall(parent, index < last ? index : index - 1, level);
   }
 
-  /** Merges the children `left` and `left + 1` of `parent` when they fit into one node. */
+  /**
+   * Merges the children `left` and `left + 1` of `parent` if they have at most `MERGED_ENTRIES_MAX`
+   * entries together.
+   */
   #mergeIfSmall(parent: number, left: number, level: number): void {
     const to = this.#inner.get(parent, left, CHILD);
     const from = this.#inner.get(parent, left + 1, CHILD);

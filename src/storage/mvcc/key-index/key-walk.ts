@@ -38,7 +38,10 @@ export class KeyWalk {
   /** Memory for that key. It is reused, because a compaction parks for each key that it forgets. */
   #memory = EMPTY_BYTES;
 
-  /** With a revision, the walk may skip keys that did not exist at that revision. */
+  /**
+   * `revision` allows a forward walk to skip deleted keys, if the index has no later change. The
+   * walk may still return keys that did not exist at `revision`, so the caller must check each.
+   */
   constructor(
     index: KeyIndex,
     range: KeyRange,
@@ -50,7 +53,7 @@ export class KeyWalk {
     this.#backward = options.backward ?? false;
   }
 
-  /** The current key; NO_SLOT after the last one. */
+  /** The slot of the current key; NO_SLOT after the last key of the range. */
   get slot(): number {
     if (!this.#isPlaced) this.#place();
     return this.#slot;

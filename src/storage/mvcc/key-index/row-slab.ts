@@ -31,7 +31,10 @@ export interface Row {
   readonly createRevision: number;
   /** 1 for the put that created the key; 0 marks a tombstone. */
   readonly version: number;
-  /** Length of the record: memory for many records is reserved before they are read. */
+  /**
+   * The length of the record in the page file. With it, a range can reserve memory for many records
+   * before it reads them.
+   */
   readonly recordBytes: number;
 }
 
@@ -58,7 +61,10 @@ export class RowSlab {
   #current: number[] = [];
   readonly #released: number[] = [];
   #free = NO_ROW;
-  /** The next unused row of the newest chunk. At the first row of a chunk, a chunk is needed. */
+  /**
+   * The next unused row of the newest chunk. If this is a multiple of `CHUNK_ROWS`, there is no
+   * such row, and a new chunk must be added first.
+   */
   #next = 0;
 
   get byteLength(): number {

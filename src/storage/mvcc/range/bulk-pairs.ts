@@ -44,7 +44,10 @@ export class BulkPairs {
     this.#starts = new Uint32Array(pairsMax);
   }
 
-  /** Call this only when there is one more pair, because it sets `more`. */
+  /**
+   * Whether the limit is reached. Call this only when the walk has found a further pair: if that
+   * pair does not fit, `more` becomes true.
+   */
   isFull(): boolean {
     this.more = this.#taken === this.#limit;
     return this.more;
@@ -55,7 +58,7 @@ export class BulkPairs {
     return this.#length === this.#rows.length || this.#bytes >= BATCH_BYTES;
   }
 
-  /** Returns the cost in nanoseconds. */
+  /** Adds a pair to the batch, without reading its record yet. Returns the cost in nanoseconds. */
   take(_slot: number, row: number): number {
     const { rows } = this.#state.index;
     this.#rows[this.#length] = row;
@@ -94,7 +97,7 @@ export class BulkPairs {
     return true;
   }
 
-  /** Returns the length of the record. */
+  /** Reads one record, and copies it to its place in `target`. Returns the length of the record. */
   #writeOne(item: number, target: Uint8Array): number {
     const row = this.#rows[item]!;
     const record = this.#state.record(row);

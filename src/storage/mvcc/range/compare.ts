@@ -13,10 +13,16 @@ import { NO_ROW } from "../key-index/row-slab.ts";
 import { KEY_COST, RECORD_COST } from "../costs.ts";
 import type { StoreState } from "../store-state.ts";
 
-/** The field of the operand for target 0. The other targets follow in order. */
+/**
+ * The protobuf field of `Compare` that holds the operand for target 0. The operand for target n is
+ * in the field `FIRST_UNION_FIELD + n`.
+ */
 const FIRST_UNION_FIELD = 4;
 
-/** Whether a txn's compare holds for every key of its range at a revision. */
+/**
+ * Whether a txn's compare holds for every key of its range at a revision. If the range has no key,
+ * a compare of values is false, and any other compare takes the property as 0.
+ */
 export function* compareHolds(
   state: StoreState,
   compare: Compare,

@@ -7,8 +7,8 @@ import type { StoreState } from "../store-state.ts";
 
 /**
  * How many keys the range had at `revision`. The index knows the present count. For the past, the
- * latest creations and deletions are undone; if the liveness log does not reach back that far, the
- * keys are counted one by one.
+ * latest creations and deletions are undone; if the liveness log does not reach back that far, or
+ * undoing would take longer, the keys are counted one by one.
  */
 export function* countAt(state: StoreState, range: KeyRange, revision: number): Slices<number> {
   const { index } = state;
@@ -22,7 +22,10 @@ export function* countAt(state: StoreState, range: KeyRange, revision: number): 
   return yield* walk(state, range, revision);
 }
 
-/** Returns undefined when the log overwrites an entry that is still needed. */
+/**
+ * The past number of keys, from the present number and the last `changes` entries of the liveness
+ * log. Results in undefined if the log meanwhile drops an entry that is still needed.
+ */
 function* undo(
   { index }: StoreState,
   range: KeyRange,

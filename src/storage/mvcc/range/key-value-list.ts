@@ -54,7 +54,7 @@ export class KeyValueList {
     this.reserve(pair.length).set(pair);
   }
 
-  /** Length of the frame around a pair. */
+  /** The length of a pair of `pairBytes` together with its tag and its length prefix. */
   frameBytes(pairBytes: number): number {
     return 1 + varintBytes(pairBytes) + pairBytes;
   }
@@ -104,8 +104,8 @@ export class KeyValueList {
   }
 
   /**
-   * The frames in pieces of about `bytesMax`, or of one longer frame. Each piece is a list of
-   * parts.
+   * Yields the frames in pieces, each a list of views. A piece ends with the frame that brings it
+   * to `bytesMax`, so it may exceed that by up to one frame.
    */
   *pieces(bytesMax: number): Generator<Uint8Array[], void> {
     let parts: Uint8Array[] = [];

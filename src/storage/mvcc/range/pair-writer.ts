@@ -32,7 +32,10 @@ export class PairWriter {
     this.kvs = new KeyValueList(state.replies, request.tag);
   }
 
-  /** Returns the cost in nanoseconds. Throws PageMiss, and has changed nothing then. */
+  /**
+   * Adds the pair of this row to the result, and returns the cost in nanoseconds. Throws PageMiss,
+   * and has changed nothing then.
+   */
   write(slot: number, row: number): number {
     if (!this.#needsRecords) {
       this.#push(this.#withoutRecord(slot, row));

@@ -34,18 +34,24 @@ export class StreamedPairs {
     this.#limit = limit;
   }
 
-  /** Call this only when there is one more pair, because it sets `more`. */
+  /**
+   * Whether the limit is reached. Call this only when the walk has found a further pair: if that
+   * pair does not fit, `more` becomes true.
+   */
   isFull(): boolean {
     this.more = this.#writer.kvs.length === this.#limit;
     return this.more;
   }
 
-  /** Every pair is written when it is taken. */
+  /** Always false: this collector has no batch, because it writes every pair when it takes it. */
   get isBatchFull(): boolean {
     return false;
   }
 
-  /** Returns the cost in nanoseconds. Throws PageMiss, and has changed nothing then. */
+  /**
+   * Writes a pair into the result, and returns the cost in nanoseconds. Throws PageMiss, and has
+   * changed nothing then.
+   */
   take(slot: number, row: number): number {
     return this.#writer.write(slot, row);
   }
@@ -56,9 +62,9 @@ export class StreamedPairs {
 }
 
 /**
- * Collects all pairs, sorts them, and keeps as many as the limit says. Without a sort direction the
- * limit is applied first, as in etcd: only the first `limit + 1` pairs are collected, and sorted
- * ascending.
+ * Collects all pairs, sorts them, and keeps as many as the limit says. If the request has neither a
+ * sort direction nor bounds on revisions, the limit is applied first, as in etcd: only the first
+ * `limit + 1` pairs are collected, and sorted ascending.
  */
 export class SortedPairs {
   readonly #state: StoreState;

@@ -11,8 +11,8 @@ import { KEY_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
 
 /**
- * From this many pairs on, `BulkPairs` reads them, so that neighbours in the file are read
- * together.
+ * `BulkPairs` reads a range if it has at least this many keys and its limit allows as many, unless
+ * the request is for keys only or needs a sort. It reads neighbours in the file together.
  */
 const BULK_PAIRS_MIN = 256;
 
@@ -34,7 +34,9 @@ export interface RangeQuery {
   readonly maxModRevision?: number;
   readonly minCreateRevision?: number;
   readonly maxCreateRevision?: number;
-  /** Leaves the count 0: for parts of a stream. */
+  /**
+   * If true, the keys are not counted, and the result's `count` is 0. `countOnly` overrides this.
+   */
   readonly withoutCount?: boolean;
   /** Protobuf tag before each pair; by default that of RangeResponse.kvs. */
   readonly tag?: number;
@@ -44,13 +46,16 @@ export interface RangeResult {
   readonly kvs: KeyValueList;
   /** Whether the limit left out pairs. */
   readonly more: boolean;
-  /** All keys of the range, without regard to limit and bounds. */
+  /** How many keys the range has, regardless of the limit and the bounds; 0 with `withoutCount`. */
   readonly count: number;
   /** The current revision, for the header. The range may have been read at an older one. */
   readonly revision: number;
 }
 
-/** Reads a range. `current` is the current revision. Compaction waits until the range is read. */
+/**
+ * Reads a range. `current` is the current revision. A compaction that would remove the revision
+ * being read waits until the read has ended.
+ */
 export function* readRange(
   state: StoreState,
   request: RangeQuery,
@@ -111,7 +116,7 @@ class RangeReader {
   /** Keys so far that existed at the revision. */
   #found = 0;
   #isWalked = false;
-  /** Known when the walk has reached the last key. */
+  /** How many keys the range has. Undefined unless the walk has reached the last key. */
   count: number | undefined;
 
   constructor(state: StoreState, request: RangeQuery, range: KeyRange, revision: number) {
@@ -154,7 +159,10 @@ class RangeReader {
     return this.#isWalked && this.#pairs.finish();
   }
 
-  /** Returns true at the end of the walk. */
+  /**
+   * Walks for one slice, or until the batch is full. Returns true when the keys end or the limit is
+   * reached.
+   */
   #walkOn(): boolean {
     for (; this.#walk.slot !== NO_SLOT; this.#walk.advance()) {
       if (this.#budget.isSpent() || this.#pairs.isBatchFull) return false;

@@ -90,7 +90,8 @@ export class KeyValueReader {
   version = 0;
 
   /**
-   * Throws StoreError for a malformed record. A ProtoError would be blamed on the client's request.
+   * Parses a record. For a malformed one it throws StoreError and not ProtoError, because a
+   * ProtoError would be reported as a fault of the client's request.
    */
   read(bytes: Uint8Array): void {
     const reader = this.#reader;

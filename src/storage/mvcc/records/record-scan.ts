@@ -31,7 +31,10 @@ export class RecordScan {
 
   readonly #last: number | undefined;
 
-  /** Ends with the main revision `last`; without it, with the current one. */
+  /**
+   * The scan begins at the main revision `fromMain`, and ends with `last`, inclusive. Without
+   * `last`, it ends with whatever revision is current when it gets there.
+   */
   constructor(state: StoreState, fromMain: number, last?: number) {
     this.#state = state;
     this.#last = last;

@@ -25,14 +25,17 @@ export class Backlog {
     this.end = first + 1;
   }
 
-  /** Whether all events are kept. If not, the watchers must fall behind. */
+  /**
+   * Whether the backlog has kept all its events. It has not once they exceed `BACKLOG_BYTES_MAX`,
+   * or the revisions of one response; then its watchers must read them from the history.
+   */
   get isWhole(): boolean {
     return this.#isWhole;
   }
 
   /**
-   * Whether a previous pair was not in memory. Watchers that want previous pairs must fall behind
-   * then.
+   * Whether the previous pair of some event could not be read without waiting for the disk. Then
+   * watchers that want previous pairs must read these events from the history.
    */
   get missed(): boolean {
     return this.#missed;

@@ -11,9 +11,14 @@ const BATCH_REVISIONS_MAX = 1000;
  * A pass ends at the next revision after this many records, so that other watchers are served too.
  */
 export const PASS_RECORDS_MAX = 10_000;
-/** A pass also ends after so many bytes of events. So its responses are hardly larger. */
+/**
+ * A pass over the history also ends at the next revision after this many bytes of events. This
+ * limits the size of its responses, except that a revision is never split.
+ */
 export const PASS_BYTES_MAX = 512 * 1024;
-/** The length that is assumed for a previous pair, at least, until it is read. */
+/**
+ * Until a previous pair is read, it is assumed to be as long as its event, but at least this long.
+ */
 const PREVIOUS_BYTES_GUESS = 1024;
 
 /** What a pass reads. History and revision may change between two slices. */
@@ -51,7 +56,10 @@ export class EventBuffer {
     this.#events.push(event);
   }
 
-  /** The pass is over: it has read all revisions below `end`. */
+  /**
+   * Call this when the pass is over, and has read all revisions below `end`. Events from `end` on
+   * are dropped.
+   */
   close(end: number): void {
     if (this.end > end) this.end = end;
     while ((this.#events.at(-1)?.revision ?? 0) >= end) this.#events.pop();
@@ -81,7 +89,8 @@ export class EventBuffer {
 }
 
 /**
- * The watchers of a pass. Consecutive passes for the same watchers reuse it, so it holds no events.
+ * The watchers of a pass. Consecutive passes for the same watchers reuse this object, so the events
+ * are kept elsewhere, in `HistoryPass`.
  */
 export class PassWatchers {
   readonly watchers: readonly Watcher[];
@@ -101,7 +110,9 @@ export class PassWatchers {
 
 /**
  * Reads a part of the history once for many watchers that are behind. Each watcher joins at its own
- * position. A pass ends between two revisions, when it reaches one of the bounds above.
+ * position. A pass ends between two revisions, when it has read `PASS_RECORDS_MAX` records or
+ * `PASS_BYTES_MAX` bytes of events, or when all its buffers are full. It also ends at the published
+ * revision.
  */
 export class HistoryPass {
   readonly #index: WatcherIndex;
@@ -114,7 +125,7 @@ export class HistoryPass {
   #at: number;
   #records = 0;
   #bytes = 0;
-  /** Buffers that take more events. */
+  /** How many of the buffers still take events. */
   #open: number;
   readonly #budget = new SliceBudget();
   /** The memory of the events. */

@@ -65,7 +65,7 @@ export class Batches {
     this.#events = events;
   }
 
-  /** Null when the filter leaves no event. */
+  /** The events that pass `filter`, a result of `filterBits`; null if none does. */
   of(filter: number): EventBatch | null {
     const made = this.#byFilter[filter];
     if (made !== undefined) return made;

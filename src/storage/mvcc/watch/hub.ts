@@ -17,7 +17,11 @@ import type { Watcher } from "./watcher.ts";
 
 /** Watchers that one pass over the history serves. */
 const PASS_WATCHERS_MAX = 512;
-/** The most watchers that get a new revision at once. Further groups get it later, in slices. */
+/**
+ * The most watchers to which `publish` itself sends a revision. The group of watchers that exceeds
+ * this number, and all further groups, get the revision later, from a backlog that is sent in
+ * slices.
+ */
 const SENT_AT_ONCE_MAX = 256;
 /** If a revision has more changes than this, its watchers read it from the history, in slices. */
 const PUBLISH_CHANGES_MAX = 4096;
@@ -81,7 +85,7 @@ export class WatchHub {
     return this.#history;
   }
 
-  /** See `PassSource`. */
+  /** How often `restored` has replaced the history. A pass ends early when this number changes. */
   get generation(): number {
     return this.#generation;
   }
@@ -167,7 +171,7 @@ export class WatchHub {
     }
   }
 
-  /** Called by a stream: sends a watcher what is in its backlogs. */
+  /** Sends a synced watcher its group's backlogs now. If it cannot take them, it falls behind. */
   sendNow(watcher: Watcher): void {
     if (this.#waiting.size === 0 || watcher.state !== "synced") return;
     const group = this.#synced.groupOf(watcher);
@@ -194,7 +198,7 @@ export class WatchHub {
     watcher.state = "cancelled";
   }
 
-  /** Called by a stream: a lagging watcher waits for the next pass, or for stream capacity. */
+  /** Queues a lagging watcher for a history pass, or parks it in its stream while that is full. */
   queue(watcher: Watcher): void {
     if (!watcher.stream.hasCapacity) {
       watcher.stream.parked.add(watcher);
@@ -210,7 +214,7 @@ export class WatchHub {
     this.counters.streams--;
   }
 
-  /** Sends the events of the published revision to all watchers of a group. */
+  /** Sends the new revision to a group. A watcher that cannot get it now falls behind instead. */
   #sendToGroup(group: WatcherGroup, batches: Batches, missed: boolean): void {
     const revision = this.#revision;
     for (const watcher of group.watchers) {
@@ -254,7 +258,7 @@ export class WatchHub {
     }
   }
 
-  /** Sends a backlog to one watcher that does not have it yet. Returns the cost. */
+  /** Sends a backlog to a watcher that lacks it, or lets it fall behind. Returns the cost in ns. */
   #sendBacklogTo(watcher: Watcher, backlog: Backlog): number {
     if (watcher.next >= backlog.end) return 0;
     const isAway = !backlog.isWhole || (backlog.missed && watcher.wantsPrevious);
@@ -270,7 +274,7 @@ export class WatchHub {
     return WATCHER_COST + batch.byteLength * BYTE_COST;
   }
 
-  /** Synced watchers were not sent the revisions from `first` on: all of them fall behind. */
+  /** Revisions from `first` on were not sent, so all synced watchers that need one fall behind. */
   #allFallBehind(first: number): void {
     for (const group of this.#synced.groups()) {
       const owed = group.unsentFrom ?? first;

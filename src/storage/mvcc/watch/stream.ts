@@ -39,7 +39,7 @@ export class WatchStream {
   #nextId = 0n;
   /** Whether the sink takes more. */
   hasCapacity = true;
-  /** Watchers that are behind. */
+  /** How many watchers of this stream are behind. */
   behind = 0;
   /** Watchers that are behind and wait for capacity in the stream. Only their position is kept. */
   readonly parked = new Set<Watcher>();
@@ -64,7 +64,10 @@ export class WatchStream {
     return watcher;
   }
 
-  /** Returns false when the stream has no such watch. */
+  /**
+   * Cancels a watch. Returns false if the id is unknown, and true also for a watch that a
+   * compaction has ended and the client had not cancelled yet.
+   */
   cancel(id: bigint): boolean {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return this.#ended.delete(id);
@@ -78,8 +81,9 @@ export class WatchStream {
   }
 
   /**
-   * Sends a progress notice if every watcher of the stream has everything. Otherwise sends none, as
-   * for a client that does not read.
+   * Sends one progress notice for the whole stream, if every watcher has all events up to the
+   * published revision. Sends none if the stream is full or has no watcher, or if a watcher is
+   * behind or starts at a future revision.
    */
   requestProgress(): void {
     if (!this.hasCapacity || this.#watchers.size === 0 || this.behind > 0) return;
@@ -91,7 +95,11 @@ export class WatchStream {
     this.hasCapacity = this.#sink.progress(undefined, this.#hub.revision);
   }
 
-  /** Sends the periodic progress notices, to watchers that got nothing since the last ones. */
+  /**
+   * Sends a periodic progress notice to each watcher that has asked for them and got no event since
+   * the last call. A watcher gets none if it is behind, starts at a future revision, or its stream
+   * is full.
+   */
   noticeIdle(): void {
     for (const watcher of this.#watchers.values()) {
       if (!watcher.progressNotify) continue;
@@ -118,7 +126,7 @@ export class WatchStream {
     this.#hub.streamClosed(this);
   }
 
-  /** For the hub. */
+  /** The watchers of this stream. Only the hub calls this. */
   watchers(): Iterable<Watcher> {
     return this.#watchers.values();
   }

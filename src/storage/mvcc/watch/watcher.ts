@@ -5,7 +5,10 @@ import type { WatchStream } from "./stream.ts";
 
 /** The options with which a client creates a watch. Bytes are copied. */
 export interface WatchRequestOptions extends EventFilter {
-  /** Key and range end as in the request: see `watchRange`. */
+  /**
+   * Key and range end as in the request. An empty range end means one key, and one zero byte all
+   * keys from `key` on.
+   */
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
   /** The first revision that the client wants; 0 for the next one. Not negative. */
@@ -36,9 +39,9 @@ export class Watcher {
   readonly progressNotify: boolean;
   state: "synced" | "behind" | "cancelled";
   /**
-   * The lowest revision that the watcher may still need. Invariant: the watcher is behind exactly
-   * when `next` was published. While it is synced, `next` stays as it is, because published
-   * revisions only grow.
+   * The watcher needs no revision below this one. For a watcher that is behind, this is the next
+   * revision to read from the history. For a synced watcher it is only a lower bound: `publish`
+   * does not advance it.
    */
   next: number;
   /** Whether nothing was sent since the last periodic progress notices. */
