@@ -36,6 +36,26 @@ const RENAMED: Readonly<Record<string, string>> = {
   "membershippb.Attributes": "MemberAttributes",
 };
 
+/**
+ * The nested messages that the client refuses a reply without. Only those that it reads are listed,
+ * since etcd leaves out others, such as the header of some responses of a watch.
+ */
+const REQUIRED: ReadonlySet<string> = new Set([
+  "etcdserverpb.DeleteRangeResponse.header",
+  "etcdserverpb.MemberAddResponse.member",
+  "etcdserverpb.PutResponse.header",
+  "etcdserverpb.RangeResponse.header",
+  "etcdserverpb.StatusResponse.header",
+  "etcdserverpb.TxnResponse.header",
+  "mvccpb.Event.kv",
+  "quordpb.ActivityResponse.header",
+  "quordpb.Change.kv",
+  "quordpb.ChangesResponse.header",
+  "quordpb.EntriesResponse.header",
+  "quordpb.RollbackResponse.header",
+  "quordpb.TimesResponse.header",
+]);
+
 /** Raft and the log have handwritten codecs. Both versions of reflection use the tables of v1. */
 const PACKAGES_WITHOUT_TABLES = new Set(["raftpb", "walpb", "grpc.reflection.v1alpha"]);
 
@@ -71,8 +91,8 @@ function messagesSource(files: readonly DescFile[]): string {
     ...messages.flatMap((message) => message.nestedEnums),
   ];
   const imports = `import {
-  bool, bytes, enumeration, id, int32, int64, many, message, one, oneof, type Schema, signedId,
-  string, uint32, uint64,
+  bool, bytes, enumeration, id, int32, int64, many, message, type Nested, one, oneof, required,
+  type Schema, signedId, string, uint32, uint64,
 } from "../schema.ts";`;
   const tables = messages.map((message, i) => messageSource(message, messages.slice(0, i)));
   return `${[`${HEAD}\n${imports}`, ...enums.map(enumSource), ...tables].join("\n\n")}\n`;
@@ -121,6 +141,8 @@ function fieldSource(field: DescField, declared: readonly DescMessage[]): FieldS
   if (field.fieldKind === "map") return mapSource(field);
   const { type, code } = valueSource(field, declared);
   if (field.fieldKind === "list") return { type: `${type}[]`, code: `many(${code})` };
+  if (REQUIRED.has(`${field.parent.typeName}.${field.name}`))
+    return { type, code: `required(${code})` };
   if (field.oneof !== undefined) {
     return { type: `${type} | undefined`, code: `oneof("${field.oneof.name}", ${code})` };
   }
@@ -149,7 +171,8 @@ function valueSource(field: DescField, declared: readonly DescMessage[]): FieldS
   if (field.message !== undefined) {
     const type = nameOf(field.message);
     const table = declared.includes(field.message) ? type : `() => ${type}`;
-    return { type, code: `one(${number}, ${table})` };
+    const isResponse = REQUIRED.has(`${field.message.typeName}.header`);
+    return { type: isResponse ? `Nested<${type}>` : type, code: `one(${number}, ${table})` };
   }
   const scalar = (IDS.has(field.name) ? ID_SCALARS : SCALARS)[field.scalar];
   if (scalar === undefined) throw new Error(`${field}: schema.ts has no kind for this field`);

@@ -11,7 +11,9 @@ import {
   LONG_LIVED_CLIENT,
   maintenance,
   type MessageStream,
+  present,
   StatusError,
+  throwUndecodable,
   within,
 } from "../../client/core/index.ts";
 import { fetchSnapshot } from "./snapshot-file.ts";
@@ -72,9 +74,9 @@ export class Link {
         if (response === undefined) throw new Error("the member has ended the stream");
         const { header, revision, confirmedIndex } = response;
         leftMs = confirmedIndex > 0 ? this.#timeoutMs : deadline.remainingMs!;
-        settings ??= response.settings!;
-        const entries = unpackEntries(response.entries);
-        yield { clusterId: header!.clusterId, settings, entries, revision, confirmedIndex };
+        settings ??= present(response.settings, backup.entries, "its settings");
+        const entries = entriesOf(response);
+        yield { clusterId: header.clusterId, settings, entries, revision, confirmedIndex };
       }
     } finally {
       stream.cancel();
@@ -84,7 +86,7 @@ export class Link {
   /** Resolves to the id of the cluster once the member has all acknowledged writes. */
   async caughtUp(): Promise<bigint> {
     const read = this.#client.call(kv.range, { key: Uint8Array.of(0), countOnly: true });
-    return (await this.#wait(read, Deadline.in(this.#timeoutMs))).header!.clusterId;
+    return (await this.#wait(read, Deadline.in(this.#timeoutMs))).header.clusterId;
   }
 
   /**
@@ -146,4 +148,12 @@ export function failureOf(error: Error): Failure {
   const denials = ["authFailed", "permissionDenied", "userEmpty"] as const;
   const kind = denials.some((name) => error.is(name)) ? "denied" : "failed";
   return { kind, text: describeError(error) };
+}
+
+function entriesOf(response: api.EntriesResponse): Batch["entries"] {
+  try {
+    return unpackEntries(response.entries);
+  } catch (error) {
+    return throwUndecodable(backup.entries, error);
+  }
 }

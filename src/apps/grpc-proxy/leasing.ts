@@ -21,6 +21,9 @@ import {
   FROM_KEY,
   kv,
   prefixEnd,
+  present,
+  rangesOf,
+  responseOf,
 } from "../../client/core/index.ts";
 import { Session, waitForDelete, Watch, whyCanceled } from "../../client/recipes/index.ts";
 import { statusOf } from "./calls.ts";
@@ -100,7 +103,7 @@ export class Leasing {
     if (response === undefined) return undefined;
     // Clients start watches at the revision of a read. So a cached response gets the latest known
     // revision, since its own may have been compacted.
-    const isLater = !mayClaim && (ownership.progress?.revision ?? 0) > response.header!.revision;
+    const isLater = !mayClaim && (ownership.progress?.revision ?? 0) > response.header.revision;
     return encodeMessage(
       api.RangeResponse,
       isLater ? { ...response, header: ownership.progress } : response,
@@ -117,8 +120,9 @@ export class Leasing {
     };
     for (;;) {
       const { header, succeeded, responses } = await this.#client.call(kv.txn, guarded, context);
-      if (succeeded) return encodeResponse(responses[0]!, header);
-      const owned = responses.flatMap(({ responseRange }) => responseRange!.kvs);
+      if (succeeded)
+        return encodeResponse(present(responses[0], kv.txn, "the response to a write"), header);
+      const owned = rangesOf(responses).flatMap(({ kvs }) => kvs);
       await Promise.all(owned.map((marker) => this.#recall(marker, context)));
     }
   }
@@ -135,7 +139,7 @@ export class Leasing {
       this.#ownership = ownership;
       if (!answer.created && answer.events.length === 0) ownership.progress = answer.header;
       for (const { type, kv: marker } of answer.events) {
-        const { key, value, lease, createRevision } = marker!;
+        const { key, value, lease, createRevision } = marker;
         const name = bytesToKey(key.subarray(this.#prefix.length));
         const isRecalled = lease === session.leaseId && equalBytes(value, REVOKE);
         if (isRecalled || (type === api.EVENT_TYPE.DELETE && claims.has(name)))
@@ -164,7 +168,7 @@ export class Leasing {
     };
     try {
       const { header, succeeded, responses } = await this.#client.call(kv.txn, request, context);
-      const response = { ...responses[0]!.responseRange!, header };
+      const response = { ...responseOf(responses[0], "responseRange"), header };
       const isSmall = response.kvs.every(({ value }) => value.length <= VALUE_BYTES_MAX);
       if (succeeded && isSmall) claim.response = response;
       return response;
@@ -177,7 +181,7 @@ export class Leasing {
     const compare = [createdAt({ key }, createRevision)];
     const success = [{ requestPut: { key, value: REVOKE, ignoreLease: true } }];
     const { header, succeeded } = await this.#client.call(kv.txn, { compare, success }, context);
-    if (succeeded) await waitForDelete(this.#client, key, header!.revision + 1, context);
+    if (succeeded) await waitForDelete(this.#client, key, header.revision + 1, context);
   }
 
   #markers({ key, rangeEnd = EMPTY_BYTES }: KeyRange): KeyRange {

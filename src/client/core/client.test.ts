@@ -22,7 +22,7 @@ import { FakeConnection, fakeClient } from "./testkit.ts";
 import { StatusError } from "./calls/connection.ts";
 
 const key = Uint8Array.of(1);
-const answer = encodeMessage(api.RangeResponse, { count: 1 });
+const answer = encodeMessage(api.RangeResponse, { header: {}, count: 1 });
 
 /** Fails with each error in turn, then answers. */
 function failing(...errors: readonly StatusError[]): () => Uint8Array {
@@ -363,7 +363,7 @@ test("a caller that gives up while it joins the queue does not get a free lock",
     if (path.endsWith("Grant")) return encodeMessage(api.LeaseGrantResponse, { ID: 7n, TTL: 60 });
     stop.abort();
     const responses = [{ responsePut: {} }, { responseRange: { kvs: [{ createRevision: 2 }] } }];
-    return encodeMessage(api.TxnResponse, { header: { revision: 2 }, responses });
+    return encodeMessage(api.TxnResponse, { header: { revision: 2 }, succeeded: true, responses });
   };
   const session = await Session.open(fakeClient({ unary, stream: () => {} }), 60);
   t.after(() => session.close());

@@ -1,14 +1,6 @@
 import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import {
-  CODE,
-  decodeMessage,
-  encodeMessage,
-  errorNames,
-  fail,
-  type Init,
-  RPC,
-} from "../../wire/proto/index.ts";
+import { CODE, encodeMessage, errorNames, fail, type Init, RPC } from "../../wire/proto/index.ts";
 import { Balancer, type BalancerOptions } from "./balancer.ts";
 import { type MessageStream, type Method, type Unary, unary } from "./calls/call.ts";
 import { cluster } from "./calls/methods.ts";
@@ -18,6 +10,7 @@ import {
   type ConnectionInfo,
   StatusError,
 } from "./calls/connection.ts";
+import { decodeReply, throwUndecodable } from "./calls/reply.ts";
 import { type CallContext, canceled, late, within } from "./context.ts";
 import { Deadline } from "./deadline.ts";
 import { type Credentials, isStaleToken, Login } from "./login.ts";
@@ -129,10 +122,13 @@ export class Client {
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, context: CallContext = {}): Promise<R> {
     refuseBrokenTexts(request as object);
     const answer = await this.forward(method, encodeMessage(method.request, request), context);
-    return decodeMessage(method.response, answer);
+    return decodeReply(method, answer, request);
   }
 
-  /** Like `call`, with encoded messages. In a namespace it may reject with ProtoError. */
+  /**
+   * Like `call`, with encoded messages, and without the check of the reply. In a namespace, a
+   * malformed request makes it reject with ProtoError.
+   */
   async forward(
     method: Unary<unknown, unknown>,
     request: Uint8Array,
@@ -180,8 +176,13 @@ export class Client {
       ...stream,
       send: (request) => stream.send(encodeMessage(method.request, request)),
       next: async () => {
-        const bytes = await stream.next();
-        return bytes === undefined ? undefined : decodeMessage(method.response, bytes);
+        try {
+          const bytes = await stream.next();
+          return bytes === undefined ? undefined : decodeReply(method, bytes);
+        } catch (error) {
+          stream.cancel();
+          throw error;
+        }
       },
     };
   }
@@ -314,11 +315,11 @@ export class Client {
     return this.#namespace.covers(path) ? this.#namespace.enterAtOnce(request, bytes) : bytes;
   }
 
-  #leave(
-    { path, response }: Method<unknown, unknown>,
-    bytes: Uint8Array,
-  ): Uint8Array | Promise<Uint8Array> {
-    return this.#namespace.covers(path) ? this.#namespace.leave(response, bytes) : bytes;
+  #leave(method: Method<unknown, unknown>, bytes: Uint8Array): Uint8Array | Promise<Uint8Array> {
+    if (!this.#namespace.covers(method.path)) return bytes;
+    return this.#namespace
+      .leave(method.response, bytes)
+      .catch((error: unknown) => throwUndecodable(method, error));
   }
 }
 

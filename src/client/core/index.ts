@@ -24,6 +24,16 @@ export {
   lease,
   maintenance,
 } from "./calls/methods.ts";
+export {
+  BadReply,
+  checkReply,
+  decodeReply,
+  lastKeyOf,
+  present,
+  rangesOf,
+  responseOf,
+  throwUndecodable,
+} from "./calls/reply.ts";
 export { dial } from "./channel/dial.ts";
 export { checkEndpoint, parseEndpoint, tlsFor } from "./channel/endpoint.ts";
 export { fetchPage } from "./channel/page.ts";

@@ -1,5 +1,6 @@
 import { keyAfter } from "../../common/base/index.ts";
 import type { api, KeyRange } from "../../wire/proto/index.ts";
+import { lastKeyOf } from "./calls/reply.ts";
 
 export type Page = Pick<api.RangeResponse, "kvs" | "more">;
 
@@ -25,7 +26,7 @@ export async function* pagesOf(
     const { kvs, more } = await read({ ...rest, limit: Math.min(pageSize, left) });
     yield kvs;
     if (!more) return;
-    const last = kvs.at(-1)!.key;
+    const last = lastKeyOf(kvs);
     rest = descending ? { ...rest, rangeEnd: last } : { ...rest, key: keyAfter(last) };
   }
 }

@@ -177,7 +177,7 @@ export class Catalog implements CatalogView {
     let revision = 0;
     const pages = pagesOf(DIRECTORY, { pageSize: PAGE_SIZE }, async (rest) => {
       const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
-      revision ||= page.header!.revision;
+      revision ||= page.header.revision;
       return page;
     });
     const gone = new Set<string>();
@@ -193,10 +193,10 @@ export class Catalog implements CatalogView {
 
   async #apply(events: readonly api.Event[]): Promise<void> {
     await eachInSlices(events, ({ type, kv: pair }) => {
-      if (type === api.EVENT_TYPE.DELETE) this.#editor.delete(bytesToAnyText(pair!.key));
-      else this.#editor.put(pair!);
+      if (type === api.EVENT_TYPE.DELETE) this.#editor.delete(bytesToAnyText(pair.key));
+      else this.#editor.put(pair);
     });
-    await this.#publish({ revision: events.at(-1)!.kv!.modRevision, staleSince: undefined });
+    await this.#publish({ revision: events.at(-1)!.kv.modRevision, staleSince: undefined });
   }
 
   /**

@@ -1,6 +1,6 @@
 import { anyTextToBytes, bytesToAnyText, equalBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
-import { type CallContext, type Client, kv } from "../core/index.ts";
+import { type CallContext, type Client, kv, rangesOf } from "../core/index.ts";
 import type { Drain, Instance } from "./instance.ts";
 import {
   decodeRecord,
@@ -81,7 +81,7 @@ async function change(
 ): Promise<void> {
   for (;;) {
     const { header, responses } = await client.call(kv.txn, readTxn(named.service), context);
-    const pairs = responses.flatMap(({ responseRange }) => responseRange!.kvs);
+    const pairs = rangesOf(responses).flatMap(({ kvs }) => kvs);
     const records = pairs
       .flatMap((pair) => recordOf(pair) ?? [])
       .filter(({ address }) => address === named.address);
@@ -93,7 +93,7 @@ async function change(
         key,
         target,
         result: COMPARE_RESULT.LESS,
-        modRevision: header!.revision + 1,
+        modRevision: header.revision + 1,
       })),
     ];
     const { succeeded } = await client.call(kv.txn, { compare, success: plan(records) }, context);

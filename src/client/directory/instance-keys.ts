@@ -1,4 +1,5 @@
 import { equalBytes } from "../../common/base/index.ts";
+import { rangesOf } from "../core/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import type { Offer } from "./instance.ts";
 import { encodeRecord, isPassing, keyOf, type Named, type KeyRoot, KEY_ROOTS } from "./layout.ts";
@@ -13,7 +14,7 @@ export function instanceKeysTxn(instances: readonly Named[]): Init<api.TxnReques
 }
 
 export function instanceKeysOf({ responses }: api.TxnResponse): InstanceKeys[] {
-  const pairs = responses.map(({ responseRange }) => responseRange!.kvs[0]);
+  const pairs = rangesOf(responses).map(({ kvs }) => kvs[0]);
   return Array.from({ length: pairs.length / KEY_ROOTS.length }, (_, at) => {
     const [down, mark, up] = pairs.slice(at * KEY_ROOTS.length, (at + 1) * KEY_ROOTS.length);
     return { down, mark, up };

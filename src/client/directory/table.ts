@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import { rangesOf } from "../core/index.ts";
 import { bytesToAnyText, crc32c } from "../../common/base/index.ts";
 import type { api } from "../../wire/proto/index.ts";
 import type { Drain, Instance } from "./instance.ts";
@@ -118,7 +119,7 @@ export function listingOf(
   { responses }: api.TxnResponse,
   onBroken: (error: BrokenRecord) => void = () => {},
 ): Listing {
-  const pairs = responses.flatMap(({ responseRange }) => responseRange!.kvs);
+  const pairs = rangesOf(responses).flatMap(({ kvs }) => kvs);
   return listingsOf(pairs, onBroken).get(service) ?? NOTHING;
 }
 

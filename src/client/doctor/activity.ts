@@ -82,7 +82,7 @@ function memberRow(reading: Reading): MemberRow {
     ...member,
     role: roleOf(reading),
     errors: status.errors,
-    revision: status.header!.revision,
+    revision: status.header.revision,
     db_bytes: status.dbSize,
     revisions_per_second: rounded(revisionsPerSecond),
     ...(activity && {
@@ -98,7 +98,7 @@ function memberRow(reading: Reading): MemberRow {
  * from the member with the highest revision.
  */
 function prefixRows(activities: readonly Activity[]): PrefixRow[] {
-  const writer = activities.reduce((a, b) => (b.header!.revision > a.header!.revision ? b : a));
+  const writer = activities.reduce((a, b) => (b.header.revision > a.header.revision ? b : a));
   const all = activities.flatMap((of) =>
     of.traffic.map((row) => ({ prefix: row.prefix, row, of })),
   );

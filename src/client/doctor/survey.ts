@@ -161,13 +161,13 @@ export class Survey {
 
   async #open(): Promise<{ found: Reading[]; misses: FailedEndpoint[] }> {
     const answers = await Promise.all(this.#model.endpoints.map((each) => this.#ask(each)));
-    const clusterId = answers.find((each) => "status" in each)?.status.header!.clusterId;
+    const clusterId = answers.find((each) => "status" in each)?.status.header.clusterId;
     const misses: FailedEndpoint[] = [];
     const found = new Map<bigint, Reading>();
     for (const answer of answers) {
       const { endpoint } = answer;
       if ("error" in answer) misses.push(answer);
-      else if (answer.status.header!.clusterId !== clusterId) {
+      else if (answer.status.header.clusterId !== clusterId) {
         misses.push({ endpoint, error: FOREIGN });
       } else {
         const reading = unlisted(endpoint, answer.status);
@@ -218,7 +218,7 @@ export class Survey {
     await interval;
     const last = await this.#read(target);
     if (last.status === undefined) return last;
-    const revisions = last.status.header!.revision - first.status.header!.revision;
+    const revisions = last.status.header.revision - first.status.header.revision;
     const revisionsPerSecond = revisions / ((performance.now() - begun) / 1000);
     return { ...last, activity: hasFailed ? undefined : activity, revisionsPerSecond };
   }
@@ -326,7 +326,7 @@ const isSame = (a: string, b: string): boolean =>
 
 function readingOf(target: Target, answer: Answer): Reading {
   const { endpoint } = answer;
-  if ("error" in answer || answer.status.header!.memberId === target.id) {
+  if ("error" in answer || answer.status.header.memberId === target.id) {
     return { ...target, ...answer };
   }
   const reason = `another member answers at ${endpoint}`;
@@ -353,7 +353,7 @@ async function bestOf(attempts: readonly Promise<Reading>[]): Promise<Reading> {
 /** Builds a reading from a status alone, for use before the list of members is known. */
 function unlisted(endpoint: string, status: api.StatusResponse): Reading {
   const { header, isLearner } = status;
-  return { id: header!.memberId, name: "", endpoint, isLearner, peerUrls: [], status };
+  return { id: header.memberId, name: "", endpoint, isLearner, peerUrls: [], status };
 }
 
 const targetOf = ({ status: _status, ...target }: Reading): Target => target;

@@ -88,8 +88,8 @@ export async function changesPage(
     const request = { ...range, ...shared, sinceMs, author, limit: most, cursor: from?.ofMember };
     const answer = await ifImplemented(source.call(history.changes, request));
     if (answer !== undefined) {
-      if (minRevision - 1 > answer.header!.revision) throw new FutureRevision(minRevision - 1);
-      const start = from ?? cursorAt(until ?? answer.header!.revision);
+      if (minRevision - 1 > answer.header.revision) throw new FutureRevision(minRevision - 1);
+      const start = from ?? cursorAt(until ?? answer.header.revision);
       return pageOf({ ...answer, next: cursorAfter(answer, start) }, { hasTimes: true });
     }
   }

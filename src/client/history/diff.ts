@@ -4,7 +4,7 @@
  */
 import { compareBytes, keyAfter } from "../../common/base/index.ts";
 import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
-import { pipelined } from "../core/index.ts";
+import { lastKeyOf, pipelined } from "../core/index.ts";
 
 /**
  * Pages are read without values. They are long, because for each page etcd counts all remaining
@@ -81,7 +81,7 @@ export async function comparePage(
 ): Promise<{ changes: KeyChange[]; last: Uint8Array | undefined }> {
   const olds = await read({ ...range, limit, revision: from, keysOnly: true });
   const news = await read({ ...range, limit, revision: to, keysOnly: true });
-  const ends = [olds, news].filter(({ more }) => more).map(({ kvs }) => kvs.at(-1)!.key);
+  const ends = [olds, news].filter(({ more }) => more).map(({ kvs }) => lastKeyOf(kvs));
   const [last] = ends.toSorted(compareBytes);
   const changes: KeyChange[] = [];
   for (const change of merged(olds.kvs, news.kvs)) {

@@ -1,7 +1,7 @@
 import { every } from "../../common/timers/index.ts";
 import { type api, CODE, fail, type KeyRange } from "../../wire/proto/index.ts";
-import { errorNameOf, StatusError } from "../core/index.ts";
-import { whyCanceled } from "../recipes/index.ts";
+import { errorNameOf, present, StatusError } from "../core/index.ts";
+import { WATCH, whyCanceled } from "../recipes/index.ts";
 import type { Source, WatchStream } from "./source.ts";
 
 /**
@@ -40,10 +40,12 @@ export async function pastEvents(
       if (answer.compactRevision > 0) return answer.compactRevision;
       if (answer.canceled) throw refusalOf(answer);
       for (const event of answer.events) {
-        const revision = event.kv!.modRevision;
+        const revision = event.kv.modRevision;
         if (revision > last || (revision >= first && !visit(event))) return 0;
       }
-      const reached = answer.events.at(-1)?.kv!.modRevision ?? answer.header!.revision;
+      const reached =
+        answer.events.at(-1)?.kv.modRevision ??
+        present(answer.header, WATCH, "its header").revision;
       if (reached >= last && !answer.created && !answer.fragment) return 0;
     }
   } finally {

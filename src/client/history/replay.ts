@@ -5,7 +5,7 @@
  */
 import { copyBytes, EMPTY_BYTES, equalBytes, keyAfter } from "../../common/base/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
-import { kv, pipelined } from "../core/index.ts";
+import { kv, pipelined, present } from "../core/index.ts";
 import { type Cursor, cursorAt } from "./cursor.ts";
 import { FutureRevision } from "./future.ts";
 import { pastEvents } from "./past-events.ts";
@@ -62,8 +62,8 @@ async function newestRevision(source: Source, query: ReplayQuery): Promise<numbe
     revision: maxRevision,
     countOnly: true,
   });
-  if (minRevision - 1 > header!.revision) throw new FutureRevision(minRevision - 1);
-  return maxRevision ?? header!.revision;
+  if (minRevision - 1 > header.revision) throw new FutureRevision(minRevision - 1);
+  return maxRevision ?? header.revision;
 }
 
 async function replayWindow(source: Source, query: ReplayQuery, at: Cursor): Promise<Replayed> {
@@ -74,7 +74,7 @@ async function replayWindow(source: Source, query: ReplayQuery, at: Cursor): Pro
   const newest = new Newest(query.limit);
   const window = { ...query.range, prevKv: query.prevKv, first, last: at.revision };
   const compactRevision = await pastEvents(source, window, (event) => {
-    const isListed = event.kv!.modRevision === at.revision && equalBytes(event.kv!.key, at.key);
+    const isListed = event.kv.modRevision === at.revision && equalBytes(event.kv.key, at.key);
     if (!isListed) newest.add(changeOf(event, query));
     return !isListed;
   });
@@ -87,7 +87,7 @@ async function replayWindow(source: Source, query: ReplayQuery, at: Cursor): Pro
   }
   const changes = newest.list();
   if (newest.hasDropped) {
-    const last = changes.at(-1)!.kv!;
+    const last = changes.at(-1)!.kv;
     const span = 2 * (at.revision - last.modRevision + 1);
     return {
       changes,
@@ -116,7 +116,9 @@ async function leftValues(source: Source, query: ReplayQuery, at: Cursor): Promi
   );
   const pairs = keysOnly
     ? wanted
-    : pipelined(wanted, async (one) => (await read({ key: one.key })).kvs[0]!);
+    : pipelined(wanted, async (one) =>
+        present((await read({ key: one.key })).kvs[0], kv.range, "a key that was listed"),
+      );
   const changes: api.Change[] = [];
   let last = more ? kvs.at(-1) : undefined;
   let bytes = 0;
@@ -162,13 +164,13 @@ class Newest {
 }
 
 function bytesOf({ kv: pair, prevKv }: api.Change): number {
-  return pair!.key.length + pair!.value.length + (prevKv?.value.length ?? 0);
+  return pair.key.length + pair.value.length + (prevKv?.value.length ?? 0);
 }
 
 function changeOf({ type, kv: pair, prevKv }: api.Event, { keysOnly }: ReplayQuery): api.Change {
   // The key is copied, because it is a view of the response and would keep all values in memory.
-  const shown = (one: api.KeyValue | undefined) =>
-    one && keysOnly ? { ...one, key: copyBytes(one.key), value: EMPTY_BYTES } : one;
+  const shown = (one: api.KeyValue) =>
+    keysOnly ? { ...one, key: copyBytes(one.key), value: EMPTY_BYTES } : one;
   const unknown = { timeMs: 0, author: "", cause: api.CAUSE.UNKNOWN };
-  return { type, kv: shown(pair), prevKv: shown(prevKv), ...unknown };
+  return { type, kv: shown(pair), prevKv: prevKv && shown(prevKv), ...unknown };
 }

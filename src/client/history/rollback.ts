@@ -47,8 +47,7 @@ export async function previewRollback(
 ): Promise<RollbackPreview> {
   const request = { ...range, toRevision: to, dryRun: true };
   const answer = await ifImplemented(source.call(DRY_RUN, request));
-  if (answer !== undefined)
-    return { range, to, seen: answer.header!.revision, ...countsOf(answer) };
+  if (answer !== undefined) return { range, to, seen: answer.header.revision, ...countsOf(answer) };
   const seen = await checkedRevision(source, { range, to });
   const changes = rollbackChanges(source, { range, to, seen, skipped: [] });
   return { range, to, seen, ...(await planWrites(source, changes)).counts };
@@ -110,7 +109,7 @@ async function checkedRevision(source: Source, query: RollbackQuery): Promise<nu
   const count = async (revision: number | undefined): Promise<number> => {
     const answer = await source.call(kv.range, { ...query.range, revision, countOnly: true });
     if (answer.count > LIMITS.keys) throw refusal("rollbackTooWide");
-    return answer.header!.revision;
+    return answer.header.revision;
   };
   if (query.to < 1) throw refusal("rollbackNoRevision");
   await count(query.to);

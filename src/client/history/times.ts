@@ -73,7 +73,7 @@ export async function momentOf(source: Source, point: Point): Promise<Moment> {
   const { revision } = point;
   const answer = await ifImplemented(source.call(history.times, { revisions: [revision] }));
   const { header } = answer ?? (await source.call(LATEST, NO_KEYS));
-  if (revision > header!.revision) throw new FutureRevision(revision);
+  if (revision > header.revision) throw new FutureRevision(revision);
   return { revision, timeMs: answer?.timesMs[0] ?? 0, clockWentBack: false };
 }
 

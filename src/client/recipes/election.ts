@@ -1,8 +1,8 @@
 import { equalBytes } from "../../common/base/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { type Client, kv } from "../core/index.ts";
+import { type Client, kv, present } from "../core/index.ts";
 import { oldestOf, queueOf } from "./waiting.ts";
-import { watchAfresh } from "./watch.ts";
+import { WATCH, watchAfresh } from "./watch.ts";
 
 /**
  * Follows an election, whose candidates each hold a `Mutex` with a value. Yields the leader's key
@@ -43,18 +43,19 @@ async function* states(
   let readAt = 0;
   const reread = async (): Promise<api.RangeResponse> => {
     const { header, kvs } = await client.call(kv.range, oldest, { signal });
-    [leader, readAt] = [kvs[0], header!.revision];
+    [leader, readAt] = [kvs[0], header.revision];
     return { header, kvs, more: false, count: 0 };
   };
   for await (const { created, header, events } of watchAfresh(client, queue, signal)) {
     if (created) yield await reread();
     for (const { type, kv: pair } of events) {
-      const { key, modRevision: revision } = pair!;
+      const { key, modRevision: revision } = pair;
       if (revision <= readAt || (leader !== undefined && !equalBytes(leader.key, key))) continue;
       if (type === api.EVENT_TYPE.DELETE) yield await reread();
       else {
-        leader = pair!;
-        yield { header: { ...header!, revision }, kvs: [leader], more: false, count: 0 };
+        leader = pair;
+        const written = { ...present(header, WATCH, "its header"), revision };
+        yield { header: written, kvs: [leader], more: false, count: 0 };
       }
     }
   }

@@ -44,7 +44,7 @@ export async function commitGuarded(
     const request = { compare: [noPuts, ...compare], ...branches };
     try {
       const answer = await send(request);
-      return answer.succeeded ? answer.header!.revision : undefined;
+      return answer.succeeded ? answer.header.revision : undefined;
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       if (error.is("keyNotFound") || error.is("futureRev")) return undefined;

@@ -72,9 +72,9 @@ export class Mutex {
     try {
       const { header, responses } = await this.#enqueue();
       const [mine, owner] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
-      this.createRevision = mine?.createRevision ?? header!.revision;
+      this.createRevision = mine?.createRevision ?? header.revision;
       if (signal.aborted) throw canceled();
-      if (owner?.createRevision === this.createRevision) return header!.revision;
+      if (owner?.createRevision === this.createRevision) return header.revision;
       if (!waits) return 0;
       return await this.#waitUntilFirst(signal);
     } catch (error) {
@@ -98,7 +98,7 @@ export class Mutex {
     // In a restored cluster, another client's key may have been created at the same revision.
     const isThere = own?.createRevision === this.createRevision && equalBytes(own.key, this.key);
     if (!isThere) throw new SessionExpired();
-    return { revision: header!.revision, own, ahead };
+    return { revision: header.revision, own, ahead };
   }
 
   /**

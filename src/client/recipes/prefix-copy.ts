@@ -90,7 +90,7 @@ export class PrefixCopy {
     for (const range of this.#ranges) {
       const pages = pagesOf(range, { pageSize: PAGE_SIZE }, async (rest) => {
         const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
-        revision ||= page.header!.revision;
+        revision ||= page.header.revision;
         return page;
       });
       for await (const page of pages) for (const it of page.map(textPairOf)) pairs.set(it.key, it);
@@ -102,12 +102,12 @@ export class PrefixCopy {
   async #apply(events: readonly api.Event[]): Promise<void> {
     if (this.#ranges.length === 1) {
       for (const { type, kv: stored } of events) {
-        const pair = textPairOf(stored!);
+        const pair = textPairOf(stored);
         if (type === api.EVENT_TYPE.DELETE) this.#pairs.delete(pair.key);
         else this.#pairs.set(pair.key, pair);
       }
       this.#onChange();
-    } else if (events.at(-1)!.kv!.modRevision > this.#listedRevision) {
+    } else if (events.at(-1)!.kv.modRevision > this.#listedRevision) {
       await this.#list();
       this.#onChange();
       await sleep(READ_PAUSE_MS, this.#signal);

@@ -76,7 +76,7 @@ export class RangeFollower {
       if (created.value.canceled) throw whyCanceled(created.value);
       const listedAt = await copy.list();
       for await (const burst of burstsOf(responses)) {
-        const events = burst.filter((event) => event.kv!.modRevision > listedAt);
+        const events = burst.filter((event) => event.kv.modRevision > listedAt);
         if (events.length > 0) await copy.apply(events);
       }
     } finally {

@@ -1,6 +1,7 @@
 import { sleep } from "../../common/timers/index.ts";
 import { type api, CODE, fail, type Init, RPC } from "../../wire/proto/index.ts";
 import {
+  BadReply,
   type CallContext,
   type Client,
   FROM_KEY,
@@ -143,7 +144,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     if (shown >= highest) return created;
     const key = this.#request.key?.length ? this.#request.key : FROM_KEY;
     const { revision } = (await this.#client.call(kv.range, { key, countOnly: true }, context))
-      .header!;
+      .header;
     if (revision >= highest) return created;
     const cancelReason = `the cluster has gone back from revision ${highest} to ${revision}`;
     return { ...created, canceled: true, compactRevision: revision, cancelReason };
@@ -165,7 +166,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   }
 
   #mayResume(error: StatusError): boolean {
-    if (this.#client.isClosed) return false;
+    if (this.#client.isClosed || error instanceof BadReply) return false;
     if (error.is("noLeader") && this.#options.endsWithoutLeader === true) return false;
     return this.#stream?.report(error) === true || error.isOutage || error.code === CODE.internal;
   }

@@ -46,22 +46,22 @@ class StoredEntry implements Entry {
 
 export const entryOf = (pair: api.KeyValue): Entry => new StoredEntry(pair);
 
-export const firstEntry = ({ kvs }: api.RangeResponse): Entry | undefined =>
+export const firstEntry = ({ kvs }: api.Nested<api.RangeResponse>): Entry | undefined =>
   kvs[0] && entryOf(kvs[0]);
 
-export function putResult({ prevKv }: api.PutResponse, revision: number): PutResult {
+export function putResult({ prevKv }: api.Nested<api.PutResponse>, revision: number): PutResult {
   return { revision, previous: prevKv && entryOf(prevKv) };
 }
 
 export function deleteResult(
-  { deleted, prevKvs }: api.DeleteRangeResponse,
+  { deleted, prevKvs }: api.Nested<api.DeleteRangeResponse>,
   revision: number,
 ): DeleteResult {
   return { revision, deleted, previous: prevKvs.map(entryOf) };
 }
 
 export function eventOf({ type, kv, prevKv }: api.Event): WatchEvent {
-  const { key: keyBytes, modRevision: revision } = kv!;
+  const { key: keyBytes, modRevision: revision } = kv;
   const common = {
     key: bytesToText(keyBytes),
     keyBytes,
@@ -70,5 +70,5 @@ export function eventOf({ type, kv, prevKv }: api.Event): WatchEvent {
   };
   return type === api.EVENT_TYPE.DELETE
     ? { type: "delete", entry: undefined, ...common }
-    : { type: "put", entry: entryOf(kv!), ...common };
+    : { type: "put", entry: entryOf(kv), ...common };
 }

@@ -49,7 +49,7 @@ export abstract class Mirror implements LiveCopy {
     checkOptions(options);
     const before = this.#applied;
     const { header, kvs, count } = await read(this.#core, { ...this.#keys, ...NEWEST }, options);
-    if (before !== undefined && before === this.#applied && header!.revision < before.revision) {
+    if (before !== undefined && before === this.#applied && header.revision < before.revision) {
       // The cluster was restored, and a proxy or a silent connection has kept the stream open.
       this.#applied = undefined;
       this.#follower?.restart();
@@ -60,7 +60,7 @@ export abstract class Mirror implements LiveCopy {
       const { revision, size } = this.#applied;
       // Once the copy has reached the last put, it has every key that exists. Any further keys are
       // ones whose deletes it has not seen yet, so an equal count means that it is up to date.
-      return revision >= header!.revision || (revision >= lastPut && size === count);
+      return revision >= header.revision || (revision >= lastPut && size === count);
     }, options);
   }
 
@@ -160,7 +160,7 @@ export abstract class Mirror implements LiveCopy {
   }
 
   #enter({ type, kv }: api.Event): WatchEvent {
-    const [id, entry] = [bytesToKey(kv!.key), entryOf(kv!)];
+    const [id, entry] = [bytesToKey(kv.key), entryOf(kv)];
     const previous = this.#entries.get(id);
     const isDelete = type === api.EVENT_TYPE.DELETE;
     if (isDelete) this.#entries.delete(id);

@@ -1,4 +1,5 @@
 import { api, type Init } from "../../wire/proto/index.ts";
+import { responseOf } from "../core/index.ts";
 import type { Keys } from "./api/keys.ts";
 import type { Comparisons, Operations, Relation, Txn } from "./api/txn.ts";
 import {
@@ -67,9 +68,9 @@ function step<Result>(request: Init<api.RequestOp>, read: Step<Result>["read"]):
 
 function reading<Result>(
   requestRange: Init<api.RangeRequest>,
-  read: (response: api.RangeResponse) => Result,
+  read: (response: api.Nested<api.RangeResponse>) => Result,
 ): Step<Result> {
-  return step({ requestRange }, ({ responseRange }) => read(responseRange!));
+  return step({ requestRange }, (response) => read(responseOf(response, "responseRange")));
 }
 
 /**
@@ -113,21 +114,23 @@ export const op: Operations = {
   put: (key, value, options = {}) => {
     checkNames(options, ["lease", "keepLease", "previous"]);
     const requestPut = putRequest(key, value, options);
-    return step({ requestPut }, ({ responsePut }, revision) => putResult(responsePut!, revision));
+    return step({ requestPut }, (response, revision) =>
+      putResult(responseOf(response, "responsePut"), revision),
+    );
   },
   delete: (keys, ...rest) => {
     const options = optionsIn(rest, ["previous"]);
     const requestDeleteRange = { ...rangeOf(keys), prevKv: options.previous };
     return step({ requestDeleteRange }, (response, revision) =>
-      deleteResult(response.responseDeleteRange!, revision),
+      deleteResult(responseOf(response, "responseDeleteRange"), revision),
     );
   },
   txn: <S extends unknown[], F extends unknown[]>(txn: Txn<S, F>, extra?: unknown) => {
     checkNoMore(extra, "op.txn");
     if (!(txn instanceof TxnBuilder))
       throw wrong("the transaction", "from txn(), without commit()", txn);
-    const nested = step({ requestTxn: txn.request }, ({ responseTxn }, revision) =>
-      (txn as TxnBuilder<S, F>).resultOf(responseTxn!, revision),
+    const nested = step({ requestTxn: txn.request }, (response, revision) =>
+      (txn as TxnBuilder<S, F>).resultOf(responseOf(response, "responseTxn"), revision),
     );
     return { ...nested, prefix: txn.prefix };
   },

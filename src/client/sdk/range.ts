@@ -52,7 +52,7 @@ export class PagedRange implements Range {
       try {
         const request = { ...rest, ...orderOf(this.#options), keysOnly };
         const page = await within(this.#page(request), { signal });
-        this.revision ||= this.#options.revision || page.header!.revision;
+        this.revision ||= this.#options.revision || page.header.revision;
         return page;
       } catch (error) {
         if (signal.aborted) return NO_MORE;

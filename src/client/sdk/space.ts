@@ -105,7 +105,7 @@ export class Space implements KeySpace {
       request = { ...request, lease: ID };
     }
     const response = await this.#core.call(kv.put, request, options);
-    return putResult(response, response.header!.revision);
+    return putResult(response, response.header.revision);
   }
 
   async putJson(
@@ -133,7 +133,7 @@ export class Space implements KeySpace {
     checkOptions(options, "previous");
     const request = { ...rangeOf(keys), prevKv: options.previous };
     const response = await this.#core.call(kv.deleteRange, request, options);
-    return deleteResult(response, response.header!.revision);
+    return deleteResult(response, response.header.revision);
   }
 
   txn(extra?: unknown): Txn {

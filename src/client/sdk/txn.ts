@@ -25,7 +25,7 @@ export interface Step<Result = unknown> extends Operation<Result> {
   /** The namespace on which a nested transaction was begun. */
   readonly prefix?: Uint8Array;
   /** `revision` is that of the whole transaction. */
-  read(response: api.ResponseOp, revision: number): Result;
+  read(response: api.ResponseOp | undefined, revision: number): Result;
 }
 
 interface Parts {
@@ -67,7 +67,7 @@ export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> impl
       request,
       options,
     );
-    return this.resultOf(response, response.header!.revision);
+    return this.resultOf(response, response.header.revision);
   }
 
   get prefix(): Uint8Array {
@@ -83,9 +83,12 @@ export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> impl
     };
   }
 
-  resultOf({ succeeded, responses }: api.TxnResponse, revision: number): TxnResult<S, F> {
+  resultOf(
+    { succeeded, responses }: api.Nested<api.TxnResponse>,
+    revision: number,
+  ): TxnResult<S, F> {
     const steps = succeeded ? this.#parts.success : this.#parts.failure;
-    const results = steps.map((step, i) => step.read(responses[i]!, revision));
+    const results = steps.map((step, i) => step.read(responses[i], revision));
     return { succeeded, revision, results } as TxnResult<S, F>;
   }
 

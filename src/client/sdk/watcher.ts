@@ -104,7 +104,7 @@ export class ResumingWatcher implements Watcher {
     const limits = { signal: this.#life.signal, timeoutMs: Infinity };
     const answer = read(this.#core, { key: this.#keys.key, countOnly: true }, limits);
     this.#core.rpc.writes.holdFor(answer);
-    return (await answer).header!.revision;
+    return (await answer).header.revision;
   }
 }
 

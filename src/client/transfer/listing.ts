@@ -15,7 +15,7 @@ export async function list(read: Read, range: KeyRange, wanted = 0): Promise<Lis
   let revision = wanted;
   const pages = pagesOf(range, { pageSize: PAGE_KEYS }, async (rest) => {
     const page = await read({ ...rest, revision });
-    revision ||= page.header!.revision;
+    revision ||= page.header.revision;
     return page;
   });
   const pairs: api.KeyValue[] = [];

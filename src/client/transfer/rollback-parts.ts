@@ -5,7 +5,7 @@
  */
 import { copyBytes, quoteBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
-import { kv, StatusError } from "../core/index.ts";
+import { kv, responseOf, StatusError } from "../core/index.ts";
 import { type KeyChange, keyOf, kindOf, operationOf, type Source } from "../history/index.ts";
 import { isTooLarge } from "../recipes/index.ts";
 import type { RollbackPlan } from "./rollback-plan.ts";
@@ -58,9 +58,9 @@ async function* commitPart(source: Source, part: readonly KeyChange[]): AsyncIte
     const { header, responses } = await source.call(kv.txn, { success: part.map(guarded) });
     yield* part.map(
       (change, at): Outcome => ({
-        kind: responses[at]!.responseTxn!.succeeded ? kindOf(change) : "kept",
+        kind: responseOf(responses[at], "responseTxn").succeeded ? kindOf(change) : "kept",
         key: keys[at]!,
-        revision: header!.revision,
+        revision: header.revision,
       }),
     );
   } catch (error) {

@@ -65,7 +65,7 @@ export async function planRollback(
       yield* page.map((change) => ({ before: change.prevKv, after: change.kv }));
     }
   }
-  return { range, header: header!, tally, present, writes };
+  return { range, header: header, tally, present, writes };
 }
 
 /**

@@ -24,7 +24,7 @@ export class HistoryPrinter {
   }
 
   view(change: api.Change): View {
-    const { key, modRevision } = change.kv!;
+    const { key, modRevision } = change.kv;
     return {
       simple: (page) => {
         if (modRevision !== this.#revision) page.line(this.#heading(change));
@@ -41,7 +41,7 @@ export class HistoryPrinter {
         change: kindOf(change),
         key,
         before: change.prevKv && messageJson(api.KeyValue, change.prevKv),
-        after: isDeletion(change) ? undefined : messageJson(api.KeyValue, change.kv!),
+        after: isDeletion(change) ? undefined : messageJson(api.KeyValue, change.kv),
       }),
     };
   }
@@ -49,7 +49,7 @@ export class HistoryPrinter {
   #heading(change: api.Change): string {
     const { kv, timeMs, author } = change;
     const facts = [
-      `revision ${kv!.modRevision}`,
+      `revision ${kv.modRevision}`,
       timeMs > 0 ? formatTime(timeMs, this.#style.zone) : "time unknown",
       CAUSE_WORDS[causeOf(change) ?? "request"],
       author && `by ${readableKey(textToBytes(author))}`,
@@ -70,5 +70,5 @@ export class HistoryPrinter {
 /** Decided by the key's version, since the previous value may be compacted or not asked for. */
 function kindOf(change: api.Change): "added" | "changed" | "deleted" {
   if (isDeletion(change)) return "deleted";
-  return change.kv!.version === 1 ? "added" : "changed";
+  return change.kv.version === 1 ? "added" : "changed";
 }

@@ -12,6 +12,8 @@ export interface Canned {
   readonly message?: string;
   /** Answers before the end of the request, which is a stream. */
   readonly isAtOnce?: true;
+  /** Makes the answer from the request. */
+  readonly to?: (request: Uint8Array) => Canned;
 }
 
 export function reply<T>(schema: Schema<T>, ...messages: readonly Init<T>[]): Canned {
@@ -50,8 +52,9 @@ export class CannedServer {
     const canned = this.#answers[path] ?? { code: 12, message: "not canned" };
     stream.on("data", (chunk: Buffer) => chunks.push(chunk));
     stream.once(canned.isAtOnce === true ? "data" : "end", () => {
-      this.requests.push({ path, bytes: Buffer.concat(chunks).subarray(5) });
-      this.#answer(stream, canned);
+      const bytes = Buffer.concat(chunks).subarray(5);
+      this.requests.push({ path, bytes });
+      this.#answer(stream, canned.to?.(bytes) ?? canned);
     });
   }
 

@@ -6,6 +6,7 @@ import {
   exactly,
   type FieldInfo,
   messageToJson,
+  ProtoError,
   Reader,
   type Schema,
 } from "../../wire/proto/index.ts";
@@ -107,7 +108,7 @@ export interface EncodedField {
   readonly payload: Uint8Array;
 }
 
-/** The fields of a message in parts; a field may lie across parts. */
+/** The fields of a message in parts; a field may lie across parts. Throws `ProtoError`. */
 export function* encodedFields(parts: readonly Uint8Array[]): Generator<EncodedField, void> {
   let rest: Uint8Array = EMPTY_BYTES;
   for (const part of parts) {
@@ -121,6 +122,7 @@ export function* encodedFields(parts: readonly Uint8Array[]): Generator<EncodedF
     }
     rest = bytes.subarray(at);
   }
+  if (rest.length > 0) throw new ProtoError("unexpected end of message");
 }
 
 function encodedField(field: Uint8Array): EncodedField {

@@ -168,13 +168,14 @@ export class Replay {
     return (await this.range(range)).kvs;
   }
 
-  /** Answers as a member does, but without a header and a count. The revision must exist. */
+  /** Answers as a member does, but without ids, a term and a count. The revision must exist. */
   async range(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {
     const query = { ...request, withoutCount: true } as RangeQuery;
     const found = await this.#run(this.#state.store.range(query));
     assert(typeof found !== "string", "the revision can be read");
     const kvs = Array.from(found.kvs, decodeKeyValue);
-    return { header: undefined, kvs, more: found.more, count: 0 };
+    const header = { clusterId: 0n, memberId: 0n, revision: found.revision, raftTerm: 0 };
+    return { header, kvs, more: found.more, count: 0 };
   }
 
   /**

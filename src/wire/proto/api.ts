@@ -3,6 +3,7 @@
  * methods. The files of `proto/` explain the fields.
  */
 export * from "./gen/messages.ts";
+export type { Nested } from "./schema.ts";
 
 /**
  * The default and the maximum number of changes in a page, and the most revisions in a

@@ -35,6 +35,8 @@ export interface Field<T = unknown> {
   readonly number: number;
   readonly kind: Kind;
   readonly repeated: boolean;
+  /** See `required`. */
+  readonly isRequired: boolean;
   /** Members of one oneof share its name; at most one of them is set. */
   readonly oneof: string | undefined;
   /**
@@ -81,6 +83,11 @@ export interface Schema<T = object> {
   readonly type?: T;
 }
 
+/** A response that may lack its `header`, as one inside another response may. */
+export type Nested<T extends { header: unknown }> = Omit<T, "header"> & {
+  header: T["header"] | undefined;
+};
+
 /** The decoded form of a schema. */
 export type MessageOf<S> = S extends Schema<infer T> ? T : never;
 
@@ -88,6 +95,7 @@ const scalar = <T>(kind: Kind, number: number, unset: T): Field<T> => ({
   number,
   kind,
   repeated: false,
+  isRequired: false,
   oneof: undefined,
   of: undefined,
   names: undefined,
@@ -120,6 +128,14 @@ export function enumeration(
 export function one<T>(number: number, of: Schema<T> | (() => Schema<T>)): Field<T | undefined> {
   const get = typeof of === "function" ? of : () => of;
   return { ...scalar<T | undefined>("message", number, undefined), of: get as () => Schema };
+}
+
+/**
+ * A nested message that servers always send. The codec does not insist on it. `checkReply` of
+ * `client/core` does, for a reply and for the messages in its lists.
+ */
+export function required<T>(field: Field<T | undefined>): Field<T> {
+  return { ...field, isRequired: true } as Field<T>;
 }
 
 export function many<T>(field: Field<T>): Field<Exclude<T, undefined>[]> {

@@ -1,7 +1,12 @@
 /** The four kinds of probe. Each run has its own connection or process. */
-import { api, decodeMessage, encodeMessage } from "../../../wire/proto/index.ts";
+import { api, encodeMessage } from "../../../wire/proto/index.ts";
 import { dial, type HostPort, joinHostPort } from "../../../wire/sockets/index.ts";
-import { describeError, dial as dialGrpc, health } from "../../../client/core/index.ts";
+import {
+  decodeReply,
+  describeError,
+  dial as dialGrpc,
+  health,
+} from "../../../client/core/index.ts";
 import { runCommand } from "../../shared/index.ts";
 import { followTls, type TlsSettings } from "../tls.ts";
 import type { Probe } from "./check.ts";
@@ -65,7 +70,7 @@ function grpcProbe({ place, service, tls }: TargetOf<"grpc">): Probe {
     });
     try {
       const answer = await connection.unary(health.path, request, { metadata: {}, signal });
-      return decodeMessage(health.response, answer).status;
+      return decodeReply(health, answer).status;
     } finally {
       connection.close();
     }

@@ -63,7 +63,7 @@ function memberInfo(member: ExaminedMember, all: readonly ExaminedMember[]): Mem
     status: status && {
       version: programOf(member),
       term: Number(status.raftTerm),
-      revision: status.header!.revision,
+      revision: status.header.revision,
       lag: lagOf(member, all),
       sizeBytes: status.dbSize,
       usedBytes: status.dbSizeInUse,

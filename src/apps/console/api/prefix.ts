@@ -77,7 +77,7 @@ const ROLLBACK_CALL_MS = 10_000;
 export async function countPrefix({ client, query, context }: ApiRequest): Promise<PrefixAnswer> {
   const asked = { ...prefixRange(prefixIn(query)), keysOnly: true, limit: SAMPLE_KEYS };
   const { header, count, kvs } = await client.call(kv.range, asked, context);
-  return { seen: header!.revision, count, keys: kvs.map(({ key }) => keyJson(key)) };
+  return { seen: header.revision, count, keys: kvs.map(({ key }) => keyJson(key)) };
 }
 
 export async function deletePrefix({ client, query, context }: ApiRequest): Promise<Written> {
@@ -246,10 +246,10 @@ function seenIn(query: Query): number {
  * header then has the revision of somebody else's write.
  */
 function writtenBy(answer: api.TxnResponse): Written {
-  return hasWritten(answer) ? { revision: answer.header!.revision } : {};
+  return hasWritten(answer) ? { revision: answer.header.revision } : {};
 }
 
-function hasWritten({ responses }: api.TxnResponse): boolean {
+function hasWritten({ responses }: api.Nested<api.TxnResponse>): boolean {
   return responses.some(({ responsePut, responseDeleteRange, responseTxn }) =>
     responseTxn ? hasWritten(responseTxn) : Boolean(responsePut ?? responseDeleteRange?.deleted),
   );

@@ -1,5 +1,5 @@
 import { equalBytes } from "../../../common/base/index.ts";
-import { kv } from "../../../client/core/index.ts";
+import { kv, responseOf } from "../../../client/core/index.ts";
 import { Problem, shown } from "../../../server/http-api/index.ts";
 import { api } from "../../../wire/proto/index.ts";
 import type { ApiRequest } from "./request.ts";
@@ -33,7 +33,7 @@ export async function renameKey({ client, query, context }: ApiRequest): Promise
     failure: [{ requestRange: { key: to, countOnly: true } }],
   };
   const { header, succeeded, responses } = await client.call(kv.txn, txn, context);
-  if (succeeded) return { revision: header!.revision };
-  if (responses[0]!.responseRange!.count === 0) throw changed;
+  if (succeeded) return { revision: header.revision };
+  if (responseOf(responses[0], "responseRange").count === 0) throw changed;
   throw new Problem(409, `the key ${shown(to)} exists already, and was left as it is`);
 }

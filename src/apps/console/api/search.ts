@@ -1,6 +1,6 @@
 /** Finds keys by a part of their name, or of their value. */
 import { bytesToBase64, EMPTY_BYTES, equalBytes, keyAfter } from "../../../common/base/index.ts";
-import { asStatusError, kv, prefixRange } from "../../../client/core/index.ts";
+import { asStatusError, kv, lastKeyOf, prefixRange } from "../../../client/core/index.ts";
 import { keyJson, pairJson, Problem, problemOf } from "../../../server/http-api/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
 import type { ApiRequest } from "./request.ts";
@@ -47,7 +47,7 @@ export async function searchKeys(request: ApiRequest): Promise<Matches> {
       keys.push({ ...pairJson(pair, { hasValue: false }), excerpt });
     }
     if (seen === count) return { keys };
-    const last = kvs[seen - 1]!.key;
+    const last = lastKeyOf(kvs.slice(0, seen));
     if (keys.length === limit || reads === READS_MAX || bytes >= BYTES_MAX) {
       return { keys, next: { after: keyJson(last), keysLeft: count - seen } };
     }

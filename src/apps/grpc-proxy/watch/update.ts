@@ -14,13 +14,13 @@ export class Update {
 
   constructor(response: api.WatchResponse) {
     this.response = response;
-    this.revision = response.events.at(-1)?.kv!.modRevision ?? response.header?.revision ?? 0;
+    this.revision = response.events.at(-1)?.kv.modRevision ?? response.header?.revision ?? 0;
   }
 
   /** The responses with the events from a revision on, each without its `watch_id`. */
   messages(request: WatchCreateRequest, revision: number): readonly Uint8Array[] {
     const { header, events } = this.response;
-    const first = events.findIndex(({ kv }) => kv!.modRevision >= revision);
+    const first = events.findIndex(({ kv }) => kv.modRevision >= revision);
     if (first < 0) return [];
     const { noPut, noDelete, prevKv, fragment } = request;
     const variant = first * 16 + +noPut * 8 + +noDelete * 4 + +prevKv * 2 + +fragment;

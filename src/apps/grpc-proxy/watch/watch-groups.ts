@@ -73,7 +73,7 @@ export class WatchGroups implements BroadcastEvents {
     const failure = [{ requestRange: { key: key.length > 0 ? key : FROM_KEY, rangeEnd } }];
     const context = { metadata: metadataOf(subject.token) };
     const ask = (): Promise<api.TxnResponse> => this.#client.call(CHECK, { failure }, context);
-    return (await this.#checks.ask(groupOf(subject), ask)).header!;
+    return (await this.#checks.ask(groupOf(subject), ask)).header;
   }
 
   hasCapacityFor(subject: Subject): boolean {

@@ -103,7 +103,7 @@ export function quota({ members }: Examination): Finding[] {
 export function compaction({ members, nowMs }: Examination): Finding[] {
   const known = members.filter(({ metrics }) => metrics !== undefined);
   if (known.length === 0) return [];
-  const revisionOf = ({ status }: ExaminedMember): number => status!.header!.revision;
+  const revisionOf = ({ status }: ExaminedMember): number => status!.header.revision;
   const member = known.reduce((a, b) => (revisionOf(b) > revisionOf(a) ? b : a));
   const { compactedRevision, keys } = member.metrics!;
   // A lower bound: each revision has written a value, and at most one for each key is current.

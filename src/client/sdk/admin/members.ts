@@ -10,7 +10,7 @@ export async function statusOf(core: Core, options: CallOptions): Promise<Status
   checkOptions(options);
   const { signal, timeoutMs } = options;
   const status = await core.call(maintenance.status, {}, { signal, timeoutMs, serializable: true });
-  const { clusterId, memberId, revision } = status.header!;
+  const { clusterId, memberId, revision } = status.header;
   return {
     clusterId,
     memberId,
@@ -38,7 +38,7 @@ export function membersOf(core: Core): Members {
     async add(peerUrls, options = {}) {
       checkOptions(options, "isLearner");
       const request = { peerURLs: urlsOf(peerUrls), isLearner: options.isLearner };
-      return memberOf((await core.call(cluster.memberAdd, request, options)).member!);
+      return memberOf((await core.call(cluster.memberAdd, request, options)).member);
     },
     async promote(id, options) {
       await ask(core, cluster.memberPromote, { ID: idOf(id) }, options);

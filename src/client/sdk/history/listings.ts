@@ -94,7 +94,7 @@ export class PagedDiff extends Listing<Difference, DiffOptions> implements Diff 
     this.from ||= await revisionOf(core, pointOf(options.from, "from"), options);
     this.to ||=
       options.to === undefined
-        ? (await read({ key: range.key, countOnly: true })).header!.revision
+        ? (await read({ key: range.key, countOnly: true })).header.revision
         : await revisionOf(core, pointOf(options.to, "to"), options);
     const compare = options.keysOnly ? changedKeys : changedPairs;
     for await (const change of compare({ read, range, from: this.from, to: this.to })) {

@@ -43,7 +43,7 @@ export async function removeKeys(
 ): Promise<number> {
   const request = { key: prefix, rangeEnd: prefixEnd(prefix) };
   const { header } = await client.call(kv.deleteRange, request, { deadline });
-  return header!.revision;
+  return header.revision;
 }
 
 export async function compact(ctl: Ctl, client: Client, revision: number): Promise<void> {

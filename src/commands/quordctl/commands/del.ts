@@ -44,14 +44,17 @@ quordctl del greeting`,
 
 export function deleteLines(
   page: Page,
-  answer: api.DeleteRangeResponse,
+  answer: api.Nested<api.DeleteRangeResponse>,
   style: KeyValueStyle,
 ): void {
   page.line(String(answer.deleted));
   for (const kv of answer.prevKvs) keyValueLines(page, kv, style);
 }
 
-export function deleteFields(lines: AnswerLines, answer: api.DeleteRangeResponse): void {
+export function deleteFields(
+  lines: AnswerLines,
+  answer: api.Nested<api.DeleteRangeResponse>,
+): void {
   lines.header(answer.header);
   lines.add("Deleted", answer.deleted);
   for (const kv of answer.prevKvs) lines.keyValue("Prev", kv);

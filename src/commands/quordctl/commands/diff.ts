@@ -43,7 +43,7 @@ quordctl diff 1.. app/ --prefix --keys-only`,
     const from = await revisionOf(ctl, client, start);
     const to = end
       ? await revisionOf(ctl, client, end)
-      : (await read({ key: range.key, countOnly: true })).header!.revision;
+      : (await read({ key: range.key, countOnly: true })).header.revision;
     const keysOnly = flags["keys-only"];
     const counts = { added: 0, changed: 0, deleted: 0 };
     for await (const change of (keysOnly ? changedKeys : changedPairs)({ read, range, from, to })) {

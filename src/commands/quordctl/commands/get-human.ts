@@ -12,7 +12,7 @@ import type { GetFlags } from "./get.ts";
 export async function showHuman(
   ctl: Ctl,
   client: Client,
-  { kvs, more, count }: api.RangeResponse,
+  { kvs, more, count }: api.Nested<api.RangeResponse>,
   flags: GetFlags,
 ): Promise<void> {
   if (kvs.length === 0) return ctl.err("No key was found.\n");

@@ -108,7 +108,7 @@ async function range(
   client: Client,
   request: Init<api.RangeRequest>,
   deadline: Deadline,
-): Promise<api.RangeResponse> {
+): Promise<api.Nested<api.RangeResponse>> {
   const { kv } = await import("../../../client/core/index.ts");
   return callOrExit(client, kv.range, request, { deadline });
 }
@@ -118,9 +118,14 @@ async function readStream(
   client: Client,
   request: Init<api.RangeRequest>,
   deadline: Deadline,
-): Promise<api.RangeResponse> {
+): Promise<api.Nested<api.RangeResponse>> {
   const { describeError, kv } = await import("../../../client/core/index.ts");
-  const whole: api.RangeResponse = { header: undefined, kvs: [], more: false, count: 0 };
+  const whole: api.Nested<api.RangeResponse> = {
+    header: undefined,
+    kvs: [],
+    more: false,
+    count: 0,
+  };
   try {
     const stream = await client.stream(kv.rangeStream, { deadline });
     stream.send(request);

@@ -40,7 +40,7 @@ export class Mirror {
   async copy(): Promise<number> {
     const key = this.#prefix.length === 0 ? ANY_KEY : this.#prefix;
     const { header } = await this.#from.call(kv.range, { key });
-    const revision = header!.revision;
+    const revision = header.revision;
     const pages = pagesOf(prefixRange(this.#prefix), { pageSize: PAGE_KEYS }, (rest) =>
       this.#from.call(kv.range, { ...rest, revision, sortOrder: api.SORT_ORDER.ASCEND }),
     );
@@ -75,7 +75,7 @@ export class Mirror {
     let operations: Operation[] = [];
     let revision = 0;
     for (const { type, kv: pair } of events) {
-      const { key, value, modRevision } = pair!;
+      const { key, value, modRevision } = pair;
       const isNext = operations.length > 0 && modRevision > revision;
       if (isNext || operations.length === this.#opsMax) {
         yield operations;

@@ -13,6 +13,13 @@ const deletion = (key: string, modRevision: number) => ({
   kv: { key: Buffer.from(key), modRevision },
 });
 
+function replyToTxn(request: Uint8Array) {
+  const responses = decodeMessage(api.TxnRequest, request).success.map(({ requestPut }) =>
+    requestPut ? { responsePut: {} } : { responseDeleteRange: {} },
+  );
+  return reply(api.TxnResponse, { header, succeeded: true, responses });
+}
+
 /** Two keys, changes of three revisions, and the end of the watch by a compaction. */
 let source: CannedServer;
 let target: CannedServer;
@@ -38,7 +45,7 @@ before(async () => {
   });
   target = await CannedServer.start({
     "/etcdserverpb.KV/Put": reply(api.PutResponse, { header }),
-    "/etcdserverpb.KV/Txn": reply(api.TxnResponse, { header, succeeded: true }),
+    "/etcdserverpb.KV/Txn": { to: replyToTxn },
   });
 });
 after(() => {

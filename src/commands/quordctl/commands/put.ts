@@ -45,12 +45,16 @@ date | quordctl put started`,
   },
 });
 
-export function putLines(page: Page, answer: api.PutResponse, style: KeyValueStyle): void {
+export function putLines(
+  page: Page,
+  answer: api.Nested<api.PutResponse>,
+  style: KeyValueStyle,
+): void {
   page.line("OK");
   if (answer.prevKv !== undefined) keyValueLines(page, answer.prevKv, style);
 }
 
-export function putFields(lines: AnswerLines, answer: api.PutResponse): void {
+export function putFields(lines: AnswerLines, answer: api.Nested<api.PutResponse>): void {
   lines.header(answer.header);
   if (answer.prevKv !== undefined) lines.keyValue("Prev", answer.prevKv);
 }

@@ -169,7 +169,7 @@ function txnFields(lines: AnswerLines, answer: api.TxnResponse): void {
 }
 
 /** As in etcd's client, each answer is wrapped in an object with the field `Response`. */
-function txnJson(answer: api.TxnResponse): unknown {
+function txnJson(answer: api.Nested<api.TxnResponse>): unknown {
   const { header, succeeded, responses } = answer;
   return {
     header: header === undefined ? undefined : messageJson(api.ResponseHeader, header),

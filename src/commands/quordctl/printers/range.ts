@@ -7,7 +7,7 @@ import { messageView } from "./view.ts";
 /** Shows keys with their values. */
 export function showRange(
   ctl: Ctl,
-  answer: api.RangeResponse,
+  answer: api.Nested<api.RangeResponse>,
   options: { readonly valueOnly?: boolean } = {},
 ): void {
   const style = { hex: ctl.flags.hex, ...options };
@@ -21,7 +21,7 @@ export function showRange(
   );
 }
 
-export function rangeFields(lines: AnswerLines, answer: api.RangeResponse): void {
+export function rangeFields(lines: AnswerLines, answer: api.Nested<api.RangeResponse>): void {
   lines.header(answer.header);
   for (const kv of answer.kvs) lines.keyValue("", kv);
   lines.add("More", answer.more);

@@ -123,7 +123,7 @@ class Replacement {
       await poller.call(leader, cluster.memberRemove, { ID: step.member.id });
     } else if (step.kind === "add") {
       const request = { peerURLs: step.member.peerUrls, isLearner: true };
-      this.#newId = (await poller.call(leader, cluster.memberAdd, request)).member!.ID;
+      this.#newId = (await poller.call(leader, cluster.memberAdd, request)).member.ID;
       done = { ...step, member: { ...step.member, id: this.#newId } };
     } else {
       await poller.call(leader, cluster.memberPromote, { ID: step.member.id });

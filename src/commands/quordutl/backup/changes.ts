@@ -193,7 +193,7 @@ async function* changesInSnapshot(
     const { revision = 0, timeMs = Infinity } = reached ?? {};
     const floor = Math.max(afterRevision, timeMs === Infinity ? revision : 0);
     for await (const change of replay.changesAfter(floor, range)) {
-      const isNew = change.kv!.modRevision > revision || change.timeMs > timeMs;
+      const isNew = change.kv.modRevision > revision || change.timeMs > timeMs;
       if (isNew && isWanted(change, query)) yield { kind: "change", change: shaped(change, query) };
     }
     const compacted = replay.compactedRevision;
@@ -225,7 +225,7 @@ async function* deletedBetween(earlier: Replay, later: Replay, { range }: Histor
 
 /** A change without a time passes the filters on time and author, because it might match them. */
 function isWanted(change: api.Change, { since, until, author }: HistoryQuery): boolean {
-  const [revision, timeMs] = [change.kv!.modRevision, change.timeMs];
+  const [revision, timeMs] = [change.kv.modRevision, change.timeMs];
   if (author && timeMs > 0 && change.author !== author) return false;
   if (since?.kind === "revision" && revision <= since.revision) return false;
   if (until?.kind === "revision" && revision > until.revision) return false;
@@ -235,8 +235,8 @@ function isWanted(change: api.Change, { since, until, author }: HistoryQuery): b
 
 function shaped(change: api.Change, { keysOnly }: HistoryQuery): api.Change {
   if (!keysOnly) return change;
-  const bare = (pair: api.KeyValue | undefined) => pair && { ...pair, value: EMPTY_BYTES };
-  return { ...change, kv: bare(change.kv), prevKv: bare(change.prevKv) };
+  const bare = (pair: api.KeyValue) => ({ ...pair, value: EMPTY_BYTES });
+  return { ...change, kv: bare(change.kv), prevKv: change.prevKv && bare(change.prevKv) };
 }
 
 /**

@@ -6,7 +6,7 @@ import { type SOURCE_FLAGS, withSource } from "./source.ts";
 
 export interface PastState extends Moment {
   readonly clusterId: bigint;
-  /** Reads a range of the past state. Its answers have no header and no count. */
+  /** Reads a range of the past state. Its answers have no count. */
   readonly read: Read;
 }
 

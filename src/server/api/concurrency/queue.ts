@@ -44,7 +44,7 @@ export async function waitForEarlier(
   for (;;) {
     const { header, kvs } = await client.range(last);
     if (kvs.length === 0) return;
-    const watched = { key: kvs[0]!.key, startRevision: header!.revision };
+    const watched = { key: kvs[0]!.key, startRevision: header.revision };
     await client.watch(watched, ({ type }) => type === api.EVENT_TYPE.DELETE || undefined);
   }
 }

@@ -43,7 +43,7 @@ async function runFor(
     failure: [{ requestRange: { key } }],
   });
   const before = responses[0]!.responseRange?.kvs[0];
-  const rev = before?.createRevision ?? header!.revision;
+  const rev = before?.createRevision ?? header.revision;
   const leader: api.LeaderKey = { name, key, rev, lease };
   if (before !== undefined && !equalBytes(before.value, value)) await renew(client, leader, value);
   try {
@@ -142,8 +142,8 @@ async function nextLeader(
   prefix: Uint8Array,
 ): Promise<{ header: Header; kv: api.KeyValue }> {
   const { header, kvs } = await client.range(firstUnder(prefix));
-  if (kvs.length > 0) return { header: header!, kv: kvs[0]! };
-  const range = { ...allUnder(prefix), startRevision: header!.revision };
+  if (kvs.length > 0) return { header, kv: kvs[0]! };
+  const range = { ...allUnder(prefix), startRevision: header.revision };
   const kv = await client.watch(range, (event) => (event.type === PUT ? event.kv : undefined));
   return { header: client.header(kv.modRevision), kv };
 }

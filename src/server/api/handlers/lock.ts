@@ -35,7 +35,7 @@ async function acquire(
     success: [{ requestPut: { key, lease } }, owner],
     failure: [{ requestRange: { key } }, owner],
   });
-  const mine = succeeded ? header!.revision : responses[0]!.responseRange!.kvs[0]!.createRevision;
+  const mine = succeeded ? header.revision : responses[0]!.responseRange!.kvs[0]!.createRevision;
   if (responses[1]!.responseRange!.kvs[0]!.createRevision === mine) {
     if (client.isAbandoned && succeeded && request.lease === 0n) await release(client, key);
     return { header, key };

@@ -1,5 +1,5 @@
 import { compareBytes, equalBytes, keyAfter } from "../../../common/base/index.ts";
-import { FROM_KEY, kv } from "../../../client/core/index.ts";
+import { FROM_KEY, kv, lastKeyOf } from "../../../client/core/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
 import type { Session } from "./session.ts";
 
@@ -40,10 +40,10 @@ export class Scan {
       revision: this.revision,
       keysOnly: this.#keysOnly,
     });
-    this.revision ||= header!.revision;
+    this.revision ||= header.revision;
     this.isDone = !more;
     if (more) {
-      this.#from = keyAfter(kvs.at(-1)!.key);
+      this.#from = keyAfter(lastKeyOf(kvs));
       const bytes = kvs.reduce((sum, pair) => sum + bytesOf(pair), 0);
       const fitting = Math.ceil((kvs.length * BATCH.bytes) / bytes);
       this.#batchKeys = Math.min(fitting, kvs.length * BATCH.growth, BATCH.keysMax);

@@ -1,13 +1,16 @@
 import {
   AUTHENTICATE,
+  checkReply,
+  decodeReply,
   isStaleToken,
   type MessageStream,
   StatusError,
+  throwUndecodable,
   type Unary,
 } from "../../../client/core/index.ts";
 import { type WatchStream, withFutureHint } from "../../../client/history/index.ts";
 import { WATCH } from "../../../client/recipes/index.ts";
-import { api, decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
+import { api, encodeMessage, type Init } from "../../../wire/proto/index.ts";
 import type { Backend, Requester, StreamMethod } from "../backends/backend.ts";
 import type { Credentials, Tokens, User } from "./credentials.ts";
 import { problemOf } from "./problem.ts";
@@ -105,9 +108,12 @@ export class Session {
   async #callWith<Q, R>(token: string | undefined, method: Unary<Q, R>, request: Init<Q>) {
     const bytes = encodeMessage(method.request, request);
     const answer = await this.#options.backend.unary(method, bytes, this.#requester(token));
-    return answer instanceof Uint8Array && answer.length <= SLICE_BYTES
-      ? decodeMessage(method.response, answer)
-      : await decodeInSlices(method.response, answer);
+    if (answer instanceof Uint8Array && answer.length <= SLICE_BYTES)
+      return decodeReply(method, answer, request);
+    const reply = await decodeInSlices(method.response, answer).catch((error: unknown) =>
+      throwUndecodable(method, error),
+    );
+    return checkReply(method, reply, request);
   }
 
   /** The user's token, from the cache or a sign-in. It is empty while the cluster has no users. */

@@ -1,9 +1,12 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import { decodeReply, throwUndecodable } from "../../../client/core/index.ts";
+import { WATCH } from "../../../client/recipes/index.ts";
 import type { Message } from "../../../wire/grpc/index.ts";
 import { api, decodeMessage } from "../../../wire/proto/index.ts";
 import { fieldsOf, visitInSlices } from "./slices.ts";
 
 const EVENTS_FIELD = 11;
+const EVENT = { path: WATCH.path, response: api.Event };
 
 /**
  * A response of a watch whose events stay encoded until they are written. One revision may delete a
@@ -16,18 +19,20 @@ export interface WatchAnswer extends api.WatchResponse {
   allEvents(): Generator<api.Event>;
 }
 
+/** Rejects with `BadReply`, which `allEvents` may throw, too. */
 export async function decodeWatchAnswer(message: Message): Promise<WatchAnswer> {
   const answer = decodeMessage(api.WatchResponse, EMPTY_BYTES);
   let last: Uint8Array = EMPTY_BYTES;
   await visitInSlices(message, ({ number, field }) => {
     if (number === EVENTS_FIELD) last = field;
     else decodeMessage(api.WatchResponse, field, answer);
-  });
-  return { ...decodeMessage(api.WatchResponse, last, answer), allEvents: () => eventsOf(message) };
+  }).catch((error: unknown) => throwUndecodable(WATCH, error));
+  const { events } = decodeReply(WATCH, last);
+  return { ...answer, events, allEvents: () => eventsOf(message) };
 }
 
 function* eventsOf(message: Message): Generator<api.Event> {
   for (const { number, payload } of fieldsOf(message)) {
-    if (number === EVENTS_FIELD) yield decodeMessage(api.Event, payload);
+    if (number === EVENTS_FIELD) yield decodeReply(EVENT, payload);
   }
 }

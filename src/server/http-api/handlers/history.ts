@@ -72,12 +72,12 @@ export async function listChanges(request: ApiRequest): Promise<void> {
 function changeJson(change: api.Change, style: { hasValue: boolean }): object {
   const { kv: pair, prevKv, timeMs, author } = change;
   return {
-    revision: pair!.modRevision,
+    revision: pair.modRevision,
     time: timeJson(timeMs),
     author: author || undefined,
     cause: causeOf(change),
     type: isDeletion(change) ? "delete" : "put",
-    ...(isDeletion(change) ? keyJson(pair!.key) : pairJson(pair!, style)),
+    ...(isDeletion(change) ? keyJson(pair.key) : pairJson(pair, style)),
     previous: prevKv && pairJson(prevKv, style),
   };
 }
@@ -92,7 +92,7 @@ export async function listDifferences(request: ApiRequest): Promise<void> {
   if (from === undefined) throw new Problem(400, "name a time or a revision: /v1/diff?from=");
   const to =
     (await revisionIn(request, "to")) ??
-    (await read({ key: range.key, countOnly: true })).header!.revision;
+    (await read({ key: range.key, countOnly: true })).header.revision;
   const comparison = { read, range: rangeAfter(range, query.bytes("after")), from, to };
   const found = await compareSome(comparison, limit);
   const { changes, last } = hasValue ? await readValues(comparison, found) : found;

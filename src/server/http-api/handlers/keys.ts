@@ -1,7 +1,7 @@
 /** Reading, writing and deleting one key, and deleting a prefix. */
 import { isUtf8 } from "node:buffer";
 import { equalBytes } from "../../../common/base/index.ts";
-import { kv, prefixRange, StatusError } from "../../../client/core/index.ts";
+import { kv, prefixRange, responseOf, StatusError } from "../../../client/core/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
 import { KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
@@ -48,7 +48,7 @@ export async function putKey(request: ApiRequest): Promise<void> {
   let stored: Stored;
   if (ttlSeconds === undefined) {
     const { header } = await write(target, { requestPut: { key: target.key, value, ignoreLease } });
-    stored = { revision: header!.revision };
+    stored = { revision: header.revision };
   } else stored = await putWithTtl(target, value, ttlSeconds);
   reply.json(stored, etagOf(stored.revision));
 }
@@ -73,13 +73,13 @@ async function putWithTtl(target: Target, value: Uint8Array, ttlSeconds: number)
       compare: [hasLease, ...conditions.compares(key, modRevision)],
       success: [{ requestPut: { key, value, ignoreLease: true } }],
     });
-    if (succeeded) return { revision: header!.revision, ttl };
+    if (succeeded) return { revision: header.revision, ttl };
   }
   return await leases.withNew(ttlSeconds, async (granted) => {
     const requestPut = { key, value, lease: granted.id, prevKv: true };
     const { header, responses } = await write(target, { requestPut });
-    await leases.release(responses[0]!.responsePut!.prevKv?.lease);
-    return { revision: header!.revision, ttl: granted.ttlSeconds };
+    await leases.release(responseOf(responses[0], "responsePut").prevKv?.lease);
+    return { revision: header.revision, ttl: granted.ttlSeconds };
   });
 }
 
@@ -93,10 +93,10 @@ export async function deleteKey(request: ApiRequest): Promise<void> {
     if (error instanceof StatusError && error.is("permissionDenied")) return remove(false);
     throw error;
   });
-  const { deleted, prevKvs } = responses[0]!.responseDeleteRange!;
+  const { deleted, prevKvs } = responseOf(responses[0], "responseDeleteRange");
   if (deleted === 0) throw missing(key);
   await new KeyLease(session, key).release(prevKvs[0]?.lease);
-  request.reply.json({ revision: header!.revision, deleted });
+  request.reply.json({ revision: header.revision, deleted });
 }
 
 export async function deletePrefix({ query, session, reply }: ApiRequest): Promise<void> {
@@ -105,7 +105,7 @@ export async function deletePrefix({ query, session, reply }: ApiRequest): Promi
     throw new Problem(400, "name a key, or a prefix that is not empty");
   }
   const { header, deleted } = await session.call(kv.deleteRange, prefixRange(prefix));
-  reply.json({ revision: header!.revision, deleted });
+  reply.json({ revision: header.revision, deleted });
 }
 
 /** Makes one change if the conditions hold. */
@@ -121,7 +121,9 @@ async function write(target: Target, change: Init<api.RequestOp>): Promise<api.T
     failure: conditions.isEmpty ? [] : [{ requestRange: read }],
   });
   if (answer.succeeded) return answer;
-  throw conditions.refusal(answer.responses[0]!.responseRange!.kvs[0]?.modRevision ?? 0);
+  throw conditions.refusal(
+    responseOf(answer.responses[0], "responseRange").kvs[0]?.modRevision ?? 0,
+  );
 }
 
 function targetOf({ head, parts, query, session }: ApiRequest): Target {

@@ -1,6 +1,6 @@
 /** Registering and finding services, in the layout of `client/directory`. */
 import { bytesToText, encodingOf } from "../../../common/base/index.ts";
-import { kv, StatusError } from "../../../client/core/index.ts";
+import { kv, responseOf, StatusError } from "../../../client/core/index.ts";
 import {
   addressProblem,
   DIRECTORY,
@@ -91,7 +91,7 @@ async function readService(
     const answer = await session.call(READ, readTxn(service));
     const table = new Table(ignoreBroken);
     await fill(table, pairsIn(answer));
-    return { revision: answer.header!.revision, listing: table.listing(service), isStale: false };
+    return { revision: answer.header.revision, listing: table.listing(service), isStale: false };
   } catch (error) {
     const isAway = error instanceof StatusError && error.isOutage;
     if (!isAway || catalog === undefined || !catalog.isReady || !catalog.isStale) throw error;
@@ -152,8 +152,8 @@ async function replace(session: Session, named: Named, requestTxn: Init<api.TxnR
   });
   const records = pairsIn(answer);
   for (const { lease } of records) await new KeyLease(session, up).release(lease);
-  const { succeeded } = answer.responses[2]!.responseTxn!;
-  return { revision: answer.header!.revision, succeeded, replaced: records.length };
+  const { succeeded } = responseOf(answer.responses[2], "responseTxn");
+  return { revision: answer.header.revision, succeeded, replaced: records.length };
 }
 
 function readOp(key: Uint8Array): Init<api.RequestOp> {

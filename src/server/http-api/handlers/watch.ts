@@ -125,8 +125,8 @@ class EventStream {
       key: this.#range.key,
       countOnly: true,
     });
-    if (known <= header!.revision) return known;
-    const isTime = unixTimeMs(known) !== undefined && unixTimeMs(header!.revision) === undefined;
+    if (known <= header.revision) return known;
+    const isTime = unixTimeMs(known) !== undefined && unixTimeMs(header.revision) === undefined;
     if (isTime && !isEventId) throw new FutureRevision(known);
     return "restored";
   }
@@ -180,20 +180,20 @@ function* changes(answer: WatchAnswer): Generator<string> {
   const events = answer.allEvents();
   let next = events.next();
   function* eventsAt(revision: number): Generator<api.Event> {
-    for (; !next.done && next.value.kv!.modRevision === revision; next = events.next()) {
+    for (; !next.done && next.value.kv.modRevision === revision; next = events.next()) {
       yield next.value;
     }
   }
   while (!next.done) {
-    const revision = next.value.kv!.modRevision;
+    const revision = next.value.kv.modRevision;
     const data = listed(`{"revision":${revision},"changes":`, eventsAt(revision), changeJson);
     yield* event("change", data, revision);
   }
 }
 
 function changeJson({ type, kv: pair }: api.Event): object {
-  if (type === api.EVENT_TYPE.DELETE) return { type: "delete", ...keyJson(pair!.key) };
-  return { type: "put", ...pairJson(pair!) };
+  if (type === api.EVENT_TYPE.DELETE) return { type: "delete", ...keyJson(pair.key) };
+  return { type: "put", ...pairJson(pair) };
 }
 
 function milestone(name: "ready" | "progress", revision: number): Generator<string> {

@@ -5,7 +5,7 @@
  */
 import { bytesToKey, compareBytes, keyAfter, keyToBytes } from "../../../../common/base/index.ts";
 import { eachInSlices } from "../../../../common/timers/index.ts";
-import { kv, pipelined, prefixRange } from "../../../../client/core/index.ts";
+import { kv, lastKeyOf, pipelined, prefixRange } from "../../../../client/core/index.ts";
 import type { api } from "../../../../wire/proto/index.ts";
 import { isDenial, leaseIds, parseId, readLeases } from "./leases.ts";
 import type { ApiRequest } from "../request.ts";
@@ -86,7 +86,7 @@ async function amongKeys(
     return pair === undefined || isContender(pair) ? [key] : [];
   };
   const keys = (await Array.fromAsync(pipelined(all.slice(0, SUSPECTS_MAX), confirm))).flat();
-  return pageOf(keys, all[SUSPECTS_MAX] ?? (more ? keyAfter(kvs.at(-1)!.key) : undefined));
+  return pageOf(keys, all[SUSPECTS_MAX] ?? (more ? keyAfter(lastKeyOf(kvs)) : undefined));
 }
 
 /** The first `NAMES_MAX` distinct lock names in `keys`, which must be sorted. */

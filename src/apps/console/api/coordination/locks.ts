@@ -3,7 +3,7 @@
  * below NAME/ holds the lock. Others, such as Patroni, create the one key NAME with a lease.
  */
 import { bytesToKey, EMPTY_BYTES, equalBytes } from "../../../../common/base/index.ts";
-import { kv, pipelined } from "../../../../client/core/index.ts";
+import { kv, pipelined, present } from "../../../../client/core/index.ts";
 import { changesPage, isDeletion, sourceOf, timesOf } from "../../../../client/history/index.ts";
 import { oldestOf, queueOf } from "../../../../client/recipes/index.ts";
 import { keyJson, Problem } from "../../../../server/http-api/index.ts";
@@ -106,16 +106,17 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
   const source = sourceOf(request.client, () => request.context);
   const timesMs = await timesOf(
     source,
-    pairs.map(({ createRevision }) => createRevision),
+    pairs.map((pair) => pair.createRevision),
   );
-  const since = { kind: "revision", revision: pairs[0]!.createRevision - 1 } as const;
+  const { createRevision } = present(pairs[0], kv.range, "the keys that it counts");
+  const since = { kind: "revision", revision: createRevision - 1 } as const;
   // The changes are useless without their times, and etcd would have to replay them by a watch.
   const past = timesMs.some((timeMs) => timeMs > 0)
     ? await changesPage(source, { range, since, limit: CHANGES_MAX, prevKv: true })
     : undefined;
   const authors = new Map<string, string>();
   for (const { kv: pair, author } of past?.changes.toReversed() ?? [])
-    if (author !== "") authors.set(bytesToKey(pair!.key), author);
+    if (author !== "") authors.set(bytesToKey(pair.key), author);
   const contenderOf = async (pair: api.KeyValue, at: number): Promise<Contender> => ({
     key: keyJson(pair.key),
     value: keyJson(pair.value.subarray(0, VALUE_BYTES_MAX)),
@@ -130,7 +131,7 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
   const [holder, ...waiting] = await Promise.all(pairs.map(contenderOf));
   // Changes up to the compacted revision are ignored: a compaction may have removed the handover
   // but kept the creation of the holder's key, which would give a wrong time.
-  const left = past?.changes.filter(({ kv: pair }) => pair!.modRevision > past.compactRevision);
+  const left = past?.changes.filter(({ kv: pair }) => pair.modRevision > past.compactRevision);
   const heldSinceMs = left?.find((change) => isHandover(change, queue))?.timeMs ?? 0;
   return {
     name: keyJson(name),
@@ -149,6 +150,6 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
 function isHandover(change: api.Change, { layout, pairs: [holder] }: Queue): boolean {
   const { kv: pair, prevKv: before } = change;
   if (isDeletion(change)) return (before?.createRevision ?? Infinity) < holder!.createRevision;
-  if (pair!.modRevision === holder!.createRevision) return true;
-  return layout === "single" && before !== undefined && !equalBytes(before.value, pair!.value);
+  if (pair.modRevision === holder!.createRevision) return true;
+  return layout === "single" && before !== undefined && !equalBytes(before.value, pair.value);
 }

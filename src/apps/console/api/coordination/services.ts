@@ -1,7 +1,7 @@
 /** The directory of services, as `quordctl service` reads and drains it. */
 import { bytesToText, EMPTY_BYTES } from "../../../../common/base/index.ts";
 import { eachInSlices } from "../../../../common/timers/index.ts";
-import { kv, pagesOf } from "../../../../client/core/index.ts";
+import { kv, pagesOf, rangesOf } from "../../../../client/core/index.ts";
 import {
   addressProblem,
   countStates,
@@ -50,7 +50,7 @@ export async function listServices({
   let revision = 0;
   const pages = pagesOf(DIRECTORY, { pageSize: KEYS_PER_READ }, async (rest) => {
     const page = await client.call(kv.range, { ...rest, revision }, context);
-    revision ||= page.header!.revision;
+    revision ||= page.header.revision;
     return page;
   });
   for await (const pairs of pages) await eachInSlices(pairs, (pair) => table.put(pair));
@@ -174,10 +174,10 @@ async function instanceOf(request: ApiRequest): Promise<{ named: Named; listing:
 async function readService({ client, context }: ApiRequest, name: string) {
   refuse(nameProblem(name));
   const { header, responses } = await client.call(READ, readTxn(name), context);
-  const pairs = responses.flatMap(({ responseRange }) => responseRange!.kvs);
+  const pairs = rangesOf(responses).flatMap(({ kvs }) => kvs);
   const { table, broken } = newTable();
   await eachInSlices(pairs, (pair) => table.put(pair));
-  return { revision: header!.revision, pairs, listing: table.listing(name), broken };
+  return { revision: header.revision, pairs, listing: table.listing(name), broken };
 }
 
 function newTable() {
