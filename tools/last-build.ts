@@ -3,21 +3,24 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
+import { TEST_FILE } from "./test-files.ts";
 
 const DIGEST_FILE = "dist/sources.sha256";
 const INPUTS = ["{src,tools}/**/*.*", "bin/quord", "package*.json", "tsconfig.json"];
-const NOT_INPUTS = /(\.test|testkit)\.ts$|^tools\/(interop|runtime|suites|tests|tidy)\//;
+const CHECKING_TOOLS = /^tools\/(interop|runtime|suites|tests|tidy)\//;
+
+const isNeverRead = (path: string): boolean => TEST_FILE.test(path) || CHECKING_TOOLS.test(path);
 
 /** Whether the build may read this file. `path` starts at the root of the checkout. */
 export function isBuildInput(path: string): boolean {
-  return INPUTS.some((glob) => matchesGlob(path, glob)) && !NOT_INPUTS.test(path);
+  return INPUTS.some((glob) => matchesGlob(path, glob)) && !isNeverRead(path);
 }
 
 /** A digest of the names and contents of all files that the build may read. */
 export function digestOfSources(root: string): string {
   const hash = createHash("sha256");
   for (const path of globSync(INPUTS, { cwd: root }).sort()) {
-    if (NOT_INPUTS.test(path) || !statSync(join(root, path)).isFile()) continue;
+    if (isNeverRead(path) || !statSync(join(root, path)).isFile()) continue;
     const content = readFileSync(join(root, path));
     hash.update(`${path} ${content.length}\n`).update(content);
   }

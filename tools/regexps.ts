@@ -13,6 +13,7 @@ import {
   isRegularExpressionLiteral,
 } from "typescript/unstable/ast/is";
 import { API } from "typescript/unstable/sync";
+import { TEST_FILE } from "./test-files.ts";
 
 /**
  * recheck is limited by steps and has a fixed seed, so that a busy machine reaches the same
@@ -76,7 +77,7 @@ function expressionsOf(root: string, config: string): Expression[] {
   try {
     const { rootFiles, program } = api.updateSnapshot({ openProject: config }).getProjects()[0]!;
     for (const path of rootFiles) {
-      const isProduct = path.startsWith(join(root, "src/")) && !/(\.test|testkit)\.ts$/.test(path);
+      const isProduct = path.startsWith(join(root, "src/")) && !TEST_FILE.test(path);
       if (isProduct) visit(program.getSourceFile(path)!);
     }
   } finally {

@@ -23,8 +23,8 @@ import {
   isTypeLiteralNode,
 } from "typescript/unstable/ast/is";
 import { API, type Checker, type Project, type Symbol, type Type } from "typescript/unstable/sync";
+import { TEST_FILE } from "./test-files.ts";
 
-const TEST_FILE = /(\.test|testkit)\.ts$/;
 /** How many uses of each name are resolved in the first round. Most members need no more. */
 const FIRST_USES = 4;
 

@@ -1,5 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
+import { TEST_FILE } from "../test-files.ts";
 import { type Module, moduleOf } from "./modules.ts";
 
 export interface Import {
@@ -26,8 +27,6 @@ export interface Source {
 export function at({ path }: Source, line: number, problem: string): string {
   return `${path}:${line}: ${problem}`;
 }
-
-const TEST_FILE = /(\.test|testkit)\.ts$/;
 
 /** Imports, exports from another file, `import()`, and files that are started as a thread. */
 const IMPORTS: readonly RegExp[] = [
