@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFile, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { systemErrorText, textToBytes } from "../../common/base/index.ts";
+import { SerialQueue, systemErrorText, textToBytes } from "../../common/base/index.ts";
 import { nodeFileIo, renameFile, walExists, writeNewFile } from "../../storage/disk/index.ts";
 import {
   alreadyServedText,
@@ -41,10 +41,10 @@ const LOG_MS = 5000;
 export class DirectoryGuard implements Guard {
   readonly #logger: PeerLogger;
   readonly #refusal = Promise.withResolvers<never>();
+  readonly #writes = new SerialQueue();
   #walDir = "";
   #stored: Directories | undefined;
   #known: Witness = { id: 0n, own: UNKNOWN_DIRECTORY, served: new Map() };
-  #saved: Promise<void> = Promise.resolve();
   #loggedAt = Number.NEGATIVE_INFINITY;
 
   constructor(logger: PeerLogger) {
@@ -118,7 +118,7 @@ export class DirectoryGuard implements Guard {
 
   /** Resolves when all that is known is in the file. */
   saved(): Promise<void> {
-    return this.#saved;
+    return this.#writes.idle();
   }
 
   #remember(id: bigint, directory: string): boolean {
@@ -134,10 +134,7 @@ export class DirectoryGuard implements Guard {
    * recorded.
    */
   #save(): Promise<void> {
-    this.#saved = this.#saved
-      .then(() => this.#write())
-      .catch((error) => this.#warn("write", error));
-    return this.#saved;
+    return this.#writes.run(() => this.#write().catch((error) => this.#warn("write", error)));
   }
 
   async #write(): Promise<void> {

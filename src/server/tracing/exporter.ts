@@ -1,3 +1,4 @@
+import { RepeatedFailures } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { after, every, type Timer } from "../../common/timers/index.ts";
 import { StatusError } from "../../client/core/index.ts";
@@ -37,8 +38,8 @@ export class Exporter {
   /** Times of `performance.now()`. A stop ignores the backoff, but obeys the collector's delay. */
   #backoffUntilMs = 0;
   #throttledUntilMs = 0;
-  /** The message of the last partial success. A collector may repeat it for each batch. */
-  #warning: string | undefined;
+  /** A collector may repeat the message of a partial success for each batch. */
+  readonly #objections = new RepeatedFailures();
   #isClosed = false;
   #dropped = 0;
 
@@ -122,12 +123,11 @@ export class Exporter {
     if (this.#isFailing) this.#logger.info("exporting traces again", { address });
     this.#isFailing = false;
     this.#dropped += rejected;
-    const warning = rejected === 0 && message === "" ? undefined : message;
-    if (warning !== undefined && warning !== this.#warning) {
+    if (rejected === 0 && message === "") this.#objections.end();
+    else if (this.#objections.isNew({ message })) {
       const error = `OTLP partial success: ${message || "empty message"} (${rejected} spans rejected)`;
       this.#logger.warn("the collector objects to spans", { address, error });
     }
-    this.#warning = warning;
   }
 
   #fail(error: string): void {

@@ -1,4 +1,4 @@
-import { assert } from "../../../common/base/index.ts";
+import { assert, backoffMs } from "../../../common/base/index.ts";
 import {
   CLOCK_ERROR_MS_MAX,
   type ReplaySettings,
@@ -18,7 +18,7 @@ const AGAIN_MS = 60_000;
  * The pause between snapshots that are taken to repair the backup. A snapshot is expensive for the
  * member, so the pause doubles as long as the backup still needs repair.
  */
-const REPAIR_MS = { first: 5_000, most: 15 * 60_000 };
+const REPAIR_BACKOFF = { firstMs: 5_000, maxMs: 15 * 60_000 };
 
 /** `settings` is undefined for a member that sends no log. */
 interface SnapshotRequest {
@@ -43,11 +43,11 @@ export class Snapshotter {
   #state: State = { kind: "idle" };
   /**
    * `#dueMs`: when the snapshot interval ends. `#againMs`: the earliest next attempt after a
-   * failure. `#repair`: the earliest next snapshot for a repair, and the pause after it.
+   * failure. `#repair`: the earliest next snapshot for a repair, and the repairs in a row so far.
    */
   #dueMs = -Infinity;
   #againMs = -Infinity;
-  #repair = { dueMs: -Infinity, pauseMs: REPAIR_MS.first };
+  #repair = { dueMs: -Infinity, count: 0 };
   /** The run for snapshots without a log. */
   #writer: RunWriter | undefined;
 
@@ -137,8 +137,7 @@ export class Snapshotter {
     if (isFirst || request.settings === undefined) this.#noteComplete(request, file);
     status.lastSnapshotMs = snapshot.timeMs;
     if (this.#checker.base !== undefined && this.#checker.needsSnapshot) {
-      const { pauseMs } = this.#repair;
-      this.#repair = { dueMs: nowMs + pauseMs, pauseMs: Math.min(2 * pauseMs, REPAIR_MS.most) };
+      this.#repair.dueMs = nowMs + backoffMs(REPAIR_BACKOFF, this.#repair.count++);
     }
     this.#dueMs = request.askedMs + settings.snapshotIntervalMs;
     if (settings.isOnce) this.#againMs = Infinity;
@@ -147,7 +146,7 @@ export class Snapshotter {
 
   /** Called when a listing has found all objects that a restore of the latest state reads. */
   confirmed(): void {
-    if (!this.#checker.needsSnapshot) this.#repair.pauseMs = REPAIR_MS.first;
+    if (!this.#checker.needsSnapshot) this.#repair.count = 0;
   }
 
   #isRepairDue(): boolean {

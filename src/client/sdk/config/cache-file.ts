@@ -1,3 +1,4 @@
+import { SerialQueue } from "../../../common/base/index.ts";
 import { readFileInTime, replacePrivateFile } from "../../../common/files/index.ts";
 import { parseJson, utf8Of } from "../json.ts";
 import type { Leaves } from "./tree.ts";
@@ -30,8 +31,7 @@ export class CacheFile {
   readonly #owner: Owner;
   readonly #onError: (error: Error) => void;
   #unsaved: { readonly leaves: Leaves; readonly revision: number } | undefined;
-  /** Resolves when all snapshots so far are written. */
-  saved: Promise<void> = Promise.resolve();
+  readonly #writes = new SerialQueue();
 
   constructor(path: string, owner: Owner, onError: (error: Error) => void) {
     this.#path = path;
@@ -64,8 +64,13 @@ export class CacheFile {
 
   /** Of the snapshots that come during a write, only the last is written. */
   save(leaves: Leaves, revision: number): void {
-    if (this.#unsaved === undefined) this.saved = this.saved.then(() => this.#write());
+    if (this.#unsaved === undefined) void this.#writes.run(() => this.#write());
     this.#unsaved = { leaves, revision };
+  }
+
+  /** Resolves when all snapshots so far are written. */
+  get saved(): Promise<void> {
+    return this.#writes.idle();
   }
 
   /** Replaces the file whole. Only its owner may read it, because settings may be secrets. */

@@ -1,14 +1,17 @@
+import { SerialQueue } from "../../../common/base/index.ts";
+
 /** Runs the work of each host in order, so that a host gains no memory by asking many times. */
 export class HostQueues {
-  /** Settles when the last work of the host has ended. */
-  readonly #ends = new Map<string, Promise<unknown>>();
+  /** A host has a queue only until its last work has ended. */
+  readonly #queues = new Map<string, SerialQueue>();
 
   async run<T>(host: string, work: () => Promise<T>): Promise<T> {
-    const result = (this.#ends.get(host) ?? Promise.resolve()).then(work);
-    const end = result.catch(() => {});
-    this.#ends.set(host, end);
+    const queue = this.#queues.get(host) ?? new SerialQueue();
+    this.#queues.set(host, queue);
+    const result = queue.run(work);
+    const end = queue.idle();
     await end;
-    if (this.#ends.get(host) === end) this.#ends.delete(host);
+    if (queue.idle() === end) this.#queues.delete(host);
     return result;
   }
 }
