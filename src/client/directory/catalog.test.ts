@@ -4,13 +4,14 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { Catalog } from "./index.ts";
 import { sleep } from "../../common/timers/index.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { offers, shown, startFixture } from "../../../test/lib/clients/fixture.ts";
 
 const A = { service: "api", address: "a:1" };
 
-describe("a catalog", { concurrency: true }, () => {
+describe("a catalog", () => {
   test("sees a move whole, and replaces only the arrays that change", async (t) => {
     const { fixture } = await startFixture(t);
     const owner = fixture.owner([A, { service: "web", address: "w:1" }]);
@@ -31,6 +32,7 @@ describe("a catalog", { concurrency: true }, () => {
   });
 
   test("reports a broken record once, and keeps its last good state", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     await fixture.client.put("services/api/a:1", '{"Addr":"a:1"}');
     const catalog = await fixture.catalog();
@@ -52,6 +54,7 @@ describe("a catalog", { concurrency: true }, () => {
   });
 
   test("reads many pages, and follows a restore from a backup", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     const owner = fixture.owner(offers(600));
     await owner.flush();
@@ -67,6 +70,7 @@ describe("a catalog", { concurrency: true }, () => {
   });
 
   test("waits for the owners when an outage has cost them their leases", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     const empty = await server.snapshot();
     await fixture.owner([A]).flush();
@@ -82,6 +86,7 @@ describe("a catalog", { concurrency: true }, () => {
   });
 
   test("shows verdicts and newcomers while it waits, and then drops the missing", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     await fixture.client.put("services-down/api/ill:1", '{"Addr":"ill:1","Health":"failing"}');
     await fixture.client.put("services/api/new:1", '{"Addr":"new:1"}');
@@ -106,6 +111,7 @@ describe("a catalog", { concurrency: true }, () => {
   });
 
   test("waits only once for the missing, also on a slow cluster", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     const empty = await server.snapshot();
     await fixture.client.put("services/api/gone:1", '{"Addr":"gone:1"}');

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { drain, undrain } from "./index.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { until } from "../../../test/lib/until.ts";
 import { offers, shown, Fixture, startFixture } from "../../../test/lib/clients/fixture.ts";
 
@@ -8,7 +9,7 @@ const A = { service: "api", address: "a:1" };
 const B = { service: "api", address: "b:1" };
 const FAILING = { health: "failing", reason: "refused" } as const;
 
-describe("a registrar", { concurrency: true }, () => {
+describe("a registrar", () => {
   test("stores many instances on one lease, and the next takes them over", async (t) => {
     const { server, fixture } = await startFixture(t);
     const first = fixture.owner(offers(200), 60);
@@ -29,6 +30,7 @@ describe("a registrar", { concurrency: true }, () => {
   });
 
   test("writes a new reason once, and nothing after an outage", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     const owner = fixture.owner([A, { ...B, ...FAILING }]);
     await owner.flush();
@@ -46,6 +48,7 @@ describe("a registrar", { concurrency: true }, () => {
   });
 
   test("comes back after its lease was lost, or a key deleted", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     await fixture.owner([A], 3).flush();
     const { lease } = (await fixture.client.get("services/api/a:1"))!;
@@ -58,6 +61,7 @@ describe("a registrar", { concurrency: true }, () => {
   });
 
   test("stands by for a later owner, and steps in when that one leaves", async (t) => {
+    useVirtualTime(t);
     const { fixture } = await startFixture(t);
     await fixture.owner([A]).flush();
     const later = fixture.owner([{ ...A, tags: ["later"] }]);
@@ -93,6 +97,7 @@ describe("a registrar", { concurrency: true }, () => {
   });
 
   test("withdraws a failing instance from a full database, and explains later", async (t) => {
+    useVirtualTime(t);
     const { server, fixture } = await startFixture(t);
     const [owner, catalog] = [fixture.owner([A, B]), await fixture.catalog()];
     await owner.flush();
@@ -141,6 +146,7 @@ describe("a registrar", { concurrency: true }, () => {
     const owner = fixture.owner([A, B]);
     await owner.flush();
     await root.client.users.revokeRole("owner", "owner");
+    useVirtualTime(t);
     owner.remove("api", "a:1");
     await assert.rejects(owner.flush(), /permission denied/);
     await root.client.users.grantRole("owner", "owner");

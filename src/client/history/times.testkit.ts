@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { CompactedError, InvalidArgumentError, TimeUnknownError } from "../sdk/index.ts";
 import { ctlProgram } from "../../../test/lib/binaries.ts";
 import { run } from "../../../test/lib/processes.ts";
-import { until } from "../../../test/lib/until.ts";
+import { eventually, until } from "../../../test/lib/until.ts";
 import { type Claims, PATIENT } from "../../../test/lib/clients/fixture.ts";
 
 /** A time after all writes so far, and before all later ones. The servers have this clock, too. */
@@ -77,7 +77,8 @@ export const timeClaims: Claims = (fixture) => {
     const lease = await client.lease();
     await client.put("l/revoked", "", { lease });
     await lease.revoke();
-    await client.put("l/expired", "", { ttl: 5 });
+    // The put is refused if its lease has already expired.
+    await eventually(() => client.put("l/expired", "", { ttl: 1 }));
     await until(async () => (await client.get("l/expired")) === undefined);
     const causes = (await client.history({ prefix: "l/" }).toArray()).map(({ cause }) => cause);
     assert.deepEqual(causes, ["lease-expired", "request", "lease-revoked", "request"]);

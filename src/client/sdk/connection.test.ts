@@ -7,7 +7,13 @@ import { Cluster } from "../../../test/lib/cluster/cluster.ts";
 import { freePort } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { metric } from "../../../test/lib/cluster/metrics.ts";
-import { clientOf, oneMember, PROGRAM, take } from "../../../test/lib/clients/fixture.ts";
+import {
+  clientOf,
+  oneMember,
+  PROGRAM,
+  take,
+  timedMember,
+} from "../../../test/lib/clients/fixture.ts";
 import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
@@ -21,7 +27,8 @@ async function oneName(
 ): Promise<{ endpoint: string; links: Link[] }> {
   const port = await freePort();
   const hosts = ["127.0.0.1", "127.0.0.2"];
-  const links = await Promise.all(hosts.map((host) => Link.to(t, member, { host, port })));
+  const timed = await timedMember(t, member);
+  const links = await Promise.all(hosts.map((host) => Link.to(t, timed, { host, port })));
   t.mock.method(dns.promises, "lookup", async () => {
     if (ips.length === 0) throw new Error("the name server is down");
     return ips.map((address) => ({ address, family: 4 }));
@@ -116,7 +123,7 @@ test("a member without a leader is left behind a load balancer", async (t) => {
 });
 
 test("the state and the log follow the connection, which returns without a call", async (t) => {
-  const link = await Link.to(t, member);
+  const link = await Link.to(t, await timedMember(t, member));
   const states: string[] = [];
   const log: LogEntry[] = [];
   const client = clientOf(t, link, {
@@ -134,7 +141,7 @@ test("the state and the log follow the connection, which returns without a call"
 });
 
 test("a client that follows the members outlives its only endpoint", async (t) => {
-  const link = await Link.to(t, member);
+  const link = await Link.to(t, await timedMember(t, member));
   const client = clientOf(t, link, { followMembers: true, silenceMs: 500, ...PATIENT });
   await client.get("none");
   await until(() => client.endpoints.length === 2);

@@ -12,8 +12,11 @@ import {
   watchCache,
   watchConfig,
 } from "./index.ts";
+import { openGrpcProxy, type ProxyFlags, proxyFlags } from "../../apps/grpc-proxy/index.ts";
+import { Logger } from "../../common/observe/index.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { startTestServer } from "../../server/embedded/index.ts";
-import { startProxy } from "../../../test/lib/proxy.ts";
+import { freePort } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 
 async function start(t: TestContext) {
@@ -50,6 +53,7 @@ test("a cache follows its keys, and keeps binary keys apart", async (t) => {
 
 for (const options of [{}, { catchUp: true }, { bumpRevision: 1_000 }]) {
   test(`copies report the differences after a restore with ${JSON.stringify(options)}`, async (t) => {
+    useVirtualTime(t);
     const { server, client } = await start(t);
     for (const name of ["changed", "deleted", "same"]) await client.put(`app/${name}`, "1");
     const snapshot = await server.snapshot();
@@ -78,11 +82,12 @@ for (const options of [{}, { catchUp: true }, { bumpRevision: 1_000 }]) {
 }
 
 test("copies are stale in an outage, report it, and see no change in its end", async (t) => {
+  useVirtualTime(t);
   const { server, client } = await start(t);
   await client.put("api/a", '{"Addr":"a:1"}');
   const errors = new Map<string, Error>();
   const options = (name: string) => ({
-    timeoutMs: 5_000,
+    timeoutMs: 1_500,
     onError: (error: Error) => errors.set(name, error),
     onChange: () => assert.fail(name),
   });
@@ -103,6 +108,7 @@ test("copies are stale in an outage, report it, and see no change in its end", a
 });
 
 test("an instance keeps its lease through a long outage of a full database", async (t) => {
+  useVirtualTime(t);
   const { server, client } = await start(t);
   const registration = await register(client, "api", "a:1", {
     ttl: 4,
@@ -149,9 +155,19 @@ test("wrong arguments are refused before anything is stored", async (t) => {
 
 test("behind a grpc-proxy, locks and copies notice a restore that has caught up", async (t) => {
   const { server } = await start(t);
-  const proxy = await startProxy("grpc-proxy", server.endpoints);
-  const far = connect({ endpoints: [proxy.endpoint] });
-  t.after(() => far.close().then(() => proxy.kill()));
+  const address = `127.0.0.1:${await freePort()}`;
+  const defaults = Object.entries(proxyFlags).map(([name, flag]) => [name, flag.fallback]);
+  const flags: ProxyFlags = {
+    ...Object.fromEntries(defaults),
+    endpoints: server.endpoints,
+    "listen-addr": address,
+    "advertise-client-url": address,
+  };
+  const proxy = await openGrpcProxy(flags, new Logger({ level: "fatal", sinks: [] }));
+  await proxy.serving;
+  const far = connect({ endpoints: [address] });
+  t.after(() => far.close().then(proxy.close));
+  useVirtualTime(t);
   const client = far.namespace("team/");
   const session = await client.session({ ttl: 3 });
   const released = await session.lock("released");
@@ -168,6 +184,7 @@ test("behind a grpc-proxy, locks and copies notice a restore that has caught up"
 });
 
 test("an instance takes up a lease that has less than a second left", async (t) => {
+  useVirtualTime(t);
   const { server, client } = await start(t);
   // Members round the time down, so they report 0 for this lease.
   const { call } = Rpc.prototype;

@@ -3,25 +3,26 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { ClosedError, LeaseLostError, LockLostError, op, TimeoutError } from "./index.ts";
+import { Space } from "./space.ts";
+import { lease as leases } from "../core/index.ts";
 import { startTestServer } from "../../server/embedded/index.ts";
-import { Lease } from "../../../test/lib/api.ts";
 import { ctlProgram, peer } from "../../../test/lib/binaries.ts";
 import { run } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { watchersAt } from "../../../test/clients/proxy/app.ts";
-import { clientOf, oneMember } from "../../../test/lib/clients/fixture.ts";
+import { clientOf, oneMember, timedMember } from "../../../test/lib/clients/fixture.ts";
 import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
 
 test("a lease outlives its TTL, a key with a ttl does not, and a revoked lease says so", async (t) => {
-  const client = clientOf(t, member);
+  const client = clientOf(t, await timedMember(t, member));
   const lease = await client.lease({ ttl: 8 });
   await client.put("kept", "1", { lease });
   await client.put("brief", "1", { ttl: 9 });
   await until(async () => (await client.get("brief")) === undefined);
   assert.deepEqual([(await client.get("kept"))?.lease, lease.isAlive], [lease.id, true]);
-  await member.client.call(Lease.method.leaseRevoke, { ID: lease.id });
+  await Space.coreOf(client).rpc.call(leases.revoke, { ID: lease.id });
   await until(() => lease.signal.aborted);
   assert.ok(lease.signal.reason instanceof LeaseLostError && !lease.isAlive);
 });
@@ -75,8 +76,9 @@ test("a waiter that gives up, at any moment, leaves no key behind", async (t) =>
 });
 
 test("a holder that is cut off knows it before the next has the lock, and its writes fail", async (t) => {
-  const link = await Link.to(t, member);
-  const [far, near] = [clientOf(t, link), clientOf(t, member)];
+  const timed = await timedMember(t, member);
+  const link = await Link.to(t, timed);
+  const [far, near] = [clientOf(t, link), clientOf(t, timed)];
   const first = await far.lock("fenced", { ttl: 2 });
   link.cut();
   const second = await near.lock("fenced");

@@ -1,15 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { lease } from "../core/index.ts";
 import { drain, undrain } from "../directory/index.ts";
 import { connect, discover, op, register, TimeoutError } from "./index.ts";
 import { Space } from "./space.ts";
 import { startTestServer } from "../../server/embedded/index.ts";
-import { Cluster, Lease } from "../../../test/lib/api.ts";
+import { Cluster } from "../../../test/lib/api.ts";
 import { peer } from "../../../test/lib/binaries.ts";
 import { Client } from "../../../test/lib/grpc.ts";
 import { startProxy } from "../../../test/lib/proxy.ts";
 import { until } from "../../../test/lib/until.ts";
-import { clientOf, oneMember } from "../../../test/lib/clients/fixture.ts";
+import { clientOf, oneMember, timedMember } from "../../../test/lib/clients/fixture.ts";
 import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
@@ -39,7 +40,7 @@ test("a consumer follows the instances, and picks them in turn", async (t) => {
 });
 
 test("in the directory, an instance stays visible while it fails, and obeys a drain", async (t) => {
-  const [client, directory] = [clientOf(t, member), true];
+  const [client, directory] = [clientOf(t, await timedMember(t, member)), true];
   const [metadata, named] = [{ deep: [1] }, { service: "shared", address: "a:1" }];
   let [isWell, cause] = [true, "no disk"];
   const check = () => isWell || assert.fail(cause);
@@ -71,7 +72,7 @@ test("in the directory, an instance stays visible while it fails, and obeys a dr
 });
 
 test("an instance is withdrawn while its check fails, throws or hangs", async (t) => {
-  const client = clientOf(t, member);
+  const client = clientOf(t, await timedMember(t, member));
   let check: () => boolean | Promise<boolean> = () => false;
   const registration = await register(client, "checked", "a:1", { ttl: 2, check: () => check() });
   assert.equal(registration.isRegistered, false);
@@ -84,13 +85,14 @@ test("an instance is withdrawn while its check fails, throws or hangs", async (t
 });
 
 test("an instance comes back after its key was deleted, its lease revoked, or its link cut", async (t) => {
-  const [client, link] = [clientOf(t, member), await Link.to(t, member)];
+  const timed = await timedMember(t, member);
+  const [client, link] = [clientOf(t, timed), await Link.to(t, timed)];
   const far = clientOf(t, link);
   await register(far, "back", "a:1", { ttl: 6, onError: () => {} });
   const stored = () => client.get("back/a:1");
   await client.delete("back/a:1");
   await until(stored);
-  await member.client.call(Lease.method.leaseRevoke, { ID: (await stored())!.lease! });
+  await Space.coreOf(client).rpc.call(lease.revoke, { ID: (await stored())!.lease! });
   await until(stored);
   const service = await discover(far, "back");
   link.cut();

@@ -4,6 +4,7 @@ import { connect, type Socket } from "node:net";
 import { after, test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { until } from "../../../test/lib/until.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import {
   type ClientCallOptions,
   GrpcClientConnection,
@@ -153,7 +154,8 @@ test("a ping is acknowledged with the next reply, or soon without one", async ()
   assert.ok(Buffer.concat(came).includes(Buffer.from("000000040100000000", "hex")));
 });
 
-test("a call whose time is up is ended, also after a while in which none had a deadline", async () => {
+test("a call whose time is up is ended, also after a while in which none had a deadline", async (t) => {
+  useVirtualTime(t);
   const { listener } = await serve(() => {});
   // The client's clock stands still, so that the server ends the calls.
   const client = new Client(listener);
@@ -241,7 +243,8 @@ test("an exception of the application closes its connection and no other", async
   assert.equal(grpc.connections, 1);
 });
 
-test("draining lets open calls finish", async () => {
+test("draining lets open calls finish", async (t) => {
+  useVirtualTime(t);
   let kept: ServerCall | undefined;
   const { grpc, listener } = await serve((call) => {
     call.onHalfClose = () => {
@@ -258,7 +261,8 @@ test("draining lets open calls finish", async () => {
   assert.equal(grpc.connections, 0);
 });
 
-test("draining does not wait for calls beyond its limit", async () => {
+test("draining does not wait for calls beyond its limit", async (t) => {
+  useVirtualTime(t);
   const { promise: arrived, resolve } = Promise.withResolvers<ServerCall>();
   const { grpc, listener } = await serve(resolve);
   const answer = new Client(listener).unary(new Uint8Array(1));

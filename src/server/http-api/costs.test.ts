@@ -1,14 +1,16 @@
 /** What one caller of `/v1/` can cost the others. */
 import assert from "node:assert/strict";
+import { get, type IncomingMessage } from "node:http";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { textToBytes } from "../../common/base/index.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { kv } from "../../client/core/index.ts";
 import { Tokens } from "./calls/credentials.ts";
 import { HostQueues } from "./calls/host-queues.ts";
 import { jsonList } from "./handlers/json.ts";
-import { metrics } from "../../../test/lib/cluster/metrics.ts";
 import { until } from "../../../test/lib/until.ts";
 import { startFixture } from "../../../test/lib/clients/fixture.ts";
 import { mount } from "./mount.testkit.ts";
@@ -94,13 +96,14 @@ test("a mount gives up the watch of a reader that stops, and resumes it later", 
   using mounted = await mount(fixture.rpc);
   using events = await mounted.api.events("key=slow");
   await events.until("ready");
-  const watchers = async () =>
-    (await metrics(api.address)).get("etcd_debugging_mvcc_watcher_total");
+  const page = () =>
+    new Promise<IncomingMessage>((got) => get(`http://${api.address}/metrics`, got));
+  useVirtualTime(t);
   const ids: string[] = [];
   while (ids.length < SOCKETS_MEGABYTES) {
     ids.push(String((await api.put("keys/slow", "x".repeat(1_000_000))).json.revision));
   }
-  await until(async () => (await watchers()) === 0);
+  await until(async () => /^etcd_debugging_mvcc_watcher_total 0$/m.test(await text(await page())));
   ids.push(String((await api.put("keys/slow", "last")).json.revision));
   for (const id of ids) assert.equal((await events.next())!.id, id);
 });

@@ -9,7 +9,7 @@ import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
 import { openCredentials } from "./credentials.ts";
 
-test("a member that has ended within a process follows its key no longer", async () => {
+test("a member that has ended within a process follows its key no longer", async (t) => {
   const file = join(freshDir(), "secret");
   writeFileSync(file, "first");
   const flag = `--auth-token=jwt,sign-method=HS256,priv-key=${file}`;
@@ -20,10 +20,17 @@ test("a member that has ended within a process follows its key no longer", async
     openCredentials(makeConfig(parseFlags([flag], {})), logger, ended);
     return lines;
   };
+  const intervals = t.mock.method(globalThis, "setInterval");
   const [dead, living] = [linesOf(AbortSignal.abort()), linesOf(new AbortController().signal)];
   for (const count of [1, 2]) {
     writeFileSync(file, "x".repeat(count));
-    await until(() => living.length >= count);
+    await until(() => {
+      for (const {
+        arguments: [check],
+      } of intervals.mock.calls)
+        check();
+      return living.length >= count;
+    });
   }
   assert.deepEqual(dead, []);
 });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { after, test } from "node:test";
@@ -34,8 +35,11 @@ function newTransport(logger: PeerLogger = QUIET): Transport {
 test("requests wait for a member that starts", async () => {
   const port = await freePort();
   const opened = await open(port);
+  const arrived = Promise.withResolvers<unknown>();
+  subscribe("http.server.request.start", arrived.resolve);
   const answer = fetch(`http://127.0.0.1:${port}/version`);
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  await Promise.race([arrived.promise, answer]);
+  unsubscribe("http.server.request.start", arrived.resolve);
   opened.serve(newTransport());
   const reply = await answer;
   assert.equal(reply.status, 200);

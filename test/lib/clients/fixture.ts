@@ -7,6 +7,7 @@ import { type Client as Rpc, StatusError } from "../../../src/client/core/index.
 import { Catalog, type Offer, Registrar } from "../../../src/client/directory/index.ts";
 import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";
 import { Space } from "../../../src/client/sdk/space.ts";
+import { useVirtualTime } from "../../../src/common/timers/testkit.ts";
 import type { TestOptions } from "../../../src/server/embedded/index.ts";
 import { ApiClient, basic } from "./api-client.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -125,6 +126,21 @@ export async function oneMember(flags: readonly string[] = []): Promise<ClusterN
   const cluster = await Cluster.start({ programs: [PROGRAM], flags });
   after(() => cluster.stop());
   return cluster.nodes[0]!;
+}
+
+/**
+ * A member for one test that waits for leases or timeouts. It runs in this process, on virtual time.
+ * Where a suite has set `PROGRAM`, the test runs in real time against that program's `member`.
+ */
+export async function timedMember(
+  t: TestContext,
+  member: ClusterNode,
+): Promise<Pick<ClusterNode, "endpoint" | "address" | "clientPort">> {
+  if (process.env["QUORD_CLIENT_PROGRAM"] !== undefined) return member;
+  const { server } = await startFixture(t);
+  useVirtualTime(t);
+  const { host, hostname, port } = new URL(server.endpoints[0]!);
+  return { endpoint: host, address: hostname, clientPort: Number(port) };
 }
 
 /** A client that is closed after the test. */

@@ -1,13 +1,14 @@
 import { connect as dial, createServer, type Socket } from "node:net";
 import type { TestContext } from "node:test";
-import type { ClusterNode } from "../cluster/node.ts";
 import { freePort } from "../processes.ts";
+
+type Target = { readonly address: string; readonly clientPort: number };
 
 /** A TCP proxy between a client and a member. While it is cut, bytes are dropped silently. */
 export class Link {
   endpoint = "";
   /** New connections go to this member. */
-  member: ClusterNode;
+  member: Target;
   /** Chunks of bytes that have come from the member. */
   answers = 0;
   /** New connections are closed at once. */
@@ -15,13 +16,13 @@ export class Link {
   #isCut = false;
   readonly #sockets = new Set<Socket>();
 
-  private constructor(member: ClusterNode) {
+  private constructor(member: Target) {
     this.member = member;
   }
 
   static async to(
     t: TestContext,
-    member: ClusterNode,
+    member: Target,
     at?: { host: string; port: number },
   ): Promise<Link> {
     const link = new Link(member);

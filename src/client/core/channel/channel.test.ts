@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer as createHttpServer } from "node:http";
 import { connect, createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { after, test } from "node:test";
-import { MockTimers } from "../../../common/timers/testkit.ts";
+import { MockTimers, useVirtualTime } from "../../../common/timers/testkit.ts";
 import { GrpcServerConnection, GrpcService, type ServerCall } from "../../../wire/grpc/index.ts";
 import { BufferPool } from "../../../wire/http2/index.ts";
 import { writeOutput } from "../../../wire/sockets/index.ts";
@@ -102,7 +102,8 @@ test("a stream gives its messages one after the other", async () => {
   channel.close();
 });
 
-test("an unread stream stops the server, and loses no message", async () => {
+test("an unread stream stops the server, and loses no message", async (t) => {
+  useVirtualTime(t);
   let sent = 0;
   const endpoint = await serve((call) => {
     const more = (): void => {
@@ -118,7 +119,7 @@ test("an unread stream stops the server, and loses no message", async () => {
   const channel = await dial(endpoint);
   const stream = channel.stream(ECHO, NO_METADATA);
   stream.end();
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await new Promise((resolve) => setTimeout(resolve, 1_000));
   assert.ok(sent < 60, `${sent} sent`);
   for (let i = 1; i <= 100; i++) assert.equal((await stream.next())?.[50_000], i);
   assert.equal(await stream.next(), undefined);

@@ -5,6 +5,7 @@ import { createServer } from "node:net";
 import { test, type TestContext } from "node:test";
 import { type Answer, decode, encode, type Packet, streamDecode, streamEncode } from "dns-packet";
 import { freePort } from "../../../../test/lib/processes.ts";
+import { useVirtualTime } from "../../../common/timers/testkit.ts";
 import { askDns } from "./ask.ts";
 import { readResolvConf } from "./resolv-conf.ts";
 
@@ -57,6 +58,7 @@ test("the next server is asked when one fails or is silent", async (t) => {
   const silent = await serve(t, () => undefined);
   const failing = await serve(t, () => ({ flags: SERVFAIL }));
   const good = await serve(t, () => ({ answers: records(1) }));
+  useVirtualTime(t);
   assert.equal(await countFrom([failing, silent, good], 500), 1);
   assert.equal(await countFrom([failing]), "failed");
   assert.equal(await countFrom([silent], 10), "silent");
@@ -68,6 +70,7 @@ test("a server that never answers for IPv6 is not waited for", async (t) => {
     types.push(type);
     return type === "A" ? { answers: records(1) } : undefined;
   });
+  useVirtualTime(t);
   assert.equal(await countFrom([server], 7000), 1);
   assert.deepEqual(types.toSorted(), ["A", "AAAA"], "the question was not repeated first");
 });
@@ -82,6 +85,7 @@ async function unansweredOf(t: TestContext, ...responds: Respond[]): Promise<str
     (type, transport, name) =>
       respond(type, transport, name) ?? void unanswered.push(`${type} ${name}`);
   const servers = await Promise.all(responds.map((respond) => serve(t, noting(respond))));
+  useVirtualTime(t);
   const conf = readResolvConf("search x y z\noptions ndots:5 timeout:1", "");
   assert.equal((await askDns("a", "host", { ...conf, servers })).length, 1);
   return unanswered.toSorted();
@@ -102,6 +106,7 @@ test("after a silent search domain the name itself is tried, as in glibc", async
 });
 
 test("nobody waits for the IPv6 addresses of a name that does not exist", async (t) => {
+  useVirtualTime(t);
   const server = await serve(t, (type) => (type === "A" ? { flags: NXDOMAIN } : undefined));
   const stillAsking = countFrom([await serve(t, () => undefined)], 2000);
   assert.equal(await Promise.race([countFrom([server], 7000), stillAsking]), 0);
