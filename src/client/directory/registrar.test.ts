@@ -67,9 +67,9 @@ describe("a registrar", () => {
     const later = fixture.owner([{ ...A, tags: ["later"] }]);
     await later.flush();
     const before = await fixture.revision();
-    await until(() => fixture.refusals.length > 0);
+    await until(() => fixture.errors.length > 0);
     const standsBy = /^api at a:1: another owner [^,]*, so this one stands by$/;
-    assert.match(fixture.refusals.join(), standsBy);
+    assert.match(fixture.errors.join(), standsBy);
     assert.equal(await fixture.revision(), before);
     await later.close({ withdraw: true });
     await until(() => fixture.client.get("services/api/a:1"));
@@ -107,7 +107,7 @@ describe("a registrar", () => {
     await until(() => shown(catalog, "api") === "a:1 passing");
     await server.freeDatabase();
     await until(() => shown(catalog, "api") === "a:1 passing, b:1 failing: refused");
-    assert.deepEqual(fixture.refusals, ["etcdserver: mvcc: database space exceeded"]);
+    assert.deepEqual(fixture.errors, ["etcdserver: mvcc: database space exceeded"]);
   });
 
   test("that starts on a full database keeps its predecessor's lease alive", async (t) => {

@@ -90,6 +90,8 @@ test("calls, watches and leases go on when users are turned on, and when tokens 
     perm: { permType: 2, key: Buffer.from("k") },
   });
   await member.client.call(Auth.method.authEnable, {});
+  const renewals = () => metric(member.endpoint, /msg_sent_total.*"LeaseKeepAlive"/);
+  const renewalsWithoutUsers = await renewals();
   const events = take(
     watching.watch("k", { fromRevision: (await writer.put("k", "1")).revision }),
     2,
@@ -97,6 +99,7 @@ test("calls, watches and leases go on when users are turned on, and when tokens 
   const refused = () => metric(member.endpoint, /handled_total.*Unauthenticated.*"Range"/);
   do await sleep(3_200).then(() => writer.get("k"));
   while ((await refused()) === 0);
+  await until(async () => (await renewals()) > renewalsWithoutUsers);
   link.heal();
   await writer.put("k", "2", { lease });
   assert.deepEqual(

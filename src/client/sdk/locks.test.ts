@@ -2,30 +2,54 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
-import { ClosedError, LeaseLostError, LockLostError, op, TimeoutError } from "./index.ts";
+import { ClosedError, connect, LeaseLostError, LockLostError, op, TimeoutError } from "./index.ts";
 import { Space } from "./space.ts";
 import { lease as leases } from "../core/index.ts";
-import { startTestServer } from "../../server/embedded/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
+import { cluster, startTestServer } from "../../server/embedded/index.ts";
 import { ctlProgram, peer } from "../../../test/lib/binaries.ts";
 import { run } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { watchersAt } from "../../../test/clients/proxy/app.ts";
-import { clientOf, oneMember, timedMember } from "../../../test/lib/clients/fixture.ts";
+import {
+  clientOf,
+  oneMember,
+  SPARE_SECONDS,
+  timedMember,
+} from "../../../test/lib/clients/fixture.ts";
 import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
 
 test("a lease outlives its TTL, a key with a ttl does not, and a revoked lease says so", async (t) => {
   const client = clientOf(t, await timedMember(t, member));
-  const lease = await client.lease({ ttl: 8 });
+  const lease = await client.lease({ ttl: 3 + SPARE_SECONDS });
   await client.put("kept", "1", { lease });
-  await client.put("brief", "1", { ttl: 9 });
+  await client.put("brief", "1", { ttl: 4 + SPARE_SECONDS });
   await until(async () => (await client.get("brief")) === undefined);
   assert.deepEqual([(await client.get("kept"))?.lease, lease.isAlive], [lease.id, true]);
   await Space.coreOf(client).rpc.call(leases.revoke, { ID: lease.id });
   await until(() => lease.signal.aborted);
   assert.ok(lease.signal.reason instanceof LeaseLostError && !lease.isAlive);
 });
+
+for (const fault of ["paused", "cut off"]) {
+  test(`leases of six seconds outlive a leader that is ${fault}`, async (t) => {
+    await using servers = await cluster(3);
+    await using client = connect({ endpoints: servers.endpoints, silenceMs: 2_000 });
+    useVirtualTime(t);
+    const held = await Promise.all([0, 1, 2].map(() => client.lease({ ttl: 6 })));
+    const leader = await servers.leader();
+    await (fault === "paused" ? leader.pause() : servers.partition([leader]));
+    await sleep(6_500);
+    assert.deepEqual(
+      held.map(({ isAlive }) => isAlive),
+      [true, true, true],
+    );
+    await (fault === "paused" ? leader.resume() : servers.heal());
+  });
+}
 
 test("closing a client gives up its leases, its locks and its places in queues", async (t) => {
   const [client, other] = [clientOf(t, member), clientOf(t, member)];

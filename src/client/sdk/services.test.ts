@@ -10,7 +10,12 @@ import { peer } from "../../../test/lib/binaries.ts";
 import { Client } from "../../../test/lib/grpc.ts";
 import { startProxy } from "../../../test/lib/proxy.ts";
 import { until } from "../../../test/lib/until.ts";
-import { clientOf, oneMember, timedMember } from "../../../test/lib/clients/fixture.ts";
+import {
+  clientOf,
+  oneMember,
+  SPARE_SECONDS,
+  timedMember,
+} from "../../../test/lib/clients/fixture.ts";
 import { Link } from "../../../test/lib/clients/link.ts";
 
 const member = await oneMember();
@@ -88,7 +93,7 @@ test("an instance comes back after its key was deleted, its lease revoked, or it
   const timed = await timedMember(t, member);
   const [client, link] = [clientOf(t, timed), await Link.to(t, timed)];
   const far = clientOf(t, link);
-  await register(far, "back", "a:1", { ttl: 6, onError: () => {} });
+  await register(far, "back", "a:1", { ttl: 2 + SPARE_SECONDS, onError: () => {} });
   const stored = () => client.get("back/a:1");
   await client.delete("back/a:1");
   await until(stored);

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { after, test } from "node:test";
+import { after, test, type TestContext } from "node:test";
 import { until } from "../../../test/lib/until.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
 import type { SnapshotSink } from "../member/index.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH } from "./lease-batch.ts";
@@ -27,9 +28,8 @@ interface Node {
 }
 
 const nodes: Node[] = [];
-after(async () => {
-  await Promise.all(nodes.map(stop));
-});
+const stopAll = () => Promise.all(nodes.splice(0).map(stop));
+after(stopAll);
 
 async function start(
   id: bigint,
@@ -56,6 +56,12 @@ async function stop({ transport, server }: Node): Promise<void> {
   server.close();
   await transport.stop();
   server.closeAllConnections();
+}
+
+/** Starts virtual time without the nodes of earlier tests, which would keep reconnecting. */
+async function runAlone(t: TestContext): Promise<void> {
+  await stopAll();
+  useVirtualTime(t);
 }
 
 async function pair(): Promise<[Node, Node]> {
@@ -271,7 +277,8 @@ test("a peer that the guard refuses loses its open streams, and gets no message 
   assert.deepEqual(b.inbox.received, []);
 });
 
-test("a peer that is silent, or does not read, is given up", async () => {
+test("a peer that is silent, or does not read, is given up after its timeouts", async (t) => {
+  await runAlone(t);
   const a = await start(0xan, CLUSTER, { readTimeoutMs: 200, writeTimeoutMs: 300 });
   // This server answers the requests for streams, and then sends nothing more, or only a part of a
   // message.
@@ -283,12 +290,17 @@ test("a peer that is silent, or does not read, is given up", async () => {
   });
   silent.listen(0, "127.0.0.1");
   await once(silent, "listening");
+  const begun = performance.now();
+  const assertWithin = (ms: number) =>
+    assert.ok(performance.now() - begun < ms, "a default of 5 s");
   a.transport.setPeer(0xbn, [`http://127.0.0.1:${(silent.address() as AddressInfo).port}`]);
   await until(() => a.logger.kept.some((line) => /^lost TCP .*i\/o timeout/.test(line)));
+  assertWithin(2_000);
   const socket = connectTo(a);
   socket.write(`POST /raft HTTP/1.1\r\n${FIELDS.join("\r\n")}\r\nContent-Length: 9\r\n\r\nhalf`);
   await once(socket, "data");
   assert.ok(a.logger.kept.some((line) => /^failed to read Raft message.*i\/o timeout/.test(line)));
+  assertWithin(2_000);
   // If the peer were reachable again after a silence, it would have to open its streams again.
   a.transport.setPeer(0xbn, ["http://127.0.0.1:1"]);
   const reader = connectTo(a);
@@ -297,11 +309,13 @@ test("a peer that is silent, or does not read, is given up", async () => {
   const entries = [{ ...ENTRY, data: new Uint8Array(8 * 1024 * 1024) }];
   a.transport.send([messageOf({ type: MESSAGE_TYPE.app, from: a.id, to: 0xbn, entries })]);
   await until(() => a.logger.kept.some((line) => /^lost TCP .*stream-writer/.test(line)));
+  assertWithin(4_500);
   for (const end of [socket, reader]) end.destroy();
   silent.close();
 });
 
 test("a peer that starts slowly is asked for each stream once", async (t) => {
+  await runAlone(t);
   const a = await start(0xan, CLUSTER, { readTimeoutMs: 20 });
   const waiting: Socket[] = [];
   const slow = createServer((socket) => {
@@ -348,7 +362,8 @@ async function relayTo(node: Node): Promise<{ readonly url: string; freeze(): vo
   return { url: `http://127.0.0.1:${(relay.address() as AddressInfo).port}`, freeze };
 }
 
-test("a peer that was silent is made to open its streams anew as soon as it is reached", async () => {
+test("a peer that was silent is made to open its streams anew as soon as it is reached", async (t) => {
+  await runAlone(t);
   const a = await start(0xan, CLUSTER, { readTimeoutMs: 3_000 });
   // Like members of etcd, this one waits until TCP reports an error.
   const b = await start(0xbn, CLUSTER, { readTimeoutMs: 600_000 });

@@ -267,7 +267,9 @@ test("draining does not wait for calls beyond its limit", async (t) => {
   const { grpc, listener } = await serve(resolve);
   const answer = new Client(listener).unary(new Uint8Array(1));
   await arrived;
+  const begun = performance.now();
   await grpc.drain(100);
+  assert.ok(performance.now() - begun < 1_000);
   assert.equal((await answer).status.code, 14);
 });
 

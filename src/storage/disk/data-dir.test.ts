@@ -108,11 +108,12 @@ test("what a crash left unfinished is removed, and nothing else", async () => {
   assert.deepEqual(readdirSync(paths.snap).toSorted(), kept);
 });
 
-test("a locked file is refused until the other lets go", async () => {
+test("a locked file is refused at the first attempt, until the other lets go", async (t) => {
   const path = join(root, "db");
   const first = openSync(path, "w");
   const second = openSync(path, "r+");
   await lockFile(first, "/data");
+  const timers = t.mock.method(globalThis, "setTimeout");
   await assert.rejects(lockFile(second, "/data"), (error) => {
     assert.ok(error instanceof LockError);
     assert.equal(
@@ -121,6 +122,7 @@ test("a locked file is refused until the other lets go", async () => {
     );
     return true;
   });
+  assert.equal(timers.mock.callCount(), 1, "each attempt and each pause has a timer");
   closeSync(first);
   await lockFile(second, "/data");
   closeSync(second);

@@ -10,6 +10,7 @@ import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { until } from "../../../test/lib/until.ts";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import {
   type Address,
   Listener,
@@ -141,13 +142,16 @@ test("a client that has sent its last byte gets its answer", async () => {
   assert.equal(listener.connections, 0);
 });
 
-test("connections that do not say what they want are closed", async () => {
+test("connections that do not say what they want are closed", async (t) => {
+  useVirtualTime(t);
   const listener = await listen({ headTimeoutMs: 50 });
+  const begun = performance.now();
   const silent = [await dial(listener), await dial(listener), await dial(listener)];
   silent[1]!.write(PREFACE.slice(0, 10));
   silent[2]!.write("GET / HTTP/1.1\r\nhost:");
   for (const socket of silent) socket.resume();
   await Promise.all(silent.map((socket) => once(socket, "close")));
+  assert.ok(performance.now() - begun < 3_000, "the default of 10 s has decided");
   await until(() => listener.connections === 0);
 });
 

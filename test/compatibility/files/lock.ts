@@ -1,5 +1,6 @@
 /** Two servers on one directory: the second must not get in. */
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Kind } from "../../lib/binaries.ts";
@@ -19,13 +20,15 @@ export async function keepsOthersOut(
 ): Promise<void> {
   const dir = join(parent, "data");
   const first = await startMember(kinds.first, { dir });
-  const second = await spawnMember(kinds.second, { dir });
+  const flock = recordFlock(parent);
+  const second = await spawnMember(kinds.second, { dir, env: flock.env });
   if (kinds.second === "quord") {
     const exit = await Promise.race([second.exited, sleep(QUIT_WITHIN_MS, null, { ref: false })]);
     await second.kill();
     assert(exit, `still running after ${QUIT_WITHIN_MS} ms`);
     assert.notEqual(exit.code, 0, "it ended as if all were well");
     assert(second.log().includes(dir), `it does not name the directory: ${second.log()}`);
+    assert.deepEqual(flock.calls(), ["-xn 3"], "it must try the lock once, without waiting");
   } else {
     await sleep(STAY_OUT_MS);
     const served = await answers(second.ports.client, 500);
@@ -34,4 +37,15 @@ export async function keepsOthersOut(
   }
   assert(await answers(first.ports.client), "the first server was disturbed");
   await first.stop();
+}
+
+/** Puts a command `flock` first on the path, which notes its arguments and runs the real one. */
+function recordFlock(folder: string): { env: Record<string, string>; calls: () => string[] } {
+  const script = join(folder, "flock");
+  const text = `#!/bin/sh\necho "$*" >> "$0.calls"\nPATH=\${PATH#*:} exec flock "$@"\n`;
+  writeFileSync(script, text, { mode: 0o755 });
+  return {
+    env: { PATH: `${folder}:${process.env["PATH"]}` },
+    calls: () => readFileSync(`${script}.calls`, "utf8").trimEnd().split("\n"),
+  };
 }

@@ -16,8 +16,14 @@ import { until } from "../until.ts";
 
 // Servers and quordctl are imported where they are used, because few tests need all of them.
 
-/** The program of `oneMember`. `npm run suite -- client` sets it. */
-export const PROGRAM = (process.env["QUORD_CLIENT_PROGRAM"] ?? "quord") as Program;
+/** `npm run suite -- client` sets it. */
+const SUITE_PROGRAM = process.env["QUORD_CLIENT_PROGRAM"] as Program | undefined;
+
+/** The program of `oneMember`. */
+export const PROGRAM = SUITE_PROGRAM ?? "quord";
+
+/** Add this to a TTL that must not expire at a `timedMember`: in real time the machine may pause. */
+export const SPARE_SECONDS = SUITE_PROGRAM === undefined ? 0 : 5;
 
 export const PATIENT = ["--dial-timeout=1m", "--command-timeout=1m"];
 
@@ -129,14 +135,14 @@ export async function oneMember(flags: readonly string[] = []): Promise<ClusterN
 }
 
 /**
- * A member for one test that waits for leases or timeouts. It runs in this process, on virtual time.
- * Where a suite has set `PROGRAM`, the test runs in real time against that program's `member`.
+ * A member for one test that waits for leases or timeouts. It runs in this process, on virtual
+ * time. Where a suite has set `PROGRAM`, the test runs in real time against `member` instead.
  */
 export async function timedMember(
   t: TestContext,
   member: ClusterNode,
 ): Promise<Pick<ClusterNode, "endpoint" | "address" | "clientPort">> {
-  if (process.env["QUORD_CLIENT_PROGRAM"] !== undefined) return member;
+  if (SUITE_PROGRAM !== undefined) return member;
   const { server } = await startFixture(t);
   useVirtualTime(t);
   const { host, hostname, port } = new URL(server.endpoints[0]!);
