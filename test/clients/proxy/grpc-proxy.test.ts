@@ -404,7 +404,10 @@ test("a txn of any depth gets an answer, with a namespace, with leasing and in t
       const deadline = Date.now() + 20_000;
       const answer = await client.unary(pathOf(KV.method.txn), txn, { deadline });
       const isMalformed = /error unmarshalling request/.test(answer.text);
-      assert.ok(answer.code === 0 || (depth > 400 && isMalformed), `${depth}: ${answer.text}`);
+      // A request just within the limit is executed, and its reply may be nested deeper than that.
+      const isReplyTooDeep = depth <= 500 && /the reply to .* nested too deep$/.test(answer.text);
+      const isRefused = depth > 400 && (isMalformed || isReplyTooDeep);
+      assert.ok(answer.code === 0 || isRefused, `${depth}: ${answer.text}`);
     }
   }
 });
