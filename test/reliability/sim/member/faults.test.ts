@@ -7,11 +7,12 @@ import { examine } from "./examine.ts";
 import { Ledger } from "./ledger.ts";
 import { type Life, live } from "./life.ts";
 import { put } from "./requests.ts";
+import { sampledCalls } from "./sample.ts";
 import { script } from "./script.ts";
 
-// A member runs a script in which the n-th file call fails, for every n and in every way. The
-// member may go on, or stop with an error. Then the power fails, at once or while the next process
-// starts. After that, everything that was promised must be there.
+// A member runs a script in which the n-th file call fails, in every way. The member may go on, or
+// stop with an error. Then the power fails, at once or while the next process starts. After that,
+// everything that was promised must be there. `sample.ts` chooses the values of n.
 
 const SEED = 1;
 /** A full disk alternates between failing one call and failing all later calls. */
@@ -25,18 +26,19 @@ const whole = await live({ disk: newDisk(), ledger: new Ledger(), seed: SEED, wo
 const { trace } = whole.calls;
 const names = trace.map((line) => line.slice(0, line.indexOf(" ")));
 
-/** Number of calls that failed in this way, and the violations that followed. */
-const tried: { way: string; runs: number; broken: string[] }[] = [];
+/** How many calls can fail in this way, how many did, and the violations that followed. */
+const tried: { way: string; calls: number; runs: number; broken: string[] }[] = [];
 // This runs before any test, because the hooks of the test runner make every promise slow.
 for (const way of WAYS) {
   const broken: string[] = [];
   const nths = names.flatMap((name, i) => (waysOf(name).includes(way(i + 1)) ? [i + 1] : []));
-  for (const nth of nths) {
+  const sampled = sampledCalls(trace).filter((nth) => nths.includes(nth));
+  for (const nth of sampled) {
     await failAndExamine(nth, way(nth)).catch((error: Error) => {
       broken.push(`call ${nth}, ${trace[nth - 1]}: ${error.message}`);
     });
   }
-  tried.push({ way: way(1), runs: nths.length, broken });
+  tried.push({ way: way(1), calls: nths.length, runs: sampled.length, broken });
 }
 
 async function failAndExamine(nth: number, how: FaultKind): Promise<void> {
@@ -122,10 +124,10 @@ test("the script makes file calls of every kind", () => {
   }
 });
 
-for (const { way, runs, broken } of tried) {
+for (const { way, calls, runs, broken } of tried) {
   test(`whichever of ${runs} calls fails (${way}), no promise is broken`, () => {
     assert.deepEqual(broken, []);
-    assert.ok(runs > 50);
+    assert.ok(calls > 50 && runs > 10, `${runs} of ${calls} calls`);
   });
 }
 

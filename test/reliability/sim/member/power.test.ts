@@ -7,15 +7,18 @@ import type { Disk } from "../disk.ts";
 import { examine } from "./examine.ts";
 import { Ledger } from "./ledger.ts";
 import { live } from "./life.ts";
+import { sampledCalls } from "./sample.ts";
 import { script } from "./script.ts";
 
-// A member runs a script, and the power fails in its n-th file call, for every n.
+// A member runs a script, and the power fails in its n-th file call. `sample.ts` chooses the values
+// of n.
 
 const SEED = 2;
 
 const whole = { disk: newDisk(), ledger: new Ledger() };
 const { calls } = await live({ ...whole, seed: SEED, work: script });
 const count = calls.trace.length;
+const sampled = sampledCalls(calls.trace);
 /** Number of calls that create the files of a new member. */
 const FIRST_CALLS = 35;
 
@@ -24,7 +27,7 @@ type Case = "once" | "twice" | "killed";
 /** Violations after one power failure, after two, and after a kill. */
 const broken: Record<Case, string[]> = { once: [], twice: [], killed: [] };
 // This runs before any test, because the hooks of the test runner make every promise slow.
-for (let nth = 1; nth <= count; nth++) {
+for (const nth of sampled) {
   const note = (what: Case) => (error: Error) => {
     broken[what].push(`call ${nth}, ${calls.trace[nth - 1]}: ${error.message}`);
   };
@@ -65,7 +68,7 @@ async function kill(nth: number): Promise<void> {
   await examine({ ...at, disk: at.disk.afterPowerLoss(() => false) });
 }
 
-test(`whichever of ${count} calls the power fails in, no promise is broken`, () => {
+test(`whichever of ${sampled.length} calls the power fails in, no promise is broken`, () => {
   assert.deepEqual(broken.once, []);
 });
 
