@@ -6,9 +6,11 @@ import { type Outcome, run } from "./run.ts";
 
 const MS = 8000;
 
+// For more seeds: npm run suite -- sim
+
 // Runs before any test begins, because the hooks of the test runner make every promise slow.
 const outcomes: Outcome[] = [];
-for (let seed = 1; seed <= 6; seed++) outcomes.push(await run(drawPlan(seed, MS)));
+for (let seed = 1; seed <= 3; seed++) outcomes.push(await run(drawPlan(seed, MS)));
 const again = await run(drawPlan(2, MS));
 const hung = await run(drawProgressPlan(1, 10_000, ["hungDisk"]));
 
