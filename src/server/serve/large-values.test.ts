@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { statSync } from "node:fs";
+import { statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
@@ -13,14 +13,20 @@ const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 test("a defragmented file is small when the call returns, however large it was", async (t) => {
   const dir = freshDir();
-  const server = await TestServer.start(dir);
+  const file = join(dir, "member/snap/db");
+  let server = await TestServer.start(dir);
   t.after(() => server.stop());
-  for (let i = 0; i < 300; i++) await server.put(`k${i}`, MIB);
+  for (let i = 0; i < 40; i++) await server.put(`k${i}`, MIB);
   await server.call("KV/DeleteRange", [api.DeleteRangeRequest, ALL], api.DeleteRangeResponse);
-  const compaction = { revision: 302, physical: true };
+  const compaction = { revision: 42, physical: true };
   await server.call("KV/Compact", [api.CompactionRequest, compaction], api.CompactionResponse);
+  await server.stop();
+  // A commit cuts off at most 64 MiB. A hole makes the file longer than a few commits can mend,
+  // without the cost of writing it.
+  truncateSync(file, 1024 * MIB);
+  server = await TestServer.start(dir);
   await server.call("Maintenance/Defragment", [api.DefragmentRequest, {}], api.DefragmentResponse);
-  assert.ok(statSync(join(dir, "member/snap/db")).size < 32 * MIB);
+  assert.ok(statSync(file).size < 32 * MIB);
 });
 
 test("values of all sizes outlast the reuse of their memory, in reads and in a snapshot", async (t) => {
