@@ -32,7 +32,7 @@ import { PAGE, replaceIntroduction } from "./lib/sections.ts";
 const STARTS = 5;
 
 async function timedStart(kind: Kind, dir: string): Promise<{ member: Member; start: Start }> {
-  const member = await startMember(kind, { dir });
+  const member = await startMember(kind, { dir, isTimed: true });
   const wallMs = performance.now() - member.startedAt;
   return { member, start: { wallMs, cpuMs: cpuSeconds(member.pid) * 1_000 } };
 }

@@ -42,7 +42,7 @@ function tool(...command: readonly string[]): Cost {
 /** From the start of a new member to its answer to a linearizable read. */
 async function server(program: string): Promise<Cost> {
   process.env["QUORD_BIN"] = program;
-  const member = await startMember("quord");
+  const member = await startMember("quord", { isTimed: true });
   const ms = performance.now() - member.startedAt;
   const read = (file: string): string => readFileSync(`/proc/${member.pid}/${file}`, "utf8");
   const cpuMs = readdirSync(`/proc/${member.pid}/task`)

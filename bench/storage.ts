@@ -155,7 +155,7 @@ function summary(milliseconds: readonly number[]) {
 
 async function start(kind: Kind, dir: string): Promise<{ member: Member; wire: Wire }> {
   const before = performance.now();
-  const member = await startMember(kind, { dir, flags: FLAGS });
+  const member = await startMember(kind, { dir, flags: FLAGS, isTimed: true });
   const ms = Math.round(performance.now() - before);
   say(`${kind} serves`, { ms, cpu: cpuSeconds(member.pid), ...memory(member) });
   return { member, wire: await Wire.connect(member.endpoint) };

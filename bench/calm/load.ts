@@ -116,7 +116,7 @@ export async function calm(kind: Kind, dir: string, sizes: Sizes): Promise<CalmS
   await member.stop();
   const restartMs: number[] = [];
   for (let i = 0; i < RESTARTS; i++) {
-    member = await startMember(kind, { dir, flags });
+    member = await startMember(kind, { dir, flags, isTimed: true });
     restartMs.push(performance.now() - member.startedAt);
     await member.stop();
   }

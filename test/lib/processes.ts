@@ -18,6 +18,8 @@ const PORT_FIRST = Number(process.env["QUORD_TEST_PORT_FIRST"] ?? 23_000);
 const PORT_COUNT = 1_000;
 /** A member that does not answer within this time has failed to start. */
 const SERVE_TIMEOUT_MS = 60_000;
+/** The pause between two attempts to reach a member that starts. Each one costs a connection. */
+const SERVE_PAUSE_MS = 50;
 /** How much of a member's log is kept for the report of a failure. */
 const LOG_TAIL_CHARS = 64_000;
 
@@ -41,6 +43,8 @@ export interface MemberOptions {
   readonly ports?: Ports;
   /** The ports that the member advertises, if they differ from those that it listens on. */
   readonly advertised?: Ports;
+  /** Asks the starting member so often that the time to its first answer is exact within 2 %. */
+  readonly isTimed?: boolean;
 }
 
 export interface Ports {
@@ -190,7 +194,7 @@ export async function spawnMember(kind: Kind, options: MemberOptions = {}): Prom
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, ETCD_LOG_LEVEL: "warn", ...options.env },
   });
-  return memberOf(child, { kind, dir, ports, startedAt });
+  return memberOf(child, { kind, dir, ports, startedAt }, options);
 }
 
 /** Starts a cluster of one and waits until it has answered a request. */
@@ -202,7 +206,7 @@ export async function startMember(kind: Kind, options: MemberOptions = {}): Prom
 
 type Facts = Pick<Member, "kind" | "dir" | "ports" | "startedAt">;
 
-function memberOf(child: ChildProcess, facts: Facts): Member {
+function memberOf(child: ChildProcess, facts: Facts, options: MemberOptions): Member {
   running.add(child);
   let log = "";
   const keep = (chunk: Buffer) => (log = (log + chunk).slice(-LOG_TAIL_CHARS));
@@ -230,13 +234,18 @@ function memberOf(child: ChildProcess, facts: Facts): Member {
     log: () => log,
     exited,
     alive: () => running.has(child),
-    serving: () => serving(facts, exited, () => log),
+    serving: () => serving(facts, exited, () => log, options),
     stop: () => end("SIGTERM"),
     kill: () => end("SIGKILL"),
   };
 }
 
-async function serving(facts: Facts, exited: Promise<Exit>, log: () => string): Promise<void> {
+async function serving(
+  facts: Facts,
+  exited: Promise<Exit>,
+  log: () => string,
+  { isTimed }: MemberOptions,
+): Promise<void> {
   let exit: Exit | undefined;
   void exited.then((value) => (exit = value));
   const startedAt = performance.now();
@@ -247,8 +256,7 @@ async function serving(facts: Facts, exited: Promise<Exit>, log: () => string): 
     }
     const waitedMs = performance.now() - startedAt;
     if (waitedMs > SERVE_TIMEOUT_MS) throw new Error(`${facts.kind} does not answer\n${log()}`);
-    // Each attempt costs a connection. With this pause, a measured start is at most 2 % too long.
-    await sleep(Math.max(2, waitedMs / 50));
+    await sleep(Math.max(isTimed ? 2 : SERVE_PAUSE_MS, waitedMs / 50));
   }
 }
 
