@@ -14,6 +14,8 @@ const USERS = { app: { password: "secret", readWrite: ["app/"] } };
 
 /** While an act lasts, the clock is pushed at this interval by a third of a brief TTL. */
 const PUSH_INTERVAL_MS = 100;
+/** The pause between two checks of a claim. Most checks are calls of the cluster. */
+const POLL_MS = 40;
 /** Pushes before an act counts as hanging. The limit only turns a hang into a failure. */
 export const PATIENCE = 600;
 
@@ -103,7 +105,7 @@ class Player {
   readonly #eventually: Fixture["eventually"] = async (claim, holds) => {
     const { signal } = this.#ending;
     this.awaited = claim;
-    while (!(await insist(async () => holds()))) await sleep(10, undefined, { signal });
+    while (!(await insist(async () => holds()))) await sleep(POLL_MS, undefined, { signal });
     this.awaited = "a call returns";
   };
 }
