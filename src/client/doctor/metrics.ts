@@ -35,10 +35,11 @@ export interface Metrics {
 
 /** Throws if the page is not that of a member. */
 export function parseMetrics(page: string): Metrics {
+  const lines = page.split("\n");
   const sum = (name: string): number =>
-    samplesOf(page, name).reduce((total, { value }) => total + value, 0);
+    samplesOf(lines, name).reduce((total, { value }) => total + value, 0);
   const labels = (name: string, label: string): string[] =>
-    samplesOf(page, name).flatMap((sample) => (sample.value > 0 ? labelOf(sample, label) : []));
+    samplesOf(lines, name).flatMap((sample) => (sample.value > 0 ? labelOf(sample, label) : []));
   const ids = (name: string, label: string): string[] =>
     labels(name, label).filter((id) => /^[0-9a-f]{1,16}$/.test(id));
   const [memberId] = ids("etcd_server_id", "server_id");
@@ -56,8 +57,8 @@ export function parseMetrics(page: string): Metrics {
     reads: sum("etcd_mvcc_range_total"),
     writes: sum("etcd_mvcc_put_total") + sum("etcd_mvcc_delete_total"),
     sentBytes: sum("etcd_network_client_grpc_sent_bytes_total"),
-    logSyncs: bucketsOf(page, "etcd_disk_wal_fsync_duration_seconds"),
-    requests: bucketsOf(page, "etcd_server_request_duration_seconds"),
+    logSyncs: bucketsOf(lines, "etcd_disk_wal_fsync_duration_seconds"),
+    requests: bucketsOf(lines, "etcd_server_request_duration_seconds"),
   };
 }
 
@@ -67,10 +68,9 @@ interface Sample {
   readonly value: number;
 }
 
-function samplesOf(page: string, name: string): Sample[] {
-  return page
-    .split("\n")
-    .filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
+function samplesOf(lines: readonly string[], name: string): Sample[] {
+  return lines
+    .filter((line) => line.startsWith(name) && /^[ {]/.test(line.slice(name.length)))
     .map((line) => {
       const end = Math.max(name.length, line.lastIndexOf("}"));
       const [, value] = line.slice(end).split(" ");
@@ -84,10 +84,10 @@ function labelOf({ labels }: Sample, name: string): string {
 }
 
 /** Adds up all series of a histogram. */
-function bucketsOf(page: string, name: string): Buckets {
+function bucketsOf(lines: readonly string[], name: string): Buckets {
   const counts = new Map<number, number>();
   let total = 0;
-  for (const sample of samplesOf(page, `${name}_bucket`)) {
+  for (const sample of samplesOf(lines, `${name}_bucket`)) {
     const bound = Number(labelOf(sample, "le"));
     if (Number.isFinite(bound)) counts.set(bound, (counts.get(bound) ?? 0) + sample.value);
     else total += sample.value;
