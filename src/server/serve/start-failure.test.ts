@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { serverProgram } from "../../../test/lib/binaries.ts";
 import { Logger } from "../../common/observe/index.ts";
 import { FlagError } from "../config/flags.ts";
 import { reportFailure } from "./start-failure.ts";
@@ -64,8 +65,7 @@ test("the reason of a failed start is written to the configured log file, in its
   for (const [format, record] of Object.entries(records)) {
     const log = join(folder, format);
     const flags = [`--data-dir=${dir}`, `--log-outputs=${log}`, `--log-format=${format}`];
-    const main = join(import.meta.dirname, "../../commands/quord/main.ts");
-    const { status, stdout, stderr } = spawnSync(process.execPath, [main, "--name=m", ...flags]);
+    const { status, stdout, stderr } = spawnSync(serverProgram("quord"), ["--name=m", ...flags]);
     assert.deepEqual([status, String(stdout), String(stderr)], [1, "", ""]);
     assert.match(readFileSync(log, "utf8"), record);
   }
