@@ -1,4 +1,3 @@
-import { concatBytes } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
 import { type JsonRead, jsonToProtobuf } from "./json-read.ts";
 import { decodeMessage, type Schema } from "./schema.ts";
@@ -14,15 +13,14 @@ export function jsonToMessage<T>(schema: Schema<T>, json: Uint8Array): Read<T> {
 
 /** A TxnRequest that puts the key "k" inside so many nested txns. Encoding would overflow the stack. */
 export function nestedTxn(depth: number): Uint8Array {
-  const parts: Uint8Array[] = [Uint8Array.of(0x12, 5, 0x12, 3, 0x0a, 1, 0x6b)];
-  let length = parts[0]!.length;
+  // Each length depends on what follows it, so the bytes are collected from the end.
+  const reversed = [0x12, 5, 0x12, 3, 0x0a, 1, 0x6b].toReversed();
   const writer = new Writer();
   for (let i = 0; i < 2 * depth; i++) {
     writer.reset();
     writer.tag(i % 2 === 0 ? 4 : 2, BYTES);
-    writer.varint(length);
-    parts.push(writer.copy());
-    length += writer.length;
+    writer.varint(reversed.length);
+    for (let at = writer.length - 1; at >= 0; at--) reversed.push(writer.bytes[at]!);
   }
-  return concatBytes(parts.toReversed());
+  return Uint8Array.from(reversed.toReversed());
 }
