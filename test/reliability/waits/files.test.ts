@@ -59,7 +59,7 @@ test("a member whose log is a full pipe serves, and stops (etcd #22326)", async 
 
 test("a member whose log file hangs at its rotation serves", async (t) => {
   const file = join(freshDir(), "quord.log");
-  writeFileSync(file, "\n".repeat(900_000));
+  writeFileSync(file, "\n".repeat(1_000_000));
   const rotation = ["--enable-log-rotation", '--log-rotation-config-json={"maxsize":1}'];
   const flags = [`--log-outputs=${file}`, ...rotation];
   const member = await spawnMember("quord", { flags, env: { ETCD_LOG_LEVEL: "debug" } });
@@ -74,7 +74,7 @@ test("a member whose log file hangs at its rotation serves", async (t) => {
   const effect = "delay_enter=3600s";
   heal = await inject(member.pid, { calls: "/^rename", effect, record }).catch(() => undefined);
   if (heal === undefined) return t.skip("needs strace");
-  const body = JSON.stringify({ key: btoa("k".repeat(50_000)) });
+  const body = JSON.stringify({ key: btoa("k".repeat(1000)) });
   const write = async (): Promise<void> => {
     const init = { method: "POST", body, signal: AbortSignal.timeout(60_000) };
     assert.match(

@@ -7,7 +7,8 @@ const skip = spawnSync("unshare", ["-m", "-n", "ip", "link"]).status !== 0 && "n
 
 test("names that DNS does not answer stop nobody (within.ts)", { skip }, () => {
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  const command = ["-m", "-n", process.execPath, join(import.meta.dirname, "within.ts")];
+  const node = [process.execPath, "--import", import.meta.resolve("../../lib/preload.ts")];
+  const command = ["-m", "-n", ...node, join(import.meta.dirname, "within.ts")];
   const { status, stdout, stderr } = spawnSync("unshare", command, {
     env: { ...env, QUORD_TEST_MACHINE: "yes" },
     encoding: "utf8",
