@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import fs from "node:fs/promises";
@@ -10,6 +11,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { connect as connectTls } from "node:tls";
 import { freePort } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
 import { Logger } from "../../common/observe/index.ts";
 import { TlsIdentity, type TlsSettings } from "../../wire/tls/index.ts";
 import { CERTIFICATES, NO_TLS_FILES, REVOKED_SERIAL } from "../../wire/tls/testkit.ts";
@@ -179,28 +181,33 @@ test("a peer whose connection ends during the name look-up is logged, too", asyn
   answered.resolve();
   hostsFile.mock.restore();
   syncBuiltinESMExports();
-  while (lines.length === before) await new Promise((done) => setTimeout(done, 5));
+  await until(() => lines.length > before);
   const why = 'tls: "127.0.0.1" does not match any of DNSNames ["*.quord.invalid"]';
   assert.deepEqual(told(), ["warn", why, "", { ips: [], dns: ["*.quord.invalid"] }]);
 });
 
 test("connections without TLS are logged, but not those that send nothing", async () => {
   const { port } = new URL(await listen(settings("peer")));
-  const say = async (bytes: string, how: "end" | "resetAndDestroy"): Promise<void> => {
-    const socket = connect(Number(port), "127.0.0.1");
-    await once(socket, "connect");
+  const send = async (bytes: string, how?: "end" | "resetAndDestroy"): Promise<void> => {
+    const accepted = Promise.withResolvers<unknown>();
+    subscribe("net.server.socket", accepted.resolve);
+    const socket = connect(Number(port), "127.0.0.1").on("error", () => {});
+    await Promise.all([once(socket, "connect"), accepted.promise]);
+    unsubscribe("net.server.socket", accepted.resolve);
     if (bytes !== "") socket.write(bytes);
-    await new Promise((done) => setTimeout(done, 20));
     socket.resume();
-    socket.on("error", () => {});
-    socket[how]();
-    if (!socket.closed) await once(socket, "close");
-    await new Promise((done) => setTimeout(done, 20));
+    if (how !== undefined) socket[how]();
+    await until(() => socket.closed);
+  };
+  const say: typeof send = async (bytes, how) => {
+    const logged = lines.length;
+    await send(bytes, how);
+    await until(() => lines.length > logged);
   };
   const first = "tls: first record does not look like a TLS handshake";
-  await say("GET / HTTP/1.1\r\n\r\n", "end");
+  await say("GET / HTTP/1.1\r\n\r\n");
   assert.deepEqual(told(), ["warn", first, ""]);
-  await say("nothing of that kind", "end");
+  await say("nothing of that kind");
   assert.deepEqual(told(), ["warn", first, ""]);
   await say("\x16\x03\x01", "end");
   assert.deepEqual(told(), ["warn", "unexpected EOF", ""]);
@@ -213,8 +220,10 @@ test("connections without TLS are logged, but not those that send nothing", asyn
   await once(mute, "close");
   assert.match(lines.at(-1)!, /read tcp 127\.0\.0\.1:\d+->127\.0\.0\.1:\d+: i\/o timeout/);
   const before = lines.length;
-  await say("", "end");
-  assert.equal(lines.length, before, "it is for debugging only");
+  await send("", "end");
+  await say("a later connection");
+  assert.deepEqual(told(), ["warn", first, ""]);
+  assert.equal(lines.length, before + 1, "the empty connection is logged for debugging only");
 });
 
 /** The error of a member that asked for the version. */
