@@ -23,6 +23,8 @@ describe("a backup", { concurrency: true }, () => {
     const { uploads } = fixture;
     await fixture.once();
     assert.equal(fixture.uploads, uploads, "the second run had nothing to store");
+    assert.ok(fixture.recordUploads > 0);
+    assert.equal(uploads - fixture.recordUploads, 2, "a snapshot and a segment");
     await put("after");
     await fixture.once();
     const [timeline, ...others] = await fixture.timelines();

@@ -41,6 +41,8 @@ class Fixture {
   /** While it is set, uploads fail in this way. */
   outage: StoreError["problem"] | undefined;
   uploads = 0;
+  /** The uploads of retention records, which a backup repeats if the first one is slow. */
+  recordUploads = 0;
   /** Milliseconds by which the test has advanced the monotonic clock of its backups. */
   skippedMs = 0;
   readonly #t: TestContext;
@@ -55,6 +57,7 @@ class Fixture {
       if (this.outage) throw new StoreError(this.outage, `the store is ${this.outage}`);
       await put(...args);
       this.uploads++;
+      if (args[0].startsWith("quord-v1/retention-")) this.recordUploads++;
     };
   }
 
