@@ -4,7 +4,7 @@ import type { Ctl } from "./ctl.ts";
 import { callOrExit } from "./define.ts";
 import { doneView } from "./printers/view.ts";
 
-/** An answer; each kind has a header. */
+/** Any response of the Auth service. All of them have a header. */
 interface Headed {
   readonly header: api.ResponseHeader | undefined;
 }

@@ -4,14 +4,15 @@ import { ignoredSignals } from "../../common/command-line/index.ts";
 
 /** Why a command that the user gave has failed. */
 export interface ChildFailure {
-  /** Its exit status, 255 when a signal ended it, 1 when it could not be started. */
+  /** The command's exit status: 255 if a signal ended it, and 1 if it could not be started. */
   readonly status: number;
   /** The reason, worded as Go would. */
   readonly why: string;
 }
 
 /**
- * Runs a command to its end, with this program's outputs and no input. Undefined if it succeeds.
+ * Runs a command to its end. It shares this process's standard output and error, and gets no input.
+ * Resolves with undefined if it succeeds, and otherwise with the failure.
  */
 export async function runChild(
   command: readonly string[],
@@ -30,8 +31,9 @@ export async function runChild(
 }
 
 /**
- * Node resets the signal handlers of its children. The command must ignore the signals that this
- * process ignores, such as SIGHUP under nohup: a shell sets that up, and then becomes the command.
+ * Node resets the signal handlers of its children. The command must still ignore the signals that
+ * this process ignores, such as SIGHUP under nohup. If there are any, the command is wrapped in a
+ * shell that ignores them and then executes it.
  */
 function keepIgnoring(command: readonly string[]): readonly string[] {
   const ignored = ignoredSignals(process.env).filter((name) => process.listenerCount(name) <= 1);

@@ -14,7 +14,8 @@ type Load = (program: string) => Promise<CommandBody<Ctl>>;
 type Row = readonly [group: string, name: string, short: string, load: Load];
 
 /**
- * After a typing mistake quordctl proposes similar commands in this order, which is etcdctl's.
+ * The commands that etcdctl has too, in etcdctl's order. After a typing mistake, quordctl suggests
+ * similar commands in this order.
  */
 const ROWS: readonly Row[] = [
   [

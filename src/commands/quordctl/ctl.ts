@@ -51,7 +51,7 @@ export interface Access {
   readonly token?: string;
   /** The prompt for the password, if the command has to ask for one. */
   readonly prompt: string;
-  /** Paths of files. */
+  /** `cert`, `key` and `cacert` are paths of files, or "" if they are not given. */
   readonly cert: string;
   readonly key: string;
   readonly cacert: string;
@@ -74,8 +74,8 @@ export class Ctl {
   readonly io: Io;
   readonly env: NodeJS.ProcessEnv;
   /**
-   * Set by a command whose output is a file or another program's, so that no prompt is written to
-   * it.
+   * Set by a command whose standard output carries data, such as an exported file or the output of
+   * another program. Prompts then go to standard error.
    */
   isOutputData = false;
   #lines: LineReader | undefined;
@@ -136,7 +136,7 @@ export class Ctl {
     return this.flags["write-out"] as Format;
   }
 
-  /** Throws `Exit` if `--write-out` names another format. */
+  /** Throws `Exit` unless `--write-out` is one of `formats`. */
   requireFormat(...formats: readonly Format[]): void {
     this.configure();
     if (formats.includes(this.format)) return;
@@ -175,7 +175,11 @@ export class Ctl {
     }
   }
 
-  /** The endpoints from the flags, or from DNS if `--discovery-srv` is given. */
+  /**
+   * The endpoints of `--endpoints` or, with `--discovery-srv`, those from DNS if it lists any.
+   * Discovered `http://` endpoints are dropped with a warning, unless `--insecure-discovery` is
+   * true.
+   */
   async endpoints(): Promise<readonly string[]> {
     this.configure();
     const domain = this.flags["discovery-srv"];
@@ -226,7 +230,10 @@ export class Ctl {
     return client;
   }
 
-  /** What `connect` would use, for code with a client of its own. Throws `Exit`. */
+  /**
+   * The endpoints, credentials, TLS files and limits that `connect` would use, for code that makes
+   * its own client. It may ask for a password. Throws `Exit`.
+   */
   async connection(): Promise<Connection> {
     const endpoints = await this.endpoints();
     const access = this.#access();
@@ -296,7 +303,10 @@ interface Credentials {
   readonly token?: string;
 }
 
-/** Each connection uses the newest files, since a watch or a lock may outlive a certificate. */
+/**
+ * The TLS settings, or undefined if no flag asks for TLS. The files are read again when they
+ * change, because a watch or a lock may outlive a certificate.
+ */
 async function tlsOf(access: Access): Promise<Reloaded<ClientTls> | undefined> {
   const { cert, key, cacert, isPlain, domain = "", unverified = false } = access;
   if (cert + key + cacert + domain === "" && isPlain && !unverified) return undefined;
@@ -310,7 +320,10 @@ async function tlsOf(access: Access): Promise<Reloaded<ClientTls> | undefined> {
   }
 }
 
-/** Makes the log line for a failed attempt of a call, which may be repeated and succeed. */
+/**
+ * Returns a function that formats the log line for one failed attempt of a call. The call itself
+ * may still succeed at a later attempt.
+ */
 function failureReport(endpoint: string, logger: string): (attempt: FailedAttempt) => string {
   const channel = `0x${Math.floor(Math.random() * 2 ** 44).toString(16)}`;
   const target = `etcd-endpoints://${channel}/${endpoint.replace(/^[a-z]+:\/\//, "")}`;

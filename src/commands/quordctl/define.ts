@@ -12,14 +12,17 @@ import type { Init } from "../../wire/proto/index.ts";
 import type { Client, Deadline, Unary } from "../../client/core/index.ts";
 import type { Ctl } from "./ctl.ts";
 
-/** Defines a command of this program. `commands.ts` has its description for lists. */
+/**
+ * Defines a top-level command. Its one-line description is in `commands.ts`, so that the help can
+ * list it without loading its code.
+ */
 export function define<F extends Flags = Record<never, never>>(
   spec: CommandSpec<Ctl, F>,
 ): CommandBody<Ctl> {
   return command(spec);
 }
 
-/** Defines a command of a group. */
+/** Defines a subcommand, such as `grant` in `lease grant`. */
 export function defineSub<F extends Flags = Record<never, never>>(
   spec: CommandSpec<Ctl, F> & { readonly short: string },
 ): Command<Ctl> {

@@ -76,7 +76,10 @@ function assemble(parts: readonly (string | number)[]): string {
   return bytesAsText(bytes);
 }
 
-/** In Go, `\\s` stands for these five characters, not for other blanks of Unicode. */
+/**
+ * Matches one argument: in double quotes, in single quotes, or bare. Only the five characters of
+ * Go's `\s` separate arguments; other white space of Unicode does not.
+ */
 const WORD = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 
 /** Splits a line into arguments, which may be in quotes. Undefined if an escape is malformed. */

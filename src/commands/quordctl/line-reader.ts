@@ -1,6 +1,9 @@
 import { bytesAsText, type Io } from "../../common/command-line/index.ts";
 
-/** Standard input line by line, without the newlines. Lines hold any bytes, as in `rawArgs`. */
+/**
+ * Reads standard input line by line, without the newlines. A byte that is not UTF-8 becomes a lone
+ * surrogate, which `argBytes` turns back into the byte.
+ */
 export class LineReader {
   readonly #chunks: AsyncIterator<string | Buffer>;
   /** Input that was read and not returned. Only the last part can have a newline. */
@@ -10,7 +13,10 @@ export class LineReader {
     this.#chunks = io.stdin[Symbol.asyncIterator]();
   }
 
-  /** Undefined at the end of the input, also if a last line has no newline. */
+  /**
+   * The next line, or undefined at the end of the input. A last line without a newline is not
+   * returned; `lastOrNext` returns it.
+   */
   async next(): Promise<string | undefined> {
     while (!this.#parts.at(-1)?.includes(0x0a)) {
       const chunk = await this.#chunks.next();
@@ -24,7 +30,7 @@ export class LineReader {
     return bytesAsText(line);
   }
 
-  /** The next line, which at the end of the input may lack its newline. */
+  /** The next line, even a last one without a newline. Returns "" if no input is left. */
   async lastOrNext(): Promise<string> {
     return (await this.next()) ?? bytesAsText(Buffer.concat(this.#parts.splice(0)));
   }

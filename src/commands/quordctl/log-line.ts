@@ -13,7 +13,10 @@ export function logLine({ level, logger, caller, msg, fields }: LogEntry): strin
   return `${JSON.stringify(line)}\n`;
 }
 
-/** Now, local time, in microseconds: `2026-11-25T14:40:58.391658Z`. */
+/**
+ * The current local time with microseconds, such as `2026-11-25T14:40:58.391658Z`. Outside UTC, an
+ * offset such as `+0100` replaces the `Z`.
+ */
 function timestamp(): string {
   const now = performance.timeOrigin + performance.now();
   const date = new Date(now);

@@ -20,8 +20,8 @@ export async function scanPassword({ lines }: Ctl): Promise<string> {
 }
 
 /**
- * Go uses Unicode's white space. JavaScript's `trim` and `\s` differ: they lack U+0085, and include
- * the byte order mark.
+ * Matches a word as Go delimits it, by Unicode's white space. JavaScript's `trim` and `\s` would
+ * differ: they lack U+0085, and include the byte order mark.
  */
 const WORD = /\P{White_Space}+/u;
 
@@ -33,7 +33,10 @@ function withoutBlanks(text: string): string {
     .join("");
 }
 
-/** In raw mode the terminal shows nothing, and this function handles backspace and Ctrl-C. */
+/**
+ * Reads a line from the terminal without echoing it. That needs raw mode, in which this function
+ * has to handle backspace, Ctrl-C and Ctrl-D itself.
+ */
 function readHidden({ stdin }: Io): Promise<string> {
   const terminal = stdin as NodeJS.ReadStream;
   const { promise, resolve } = Promise.withResolvers<string>();

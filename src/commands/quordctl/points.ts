@@ -1,4 +1,4 @@
-/** Revisions and times in arguments. All functions throw `Exit`. */
+/** Resolves the revisions and times that arguments name, and words the errors about them. */
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { describeTime, formatTime, type Point, shownZone } from "../../common/points/index.ts";
 import { type Client, Deadline, describeError, StatusError } from "../../client/core/index.ts";
@@ -12,17 +12,20 @@ import {
 } from "../../client/history/index.ts";
 import type { Ctl } from "./ctl.ts";
 
-/** The end of an error that a compaction causes. */
+/** Advice that is appended to the message of an error that a compaction has caused. */
 export const IN_A_BACKUP =
   '; a backup may have it: see "quordutl backup history", "quordutl backup get" and ' +
   '"quordctl rollback --from-backup"';
 
-/** Each call has its own `--command-timeout`. */
+/** Access to the cluster's history, in which each call gets its own `--command-timeout`. */
 export function historyOf(ctl: Ctl, client: Client): Source {
   return sourceOf(client, () => ({ deadline: Deadline.in(ctl.flags["command-timeout"]) }));
 }
 
-/** The revision of a point. For a time, standard error says how it was understood. */
+/**
+ * The revision that `point` names. For a time, it asks the cluster, and prints on standard error
+ * which revision the time means. Throws `Exit` if that revision cannot be found.
+ */
 export async function revisionOf(
   ctl: Ctl,
   client: Client,
@@ -45,7 +48,10 @@ export async function revisionOf(
   }
 }
 
-/** The text of an error. Errors about times are already sentences, and get no gRPC code. */
+/**
+ * The text of an error, with the advice to look in a backup if the history is compacted or does not
+ * reach back far enough. Errors about times are already sentences, and get no gRPC code.
+ */
 export function reasonOf(error: unknown): string {
   if (error instanceof BeforeHistory) return error.message + IN_A_BACKUP;
   if (error instanceof TimesUnknown || error instanceof FutureRevision) return error.message;

@@ -1,4 +1,4 @@
-/** The error of a wrong number of arguments to `watch`. The message is for the user. */
+/** An error in the arguments or flags of `watch`. The message is for the user. */
 export class WatchArgsError extends Error {}
 
 export interface WatchArgs {

@@ -4,7 +4,10 @@ import type { Client, Deadline } from "../../../client/core/index.ts";
 import { badArgs, callOrExit, commandDeadline, define, defineSub } from "../define.ts";
 import { messageView } from "../printers/view.ts";
 
-/** The name of a user and of a role. Both must exist before authentication is enabled. */
+/**
+ * The name of both the administrator and its role. That user must have that role before
+ * authentication can be enabled.
+ */
 const ROOT = "root";
 
 const enable = defineSub({

@@ -7,7 +7,7 @@ import {
   stringFlag,
 } from "../../../common/command-line/index.ts";
 
-/** Work after the check has deleted its keys. */
+/** Flags that ask for maintenance after the check has deleted its keys. */
 export const cleanupFlags = {
   "auto-compact": boolFlag("compact the store afterwards, at its latest revision"),
   "auto-defrag": boolFlag("defragment the servers in --endpoints afterwards"),
@@ -22,7 +22,9 @@ export type Size = (typeof SIZES)[keyof typeof SIZES];
 
 export const loadFlag = (usage: string) => offering(Object.keys(SIZES), stringFlag(usage, "s"));
 
-/** Throws `Exit` for any other text. */
+/**
+ * Parses `--load`, which is the long or the short name of a size. Throws `Exit` for any other text.
+ */
 export function sizeOf(load: string): Size {
   const found = Object.entries(SIZES).find(([name, short]) => load === name || load === short);
   if (found === undefined) throw new Exit(EXIT.badFeature, `unknown load option ${load}`);

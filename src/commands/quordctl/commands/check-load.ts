@@ -2,7 +2,9 @@ import { randomBytes } from "node:crypto";
 import { sleep } from "../../../common/timers/index.ts";
 import { type Client, describeError, kv } from "../../../client/core/index.ts";
 
-/** The random part of each key; the rest is zeros. */
+/**
+ * The number of random bytes that follow the prefix in each key. Zeros fill the rest of the key.
+ */
 const RANDOM_BYTES = 10;
 
 /** The results of many writes. Times are in seconds. */
@@ -109,7 +111,10 @@ export class Pace {
     return performance.now() - this.#started;
   }
 
-  /** Resolves with true at the next slot, or with false if the time ends before it. */
+  /**
+   * Resolves with true at the next slot. Resolves with false if the time ends before that slot, or
+   * if the signal has aborted.
+   */
   async nextSlot(): Promise<boolean> {
     const now = performance.now();
     const at = Math.max(now, this.#next);

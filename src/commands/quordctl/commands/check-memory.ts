@@ -6,7 +6,10 @@ import { readTlsFiles } from "../../../wire/tls/index.ts";
 import { type ClientTls, fetchPage } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 
-/** The limit that Go's client has. */
+/**
+ * The time allowed for connecting, as in Go's default HTTP client. Over TLS, it limits the whole
+ * request.
+ */
 const DIAL_MS = 30_000;
 
 const METRIC = "process_resident_memory_bytes";
@@ -49,7 +52,7 @@ function tlsOf({ flags }: Ctl): ClientTls {
   }
 }
 
-/** Unlike `fetchPage`, this obeys `HTTP_PROXY`, as etcdctl does. */
+/** Fetches `/metrics` without TLS. Unlike `fetchPage`, this obeys `HTTP_PROXY`, as etcdctl does. */
 function fetchPlain(url: string): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const request = requestOf(url);
@@ -64,7 +67,10 @@ function fetchPlain(url: string): Promise<string> {
   return promise;
 }
 
-/** Uses the proxy of the environment or, without one, this program's own way to connect. */
+/**
+ * Makes the request for `/metrics`: through the proxy that the environment names for this host, or
+ * else over a connection that `dial` opens.
+ */
 function requestOf(url: string): ClientRequest {
   const { host, port } = parseTcpAddress(url);
   const where = { host, port, path: "/metrics" };

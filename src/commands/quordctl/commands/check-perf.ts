@@ -17,7 +17,8 @@ const CLEANUP_MS = 30_000;
 const KEY_BYTES = 256;
 const VALUE_BYTES = 1024;
 /**
- * The limits for a pass: the share of the target rate that must be reached, and times in seconds.
+ * The check passes if the rate is above `SHARE_MIN` of the target, no write takes longer than
+ * `SLOWEST_MAX` seconds, and the standard deviation is at most `DEVIATION_MAX` seconds.
  */
 const SHARE_MIN = 0.9;
 const SLOWEST_MAX = 0.5;
@@ -56,7 +57,10 @@ end. The test passes if the cluster keeps up and no write takes half a second.
   },
 });
 
-/** An interrupt ends the measurement early; the results so far count. */
+/**
+ * Writes keys at the given rate for `DURATION_MS`. SIGINT or SIGTERM ends the writes early, and the
+ * report then covers those made so far.
+ */
 async function measure(
   ctl: Ctl,
   clients: readonly Client[],

@@ -54,7 +54,8 @@ quordctl console --user=alice --read-only`,
       ctl.err(`Open this link in a browser.${enter} Ctrl-C ends the console.\n`);
     }
     ctl.out(`${running.newLink()}\n`);
-    // A terminal that is closed makes the read fail.
+    // Reading fails when the terminal is closed. That error is ignored, and only ends the printing
+    // of links.
     if (takesEnter) printLinks(ctl, running).catch(() => {});
     await stopped;
     running.close();
@@ -84,8 +85,8 @@ async function printLinks(ctl: Ctl, running: RunningConsole): Promise<void> {
 }
 
 /**
- * Whether this is a background job, which would be suspended if it read its terminal. It can be
- * detected only on Linux.
+ * Whether this process is a background job, which would be suspended if it read its terminal.
+ * Without Linux's /proc the result is always false.
  */
 function isInBackground(): boolean {
   if (!isatty(0) || !existsSync("/proc/self/stat")) return false;

@@ -60,7 +60,11 @@ export function deleteFields(
   for (const kv of answer.prevKvs) lines.keyValue("Prev", kv);
 }
 
-/** Before a range is deleted, the user has some time to interrupt, unless `--range` is given. */
+/**
+ * Builds the request of `del`. With a `range_end` argument and without `--range`, it first prints a
+ * warning and waits two seconds, so that the user can interrupt. `--prefix` and `--from-key` cause
+ * no wait.
+ */
 export async function deleteRequest(
   args: readonly string[],
   flags: FlagValues<typeof delFlags>,

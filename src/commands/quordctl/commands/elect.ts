@@ -38,7 +38,10 @@ quordctl elect workers --listen`,
   },
 });
 
-/** Shows each leader until an interrupt. */
+/**
+ * Prints each new leader until SIGINT or SIGTERM. Throws `Exit` if the observation ends for another
+ * reason.
+ */
 async function observe(ctl: Ctl, client: Client, name: Uint8Array): Promise<void> {
   const { observeLeader } = await import("../../../client/recipes/index.ts");
   const signal = interrupts();
@@ -52,7 +55,10 @@ async function observe(ctl: Ctl, client: Client, name: Uint8Array): Promise<void
   if (!signal.aborted) throw new Exit(EXIT.error, "elect: observer lost");
 }
 
-/** Shows the key once this candidate is elected, and leads until an interrupt. */
+/**
+ * Waits until this candidate is elected, prints its key and proposal, and resigns at SIGINT or
+ * SIGTERM. Throws `Exit` if the session expires first.
+ */
 async function campaign(ctl: Ctl, session: Session, mutex: Mutex): Promise<void> {
   const signal = interrupts();
   await lockOrExit(mutex, signal);

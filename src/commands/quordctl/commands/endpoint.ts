@@ -26,7 +26,7 @@ Ends with status 1 if one of them is not healthy.`,
   flags: cluster,
   run: async ({ context: ctl }, flags) => {
     const endpoints = await targets(ctl, flags.cluster);
-    // In the order in which the servers answer.
+    // The results are listed in the order in which the checks finish.
     const answers: Health[] = [];
     await Promise.all(
       endpoints.map(async (endpoint) => answers.push(await checkHealth(ctl, endpoint))),
@@ -144,7 +144,10 @@ Prints a line for each server. A table names the columns.`,
   },
 });
 
-/** Makes one call to one endpoint. Returns the answer, or the reason of a failure. */
+/**
+ * Makes one call to one endpoint. Returns the answer or, if the call fails, the reason as a string.
+ * A failure to sign in throws `Exit`.
+ */
 async function ask<T>(
   ctl: Ctl,
   endpoint: string,
@@ -201,7 +204,7 @@ function showStatus(ctl: Ctl, list: readonly Status[]): void {
   });
 }
 
-/** An empty list is null in Go's JSON. */
+/** Turns an empty list into null, which is how etcdctl prints it in JSON. */
 function orNull<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list;
 }

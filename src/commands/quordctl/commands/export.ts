@@ -82,7 +82,8 @@ async function refuseKeyOutside(
   { key, folder, revision }: { key: Uint8Array; folder: Uint8Array; revision: number },
 ): Promise<void> {
   if (equalBytes(key, folder)) return;
-  // A user who may read only the folder is not asking for this key.
+  // A user who may read the folder but not this key cannot have meant the key, so the export goes
+  // on after "permission denied".
   const answer = await read({ key, revision, countOnly: true }).catch((error: Exit) => {
     if (error.message !== fail("permissionDenied").message) throw error;
   });

@@ -18,9 +18,10 @@ export const keepCaseFlag = boolFlag("keep the case of keys in the names of vari
 const NAMES_SHOWN_MAX = 10;
 
 /**
- * The keys whose variable name may surprise the user: those in mixed case, a spelling that somebody
- * has chosen, whereas `db/port` is the usual way to write `DB_PORT`. With `keepsCase`, those with a
- * dot or a dash.
+ * The keys whose variable name may surprise the user. By default these are the keys with both
+ * upper-case and lower-case letters: somebody has chosen that spelling, and the variable loses it.
+ * A key such as `db/port` is not listed, because it is the usual way to write `DB_PORT`. With
+ * `keepsCase`, only the keys with a dot or a dash are listed.
  */
 export function respelledKeys(variables: readonly Variable[], { keepsCase }: Naming): string[] {
   const keys = variables.map(({ entry }) => bytesToAnyText(entry.name));
@@ -29,7 +30,10 @@ export function respelledKeys(variables: readonly Variable[], { keepsCase }: Nam
   );
 }
 
-/** Warns of each name whose variable is spelled differently. The names are ASCII. */
+/**
+ * Prints one warning about the names whose variables are spelled differently, if there are any.
+ * `names` must be ASCII.
+ */
 export function warnOfNewNames(ctl: Ctl, names: readonly string[], naming: Naming = {}): void {
   const changed = names.filter((name) => variableName(name, naming) !== name);
   if (changed.length === 0) return;

@@ -44,7 +44,10 @@ export async function showHuman(
   if (more) ctl.err(`Only ${kvs.length} of ${count} keys are shown.\n`);
 }
 
-/** The time left of each lease. All calls share a deadline, since they hang without a leader. */
+/**
+ * Maps the id of each lease to a text that says how long it has left. The calls share one deadline,
+ * because without a leader each of them would wait for its full timeout.
+ */
 async function leaseTexts(
   ctl: Ctl,
   client: Client,

@@ -83,7 +83,11 @@ quordctl get greeting --human`,
   },
 });
 
-/** Checks `--at` before the command connects. Only this flag loads the code for times. */
+/**
+ * Parses `--at`, so that a mistake is reported before the command connects, and returns a function
+ * that finds the revision. The code for times is imported here, so that a plain `get` does not load
+ * it.
+ */
 async function revisionFinder({ at, rev }: { at: string; rev: number }) {
   if (rev !== 0) badArgs("`--at` and `--rev` cannot be set at the same time, choose one");
   const { pointOf } = await import("../../changes/index.ts");
@@ -92,7 +96,10 @@ async function revisionFinder({ at, rev }: { at: string; rev: number }) {
   return (ctl: Ctl, client: Client) => revisionOf(ctl, client, point);
 }
 
-/** Adds advice to an error of `--at`. The errors of `--rev` must stay as etcdctl prints them. */
+/**
+ * Rethrows the error of a read with `--at`, and adds advice if the revision is compacted or in the
+ * future. Reads with `--rev` get no advice, because their errors must stay as etcdctl prints them.
+ */
 async function addHint(error: unknown, { revision }: Init<api.RangeRequest>): Promise<never> {
   if (!(error instanceof Exit)) throw error;
   if (error.message === fail("futureRev").message) {
@@ -141,7 +148,10 @@ async function readStream(
   }
 }
 
-/** Throws `Exit` if arguments and flags contradict each other. */
+/**
+ * Builds the request of `get`. Throws `Exit` if the key is missing, a flag is invalid, or flags
+ * contradict each other.
+ */
 export function rangeRequest(args: readonly string[], flags: GetFlags): Init<api.RangeRequest> {
   if (args.length === 0) {
     badArgs("get command needs one argument as key and an optional argument as range_end");
@@ -153,7 +163,8 @@ export function rangeRequest(args: readonly string[], flags: GetFlags): Init<api
   const serializable = isSerializable(flags.consistency);
   const sortOrder = sortOrderOf(flags.order);
   const sortTarget = sortTargetOf(flags["sort-by"]);
-  // Servers return ascending keys anyway; a request for that order would make them sort.
+  // Servers return keys in ascending order anyway. Asking for that order would make them sort
+  // again, so the request then names no order.
   const asIs = sortTarget === api.SORT_TARGET.KEY && sortOrder === api.SORT_ORDER.ASCEND;
   return {
     ...range,

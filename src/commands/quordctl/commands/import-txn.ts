@@ -19,7 +19,11 @@ const REFUSALS: ReadonlySet<number> = new Set([
   CODE.unauthenticated,
 ]);
 
-/** Like `commitImport`, but throws `Exit`. */
+/**
+ * Applies the plan in one transaction, and returns the new revision, or undefined if the keys have
+ * changed since the plan was made. If the call fails, it throws `Exit` with a message that says
+ * whether the import may have been applied.
+ */
 export async function commit(ctl: Ctl, client: Client, plan: Plan): Promise<number | undefined> {
   let deadline = Deadline.never;
   const send = async (request: Init<api.TxnRequest>) =>

@@ -48,7 +48,10 @@ quordctl lock backup -- sh -c 'echo "holding $ETCD_LOCK_KEY"'`,
   },
 });
 
-/** Waits for the lock. After a failure or an interrupt, leaves the queue and throws `Exit`. */
+/**
+ * Waits for the lock, and returns the revision at which it was acquired. After a failure or an
+ * interrupt, it leaves the queue of waiters and throws `Exit`.
+ */
 export async function lockOrExit(mutex: Mutex, signal: AbortSignal): Promise<number> {
   try {
     return await orExit(() => mutex.lock(signal));
@@ -72,7 +75,10 @@ function ttlOf(ctl: Ctl, ttl: number): number {
   return TTL_SECONDS;
 }
 
-/** Runs the user's command under the lock, and ends with the status of that command. */
+/**
+ * Runs the user's command, and then releases the lock. If the command fails, throws `Exit` with the
+ * command's status.
+ */
 async function runLocked(
   mutex: Mutex,
   revision: number,

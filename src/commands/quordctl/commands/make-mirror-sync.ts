@@ -22,7 +22,7 @@ export class Mirror {
   constructor(options: {
     readonly from: Client;
     readonly to: Client;
-    /** Selects keys; all keys if empty. */
+    /** Only keys with this prefix are copied. An empty prefix selects all keys. */
     readonly prefix: Uint8Array;
     /** Returns the name of a key in the other cluster. */
     readonly rename: (key: Uint8Array) => Uint8Array;

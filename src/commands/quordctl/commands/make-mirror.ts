@@ -72,7 +72,10 @@ function destinationAccess(values: MirrorFlags): Access {
   };
 }
 
-/** By default copies keep their prefix; with `--rev` they lose it, as with etcdctl. */
+/**
+ * The prefix of the copies: `--dest-prefix`, or none with `--no-dest-prefix`. Without these flags
+ * the copies keep `--prefix`, except that they lose it if `--rev` is above 1, as with etcdctl.
+ */
 function destinationPrefix(values: MirrorFlags): string {
   const { prefix, rev, "dest-prefix": other, "no-dest-prefix": none } = values;
   return other === "" && !none && rev <= 1 ? prefix : other;
@@ -83,8 +86,8 @@ function renamer(from: Uint8Array, to: Uint8Array): (key: Uint8Array) => Uint8Ar
 }
 
 /**
- * Mirrors until a call fails or the watch ends. At intervals it prints one total, which counts the
- * keys of the first copy and every later put and deletion.
+ * Copies all keys if `revision` is 0, and then follows the changes. Throws `Exit` when a call fails
+ * or the watch ends. Every 30 s it prints a running total of the copied keys, puts and deletions.
  */
 async function run(ctl: Ctl, mirror: Mirror, revision: number): Promise<void> {
   const reporting = every(TOTAL_EVERY_MS, () => ctl.out(`${mirror.total}\n`));

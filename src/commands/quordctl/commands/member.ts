@@ -224,7 +224,10 @@ quordctl member replace $id --peer-urls=http://127.0.0.1:2382 --dry-run`,
   },
 });
 
-/** `--hex` changes the JSON of answers about members only. */
+/**
+ * The view of an answer about members. With `--hex`, its JSON has the ids in hexadecimal; the JSON
+ * of other commands ignores that flag.
+ */
 function membersView<T extends MembersAnswer>(
   ctl: Ctl,
   schema: Schema<T>,

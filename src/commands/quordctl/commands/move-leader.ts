@@ -23,7 +23,11 @@ The present leader must be among --endpoints.`,
   },
 });
 
-/** Only the leader can transfer its leadership, so it must be among the endpoints. */
+/**
+ * Finds the leader among the endpoints, and returns its id and a client for it, because only the
+ * leader can transfer its leadership. Throws `Exit` if none is the leader, or if an endpoint before
+ * it fails.
+ */
 async function findLeader(
   ctl: Ctl,
   endpoints: readonly string[],

@@ -14,7 +14,7 @@ interface Restarts {
   readonly ctl: Ctl;
   readonly client: Client;
   readonly folders: readonly Uint8Array[];
-  /** Reads the keys. Throws `Exit`. */
+  /** Reads the keys, and returns the program's command line and environment. Throws `Exit`. */
   readonly prepare: () => Promise<Launch>;
   readonly withinMs: number;
   readonly stopMs: number;
@@ -39,7 +39,7 @@ export async function runWithRestarts(restarts: Restarts, first: Launch): Promis
   }
 }
 
-/** Follows the folders until the client is closed. */
+/** Watches the prefixes of `--env` for changes, until the client is closed. */
 class Changes {
   readonly #restarts: Restarts;
   /** Resolved if the keys may have changed since they were last read. */
@@ -63,8 +63,9 @@ class Changes {
   }
 
   /**
-   * Resolves with the next valid launch whose variables differ from those of `running`. Invalid
-   * keys and outages are only reported.
+   * Resolves with the next valid launch whose variables differ from those of `running`, or with
+   * `running` itself once the client is closed. If the keys are invalid or cannot be read, it
+   * prints the problem and tries again.
    */
   async after(running: Launch): Promise<Launch> {
     const { client, prepare, withinMs } = this.#restarts;

@@ -90,8 +90,9 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
 });
 
 /**
- * Reads all folders at one revision. `unused` lists the folders that set no variable. Throws
- * `Exit`.
+ * Reads all folders at one revision. `unused` lists the folders that set no variable, and
+ * `respelled` the keys whose variable name may surprise the user. Throws `Exit` if a read fails, a
+ * key is invalid, or no variable is set at all.
  */
 async function readVariables(
   read: Read,

@@ -72,7 +72,10 @@ class Download {
     this.#endpoint = endpoint;
   }
 
-  /** Returns the storage version of the snapshot; "" from servers before 3.6. */
+  /**
+   * Saves the snapshot at `path`, and returns its storage version, which is "" from servers before
+   * 3.6. After a failure it removes the temporary file and throws.
+   */
   async saveTo(path: string): Promise<string> {
     const partPath = `${path}.part`;
     const found = await stat(path).catch(() => undefined);
@@ -163,7 +166,9 @@ class Download {
     }
   }
 
-  /** Returns the number of bytes. */
+  /**
+   * Writes `first` and the rest of the stream to the file, and returns the number of bytes written.
+   */
   async #copy(stream: Snapshot, first: api.SnapshotResponse, file: File): Promise<number> {
     const { describeError, StatusError } = await import("../../../client/core/index.ts");
     const total = first.remainingBytes + first.blob.length;
@@ -205,7 +210,10 @@ const OPENED = "opened snapshot stream; downloading";
 const SAVE = (line: number) => `snapshot/v3_snapshot.go:${line}`;
 const CLIENT = (line: number) => `v3@v3.7.3/maintenance.go:${line}`;
 
-/** A command that etcdctl had up to 3.5. It runs quordutl's command of the same name. */
+/**
+ * Defines a subcommand that etcdctl had up to 3.5. It prints a deprecation notice, and runs the
+ * command that quordutl exports as `exported`.
+ */
 function borrowed(name: string, exported: "restore" | "statusOf35", short: string): Command<Ctl> {
   const command = lazy<Ctl>(name, short, async () => {
     const { [exported]: lent, globalFlags, Utl } = await import("../../quordutl/index.ts");

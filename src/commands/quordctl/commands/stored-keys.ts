@@ -1,4 +1,4 @@
-/** The reads of `diff`, `export`, `import` and `run`. */
+/** Reads ranges of keys for `diff`, `export`, `import`, `run` and `service list`. */
 import { numberHint } from "../../../common/points/index.ts";
 import { type api, fail, type Init } from "../../../wire/proto/index.ts";
 import { type Client, kv } from "../../../client/core/index.ts";

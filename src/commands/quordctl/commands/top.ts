@@ -56,7 +56,10 @@ quordctl top --count=2 --depth=3 --write-out=json`,
   },
 });
 
-/** Throws `Exit` if no endpoint answers. */
+/**
+ * Connects to the members, and prints a warning for each endpoint that fails. Throws `Exit` if no
+ * endpoint answers, or if one denies access.
+ */
 async function openSurvey(ctl: Ctl, options: { wholeCluster: boolean }): Promise<Survey> {
   const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
   const timeoutMs = ctl.given("command-timeout") ? ctl.flags["command-timeout"] : MEMBER_TIMEOUT_MS;

@@ -68,7 +68,10 @@ async function readTransaction(ctl: Ctl, interactive: boolean): Promise<Init<api
   return { compare, success, failure };
 }
 
-/** Lines up to an empty one. Throws `Exit`. */
+/**
+ * Reads and parses lines up to the next empty line. Throws `Exit` if a line is malformed, or if the
+ * input ends first.
+ */
 async function readBlock<T>(lines: LineReader, parse: (line: string) => Promise<T>): Promise<T[]> {
   const parsed: T[] = [];
   for (;;) {

@@ -46,7 +46,11 @@ async function nameAndPassword(
   return { name: arg.slice(0, colon), password: arg.slice(colon + 1) };
 }
 
-/** Asks twice at a terminal; otherwise the first word of standard input is the password. */
+/**
+ * Reads a new password. With `interactive` it prompts twice, whether or not the input is a
+ * terminal, and throws `Exit` if the password is empty or the two differ. Otherwise it takes the
+ * first word of the next line of standard input.
+ */
 async function newPassword(ctl: Ctl, user: string, interactive: boolean): Promise<string> {
   if (!interactive) return scanPassword(ctl);
   const ask = (prompt: string) => askPassword(ctl, prompt);

@@ -56,7 +56,10 @@ quordctl watch greeting -- sh -c 'echo "now $ETCD_WATCH_VALUE"'`,
   },
 });
 
-/** The range from the environment; empty if there is none. */
+/**
+ * The key and the range end that `ETCDCTL_WATCH_KEY` and `ETCDCTL_WATCH_RANGE_END` name: both, only
+ * the key, or neither.
+ */
 function fixedRange(ctl: Ctl): readonly string[] {
   const key = ctl.variable("ETCDCTL_WATCH_KEY");
   const end = ctl.variable("ETCDCTL_WATCH_RANGE_END");
@@ -81,7 +84,10 @@ function orBadArgs<T>(read: () => T): T {
   }
 }
 
-/** Throws `WatchArgsError`. */
+/**
+ * Builds the request for `[key]` or `[key, range_end]`. Throws `WatchArgsError` if there is no key,
+ * or if a range end comes with `--prefix`.
+ */
 function watchRequest(range: readonly string[], flags: WatchFlags): Init<api.WatchCreateRequest> {
   if (range.length === 0) throw new WatchArgsError("bad number of arguments");
   if (range.length === 2 && flags.prefix) {
@@ -199,7 +205,10 @@ function showAnswer(ctl: Ctl, answer: WatchAnswer): void {
   });
 }
 
-/** etcd's client prints a structure without JSON names here, hence the capitals. */
+/**
+ * The JSON of a watch response. Its fields are capitalized, because etcdctl prints a Go struct that
+ * has no JSON tags.
+ */
 function watchJson(answer: WatchAnswer): unknown {
   return {
     Header: answer.header === undefined ? null : messageJson(api.ResponseHeader, answer.header),

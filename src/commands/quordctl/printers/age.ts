@@ -1,6 +1,9 @@
 import type { api } from "../../../wire/proto/index.ts";
 
-/** Bounds that differ by less than this share of the age are shown as one approximate age. */
+/**
+ * If the lower and the upper bound of an age differ by at most this share of the lower one, a
+ * single approximate age is shown instead of both.
+ */
 const CLOSE_SHARE = 0.1;
 
 /** The age of a revision, shown no more precisely than the member's `spans` allow. */
@@ -16,7 +19,10 @@ export function ageText(revision: number, spans: readonly api.RevisionSpan[]): s
   return `about ${readableTime(minAgeMs + doubtMs / 2)} old`;
 }
 
-/** A time in its two largest units, rounded down: `45s`, `3m20s`, `5h`, `2d7h`. */
+/**
+ * A duration, rounded down to its largest unit and the next smaller one: `45s`, `3m20s`, `5h`,
+ * `2d7h`.
+ */
 export function readableTime(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   const counts = [seconds / 86_400, (seconds / 3600) % 24, (seconds / 60) % 60, seconds % 60];

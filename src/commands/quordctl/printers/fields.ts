@@ -22,7 +22,7 @@ export class AnswerLines extends FieldLines {
   header(header: api.ResponseHeader | undefined): void {
     this.id("ClusterID", header?.clusterId ?? 0n);
     this.id("MemberID", header?.memberId ?? 0n);
-    // Only answers about keys have a revision.
+    // A revision of 0 is left out, as in answers about members, whose header has none.
     if (header !== undefined && header.revision > 0) this.add("Revision", header.revision);
     this.add("RaftTerm", header?.raftTerm ?? 0);
   }

@@ -1,4 +1,4 @@
-/** The directory of services, for people and for scripts. */
+/** Formats services and their instances as text, as a table, and as JSON. */
 import { readableText } from "../../../common/base/index.ts";
 import {
   countStates,

@@ -3,7 +3,7 @@ import { api, encodeMessage, type Init, type Schema } from "../../../wire/proto/
 import { messageJson } from "../../keys/index.ts";
 import type { AnswerLines } from "./fields.ts";
 
-/** An answer in all formats. */
+/** How to print an answer in each format of `--write-out` that its command supports. */
 export type AnswerView = View<AnswerLines>;
 
 /** A view whose JSON and protobuf are the message itself. */
@@ -32,8 +32,8 @@ export function doneView<T extends { readonly header: api.ResponseHeader | undef
 }
 
 /**
- * The fields of a header for the top level of a JSON object. etcd's client shows some answers like
- * this, and in protobuf only their header.
+ * The non-zero fields of a header, to be spread into the top level of a JSON object. etcdctl prints
+ * most answers about leases in that way.
  */
 export function headerMembers(header: api.ResponseHeader | undefined): Record<string, unknown> {
   const { clusterId = 0n, memberId = 0n, revision = 0, raftTerm = 0 } = header ?? {};

@@ -45,7 +45,10 @@ export class GroupSignals {
     });
   }
 
-  /** Resolves when the shell has set its traps, and has reported all signals up to now. */
+  /**
+   * Resolves when the shell has set its traps and has reported all signals up to now. It also
+   * resolves if the shell is gone, or has not answered within `TIMEOUT_MS`.
+   */
   caughtUp(): Promise<void> {
     if (!this.#questions?.writable) return Promise.resolve();
     this.#questions.write("\n");

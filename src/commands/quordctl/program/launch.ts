@@ -21,8 +21,9 @@ export const SHELL = "/bin/sh";
 export const STATUS_CANNOT_RUN = 126;
 
 /**
- * Linux's limit for one variable, and macOS's limit for all variables and arguments together. They
- * are checked first, because Node aborts if `execve` fails.
+ * `VARIABLE_BYTES_MAX` is Linux's limit for one variable or argument. `ALL_BYTES_MAX` is macOS's
+ * limit for all of them together. Both are checked on every system before the start, because Node
+ * aborts if `execve` fails.
  */
 const VARIABLE_BYTES_MAX = 128 * 1024;
 const ALL_BYTES_MAX = 1024 * 1024;
@@ -35,7 +36,8 @@ export interface Launch {
   readonly argv: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   /**
-   * The caller's further open descriptors. They can be passed to a child, but not through `execve`.
+   * The file descriptors above 2 that quordctl has inherited. Node can pass them to a child
+   * process, but not through its `execve`.
    */
   readonly descriptors: readonly number[];
   /**
@@ -69,7 +71,8 @@ export function launchOf(
   const script = [
     ...ignored.map((signal) => `trap '' ${signal.slice("SIG".length)}`),
     ...(filesMax === undefined ? [] : [`ulimit -S -n ${filesMax}`]),
-    // systemd names the process that its sockets are meant for (sd_listen_fds(3)).
+    // With socket activation, `LISTEN_PID` names the process that the sockets are meant for
+    // (sd_listen_fds(3)). If it names quordctl, the shell changes it to the program's pid.
     ...(env["LISTEN_PID"] === String(init ? 1 : process.pid) ? ["LISTEN_PID=$$"] : []),
     'exec "$@"',
   ];

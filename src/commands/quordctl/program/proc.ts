@@ -10,14 +10,15 @@ export interface ProcessState {
 }
 
 /**
- * Undefined if the process is gone, or if /proc belongs to another PID namespace. See
- * proc_pid_stat(5).
+ * Reads the state of a process from proc_pid_stat(5). Undefined if the process is gone, if there is
+ * no /proc, or if /proc belongs to another PID namespace.
  */
 export function stateOf(pid: number): ProcessState | undefined {
   try {
     if (readlinkSync("/proc/self") !== String(process.pid)) return undefined;
     const text = readFileSync(`/proc/${pid}/stat`, "latin1");
-    // The second field is the name, which may have spaces.
+    // The second field is the name, which may have spaces, so the split begins after it. The three
+    // empty strings make the indexes equal the field numbers of the manual page.
     const fields = ["", "", "", ...text.slice(text.lastIndexOf(")") + 2).split(" ")];
     return {
       group: Number(fields[5]),

@@ -21,8 +21,9 @@ const OTHERS = ["HUP", "USR1", "USR2", "WINCH", "CONT", "ALRM", "ABRT", "PWR"]
 
 export interface SupervisorOptions {
   /**
-   * In a group of its own, a program can be stopped with all its children. Node makes that group a
-   * session, so the program can read and write a terminal, but not open /dev/tty.
+   * Whether the program gets a process group of its own, in which it can be stopped with all its
+   * children. Node makes that group a session, so the program can read and write a terminal, but
+   * not open /dev/tty.
    */
   readonly hasOwnGroup: boolean;
   /**
@@ -34,7 +35,10 @@ export interface SupervisorOptions {
 
 /** Runs one program at a time as a child, and ensures that each signal reaches it exactly once. */
 export class Supervisor {
-  /** Whether SIGINT, SIGQUIT or SIGTERM has arrived. No program should be started after that. */
+  /**
+   * Whether SIGINT, SIGQUIT or SIGTERM has arrived, not counting one that the caller and the
+   * program ignore. No program should be started after that.
+   */
   isEnding = false;
   readonly #options: SupervisorOptions;
   readonly #groupSignals: GroupSignals | undefined;
@@ -60,7 +64,8 @@ export class Supervisor {
   private constructor(options: SupervisorOptions, groupSignals?: GroupSignals) {
     this.#options = options;
     this.#groupSignals = groupSignals;
-    // Node would open this stream when the first socket closes, while the program is writing.
+    // Node would otherwise open standard error by itself when the first socket closes, and could
+    // make it non-blocking while the program is writing to it.
     keepBlocking(process.stderr);
     for (const signal of [...ENDING, ...OTHERS]) {
       process.removeAllListeners(signal).on(signal, () => void this.#passOn(signal));

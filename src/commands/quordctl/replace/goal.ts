@@ -2,7 +2,7 @@
 import { quoteText } from "../../../common/base/index.ts";
 import { hasUrls, hexId, label, type Member, Refusal, sharesUrl, votersOf } from "./members.ts";
 
-/** What the command line says. */
+/** The arguments and flags of `member replace` that name the old and the new member. */
 export interface ReplaceArgs {
   /** The name or the id of the old member. */
   readonly old: string;
@@ -21,13 +21,22 @@ export interface Goal {
   readonly peerUrls: readonly string[];
 }
 
-/** The names that `--initial-cluster` can hold: it has no quotes. */
+/**
+ * Matches the names that `--initial-cluster` can hold. That flag has no quoting, so a name cannot
+ * contain white space, control characters, `,` or `=`.
+ */
 export const NAME = /^[^\s\p{C},=]+$/u;
 
-/** Ids are printed without leading zeros, so some have fewer than 16 digits. */
+/**
+ * Matches an argument that looks like a member id. Ids are printed without leading zeros, so some
+ * have fewer than 16 digits.
+ */
 const ID = /^[0-9a-f]{12,16}$/i;
 
-/** Throws `Refusal` if the arguments are ambiguous, or look like a mistake. */
+/**
+ * Works out which member leaves, and the name and peer URLs of the new one. Throws `Refusal` if the
+ * arguments are ambiguous, or look like a mistake.
+ */
 export function goalOf(args: ReplaceArgs, members: readonly Member[]): Goal {
   const named = findNamed(args, members);
   const name = args.name ?? named?.name ?? (ID.test(args.old) ? "" : args.old);
@@ -63,7 +72,9 @@ function findNamed({ old, peerUrls }: ReplaceArgs, members: readonly Member[]): 
 
 /**
  * Whether the member that was found by name is already the result of a replacement, which a second
- * run must leave alone. An id is never used twice, so an id always means the old member.
+ * run must leave alone. It counts as that if it has the requested name and URLs, and is up or a
+ * learner. Throws `Refusal` if it is unclear whether such a member runs. A member that was found by
+ * its id is always the old one, because an id is never used twice.
  */
 function isNewMember(member: Member, { old, name = old, peerUrls }: ReplaceArgs): boolean {
   const isAsRequested = member.name === name && hasUrls(member, peerUrls ?? member.peerUrls);
@@ -82,7 +93,8 @@ function urlsOfWaitingLearner(members: readonly Member[]): readonly string[] | u
 /**
  * Refuses an unknown old member, unless an earlier run seems to have removed it. The member list
  * cannot distinguish a removed member from a typing mistake, which would make the cluster grow.
- * Signs of an earlier run are a member at the given URLs, or an even number of voters.
+ * Signs of an earlier run are `--resume`, an even number of voters, a member at the given URLs, or
+ * a voter that has the old member's name.
  */
 function checkRemoved(
   { old, peerUrls = [], isResumed }: ReplaceArgs,

@@ -59,7 +59,10 @@ export class MemberPoller {
     }));
   }
 
-  /** Rejects with `StatusError`; at once if the endpoint refuses connections. */
+  /**
+   * Makes one call to one endpoint. Rejects with `StatusError`, and does so without waiting for the
+   * timeout if the endpoint refuses connections.
+   */
   async call<Q, R>(endpoint: string, method: Unary<Q, R>, request: Init<Q>): Promise<R> {
     return this.#connections.call(endpoint, method, request, this.#timeoutMs);
   }
@@ -99,8 +102,8 @@ export class MemberPoller {
   }
 
   /**
-   * The health of a member that has not returned its own status at `endpoint`, one of its client
-   * URLs.
+   * Judges a member by `answer`, the result of a status call to `endpoint`, which is one of its
+   * client URLs. The answer is an error, or the status of another member.
    */
   #healthAt(endpoint: string, answer: Answer, { isLearner }: api.Member): Health {
     if (!(answer instanceof StatusError)) {

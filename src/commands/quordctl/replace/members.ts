@@ -38,7 +38,10 @@ export const votersOf = (members: readonly Member[]): Member[] =>
 
 export const hexId = ({ id }: Pick<Member, "id">): string => id.toString(16);
 
-/** `m3 (7da97974c03b0e89)`, or the id alone. */
+/**
+ * The name and the id, such as `m3 (7da97974c03b0e89)`, or only the id if the member has no name
+ * yet.
+ */
 export function label(member: Pick<Member, "id" | "name">): string {
   return member.name === "" ? hexId(member) : `${readableText(member.name)} (${hexId(member)})`;
 }

@@ -72,8 +72,9 @@ function nextStep(goal: Goal, members: readonly Member[]): Step | undefined {
 }
 
 /**
- * The next step to remove `old`. A leader transfers its leadership first, or writes would have to
- * wait for an election.
+ * The next step to remove `old`. If it is the leader and another voter is up, it transfers its
+ * leadership first, so that writes need not wait for an election. Throws `Refusal` if `old` is the
+ * only voter.
  */
 function leave(old: Member, members: readonly Member[]): Step {
   const others = votersOf(members).filter((member) => member !== old);
@@ -89,7 +90,7 @@ function leave(old: Member, members: readonly Member[]): Step {
   return { kind: "remove", member: old };
 }
 
-/** The members after a step that went well. */
+/** Predicts the member list after `step` has succeeded. */
 function after(step: Step, members: readonly Member[]): readonly Member[] {
   const running = (leads: boolean) => ({ kind: "up", endpoint: "", isLeader: leads }) as const;
   const put = (...changed: Member[]) =>
@@ -108,7 +109,11 @@ function after(step: Step, members: readonly Member[]): readonly Member[] {
   }
 }
 
-/** Servers check this too, but only with `--strict-reconfig-check`, and one step at a time. */
+/**
+ * Throws `Refusal` if fewer voters are up than the quorum needs. `joining` adds voters to the size
+ * of the cluster. Servers check this too, but only with `--strict-reconfig-check`, and only for one
+ * step at a time.
+ */
 function checkQuorum(members: readonly Member[], problem: string, { joining = 0 } = {}): void {
   const voters = votersOf(members);
   const quorum = Math.floor((voters.length + joining) / 2) + 1;
@@ -124,8 +129,9 @@ function checkQuorum(members: readonly Member[], problem: string, { joining = 0 
 }
 
 /**
- * Servers add a member, even a learner, only if the running voters would still be a quorum in a
- * cluster with one more voter.
+ * Throws `Refusal` if the servers would refuse a new learner. They refuse one if the cluster has
+ * `learnersMax` learners already, or if the running voters would not be a quorum in a cluster with
+ * one more voter. A cluster with a single voter is exempt from the second rule.
  */
 function checkCanAdd(members: readonly Member[], learnersMax: number): void {
   if (votersOf(members).length > 1) {

@@ -36,7 +36,10 @@ export interface ReplaceOptions {
   readonly learnersMax: number;
 }
 
-/** Throws `Exit` unless the new member votes and the old one is gone, or the run is dry. */
+/**
+ * Replaces a member, and resolves when the new one votes and the old one is gone. A dry run only
+ * prints the steps. Throws `Exit` if the replacement is refused or cannot be finished.
+ */
 export async function replace(ctl: Ctl, args: ReplaceArgs, options: ReplaceOptions): Promise<void> {
   const client = await ctl.connect(undefined, { isQuiet: true });
   const poller = new MemberPoller(client, ctl.flags["command-timeout"]);
@@ -75,9 +78,14 @@ class Replacement {
    * The last printed instructions and reason to wait. Each is printed again only when it changes.
    */
   readonly #printed = { start: "", reason: "" };
-  /** Set when the wait for the new member begins. */
+  /**
+   * The deadline for the new member to start and catch up. It is set when the wait for that begins.
+   */
   #startBy: Deadline | undefined;
-  /** Set while steps fail. */
+  /**
+   * The deadline for a step to succeed again. It is set at a failure, and cleared at the next
+   * success.
+   */
   #recoverBy: Deadline | undefined;
 
   constructor(options: ReplacementOptions) {
@@ -101,7 +109,9 @@ class Replacement {
   }
 
   /**
-   * If somebody removes the new learner, that cancels the replacement: it must not be added again.
+   * Remembers the id of the new member, and throws `FinalRefusal` if that member later disappears
+   * or changes. Removing the learner is how a user cancels the replacement, so it must not be added
+   * again.
    */
   #followNewMember(members: readonly Member[]): void {
     const id = newMemberOf(this.#options.goal, members)?.id;
@@ -154,7 +164,10 @@ class Replacement {
     );
   }
 
-  /** Waits before the next attempt. Throws if no attempt can succeed, or too many have failed. */
+  /**
+   * Waits before the next attempt. Throws if no attempt can succeed, if attempts have failed for
+   * `RETRY_MS_MAX`, or if the learner has not caught up within `waitMs`.
+   */
   async #retryOrThrow(error: unknown): Promise<void> {
     if (error instanceof FinalRefusal) throw error;
     const { message } = error instanceof Refusal ? error : asStatusError(error);
@@ -192,7 +205,10 @@ function isFinal(error: StatusError): boolean {
   return codes.includes(error.code) || error.is("tooManyLearners");
 }
 
-/** Throws `Refusal` during an election. */
+/**
+ * The endpoint of the leader. Throws `Refusal` if no member that answers is the leader, as during
+ * an election.
+ */
 function endpointOfLeader(members: readonly Member[]): string {
   for (const { health } of members) {
     if (health.kind === "up" && health.isLeader) return health.endpoint;

@@ -58,7 +58,8 @@ function startSettings(
   { name, peerUrls }: Member,
   others: readonly Member[],
 ): { readonly flags: string[]; readonly variables: Record<string, string> } {
-  // A server finds the members by their URLs. The names only have to differ.
+  // A joining server identifies the members by their URLs, so the names in `--initial-cluster` only
+  // have to be distinct. The id stands in for a name that is empty, invalid or used twice.
   const names = [name, ...others.map((other) => other.name)];
   const isUsable = (one: string) => NAME.test(one) && names.indexOf(one) === names.lastIndexOf(one);
   const entries = others.flatMap((other) =>

@@ -26,7 +26,10 @@ export interface Outcome extends RollbackCounts {
   readonly kept?: readonly Uint8Array[];
 }
 
-/** What a rollback shows and asks, wherever its old values come from. */
+/**
+ * Prints the preview and the result of a rollback, and asks for confirmation. It serves rollbacks
+ * from the cluster's history and from a backup.
+ */
 export class Dialogue {
   readonly #ctl: Ctl;
   readonly #keys: readonly string[];
@@ -60,7 +63,10 @@ export class Dialogue {
     return false;
   }
 
-  /** Throws `Exit` unless the answer is yes. */
+  /**
+   * Asks the user to confirm, unless `--yes` is given. Throws `Exit` for any answer but "y" or
+   * "yes".
+   */
   async confirm(preview: Preview, how = ""): Promise<void> {
     if (this.#flags.yes) return;
     this.#ctl.err(`Roll back to revision ${preview.to}${how} (${sums(preview)})? [y/N] `);

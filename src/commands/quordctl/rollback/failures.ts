@@ -1,6 +1,7 @@
 /**
- * The messages of a failed rollback. The functions throw `Exit` for a `StatusError`, and rethrow
- * other errors.
+ * The messages of a failed rollback. `refuse` says that nothing was written, and `explain` is for a
+ * write that may have been applied. Both throw `Exit` for a `StatusError`, and rethrow other
+ * errors.
  */
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";

@@ -36,7 +36,10 @@ interface Planned {
 const TOO_LARGE = "the differences or the range are too large for one transaction";
 const IN_PARTS = "add --in-parts to write many, between which programs see old and new keys";
 
-/** Throws `Exit`. */
+/**
+ * Runs `rollback --from-backup`: compares, shows the differences, asks, and writes. Throws `Exit`
+ * if the rollback fails, or if it had to leave out keys that changed meanwhile.
+ */
 export async function rollBackFromBackup(
   invocation: Invocation<Ctl>,
   { range, flags, dialogue }: { range: KeyRange; flags: Flags; dialogue: Dialogue },
@@ -115,7 +118,8 @@ function writeAtOnce(
 async function writeInParts(ctl: Ctl, source: Source, planned: Planned): Promise<Outcome> {
   const { plan, preview, timeline } = planned;
   await checkRights(source, plan).catch(refuse);
-  // "15m ago" and "latest" would be another moment at the next run.
+  // The advice names the revision and the timeline, because "15m ago" or "latest" would mean
+  // another moment at the next run.
   const again = `run the command again with --to ${preview.to} --timeline ${timeline}`;
   const start = `Writing in parts after revision ${preview.seen}`;
   ctl.err(`${start}. To go on after an interruption, ${again}\n`);

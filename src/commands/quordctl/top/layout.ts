@@ -50,7 +50,10 @@ const SLOW: readonly Column<SlowRow>[] = [
   ["SLOW REQUESTS", "left", (row) => `${row.method.split("/").at(-1)} ${row.request}`],
 ];
 
-/** A report as tables. The longest lists lose their last rows until all fits into `height` lines. */
+/**
+ * Formats a report as tables. The longest lists lose their last rows until the output fits into
+ * `height` lines. All members and the first row of each list stay, even if they do not fit.
+ */
 export function layOut(report: Report, height: number): Line[] {
   const { members, prefixes, watchers = [], slow_requests = [] } = report;
   const head = [
