@@ -7,14 +7,17 @@ import {
 } from "../../common/command-line/index.ts";
 import type { Utl } from "./utl.ts";
 
-/** Defines a command of this program. `main.ts` has its description for lists. */
+/**
+ * Defines a top-level command. Its one-line description is in `main.ts`, so that the help can list
+ * it without loading its code.
+ */
 export function define<F extends Flags = Record<never, never>>(
   spec: CommandSpec<Utl, F>,
 ): CommandBody<Utl> {
   return command(spec);
 }
 
-/** Defines a command of a group. */
+/** Defines a subcommand, such as `status` in `snapshot status`. */
 export function defineSub<F extends Flags = Record<never, never>>(
   spec: CommandSpec<Utl, F> & { readonly short: string },
 ): Command<Utl> {

@@ -54,7 +54,10 @@ export function targetsOf(flags: FlagValues<typeof MEMBER_FLAGS>): Targets {
   return { dataDir, walDir: flags["wal-dir"] || join(dataDir, "member", "wal") };
 }
 
-/** Throws `Exit`. */
+/**
+ * Works out the members and the id of the new cluster from the flags. Throws `Exit` if the flags
+ * are invalid.
+ */
 export function foundingOf(utl: Utl, flags: FlagValues<typeof MEMBER_FLAGS>): Promise<Founding> {
   return foundCluster(utl, {
     name: flags.name,
@@ -96,8 +99,8 @@ export async function checkTargets(
 }
 
 /**
- * Returns false also for a path that cannot be reached: making the directory then fails with the
- * reason.
+ * Whether the path exists. A path that cannot be reached counts as missing: making the directory
+ * then fails with the real reason.
  */
 async function exists(path: string): Promise<boolean> {
   return stat(path).then(
@@ -111,8 +114,8 @@ function refuse(message: string): never {
 }
 
 /**
- * Makes a data directory for a new cluster out of a snapshot. After a failure nothing is left,
- * because a server must not start with half of a directory. Throws `Exit`.
+ * Makes a data directory for a new cluster out of a snapshot. After a failure it removes the
+ * `member` directory and the log, because a server must not start with half of them. Throws `Exit`.
  */
 export async function restore(
   utl: Utl,

@@ -11,7 +11,10 @@ export interface SchemaVersion {
   readonly minor: number;
 }
 
-/** The oldest version that can be recognised. `FIRST_STORED` is the first that a database names. */
+/**
+ * The oldest version that `detectVersion` can recognise. A database of 3.5 stores no version;
+ * `FIRST_STORED` is the first that does.
+ */
 export const SCHEMA_3_5: SchemaVersion = { major: 3, minor: 5 };
 const FIRST_STORED: SchemaVersion = { major: 3, minor: 6 };
 /** Versions to which a database can be migrated from the version before. */
@@ -71,8 +74,9 @@ function storedVersion(meta: Bucket): SchemaVersion | undefined {
 }
 
 /**
- * The versions to migrate to one after the other, up to the last. The only change of the format so
- * far is that 3.6 stores its version. Throws `Exit`.
+ * The versions through which a migration passes, one minor version at a time, up or down: without
+ * `from`, and with `to`. The only change of the format so far is that 3.6 stores its version.
+ * Throws `Exit` if a step is not supported.
  */
 export function migrationSteps(from: SchemaVersion, to: SchemaVersion): SchemaVersion[] {
   if (from.major !== to.major) cannotPlan("changing major storage version is not supported");

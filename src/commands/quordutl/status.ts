@@ -30,7 +30,7 @@ export interface SnapshotStatus {
 /** Checks all pages of a snapshot, and describes it. Throws `Exit`. */
 export function snapshotStatus(utl: Utl, path: string): Promise<SnapshotStatus> {
   return readDatabase(path, async (opened) => {
-    // The file is read twice.
+    // The total is twice the size, because the integrity check and the count each read the file.
     const progress = utl.progress("reading", 2 * opened.file.sizeBytes);
     try {
       await checkIntegrity(opened, progress);

@@ -56,13 +56,16 @@ export class Utl {
     await this.#io.stdout.flushed?.();
   }
 
-  /** Refuses other formats before the work begins. Throws `Exit`. */
+  /**
+   * Throws `Exit` unless `--write-out` is one of `formats`. Commands call this before they begin
+   * their work.
+   */
   requireFormat(...formats: readonly Format[]): void {
     if (formats.includes(this.#format)) return;
     throw new Exit(EXIT.badFeature, `--write-out must be one of ${formats.join(", ")}`);
   }
 
-  /** Throws `Exit`. */
+  /** Throws `Exit` if `--write-out` names no known format. */
   checkFormat(): void {
     if (FORMATS.includes(this.flags["write-out"])) return;
     throw new Exit(EXIT.badFeature, "unsupported output format");
@@ -101,7 +104,10 @@ export class Utl {
     return new Progress({ out: this.#io.stderr, format: this.#format, what, total });
   }
 
-  /** Like `progress`, for work that may take minutes. This progress also shows in a log file. */
+  /**
+   * Shows the progress of work that may take minutes. Unlike `progress`, it also prints lines when
+   * standard error is not a terminal.
+   */
   longProgress(what: string, total?: number, show?: (amount: number) => string): Progress {
     const out = this.#io.stderr;
     return new Progress({ out, format: this.#format, what, total, show, isLogged: true });

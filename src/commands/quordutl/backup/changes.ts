@@ -45,16 +45,19 @@ interface LogRange {
 interface Reached {
   readonly revision: number;
   /**
-   * A change with at most `revision`, but with a later time than this, belongs to another timeline.
+   * The latest time of the replayed timeline if the log range ends that timeline, and otherwise
+   * Infinity. A change with a later time belongs to another timeline, even if its revision is not
+   * above `revision`.
    */
   readonly timeMs: number;
-  /** Undefined after a failure. */
+  /** The replay at the end of the log range; undefined if it failed before that. */
   readonly replay: Replay | undefined;
 }
 
 /**
- * `timelines` are in the order of the catalog. The caller applies the limit on the number of
- * changes.
+ * Yields the changes that `query` asks for, newest first, mixed with notes and failures.
+ * `timelines` must be in the order of the catalog, oldest first. `query.limit` is ignored: the
+ * caller applies it.
  */
 export async function* changesIn(
   source: Source,
@@ -72,7 +75,7 @@ export async function* changesIn(
     }
     for (const snapshot of timeline.snapshots.toReversed()) {
       const logRange = logRangeOf(timeline, snapshot, next);
-      // A later snapshot of the same state has replaced this one, perhaps after a change of the
+      // This snapshot is skipped if a later one has the same state, as after a change of the
       // encryption key.
       if (!isLast(logRange) && snapshot.index === next!.index) continue;
       if (!isAskedFor(logRange, query) || (yield* listLogRange(source, logRange, query))) {
@@ -223,7 +226,10 @@ async function* deletedBetween(earlier: Replay, later: Replay, { range }: Histor
   if (count > NAMED_KEYS_MAX) yield note(`  and ${count - NAMED_KEYS_MAX} more`);
 }
 
-/** A change without a time passes the filters on time and author, because it might match them. */
+/**
+ * Whether a change passes `--since`, `--until` and `--by`. A change without a time passes the
+ * filters on time and author, because it might match them.
+ */
 function isWanted(change: api.Change, { since, until, author }: HistoryQuery): boolean {
   const [revision, timeMs] = [change.kv.modRevision, change.timeMs];
   if (author && timeMs > 0 && change.author !== author) return false;

@@ -17,8 +17,8 @@ interface Boundary {
 }
 
 /**
- * A period of a timeline. If it is a gap, only what lies between `from` and `to` is lost: these
- * two can be restored.
+ * A period of a timeline. In a gap, the states at `from` and at `to` can be restored, and only
+ * those between them are lost.
  */
 interface Period {
   readonly from: Boundary;

@@ -1,4 +1,7 @@
-/** The moment that `restore` and `get` go to. */
+/**
+ * Replays a backup up to the revision or time (the moment) that `backup restore`, `backup get` or
+ * `rollback --from-backup` asks for.
+ */
 import { rm } from "node:fs/promises";
 import { assert } from "../../../common/base/index.ts";
 import { EXIT, Exit, type FlagValues, stringFlag } from "../../../common/command-line/index.ts";
@@ -43,17 +46,23 @@ export interface Moment {
   readonly index: number;
   readonly revision: number;
   /**
-   * The time of the last entry that has one, or else of the snapshot. Undefined if `revision` was
-   * written after that time.
+   * The time as of which the state is known: it equals `knownMs`. Undefined if `revision` was
+   * written after that time, by an entry that has no time.
    */
   readonly timeMs: number | undefined;
-  /** The last time that is known up to the moment. */
+  /**
+   * The time of the last replayed entry that has one, or else of the snapshot. Unlike `timeMs`, it
+   * is always set.
+   */
   readonly knownMs: number;
-  /** Revision, time and zone, for a sentence. */
+  /** The revision and the time for use in a message, as in "revision 42, as of …". */
   readonly text: string;
 }
 
-/** Throws `Exit`. */
+/**
+ * Parses `--at` and `--timeline`. Throws `Exit` if `--at` is neither "latest", a revision nor a
+ * time.
+ */
 export function momentQueryOf({ at, timeline }: FlagValues<typeof MOMENT_FLAGS>): MomentQuery {
   try {
     const target = at === "latest" ? { kind: "latest" as const } : parsePoint(at);
@@ -170,7 +179,10 @@ function ambiguity(target: MomentQuery["target"], revisions: readonly number[]):
   return new ArchiveError("ambiguous", `${what}: it may be ${candidates}, so name a revision`);
 }
 
-/** Carries out a plan. After a failure nothing is left at `path`. */
+/**
+ * Loads the plan's snapshot, and replays its log up to the target. After a failure no file is left
+ * at `path`.
+ */
 async function follow(
   source: Source,
   plan: RestorePlan,
@@ -218,7 +230,11 @@ async function replayToTime(
   return revisions;
 }
 
-/** Throws unless the backup shows that the change after `index` is later than the time. */
+/**
+ * Checks that the state at `index` is really the state at `timeMs`. Throws if that time lies in a
+ * gap of the log, or if the next change has no time. Only warns if the backup ends before that
+ * time, or if the next segment cannot be read.
+ */
 async function checkWhatFollows(
   { archive, utl }: Source,
   { timeline, span, snapshot, isPastEnd }: RestorePlan,

@@ -6,7 +6,10 @@
  */
 import type { Catalog } from "../../../storage/archive/index.ts";
 
-/** Six times the rate of a member that takes puts as fast as it can. */
+/**
+ * A bound on the revisions that a cluster can write in a millisecond: six times the rate of a
+ * member that takes puts as fast as it can.
+ */
 const REVISIONS_PER_MS_MAX = 200;
 
 export interface RevisionOptions {
@@ -14,7 +17,10 @@ export interface RevisionOptions {
   readonly bump: number;
   /** The revision of the restored state. */
   readonly revision: number;
-  /** The ids of the new cluster's founding and of this member, as in a `RestoreRecord`. */
+  /**
+   * `founding` identifies the new cluster, and is equal for all its members that are restored to
+   * the same state. `member` is the id of the member that is being restored.
+   */
   readonly founding: bigint;
   readonly member: bigint;
   /** The new cluster has no other member. */
@@ -63,7 +69,10 @@ export function newRevisionOf(
   return { revision, warning: `this member was restored before, at a lower revision; ${others}` };
 }
 
-/** The age of the newest snapshot whose time is not in the future. */
+/**
+ * The age of the newest snapshot whose time is not in the future; 0 if there is none, or without
+ * `nowMs`.
+ */
 function ageMsOf(timelines: Catalog["timelines"], nowMs: number | undefined): number {
   if (nowMs === undefined) return 0;
   const ages = timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => nowMs - timeMs));

@@ -110,8 +110,9 @@ function badArgs(message: string): never {
 }
 
 /**
- * Stores a record of this restore in the destination, for later restores to read. A failure is not
- * an error, because the destination may be read-only.
+ * Stores a record of this restore in the destination, for later restores to read. If the store
+ * refuses it, the restore still succeeds, because the destination may be read-only. A warning is
+ * then printed, unless later restores can rely on the clock (`asksClock`).
  */
 async function record(
   { archive, utl }: Source,
@@ -192,9 +193,9 @@ function foundingIdOf(founding: Founding, { index, revision }: Moment): bigint {
 }
 
 /**
- * Makes the cluster id depend on the restored state. Each member is restored by itself, and
- * "latest" or "15m ago" may mean a different entry for each. Raft would never notice that, but
- * members with different cluster ids refuse each other.
+ * Makes the cluster id depend on the restored state, if the cluster has several members. Each
+ * member is restored by itself, and "latest" or "15m ago" may mean a different entry for each. Raft
+ * would never notice that, but members with different cluster ids refuse each other.
  */
 function boundToState(founding: Founding, position: readonly number[]): Founding {
   if (founding.members.length === 1) return founding;

@@ -36,8 +36,9 @@ export interface Source {
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
- * Opens the backup that the first argument names. A signal makes `use` fail, so that it can clean
- * up; a second one ends the process. Throws `Exit`.
+ * Opens the backup that the first argument names, and calls `use` with it. SIGINT, SIGTERM or
+ * SIGHUP aborts `archive.signal`, so that `use` fails and cleans up; the same signal a second time
+ * ends the process. Throws `Exit`.
  */
 export async function withSource(
   { args, argv, context: utl }: Invocation<Utl>,

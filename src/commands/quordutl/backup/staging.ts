@@ -38,7 +38,10 @@ export class Staging {
       : join(dirname(this.#target), `.${basename(this.#target)}${UNFINISHED}`);
   }
 
-  /** Throws LockError if another process works on the same target. */
+  /**
+   * Creates and locks the temporary directory, and removes what an earlier attempt has left in it.
+   * Throws `LockError` if another process works on the same target.
+   */
   async begin(): Promise<void> {
     this.#made = makeDirectories(this.path, 0o700);
     const handle = await open(this.path, "r");

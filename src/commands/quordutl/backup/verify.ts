@@ -59,9 +59,11 @@ quordutl backup verify backups`,
 });
 
 /**
- * Goes on after a failure, so that the user learns which snapshots are still good. An object that
- * is deleted meanwhile is not a failure in itself: listing the objects again shows whether the
- * backup still needs it. `check` reads the objects of one range, and fails as a replay does.
+ * Verifies the timelines, or just the one named `only`, and yields the findings. It goes on after a
+ * failure, so that the user learns which snapshots are still good. An object that is deleted
+ * meanwhile is not a failure in itself: listing the objects again shows whether the backup still
+ * needs it. `check` verifies one snapshot and the log after it, and throws if they cannot be
+ * replayed.
  */
 export async function* examine(
   first: Source,
@@ -106,7 +108,7 @@ function chosenOf({ catalog: { timelines, url } }: Source, only: string | undefi
 
 async function absencesIn(source: Source, only: string | undefined): Promise<Finding[]> {
   const findings: Finding[] = [];
-  // A snapshot that cannot be read has its own finding.
+  // An unreadable snapshot is ignored here, because `examineContent` has reported it.
   const promisesLog = (snapshot: Snapshot) =>
     hasLog(source.archive, snapshot).catch((error: unknown) => {
       if (!(error instanceof ArchiveError)) throw error;
@@ -121,8 +123,9 @@ async function absencesIn(source: Source, only: string | undefined): Promise<Fin
 }
 
 /**
- * Returns each snapshot that was itself deleted since the objects were listed, or that lost a
- * segment after it in that time.
+ * Checks each snapshot of a timeline and the log after it, and yields the findings. Returns the
+ * snapshots that could not be checked because they, or a segment after them, were deleted since the
+ * objects were listed.
  */
 async function* examineContent(
   source: Source,

@@ -15,7 +15,10 @@ import { changeDatabase, databasePath, type OpenDatabase, syncPath } from "../da
 import { define } from "../define.ts";
 import type { Utl } from "../utl.ts";
 
-/** Limits for one commit, so that its pages fit into memory. */
+/**
+ * The copy is committed whenever it has this many pending puts or bytes, so that the pages of one
+ * commit fit into memory.
+ */
 const PUTS_PER_COMMIT = 10_000;
 const BYTES_PER_COMMIT = 16 * 1024 * 1024;
 const FILL_PERCENT = 0.9;

@@ -37,7 +37,10 @@ const REFUSALS = {
   futureRev: "mvcc: required revision is a future revision",
 } as const;
 
-/** Throws `Exit`. */
+/**
+ * Hashes the keys of a database file up to `revision`; 0 is the latest. Throws `Exit` if the file
+ * cannot be read, or if that revision is compacted or in the future.
+ */
 function hashFile(utl: Utl, path: string, revision: number): Promise<KvHash> {
   const read = async ({ file, db }: OpenDatabase) => {
     const buckets = () => ({ key: db.bucket("key"), meta: db.bucket("meta") });
