@@ -1,8 +1,9 @@
 import type { Point } from "../../common/points/index.ts";
 
 /**
- * A note to print if a compaction may have removed changes that were asked for. `timeOf` gives the
- * time at which the compacted revision was written, or 0 if that is unknown.
+ * A note to print if a compaction may have removed changes after `since`; otherwise undefined.
+ * `compacted` is the revision of the last compaction, or 0. `timeOf` gives the time at which that
+ * revision was written, or 0 if the time is unknown.
  */
 export async function compactionNote(
   since: Point | undefined,

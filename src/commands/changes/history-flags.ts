@@ -27,7 +27,10 @@ export interface HistoryQuery extends Omit<ChangesQuery, "until" | "prevKv"> {
   readonly keysOnly: boolean;
 }
 
-/** What `[key] [range_end]` and the flags ask for. Throws `Exit`. */
+/**
+ * Builds the query from the arguments `[key] [range_end]` and the flags. Without a key, it covers
+ * all keys. Throws `Exit` for bad arguments.
+ */
 export function historyQuery(
   keys: readonly string[],
   flags: FlagValues<typeof HISTORY_FLAGS>,
@@ -50,7 +53,7 @@ export function historyQuery(
   };
 }
 
-/** A revision or a time. Throws `Exit`. */
+/** Parses a revision or a time. Throws `Exit` if the text is neither. */
 export function pointOf(text: string): Point {
   try {
     return parsePoint(text);

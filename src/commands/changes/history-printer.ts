@@ -67,7 +67,10 @@ export class HistoryPrinter {
   }
 }
 
-/** Decided by the key's version, since the previous value may be compacted or not asked for. */
+/**
+ * The kind of a change. The key's version tells "added" from "changed", because `prevKv` may be
+ * missing: it was compacted, or not asked for.
+ */
 function kindOf(change: api.Change): "added" | "changed" | "deleted" {
   if (isDeletion(change)) return "deleted";
   return change.kv.version === 1 ? "added" : "changed";

@@ -1,8 +1,8 @@
 /**
- * Changes of keys as quordctl and quordutl show them. In reading order: `value-lines.ts` has a
- * value, `key-change.ts` the difference of two pairs, and `history-printer.ts` a list of changes.
- * `history-flags.ts` has the command line that asks for such a list, and `compaction.ts` says
- * where one is incomplete.
+ * Formats changes of keys for quordctl and quordutl. In reading order: `value-lines.ts` formats a
+ * value, `key-change.ts` the difference between two states of a key, and `history-printer.ts` a
+ * list of changes. `history-flags.ts` parses the command line that asks for such a list, and
+ * `compaction.ts` warns that a list may be incomplete.
  */
 export { compactionNote } from "./compaction.ts";
 export { HISTORY_FLAGS, type HistoryQuery, historyQuery, pointOf } from "./history-flags.ts";

@@ -6,15 +6,18 @@ import { type KeyChange, keyOf, kindOf, leaseOf } from "../../client/history/ind
 import { messageJson } from "../keys/index.ts";
 import { valueLines } from "./value-lines.ts";
 
-/** Unchanged lines around each changed one. */
+/** The number of unchanged lines that a diff shows before and after each changed line. */
 const CONTEXT_LINES = 3;
-/** Values that differ in more lines are shown whole, since the diff takes quadratic time. */
+/**
+ * Two values that differ in more lines than this are both shown whole, because the diff takes
+ * quadratic time.
+ */
 const EDITS_MAX = 1000;
 
 export interface ChangeStyle {
   readonly hex: boolean;
   readonly keysOnly: boolean;
-  /** Names the lease of a key beside it, also without values. */
+  /** Prints the id of a key's lease, if it has one, beside the key, even with `keysOnly`. */
   readonly showsLease?: boolean;
 }
 
@@ -38,7 +41,9 @@ export function changeView(change: KeyChange, style: ChangeStyle): View {
   };
 }
 
-/** How the lease and the value differ. */
+/**
+ * The lines that show a change: one for the lease if it was replaced, then the diff of the values.
+ */
 export function changeLines(change: KeyChange, hex: boolean): string[] {
   return [...leaseLines(change), ...valueDiff(change, hex)];
 }

@@ -2,11 +2,11 @@
 import { isUtf8 } from "node:buffer";
 import { bytesToText, hexDump, indentJson, isJson, readableText } from "../../common/base/index.ts";
 
-/** Binary values are cut here, unless the whole value is asked for. */
+/** A hex dump shows at most this many bytes, unless the style has `whole`. */
 const DUMP_BYTES_MAX = 256;
 
 export interface ValueStyle {
-  /** Shows text as bytes, too. */
+  /** Shows every value as a hex dump, even one that is text. */
   readonly hex: boolean;
   /** Shows all bytes of a binary value. */
   readonly whole: boolean;

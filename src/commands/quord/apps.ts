@@ -58,8 +58,9 @@ async function withServer(root: Command<Output>): Promise<Command<Output>> {
 }
 
 /**
- * `quord agent`, `backup`, `gateway` and `grpc-proxy`. Ends the process if the start fails; a
- * program that has started runs on until a signal ends it.
+ * Runs `quord agent`, `backup`, `gateway`, `grpc-proxy`, or shell completion. Ends the process if
+ * the command fails. Otherwise it returns, and a service that has started keeps running until a
+ * signal ends it.
  */
 export async function runApp(argv: readonly string[]): Promise<void> {
   const [stdout, stderr] = [new Descriptor(1), new Descriptor(2)];

@@ -1,6 +1,6 @@
 /**
- * These commands are only clients of a cluster. They do not load the member's code, which would
- * cost them memory.
+ * The subcommands that run no member. They load `apps.ts` instead of `server.ts`, because the
+ * member's code would cost them memory.
  */
 const APPS = [
   "agent",

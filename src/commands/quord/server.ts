@@ -84,8 +84,8 @@ async function main(argv: readonly string[]): Promise<void> {
   };
   process.on("uncaughtException", die);
   process.on("unhandledRejection", die);
-  // Keeps the process alive until a signal or `exit`: timers of the member do not, and before the
-  // ports are open nothing else might.
+  // This timer keeps the process alive until a signal or `process.exit`. The member's own timers do
+  // not keep it alive, and before the ports are open there may be nothing else that does.
   after(Infinity, () => {});
   // A script may stop the member as soon as it is ready, and a leader must hand over its lead even
   // then. So the signal handlers are installed from within `serve`.
@@ -102,7 +102,10 @@ async function main(argv: readonly string[]): Promise<void> {
   settleEngine({ isMemoryAmple: running.isMemoryAmple });
 }
 
-/** Reports file errors of `quord shims` and `quord dev` as one sentence, without a stack. */
+/**
+ * Awaits `work`, and turns an error of a system call into one that is printed as a sentence,
+ * without a stack. Other errors pass unchanged.
+ */
 async function orText<T>(name: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
@@ -144,8 +147,9 @@ const LOADED =
   "variables will be ignored if provided";
 
 /**
- * Opens the log, and returns the flags that remain in effect. If an obsolete variable or key names
- * a log output that cannot be opened, that setting is dropped.
+ * Opens the log, and returns the flags that remain in effect. If the obsolete `log-output`, as a
+ * variable or a key of the configuration file, names an output that cannot be opened, that setting
+ * is dropped. Any other failure to open the log throws `FlagError`.
  */
 function openLog(flags: ParsedFlags): { flags: ParsedFlags; opened: Logger } {
   const options = logOptions(flags);

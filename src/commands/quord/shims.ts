@@ -6,13 +6,16 @@ import { commandPath } from "../../server/process/index.ts";
 
 const LAUNCHERS = { etcd: "quord", etcdctl: "quordctl", etcdutl: "quordutl" };
 
-/** `quord shims DIR`: links with etcd's names to quord's commands, for scripts that call etcd. */
+/**
+ * `quord shims DIR` makes the symbolic links `etcd`, `etcdctl` and `etcdutl` in DIR, which point to
+ * quord's commands. It replaces files of these names.
+ */
 export async function writeShims(args: readonly string[]): Promise<void> {
   const [directory, ...rest] = args;
   if (directory === undefined || rest.length > 0)
     throw new FlagError("usage: quord shims DIR", "text");
-  // Fails if a command is missing. The executable may have been renamed to `etcd`, and a link would
-  // then replace it.
+  // All three commands must exist before any file is replaced. A user may have renamed the
+  // executable to `etcd`, and the link would then overwrite it.
   for (const command of Object.values(LAUNCHERS)) await stat(commandPath(command));
   makeDirectories(directory);
   for (const [name, command] of Object.entries(LAUNCHERS)) {

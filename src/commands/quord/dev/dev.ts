@@ -58,7 +58,10 @@ class Dev {
     });
   }
 
-  /** Refuses a directory whose members still run. */
+  /**
+   * Creates the data directory if it is missing, and records the number of members and the first
+   * port in it. Throws `DevError` if members of an earlier run are still using the directory.
+   */
   #takeDir(): void {
     const { dir, members, port } = this.#options;
     makeDirectories(dir);
@@ -77,7 +80,7 @@ class Dev {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
       if (!ignored.includes(signal)) process.on(signal, () => this.#stop(0));
     }
-    // The terminal was closed.
+    // A write fails when the terminal or the pipe was closed, and the cluster then stops.
     process.stdout.on("error", () => this.#stop(1));
     await this.#checkPorts();
     if (this.#isStopping) return this.#stopped.promise;
@@ -93,7 +96,10 @@ class Dev {
     return this.#stopped.promise;
   }
 
-  /** Another program on a member's port would be mistaken for the member. */
+  /**
+   * Throws `DevError` if a port of the members is in use, because the program on that port would be
+   * mistaken for the member.
+   */
   async #checkPorts(): Promise<void> {
     const { members, port } = this.#options;
     const ports = Array.from({ length: 2 * members }, (_, i) => port + i);
@@ -214,7 +220,10 @@ const ACTIONS: Readonly<Record<string, (member: DevMember) => unknown>> = {
   resume: (member) => member.signal("SIGCONT"),
 };
 
-/** The command for the client: its path if that is below the working directory, else its name. */
+/**
+ * How the user can call quordctl: by its relative path if it is below the working directory,
+ * otherwise by its name.
+ */
 function clientCommand(): string {
   const path = relative(process.cwd(), commandPath("quordctl"));
   if (!existsSync(path) || path.startsWith("..")) return "quordctl";

@@ -5,7 +5,7 @@ import { after, sleep } from "../../../common/timers/index.ts";
 import { serverArguments } from "../../../server/process/index.ts";
 import { DevError, type Options } from "./options.ts";
 
-/** A member that takes longer counts as failed. */
+/** A member that is not healthy after this time counts as failed to start. */
 const READY_MS_MAX = 60_000;
 const READY_POLL_MS = 50;
 const STATUS_MS_MAX = 1_000;
@@ -53,7 +53,7 @@ export class DevMember {
     const child = spawn(process.execPath, [...serverArguments(), ...this.#flags()], {
       // "ignore" would open /dev/null, which a chroot may lack.
       stdio: ["pipe", log, log],
-      // Ctrl-C must reach this process only, which then stops the members in order.
+      // Ctrl-C must reach only `quord dev`, which then stops the members itself.
       detached: true,
     });
     closeSync(log);
@@ -122,7 +122,9 @@ export class DevMember {
     await this.exited;
   }
 
-  /** Its state in one line. */
+  /**
+   * One line that says whether the member runs and answers and, if so, its role, term and revision.
+   */
   async describe(): Promise<string> {
     if (this.#child === undefined) return `${this.name}  down`;
     const who = `${this.name}  http://${this.client}  pid ${this.pid}`;

@@ -23,7 +23,7 @@ export class DevError extends Error {}
 /** The part of the options that a cluster keeps from run to run. */
 interface Shape {
   readonly members: number;
-  /** The clients' port of the first member. */
+  /** The client port of the first member. All other ports follow it, two for each member. */
   readonly port: number;
 }
 
@@ -36,7 +36,10 @@ export interface Options extends Shape {
 const DEFAULT_SHAPE: Shape = { members: 3, port: 2_379 };
 export const SHAPE_FILE = "dev.json";
 
-/** Undefined when the command line asks for help. Throws DevError. */
+/**
+ * Parses the arguments of `quord dev`. Returns undefined if they ask for help. Throws `DevError` if
+ * they are invalid.
+ */
 export function readOptions(argv: readonly string[]): Options | undefined {
   const end = argv.indexOf("--");
   const own = end < 0 ? argv : argv.slice(0, end);

@@ -32,7 +32,8 @@ function checkSide(side: Side, config: Config): Finding[] {
   const identity = new TlsIdentity(config[`${side}Tls`]);
   try {
     identity.checkCiphers();
-    // The files for peers also serve to call other members.
+    // The files for peers are checked even without a TLS port, because the member also uses them to
+    // call other members.
     if (secureUrl !== undefined || side === "peer") identity.check();
   } catch (error) {
     return stopsOf(error);
@@ -47,7 +48,8 @@ function verifyOwn({ settings }: TlsIdentity): Finding {
   const problem = tlsFilesProblem({ certFile, keyFile, caFile }, { usage: "server" });
   if (problem?.includes("expired or is not yet valid"))
     return stop(`renew ${certFile}: ${problem}`);
-  // Callers may trust other authorities than the member does.
+  // This is a note and not a stop, because callers may trust other authorities than the member
+  // does.
   if (problem !== undefined && caFile !== "")
     return note(`callers that trust only ${caFile} refuse ${certFile}: ${problem}`);
   const demand = caFile !== "" || clientCertAuth ? "a" : "no";

@@ -57,7 +57,10 @@ export async function checkCluster(
   return [...findings, ...checkWayBack(others[0]?.cluster ?? directory?.version ?? "", config)];
 }
 
-/** The other members, as `--initial-cluster` names them. */
+/**
+ * The other members, as `--initial-cluster` names them; none with `--discovery-srv`. Throws if a
+ * start would refuse that list.
+ */
 async function namedPeers(config: Config): Promise<Peer[]> {
   if (config.discoverySrv.domain !== "") return [];
   const names = readNames(config.initialCluster);
@@ -90,7 +93,11 @@ async function ask(peer: Peer, config: Config): Promise<Answer> {
   return { peer, versions: undefined, finding };
 }
 
-/** Whether the cluster goes on serving when this member stops. */
+/**
+ * Reports if the cluster loses its quorum when this member stops: with a note if all voters run,
+ * and with a stop if some are down. Reports nothing if this member is not running, or is not needed
+ * for the quorum.
+ */
 function checkQuorum(answers: readonly Answer[]): Finding[] {
   const voters = answers.filter(({ peer }) => !peer.isLearner);
   const running = voters.filter(({ versions }) => versions !== undefined);

@@ -8,7 +8,10 @@ import type { Inspection } from "../../../server/data-dir/index.ts";
 import { checkMachine } from "../../../server/process/index.ts";
 import { type Finding, note, ok, stop } from "./findings.ts";
 
-/** `found` is undefined for a directory without a log. Throws FlagError. */
+/**
+ * Checks the machine and the data directory. `found` describes the directory, and is undefined if
+ * that has no write-ahead log. Throws `FlagError`.
+ */
 export async function checkDirectory(
   config: Config,
   found: Inspection | undefined,

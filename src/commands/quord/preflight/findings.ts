@@ -20,7 +20,10 @@ export const isStop = ({ level }: Finding): boolean => level === "stop";
 /** A logger that writes nothing, for start-up steps whose errors say all that the report needs. */
 export const SILENT = new Logger({ level: "fatal", sinks: [] });
 
-/** One stop for each line of an error that would end the start. */
+/**
+ * Turns an error that would end the member's start into findings of the level `stop`, one for each
+ * line of its message.
+ */
 export function stopsOf(error: unknown): Finding[] {
   const details = error instanceof FlagError ? Object.values(error.fields) : [];
   return [systemErrorText(error as Error), ...details].join(": ").split("\n").map(stop);

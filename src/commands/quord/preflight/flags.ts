@@ -15,7 +15,10 @@ import {
 import { openCredentials } from "../../../server/serve/index.ts";
 import { type Finding, isStop, note, ok, SILENT, stopsOf } from "./findings.ts";
 
-/** Reads the settings as a start does. Throws if they are too wrong for further checks. */
+/**
+ * Reads flags, variables and the configuration file as a member's start does. Refused old flags
+ * become findings. Throws if no `Config` can be made, which the further checks need.
+ */
 export async function checkFlags(
   argv: readonly string[],
   env: NodeJS.ProcessEnv,

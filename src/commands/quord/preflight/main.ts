@@ -1,4 +1,7 @@
-/** `quord preflight`: the checks of a start, without its ports, locks and writes. */
+/**
+ * `quord preflight` runs the checks of a member's start, but opens no port, takes no lock and
+ * writes nothing.
+ */
 import { SEE_GUIDE } from "../../../state/cluster/index.ts";
 import { HelpRequest } from "../../../server/config/index.ts";
 import { inspectDirectory } from "../../../server/data-dir/index.ts";
