@@ -13,7 +13,7 @@ import { startMember } from "../test/lib/processes.ts";
 import { keyOf, PUT, putRequest } from "./lib/data.ts";
 import { Wire } from "./lib/wire.ts";
 import { table } from "./lib/report.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 
 const KINDS: readonly Kind[] = ["quord", "etcd"];
 const MOMENTS = ["empty", "after the puts", "at rest again"] as const;
@@ -84,7 +84,7 @@ writeSection(
 ${count(KEYS)} keys by 100 clients. "Held" is memory that the system cannot reclaim (\`RssAnon\`).
 "Resident" (\`VmRSS\`) also counts pages of files, most of them the program itself; the system drops
 these when memory is short. "At rest" is after ${restSeconds} s without requests. Medians of
-${values.rounds} rounds.
+${values.rounds} rounds, on ${CORES}.
 
 ${figures}`,
 );

@@ -18,7 +18,7 @@ import { metric, metrics } from "../test/lib/cluster/metrics.ts";
 import type { ClusterNode } from "../test/lib/cluster/node.ts";
 import { equalHashes } from "../test/lib/cluster/verdict.ts";
 import { table } from "./lib/report.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 
 const FLAGS = ["--snapshot-count", "500", "--snapshot-catchup-entries", "100"];
 const WRITERS = 16;
@@ -155,7 +155,7 @@ if (results.size === 2 && Number(values.mb) >= 1_000) {
     "A snapshot to an empty member",
     `Written by \`npm run bench -- snapshot\`: an empty learner joins a leader with values of
 ${values.value} bytes, while ${PUTS_PER_SECOND} small puts a second go on. Seconds run from the
-start of adding it until it has everything. Both share the cores with the writers.
+start of adding it until it has everything. Both servers and the writers share ${CORES}.
 
 ${text}`,
   );

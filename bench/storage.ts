@@ -20,7 +20,7 @@ import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
 import { ALL, COMPACT, keyOf, PUT, RANGE_STREAM, rangeRequest, SNAPSHOT, TXN } from "./lib/data.ts";
 import { Wire } from "./lib/wire.ts";
 import { table } from "./lib/report.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -220,7 +220,7 @@ async function shrink(): Promise<void> {
   if (values.mb !== undefined || values.value !== undefined || what.kind !== "quord") return;
   writeSection(
     "A file that shrinks",
-    `Written by \`npm run bench -- storage shrink\`.
+    `Written by \`npm run bench -- storage shrink\` on ${CORES}.
 
 ${what.keys.toLocaleString("en")} keys with values of ${what.valueBytes} bytes; nine of ten are
 deleted, the history is compacted, and nothing else is asked. ${PUTS_PER_SECOND} puts a second go
