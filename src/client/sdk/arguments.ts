@@ -79,15 +79,16 @@ export function checkOptions<T extends object>(options: T, ...known: (keyof T & 
 }
 
 /**
- * Also allows `ttl`, because programs reuse the options of `campaign` for the other calls of an
- * election, which ignore it.
+ * Like `checkOptions`, but also allows `ttl`, because programs reuse the options of `campaign` for
+ * the other calls of an election, which ignore it.
  */
 export function checkElectionOptions(options: object, ...known: string[]): void {
   checkNames(options, [...known, "ttl", "signal", "timeoutMs"]);
 }
 
 /**
- * Refuses an argument after the last one. A number is allowed, because `Array.map` passes an index.
+ * Throws a TypeError if a function has got the surplus argument `extra`. A number is allowed,
+ * because `Array.map` passes an index.
  */
 export function checkNoMore(extra: unknown, name: string): void {
   if (extra !== undefined && typeof extra !== "number")
@@ -116,7 +117,10 @@ function checkOneLease({ lease, ttl, keepLease }: PutOptions & KeepLease): void 
     throw new TypeError("keepLease excludes a ttl and a lease");
 }
 
-/** Refuses the values that `JSON.stringify` turns into `{}`, or into nothing. */
+/**
+ * Returns `value` as JSON. Throws a TypeError if it is or contains a Promise, a Map or a Set, which
+ * would silently become `{}`, or if it has no JSON at all, as with `undefined`.
+ */
 export function jsonOf(value: unknown, name: string): string {
   const json = JSON.stringify(value, (_, part: unknown) => {
     if (["Promise", "Map", "Set"].includes(kindOf(part))) throw wrong(name, "JSON", part);
@@ -144,7 +148,7 @@ export function wholeNumber(value: number, name: string, least = 0): number {
   throw wrong(name, `a whole number from ${least} on`, value, shown);
 }
 
-/** Infinity is no limit. */
+/** Returns `ms` if it is a number above 0, and throws otherwise. Infinity means no limit. */
 export function duration(ms: number, name: string): number {
   if (typeof ms === "number" && ms > 0) return ms;
   throw wrong(name, "a number of milliseconds above 0", ms, shown);
@@ -178,12 +182,15 @@ function checkSignal(signal: AbortSignal, name: string): void {
     throw wrong(name, "an AbortSignal", signal);
 }
 
-/** For options where null can only mean "none", as it does for `fetch`. */
+/** Makes a check also accept null, for options where null can only mean "none", as in `fetch`. */
 function orNull<T>(check: (value: T, name: string) => unknown): typeof check {
   return (value, name) => value === null || check(value, name);
 }
 
-/** By default the error names only the kind of the value, which may be a secret. */
+/**
+ * Builds the error for a wrong argument. By default it names only the type of the value, because
+ * the value may be a secret.
+ */
 export function wrong(name: string, wanted: string, value: unknown, show = kindOf): TypeError {
   return new TypeError(`${name} must be ${wanted}, not ${show(value)}`);
 }

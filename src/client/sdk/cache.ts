@@ -32,7 +32,9 @@ export interface LiveCache extends LiveCopy, Iterable<Entry> {
   /** The revision at which the keys had this state. A restore may lower it. */
   readonly revision: number;
   readonly size: number;
-  /** Takes the whole key, with its prefix. Makes no call. */
+  /**
+   * Looks a key up in memory, without a call to the cluster. Pass the whole key, with its prefix.
+   */
   get(key: Bytes): Entry | undefined;
 }
 

@@ -87,7 +87,7 @@ export class Core {
     const close = async (): Promise<void> => {
       signal?.removeEventListener("abort", close);
       ending.abort(signal?.aborted === true ? signal.reason : closed());
-      // A listener that `cleanUp` wakes may call this function again.
+      // `cleanUp` may run a listener that calls `close` again, so `done` is set before it starts.
       await (done ??= Promise.resolve().then(cleanUp));
       closers.delete(close);
     };

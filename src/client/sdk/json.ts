@@ -40,7 +40,10 @@ function parseWith(text: string, onMisfit: (value: number, source: string) => un
   );
 }
 
-/** Fractions may be rounded, but not to infinity or to zero. */
+/**
+ * Whether the number `value` is close enough to its JSON text `source`. An integer must be a safe
+ * one. A fraction may be rounded, but not to infinity or to zero.
+ */
 function fits(value: number, source: string): boolean {
   if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
   return value === 0 ? !/^[-0.]*[1-9]/.test(source) : Number.isFinite(value);

@@ -38,7 +38,7 @@ export async function acquire(
   try {
     return await core.wait(taking, { signal, timeoutMs });
   } catch (error) {
-    // The lock may have come just as the caller gave up.
+    // The lock may be acquired just as the caller gives up. It is then released again.
     taking.then((lock) => lock?.release()).catch(() => {});
     throw error;
   } finally {
@@ -46,7 +46,10 @@ export async function acquire(
   }
 }
 
-/** A waiter that has lost its own lease, as in a long outage, joins the queue again. */
+/**
+ * Joins the queue of the lock and, if `waits` is set, waits for it. If the lease is lost meanwhile,
+ * as in a long outage, it starts over with a new lease; with a `session` it rejects instead.
+ */
 async function take(
   core: Core,
   request: LockRequest,
@@ -172,7 +175,10 @@ class HeldLock implements Leadership {
     );
   }
 
-  /** A restore can take the key away, bring an older holder back, or undo a proclamation. */
+  /**
+   * Whether the key is still the first in the queue, and has the last proclaimed value; rejects if
+   * the key is gone. A restore from a backup can change any of these.
+   */
   async #isIntact(): Promise<boolean> {
     const proclaimedAt = this.#proclaimedAt;
     const { own, ahead } = await this.#parts.mutex.place(this.signal);

@@ -45,7 +45,10 @@ export class PagedRange implements Range {
     return entries;
   }
 
-  /** The signal ends the loop without an error. */
+  /**
+   * Yields the entries of all pages. Once the signal aborts, no further page is read, and the loop
+   * ends without an error.
+   */
   async *#entries(signal: AbortSignal): AsyncGenerator<Entry, void> {
     const { keysOnly, descending, pageSize = PAGE_SIZE, limit } = this.#options;
     const pages = pagesOf(this.#keys, { pageSize, limit, descending }, async (rest) => {

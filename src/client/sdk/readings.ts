@@ -128,7 +128,11 @@ function blamedBy(issue: DetailedIssue, tree: unknown): Ambiguous[] {
   return issue.issues?.filter(wantsText).flatMap((each) => blamedBy(each, node)) ?? [];
 }
 
-/** If both readings are refused, "too big" or "too short" says more than "wrong type". */
+/**
+ * Chooses the issue to report for a value whose two readings were both refused. "Too big" or "too
+ * short" says more than "wrong type", so the first reading's issue is reported unless it only asks
+ * for text.
+ */
 function clearest(issue: Issue, tree: unknown, refused: Refused): Issue {
   const first = refused.get(nodeAt(issue, tree) as Ambiguous);
   return first === undefined || wantsText(first) ? issue : first;

@@ -24,7 +24,9 @@ export interface Step<Result = unknown> extends Operation<Result> {
   readonly request: Init<api.RequestOp>;
   /** The namespace on which a nested transaction was begun. */
   readonly prefix?: Uint8Array;
-  /** `revision` is that of the whole transaction. */
+  /**
+   * Turns the operation's response into its result. `revision` is that of the whole transaction.
+   */
   read(response: api.ResponseOp | undefined, revision: number): Result;
 }
 

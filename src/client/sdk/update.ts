@@ -33,8 +33,8 @@ export async function update(
     const swap = new TxnBuilder(core)
       .if(compare.modRevision(key, "=", entry?.modRevision ?? 0))
       .do(op.put(key, value, { lease: lease ?? entry?.lease }), op.get(key));
-    // A creation is never sent twice: if somebody deleted the key in between, both copies would
-    // apply.
+    // If the key is new, the write is not retried after an unknown outcome: if another client
+    // deleted the key in between, both attempts would apply.
     const answer = await (entry === undefined ? swap.commit(limits()) : settle(swap, limits));
     if (answer.succeeded) return answer.results[1];
     await core.wait(sleep(Math.random() * backoffMs(BACKOFF, conflicts)), limits());

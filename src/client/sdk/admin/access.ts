@@ -9,7 +9,7 @@ import { oneOf, rangeOf, text } from "../arguments.ts";
 import type { Core } from "../core.ts";
 import { ask } from "./call.ts";
 
-/** In the order of `api.PERMISSION_TYPE`. */
+/** The names of the permission types, indexed by their numbers in `api.PERMISSION_TYPE`. */
 const ACCESS = ["read", "write", "readwrite"] as const;
 const AUTH_STATUS = { ...auth.status, retry: "repeatable" } as const;
 

@@ -4,7 +4,7 @@ import type { CallOptions } from "../api/keys.ts";
 import { checkOptions } from "../arguments.ts";
 import type { Core } from "../core.ts";
 
-/** A call that takes only `CallOptions`. */
+/** Makes a call, after checking that `options` has no fields besides those of `CallOptions`. */
 export async function ask<Q, R>(
   core: Core,
   method: Unary<Q, R>,

@@ -7,7 +7,9 @@ export interface Status {
   /** Undefined while the member knows no leader. */
   readonly leaderId: bigint | undefined;
   readonly isLearner: boolean;
-  /** The version of etcd that the member is, or stands for. */
+  /**
+   * The version of etcd that the member runs. quord reports the version that it is compatible with.
+   */
   readonly version: string;
   readonly revision: number;
   readonly raftTerm: number;
@@ -24,7 +26,7 @@ export interface Status {
 }
 
 export interface Member {
-  /** quordctl shows it in hexadecimal. */
+  /** The member's id. quordctl shows it in hexadecimal. */
   readonly id: bigint;
   /** Empty until the member has started. */
   readonly name: string;
@@ -67,7 +69,7 @@ export interface Users {
 
 export interface Permission {
   readonly access: "read" | "write" | "readwrite";
-  /** As texts, unless their bytes are not UTF-8. */
+  /** The keys that the permission covers. Each is a string, or a Uint8Array if it is not UTF-8. */
   readonly keys: Keys;
 }
 
@@ -96,7 +98,7 @@ export interface Roles {
 /** Turns authentication on and off. */
 export interface Auth {
   isEnabled(options?: CallOptions): Promise<boolean>;
-  /** Needs a user `root` with the role `root`. */
+  /** Turns authentication on. A user `root` with the role `root` must exist already. */
   enable(options?: CallOptions): Promise<void>;
   disable(options?: CallOptions): Promise<void>;
 }

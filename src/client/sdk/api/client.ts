@@ -39,7 +39,7 @@ export interface Client extends KeySpace, Connection, AsyncDisposable {
   readonly users: Users;
   readonly roles: Roles;
   readonly auth: Auth;
-  /** The state of the member that answers, also without a leader. */
+  /** The state of whichever member answers the call. It works even while there is no leader. */
   status(options?: CallOptions): Promise<Status>;
   /** Removes the history of all keys before a revision. */
   compact(revision: number, options?: CallOptions): Promise<void>;
@@ -70,7 +70,10 @@ export interface KeySpace extends Locks<LeaseOptions> {
   update(key: Bytes, change: Updater, options?: UpdateOptions): Promise<Entry | undefined>;
   delete(keys: Keys, options?: DeleteOptions): Promise<DeleteResult>;
   txn(): Txn;
-  /** Begins at once, and sees every later write of this client. For writes of others await `ready`. */
+  /**
+   * Starts a watch at once. It sees every later write of this client. To be sure that it sees a
+   * write of another client, await `ready` before that write.
+   */
   watch(keys: Keys, options?: WatchOptions): Watcher;
   /** The changes that no compaction has removed, newest first and page by page. */
   history(keys: Keys, options?: HistoryOptions): History;

@@ -23,7 +23,10 @@ export interface ClientOptions {
   /** A member that answers nothing for this time is disconnected; 5,000 by default. */
   readonly silenceMs?: number | undefined;
   readonly onStateChange?: ((state: ConnectionState) => void) | undefined;
-  /** Gets the events of the connections. By default, the level `error` is a warning of the process. */
+  /**
+   * Called with the events of the connections. Without this option, entries of the level `error`
+   * become process warnings, and the others are dropped.
+   */
   readonly log?: ((entry: LogEntry) => void) | undefined;
 }
 
@@ -69,7 +72,10 @@ export interface Connection {
 export type ConnectionState = "idle" | "connecting" | "connected" | "disconnected" | "closed";
 
 export interface LogEntry {
-  /** `warn` is an outage, which may pass. `error` probably needs other settings. */
+  /**
+   * `warn` reports an outage, which may end by itself. `error` reports a failure that probably
+   * lasts until the settings are changed.
+   */
   readonly level: "info" | "warn" | "error";
   readonly message: string;
   readonly error?: QuordError | undefined;

@@ -24,7 +24,7 @@ export class UnavailableError extends QuordError {
   }
 }
 
-/** `timeoutMs` has passed. */
+/** The call has not finished within its `timeoutMs`. */
 export class TimeoutError extends UnavailableError {
   override readonly name = "TimeoutError";
 }
@@ -32,7 +32,7 @@ export class TimeoutError extends UnavailableError {
 /** A call needs a revision that a compaction has removed, or a time before the oldest one. */
 export class CompactedError extends QuordError {
   override readonly name = "CompactedError";
-  /** The oldest revision that is left. Members report it only to watches. */
+  /** The oldest revision that is left. It is undefined unless the error comes from a watch. */
   readonly compactRevision: number | undefined;
 
   constructor(message: string, code: number, compactRevision?: number) {

@@ -15,7 +15,7 @@ export interface Moment {
   readonly clockWentBack: boolean;
 }
 
-/** `timeoutMs` applies to each page. */
+/** The options of `history`. `timeoutMs` limits the request for each page, not the whole loop. */
 export interface HistoryOptions extends CallOptions {
   /** Only changes after this revision, or from this time on. */
   readonly since?: Point | undefined;
@@ -41,7 +41,7 @@ export type Change = WatchEvent & {
 
 /** Changes, newest first. Its fields have their final values when the loop has ended. */
 export interface History extends AsyncIterable<Change> {
-  /** False if the server is etcd or quord before 0.1.0. */
+  /** Whether the server records times and authors. etcd and quord before 0.1.0 do not. */
   readonly hasTimes: boolean;
   /**
    * The revision of the last compaction. Of the changes up to it, only those that wrote a key's
@@ -54,7 +54,7 @@ export interface History extends AsyncIterable<Change> {
 /** `timeoutMs` applies to each request. */
 export interface DiffOptions extends CallOptions {
   readonly from: Point;
-  /** By default the latest revision. It may be before `from`. */
+  /** The state to compare `from` with; the latest revision by default. It may be before `from`. */
   readonly to?: Point | undefined;
   /** Leaves the values empty. */
   readonly keysOnly?: boolean | undefined;
@@ -79,7 +79,10 @@ export interface Diff extends AsyncIterable<Difference> {
 
 /** `timeoutMs` applies to each request. */
 export interface PreviewOptions extends CallOptions {
-  /** The state to go back to. A time over which a clock went back is a `TimeUnknownError`. */
+  /**
+   * The state to go back to. A time that occurred twice, because a clock was set back, is refused
+   * with `TimeUnknownError`.
+   */
   readonly to: Point;
 }
 
@@ -90,7 +93,10 @@ export interface RollbackOptions extends PreviewOptions {
   readonly seen?: number | undefined;
 }
 
-/** Keys that have their old value and lease are not written, and not counted. */
+/**
+ * The numbers of keys that a rollback writes. Keys that already have the value and the lease of the
+ * earlier state are not written, and not counted.
+ */
 export interface RollbackCounts {
   readonly added: number;
   readonly changed: number;

@@ -38,7 +38,7 @@ export interface Entry {
   readonly modRevision: number;
   /** The number of writes since it was created, from 1. */
   readonly version: number;
-  /** The id of its lease. */
+  /** The id of the key's lease; undefined if it has none. */
   readonly lease: bigint | undefined;
   /** The value as JSON, with the type of the schema. Rejects with `ValidationError`. */
   json<T = unknown>(schema?: Schema<T>): Promise<NoInfer<T>>;
@@ -54,7 +54,7 @@ export interface ReadOptions extends CallOptions {
   readonly serializable?: boolean | undefined;
 }
 
-/** `timeoutMs` applies to each page. */
+/** The options of `range`. `timeoutMs` limits the request for each page, not the whole loop. */
 export interface RangeOptions extends ReadOptions {
   /** Entries in one request; 1,000 by default. */
   readonly pageSize?: number | undefined;
@@ -92,12 +92,18 @@ export type KeepLease =
       readonly ttl?: undefined;
     };
 
-/** The new value for the present entry; undefined leaves the key as it is. It may run many times. */
+/**
+ * Gets the key's current entry (undefined if the key is missing) and returns the new value, or
+ * undefined to leave the key as it is. It is called again after each conflict.
+ */
 export type Updater = (entry: Entry | undefined) => Bytes | undefined | Promise<Bytes | undefined>;
 
-/** `timeoutMs` includes all conflicts, and the time of the updater. */
+/**
+ * The options of `update`. `timeoutMs` limits the whole update, including all retries after
+ * conflicts and the time that the updater takes.
+ */
 export interface UpdateOptions extends CallOptions {
-  /** By default the key stays on its lease. */
+  /** The lease to put the key on. By default the key stays on the lease that it has. */
   readonly lease?: PutOptions["lease"];
 }
 

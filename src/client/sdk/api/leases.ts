@@ -2,7 +2,7 @@ import type { Bytes, CallOptions } from "./keys.ts";
 import type { Comparison } from "./txn.ts";
 
 export interface LeaseOptions extends CallOptions {
-  /** Whole seconds for which the lease outlives this process; 10 by default. */
+  /** The lease expires this many whole seconds after its last renewal; 10 by default. */
   readonly ttl?: number | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface Locks<Options> {
    * with `ClosedError` if its session or client has ended.
    */
   withLock<T>(name: Bytes, work: (lock: Lock) => T | Promise<T>, options?: Options): Promise<T>;
-  /** Takes the lock only if it is free. */
+  /** Takes the lock if it is free. Otherwise resolves with undefined, without waiting. */
   tryLock(name: Bytes, options?: Options): Promise<Lock | undefined>;
   /** Waits, like `lock`, until this candidate leads. Observers then see `value`. */
   campaign(name: Bytes, value: Bytes, options?: Options): Promise<Leadership>;
@@ -52,7 +52,10 @@ export interface Lock extends AsyncDisposable {
   readonly isHeld: boolean;
   /** Aborts with `LockLostError`, or with `ClosedError` after `release`. */
   readonly signal: AbortSignal;
-  /** Never rejects, and waits at most 2 s. The lock ends with its lease at the latest. */
+  /**
+   * Releases the lock. Never rejects, and waits at most 2 s. If no member can be reached, the lock
+   * ends when its lease expires.
+   */
   release(): Promise<void>;
 }
 

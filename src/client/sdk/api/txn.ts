@@ -39,7 +39,7 @@ export interface Comparison {
 /** A step of a transaction. `op` makes them. */
 export interface Operation<Result> {
   readonly kind: "operation";
-  /** Never set: it carries the type. */
+  /** Never set at run time. It only tells TypeScript the type of the result. */
   readonly result?: [Result];
 }
 

@@ -5,7 +5,7 @@ export interface WatchOptions {
   readonly fromRevision?: number | undefined;
   /** Asks for the entry before each change. */
   readonly previous?: boolean | undefined;
-  /** Reports one type of event. */
+  /** Reports only puts, or only deletes. By default the watch reports both. */
   readonly only?: "put" | "delete" | undefined;
   /** Ends the watch. Its loop throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;

@@ -39,7 +39,10 @@ export class CacheFile {
     this.#onError = onError;
   }
 
-  /** Undefined if the file is missing or unusable. */
+  /**
+   * Reads the file. Resolves with undefined if it is missing or unusable; an unusable file is also
+   * reported to `onError`.
+   */
   async load(): Promise<Snapshot | undefined> {
     try {
       const file = parseJson(utf8Of("it", await readFileInTime(this.#path))) ?? {};

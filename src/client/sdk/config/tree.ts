@@ -2,7 +2,8 @@ import { invalid, parseReadings } from "../json.ts";
 import { Ambiguous } from "../readings.ts";
 
 /**
- * Texts that do not match are not parsed at all, because the exception of a failed parse is slow.
+ * Matches the texts that could be JSON. Other texts are not parsed at all, because the exception of
+ * a failed parse is slow.
  */
 const MAY_BE_JSON = /^(?:["[{]|(?:true|false|null|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$)/;
 
@@ -12,7 +13,7 @@ const MAY_BE_JSON = /^(?:["[{]|(?:true|false|null|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+
  */
 export interface Leaf {
   readonly path: readonly string[];
-  /** Undefined if the value is not in UTF-8. */
+  /** The key's value as text; undefined if it is not valid UTF-8. */
   readonly text: string | undefined;
   value(): unknown;
 }

@@ -33,7 +33,10 @@ export interface ConfigOptions<T> {
    * come in one call.
    */
   readonly onChange?: ((value: T, revision: number) => void) | undefined;
-  /** Called with a state that does not fit the schema. By default it is a process warning. */
+  /**
+   * Called with the error when the keys no longer fit the schema; `value` then keeps the last valid
+   * state. By default the error is a process warning.
+   */
   readonly onReject?: ((error: ValidationError, revision: number) => void) | undefined;
   /**
    * Called with failures of reading and caching. By default, each failure except an outage is a
@@ -46,8 +49,8 @@ export interface ConfigOptions<T> {
    */
   readonly cacheFile?: string | undefined;
   /**
-   * By default a value is JSON if it parses and the schema accepts it, and the text as it was typed
-   * otherwise. `"text"` parses nothing.
+   * How values are read. With `"json"`, the default, a value is parsed if it is JSON and the schema
+   * accepts the result, and otherwise stays text. With `"text"`, all values stay text.
    */
   readonly values?: "json" | "text" | undefined;
   /**
@@ -209,8 +212,9 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
   }
 
   /**
-   * Checks a state, and makes it the current `value`. Rejects with `ValidationError`. Each check
-   * has a turn of the event loop to itself.
+   * Checks a state against the schema, and makes it the current `value`. The check is skipped if no
+   * text has changed, and otherwise runs in a new turn of the event loop. Rejects with
+   * `ValidationError`.
    */
   async #adopt(
     leaves: Leaves,

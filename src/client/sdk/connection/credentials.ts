@@ -21,7 +21,7 @@ import { bytesOf, checkNames, text } from "../arguments.ts";
 const TLS_OPTIONS = ["ca", "cert", "key", "caFile", "certFile", "keyFile", "serverName"];
 const PEM_START = "-----BEGIN ";
 
-/** The limits of one call of a function of the program. */
+/** The limits for calling a function that the user has given as `user`, `token` or `tls`. */
 interface Limits {
   readonly timeoutMs: number;
   /** Returns the signal that aborts when the client is closed. */
@@ -85,7 +85,10 @@ function checkUser(user: { name: string; password: string }): typeof user {
   return { name: text(user.name, "user.name"), password: text(user.password, "user.password") };
 }
 
-/** A token from a file often ends in a line break. */
+/**
+ * Returns the token without surrounding white space, because a token from a file often ends in a
+ * line break. Throws a TypeError unless the rest is printable ASCII.
+ */
 function checkToken(given: string): string {
   const token = text(given, "token").trim();
   if (/^[ -~]+$/.test(token)) return token;

@@ -24,7 +24,10 @@ export class MemberFollower {
     this.#given = { endpoints: rpc.endpoints, hasTls };
   }
 
-  /** Call when a connection has opened or was lost. */
+  /**
+   * Fetches the list of members again, as soon as `PAUSE_MS` has passed since the last time. The
+   * client calls this when a connection has opened or was lost.
+   */
   listSoon(): void {
     this.#isDue = true;
     this.#schedule();

@@ -33,8 +33,8 @@ export class Monitor {
   #reconnect: Timer | undefined;
   #firstConnection: Timer | undefined;
   /**
-   * True while `lastError` has the level `error`. Outages do not replace that error until a
-   * connection opens.
+   * True from a failure of the level `error`, while the client is not connected, until a connection
+   * opens. Meanwhile mere outages do not replace `lastError`.
    */
   #isMisconfigured = false;
 

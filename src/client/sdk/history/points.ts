@@ -8,7 +8,10 @@ import type { CallOptions, Point as Argument, ReadOptions } from "../api/keys.ts
 import { wholeNumber, wrong } from "../arguments.ts";
 import type { Core } from "../core.ts";
 
-/** A text may come from a user, so a bad one is an `InvalidArgumentError`, not a TypeError. */
+/**
+ * Parses a revision, a Date or a text into a `Point`. A text may come from an end user, so a bad
+ * one throws `InvalidArgumentError`, not a TypeError.
+ */
 export function pointOf(value: Argument, name: string): Point {
   if (typeof value === "number") return { kind: "revision", revision: wholeNumber(value, name, 1) };
   const text = isDate(value) ? value.toJSON() : value;

@@ -8,7 +8,7 @@ interface DirectoryKeeperOptions {
   readonly ttlSeconds: number;
   /** Resolves to the reason why the instance is failing; undefined if it is healthy. */
   readonly diagnose: (() => Promise<string | undefined>) | undefined;
-  /** Called when the first verdict is stored. */
+  /** Called once, when the instance has first been stored, whether as passing or as failing. */
   onState(): void;
   /** Called with each failure. Another attempt follows. */
   onError(error: unknown): void;
@@ -49,7 +49,8 @@ export class DirectoryKeeper {
       stored = found === undefined ? undefined : (stored ?? new StoredReason(found, nowMs));
       const reason = found && stored?.update(found, nowMs);
       this.#registrar.set({ ...offer, health: this.#isHealthy ? "passing" : "failing", reason });
-      // A refusal also goes to `onError`.
+      // A rejection of `flush` is ignored here, because the registrar reports refusals to
+      // `onError`.
       if (isFirst) this.#registrar.flush().then(options.onState, () => {});
       if (options.diagnose === undefined) return;
       await sleep((options.ttlSeconds * 1_000) / CHECKS_PER_TTL, signal);

@@ -20,7 +20,10 @@ export interface Instance {
 }
 
 export interface DiscoverOptions {
-  /** Follows the passing instances of the directory under `services/`: see `register`. */
+  /**
+   * If true, follows the passing instances in the shared directory under `services/`, where
+   * `register` with `directory` and the agent put them. By default the keys are `service/address`.
+   */
   readonly directory?: boolean | undefined;
   /** Called after `instances` has changed, but not for the first list. */
   readonly onChange?: ((instances: readonly Instance[]) => void) | undefined;
@@ -116,8 +119,8 @@ class Instances extends Mirror implements Service {
 }
 
 /**
- * Metadata that is too deep for the stack counts as changed. Throwing here would lose all changes
- * that arrived with it.
+ * Compares two instances deeply. If their metadata is nested so deep that the stack overflows, they
+ * count as different: throwing would lose all changes that arrived together with this one.
  */
 function isSame(a: Instance | undefined, b: Instance | undefined): boolean {
   try {

@@ -2,7 +2,10 @@ import { bytesToText, textToBytes } from "../../../common/base/index.ts";
 import { keyOf, nameProblem } from "../../directory/index.ts";
 import { checkNames, flag, text, wrong } from "../arguments.ts";
 
-/** The instances of a service are the keys `service/address`, as Go's resolver reads them. */
+/**
+ * The prefix of a service's keys: `services/NAME/` with `directory`, and otherwise `NAME/`. An
+ * instance's key is this prefix and its address, as Go's resolver expects.
+ */
 export function prefixOf(
   service: string,
   { directory = false }: { readonly directory?: boolean | undefined },
