@@ -111,7 +111,7 @@ export class Balancer {
     for (let left = this.#slots.length; left > 0; left--) {
       const slot = this.#slots[this.#roundRobin++ % this.#slots.length]!;
       const { open } = slot;
-      // A server that could not be reached may be back.
+      // This server has no open connection. It may be reachable again, so it is dialed.
       if (open === undefined) this.#connectAll();
       else if (open.isSuspect !== true && !slot.isDemoted) return open;
       else if (demoted === undefined || slot.demotedUntil < demoted.demotedUntil) demoted = slot;
@@ -134,7 +134,10 @@ export class Balancer {
     }
   }
 
-  /** Makes `pick` avoid the server of this connection for a while, after it has failed a call. */
+  /**
+   * Makes `pick` avoid the server of this connection for a while, after it has failed a call. If
+   * the server has had no leader for `leaderlessMs`, its connections are also retired.
+   */
   demote(connection: ClientConnection, error: StatusError): void {
     const slot = this.#slots.find((each) => each.connections.includes(connection));
     if (slot === undefined) return;
@@ -181,7 +184,7 @@ export class Balancer {
     }
   }
 
-  /** Gives each target a slot, and retires the other slots. */
+  /** Gives each target a slot, and retires the slots of servers that are no longer targets. */
   #arrangeSlots(): void {
     const old = this.#slots;
     this.#slots = this.#resolvers
@@ -199,7 +202,10 @@ export class Balancer {
     this.#retired = [...this.#retired, ...connections].filter(({ usable }) => usable);
   }
 
-  /** Begins at a random endpoint, so that short-lived clients do not all use the first one. */
+  /**
+   * Dials each server that has no connection with a free stream. The first one is chosen at random,
+   * so that short-lived clients do not all use the same server.
+   */
   #connectAll(): void {
     this.#resolveDue();
     const { length } = this.#slots;

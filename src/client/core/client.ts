@@ -41,7 +41,10 @@ export interface ClientOptions extends BalancerOptions, Credentials {
   readonly dialTimeoutMs?: number;
   /** The most attempts of one call; 100 by default. */
   readonly attemptsMax?: number;
-  /** A call goes to a member without a leader only after the other members have refused it. */
+  /**
+   * If true, the early attempts of a call (one fewer than there are servers) require a leader. So a
+   * member without one refuses the call, and the call moves on to the next member.
+   */
   readonly prefersLeader?: boolean;
   readonly onFailedAttempt?: ((attempt: FailedAttempt) => void) | undefined;
 }
@@ -213,19 +216,25 @@ export class Client {
     };
   }
 
-  /** Begins to connect, if no connection is open. Each call does that, too. */
+  /**
+   * Begins to connect, if no connection is open, and does not wait. Calling this is optional,
+   * because every call connects too.
+   */
   connect(): void {
     this.#balancer.pick();
   }
 
-  /** The error of a wait whose deadline has passed. It says why no connection has opened. */
+  /**
+   * The error of a wait whose deadline has passed. If no connection is open, the message says why
+   * none has opened.
+   */
   lateError(): StatusError {
     return Object.assign(this.#balancer.lateError(), { cause: this.#login.askFailure });
   }
 
   /**
    * Sends all later calls to the voting members that the cluster lists, or to the URLs that
-   * `choose` returns for them.
+   * `choose` returns for them. If that leaves no URL, the endpoints stay as they are.
    */
   async sync(
     context: CallContext = {},
@@ -261,7 +270,8 @@ export class Client {
       try {
         return await within(this.authenticate(), context, () => this.lateError());
       } catch (error) {
-        // The calls of watches and locks have no deadline, and wait through any outage.
+        // If `askCredentials` has failed, a call without a deadline asks again: the calls of
+        // watches and locks have none, and must outlast any outage.
         const hasDeadline = Number.isFinite(context.deadline?.remainingMs);
         if (error !== this.#login.askFailure || hasDeadline || this.isClosed) throw error;
         await within(sleep(ASK_AGAIN_MS), context);
@@ -291,14 +301,19 @@ export class Client {
     return error.isUnprocessed;
   }
 
-  /** Pauses after every n-th attempt, where n is a majority of the endpoints. */
+  /**
+   * Pauses only after every n-th attempt, where n is a majority of the servers. After any other
+   * attempt it returns at once.
+   */
   async #backOff(attempt: number): Promise<void> {
     const quorum = Math.floor(this.#balancer.size / 2) + 1;
     if (attempt % quorum !== 0) return;
     await sleep(BACKOFF_MS * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
   }
 
-  /** Throws if the caller has given up. */
+  /**
+   * Builds the metadata and the limits of one attempt. Throws if the caller has canceled the call.
+   */
   #callOptions(context: CallContext, prefersLeader: boolean): CallOptions {
     const { deadline, signal, attemptMs = Infinity, receiveBytesMax } = context;
     if (signal?.aborted === true || context.isWanted?.() === false) throw canceled();

@@ -23,7 +23,10 @@ export interface CallContext {
   readonly requireLeader?: boolean | undefined;
   /** A longer answer fails with ResourceExhausted before it is read. */
   readonly receiveBytesMax?: number | undefined;
-  /** Names in lower case. They replace the client's own, `token` included. */
+  /**
+   * Additional gRPC metadata, with names in lower case. An entry replaces the client's own entry of
+   * that name, even `token`.
+   */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }
 

@@ -10,7 +10,10 @@ export function errorNameOf({ message }: StatusError): ErrorName | undefined {
   return errorNames.find((name) => message.endsWith(fail(name).message));
 }
 
-/** Whether an outage kept the call out of the log, so that a write has surely not happened. */
+/**
+ * Whether a call has failed in an outage before it could reach the Raft log, so that a write has
+ * surely not happened.
+ */
 export function wasRefused(error: StatusError): boolean {
   const name = errorNameOf(error);
   const isRefusal = name === "noLeader" || name === "proposalDropped" || name === "diskStalled";

@@ -1,4 +1,7 @@
-/** The prefix of a folder of keys: `shop` stands for `shop/`, so that it leaves out `shopping/`. */
+/**
+ * Appends `/` to a prefix that ends in a letter or a digit, so that `shop` does not also match
+ * `shopping/`. Any other prefix is returned as it is.
+ */
 export function folderPrefix(prefix: string): string {
   return /[\p{L}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix;
 }

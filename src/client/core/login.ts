@@ -61,7 +61,11 @@ export class Login {
     await this.#signingIn;
   }
 
-  /** Drops a token that a member has refused. Returns whether a sign-in can replace it. */
+  /**
+   * Drops the token if it is still the `refused` one. Returns whether a retry is worthwhile: false
+   * if the token is fixed (it is then kept), or if `askCredentials` has only just supplied it as a
+   * replacement.
+   */
   expire(refused: string | undefined): boolean {
     if (this.#ask === undefined) return false;
     if (this.token === refused) this.token = undefined;

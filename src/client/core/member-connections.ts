@@ -28,14 +28,17 @@ export class MemberConnections {
     this.#changes = changes;
   }
 
-  /** Rejects with `StatusError`; at once if the endpoint refuses connections. */
+  /**
+   * Calls one endpoint. Rejects with `StatusError`, and does so without waiting for the timeout if
+   * an attempt to connect fails.
+   */
   async call<Q, R>(
     endpoint: string,
     method: Unary<Q, R>,
     request: Init<Q>,
     timeoutMs: number,
   ): Promise<R> {
-    // Nobody would close a connection that is opened now.
+    // After the client is closed, nothing would close a new connection, so none is opened.
     if (this.#model.isClosed) throw canceled();
     const { client, failed } = this.#connectionTo(endpoint);
     const context = { deadline: Deadline.in(timeoutMs), signal: failed.signal };

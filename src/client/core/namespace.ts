@@ -53,7 +53,10 @@ export class Namespace {
     return this.prefix.length > 0 && SERVICES.test(path);
   }
 
-  /** Rewrites a request. A long one is rewritten in slices. Rejects with ProtoError. */
+  /**
+   * Adds the prefix to the keys of a request. A long request is rewritten over several turns of the
+   * event loop. Rejects with `ProtoError` if the request is malformed.
+   */
   enter(schema: Schema<unknown>, request: Uint8Array): Promise<Uint8Array> {
     return inTurns(this.#entering(schema, request));
   }
@@ -74,7 +77,10 @@ export class Namespace {
     );
   }
 
-  /** Rewrites a response. Keys of a lease that are outside the namespace are left out. */
+  /**
+   * Removes the prefix from the keys of a response. Keys without the prefix, which the list of a
+   * lease's keys can contain, are left out.
+   */
   leave(schema: Schema<unknown>, response: Uint8Array): Promise<Uint8Array> {
     const { prefix } = this;
     const { length } = prefix;

@@ -24,7 +24,10 @@ export interface Target {
  */
 export class Resolver {
   readonly endpoint: string;
-  /** Empty until the first look-up has ended. */
+  /**
+   * The servers of the endpoint. If its name is looked up, this is empty until the first look-up
+   * has ended.
+   */
   targets: readonly Target[];
   readonly #lookUp: ((signal: AbortSignal) => ReturnType<LookUp>) | undefined;
   /** When the last look-up ended. Infinity during a look-up, so that no second one begins. */

@@ -24,8 +24,8 @@ export class WriteGate {
   }
 
   /**
-   * Waits for the present holds, not for later ones. Rejects with `StatusError` at the deadline or
-   * the signal of `context`.
+   * Waits until the work of all earlier `holdFor` calls has ended; later calls do not prolong the
+   * wait. Rejects with `StatusError` at the deadline or the signal of `context`.
    */
   async pass(context: CallContext, lateError: () => Error): Promise<void> {
     if (this.#opened !== undefined) await within(this.#opened, context, lateError);

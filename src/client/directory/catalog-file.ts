@@ -54,7 +54,10 @@ export class CatalogFile {
     this.#onError = onError;
   }
 
-  /** Undefined if the file is missing or unusable. */
+  /**
+   * Reads the file. Resolves with undefined if it is missing or unusable; an unusable file is also
+   * reported to `onError`.
+   */
   async load(): Promise<Saved | undefined> {
     try {
       const [head, ...lines] = linesOf(await readFileInTime(this.#path));

@@ -68,7 +68,10 @@ export class Catalog implements CatalogView {
   readonly #subscribers = new Set<(services: ReadonlySet<string>) => void>();
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  /** At most 16 messages are reported in one outage, because each may name another port. */
+  /**
+   * Keeps a failure from being reported twice. At most 16 different messages are reported in one
+   * outage, because messages that differ only in a port number count as different.
+   */
   readonly #failures = new RepeatedFailures(16);
   /** If the cluster is still unreachable at this time, that counts as an outage. */
   #outageAt = Deadline.in(OUTAGE_MS);
@@ -106,7 +109,10 @@ export class Catalog implements CatalogView {
     return () => void this.#subscribers.delete(onChange);
   }
 
-  /** Resolves when the cache file has the last state. The client stays open. */
+  /**
+   * Stops following the cluster, and resolves when the last write of the cache file, if there is
+   * one, has ended. The client stays open.
+   */
   async close(): Promise<void> {
     this.#subscribers.clear();
     // The next start takes the time of this save as the time at which its state became stale.

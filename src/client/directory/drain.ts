@@ -52,7 +52,10 @@ export function drain(client: Client, order: Drain, context: CallContext): Promi
   ]);
 }
 
-/** Undoes `drain`. An instance whose owner reports it as failing stays under `services-down/`. */
+/**
+ * Deletes the drain mark of an address, and moves its passing records back to `services/`. A record
+ * that its owner reports as failing or drained stays under `services-down/`.
+ */
 export function undrain(client: Client, named: Named, context: CallContext): Promise<void> {
   return change(client, named, context, (records) => {
     const ops: Ops = [{ requestDeleteRange: { key: keyOf("mark", named) } }];

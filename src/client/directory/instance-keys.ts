@@ -7,7 +7,9 @@ import { encodeRecord, isPassing, keyOf, type Named, type KeyRoot, KEY_ROOTS } f
 /** The stored pairs of one instance, one for each root. A missing key is undefined. */
 export type InstanceKeys = Readonly<Record<KeyRoot, api.KeyValue | undefined>>;
 
-/** Reads the keys of instances at one revision, for `instanceKeysOf`. */
+/**
+ * Builds the transaction that reads the keys of instances at one revision, for `instanceKeysOf`.
+ */
 export function instanceKeysTxn(instances: readonly Named[]): Init<api.TxnRequest> {
   const keys = instances.flatMap((instance) => KEY_ROOTS.map((root) => keyOf(root, instance)));
   return { success: keys.map((key) => ({ requestRange: { key } })) };
@@ -35,7 +37,7 @@ export function unchangedRecord(
   return equalBytes(here.value, encodeRecord(offer)) ? here : undefined;
 }
 
-/** Whether `storeTxn` would change nothing. */
+/** Whether the offer is already stored on `lease` exactly as `storeTxn` would write it. */
 export function isStored(offer: Offer, instanceKeys: InstanceKeys, lease?: bigint): boolean {
   const record = unchangedRecord(offer, instanceKeys);
   return record !== undefined && record.lease === lease;
@@ -47,7 +49,10 @@ export function hasRival({ up, down }: InstanceKeys, lease?: bigint): boolean {
   return holder !== 0n && holder !== lease;
 }
 
-/** Deletes the records that are on this lease, unless another owner takes them meanwhile. */
+/**
+ * Builds a transaction for each of the instance's records that is on `lease`. It deletes the
+ * record, unless another owner has moved the record to another lease by then.
+ */
 export function withdrawals({ up, down }: InstanceKeys, lease?: bigint): Init<api.TxnRequest>[] {
   return [up, down]
     .filter((pair): pair is api.KeyValue => pair !== undefined && pair.lease === lease)

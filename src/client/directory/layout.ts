@@ -73,7 +73,9 @@ export function keyOf(root: KeyRoot, { service, address }: Named): Uint8Array {
   return textToBytes(`${ROOTS[root]}${service}/${address}`);
 }
 
-/** Undefined for a key outside the directory. */
+/**
+ * Splits a key into its root, service and id. Returns undefined for a key outside the directory.
+ */
 export function keyPartsOf(key: string): KeyParts | undefined {
   const root = KEY_ROOTS.find((each) => key.startsWith(ROOTS[each]));
   if (root === undefined) return undefined;
@@ -141,9 +143,9 @@ export function decodeMark({ service, id }: KeyParts, value: Uint8Array): Drain 
 }
 
 /**
- * Stores an instance on a lease: under `services/` if it is passing and has no drain mark,
- * otherwise under `services-down/`. The answer's `succeeded` is false if the instance is drained.
- * The offer must have no `offerProblem`.
+ * Builds the transaction that stores an instance on a lease: under `services/` if it is passing and
+ * has no drain mark, otherwise under `services-down/`. The answer's `succeeded` is false if a drain
+ * mark exists. The offer must have no `offerProblem`.
  */
 export function storeTxn(offer: Offer, lease: bigint): Txn {
   const value = encodeRecord(offer);
@@ -156,13 +158,16 @@ export function storeTxn(offer: Offer, lease: bigint): Txn {
   };
 }
 
-/** Deletes the record of an instance, whoever owns it. Its drain mark is not deleted. */
+/**
+ * Builds the transaction that deletes the record of an instance, whoever owns it. Its drain mark is
+ * not deleted.
+ */
 export function removeTxn(instance: Named): Txn {
   const keys = [keyOf("up", instance), keyOf("down", instance)];
   return { success: keys.map((key) => ({ requestDeleteRange: { key } })) };
 }
 
-/** Reads all keys of one service at one revision, for `listingOf`. */
+/** Builds the transaction that reads all keys of one service at one revision, for `listingOf`. */
 export function readTxn(service: string): Txn {
   const prefixes = KEY_ROOTS.map((root) => keyOf(root, { service, address: "" }));
   return { success: prefixes.map((key) => ({ requestRange: { key, rangeEnd: prefixEnd(key) } })) };

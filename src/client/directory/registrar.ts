@@ -67,8 +67,8 @@ interface OwnedInstance extends Named {
 export class Registrar extends LeaseKeeper {
   readonly #onError: (error: Error) => void;
   /**
-   * The pause between attempts while the database is full. It is short enough to keep the previous
-   * owner's lease alive: see `#fallBackWhenFull`.
+   * The pause between attempts while the database is full. Each attempt also renews the previous
+   * owner's lease (in `#fallBackWhenFull`), so the pause is at most a third of the TTL.
    */
   readonly #fullRetryMs: number;
   /**
@@ -84,7 +84,10 @@ export class Registrar extends LeaseKeeper {
   readonly #written = new Set<string>();
   #auditAt = Deadline.in(AUDIT_MS);
   #flushes: PromiseWithResolvers<void>[] = [];
-  /** At most 16 messages are reported in one outage, because each may name another port. */
+  /**
+   * Keeps a failure from being reported twice. At most 16 different messages are reported in one
+   * outage, because messages that differ only in a port number count as different.
+   */
   readonly #failures = new RepeatedFailures(16);
 
   constructor(client: Client, { ttlSeconds, onError }: RegistrarOptions) {
@@ -100,7 +103,10 @@ export class Registrar extends LeaseKeeper {
     this.start();
   }
 
-  /** Whether all instances are stored, and the lease is known not to have expired. */
+  /**
+   * Whether all instances are stored, and the lease is known not to have expired. It is also true
+   * while the registrar has no instances.
+   */
   get isRegistered(): boolean {
     return this.#instances.size === 0 || (this.lease.isAlive && this.#isSettled);
   }

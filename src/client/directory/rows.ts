@@ -12,7 +12,7 @@ export interface Row extends Omit<Instance, "health"> {
   readonly drainedSince: string | undefined;
 }
 
-/** The instances, and then the absent addresses. */
+/** Returns a row for each instance, and then one for each drained address that has no instance. */
 export function rowsOf({ instances, drains }: Listing): Row[] {
   const unmatched = new Map(drains.map((drain) => [drain.address, drain]));
   const rows = instances.map((instance): Row => {

@@ -20,7 +20,7 @@ export type Pair = Pick<api.KeyValue, "key" | "value">;
 
 /** The decoded keys of the directory. A row without `health` is a drain mark. */
 export class Table {
-  /** By service, then by key. */
+  /** The decoded records and drain marks, by the name of their service and then by their key. */
   readonly #rows = new Map<string, Map<string, Instance | Drain>>();
   /** The checksums of the values that were reported as broken, by key. */
   readonly #broken = new Map<string, number>();

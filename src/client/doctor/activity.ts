@@ -9,7 +9,9 @@ export interface Report {
   /** The end of the interval, by RFC 3339. */
   readonly time: string;
   readonly members: readonly MemberRow[];
-  /** The three lists are missing if no member has reported its activity. */
+  /**
+   * `prefixes`, `watchers` and `slow_requests` are missing if no member has reported its activity.
+   */
   readonly prefixes?: readonly PrefixRow[];
   readonly watchers?: readonly WatcherRow[];
   readonly slow_requests?: readonly SlowRow[];
@@ -17,7 +19,7 @@ export interface Report {
 
 /** Numbers that the member has not reported are missing. */
 export interface MemberRow {
-  /** In hexadecimal. */
+  /** The member's id, in hexadecimal. */
   readonly id: string;
   readonly name: string;
   readonly endpoint: string;

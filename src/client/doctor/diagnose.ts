@@ -8,10 +8,11 @@ import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.t
 
 export interface Diagnosis {
   /**
-   * The worst level of the findings, notes aside; "unknown" if no member has reported its status.
+   * The worst level of the findings, or "healthy" if there are none or only notes. It is "unknown"
+   * if no member has reported its status and no finding is critical.
    */
   readonly verdict: "healthy" | "warning" | "critical" | "unknown";
-  /** The worst first. */
+  /** The findings, sorted by level with the worst first. */
   readonly findings: readonly Finding[];
   readonly unchecked: readonly Unchecked[];
 }

@@ -47,7 +47,10 @@ export interface ExamineOptions {
   readonly metricsRefusal?: string | undefined;
 }
 
-/** Changes nothing, and never rejects for the failure of a member. */
+/**
+ * Collects the status, connections, metrics and certificates of all members. It only reads. The
+ * failure of a member is recorded in the result, and does not cause a rejection.
+ */
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
   const { readings, failedEndpoints } = await survey.look();
   const results = await Promise.all(readings.map((each) => examineMember(each, survey, options)));
@@ -120,8 +123,9 @@ async function readMetrics(
 }
 
 /**
- * Returns an empty list for a malformed certificate. Either the TLS handshake has reported that
- * certificate already, or the handshake does not need it.
+ * Returns the facts of a certificate as a list of one, or an empty list for a malformed
+ * certificate. Either the TLS handshake has reported that certificate already, or the handshake
+ * does not need it.
  */
 function factsOf(der: Buffer): CertificateFacts[] {
   try {

@@ -10,9 +10,9 @@ export interface Buckets {
 
 /** Counters and histograms begin at the member's start. */
 export interface Metrics {
-  /** In hexadecimal. */
+  /** The member's id, in hexadecimal. */
   readonly memberId: string;
-  /** Undefined for etcd. */
+  /** The version of quord that the member runs; undefined if it runs etcd. */
   readonly quordVersion: string | undefined;
   /** The ids of the members to which this one has a connection, in hexadecimal. */
   readonly connectedPeers: readonly string[];
@@ -20,20 +20,20 @@ export interface Metrics {
   readonly quotaBytes: number;
   readonly memoryBytes: number;
   readonly keys: number;
-  /** 0 if the store was never compacted. */
+  /** The revision of the last compaction; 0 if the store was never compacted. */
   readonly compactedRevision: number;
-  /** 0 if there was no compaction since the start. */
+  /** The time of the last compaction; 0 if there was none since the member's start. */
   readonly compactedAtMs: number;
   readonly reads: number;
   /** Puts and deletes. Each member applies all of them. */
   readonly writes: number;
   readonly sentBytes: number;
   readonly logSyncs: Buckets;
-  /** Empty before etcd 3.7. */
+  /** The durations of requests. The histogram is empty for etcd before 3.7. */
   readonly requests: Buckets;
 }
 
-/** Throws if the page is not that of a member. */
+/** Parses the text of `/metrics`. Throws if it has no member id, and so is not a member's page. */
 export function parseMetrics(page: string): Metrics {
   const lines = page.split("\n");
   const sum = (name: string): number =>

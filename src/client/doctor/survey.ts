@@ -38,7 +38,7 @@ export interface EndpointError {
     | "plain"
     /** The user lacks rights. */
     | "denied"
-    /** Signing in needs a leader. */
+    /** The member has refused the sign-in, because it has no leader. */
     | "leaderless"
     /** Another server than the expected one answers. */
     | "stranger"
@@ -57,7 +57,10 @@ export interface FailedEndpoint {
 export interface Reading extends Target {
   readonly status?: api.StatusResponse;
   readonly revisionsPerSecond?: number;
-  /** Undefined for a server without quord's own service. */
+  /**
+   * The member's recent work. Only `measure` sets it, and only if the server has quord's service
+   * Insight.
+   */
   readonly activity?: api.ActivityResponse | undefined;
   readonly error?: EndpointError;
 }

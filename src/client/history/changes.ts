@@ -35,7 +35,10 @@ export interface ChangesPage {
    * the compaction, and those remaining changes come in key order.
    */
   readonly compactRevision: number;
-  /** False if the server is etcd or quord before 0.1.0. */
+  /**
+   * Whether the server records the times and authors of changes. etcd and quord before 0.1.0 do
+   * not.
+   */
   readonly hasTimes: boolean;
 }
 
@@ -46,7 +49,10 @@ const CAUSES = {
   [api.CAUSE.ROLLBACK]: "rollback",
 } as const;
 
-/** Undefined also for a cause that only a later quord knows. */
+/**
+ * The name of the cause of a change. Undefined if the cause is unknown, or if only a later version
+ * of quord knows it.
+ */
 export function causeOf({ cause }: api.Change): (typeof CAUSES)[keyof typeof CAUSES] | undefined {
   return CAUSES[cause as keyof typeof CAUSES];
 }

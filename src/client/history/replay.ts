@@ -21,7 +21,7 @@ const SPAN = { first: 1000, growth: 8 };
 
 interface ReplayQuery {
   readonly range: KeyRange;
-  /** 0 is no bound. */
+  /** The oldest revision to list; 0 sets no bound. */
   readonly minRevision: number;
   readonly maxRevision: number | undefined;
   readonly limit: number;

@@ -32,7 +32,11 @@ export class RollbackTally {
     this.#source = source;
   }
 
-  /** Counts the change, and returns whether it has to be written. Rejects with `StatusError`. */
+  /**
+   * Returns whether the change has to be written, and counts it if so. It is not written if value
+   * and lease stay the same, or if its lease is gone; the key is then added to `skipped` only in
+   * the second case. Rejects with `StatusError`.
+   */
   async admits(change: KeyChange): Promise<boolean> {
     if (isSame(change)) return false;
     const { before, after } = change;

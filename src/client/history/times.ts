@@ -4,10 +4,13 @@ import { history, kv, StatusError } from "../core/index.ts";
 import { FutureRevision } from "./future.ts";
 import { ifImplemented, type Source } from "./source.ts";
 
-/** The revision of a point. */
+/** The revision that a `Point` (a revision or a time) stands for. */
 export interface Moment {
   readonly revision: number;
-  /** When the revision was written; 0 if that is unknown, or the point was no time. */
+  /**
+   * When the revision was written, in milliseconds since 1970. It is 0 if that is unknown, or if
+   * `resolvePoint` was given a revision and so did not look it up.
+   */
   readonly timeMs: number;
   /**
    * True if a clock went back, so that the time occurred more than once. The revision is that of

@@ -7,15 +7,18 @@ import { whyCanceled } from "./watch.ts";
  * burst can be larger. Flow control holds later events back at the member.
  */
 const EVENTS_MAX = 2_000;
-/** A rest that is shorter than this needs no timer: it lasts one turn of the event loop. */
+/**
+ * A pause between bursts that is shorter than this needs no timer: it lasts one turn of the event
+ * loop.
+ */
 const REST_MS_MIN = 2;
 const REST_MS_MAX = 250;
 
 /**
  * Gathers the events of a watch into bursts (batches of whole revisions). After each burst the
- * generator rests for as long as the reader took to process it. So a slower reader gets larger
- * bursts, and leaves time for other work in the process. Ends when the responses end, or at a
- * compaction. Throws `StatusError`.
+ * generator pauses for as long as the reader took to process it, up to `REST_MS_MAX`. So a slower
+ * reader gets larger bursts, and leaves time for other work in the process. Ends when the responses
+ * end, or at a compaction. Throws `StatusError`.
  */
 export async function* burstsOf(
   responses: AsyncIterator<api.WatchResponse, void>,

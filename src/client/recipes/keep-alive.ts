@@ -37,7 +37,7 @@ export interface KeepAliveOptions {
    * `firstAnswerMs`.
    */
   readonly expiry?: Deadline;
-  /** 3 by default. */
+  /** How many times the lease is renewed in each TTL; 3 by default. */
   readonly renewalsPerTtl?: number | undefined;
   /** Called after the first successful renewal on each new stream. */
   readonly onStream?: () => void;
@@ -92,7 +92,10 @@ export async function* keepAlive(
   }
 }
 
-/** The dial timeout, and a second for the answer. */
+/**
+ * The time for the first renewal: the dial timeout plus one second, or `FIRST_ANSWER_MS` if the
+ * client has no dial timeout.
+ */
 function firstAnswerMs({ dialTimeoutMs }: Client): number {
   return dialTimeoutMs === 0 ? FIRST_ANSWER_MS : Math.max(0, dialTimeoutMs) + 1_000;
 }

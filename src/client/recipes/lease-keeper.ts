@@ -5,7 +5,10 @@ import { ResumableLease, type ResumableLeaseOptions } from "./resumable-lease.ts
 /** The timeout of one call. Without it, a write to a failed leader would take many seconds. */
 export const CALL_MS = 2_000;
 
-/** The wait before the next round. Closing ends every pause. */
+/**
+ * The wait before the next round. `close` ends every pause early, and `wake` only one that has
+ * `endsOnWake`.
+ */
 export type Pause = { readonly ms: number; readonly endsOnWake?: boolean };
 
 /** The pause after a failure that may be over in a moment. */
@@ -35,9 +38,15 @@ export abstract class LeaseKeeper {
     if (withdraw) await this.lease.revoke({ deadline: Deadline.in(CALL_MS) }).catch(() => {});
   }
 
-  /** Makes the cluster hold the wanted keys. Rejects with `StatusError`. */
+  /**
+   * Writes whatever the cluster lacks of the wanted keys, and resolves with the pause before the
+   * next round. Rejects with `StatusError`.
+   */
   protected abstract round(): Promise<Pause>;
-  /** Reports a failed round. A lost lease is not reported, since the next round replaces it. */
+  /**
+   * Handles the error of a round, and returns the pause before the next one. It is not called after
+   * `close`, or for a lost lease, which the next round replaces.
+   */
   protected abstract failed(error: StatusError): Pause;
   /** Called once, after the last round. */
   protected abstract stopped(): void;

@@ -26,7 +26,10 @@ export interface MutexOptions {
   readonly suffix?: string;
 }
 
-/** A client's key in the queue of a lock, and the key before it, at a revision. */
+/**
+ * This client's key in the queue of a lock, as read at `revision`. `ahead` is the key that was
+ * created just before it, and is undefined if this client is the first in the queue.
+ */
 interface Place {
   readonly revision: number;
   readonly own: api.KeyValue;
@@ -63,9 +66,9 @@ export class Mutex {
   }
 
   /**
-   * Resolves with the revision at which this client got the lock. Without `waits` it resolves with
-   * 0 if another client has the lock. Rejects with `SessionExpired` or `StatusError`, also when the
-   * signal aborts. Call `unlock` in every case.
+   * Resolves with the revision at which this client got the lock. If `waits` is false, it resolves
+   * with 0 if another client has the lock. Rejects with `SessionExpired` or `StatusError`, also
+   * when the signal aborts. Call `unlock` in every case.
    */
   async lock(callerSignal: AbortSignal, { waits } = { waits: true }): Promise<number> {
     const signal = AbortSignal.any([callerSignal, this.#session.signal]);
@@ -102,8 +105,8 @@ export class Mutex {
   }
 
   /**
-   * Deletes the key. Does nothing if the session has ended: the end of the lease deletes the key
-   * then. Rejects with `StatusError`.
+   * Deletes this client's key. Does nothing if no key was created, or if the session has ended: the
+   * end of the lease deletes the key then. Rejects with `StatusError`.
    */
   async unlock(): Promise<void> {
     const { client, signal } = this.#session;

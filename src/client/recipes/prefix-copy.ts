@@ -37,7 +37,10 @@ export class PrefixCopy {
   readonly #stale: Set<KeyRange>;
   #pairs = new Map<string, TextPair>();
   #listedRevision = 0;
-  /** Keeps an older read from replacing a newer one. Each follower adds one step at a time. */
+  /**
+   * Runs reads and updates one at a time, so that an older read cannot replace a newer one. Each
+   * prefix's follower has at most one task in the queue.
+   */
   readonly #queue = new SerialQueue();
 
   /** Follows the cluster until the signal is aborted. `onChange` is also called after a failure. */

@@ -13,13 +13,13 @@ export interface EndpointRecord {
   readonly metadata: unknown;
 }
 
-/** The JSON of etcd's Go resolver (`client/v3/naming/endpoints`). */
+/** Encodes an instance as the JSON of etcd's Go resolver (`client/v3/naming/endpoints`). */
 export function encodeEndpoint({ address, metadata }: EndpointRecord): Uint8Array {
   const record = { Op: 0, Addr: address, Metadata: metadata ?? null };
   return textToBytes(JSON.stringify(record));
 }
 
-/** Undefined for a value that is not the record of an instance. */
+/** Decodes the stored JSON of an instance. Returns undefined for any other value. */
 export function decodeEndpoint(
   value: Uint8Array,
   parse: (json: string) => unknown = JSON.parse,
@@ -49,7 +49,7 @@ export interface RegistrationOptions {
 /**
  * Keeps keys on a lease, and writes them again after the lease was lost or the keys deleted.
  *
- * A full database refuses puts, so a registration writes only missing keys.
+ * A full database refuses puts, so the keys are written only if one of them is missing.
  */
 export class Registration extends LeaseKeeper {
   readonly #options: RegistrationOptions;

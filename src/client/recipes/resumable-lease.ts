@@ -20,7 +20,7 @@ export interface ResumableLeaseOptions
  * whole TTL again, and a full database renews leases but grants no new ones.
  */
 export class ResumableLease {
-  /** Undefined while there is no lease. */
+  /** The id of the lease; undefined while there is none. */
   id: bigint | undefined;
   readonly #client: Client;
   readonly #options: ResumableLeaseOptions;
@@ -39,7 +39,7 @@ export class ResumableLease {
     return this.#renewing !== undefined;
   }
 
-  /** False if the lease may have expired. */
+  /** True only while renewals are under way, and the lease is sure not to have expired. */
   get isAlive(): boolean {
     return this.isRenewed && !this.#expiry.expired;
   }

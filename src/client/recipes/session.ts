@@ -11,8 +11,8 @@ const RENEWALS_PER_RESTORE_CHECK = 6;
 export const attemptMsFor = (ttlSeconds: number): number => Math.max(1_000, ttlSeconds * 250);
 
 /**
- * Keeps a lease alive for as long as this process runs. After that the lease expires, and its keys
- * are deleted.
+ * Keeps a lease alive until the session is closed, or no renewal succeeds within the TTL. After
+ * that the lease expires, and its keys are deleted.
  */
 export class Session {
   readonly client: Client;

@@ -19,7 +19,7 @@ export function oldestOf(prefix: Uint8Array): Init<api.RangeRequest> {
 /**
  * Waits until a key is deleted, or `holds` resolves to false. `holds` should read the cluster. It
  * is called at the start, and whenever the watch may have missed a change, such as a restore from a
- * backup.
+ * backup. Rejects with `StatusError`, also when the signal aborts.
  */
 export async function waitWhile(
   client: Client,

@@ -63,7 +63,10 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   #failures = 0;
   /** The highest revision that the cluster is known to have had. */
   #highestRevision = 0;
-  /** Undefined before the first answer; 0 while a proxy has left the id out. */
+  /**
+   * The id of the cluster. It is undefined before the first answer, and 0 as long as all answers
+   * have lacked it, as a proxy's may.
+   */
   #clusterId: bigint | undefined;
 
   constructor(client: Watched, request: Init<api.WatchCreateRequest>, options: WatchOptions = {}) {
@@ -90,7 +93,8 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
       while (yield* this.#followMember()) {
         const pauseMs = Math.min(++this.#failures * RESUME_STEP_MS, RESUME_MAX_MS);
         await sleep(pauseMs, this.#closing.signal);
-        // A watch that has had no answer yet keeps retrying, so that its pauses grow in an outage.
+        // Even with `endsWithStream`, a watch that has had no answer yet keeps retrying, so that
+        // its pauses grow during an outage.
         if (this.#options.endsWithStream && this.#clusterId !== undefined) return;
       }
     } finally {
@@ -127,8 +131,9 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   }
 
   /**
-   * Turns the confirmation into a cancellation if the cluster was replaced or restored. A low
-   * revision may also come from a member that lags, so a linearizable read decides which it is.
+   * With `endsAfterRestore`, turns the confirmation of the watch into a cancellation if the cluster
+   * was replaced or restored. A low revision may also come from a member that lags, so a
+   * linearizable read decides which it is.
    */
   async #checkHistory(
     created: api.WatchResponse,

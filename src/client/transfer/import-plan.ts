@@ -19,9 +19,9 @@ type Pair = Pick<api.KeyValue, "key" | "value">;
 export interface Plan {
   readonly range: KeyRange;
   readonly revision: number;
-  /** In key order. */
+  /** The puts and deletes, in key order. */
   readonly changes: readonly KeyChange[];
-  /** Keys that have their value already. */
+  /** The keys that already have the wanted value, and so are not written. */
   readonly unchanged: readonly Uint8Array[];
   /**
    * The number of keys that would be pruned, but are kept because they have a lease: such keys
@@ -45,8 +45,8 @@ export function pairsBelow(folder: Uint8Array, entries: readonly Entry[]): Pair[
 
 /**
  * Plans an import. `wanted` is in key order. If `pruned` is given, other keys with that prefix are
- * to be deleted. If `seen` is the revision of an earlier plan, the result is that plan again.
- * Rejects as `read` does.
+ * to be deleted, unless they have a lease. If `seen` is the revision of an earlier plan, the result
+ * is that plan again. Rejects as `read` does.
  */
 export async function planImport(
   read: Read,

@@ -43,7 +43,10 @@ export async function checkRights(source: Source, plan: RollbackPlan): Promise<v
   for await (const part of partsOf(plan)) await check(part);
 }
 
-/** The outcomes of all writes, in key order. Rejects with `StatusError`. */
+/**
+ * Makes the writes of the plan in many transactions, and yields the outcome of each write, in key
+ * order. Rejects with `StatusError`.
+ */
 export async function* commitInParts(source: Source, plan: RollbackPlan): AsyncIterable<Outcome> {
   for await (const part of partsOf(plan)) yield* commitPart(source, part);
 }

@@ -1,7 +1,10 @@
 import type { Init, Schema } from "../../../wire/proto/index.ts";
 import type { StatusError } from "./connection.ts";
 
-/** Whether a call may be sent again after the connection broke under it. */
+/**
+ * Whether a call that the server may have executed can be sent again after an outage. A call that
+ * the server has surely not begun is retried under both policies.
+ */
 export type RetryPolicy = "repeatable" | "once";
 
 /** A method of the API, with its messages. */
@@ -25,7 +28,8 @@ export interface MessageStream<Q, R> {
   send(request: Init<Q>): void;
   end(): void;
   /**
-   * Undefined when the server has ended the stream without an error. Rejects with `StatusError`.
+   * Resolves with the next message, or with undefined when the server has ended the stream without
+   * an error. Rejects with `StatusError`.
    */
   next(): Promise<R | undefined>;
   cancel(): void;

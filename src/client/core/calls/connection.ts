@@ -15,7 +15,10 @@ export interface ClientConnection {
   readonly usable: boolean;
   /** True if the connection has as many open streams as the server allows. */
   readonly isFull?: boolean;
-  /** The server is late with the answer to a probe, see `silenceMs`. */
+  /**
+   * True if the server has been silent, and has not yet answered the probe that tests whether it is
+   * alive. Probes are sent only if `DialOptions.silenceMs` is set.
+   */
   readonly isSuspect?: boolean;
   readonly peer: ConnectionInfo;
   close(): void;
@@ -24,7 +27,7 @@ export interface ClientConnection {
 }
 
 export interface CallOptions extends Pick<ClientCallOptions, "gzipped" | "receiveBytesMax"> {
-  /** Names in lower case. */
+  /** The gRPC metadata to send. Its names must be in lower case. */
   readonly metadata: Readonly<Record<string, string>>;
   /** Milliseconds from now until the call fails with DeadlineExceeded. */
   readonly timeoutMs?: number | undefined;
@@ -34,7 +37,7 @@ export interface CallOptions extends Pick<ClientCallOptions, "gzipped" | "receiv
 /** Both halves of a stream. */
 export interface ByteStream {
   send(message: Uint8Array): void;
-  /** Nothing more will be sent. */
+  /** Tells the server that the client sends no more messages. Responses can still arrive. */
   end(): void;
   /**
    * The next message; undefined if the server has ended the stream without an error. Rejects with

@@ -76,7 +76,10 @@ function checkTxn(reply: api.Nested<api.TxnResponse>, request: Init<api.TxnReque
   }
 }
 
-/** Returns a part of a reply to `method`. Throws `BadReply` with the `name` if it is absent. */
+/**
+ * Returns `part`, a field of a reply to `method`. If it is undefined, throws a `BadReply` that
+ * calls the field `name`.
+ */
 export function present<T>(part: T | undefined, method: Named, name: string): T {
   if (part === undefined) throw new BadReply(method, `lacks ${name}`);
   return part;

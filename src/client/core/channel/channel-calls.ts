@@ -46,8 +46,8 @@ export class UnaryEvents implements ClientCallEvents {
 }
 
 /**
- * Copies a message unless it is "owned". Long messages are, because copying one would block the
- * event loop.
+ * Returns bytes that the caller may keep: an "owned" message itself, and otherwise a copy. Long
+ * messages arrive as "owned", because copying one would block the event loop.
  */
 function keep(message: Uint8Array, ownership: Ownership): Uint8Array {
   return ownership === "owned" ? message : copyBytes(message);
@@ -66,7 +66,7 @@ function cardinality(responses: number): string {
 
 /** A streaming call whose messages are read one at a time. */
 export class PulledStream implements ByteStream, ClientCallEvents {
-  /** Set right after construction. */
+  /** The gRPC call of this stream. `Channel.stream` sets it right after construction. */
   call!: GrpcClientCall;
   readonly #refuse: (message: Uint8Array) => StatusError | undefined;
   readonly #unread: Uint8Array[] = [];

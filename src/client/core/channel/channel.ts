@@ -31,7 +31,8 @@ const KEEP_ALIVE_MS_MIN = 10_000;
 /** How often to check whether a ping is due. */
 const TICK_MS = 1000;
 /**
- * With a `silenceMs` below this, probes are calls: members do not permit probe frames that often.
+ * If `silenceMs` is below this, a silent server is probed with a health call instead of an HTTP/2
+ * frame, because members do not permit probe frames that often.
  */
 const FRAME_SILENCE_MS_MIN = 250;
 /** Time to connect, and to answer a ping, as in grpc-go. */
@@ -86,7 +87,7 @@ export class Channel implements ClientConnection {
   #flushing = false;
   #closesWhenIdle = false;
 
-  /** `socket` is connected. */
+  /** `socket` must already be connected. */
   constructor(socket: Socket, address: Address, options: DialOptions) {
     this.#socket = socket;
     this.#sendBytesMax = options.sendBytesMax;
@@ -150,7 +151,6 @@ export class Channel implements ClientConnection {
     return call;
   }
 
-  /** One request, one response. */
   unary(path: string, request: Uint8Array, options: CallOptions): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const refusal = this.#refuseSend(request);
@@ -170,7 +170,7 @@ export class Channel implements ClientConnection {
     return stream;
   }
 
-  /** Ends every call as Canceled, and the connection. */
+  /** Ends every call with the status Canceled, and closes the connection. */
   close(): void {
     this.onLost = undefined;
     this.#grpc.close();

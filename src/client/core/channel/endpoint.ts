@@ -59,7 +59,10 @@ function checkHostAndPort(endpoint: string, target: string): void {
     throw new TypeError(`the endpoint ${endpoint} is not host:port, with or without http(s)://`);
 }
 
-/** The scheme of an endpoint, if it has one, decides whether the client's TLS is used. */
+/**
+ * The TLS settings for dialing `address`; undefined means plain text. A scheme that demands or
+ * forbids TLS overrides the client's settings `tls`.
+ */
 export function tlsFor(address: Address, tls: ClientTls | undefined): ClientTls | undefined {
   if (address.tls === "optional") return tls;
   return address.tls === "required" ? (tls ?? {}) : undefined;

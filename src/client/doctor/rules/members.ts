@@ -133,9 +133,13 @@ export function endpoints({ members, failedEndpoints }: Examination): Finding[] 
   }));
 }
 
-/** Entries that the leader has committed, and this member has not applied. Needs both statuses. */
+/**
+ * The number of entries that the leader has committed, and this member has not applied. Undefined
+ * if the status of this member or of the leader is missing.
+ */
 export function lagOf({ status }: Reading, all: readonly Reading[]): number | undefined {
-  // A leader that was cut off believes for a moment that it still leads.
+  // Two members can claim to lead, because a leader that was cut off notices that only after a
+  // moment. The highest of their indexes counts.
   const leaders = all.flatMap((each) => (roleOf(each) === "leader" ? each.status!.raftIndex : []));
   if (status === undefined || leaders.length === 0) return undefined;
   return Math.max(0, Math.max(...leaders) - status.raftAppliedIndex);

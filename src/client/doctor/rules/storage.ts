@@ -6,15 +6,21 @@ import type { Buckets } from "../metrics.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
 
 const QUOTA_SHARE = { warning: 0.8, critical: 0.95 };
-/** If at least this share of the file is free, the advice is only to shrink it. */
+/**
+ * If at least this share of the database file is free space, the advice is to shrink the file, and
+ * not to delete keys or raise the quota.
+ */
 const FREE_SHARE = 0.3;
 
 /**
- * With this many old values, the lack of compaction is a note. With the higher number it is a
- * warning, after a day without compaction.
+ * The numbers of overwritten values from which the lack of compaction is reported. The level
+ * `warning` also needs a day without compaction.
  */
 const OLD_VALUES = { note: 1000, warning: 100_000 };
-/** With this share of the quota in use, the lack of compaction is a warning at once. */
+/**
+ * With this share of the quota in use, a finding on the lack of compaction is a warning instead of
+ * a note.
+ */
 const UNCOMPACTED_QUOTA_SHARE = 0.25;
 
 /**
@@ -70,7 +76,10 @@ export function alarms({ members }: Examination): Finding[] {
   });
 }
 
-/** In bytes. Undefined if the member has no quota, or does not report it. */
+/**
+ * The quota of the member's database, in bytes. Undefined if the member has no quota, or does not
+ * report it.
+ */
 export function quotaOf({ status, metrics }: ExaminedMember): number | undefined {
   // The status has the quota since etcd 3.6.
   const bytes = status?.dbSizeQuota || metrics?.quotaBytes || 0;
