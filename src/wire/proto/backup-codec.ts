@@ -15,7 +15,10 @@ export function packEntry(w: Writer, applied: Entry): void {
   writeEntry(w, entry);
 }
 
-/** Throws ProtoError. The data of the entries are views. */
+/**
+ * Decodes entries that `packEntry` has written. Their `data` are views of `bytes`, not copies.
+ * Throws ProtoError.
+ */
 export function unpackEntries(bytes: Uint8Array): Entry[] {
   const entries: Entry[] = [];
   for (const r = new Reader(bytes); r.at < r.end; ) entries.push(readEntry(r.nested()));

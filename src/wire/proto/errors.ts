@@ -127,7 +127,8 @@ const TABLE = {
 
   // Admission.
   requestTooLarge: row("invalidArgument", "request is too large"),
-  // The code is Unknown for the same reason as that of `memberNotEnoughStarted`.
+  // The code is Unknown, because etcd returns this error in a type that its gRPC library does not
+  // know.
   tooManyRequests: row("unknown", "too many requests"),
 
   // Users and roles.
@@ -198,8 +199,8 @@ const TABLE = {
   noInflightDowngrade: row("failedPrecondition", "no inflight downgrade job"),
   unknownMethod: row("unknown", "unknown method"),
 
-  // The client has cancelled the call or disconnected, in the words of the server and of the gRPC
-  // library.
+  // The client has cancelled the call, or its deadline has passed. Each has two wordings: that of
+  // the server, and that of the gRPC library.
   canceled: row("canceled", "request canceled"),
   deadlineExceeded: row("deadlineExceeded", "context deadline exceeded"),
   contextCanceled: raw("canceled", "context canceled"),

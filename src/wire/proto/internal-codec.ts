@@ -101,7 +101,10 @@ function nameOf(bytes: Uint8Array): string {
   return lastName.text;
 }
 
-/** The fields of a RequestHeader after its id. A view until the next call. */
+/**
+ * Encodes the fields of a RequestHeader after its id. The next call may overwrite the returned
+ * bytes.
+ */
 function encodeIdentity(identity: Identity | undefined): Uint8Array {
   if (identity === undefined) return EMPTY_BYTES;
   const { user, authRevision, cause = 0 } = identity;
@@ -208,7 +211,10 @@ export function writeStamp(data: Uint8Array, timeMs: number): void {
   data[at] = high >>> 14;
 }
 
-/** A copy of an entry's data with a new time. The data must have a request, see `requestIn`. */
+/**
+ * A copy of an entry's data with a new timestamp appended. The data must hold a request: it must
+ * not be empty, malformed, or of the v2 API.
+ */
 export function withStamp(arena: Arena, data: Uint8Array, timeMs: number): Uint8Array {
   const stamped = arena.alloc(data.length + STAMP_BYTES);
   stamped.set(data);
@@ -222,7 +228,10 @@ export class InternalRequest implements Identity {
   field = 0;
   /** Reads the request's bytes. */
   body = new Reader(EMPTY_BYTES);
-  /** Parts of the id, see `RequestId`. */
+  /**
+   * The two parts of the request's id: 16 bits that identify the member that made it, and that
+   * member's counter.
+   */
   member = 0;
   sequence = 0;
   user = "";
@@ -291,7 +300,9 @@ export function entryTimeMs(data: Uint8Array): number {
   return requestIn(data)?.timeMs ?? 0;
 }
 
-/** Undefined for data that is empty, malformed, or a request of the v2 API. */
+/**
+ * Decodes an entry's data. Returns undefined if it is empty, malformed, or a request of the v2 API.
+ */
 export function requestIn(data: Uint8Array): InternalRequest | undefined {
   if (data.length === 0) return undefined;
   try {

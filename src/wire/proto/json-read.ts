@@ -36,7 +36,10 @@ export function* jsonToProtobuf(schema: Schema<unknown>, bytes: Uint8Array): Sli
   }
 }
 
-/** An error quotes the bad value, which can have megabytes. The rest is cut. */
+/**
+ * The text of an error is cut at this length, because it quotes the bad value, which can have
+ * megabytes.
+ */
 const ERROR_LENGTH_MAX = 64 * 1024;
 
 /** The JSON is valid, but not as this message. */
@@ -97,7 +100,8 @@ class Transcoder {
   }
 
   /**
-   * Reads a name. Undefined if the value is to be skipped: the name is unknown, or the value null.
+   * Reads a member's name, and returns its field. Returns undefined if the value is to be skipped,
+   * because the name is unknown or the value is null.
    */
   #field(schema: Schema<unknown>, seen: Set<string | number>): FieldInfo | undefined {
     const token = this.#token();

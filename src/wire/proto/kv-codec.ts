@@ -42,7 +42,10 @@ export interface Compare {
   target: number;
   key: Uint8Array;
   rangeEnd: Uint8Array;
-  /** The value to compare with, and the number of its field in the union; 0 if there is none. */
+  /**
+   * Which operand the request has: its field number in the protobuf oneof, or 0 if it has none. The
+   * operand itself is in `number` (fields 4 to 6), `value` (7) or `lease` (8).
+   */
   unionField: number;
   number: number;
   lease: bigint;
@@ -300,7 +303,10 @@ function* mergeTxnRequest(
   return m;
 }
 
-/** If a member of the union is sent twice, the two are merged. Another member replaces it. */
+/**
+ * Decodes one operation. If the same field of the oneof comes twice, the two are merged. If a
+ * different field follows, it replaces the earlier one.
+ */
 function* decodeRequestOp(r: Reader, depthLeft: number, budget: SliceBudget): Slices<RequestOp> {
   let op: RequestOp = { kind: "none" };
   while (r.next()) {

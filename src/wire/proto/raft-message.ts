@@ -79,7 +79,8 @@ export function readRaftMessage(r: Reader): Message {
 }
 
 /**
- * Go's proto2 treats an unknown type as an unknown field, so that the message has the first type.
+ * Reads the type of a message. An unknown type becomes `hup` (0), as in Go, whose proto2 decoder
+ * skips an unknown enum value.
  */
 function messageType(r: Reader): number {
   const value = r.int32();

@@ -13,7 +13,10 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** False for the first entry of a term and for a change of members: they have no id and no time. */
+/**
+ * Whether an entry holds a request. The empty first entry of a term does not, nor does a change of
+ * members; these have no request header, and so no timestamp.
+ */
 export function isRequest({ type, data }: Entry): boolean {
   return type === ENTRY_TYPE.normal && data.length > 0;
 }
@@ -110,9 +113,9 @@ export interface Message {
   readonly reject: boolean;
   readonly rejectHint: number;
   readonly context: Uint8Array;
-  /** Only between a member and its own storage. */
+  /** Used only in messages between a member and its own storage, and never sent to a peer. */
   readonly vote: bigint;
-  /** Only between a member and its own storage. */
+  /** Used only in messages between a member and its own storage, and never sent to a peer. */
   readonly responses: readonly Message[];
 }
 
@@ -120,8 +123,8 @@ const NO_ENTRIES: readonly Entry[] = [];
 const NO_MESSAGES: readonly Message[] = [];
 
 /**
- * Makes a message with the given fields; the others are zero. All messages have the same shape for
- * V8.
+ * Makes a message with the given fields; the others are zero. Every field is always set, in one
+ * order, so that all messages have the same hidden class for V8.
  */
 export function message(fields: Partial<Message> & Pick<Message, "type" | "to">): Message {
   return {
@@ -187,7 +190,7 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
   return w.copy();
 }
 
-/** Throws ProtoError. `context` is a view. */
+/** Decodes `raftpb.ConfChange`. Its `context` is a view of `bytes`. Throws ProtoError. */
 export function decodeConfChange(bytes: Uint8Array): ConfChange {
   const r = new Reader(bytes);
   const change = { id: 0n, type: 0, nodeId: 0n, context: EMPTY_BYTES };
@@ -219,7 +222,7 @@ export function encodeConfChangeV2(change: ConfChangeV2): Uint8Array {
   return w.copy();
 }
 
-/** Throws ProtoError. `context` is a view. */
+/** Decodes `raftpb.ConfChangeV2`. Its `context` is a view of `bytes`. Throws ProtoError. */
 export function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
   const r = new Reader(bytes);
   const changes: ConfChangeSingle[] = [];

@@ -42,7 +42,7 @@ export function writeEntry(w: Writer, entry: Entry): void {
   if (entry.data.length > 0 || entry.type !== ENTRY_TYPE.normal) w.messageField(4, entry.data);
 }
 
-/** Reads to the reader's end. Throws ProtoError. `data` is a view. */
+/** Reads one entry, up to the reader's end. Its `data` is a view, not a copy. Throws ProtoError. */
 export function readEntry(r: Reader): Entry {
   let type = 0;
   let term = 0;
@@ -111,7 +111,7 @@ export function readConfState(r: Reader): ConfState {
 //   walpb.Snapshot:           1 index, 2 term, 3 conf_state
 //   raftpb.SnapshotMetadata:  1 conf_state, 2 index, 3 term
 
-/** `walpb.Snapshot`. The position 0 has no configuration. */
+/** Writes `walpb.Snapshot`. If the index is 0, the configuration is left out. */
 export function writeWalSnapshot(w: Writer, meta: SnapshotMeta): void {
   counterField(w, 1, meta.index);
   counterField(w, 2, meta.term);
@@ -170,7 +170,7 @@ export function encodeLogMetadata(metadata: LogMetadata): Uint8Array {
   return w.copy();
 }
 
-/** Throws ProtoError. */
+/** Decodes `etcdserverpb.Metadata`. Throws ProtoError. */
 export function decodeLogMetadata(bytes: Uint8Array): LogMetadata {
   const r = new Reader(bytes);
   const metadata = { nodeId: 0n, clusterId: 0n };

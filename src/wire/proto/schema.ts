@@ -35,7 +35,10 @@ export interface Field<T = unknown> {
   readonly number: number;
   readonly kind: Kind;
   readonly repeated: boolean;
-  /** See `required`. */
+  /**
+   * True for a nested message that servers always send. The codec does not enforce that; the client
+   * checks it in each reply.
+   */
   readonly isRequired: boolean;
   /** Members of one oneof share its name; at most one of them is set. */
   readonly oneof: string | undefined;
@@ -163,10 +166,16 @@ function camel(protoName: string): string {
  */
 export const exactly = replacingKinds({ int64: "signedId", uint64: "id" });
 
-/** The same message with texts that need not be UTF-8, see `bytesToAnyText`. */
+/**
+ * Returns the same schema, but its string fields accept bytes that are not UTF-8, and encode them
+ * again unchanged.
+ */
 export const withAnyText = replacingKinds({ string: "anyText" }) as <T>(of: Schema<T>) => Schema<T>;
 
-/** `kinds` names other kinds with the same encoding. Each schema is converted once. */
+/**
+ * Returns a function that copies a schema, and changes the kinds of its fields as `kinds` maps
+ * them. Each pair of kinds must have the same encoding. The copies are cached.
+ */
 function replacingKinds(kinds: Partial<Record<Kind, Kind>>): (schema: Schema) => Schema {
   const converted = new WeakMap<Schema, Schema>();
   return function convert(schema: Schema): Schema {

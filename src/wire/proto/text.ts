@@ -85,7 +85,10 @@ export function entryText(data: Uint8Array): string {
 
 type Request = Omit<api.InternalRaftRequest, "header">;
 
-/** Requests that etcd prints in part: sizes instead of values, and only the names of users. */
+/**
+ * The text of a request that etcd prints in a form of its own: values by their size, users without
+ * their password, leases in hexadecimal. Undefined for any other request.
+ */
 function redactedText(request: Request): string | undefined {
   const { put, txn, leaseGrant, leaseRevoke } = request;
   const { authenticate, authUserAdd, authUserChangePassword } = request;

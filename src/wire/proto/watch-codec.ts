@@ -7,7 +7,7 @@ import { BYTES, Reader, VARINT, varintBytes, Writer } from "./wire.ts";
  * each watcher. Field numbers: etcdserverpb/rpc.proto, mvccpb/kv.proto.
  */
 
-/** Byte fields are views of the request. */
+/** A decoded request for a watch. `key` and `rangeEnd` are views of its bytes, not copies. */
 export interface WatchCreateRequest {
   key: Uint8Array;
   rangeEnd: Uint8Array;
@@ -17,7 +17,7 @@ export interface WatchCreateRequest {
   noPut: boolean;
   noDelete: boolean;
   prevKv: boolean;
-  /** The client may choose any value, which is returned unchanged, so it is exact. */
+  /** The client may choose any 64-bit id and must get it back unchanged, so this is a bigint. */
   watchId: bigint;
   fragment: boolean;
 }
@@ -29,7 +29,7 @@ export type WatchRequest =
   | { kind: "progress" }
   | { kind: "none" };
 
-/** A response without events. If the revision is 0, the header has none. */
+/** The fields of a WatchResponse that has no events, apart from its header. */
 export interface WatchControl {
   watchId: bigint;
   created?: boolean;
