@@ -19,12 +19,12 @@ export interface ApiServerOptions {
   readonly memory: MemoryPort;
   readonly credentials: CredentialsPort;
   readonly logger: BasicLogger;
-  /** Milliseconds since 1970 as RFC 3339, in UTC. */
+  /** Formats a time, given in milliseconds since 1970, as RFC 3339 in UTC. */
   readonly timeText: (ms: number) => string;
   /** A random number in [0, 1). */
   readonly random: () => number;
   readonly electionMs: number;
-  /** See `WatchPorts`. */
+  /** The interval of progress notifications to idle watches that have asked for them. */
   readonly progressIntervalMs: number;
   readonly fragmentBytes: number;
 }

@@ -33,8 +33,8 @@ export interface MemoryPort {
   /** Whether a request that needs about this many more bytes may begin, or go on if it `hasBegun`. */
   admits(bytes: number, hasBegun?: boolean): boolean;
   /**
-   * Like `admits`, for a request that can wait a moment: returns true at once, or a promise of the
-   * verdict.
+   * Like `admits`, for a request that can wait a moment for memory. Returns true if it may begin
+   * now, and otherwise a promise of whether it may begin after the wait.
    */
   waitFor(bytes: number): true | Promise<boolean>;
 }
@@ -130,7 +130,10 @@ export class HandlerContext {
     return true;
   }
 
-  /** Proposes a request, unless memory is scarce: the request is kept until it is applied. */
+  /**
+   * Proposes a request. While memory is scarce it fails the call with "too many requests" instead,
+   * because a proposal stays in memory until it is applied.
+   */
   propose(field: number, request: Uint8Array, call: UnaryCall): void {
     if (this.memory.admits(request.length)) this.proposeAs(call.caller, field, request, call);
     else call.fail(fail("tooManyRequests"));
@@ -145,12 +148,18 @@ export class HandlerContext {
     span?.event("Send raft proposal");
   }
 
-  /** Checks requests that do not go through the log, by the rights that the caller has now. */
+  /**
+   * Returns a checker of permissions with the rights that the caller has now, for requests that do
+   * not go through the log.
+   */
   check(caller: Caller): PermissionCheck {
     return new PermissionCheck(this.authorizer.rightsOf(caller), this.state.lessor);
   }
 
-  /** Runs `read` once all writes that were acknowledged before this call are applied here. */
+  /**
+   * Runs `read` once all writes that were acknowledged before this call are applied here. If the
+   * member cannot confirm that, the call fails instead.
+   */
   linearizable(call: Pick<UnaryCall, "fail" | "whenCapacity">, read: () => void): void {
     this.member.linearizable({
       ready: () => call.whenCapacity(read),

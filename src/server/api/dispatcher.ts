@@ -14,7 +14,10 @@ import {
 import { ClientRequests } from "./stats/client-requests.ts";
 import { RemoteCall, TimedCall } from "./unary-call.ts";
 
-/** Streams that need a leader end after this many checks found none (etcd: `maxNoLeaderCnt`). */
+/**
+ * Streams that need a leader end when this many checks in a row have found none (etcd:
+ * `maxNoLeaderCnt`).
+ */
 const LEADERLESS_MAX = 3;
 
 /** Takes each call to the handler of its method, and refuses calls that cannot be served. */

@@ -31,12 +31,18 @@ interface Row<Kind, Handler> {
   /** What the caller needs while authentication is on. */
   readonly needs: Need;
   readonly handler: Handler;
-  /** What the call waits for beyond one proposal or read, see `DiskDependentCalls`. */
+  /**
+   * Set if the call may wait long for the disk: for entries to be applied, or for the page file.
+   * `DiskDependentCalls` refuses or ends such calls when the disk stalls.
+   */
   readonly waitsFor?: "entries" | "page file";
 }
 
 export interface UnaryMethod extends Row<"unary", UnaryHandler> {
-  /** Whether a learner serves the request, too; without it a learner serves none. */
+  /**
+   * Decides whether a learner serves this request. If the field is missing, a learner refuses all
+   * requests of the method.
+   */
   readonly learner?: (request: Uint8Array) => boolean;
   /** The handler measures how long a request takes, and logs slow ones. */
   readonly isMeasured?: true;
@@ -90,7 +96,7 @@ function serverStream(needs: Need, handler: WaitingHandler): StreamMethod {
   });
 }
 
-/** The API on one page. */
+/** All gRPC methods by their paths, each with its handler and the rights that it needs. */
 export const METHODS: ReadonlyMap<string, Method> = new Map(
   Object.entries<Method>({
     "/etcdserverpb.KV/Range": { ...measured("keys", range), learner: isSerializableRange },

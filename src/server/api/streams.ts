@@ -3,7 +3,7 @@ import type { Message, ServerCall, Ownership } from "../../wire/grpc/index.ts";
 
 /**
  * Resolves like `waiting`, or to undefined as soon as the call has ended, also if it had ended
- * before. A call has one of these waits at a time.
+ * before. Only one `whileOpen` may wait on a call at a time.
  */
 export async function whileOpen<T>(call: ServerCall, waiting: Promise<T>): Promise<T | undefined> {
   const { onClose } = call;

@@ -29,7 +29,7 @@ export class Authorizer {
   readonly #member: Member;
   readonly #auth: AuthStore;
   readonly #logger: BasicLogger;
-  /** Undefined if tokens are simple. */
+  /** The cache of verified JWTs; undefined if the member uses simple tokens. */
   readonly #signed: VerifiedTokens | undefined;
 
   constructor(member: Member, { tokens }: CredentialsPort, logger: BasicLogger) {
@@ -51,7 +51,10 @@ export class Authorizer {
     return this.#isInDoubt(identity, need) ? this.#catchUp() : undefined;
   }
 
-  /** The user of the token, or else of the certificate. Undefined if the token is not valid. */
+  /**
+   * The user of the token. Without a token, or while authentication is off, the user of the
+   * certificate, or else `NOBODY`. Undefined if the token is invalid or not yet verified.
+   */
   identify({ token, commonName }: Caller): Identity | undefined {
     const { isEnabled, revision: authRevision, tokens } = this.#auth;
     if (token === undefined || !isEnabled) {
@@ -89,7 +92,10 @@ export class Authorizer {
       : "authOldRevision";
   }
 
-  /** Why the caller does not meet the need; undefined if it does. */
+  /**
+   * Why the caller does not meet the need; undefined if it does. The need "keys" always passes
+   * here, because handlers and `apply` check it.
+   */
   refusal(caller: Caller, need: Need): ErrorName | undefined {
     if (!this.#auth.isEnabled || need === "nothing" || need === "keys") return undefined;
     const identity = this.identify(caller);
@@ -123,7 +129,10 @@ export class Authorizer {
     return undefined;
   }
 
-  /** A member that cannot reach a leader decides by its own state. */
+  /**
+   * Waits until this member has applied all committed entries. Without a leader it does not wait,
+   * so the member decides by its own state.
+   */
   async #catchUp(): Promise<undefined> {
     if (this.#member.hasLeader) await this.#member.caughtUp();
     return undefined;

@@ -11,7 +11,7 @@ export const HELD_BYTES_MAX = 32 * 1024 * 1024;
 /** Memory that a kept message needs beside its bytes. */
 const MESSAGE_BYTES = 128;
 
-/** Messages that are passed on in one turn. */
+/** The most held messages of a call that are passed on in one turn of the event loop. */
 const MESSAGES_PER_TURN = 200;
 
 /** Keeps the messages of calls while the server finds out which user the caller is. */

@@ -12,7 +12,7 @@ import { errorText, type BasicLogger, type Member } from "../../../consensus/mem
 import { FairQueue, type Requester } from "../load/fair-queue.ts";
 import type { CredentialsPort } from "./ports.ts";
 
-/** bcrypt reads no more of a password. */
+/** bcrypt ignores all bytes of a password after this many. */
 const PASSWORD_BYTES_MAX = 72;
 
 /** Characters of a user's name that the log shows: anybody may send a name of a megabyte. */
@@ -37,7 +37,10 @@ export class Logins {
     this.#signing = new FairQueue(member);
   }
 
-  /** The `hashedPassword` of a log entry: the bcrypt text in base64. */
+  /**
+   * Hashes a password for the field `hashedPassword` of a log entry: the bcrypt text in base64.
+   * Resolves to a failure if the password is too long, or the hashing is refused.
+   */
   async hash(password: string, call: Requester): Promise<string | Failure> {
     if (textToBytes(password).length > PASSWORD_BYTES_MAX) return fail("passwordTooLong");
     const hash = await this.#hashing.run(call, () => this.#credentials.passwords.hash(password));
@@ -68,7 +71,7 @@ export class Logins {
     }
   }
 
-  /** Resolves to the hash that the password has matched. */
+  /** Checks a password, and resolves to the stored hash that it matches, or to the failure. */
   async #check(name: string, password: string, call: Requester): Promise<Uint8Array | Failure> {
     const { isEnabled, users } = this.#member.state.auth;
     if (!isEnabled) return fail("authNotEnabled");

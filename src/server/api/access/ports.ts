@@ -10,11 +10,14 @@ export interface CredentialsPort {
 export interface PasswordPort {
   /** The bcrypt text of a password of at most 72 bytes. */
   hash(password: string): Promise<string | Failure>;
-  /** False also if `hash` is not a bcrypt text. */
+  /** Whether the password matches the hash. A `hash` that is not a bcrypt text matches nothing. */
   matches(password: string, hash: string): Promise<boolean | Failure>;
 }
 
-/** Tokens go through the log, see `auth/simple-tokens.ts`. */
+/**
+ * A simple token is a random text. The log-in is a Raft entry, so every member learns the token and
+ * its user (`auth/simple-tokens.ts`).
+ */
 export interface SimpleTokenPort {
   readonly kind: "simple";
   /** The random part of a new token: letters that nobody can guess. */
@@ -25,7 +28,9 @@ export interface SimpleTokenPort {
 export interface SignedTokenPort {
   readonly kind: "signed";
   sign(identity: Identity): Promise<string | Failure>;
-  /** Undefined if the token is malformed, forged or expired. */
+  /**
+   * Checks the signature of a token. Resolves to undefined if it is malformed, forged or expired.
+   */
   verify(token: string): Promise<VerifiedToken | undefined>;
 }
 

@@ -16,13 +16,18 @@ export class VerifiedTokens {
     this.#queue = queue;
   }
 
-  /** Undefined unless the token was verified and is still valid. */
+  /**
+   * The user of a token. Undefined unless `verify` has accepted the token, and it is still valid.
+   */
   identityOf(token: string): Identity | undefined {
     const verified = this.#byText.get(token);
     return verified?.isValid() ? verified.identity : undefined;
   }
 
-  /** Resolves when `identityOf` knows the answer; to a failure if the check was not made. */
+  /**
+   * Checks a token, so that `identityOf` can answer. Resolves to undefined whether or not the token
+   * is valid, and to a failure only if the queue has refused to run the check.
+   */
   verify(token: string, call: Requester): Promise<Failure | undefined> {
     return this.#queue.run(call, async () => {
       // Many calls may have waited with the same token.

@@ -40,7 +40,8 @@ const KEPT: ReadonlySet<Failure> = new Set([
 ]);
 
 /**
- * As with etcd, other refusals of locks and elections have the code Unknown, whatever the reason.
+ * Builds a refusal with the code Unknown. etcd gives that code to every refusal of a lock or an
+ * election, except for the failures in `KEPT`.
  */
 export function refused(message: string): Refused {
   return new Refused({ code: CODE.unknown, message });
@@ -87,7 +88,10 @@ export class LocalClient {
     this.#call.end(failure);
   }
 
-  /** Sends one of many messages. The watch pauses while the caller does not read. */
+  /**
+   * Sends a message on a streaming call. While the client does not read, the running `watch`
+   * pauses.
+   */
   send<T>(schema: Schema<T>, message: Init<T>): void {
     this.#hasCapacity = this.#call.send(encodeMessage(schema, message));
   }
@@ -178,7 +182,8 @@ export class LocalClient {
     const call: UnaryCall = {
       caller: this.#call.caller,
       span: this.#call.span,
-      // Clean-up goes on after the caller has gone.
+      // The inner call always counts as open, so that a key can be deleted after the client has
+      // gone.
       isOpen: true,
       whenCapacity: (work) => work(),
       reply: (reply) => resolve(copyBytes(whole(reply))),

@@ -24,15 +24,15 @@ export function allUnder(prefix: Uint8Array): { key: Uint8Array; rangeEnd: Uint8
   return { key: prefix, rangeEnd: endOfPrefix(prefix)! };
 }
 
-/** Finds the key that was created first. */
+/** Builds the request for the key with this prefix that was created first. */
 export function firstUnder(prefix: Uint8Array): Init<api.RangeRequest> {
   const { ASCEND: sortOrder } = api.SORT_ORDER;
   return { ...allUnder(prefix), limit: 1, sortOrder, sortTarget: api.SORT_TARGET.CREATE };
 }
 
 /**
- * Resolves when no key is left that was created at `revision` or before. Each client watches only
- * the key before its own, so that a deleted key wakes one client and not all.
+ * Resolves when no key with the prefix is left that was created at `revision` or before. Each
+ * client watches only the key before its own, so that a deleted key wakes one client and not all.
  */
 export async function waitForEarlier(
   client: LocalClient,

@@ -9,7 +9,10 @@ import {
 import type { HandlerContext } from "../context.ts";
 import { LocalClient, Refused } from "./local-client.ts";
 
-/** Calls that the server serves at a time; most of them wait. The next gets "too many requests". */
+/**
+ * The most calls of locks and elections that may be open at a time. Any further call gets "too many
+ * requests".
+ */
 const CALLS_MAX = 100_000;
 
 /** Calls of locks and elections that have not ended. */

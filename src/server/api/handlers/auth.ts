@@ -47,7 +47,10 @@ export const revokePermission = change(
   api.AuthRoleRevokePermissionRequest,
 );
 
-/** As in etcd, `password` counts even if it is empty, and the client's `hashedPassword` does not. */
+/**
+ * Adds a user. As in etcd, `password` is hashed even if it is empty (unless `noPassword` is set),
+ * and the client's `hashedPassword` is ignored.
+ */
 export function userAdd(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { name, password, options } = decodeMessage(api.AuthUserAddRequest, bytes);
   const propose = (hashedPassword: string): void => {
@@ -58,7 +61,10 @@ export function userAdd(context: HandlerContext, bytes: Uint8Array, call: UnaryC
   else withHash(context, call, { name, password }, propose);
 }
 
-/** Without `password`, the client's `hashedPassword` is stored. */
+/**
+ * Changes a user's password. If `password` is empty, the client's `hashedPassword` is stored as it
+ * is.
+ */
 export function changePassword(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const schema = api.AuthUserChangePasswordRequest;
   const { name, password, hashedPassword: given } = decodeMessage(schema, bytes);
@@ -135,7 +141,10 @@ interface Shown<T> {
   readonly read: () => (Init<T> & object) | ErrorName;
 }
 
-/** Answers by a linearizable read. */
+/**
+ * Replies with the result of `read`, after a linearizable wait. The caller must be root, unless
+ * `isOwn` accepts the user.
+ */
 function show<T>(
   context: HandlerContext,
   call: UnaryCall,

@@ -16,12 +16,12 @@ import { sendPaced, whileOpen } from "../streams.ts";
 /** Entries are sent in rounds this far apart, so a backup adds no work to each write. */
 const ROUND_MS = 200;
 /**
- * A busy member shortens its rounds to about this many entries, since only 5,000 may stay in
- * memory.
+ * On a busy member the rounds get shorter, so that each has about this many entries. The log may
+ * keep only the last 5,000 entries in memory.
  */
 const ROUND_ENTRIES = 2000;
 const ROUND_MS_MIN = 20;
-/** EntriesResponse.entries. */
+/** The field number of `EntriesResponse.entries`. */
 const ENTRIES_FIELD = 3;
 
 /** Streams applied entries from an index on. `proto/quordpb/backup.proto` has the contract. */
@@ -38,7 +38,10 @@ class EntryStream {
   #next: number;
   #isFirst = true;
   #isAsking = false;
-  /** The applied index when a quorum last confirmed this member; 0 once it has been sent. */
+  /**
+   * The applied index at the moment when a quorum last confirmed that this member is up to date. It
+   * is reset to 0 once it has been sent to the client.
+   */
   #confirmedIndex = 0;
 
   constructor(context: HandlerContext, call: ServerCall, from: number) {

@@ -63,7 +63,8 @@ export function memberList(context: HandlerContext, bytes: Uint8Array, call: Una
 }
 
 /**
- * quord's own call, for clients that reach only this member. It reveals no more than `/metrics`.
+ * Lists the members, and the peers to which this member is connected. This call is quord's own, for
+ * clients that can reach only one member. It reveals no more than `/metrics`.
  */
 export function peers(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
   context.reply(call, api.PeersResponse, {
@@ -73,7 +74,10 @@ export function peers(context: HandlerContext, _: Uint8Array, call: UnaryCall): 
   });
 }
 
-/** Replies with the new member list. As with etcd, the header of the reply has no revision. */
+/**
+ * Replies with the new member list, or fails the call if the change is refused. As with etcd, the
+ * header of the reply has no revision.
+ */
 function replyMembers(
   context: HandlerContext,
   call: UnaryCall,

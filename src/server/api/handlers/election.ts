@@ -92,13 +92,17 @@ export function resign(context: HandlerContext, bytes: Uint8Array, call: ServerC
   const { leader } = decodeMessage(api.ResignRequest, copyBytes(bytes));
   serveRecipe(context, call, api.ResignResponse, async (client) => {
     if (leader === undefined) throw refused(NO_LEADER_KEY);
-    // Resigning needs no lease, but etcd grants a lease here, and both stores should be equal.
+    // Resigning needs no lease, but etcd grants one here if the request names none. quord does the
+    // same, so that both end up with the same leases.
     await client.lease(leader.lease);
     return { header: await giveUp(client, leader) };
   });
 }
 
-/** Deletes the leader's key. A client that does not lead any more gets the same reply. */
+/**
+ * Deletes the leader's key, if it is still the one that was created at `rev`. Otherwise it deletes
+ * nothing, and succeeds all the same.
+ */
 async function giveUp(client: LocalClient, { key, rev }: api.LeaderKey) {
   const { header } = await client.txn({
     compare: [createdAt(key, rev)],

@@ -34,12 +34,15 @@ export class Health {
     this.#change(undefined);
   }
 
-  /** `reason`: for the log. */
+  /** Makes the health service report "not serving". `reason` only goes to the log. */
   stopServing(reason: string): void {
     this.#change(reason);
   }
 
-  /** The server does not serve while it refuses calls because of its disk. */
+  /**
+   * Notes whether the member refuses calls because of a stalled disk. While it does, the health
+   * service reports "not serving".
+   */
   followDisk(refusal: Failure | undefined): void {
     if (refusal === this.#diskRefusal) return;
     this.#diskRefusal = refusal;

@@ -51,13 +51,16 @@ export function changes(context: HandlerContext, bytes: Uint8Array, call: UnaryC
   );
 }
 
-/** Every user may ask: the answer names no key, and the header of any reply shows the revision. */
+/**
+ * Finds the revision of a time. Any user may ask, because the answer names no key, and every
+ * reply's header shows the revision anyway.
+ */
 export function revisionAt(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { timeMs } = decodeMessage(api.RevisionAtRequest, bytes);
   answer(context, call, api.RevisionAtResponse, () => retry(() => findRevision(context, timeMs)));
 }
 
-/** Every user may ask, as for `revisionAt`. */
+/** Returns the times of revisions. Any user may ask, because the answer names no key. */
 export function times(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { revisions: revisionsMax } = api.HISTORY_LIMITS;
   const tooMany = invalid(`a request may name at most ${revisionsMax} revisions`);
@@ -171,7 +174,8 @@ class Page {
   }
 
   /**
-   * Adds the change if it passes the filters. Returns false if the page is full. Throws PageMiss.
+   * Adds the change if it passes the filters, and otherwise skips it. Returns false, without adding
+   * it, if it passes but the page is full. Throws `PageMiss`.
    */
   take({ main, isDelete, record }: PastChange): boolean {
     const { sinceMs, author, prevKv } = this.#request;

@@ -24,7 +24,10 @@ export function activity(context: HandlerContext, bytes: Uint8Array, call: Serve
   });
 }
 
-/** Every user may ask: the answer names no key, and the header of any reply shows the revision. */
+/**
+ * Reports how old the revisions are. Any user may ask, because the answer names no key, and every
+ * reply's header shows the revision anyway.
+ */
 export function revisionAges(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
   call.whenCapacity(() => {
     const { times, store } = context.state;

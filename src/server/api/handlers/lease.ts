@@ -18,7 +18,7 @@ import { BATCH_RENEWALS_MAX } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
 
-/** Clears the top bit of a request id, which becomes a lease id: lease ids are positive. */
+/** A mask that clears the top bit. A request id becomes a lease id with it, and so is positive. */
 const POSITIVE = 0x7fff_ffff_ffff_ffffn;
 
 export function grant(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
@@ -95,7 +95,10 @@ function replyInParts(
 /** Elements that are encoded in one slice. Each slice makes one part of the reply. */
 const ELEMENTS_PER_SLICE = 2000;
 
-/** LeaseTimeToLiveResponse: 5 keys. */
+/**
+ * Encodes the keys of a lease as field 5 of `LeaseTimeToLiveResponse`. Returns an error instead if
+ * the caller may not see all of them.
+ */
 function* encodeKeys(
   keys: Iterable<Uint8Array>,
   check: PermissionCheck,
@@ -133,7 +136,10 @@ export function leases(context: HandlerContext, bytes: Uint8Array, call: UnaryCa
   replyInParts(context, call, head, encodeIds(context.state.lessor, context.check(call.caller)));
 }
 
-/** LeaseLeasesResponse: 2 leases, each a LeaseStatus: 1 ID. */
+/**
+ * Encodes all leases as field 2 of `LeaseLeasesResponse`: each is a `LeaseStatus` with the id in
+ * field 1. Returns an error instead if the caller may not list them.
+ */
 function* encodeIds(lessor: Lessor, check: PermissionCheck): Slices<Uint8Array[] | ErrorName> {
   const denial = yield* check.listLeases();
   if (denial !== undefined) return denial;
@@ -196,7 +202,10 @@ interface Renewal {
   readonly span: ServerCall["span"];
 }
 
-/** Answers as many of the first renewals as a batch can serve, and resolves to their number. */
+/**
+ * Renews leases from the front of the list in one batch, and sends their answers. Resolves to the
+ * number that it has answered, which may be 0. Ends the call if the batch fails.
+ */
 async function renewTogether(
   context: HandlerContext,
   call: ServerCall,
@@ -234,7 +243,7 @@ async function renewSingly(
   }
 }
 
-/** The leases before the first one that the caller may not renew. */
+/** Returns `ids` up to, and without, the first lease that the caller may not renew. */
 function* firstAllowed(
   context: HandlerContext,
   caller: Caller,

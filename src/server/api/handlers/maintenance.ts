@@ -168,7 +168,8 @@ export function snapshot(context: HandlerContext, bytes: Uint8Array, call: Serve
 }
 
 /**
- * Bytes in a message, as in etcd, and bytes in one read of the file, which runs in the thread pool.
+ * A snapshot is sent in messages of `BLOB_BYTES`, as in etcd. The file is read in larger blocks of
+ * `BLOCK_BYTES`, because each read goes through the thread pool.
  */
 const BLOB_BYTES = 32 * 1024;
 const BLOCK_BYTES = 8 * BLOB_BYTES;

@@ -25,7 +25,8 @@ const CHUNK_KEYS_FIRST = 10;
 /** If a client takes longer than this for a chunk, the chunks do not grow. */
 const SLOW_MS = 500;
 /**
- * Large chunks read fewer pages: a page is read once for all its pairs in the chunk (`BulkPairs`).
+ * The size that a chunk aims at. Large chunks need fewer reads, because a page of the file is read
+ * once for all of its pairs in the chunk (`BulkPairs`).
  */
 const CHUNK_BYTES = 64 * 1024 * 1024;
 
@@ -125,7 +126,10 @@ class RangeSender {
     }
   }
 
-  /** Counts the keys after the limit. */
+  /**
+   * Counts the keys from `key` to the end of the range, which the request's limit has cut off.
+   * Returns 0 if the revision can no longer be read.
+   */
   async #countFrom(key: Uint8Array, revision: number): Promise<number> {
     const { rangeEnd } = this.#request;
     const query = { key, rangeEnd, revision, countOnly: true };

@@ -98,7 +98,10 @@ class RangeRead {
     }
   }
 
-  /** `slowMs`: how long the read took, if it was slow. */
+  /**
+   * Sends the result. `slowMs` is the duration of a read that must be logged as slow, and undefined
+   * for other reads.
+   */
   #reply(result: RangeResult, slowMs: number | undefined): void {
     const message = this.#context.replies.range(result, this.#context.raftTerm);
     if (slowMs !== undefined) this.#logSlow(slowMs, undefined, { result, message });
@@ -113,7 +116,10 @@ class RangeRead {
     this.#call.fail(failure);
   }
 
-  /** Returns the time since the request arrived. `begun`: when the read ran, if it did. */
+  /**
+   * Records the duration in the metrics, and returns the milliseconds since the request arrived.
+   * `begun` is when the store was read, or undefined if it never was.
+   */
   #measure(isOk: boolean, begun: number | undefined): number {
     const { member } = this.#context;
     const now = member.now();

@@ -24,7 +24,10 @@ interface Prepared {
   /** The encoded reply, without its header and revision. */
   readonly outcome: Uint8Array;
   readonly seen: number;
-  /** Undefined if there is nothing to write. `cost` is for the quota. */
+  /**
+   * The encoded transaction, and the bytes that it counts against the quota. Undefined for a dry
+   * run, and if there is nothing to write.
+   */
   readonly txn?: { readonly bytes: Uint8Array; readonly cost: number };
 }
 
@@ -95,7 +98,10 @@ function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call
   context.member.propose(REQUEST.txn, txn.bytes, waiter, { ...identity, cause });
 }
 
-/** Reads the first two fields of a TxnResponse, and leaves its thousands of responses alone. */
+/**
+ * Returns the header of an encoded TxnResponse if the transaction has succeeded, and otherwise
+ * undefined. Only the first two fields are read, not its thousands of responses.
+ */
 function headerIfSucceeded(response: Uint8Array): api.ResponseHeader | undefined {
   const r = new Reader(response);
   r.next();

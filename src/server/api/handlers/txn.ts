@@ -29,8 +29,8 @@ import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
 /**
- * A request of this length or more is copied into spare memory, which is given back when the
- * request is proposed.
+ * A request of this length or more is copied into a buffer from the pool `spareMemory`. The buffer
+ * returns to the pool once the request is proposed.
  */
 const LONG_BYTES = 16 * 1024;
 
@@ -56,7 +56,9 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
   else context.member.spawn(checking);
 }
 
-/** Decodes and checks a request. Undefined if it has refused the call. */
+/**
+ * Decodes and checks a request. If the request is refused, fails the call and returns undefined.
+ */
 function* checked(
   context: HandlerContext,
   request: Uint8Array,

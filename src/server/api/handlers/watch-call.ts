@@ -135,7 +135,8 @@ export class WatchCall implements WatchSink {
   }
 
   /**
-   * Replies even if the client's buffer is full: only the client's own requests cause such replies.
+   * Replies to a request even if the send buffer is full, since only the client's own requests
+   * cause such replies. Above `UNREAD_BYTES_MAX` unread bytes, it ends the call.
    */
   #reply(control: WatchControl): void {
     this.#sendControl(this.#hub.revision, control);

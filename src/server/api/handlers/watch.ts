@@ -63,7 +63,7 @@ export class WatchService {
     return this.ports.progressIntervalMs * (1 + PROGRESS_JITTER * this.ports.random());
   }
 
-  /** The header field of a response. Valid until the next call. */
+  /** The encoded header field of a response. The watches of one revision share these bytes. */
   header(revision: number): Uint8Array {
     const raftTerm = this.ports.raftTerm();
     const last = this.#header;
@@ -74,7 +74,10 @@ export class WatchService {
     return this.#header.bytes;
   }
 
-  /** A response without events. Valid until the next call. */
+  /**
+   * Encodes a response without events. The next call of `control` or `header` may overwrite the
+   * bytes.
+   */
   control(revision: number, control: WatchControl): Uint8Array {
     const w = this.#writer;
     w.reset();
@@ -102,7 +105,10 @@ export class WatchService {
  */
 const GATHERING = { stepMs: 5, stepsMax: 20 };
 
-/** See `PendingWatchers` in `mvcc`. */
+/**
+ * Holds back new watchers that start far in the past while more of them keep arriving, and then
+ * admits all of them together, so that each need not read the history alone.
+ */
 export async function gatherPendingWatchers(
   hub: WatchHub,
   time: { sleep(ms: number): Promise<void> },

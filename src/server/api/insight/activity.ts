@@ -6,8 +6,8 @@ import type { Member } from "../../../consensus/member/index.ts";
 import { PrefixTable } from "./prefix-table.ts";
 
 /**
- * Concurrent recordings, each of which slows requests a little. Further callers get "too many
- * requests".
+ * The most recordings that may run at a time, since each slows requests a little. Further callers
+ * get "too many requests".
  */
 const RECORDINGS_MAX = 8;
 /**

@@ -1,11 +1,11 @@
 import { bytesToKey, keyToBytes } from "../../../common/base/index.ts";
 
 const SLASH = 0x2f;
-/** Longer prefixes are cut. */
+/** A prefix is taken from at most this many bytes at the start of a key. */
 const PREFIX_BYTES_MAX = 128;
 /**
- * A table with this many rows merges its lighter half into the row for all other prefixes, "the
- * rest".
+ * When a table has this many rows, the less busy half of them is merged into one row for all other
+ * prefixes, called "the rest".
  */
 const ROWS_MAX = 512;
 /** Rows of a report, not counting the row for the rest. */
@@ -29,8 +29,9 @@ export function prefixOf(key: Uint8Array, depth: number): Uint8Array {
 type Counters<Name extends string> = Record<Name, number>;
 
 /**
- * Counters for each prefix, in bounded memory. Sums over all rows are exact. A prefix that was
- * evicted while it was light has left that part of its counts in the rest.
+ * Counters for each prefix, in bounded memory. When a row is evicted, its counts move to the row
+ * for all other prefixes ("the rest"). So the sums are exact, but the row of a prefix that was
+ * evicted and came back shows too little.
  */
 export class PrefixTable<Name extends string> {
   readonly #depth: number;

@@ -11,7 +11,10 @@ export class LongChecks {
   #waiting = 0;
   #bytes = 0;
 
-  /** Resolves when `check` has run. Undefined if too much waits. `check` must not reject. */
+  /**
+   * Queues `check`, which must not reject, and resolves when it has run. Returns undefined, without
+   * queuing it, if the queue is at one of its bounds.
+   */
   add(requestBytes: number, check: () => Promise<void>): Promise<void> | undefined {
     if (this.#waiting >= WAITING_MAX || this.#bytes >= BYTES_MAX) return undefined;
     this.#waiting++;

@@ -43,8 +43,9 @@ export function* deletesFit(
 }
 
 /**
- * Keys that the caller may not delete do not count: the refusal would tell anybody which keys
- * exist. `apply` denies such a request.
+ * Returns a function that counts the keys that a delete would remove. A delete that the caller is
+ * not permitted counts as 0, because refusing it as too large would reveal that keys exist. `apply`
+ * denies it later.
  */
 function counter(context: HandlerContext, caller: Caller): Count {
   return (request) =>

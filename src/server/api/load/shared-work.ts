@@ -12,8 +12,9 @@ export class SharedWork {
   #latest: Promise<void> = Promise.resolve();
 
   /**
-   * Jobs of the same `name` are the same. Resolves when all calls have their reply; a job that no
-   * client waits for is not begun.
+   * Queues `work` for a call. If a job with this `name` is already waiting, the call shares its
+   * result instead. Resolves when all queued jobs have ended. A job is skipped if all its calls
+   * have ended before it begins.
    */
   ask(name: string, call: UnaryCall, work: () => Promise<Reply>): Promise<void> {
     const waiting = this.#waiting.get(name);

@@ -6,7 +6,10 @@ import type { UnaryCall } from "../unary-call.ts";
 /** Memory that one slice of a read may need. */
 const SLICE_BYTES = 1024 * 1024;
 
-/** Whether a read may begin, see `MemoryPort.waitFor`. Single keys and counts need little memory. */
+/**
+ * Whether there is memory for a read to begin: true at once, or a promise if the read has to wait
+ * for memory. Single keys and counts need little, and may always begin.
+ */
 export function mayRead(
   { rangeEnd, countOnly }: RangeRequest,
   memory: MemoryPort,

@@ -15,7 +15,7 @@ const CALLS_PER_SLICE = 100;
  */
 export class DiskDependentCalls {
   readonly #member: Member;
-  /** Calls that have ended stay until `prune`. */
+  /** The tracked calls. One that has ended stays here until the next `prune`. */
   readonly #calls = new Map<ServerCall, Method>();
   #isEnding = false;
 
@@ -23,7 +23,10 @@ export class DiskDependentCalls {
     this.#member = member;
   }
 
-  /** Returns false if the call was refused. */
+  /**
+   * Ends the call and returns false if a stalled disk would block it. Otherwise tracks the call,
+   * and returns true.
+   */
   admit(call: ServerCall, method: Method): boolean {
     const isStuck = this.#isStuck(method);
     if (isStuck) call.end(failureFor(call, fail("diskStalled")));
@@ -31,7 +34,10 @@ export class DiskDependentCalls {
     return !isStuck;
   }
 
-  /** To be called several times in an election timeout. */
+  /**
+   * If the disk is stalled, begins to end the tracked calls that it blocks. Call this several times
+   * in each election timeout.
+   */
   endIfStalled(): void {
     if (!this.#member.disk.isStalled || this.#isEnding) return;
     this.#isEnding = true;

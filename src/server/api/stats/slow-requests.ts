@@ -21,8 +21,8 @@ import {
 } from "../../../consensus/member/index.ts";
 
 /**
- * Size of a request and its response, as etcd's log counts them. Decoding them again takes time, so
- * that these functions are called for slow requests only.
+ * The sizes of a request and its response, as etcd's log counts them. Counting decodes the messages
+ * again, so the functions of this file are called only for slow requests.
  */
 export type Counts = Pick<CallStats, "request" | "response">;
 
@@ -109,7 +109,10 @@ export interface RangeReply {
   readonly message: Message;
 }
 
-/** All that the log says about a range; without `reply` the range has failed. */
+/**
+ * The fields that the log of slow requests shows for a range. `reply` is undefined if the range has
+ * failed.
+ */
 export function rangeDetails(
   range: RangeRequest,
   reply: RangeReply | undefined,
