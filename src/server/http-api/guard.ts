@@ -10,8 +10,9 @@ export interface Sites {
 }
 
 /**
- * Keeps foreign web pages out. Returns the CORS fields for a page that may call, and throws
- * `Problem` for others. Browsers send `Origin` with every write, also after DNS rebinding.
+ * Keeps foreign web pages out. Returns the CORS fields for a page of an allowed origin, and
+ * undefined for a request that is not from a page. Throws `Problem` for any other page, and for a
+ * host that is not allowed. Browsers send `Origin` with every write, also after DNS rebinding.
  */
 export function admit(head: RequestHead, sites: Sites): Fields | undefined {
   if (!sites.allowsHost(head)) {

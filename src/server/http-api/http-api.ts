@@ -15,8 +15,8 @@ import { type Operation, route } from "./routes.ts";
 export interface HttpApiOptions {
   readonly backend: Backend;
   /**
-   * Undefined if the program that owns the port admits callers itself. `Authorization` is then
-   * ignored here.
+   * The hosts and web origins that may call. Undefined if the program that owns the port admits
+   * callers itself; `Authorization` is then ignored here.
    */
   readonly sites: Sites | undefined;
   /** A longer body is refused. */
@@ -45,7 +45,10 @@ export class HttpApi {
     this.#options = options;
   }
 
-  /** If the body could not be read, `body` is a text that says why: see `Exchange.readBody`. */
+  /**
+   * Answers a request. If its body could not be read, `body` is the text from `Exchange.readBody`
+   * that says why.
+   */
   serve(exchange: Exchange, body: Uint8Array | string): void {
     const reply = new Reply(exchange);
     // The body of a GET is dropped: no handler uses it, and a stream would keep it for ever,

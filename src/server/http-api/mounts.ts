@@ -4,7 +4,10 @@ import { ClientBackend } from "./backends/client-backend.ts";
 import { MemberBackend, type MemberBackendOptions } from "./backends/member-backend.ts";
 import { HttpApi, type HttpApiOptions } from "./http-api.ts";
 
-/** The most that etcd advises for `--max-request-bytes`. The cluster applies its own limit. */
+/**
+ * The longest request body for an API that calls a cluster over the network. It is the most that
+ * etcd advises for `--max-request-bytes`; the cluster also applies its own limit.
+ */
 const CLIENT_BODY_BYTES_MAX = 10 * 1024 * 1024;
 
 export interface MemberMount

@@ -18,7 +18,7 @@ const listOf = (items: Json): Json => ({ type: "array", items });
 const oneOf = (...values: string[]): Json => ({ type: "string", enum: values });
 const about = (type: Json, description: string): Json => ({ ...type, description });
 
-/** A name that ends in `?` is optional. */
+/** The schema of an object. A field is required unless its name ends in `?`. */
 function object(fields: Readonly<Record<string, Json>>): Json {
   const entries = Object.entries(fields);
   return {
@@ -182,8 +182,8 @@ const ETAG = { ETag: { description: "The revision of the key's last change", sch
  */
 const BYTES = { "application/octet-stream": { schema: { type: "string", format: "binary" } } };
 /**
- * Bytes come first: a generated client decodes every answer as the first type, and not every value
- * is text.
+ * The content types of a raw value. The binary type comes first, because a generated client decodes
+ * every answer as the first type, and not every value is text.
  */
 const RAW = { ...BYTES, "text/plain": { schema: TEXT } };
 

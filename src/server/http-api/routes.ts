@@ -19,8 +19,9 @@ export interface Operation {
   /** The response may never end. */
   readonly isStream?: true;
   /**
-   * Requests of other connections queue up for this operation. It therefore waits for its own
-   * client to read earlier answers before it joins the queue, and not while others wait for it.
+   * The handler uses a queue that requests of other connections share. So a request waits until its
+   * own client has read its earlier answers before it joins the queue, and a slow client cannot
+   * hold the queue up.
    */
   readonly blocksQueue?: true;
 }
@@ -46,7 +47,10 @@ const KEY_IN_QUERY: Operations = Object.fromEntries(
 
 const describe: Handler = async ({ reply }) => reply.json((await import("./openapi.ts")).OPENAPI);
 
-/** The API on one page. `{key}` takes the rest of the path, other variables one segment. */
+/**
+ * All paths of the API, with their operations by HTTP method. `{key}` takes the rest of the path,
+ * other variables one segment.
+ */
 export const ROUTES: Readonly<Record<string, Operations>> = {
   "/v1/keys/{key}": KEY,
   "/v1/keys": {

@@ -22,7 +22,10 @@ export interface Requester {
   readonly commonName: string | undefined;
   /** Aborts when the client has gone, which cancels the call. */
   readonly signal: AbortSignal;
-  /** See `ServerCall`. */
+  /**
+   * Runs work that builds a reply once the client's connection has room for it. If undefined, the
+   * work runs at once.
+   */
   readonly whenCapacity: Exchange["whenCapacity"] | undefined;
 }
 

@@ -10,8 +10,9 @@ const CALL_MS = 10_000;
  */
 const UNREAD_MS_MAX = 5000;
 /**
- * Options of the client that has no identity. It waits only briefly for a connection, so that a
- * caller soon learns of an outage, and it reports no connection events to the owner's log.
+ * Options of the anonymous client, which has no user and no certificate. It waits only briefly for
+ * a connection, so that a caller soon learns of an outage, and it reports no connection events to
+ * the owner's log.
  */
 const ANONYMOUS_OPTIONS = { connectWaitMs: 2000, onConnection: undefined };
 

@@ -1,6 +1,9 @@
 import { SerialQueue } from "../../../common/base/index.ts";
 
-/** Runs the work of each host in order, so that a host gains no memory by asking many times. */
+/**
+ * Runs the work of each client host one task at a time, so that a host cannot use more memory by
+ * sending many requests at once.
+ */
 export class HostQueues {
   /** A host has a queue only until its last work has ended. */
   readonly #queues = new Map<string, SerialQueue>();

@@ -6,8 +6,8 @@ import { type Problem, problemOf } from "./problem.ts";
 import type { Session } from "./session.ts";
 
 /**
- * Renews a lease by a unary call: to a member, a stream with one request and one answer is the
- * same.
+ * The method that renews a lease, called as if it were unary. A member cannot tell that from a
+ * stream with one request and one answer.
  */
 const RENEW: Unary<api.LeaseKeepAliveRequest, api.LeaseKeepAliveResponse> = {
   ...lease.keepAlive,
@@ -60,7 +60,10 @@ export class KeyLease {
     }
   }
 
-  /** Renews the key's lease if it is ours, has this TTL, and holds no other key. */
+  /**
+   * Renews the key's lease if it is ours, has this TTL, and holds no other key. Otherwise, and if
+   * it has expired, resolves with undefined.
+   */
   async renew(id: bigint, ttlSeconds: number): Promise<Granted | undefined> {
     const found = await this.#inspect(id);
     if (found?.keys.length !== 1) return undefined;
@@ -70,7 +73,10 @@ export class KeyLease {
     return TTL > 0 ? { id, ttlSeconds: TTL } : undefined;
   }
 
-  /** Revokes the former lease of the key, if it is ours and holds no key. Never rejects. */
+  /**
+   * Revokes the former lease of the key, if `KeyLease` made it for this key and no key is attached
+   * to it any more. Never rejects.
+   */
   async release(id = 0n): Promise<void> {
     try {
       const found = await this.#inspect(id);

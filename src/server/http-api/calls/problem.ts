@@ -39,8 +39,8 @@ const FIELDS_OF_STATUS: Readonly<Record<number, Fields>> = {
 };
 
 /**
- * HTTP statuses of errors whose gRPC code says too little. `detail` replaces an unclear text of
- * etcd.
+ * HTTP statuses for the errors whose gRPC code is not specific enough. `detail`, if given, replaces
+ * an unclear message of etcd.
  */
 const BY_NAME: Partial<Record<ErrorName, readonly [status: number, detail?: string]>> = {
   userEmpty: [401, "the cluster has users: send Basic or Bearer credentials"],

@@ -15,7 +15,7 @@ export function bytesOf({ key, value }: api.KeyValue): number {
 
 /** Reads a range in batches of about a megabyte, all at one revision. */
 export class Scan {
-  /** 0 until the first batch is read, unless a revision was asked for. */
+  /** The revision of all batches. If none was asked for, it is 0 until the first batch is read. */
   revision: number;
   isDone = false;
   readonly #session: Session;

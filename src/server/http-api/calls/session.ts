@@ -53,7 +53,10 @@ export class Session {
     return this.#options.backend.canFailOver;
   }
 
-  /** Rejects with `StatusError`; with the `Problem` 504 if a write has failed and may have happened. */
+  /**
+   * Makes a call, and signs in again if the token of a password user is stale. Rejects with
+   * `StatusError`, or with the `Problem` 504 if a write has failed but may have happened.
+   */
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>): Promise<R> {
     const { credentials } = this.#options;
     for (let attempt = 1; ; attempt++) {
@@ -70,7 +73,10 @@ export class Session {
     }
   }
 
-  /** Opens a stream for a `Watch`. The events in its answers stay encoded: see `WatchAnswer`. */
+  /**
+   * Opens a stream for a `Watch`. In each answer only the last event is decoded; `allEvents`
+   * decodes all of them on demand.
+   */
   async stream(method: StreamMethod): Promise<MessageStream<api.WatchRequest, WatchAnswer>> {
     const { backend, credentials } = this.#options;
     const token = typeof credentials === "object" ? await this.#tokenOf(credentials) : credentials;
@@ -128,7 +134,10 @@ export class Session {
     });
   }
 
-  /** Drops a token that the cluster has refused. Returns whether a sign-in can replace it. */
+  /**
+   * If the client has sent a password and `error` says that its token is stale, drops the cached
+   * token and returns true: a new sign-in may help. Otherwise returns false.
+   */
   #mayRenew(token: string | undefined, error: StatusError): boolean {
     const { credentials, tokens, peer } = this.#options;
     if (typeof credentials !== "object" || !isStaleToken(error.message)) return false;

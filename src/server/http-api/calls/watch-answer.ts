@@ -19,7 +19,10 @@ export interface WatchAnswer extends api.WatchResponse {
   allEvents(): Generator<api.Event>;
 }
 
-/** Rejects with `BadReply`, which `allEvents` may throw, too. */
+/**
+ * Decodes a watch response, but of its events only the last. Rejects with `BadReply` if it is
+ * malformed; `allEvents` throws that for a malformed earlier event.
+ */
 export async function decodeWatchAnswer(message: Message): Promise<WatchAnswer> {
   const answer = decodeMessage(api.WatchResponse, EMPTY_BYTES);
   let last: Uint8Array = EMPTY_BYTES;

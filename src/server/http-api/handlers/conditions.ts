@@ -5,7 +5,10 @@ import { Problem } from "../calls/problem.ts";
 
 const { EQUAL, NOT_EQUAL } = api.COMPARE_RESULT;
 
-/** Any version of a key that exists, or one of these revisions. */
+/**
+ * The tags of a header field: `*` matches any key that exists, and a list matches a key whose last
+ * change has one of these revisions.
+ */
 type Tags = "*" | readonly number[];
 
 const TAGS_MAX = 64;
@@ -22,7 +25,7 @@ export class Conditions {
   readonly #match: Tags | undefined;
   readonly #noneMatch: Tags | undefined;
 
-  /** Throws `Problem` for a malformed field. */
+  /** Reads `If-Match` and `If-None-Match`. Throws `Problem` if one of them is malformed. */
   constructor(head: RequestHead) {
     this.#match = tagsOf(head, "If-Match");
     this.#noneMatch = tagsOf(head, "If-None-Match");

@@ -29,7 +29,10 @@ function* jsonPieces(object: object): Generator<string> {
   yield "}";
 }
 
-/** A cut surrogate pair becomes two escapes, which a parser joins again (RFC 8259 §7). */
+/**
+ * Yields a JSON string in pieces. A surrogate pair that is split between two pieces becomes two
+ * escapes, which a parser joins again (RFC 8259 §7).
+ */
 function* textPieces(text: string): Generator<string> {
   yield '"';
   for (let at = 0; at < text.length; at += PIECE_CHARS) {

@@ -108,7 +108,7 @@ export async function deletePrefix({ query, session, reply }: ApiRequest): Promi
   reply.json({ revision: header.revision, deleted });
 }
 
-/** Makes one change if the conditions hold. */
+/** Makes one change if the request's conditions hold. Otherwise rejects with the `Problem` 412. */
 async function write(target: Target, change: Init<api.RequestOp>): Promise<api.TxnResponse> {
   const { session, key, conditions } = target;
   const read = { key, keysOnly: true };

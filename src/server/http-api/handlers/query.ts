@@ -27,7 +27,7 @@ export function wholeNumber(text: string, name: string, { min = 1, max = 2 ** 53
 
 /** The parameters of a request. All methods throw `Problem`. */
 export class Query {
-  /** Values have one character for each byte. */
+  /** The values by name. Each character of a value stands for one byte, so it need not be UTF-8. */
   readonly #values = new Map<string, string>();
 
   /** Refuses names that are not in `known`: a mistyped `ttl` must not store a key for ever. */

@@ -90,8 +90,9 @@ export class Reply {
   }
 
   /**
-   * Resolves when the client has fetched the bytes, or has gone. The caller must not change the
-   * bytes afterwards.
+   * Writes bytes, which the caller must not change afterwards. Resolves at once while less than
+   * `UNSENT_BYTES_MAX` is buffered, and otherwise when the buffer has drained or the client has
+   * gone.
    */
   async writeBytes(bytes: Uint8Array): Promise<void> {
     if (this.signal.aborted) return;

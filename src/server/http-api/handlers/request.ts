@@ -13,7 +13,10 @@ export interface ApiRequest {
   readonly body: Uint8Array;
   readonly session: Session;
   readonly reply: Reply;
-  /** See `HttpApiOptions`. */
+  /**
+   * A local copy of the services, if the program has one. It is used when the cluster is
+   * unreachable.
+   */
   readonly catalog?: CatalogView | undefined;
 }
 

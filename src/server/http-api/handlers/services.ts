@@ -35,7 +35,7 @@ const READ = { ...kv.txn, retry: "repeatable" } as const;
  * Longest body of a registration. `client/directory` has a lower limit, which ignores white space.
  */
 const BODY_BYTES_MAX = 64 * 1024;
-/** The usual length of a record. */
+/** The estimated size of one instance, for dividing the counting into slices. */
 const INSTANCE_BYTES = 100;
 
 /** Counting holds the whole directory in memory, so the counts of one host run one at a time. */
@@ -168,7 +168,10 @@ function fill(table: Table, pairs: readonly api.KeyValue[]): Promise<void> {
   return eachInSharedSlices(pairs, bytesOf, (pair) => table.put(pair));
 }
 
-/** One broken record must not hide the other instances. `quordctl service` and the agent report it. */
+/**
+ * Ignores a broken record, so that it does not hide the other instances. `quordctl service` and the
+ * agent report such records.
+ */
 function ignoreBroken(): void {}
 
 function namedIn({ parts }: ApiRequest): Named {

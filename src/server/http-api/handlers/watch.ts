@@ -14,7 +14,10 @@ import { type Query, rangeOf, wholeNumber } from "./query.ts";
 import type { Reply } from "./reply.ts";
 import type { ApiRequest } from "./request.ts";
 
-/** Proxies close a connection that is silent for a minute. */
+/**
+ * The interval of keep-alive comments. Proxies often close a connection that is silent for a
+ * minute.
+ */
 const KEEP_ALIVE_MS = 15_000;
 /** How long an `EventSource` waits before it connects again. */
 const RETRY_MS = 500;
@@ -69,7 +72,7 @@ class EventStream {
   readonly #session: Session;
   readonly #reply: Reply;
   readonly #range: KeyRange;
-  /** The stream ends as soon as the reader has something new. */
+  /** If true, the stream ends after it has sent the first changes, or a full copy of the keys. */
   readonly #isOnce: boolean;
   #watch: Watch | undefined;
 
@@ -117,8 +120,10 @@ class EventStream {
   }
 
   /**
-   * Checks the client's revision. If that is ahead of a linearizable read, a restore has taken the
-   * cluster back, or `since` is a Unix time. After a bump, real revisions look like such times.
+   * Returns `known` if the cluster has reached that revision. Otherwise the cluster was restored,
+   * and the client must start over. The exception is a `since` that looks like a Unix time: it is
+   * refused as a mistake, unless the cluster's own revision looks like one too, as it may after a
+   * restore with `--bump-revision`.
    */
   async #check(known: number, { isEventId }: { isEventId: boolean }): Promise<Position> {
     const { header } = await this.#session.call(kv.range, {
