@@ -9,7 +9,10 @@ import type { State } from "../../state/apply/index.ts";
  */
 export type Fingerprint = Readonly<Record<string, string>>;
 
-/** Reading `db` must never throw PageMiss: the buckets are read without a retry. */
+/**
+ * Computes the fingerprint of a state. The caller must ensure that reading `db` cannot throw
+ * `PageMiss`, because the buckets are read without a retry.
+ */
 export function* fingerprintOf(state: State, db: Db): Slices<Fingerprint> {
   const { store, auth, members } = state;
   const kv = yield* store.hashKv(0);

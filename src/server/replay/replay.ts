@@ -69,7 +69,10 @@ export class Replay {
    */
   lastMs = 0;
   highestMs = 0;
-  /** The revision that the state had at `lastMs`, or else that of the snapshot. */
+  /**
+   * The revision after the last entry that had a timestamp. If none had one, it is the revision of
+   * the snapshot.
+   */
   timedRevision = 0;
   readonly #file: PageFile;
   readonly #db: Db;
@@ -102,7 +105,10 @@ export class Replay {
     });
   }
 
-  /** `snapshot` is what `snapshot save` writes. The caller removes the file after a failure. */
+  /**
+   * Opens a replay on a copy of `snapshot`, which has the format that `snapshot save` writes. After
+   * a failure, the caller must remove the copy, unless it is temporary.
+   */
   static async open(snapshot: AsyncIterable<Uint8Array>, options: ReplayOptions): Promise<Replay> {
     const file = await openWorkFile(snapshot, options);
     try {
@@ -168,7 +174,10 @@ export class Replay {
     return (await this.range(range)).kvs;
   }
 
-  /** Answers as a member does, but without ids, a term and a count. The revision must exist. */
+  /**
+   * Reads a range as a member does, except that the ids, the term and `count` of the answer are 0.
+   * The revision must be neither compacted nor in the future.
+   */
   async range(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {
     const query = { ...request, withoutCount: true } as RangeQuery;
     const found = await this.#run(this.#state.store.range(query));
@@ -228,7 +237,10 @@ export class Replay {
     return this.#file.close();
   }
 
-  /** Applies an entry at once, or returns the slices that do it. */
+  /**
+   * Begins to apply an entry. Returns undefined if it is fully applied already, and otherwise the
+   * slices that the caller must run. Throws if it is not the next entry.
+   */
   #begin(entry: Entry): Slices<unknown> | undefined {
     const state = this.#state;
     if (entry.index !== this.index + 1) {
@@ -254,8 +266,8 @@ export class Replay {
   }
 
   /**
-   * After an entry without a request, `state.request` is still the previous one, so nothing changes
-   * here.
+   * Records the timestamp of the last request, if it has one. After an entry without a request,
+   * `state.request` is still the previous one, so the same values are recorded again.
    */
   #noteStamp(): void {
     const { timeMs } = this.#state.request;
