@@ -25,7 +25,10 @@ export interface PartialSuccess {
   readonly message: string;
 }
 
-/** Throws the status Internal for a malformed response, as grpc-go does. */
+/**
+ * Reads from a collector's response how many spans it has rejected, and why. Throws the status
+ * Internal for a malformed response, as grpc-go does.
+ */
 export function readPartialSuccess(response: Uint8Array): PartialSuccess {
   try {
     const partial = bytesAt(response, 1);
@@ -39,7 +42,8 @@ export function readPartialSuccess(response: Uint8Array): PartialSuccess {
 /** The least time until a failed request may be sent again; undefined if it must not be. */
 export function retryDelayMs({ code, details }: StatusError): number | undefined {
   if (RETRYABLE.has(code)) return askedDelayMs(details) ?? 0;
-  // Without a delay, this status can mean that the request is too big ever to be accepted.
+  // ResourceExhausted is retried only if the collector names a delay. Without one, it can mean that
+  // the request is too big ever to be accepted.
   return code === Code.resourceExhausted ? askedDelayMs(details) : undefined;
 }
 

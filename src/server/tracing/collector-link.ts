@@ -42,13 +42,14 @@ export class CollectorLink {
       const options = { metadata, timeoutMs, gzipped };
       return readPartialSuccess(await this.#connection.unary(EXPORT_PATH, request, options));
     } catch (error) {
-      // A connection to a machine that has gone looks usable for many minutes.
+      // The connection is closed after any failure, because one to a machine that has gone would
+      // look usable for many minutes.
       this.#connection.close();
       throw error;
     }
   }
 
-  /** Fails the request that is under way. */
+  /** Closes the connection, which fails any request or attempt to connect that is under way. */
   close(): void {
     this.#closed.abort();
     this.#connection?.close();

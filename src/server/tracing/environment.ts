@@ -11,7 +11,10 @@ export interface ExportSettings {
   readonly resource: Readonly<Record<string, string>>;
   /** Metadata of each request to the collector; names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
-  /** The newest files, for a new connection. Undefined if no variable asks for TLS. */
+  /**
+   * Returns the TLS settings for a new connection, from the newest contents of the files. Resolves
+   * with undefined if no variable asks for TLS.
+   */
   readonly readTls: () => Promise<ClientTls | undefined>;
   readonly compression: "gzip" | "none";
   /** The limit for connecting, and for one request. */
@@ -25,7 +28,10 @@ export interface ExportSettings {
 type OnInvalid = (variable: string, problem: string) => void;
 type Pair = readonly [name: string, value: string];
 
-/** A valid variable for traces counts before the one for all signals. */
+/**
+ * The prefixes of the variables, by precedence: a valid variable for traces overrides the general
+ * one.
+ */
 const PREFIXES = ["OTEL_EXPORTER_OTLP_TRACES_", "OTEL_EXPORTER_OTLP_"];
 const TLS_FILES = ["CERTIFICATE", "CLIENT_CERTIFICATE", "CLIENT_KEY"];
 const ofExporter = (setting: string): string[] => PREFIXES.map((prefix) => prefix + setting);
@@ -62,7 +68,10 @@ export function readEnvironment(env: Environment, onInvalid: OnInvalid): ExportS
 class Variables {
   readonly #env: Environment;
   readonly #onInvalid: OnInvalid;
-  /** The last problem of each variable. Files are read many times, and reported once. */
+  /**
+   * The last problem of each variable. TLS files are read again and again, but the same problem is
+   * reported only once.
+   */
   readonly #failures = new RepeatedFailures();
 
   constructor(env: Environment, onInvalid: OnInvalid) {
@@ -83,7 +92,10 @@ class Variables {
     return undefined;
   }
 
-  /** Reads `name=value,...` without its bad pairs. Reports omit the text, which may be secret. */
+  /**
+   * Parses the first of these variables that is set, as `name=value,...`. A bad pair is left out,
+   * and reported by its position only, because its text may be secret.
+   */
   pairs(names: readonly string[], parse: (pair: Pair) => Pair): Record<string, string> {
     const pairs = this.first(names, (text, variable) =>
       text
@@ -106,8 +118,9 @@ class Variables {
 }
 
 /**
- * Go's exporter falls back to plain text if it can read no file. Spans show keys, and headers hold
- * secrets, so here TLS stays on, and a bad file of authorities trusts no collector.
+ * Reads the TLS settings; undefined if no variable names a certificate. If a named file is
+ * unusable, Go's exporter falls back to plain text. Here TLS stays on, because spans show keys and
+ * headers hold secrets. With a bad file of authorities, no collector is trusted.
  */
 function readTls(variables: Variables, read: ReadFile): ClientTls | undefined {
   const [ofAuthorities, ofPair] = [ofExporter("CERTIFICATE"), ofExporter("CLIENT_CERTIFICATE")];
@@ -153,7 +166,7 @@ function attribute([name, value]: Pair): Pair {
   return [name, percentDecode(value.trim())?.toString() ?? value];
 }
 
-/** A second field with one of these names would break each request. */
+/** The headers that gRPC sets itself or forbids. Sending one of them would break every request. */
 const RESERVED = /^(?:content-type|user-agent|te|connection|grpc-(?:encoding|timeout))$/i;
 
 function header([name, encoded]: Pair): Pair {

@@ -35,10 +35,13 @@ export class Exporter {
   #isFailing = false;
   /** How often the batch at the front has failed. */
   #failures = 0;
-  /** Times of `performance.now()`. A stop ignores the backoff, but obeys the collector's delay. */
+  /**
+   * When the backoff ends, and when the delay that the collector has asked for ends, as times of
+   * `performance.now()`. `close` ignores the backoff, but obeys the delay.
+   */
   #backoffUntilMs = 0;
   #throttledUntilMs = 0;
-  /** A collector may repeat the message of a partial success for each batch. */
+  /** Keeps the collector's warning from being logged again when it comes with each batch. */
   readonly #objections = new RepeatedFailures();
   #isClosed = false;
   #dropped = 0;

@@ -30,7 +30,7 @@ const STATUS_ERROR = 2;
 const FLAG_HAS_IS_REMOTE = 0x100;
 const FLAG_IS_REMOTE = 0x200;
 
-/** About a millisecond of work. */
+/** The spans that are encoded in one turn of the event loop: about a millisecond of work. */
 const SPANS_PER_TURN = 128;
 
 /** The request that exports ended spans. Takes several turns of the event loop. */
@@ -59,7 +59,7 @@ export async function encodeExport(
 class SpanWriter extends Writer {
   readonly #originNs: bigint = clockOriginNs();
   readonly #scratch: Buffer = Buffer.alloc(8);
-  /** Most texts of a batch occur in many of its spans. */
+  /** Caches the UTF-8 of each text, because most texts occur in many spans of a batch. */
   readonly #texts = new Map<string, Uint8Array>();
 
   span(span: RecordedSpan): void {

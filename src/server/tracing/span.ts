@@ -21,7 +21,10 @@ const SERVER_ERRORS: ReadonlySet<number> = new Set([
   Code.dataLoss,
 ]);
 
-/** Attributes that hold no view of a request. */
+/**
+ * Attributes that can outlive a request: bytes are converted to text, so that none points into the
+ * request's buffer.
+ */
 export type KeptAttributes = Record<string, string | number | bigint | boolean>;
 
 interface SpanEvent {
@@ -92,7 +95,10 @@ export class RecordedSpan implements Span {
   }
 }
 
-/** Bytes that are not UTF-8 become U+FFFD: a collector refuses a whole batch for one invalid text. */
+/**
+ * Copies attributes, and turns bytes into text of limited length. Bytes that are not UTF-8 become
+ * U+FFFD, because a collector refuses a whole batch for one invalid text.
+ */
 function keep(attributes: Attributes): KeptAttributes {
   const kept: KeptAttributes = {};
   for (const name in attributes) {

@@ -14,18 +14,22 @@ export interface TraceContext {
 }
 
 const SAMPLED = 1;
-/** "sampled" and "random". */
+/** The mask of the two trace flags that are passed on: "sampled" and "random". */
 const KNOWN_FLAGS = 3;
 
 /** Version, trace, parent and flags. An id of zeros is invalid. Later versions may add fields. */
 const TRACEPARENT =
   /^(?!ff|00.{54})[0-9a-f]{2}-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(?:-|$)/;
-/** The standard asks every service to pass on 512 characters. */
+/**
+ * A `tracestate` is passed on if it is printable ASCII of at most 512 characters, the length that
+ * the standard asks every service to support. Any other one is dropped.
+ */
 const TRACESTATE = /^[ -~]{1,512}$/;
 
 /**
- * The context for the span of a call, or undefined if the call is not traced. A valid `traceparent`
- * decides. Of the other calls, the fraction `ratio` begins a new trace.
+ * The context for the span of a call, or undefined if the call is not traced. A call with a valid
+ * `traceparent` is traced if that has the flag "sampled". Of the other calls, the fraction `ratio`
+ * begins a new trace.
  */
 export function sample(metadata: Metadata, ratio: number): TraceContext | undefined {
   const parent = TRACEPARENT.exec(metadata.get("traceparent") ?? "");

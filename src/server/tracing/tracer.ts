@@ -9,7 +9,7 @@ export interface TracingSettings {
   /** The collector, as a target of gRPC: `host:port`, `dns:///host:port`, `unix:PATH`. */
   readonly address: string;
   readonly serviceName: string;
-  /** Empty for none. */
+  /** The attribute `service.instance.id`. If it is empty, the flag sets no such attribute. */
   readonly instanceId: string;
   /** Of a million calls without a `traceparent`, how many are traced. */
   readonly samplesPerMillion: number;
