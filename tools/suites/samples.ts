@@ -1,6 +1,8 @@
 /** Fixed samples of the long checks. `.ci/run` runs them. */
-import { availableParallelism } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
+import { join } from "node:path";
 import { EXIT_SKIPPED } from "../../test/lib/binaries.ts";
+import { ENGINE_FLAGS } from "../tests/engine-flags.ts";
 import { runWithin } from "./deadline.ts";
 import { findSuite, SUITES } from "./table.ts";
 
@@ -60,11 +62,15 @@ const FAILURE_LINES = 8;
 /** Ends a command's output with its CPU time, and that of the processes that it has waited for. */
 const WITH_CPU_TIME = ["bash", "-c", 'TIMEFORMAT="%0U + %0S s of CPU time"; time "$@"', "-"];
 
+const NODE = [process.execPath, ...ENGINE_FLAGS];
+
 /** Runs the samples of these names, or all. Resolves with whether none failed. */
 export async function runSamples(names: readonly string[]): Promise<boolean> {
   const nameOf = (sample: string): string => sample.split(" ")[0]!;
   const isWanted = (sample: string): boolean =>
     names.length === 0 || names.includes(nameOf(sample));
+  // Without the cache, each sample would strip the types of the same sources again.
+  process.env["NODE_COMPILE_CACHE"] ??= join(tmpdir(), "node-compile-cache");
   // Each lane listens for the signals that end this process.
   process.setMaxListeners(process.getMaxListeners() + LANES);
   const failed = [
@@ -97,7 +103,7 @@ async function failuresOf(samples: readonly string[]): Promise<string[]> {
 async function failureOf(sample: string): Promise<string | undefined> {
   const [name = "", ...args] = sample.split(" ");
   const startedAt = performance.now();
-  const argv = [...WITH_CPU_TIME, process.execPath, findSuite(SUITES, name)!.file, ...args];
+  const argv = [...WITH_CPU_TIME, ...NODE, findSuite(SUITES, name)!.file, ...args];
   const { status, output } = await runWithin(argv, DEADLINE_MS);
   const verdict = status === 0 ? "passed" : status === EXIT_SKIPPED ? "skipped" : "FAILED";
   const seconds = Math.round((performance.now() - startedAt) / 1_000);

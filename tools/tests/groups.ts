@@ -1,4 +1,5 @@
 /** Decides which files of tests share a process, and in which order the processes start. */
+import { dirname } from "node:path";
 import { moduleOf } from "../tidy/modules.ts";
 
 /** A file that changes its process for good, or measures it, has a line that starts like this. */
@@ -6,25 +7,30 @@ const OWN_PROCESS = /^\/\/ Needs its own process: /m;
 
 /** A larger module is split, so that its tests use several cores. */
 const FILES_PER_PROCESS_MAX = 12;
+/** The files under test/ take much longer than those of a module. */
+const LONG_FILES_PER_PROCESS_MAX = 3;
 
 /**
  * Returns the files of each process. The tests of a module share processes, and so do those of
- * tools/. The groups depend on names alone, so that a failure repeats when one module is tested.
+ * tools/, and those of a folder under test/. The groups depend on names alone, so that a failure
+ * repeats when one module is tested.
  *
- * Files that run alone start first. They take longest, and the short groups fill the cores at the
+ * The groups under test/ start first. They take longest, and the short groups fill the cores at the
  * end. `read` returns the text of a file.
  */
 export function groupTests(files: readonly string[], read: (file: string) => string): string[][] {
-  const isAlone = (file: string) => file.startsWith("test/") || OWN_PROCESS.test(read(file));
-  const alone = files.filter(isAlone).map((file) => [file]);
-  const modules = Map.groupBy(
-    files.filter((file) => !isAlone(file)),
-    (file) => moduleOf(file)?.path,
-  );
-  return [...alone, ...[...modules.values()].flatMap(split)];
+  const groupOf = (file: string): string | undefined => {
+    if (OWN_PROCESS.test(read(file))) return file;
+    return isLong(file) ? dirname(file) : moduleOf(file)?.path;
+  };
+  const longFirst = [...files.filter(isLong), ...files.filter((file) => !isLong(file))];
+  return [...Map.groupBy(longFirst, groupOf).values()].flatMap(split);
 }
 
+const isLong = (file: string): boolean => file.startsWith("test/");
+
 function split(files: readonly string[]): string[][] {
-  const count = Math.ceil(files.length / FILES_PER_PROCESS_MAX);
+  const size = files.some(isLong) ? LONG_FILES_PER_PROCESS_MAX : FILES_PER_PROCESS_MAX;
+  const count = Math.ceil(files.length / size);
   return [...Map.groupBy(files, (_, i) => i % count).values()];
 }

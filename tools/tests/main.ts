@@ -16,6 +16,7 @@ import { parseArgs } from "node:util";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { buildIfStale } from "../last-build.ts";
 import { readSources } from "../tidy/sources.ts";
+import { ENGINE_FLAGS } from "./engine-flags.ts";
 import { groupTests } from "./groups.ts";
 import { allTests, changedFiles, testsReachedBy, testsUnder } from "./select.ts";
 
@@ -46,7 +47,7 @@ run({
   cwd: ROOT,
   concurrency: PROCESSES,
   signal: stop.signal,
-  execArgv: ["--import", join(ROOT, "test/lib/preload.ts")],
+  execArgv: [...ENGINE_FLAGS, "--import", join(ROOT, "test/lib/preload.ts")],
   ...(flags.name.length > 0 && { testNamePatterns: flags.name }),
   coverage: flags.coverage,
   coverageIncludeGlobs: ["src/**"],

@@ -37,8 +37,9 @@ test("a path chooses the tests in its folder, and not those of a longer name", (
 test("the files of a module share a process, unless they ask for their own", () => {
   const [a, b, c] = ["a", "b", "c"].map((name) => `src/common/base/${name}.test.ts`);
   const read = (file: string) => (file === b ? "// Needs its own process: it exits.\n" : "");
-  const groups = groupTests([a!, b!, c!, "test/d.test.ts", "tools/e.test.ts"], read);
-  assert.deepEqual(groups, [[b], ["test/d.test.ts"], [a, c], ["tools/e.test.ts"]]);
+  const [d, e, f] = ["test/d.test.ts", "test/e.test.ts", "test/lib/f.test.ts"];
+  const groups = groupTests([a!, b!, c!, d, e, f, "tools/g.test.ts"], read);
+  assert.deepEqual(groups, [[d, e], [f], [a, c], [b], ["tools/g.test.ts"]]);
 });
 
 /** Runs one file for each text in a shared process. */
