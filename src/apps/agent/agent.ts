@@ -57,7 +57,10 @@ export class Agent implements AgentContext {
     });
   }
 
-  /** Instances stay registered until their lease ends, so that a restart leaves no gap. */
+  /**
+   * Stops all parts. The instances stay registered until their lease ends, so that a restart of the
+   * agent leaves no gap.
+   */
   close(): Promise<void> {
     this.#isClosed = true;
     return this.#queue.run(async () => {

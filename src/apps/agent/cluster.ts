@@ -25,8 +25,9 @@ interface ClusterOptions {
 }
 
 /**
- * The agent's side of the cluster: one client, one copy of the directory, and one lease. Each opens
- * at its first use, and outlives reloads.
+ * The agent's access to the cluster: one client, one local copy of the service directory (the
+ * catalog), and one lease. Each opens at its first use. A reload keeps them, except that a new TTL
+ * needs a new lease.
  */
 export class Cluster {
   readonly client: Client;
@@ -85,7 +86,10 @@ export class Cluster {
     return registrar;
   }
 
-  /** Connects again if the settings differ. The copy and the lease stay, as in a short outage. */
+  /**
+   * Reconnects if the settings have changed. The catalog and the lease are kept, as in a short
+   * outage.
+   */
   change(settings: ClusterSettings): void {
     if (isDeepStrictEqual(settings, this.#settings)) return;
     this.#tls = settings.tls && followTls(settings.tls);
@@ -125,7 +129,10 @@ export class Cluster {
     this.client.close();
   }
 
-  /** An empty token stands for no user. A missing file counts as an outage, so callers try again. */
+  /**
+   * The name and password for a login, or an empty token if no user is configured. A password file
+   * that cannot be read counts as an outage, so that callers try again.
+   */
   async #credentials(): Promise<{ name: string; password: string } | string> {
     const { user } = this.#settings;
     try {

@@ -77,9 +77,9 @@ async function serve(file: string): Promise<void> {
   const plan = await readPlan(file);
   const logger = openLog(plan.logLevel);
   warned(plan, logger);
-  // Only the proxy carries traffic that needs V8's full speed. The settings are applied before the
-  // start reads the cached catalog, because with its default settings V8 would never release the
-  // memory that it takes for that.
+  // Unless the agent runs the proxy, V8 is tuned for low memory instead of speed. This is done
+  // before the agent reads the cached catalog, because with its default settings V8 would never
+  // release the memory that the reading takes.
   settleEngine({ isLean: plan.parts.every(({ name }) => name !== "proxy") });
   const agent = new Agent(plan, logger);
   // Handle signals before the start: checks already run during it, and a sudden exit would leave
@@ -93,7 +93,10 @@ async function serve(file: string): Promise<void> {
   notifySystemd(process.env, logger);
 }
 
-/** A template that fails does not keep the others from being rendered. */
+/**
+ * Runs `--once` or `--dry-run`. If a template fails, the other templates are still rendered, and
+ * the failures are thrown together at the end.
+ */
 async function runOnce(file: string, options: Omit<OnceOptions, "signal">): Promise<void> {
   const plan = warned(await readPlan(file));
   const parts = plan.parts.filter(({ once }) => once !== undefined);
@@ -101,7 +104,8 @@ async function runOnce(file: string, options: Omit<OnceOptions, "signal">): Prom
   // No state directory is used: a running agent may own it, and its cached catalog could be old.
   const agent = new Agent({ ...plan, stateDir: undefined }, openLog("warn"));
   const failures: string[] = [];
-  // A command has a process group of its own, which Ctrl-C does not reach.
+  // A template's `check` or `reload` command runs in its own process group, which Ctrl-C does not
+  // reach. So the signal is caught here, and ends the command through `stop`.
   const stop = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"]) process.on(name, () => stop.abort());
   const once = { ...options, signal: stop.signal };

@@ -23,7 +23,7 @@ export interface Part {
   readonly settings: unknown;
   /** Probable mistakes in the part's files, which do not keep it from running. */
   readonly warnings?: readonly string[];
-  /** Must not wait for the cluster. If it rejects, it leaves nothing open. */
+  /** Starts the part. It must not wait for the cluster, and must leave nothing open if it fails. */
   start(agentContext: AgentContext): Running | Promise<Running>;
   /** Does the part's work for `--once` and `--dry-run`. Rejects with the cause of a failure. */
   once?(agentContext: AgentContext, options: OnceOptions): Promise<void>;
@@ -45,7 +45,10 @@ export interface AgentContext {
   readonly logger: Logger;
   /** The metrics of the whole agent. */
   metrics(): Family[];
-  /** What is wrong, for `/health`. The causes are left out, since they may quote stored values. */
+  /**
+   * One short text for each current problem, for `/health`. The texts leave out the underlying
+   * errors, which may quote stored values.
+   */
   problems(): string[];
 }
 
@@ -58,7 +61,7 @@ export interface OnceOptions {
   readonly signal: AbortSignal;
 }
 
-/** One part for each item of a list. Refuses two of one name. */
+/** Makes one part of each item of a list. Throws `FileError` if two parts get the same name. */
 export function partsOfList(list: Setting, partOf: (item: Setting) => Part): Part[] {
   const names = new Set<string>();
   return list.list().map((item) => {

@@ -111,7 +111,7 @@ export class Setting {
     }
   }
 
-  /** A map with these keys and no others. */
+  /** Reads a map. Fails if a `needed` key is missing, or if a key is in neither list. */
   keys<Needed extends string = never, Optional extends string = never>(names: {
     readonly needed?: readonly Needed[];
     readonly optional?: readonly Optional[];
@@ -215,7 +215,7 @@ export class Setting {
     return ms >= minMs ? ms : this.#expected(`at least ${formatDuration(minMs)}`);
   }
 
-  /** An absolute path. */
+  /** Reads a path, and makes it absolute. A relative path begins at the folder of the file. */
   path(): string {
     const text = this.text();
     // If a key was pasted in place of a path, the "no such file" error would print the key.
@@ -224,7 +224,10 @@ export class Setting {
     return resolve(this.folder, text);
   }
 
-  /** The values of all keys that match, as absolute paths. Maps under `except` are left out. */
+  /**
+   * The values, as absolute paths, of all keys in the whole file that match `keys`. Whatever is
+   * nested under a key that matches `except` is skipped.
+   */
   pathsUnder(keys: RegExp, { except }: { readonly except: RegExp }): string[] {
     const paths: string[] = [];
     visit(this.#source.document, {

@@ -2,7 +2,10 @@ import { followTlsFiles, type Reloaded } from "../../wire/tls/index.ts";
 import type { ClientTls } from "../../client/core/index.ts";
 import type { Setting } from "./setting.ts";
 
-/** How the agent secures a connection to a member or to a service. An empty path is no file. */
+/**
+ * How the agent secures a connection to a member or to a service. An empty path means that the file
+ * is not used.
+ */
 export interface TlsSettings {
   readonly caFile: string;
   readonly certFile: string;
@@ -20,7 +23,10 @@ export const SYSTEM_TLS: TlsSettings = {
   unverified: false,
 };
 
-/** Reads a key `tls`, and tries its files. The names are those of quordctl's flags. */
+/**
+ * Reads the map under a key `tls`, and checks that its files can be loaded. The map's keys are
+ * named like quordctl's flags.
+ */
 export function readTls(setting: Setting): TlsSettings {
   const keys = setting.keys({
     optional: ["cacert", "cert", "key", "server-name", "insecure-skip-tls-verify"],
@@ -39,7 +45,10 @@ export function readTls(setting: Setting): TlsSettings {
   return tls;
 }
 
-/** Each new connection gets the newest valid contents of the files. Throws if there are none. */
+/**
+ * Loads the TLS files, and reloads them when they change, so that each new connection uses their
+ * newest valid contents. Throws if the files cannot be used now.
+ */
 export function followTls(tls: TlsSettings): Reloaded<ClientTls> {
   const { serverName, unverified } = tls;
   return followTlsFiles(tls, (texts) => ({ ...texts, serverName, unverified }));

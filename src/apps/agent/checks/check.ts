@@ -48,7 +48,8 @@ export class Check {
 
   /**
    * Continues from the verdict that an earlier check of the instance has stored, so that a restart
-   * changes nothing. Without an earlier verdict the instance is new, and a single run decides.
+   * changes nothing. Without an earlier verdict the instance is new, and a single run decides. Does
+   * nothing if the check has a verdict already.
    */
   resume(earlier: Verdict | undefined): void {
     if (this.verdict !== undefined) return;
@@ -70,7 +71,10 @@ export class Check {
     }
   }
 
-  /** Takes the result of one run. */
+  /**
+   * Counts the result of one run, and changes the verdict if enough runs in a row agree. The first
+   * result of a new instance decides alone.
+   */
   record(result: Verdict, nowMs: number = performance.now()): void {
     const { health } = result;
     const length = this.#streak?.result.health === health ? this.#streak.length + 1 : 1;

@@ -69,8 +69,9 @@ export class CheckedInstance implements Running {
   }
 
   /**
-   * Takes over the verdict that the last agent has stored. That moves the record to the new lease
-   * before the old one ends, however long the first checks take.
+   * Reads the verdict that the previous agent has stored for this instance, and gives it to the
+   * check. The check stores it again, which moves the record to the new lease before the old lease
+   * ends, however long the first runs take. The read is retried during an outage.
    */
   async #resume(check: Check, client: Client): Promise<void> {
     const { signal } = this.#closing;
@@ -98,7 +99,8 @@ async function storedVerdict(
   const context = { signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   const answer = await client.call(kv.txn, { success }, context);
   const [stored] = listingOf(offer.service, answer).instances;
-  // An operator's drain is not the owner's verdict, and stays in force beside it.
+  // A drained instance counts as passing here. The drain is an operator's order, not a result of
+  // the check, and stays in force whatever the verdict is.
   return stored?.health === "failing"
     ? { health: "failing", reason: stored.reason }
     : stored && PASSING;

@@ -18,7 +18,10 @@ const BODY_MS_MAX = 100;
 /** HTTP/2 has no such fields (RFC 9113 §8.2.2). */
 const ONLY_HTTP1 = /^(host|connection|keep-alive|proxy-connection|te|transfer-encoding|upgrade)$/i;
 
-/** Resolves to the head of the answer, and drops its body. Rejects if the socket closes before. */
+/**
+ * Resolves to the head of the answer, and drops its body. Rejects if the head is invalid, or if the
+ * socket closes before the head has arrived.
+ */
 export async function get(socket: Socket, request: Request): Promise<Head> {
   const { head, ended } = (speaksHttp2(socket) ? getHttp2 : getHttp1)(socket, request);
   await head;

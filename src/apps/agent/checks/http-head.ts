@@ -77,7 +77,11 @@ function isInterim({ status }: Head): boolean {
   return status >= 100 && status < 200 && status !== 101;
 }
 
-/** A line that begins with a blank continues the field before it. */
+/**
+ * Whether a line is a valid header field, or continues the previous field by beginning with a
+ * blank. A NUL byte is invalid, and so is a `Content-Length` that is neither empty nor begins with
+ * a number.
+ */
 function isField(line: string): boolean {
   if (line.includes("\0")) return false;
   if (/^content-length:/i.test(line)) return /^[^:]+:[ \t]*(\+?\d|$)/.test(line);

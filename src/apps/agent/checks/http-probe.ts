@@ -18,7 +18,7 @@ export interface HttpTarget {
   readonly followsRedirects: boolean;
 }
 
-/** As in Go. */
+/** Go's HTTP client has the same limit. */
 const REDIRECTS_MAX = 10;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 const SHOWN_CHARS_MAX = 100;
@@ -107,8 +107,9 @@ export function inPlainWords(error: Error): never {
 }
 
 /**
- * Why a redirect must not be followed. Another host says nothing about this instance, and must not
- * get the check's headers.
+ * Why a redirect must not be followed; undefined if it may be. It must not go from HTTPS to HTTP,
+ * or to another host. Another host says nothing about this instance, and must not get the check's
+ * headers.
  */
 function redirectProblem({ url, place }: Hop, to: URL): string | undefined {
   if (url.protocol === "https:" && to.protocol === "http:") return "a check does not leave TLS";
@@ -132,7 +133,10 @@ function shownFrom(from: URL, to: URL): string {
   return text.length > SHOWN_CHARS_MAX ? `${text.slice(0, SHOWN_CHARS_MAX)}...` : text;
 }
 
-/** Names match in any case, and keep the spelling of the defaults. */
+/**
+ * Merges the given headers into the defaults. A given header replaces the default of the same name,
+ * in upper or lower case, but takes the default's spelling of the name.
+ */
 function withDefaults(
   given: Readonly<Record<string, string>>,
   defaults: Readonly<Record<string, string>>,

@@ -19,7 +19,7 @@ export type Target =
   | {
       readonly kind: "grpc";
       readonly place: HostPort;
-      /** Empty asks for the server as a whole. */
+      /** The gRPC service whose health is asked for. An empty name means the whole server. */
       readonly service: string;
       readonly tls: TlsSettings | undefined;
     }

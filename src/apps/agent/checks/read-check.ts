@@ -65,7 +65,10 @@ function readTarget(kind: Kind, keys: TargetKeys, own: HostPort): Target {
   }
 }
 
-/** `true` is the instance's own address, and `:port` another port of its host. */
+/**
+ * Reads the address that a check connects to: `host:port`, or `:port` for another port of the
+ * instance's host, or `true` for the instance's own address.
+ */
 function readPlace(setting: Setting, own: HostPort): HostPort {
   if (setting.text() === "true") return own;
   const { host, port } = setting.hostPort();

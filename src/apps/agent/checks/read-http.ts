@@ -12,7 +12,7 @@ export type HttpKeys = { readonly http: Setting } & Partial<
   Record<(typeof HTTP_KEYS)[number], Setting>
 >;
 
-/** RFC 9110 §5.1 and §5.5. */
+/** The characters that a header's name and value may have (RFC 9110 §5.1 and §5.5). */
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 const HEADER_VALUE = /^[\t -~]*$/;
 

@@ -6,7 +6,7 @@ import { clientTurnBudget, listenHttp1 } from "../../../server/serve/index.ts";
 import type { Running, AgentContext } from "../part.ts";
 import { agentPages } from "./pages.ts";
 
-/** Each connection takes a file descriptor, and checks and templates need some, too. */
+/** The limit leaves file descriptors for the checks and the templates. */
 const CONNECTIONS_MAX = 4096;
 
 export interface HttpOptions {
@@ -43,7 +43,7 @@ export class HttpServer implements Running {
       });
   }
 
-  /** If an address is not available, it closes the others and rejects. */
+  /** Listens on all addresses. If one is not available, closes those already open, and rejects. */
   static async open(options: HttpOptions, agent: AgentContext): Promise<HttpServer> {
     await agent.cluster.loadedCatalog();
     const server = new HttpServer(options, agent);

@@ -13,7 +13,10 @@ import { counter, gauge } from "../../shared/index.ts";
 import type { Part, Running, Section } from "../part.ts";
 import type { Setting } from "../setting.ts";
 
-/** `templates`: see docs/reference/templates.md. Those with an equal `reload` are one part. */
+/**
+ * Reads the section `templates`, a list of files to render. Templates that have the same `reload`
+ * command form one part; a template without `reload` is a part of its own.
+ */
 export const read: Section = (list) => {
   const targets = new Set<string>();
   const all = list.list().map((setting) => {
