@@ -23,7 +23,7 @@ export async function followKeyFile(
   { logger, status, signal }: KeyFileWatch,
   onChange: (keys: Archive["keys"]) => void,
 ): Promise<void> {
-  // A pipe, as from a shell's `<(...)`, can be read only once.
+  // Only a regular file is polled. A pipe, as from a shell's `<(...)`, can be read only once.
   if (keyFile === undefined || (await stat(keyFile).catch(() => undefined))?.isFile() === false) {
     return;
   }

@@ -83,7 +83,10 @@ export class Link {
     }
   }
 
-  /** Resolves to the id of the cluster once the member has all acknowledged writes. */
+  /**
+   * Makes a linearizable read, which the member answers only once it has applied all acknowledged
+   * writes. Resolves to the id of the cluster.
+   */
   async caughtUp(): Promise<bigint> {
     const read = this.#client.call(kv.range, { key: Uint8Array.of(0), countOnly: true });
     return (await this.#wait(read, Deadline.in(this.#timeoutMs))).header.clusterId;
@@ -104,7 +107,7 @@ export class Link {
     this.#client.close();
   }
 
-  /** The last piece is the SHA-256 of the others. */
+  /** Yields the snapshot in pieces. The last piece is the SHA-256 of all earlier pieces. */
   async *#snapshotPieces(): AsyncGenerator<Uint8Array, void> {
     const stream = await this.#open(this.#client.stream(maintenance.snapshot), {});
     try {

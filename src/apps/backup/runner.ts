@@ -42,7 +42,11 @@ export class Runner {
     this.status = this.#backup.status;
   }
 
-  /** Resolves after `stop`, or with `isOnce` when all is stored. Rejects if a setting is wrong. */
+  /**
+   * Runs the backup. Resolves after `stop`, or with `isOnce` when all is stored. Rejects at a final
+   * failure, such as a wrong setting. With `isOnce`, any failure of the destination is final,
+   * except a refusal to delete.
+   */
   run(): Promise<void> {
     const { archive, logger, isOnce } = this.#options;
     this.#step({ kind: "tick" });

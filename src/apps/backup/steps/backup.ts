@@ -23,7 +23,8 @@ type Phase =
   | { readonly kind: "ended" };
 
 /**
- * Only one deletion of expired objects runs at a time. `running-and-due`: another one will follow.
+ * The state of the deletion of expired objects, of which only one runs at a time. `running-and-due`
+ * means that another deletion starts when the running one ends.
  */
 type Pruning = "idle" | "running" | "running-and-due";
 
@@ -193,8 +194,9 @@ export class Backup {
   }
 
   /**
-   * An `error` fails `--once`, but does not stop a continuous backup. A `refusal` to delete fails
-   * neither, because a store may lock its objects on purpose.
+   * Handles the end of a deletion of expired objects. An `error` in the last deletion fails
+   * `--once`, but does not stop a continuous backup. A `refusal` to delete fails neither, because a
+   * store may lock its objects on purpose.
    */
   #pruned({ error, refusal }: Omit<Extract<Event, { kind: "pruned" }>, "kind">): void {
     const { status, logger } = this.#context;

@@ -50,13 +50,19 @@ export class Checker {
     this.#context = context;
   }
 
-  /** Whether the backup needs a snapshot, even if nothing was written since the last one. */
+  /**
+   * Whether the backup needs a snapshot even if nothing was written: it has none, its newest one is
+   * unusable, or a restore would need an encryption key other than the current one.
+   */
   get needsSnapshot(): boolean {
     const { keyId } = this.#context;
     return this.base === this.#unusable || this.#keyIds.size > 1 || !this.#keyIds.has(keyId);
   }
 
-  /** The time of the last object, in milliseconds since 1970; 0 without one. */
+  /**
+   * The latest time in `base` and the segments after it, in milliseconds since 1970; 0 if there are
+   * none.
+   */
   get lastMs(): number {
     return Math.max(this.base?.timeMs ?? 0, this.#segments.at(-1)?.latestMs ?? 0);
   }
@@ -67,7 +73,8 @@ export class Checker {
     this.#segments = needed.filter((piece) => piece.kind === "segment");
     this.#inherited = new WeakSet(needed);
     this.#rebase(base);
-    // A restore asks which timeline is meant, if another one was written after this snapshot.
+    // If another timeline was written after this snapshot, a restore would have to ask the user
+    // which timeline is meant. A new snapshot removes that doubt.
     const { wallMs } = this.#context.clocks;
     if (othersMs.some((lastMs) => base.timeMs < lastMs && lastMs <= wallMs)) this.#unusable = base;
     this.#noteWhole();
@@ -120,7 +127,10 @@ export class Checker {
     else this.listNow();
   }
 
-  /** Returns the snapshot if the listing has found it and all segments after it. */
+  /**
+   * Takes the result of a listing. Returns the snapshot that was checked if it and all segments
+   * after it are stored whole, and otherwise undefined.
+   */
   listed({ losses, snapshot }: Listing): Snapshot | undefined {
     assert(this.#list.kind === "asking", "only a list that was asked for arrives");
     const { base, last } = this.#list;

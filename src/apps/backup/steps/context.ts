@@ -14,7 +14,7 @@ export interface Parent {
 export interface Settings extends Intervals {
   readonly endpoints: readonly string[];
   readonly isOnce: boolean;
-  /** The key that encrypts at the start. */
+  /** The id of the encryption key at the start. Undefined if the backup is not encrypted. */
   readonly keyId: string | undefined;
   readonly logger: Logger;
   /** Starts a run with the current encryption key. A run without a parent begins a new timeline. */

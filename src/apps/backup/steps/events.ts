@@ -113,7 +113,8 @@ export interface SnapshotFile {
   readonly index: number;
   readonly revision: number;
   /**
-   * When its first bytes arrived, in milliseconds since 1970. It contains no write after that time.
+   * When the snapshot's first bytes arrived, in milliseconds since 1970. The snapshot contains no
+   * write made after that time.
    */
   readonly timeMs: number;
   /** Each call begins at the first byte. */
@@ -136,7 +137,7 @@ export interface Newest {
    * The snapshot and the segments that a restore of the latest state reads. Empty if `loss` is set.
    */
   readonly needed: readonly Piece[];
-  /** Why its latest state cannot be restored. */
+  /** Why the timeline's latest state cannot be restored; undefined if no such reason is known. */
   readonly loss: string | undefined;
   /** Undefined if the timeline cannot be continued. */
   readonly tail: LogTail | undefined;

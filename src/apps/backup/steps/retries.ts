@@ -5,7 +5,10 @@ import type { StoreEffect } from "./events.ts";
 
 const BACKOFF = { firstMs: 100, maxMs: 2000 };
 
-/** Repeats failed reads and uploads, with growing pauses, until they succeed. */
+/**
+ * Repeats failed reads and uploads of the destination, with growing pauses, until they succeed or
+ * `failed` finds the failure final.
+ */
 export class Retries {
   readonly #context: Context;
   /**
@@ -21,8 +24,9 @@ export class Retries {
   }
 
   /**
-   * Decides whether to retry. A refusal before the first upload means a wrong setting, and is
-   * final. After the first upload a refusal is retried, since an operator may fix its cause.
+   * Decides whether to retry, and schedules the retry. `--once` never retries. A refusal before the
+   * first upload means a wrong setting, and is final. After the first upload a refusal is retried,
+   * since an operator may fix its cause.
    */
   failed(effect: StoreEffect, error: StoreError): "again" | "never" {
     const { status, settings, logger, nowMs } = this.#context;

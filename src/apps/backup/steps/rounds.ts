@@ -20,7 +20,7 @@ const RESTART_MS = 20_000;
 export type Move =
   | { readonly kind: "follow" | "copy"; readonly endpoint: string }
   | { readonly kind: "begin-timeline"; readonly reason: string }
-  /** With `isForSnapshot`, the pause also ends when a snapshot is due. */
+  /** A pause until `untilMs`. With `isForSnapshot`, it ends earlier if a snapshot becomes due. */
   | { readonly kind: "pause"; readonly untilMs: number; readonly isForSnapshot: boolean }
   | { readonly kind: "give-up"; readonly error: Error };
 

@@ -13,7 +13,10 @@ const ENTRY_BYTES = 160;
 type State =
   /** An earlier run wrote the timeline, and no member has shown yet that its log continues it. */
   | { readonly kind: "inherited" }
-  /** Entries wait for the first snapshot, without which they are useless. */
+  /**
+   * The timeline has no stored snapshot yet. Its entries are only buffered, since they cannot be
+   * restored without one.
+   */
   | { readonly kind: "new" }
   | { readonly kind: "waiting"; readonly dueMs: number }
   /** The first `count` groups of entries are being uploaded. */
@@ -46,7 +49,10 @@ export interface ShipperStart {
 export class Shipper {
   /** The last received entry that holds a request, and all entries after it. */
   tail: readonly Entry[];
-  /** Invariant: shipped <= received. */
+  /**
+   * The indexes of the last entry that was received, and of the last one that was stored.
+   * Invariant: shippedIndex <= receivedIndex.
+   */
   receivedIndex: number;
   shippedIndex: number;
   readonly #context: Context;
@@ -143,7 +149,10 @@ export class Shipper {
     return group ? entryTimeMs(group.entries.findLast(isUpTo)!.data) : this.#shippedMs;
   }
 
-  /** With `isEnding` no more entries will come, and the rest is uploaded without pauses. */
+  /**
+   * Starts the upload of the next segment, if one is due. With `isEnding` no more entries will
+   * come, so the rest is uploaded without waiting for the upload interval.
+   */
   advance({ isEnding }: { readonly isEnding: boolean }): void {
     const context = this.#context;
     if (this.#state.kind !== "waiting" || this.isEmpty) return;

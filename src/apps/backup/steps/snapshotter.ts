@@ -20,7 +20,9 @@ const AGAIN_MS = 60_000;
  */
 const REPAIR_BACKOFF = { firstMs: 5_000, maxMs: 15 * 60_000 };
 
-/** `settings` is undefined for a member that sends no log. */
+/**
+ * A snapshot that was asked for at `askedMs`. `settings` is undefined if the member sends no log.
+ */
 interface SnapshotRequest {
   readonly clusterId: bigint;
   readonly settings: ReplaySettings | undefined;
@@ -70,7 +72,8 @@ export class Snapshotter {
   isDueBeside(shipper: Shipper): boolean {
     const { base } = this.#checker;
     if (!this.isIdle || !this.#context.hasReached(this.#againMs)) return false;
-    // Until this timeline has the newest snapshot, a restore would ask which one is meant.
+    // A snapshot is due at once if the newest one belongs to another timeline, because a restore
+    // would have to ask the user which timeline is meant.
     if (base === undefined || base.run.timeline !== shipper.timeline) return true;
     const hasGrown = shipper.receivedIndex > base.index;
     return this.#isRepairDue() || (hasGrown && this.#context.hasReached(this.#dueMs));
@@ -104,7 +107,10 @@ export class Snapshotter {
     if (isBesideLog) this.#againMs = this.#context.nowMs + AGAIN_MS;
   }
 
-  /** With `isEnding`, the shipper gets no more entries. */
+  /**
+   * Starts the upload of a fetched snapshot once it is ready, or drops a snapshot that is of no
+   * use. `isEnding` says that the shipper will get no more entries.
+   */
   advance(shipper: Shipper | undefined, { isEnding }: { readonly isEnding: boolean }): void {
     if (this.#state.kind !== "waiting") return;
     const { request, file } = this.#state;
@@ -127,7 +133,10 @@ export class Snapshotter {
     this.#upload(writer, { request, file, entriesMs: shipper.timeUpTo(file.index) });
   }
 
-  /** Call it before the checker learns of the snapshot. */
+  /**
+   * Notes that a snapshot was stored. Call this before `Checker.stored`, since it asks the checker
+   * whether the previous snapshot needed to be replaced.
+   */
   stored(snapshot: Snapshot, shipper: Shipper | undefined): void {
     assert(this.#state.kind === "uploading", "only a snapshot under way is stored");
     const { status, settings, nowMs } = this.#context;
@@ -183,8 +192,9 @@ export class Snapshotter {
   ): void {
     const { index, revision } = file;
     const { base, lastMs } = this.#checker;
-    // If this machine's clock is behind, the snapshot must still be dated after the previous
-    // object.
+    // The snapshot is dated after the previous object, even if this machine's clock is slow. If the
+    // clock is off by `CLOCK_ERROR_MS_MAX` or more, that is done only if the index is that of the
+    // previous snapshot.
     const isNear = lastMs < file.timeMs + CLOCK_ERROR_MS_MAX || index === base?.index;
     const timeMs = Math.max(file.timeMs, entriesMs, isNear ? lastMs + 1 : 0);
     const facts = { index, revision, timeMs, settings: request.settings };

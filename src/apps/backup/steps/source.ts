@@ -14,7 +14,10 @@ import type { Snapshotter } from "./snapshotter.ts";
  */
 const EARLIER_ENTRIES = 16;
 
-/** Why the members are no longer read. It takes effect when all that was received is stored. */
+/**
+ * Why the backup has stopped reading from the members. `Backup` acts on the outcome once all that
+ * was received is stored.
+ */
 export type Outcome =
   | { readonly kind: "gap" | "complete" | "stopped" }
   | { readonly kind: "other-cluster"; readonly clusterId: bigint }
@@ -22,7 +25,10 @@ export type Outcome =
 
 type State =
   | { readonly kind: "pausing"; readonly untilMs: number; readonly isForSnapshot: boolean }
-  /** A timeline must not begin in the past, so the member first shows that it is up to date. */
+  /**
+   * Before a new timeline's first snapshot, the member has to show that it is up to date, or the
+   * timeline would begin with stale data.
+   */
   | { readonly kind: "confirming" }
   /** The first snapshot of a timeline is arriving. */
   | { readonly kind: "beginning" }
@@ -186,7 +192,8 @@ export class Source {
     if (this.#snapshotter.isDueBeside(this.shipper!)) {
       this.#snapshotter.fetch(batch.clusterId, batch.settings);
     }
-    // A snapshot that is under way needs the entries up to its own index.
+    // `--once` ends here only if no snapshot is under way, because a snapshot still needs the
+    // entries up to its own index.
     if (this.#context.settings.isOnce && this.#snapshotter.isIdle) this.end({ kind: "complete" });
   }
 

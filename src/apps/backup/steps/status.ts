@@ -23,13 +23,19 @@ export interface Intervals {
  * The state of a backup. The parts of the backup write it, and `/metrics` and `/health` read it.
  */
 export class Status {
-  /** The destination has every write that was acknowledged before this `nowMs`. */
+  /**
+   * A time on the monotonic clock (`nowMs`). The destination has every write that was acknowledged
+   * before it. Until the first such time is known, it is the time of the start.
+   */
   completeMs: number;
   /** The times of the last upload and of the newest snapshot, in milliseconds since 1970. */
   lastUploadMs: number | undefined;
   lastSnapshotMs: number | undefined;
   revision: number | undefined;
-  /** With `snapshots`, the servers send no log. */
+  /**
+   * `searching`: the backup looks for a member that sends its log. `following`: a member sends it.
+   * `snapshots`: the servers send no log, so only snapshots are stored.
+   */
   mode: "searching" | "following" | "snapshots" = "searching";
   verdict: Verdict = { kind: "none" };
   bufferedBytes = 0;
