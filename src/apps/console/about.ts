@@ -20,8 +20,9 @@ export class About {
   #server: Server = { server: "quord", version: "" };
 
   /**
-   * Waits for the cluster only until it has answered once. Later calls return the last answer and
-   * refresh it in the background, so that slow members do not delay the page.
+   * Returns the kind and version of the server. A call waits for the cluster only while no version
+   * is known. Later calls return the last answer and refresh it in the background, so that slow
+   * members do not delay the page.
    */
   async server(client: Client): Promise<Server> {
     const asked = this.#ask(client);

@@ -12,7 +12,10 @@ export interface CertificateFiles {
 
 export interface OwnCertificate {
   readonly secure: Secure;
-  /** The certificate's first name. The link uses it if the console listens on all addresses. */
+  /**
+   * The first DNS name or IPv4 address in the certificate. The console's URL uses it if the console
+   * listens on all addresses.
+   */
   readonly firstName: string | undefined;
   hasName(host: string): boolean;
 }

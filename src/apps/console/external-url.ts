@@ -33,7 +33,8 @@ export function parseExternalUrl(text: string): URL {
 /** A request's path within the console, whether or not the proxy has removed `basePath`. */
 export function pathWithin(basePath: string, rawPath: string): string {
   const rest = rawPath.startsWith(basePath) ? rawPath.slice(basePath.length) : rawPath;
-  // nginx leaves two slashes if only its proxy_pass ends with one.
+  // The result begins with exactly one slash. nginx sends two if its `proxy_pass` ends with a slash
+  // and its `location` does not.
   return rest.replace(/^\/*/, "/");
 }
 

@@ -21,7 +21,10 @@ export const PROXY_ADVICE =
   "behind a reverse proxy, start the console with --external-url=https://HOST/PATH/, " +
   "the address that browsers use";
 
-/** Refuses requests from web pages of other origins, also after DNS rebinding. Throws `Problem`. */
+/**
+ * Throws `Problem` if the `Host` header does not name the console, as after DNS rebinding, or if a
+ * web page of another origin has sent the request and `isPublic` does not allow it.
+ */
 export function admit(head: RequestHead, { scheme, hasName, external }: Site): void {
   const authority = (head.field("host") ?? "").toLowerCase();
   const [, address, name] = /^(?:\[([\da-f:.]+)\]|([\w.-]+))(?::\d+)?$/.exec(authority) ?? [];

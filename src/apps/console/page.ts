@@ -45,7 +45,7 @@ const PAGE_FIELDS: Fields = {
   "Referrer-Policy": "same-origin",
 };
 
-/** Serves the files below `/assets/`, and `index.html` for every path that has a single segment. */
+/** Serves the files below `/assets/`, and `index.html` for a path of one segment without a dot. */
 export class Page {
   readonly #read: ReadPageFile;
   readonly #basePath: string;

@@ -50,7 +50,8 @@ export class ConsoleSite {
   }
 
   serve(exchange: Exchange): void {
-    // The routes of `/v1/` read the path from the exchange, too.
+    // The external URL's base path is removed in the exchange itself, because the routes of `/v1/`
+    // read their path from it.
     Object.assign(exchange, { rawPath: pathWithin(this.#basePath, exchange.rawPath) });
     const request = new ConsoleRequest(exchange);
     this.#answer(request).catch((error: unknown) => request.fail(this.#problemOf(error, request)));
@@ -71,8 +72,8 @@ export class ConsoleSite {
     }
     const bytes = await request.body(isWrite ? BODY_BYTES_MAX : 0);
     await authenticator.confirm(principal, request).catch((error: unknown) => {
-      // Only the check has failed and the request has not run, so the error is reported as for a
-      // read.
+      // The check of the sign-in has failed, so the request has not run. The error is therefore
+      // reported as for a read, without the warning that a write may have been applied.
       throw error instanceof StatusError ? problemOf(error) : error;
     });
     // The session may have ended during that wait.

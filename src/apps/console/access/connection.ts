@@ -32,7 +32,10 @@ export interface Connection {
   readonly limits?: Partial<Omit<ClientOptions, "endpoints" | "dial" | "tls">>;
 }
 
-/** A client with all rights of the operator: the user, or else the name in the certificate. */
+/**
+ * A client with the operator's rights: those of the user in `credentials`, or without one, those of
+ * the user that the client certificate names.
+ */
 export function operatorClient(connection: Connection): Client {
   return new Client({ ...optionsOf(connection), ...connection.credentials });
 }

@@ -8,7 +8,7 @@ const MEMBER_TIMEOUT_MS = 5000;
 
 /** A signed-in user of the console. Each call is made with exactly this user's rights. */
 export class Principal {
-  /** Calls any member. */
+  /** Sends each call to whichever member it is connected to. */
   readonly client: Client;
   /** Asks each member separately. It opens its connections when it is first used. */
   readonly survey: Survey;

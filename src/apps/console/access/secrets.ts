@@ -1,7 +1,7 @@
 import { hash, randomBytes } from "node:crypto";
 
 export interface SecretLimits<T> {
-  /** Beyond this number, the least recently used secret ends. */
+  /** The most secrets that are kept. One more invalidates the least recently used secret. */
   readonly countMax: number;
   readonly idleMs: number;
   readonly lifeMs: number;

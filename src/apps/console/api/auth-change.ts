@@ -6,10 +6,13 @@ import { permissionIn, rangeIn } from "./permission-json.ts";
 import type { ApiRequest } from "./request.ts";
 import type { AuthChange } from "./users-types.ts";
 
-/** bcrypt ignores the bytes after these. */
+/** bcrypt ignores all but the first 72 bytes of a password, so longer ones are refused. */
 const PASSWORD_BYTES_MAX = 72;
 
-/** etcd's texts for these say neither what is wrong nor what to do. */
+/**
+ * The HTTP status and a clearer text for errors whose text in etcd says neither what is wrong nor
+ * what to do.
+ */
 const REFUSALS: Partial<Record<ErrorName, readonly [status: number, detail: string]>> = {
   userAlreadyExist: [409, "a user with this name exists already"],
   roleAlreadyExist: [409, "a role with this name exists already"],

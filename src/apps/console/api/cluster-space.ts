@@ -77,8 +77,8 @@ async function measure(read: Read, keys: readonly Uint8Array[], prefixLength: nu
 }
 
 /**
- * The folder of a key. A slash right after the prefix is skipped, since `/registry/` is a more
- * useful group than `/`.
+ * A key up to and including its next slash after the prefix, or the prefix alone if it has none. A
+ * slash right after the prefix does not count, since `/registry/` is a more useful group than `/`.
  */
 function folderOf(key: string, prefixLength: number): string {
   return key.slice(0, key.indexOf("/", prefixLength + 1) + 1 || prefixLength);

@@ -42,7 +42,7 @@ export interface MemberStatus {
   readonly quotaBytes: number | undefined;
 }
 
-/** Counters and histograms begin at the member's start. */
+/** Figures from a member's `/metrics`. Counters and histograms count from the member's start. */
 export interface MemberMetrics {
   readonly startedAtMs: number;
   readonly keys: number;

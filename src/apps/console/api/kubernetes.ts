@@ -16,7 +16,10 @@ const LABELS_MAX = 32;
 /** No name or label of Kubernetes is longer. */
 const TEXT_LENGTH_MAX = 320;
 
-/** Undefined for any other value, and for a damaged object. */
+/**
+ * Describes the Kubernetes object in a value. Undefined if the value is no such object, or is
+ * damaged.
+ */
 export function kubernetesObjectOf(value: Uint8Array): KubernetesObject | undefined {
   const start = bytesToText(value.subarray(0, 32));
   const provider = /^k8s:enc:(\w+):/.exec(start)?.[1];
@@ -45,7 +48,10 @@ function fromProtobuf(unknown: Uint8Array): KubernetesObject | undefined {
   });
 }
 
-/** The fields with bytes that a path of field numbers leads to. Throws `ProtoError`. */
+/**
+ * Follows a path of field numbers into nested protobuf messages, and returns the contents of all
+ * length-delimited fields at its end. Throws `ProtoError`.
+ */
 function fieldsAt(message: Uint8Array, [number, ...rest]: readonly number[]): Uint8Array[] {
   if (number === undefined) return [message];
   const found: Uint8Array[] = [];

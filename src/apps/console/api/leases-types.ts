@@ -14,16 +14,16 @@ export interface LeaseTime {
 }
 
 export interface LeaseDetails extends LeaseTime {
-  /** Sorted. Missing if the user may not read all of them. */
+  /** One page of the lease's keys, sorted. Missing if the user may not read all of its keys. */
   readonly keys?: Slice<KeyName> | undefined;
   /** A digest of all keys of the lease. A request to revoke the lease must send it back. */
   readonly keysDigest?: string | undefined;
 }
 
-/** In the order of the ids. */
+/** One page of leases, sorted by id. */
 export type LeasesAnswer = Slice<LeaseDetails>;
 
-/** The key of a holder, or of one who waits. */
+/** One key of a lock: that of the holder, or of a client that waits. */
 export interface Contender {
   readonly key: KeyName;
   /** The beginning of the value, which names a candidate in an election. */
@@ -52,12 +52,12 @@ export interface Lock {
 }
 
 export interface LockAnswer {
-  /** Missing if nobody holds it. */
+  /** Missing if nobody holds the lock. */
   readonly lock?: Lock | undefined;
 }
 
 export interface LocksAnswer {
-  /** In the order of their keys, and without `waiting`. */
+  /** The locks in the order of their keys. Their lists `waiting` are empty. */
   readonly locks: readonly Lock[];
   /** The search has stopped before this key. Pass it as `from` to get the next page. */
   readonly next?: KeyName | undefined;

@@ -177,7 +177,10 @@ export async function importFile(request: ApiRequest): Promise<Written> {
   return written;
 }
 
-/** Undefined if another client has changed the range since the plan was made. */
+/**
+ * Commits the plan of an import. Returns undefined, and writes nothing, if another client has
+ * changed the range since the plan was made.
+ */
 async function commit({ client, context }: ApiRequest, plan: Plan): Promise<Written | undefined> {
   let answer: api.TxnResponse | undefined;
   const send = async (txn: Init<api.TxnRequest>) =>

@@ -5,7 +5,7 @@ import type { Principal } from "../access/principal.ts";
 export interface ApiRequest {
   /** Calls any member, with exactly the rights of the person. */
   readonly client: Client;
-  /** Has a `survey` for single members, and the user's `name`. */
+  /** The signed-in person. `principal.survey` asks each member separately. */
   readonly principal: Principal;
   readonly query: Query;
   /** The JSON object of the request; empty if there is no body, or if the route `takesBytes`. */
@@ -24,9 +24,9 @@ export type Handler = (request: ApiRequest) => Promise<object | Download>;
 
 export interface Route {
   readonly handler: Handler;
-  /** The names of its query's parameters. Others are refused. */
+  /** The query parameters that the route takes. A request with any other parameter is refused. */
   readonly parameters: readonly string[];
-  /** Its body is not JSON. */
+  /** Set if the body of a request is passed on as bytes, and is not parsed as JSON. */
   readonly takesBytes?: true;
 }
 

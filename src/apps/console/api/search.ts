@@ -86,7 +86,10 @@ function lowerCase(bytes: Uint8Array): Buffer {
   return lower;
 }
 
-/** Neither end splits a character of UTF-8. */
+/**
+ * The match from `from` to `to`, with some bytes around it. Neither end of the excerpt splits a
+ * UTF-8 character.
+ */
 function excerptOf(value: Uint8Array, from: number, to: number): Match["excerpt"] {
   const isInside = (at: number): boolean => ((value[at] ?? 0) & 0xc0) === 0x80;
   let start = Math.max(0, from - EXCERPT.before);

@@ -39,7 +39,10 @@ function routeOf({ method, rawPath }: RequestHead): Route {
   throw new Problem(405, `this path takes ${allowed}`, { Allow: allowed });
 }
 
-/** Throws `Problem`. The parser's own message would quote the body, which may have a password. */
+/**
+ * Parses a body as a JSON object; an empty body counts as `{}`. Throws `Problem` for anything else,
+ * without the parser's message, which could quote a password from the body.
+ */
 export function jsonObjectOf(bytes: Uint8Array): Record<string, unknown> {
   if (bytes.length === 0) return {};
   try {

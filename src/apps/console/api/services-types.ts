@@ -33,7 +33,7 @@ export interface ServicesAnswer {
   /** `serviceCount` and `counts` cover the whole directory, regardless of the filter. */
   readonly serviceCount: number;
   readonly counts: StateCounts;
-  /** Those that match the filter, the worst first. */
+  /** One page of the services that match the filter. Those with failing instances come first. */
   readonly services: Slice<ServiceSummary>;
   readonly broken: BrokenRecords;
 }
@@ -43,9 +43,11 @@ export interface InstanceDetails {
   readonly health: InstanceState;
   readonly tags: readonly string[];
   readonly metadata: Readonly<Record<string, string>>;
-  /** The reason of the check, or the note of the drain. */
+  /**
+   * Why the instance's check fails, or for a drained instance, the note that came with the drain.
+   */
   readonly reason: string;
-  /** The reason of the check, if the instance is drained and fails as well. */
+  /** Why the instance's check fails. Set only if the instance is drained as well. */
   readonly failure?: string | undefined;
   /** Whether an operator has drained the instance. Its owner can also report it as drained. */
   readonly isMarked: boolean;
@@ -61,7 +63,7 @@ export interface ServiceAnswer {
   readonly revision: number;
   /** Covers the whole service, regardless of the filter. */
   readonly counts: StateCounts;
-  /** Those that match the filter, failing ones first. */
+  /** One page of the instances that match the filter, failing ones first. */
   readonly instances: Slice<InstanceDetails>;
   readonly broken: BrokenRecords;
 }

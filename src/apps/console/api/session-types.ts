@@ -5,7 +5,7 @@ export interface SessionInfo {
   /** Missing if the operator has named no user. The name in a certificate may then be the user. */
   readonly user?: string | undefined;
   readonly endpoints: readonly string[];
-  /** "quord" until a member has answered. */
+  /** The program that the cluster runs. It is "quord" as long as no member has answered. */
   readonly server: "quord" | "etcd";
   /** The version of etcd's API that a member reports; empty until one has answered. */
   readonly version: string;

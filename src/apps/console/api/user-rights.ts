@@ -37,7 +37,10 @@ export class UserRights {
     return [...distinct.values()].sort((a, b) => compareBytes(a.key, b.key));
   }
 
-  /** Cheaper than `check`, which walks all permissions when the access is refused. */
+  /**
+   * Whether the user may read the whole range. This is cheaper than `check`, which walks all
+   * permissions when the access is refused.
+   */
   mayRead({ key, rangeEnd }: KeyRange): boolean {
     return this.#merged.refusalToRead(key, rangeEnd) === undefined;
   }
@@ -53,7 +56,8 @@ export class UserRights {
     const allows = (rights: Rights) => rights[refusal](range.key, range.rangeEnd) === undefined;
     const roles = this.roles.filter((_, at) => allows(this.#ofRole[at]!));
     if (allows(this.#merged)) return { isAllowed: true, roles };
-    // Two ranges share a key exactly if one has the first key of the other.
+    // Finds out whether some key of the range is allowed. Two ranges overlap exactly if one
+    // contains the first key of the other, so only first keys need a test.
     const asked = new KeyRanges([range]);
     const isPartly = [range, ...this.#permissions].some(
       ({ key }) => asked.covers(key, EMPTY_BYTES) && this.#merged[refusal](key) === undefined,

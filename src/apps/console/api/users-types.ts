@@ -30,13 +30,13 @@ export interface PageJson<T> {
   readonly next?: number;
 }
 
-/** `GET /api/users?q=` has a page of these. */
+/** One user in the page that `GET /api/users?q=` returns. */
 export interface UserJson {
   readonly name: string;
   readonly roles: readonly string[];
 }
 
-/** `GET /api/roles?q=` has a page of these. */
+/** One role in the page that `GET /api/roles?q=` returns. */
 export interface RoleJson {
   readonly name: string;
   readonly firstPermissions: readonly PermissionJson[];
@@ -46,7 +46,10 @@ export interface RoleJson {
 /** `GET /api/role?name=` */
 export type RolePermissionsJson = PageJson<PermissionJson>;
 
-/** `GET /api/holders?role=` has a page of users; its items are those who have the role. */
+/**
+ * The answer to `GET /api/holders?role=`. The pages run over all users, but `items` names only
+ * those of the page who have the role.
+ */
 export type HoldersJson = PageJson<string>;
 
 export interface VerdictJson {
@@ -66,7 +69,7 @@ export interface RightJson {
   readonly write: VerdictJson;
 }
 
-/** `GET /api/user?name=` has a right for each range that a role of the user names. */
+/** The answer to `GET /api/user?name=`: one item for each range that a role of the user names. */
 export interface UserRightsJson extends PageJson<RightJson> {
   readonly roles: readonly string[];
   readonly isRoot: boolean;

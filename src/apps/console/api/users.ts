@@ -75,8 +75,9 @@ export async function checkKeys(request: ApiRequest): Promise<Json.RightJson> {
 }
 
 /**
- * The keys and prefixes that the user may read; every user may read their own roles. Other ranges
- * are left out, since the tree of keys cannot show them.
+ * The first `READABLE_MAX` keys and prefixes that the signed-in user may read, found from their
+ * roles, which every user may look up. Other kinds of range are left out, since the tree of keys
+ * cannot show them.
  */
 export async function readableKeys(request: ApiRequest): Promise<Readable> {
   const { name } = request.principal;
@@ -111,7 +112,10 @@ async function rolesOf({ client, context }: ApiRequest, name: string) {
   return (await unless(client.call(auth.userGet, { name }, context), "userNotFound"))?.roles;
 }
 
-/** A user may have the role root although nobody has created that role. */
+/**
+ * The permissions of a role; undefined if it does not exist. The role root always has all
+ * permissions, since a user may have it although nobody has created it.
+ */
 async function permissionsOf(
   { client, context }: ApiRequest,
   role: string,

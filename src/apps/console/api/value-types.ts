@@ -77,7 +77,7 @@ export interface ImportPreview {
   readonly counts: Readonly<Record<"added" | "changed" | "deleted" | "unchanged", number>>;
   /** The number of keys that pruning would delete, but keeps because they have a lease. */
   readonly leased: number;
-  /** The first changes. Once the answer is large, they come without values. */
+  /** The first changes. Those whose values would make the answer too large come without values. */
   readonly changes: readonly ImportChange[];
 }
 

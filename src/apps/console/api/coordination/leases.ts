@@ -22,7 +22,9 @@ interface Lease {
   readonly keys: Uint8Array[] | undefined;
 }
 
-/** Costs one call for the ids, and one for each lease of the page. */
+/**
+ * Lists one page of leases. That takes one call for all ids, and one for each lease of the page.
+ */
 export async function listLeases(request: ApiRequest): Promise<LeasesAnswer> {
   const page = sliceOf((await leaseIds(request)).sort(), request.query, PAGE_SIZE);
   const items: LeaseDetails[] = [];
@@ -31,7 +33,10 @@ export async function listLeases(request: ApiRequest): Promise<LeasesAnswer> {
   return { ...page, items };
 }
 
-/** A lease that has ended is no error: it has -1 seconds left. */
+/**
+ * Shows one lease with a page of its keys. A lease that has ended is no error: its `leftSeconds` is
+ * -1.
+ */
 export async function showLease(request: ApiRequest): Promise<LeaseDetails> {
   const id = idOf(bytesToText(request.query.bytes("id") ?? EMPTY_BYTES));
   const { time, keys } = await readLease(request, id, { withKeys: true });

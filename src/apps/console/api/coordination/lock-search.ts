@@ -26,8 +26,8 @@ interface Found {
 }
 
 /**
- * Splits a key NAME/LEASE. `quord/client` appends `-NUMBER` for a lock that is taken through a
- * session, whose lease other locks may share.
+ * Splits a key NAME/LEASE; undefined for a key of another form. `quord/client` appends `-NUMBER`
+ * for a lock that is taken through a session, whose lease other locks may share.
  */
 export function contenderIn(key: Uint8Array): { name: Uint8Array; lease: bigint } | undefined {
   const slash = key.lastIndexOf("/".charCodeAt(0));

@@ -51,8 +51,8 @@ export async function listLocks(request: ApiRequest): Promise<LocksAnswer> {
 }
 
 /**
- * One name can have both a queue and a single leased key. The queue is shown, unless `layout` is
- * `single`.
+ * Shows one lock. A name can have both a queue and a single leased key. The queue is shown if it
+ * has a key NAME/LEASE and the parameter `layout` is not `single`; otherwise the single key is.
  */
 export async function showLock(request: ApiRequest): Promise<LockAnswer> {
   const name = request.query.bytes("name");
@@ -69,8 +69,8 @@ export async function showLock(request: ApiRequest): Promise<LockAnswer> {
 }
 
 /**
- * Reads a lock that is the single key NAME. Users of a queue may lack the right to read that key,
- * so a denial counts as "no such key".
+ * Reads a lock that is the single key NAME; undefined unless that key exists and has a lease. Users
+ * of a queue may lack the right to read that key, so a denial counts as "no such key".
  */
 async function readSingle(
   { client, context }: ApiRequest,
@@ -86,7 +86,8 @@ async function readSingle(
 
 /**
  * Reads a lock's queue. Every key below the name counts, as it does for clients, which also wait
- * for an unrelated key there.
+ * for an unrelated key there. Undefined if the name has no keys below it, or more than
+ * `QUEUE_KEYS_MAX`.
  */
 async function readQueue(
   { client, context }: ApiRequest,
@@ -110,7 +111,8 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
   );
   const { createRevision } = present(pairs[0], kv.range, "the keys that it counts");
   const since = { kind: "revision", revision: createRevision - 1 } as const;
-  // The changes are useless without their times, and etcd would have to replay them by a watch.
+  // The changes are read only if the cluster knows the times of revisions. Without times they are
+  // of no use here, and etcd would have to replay them by a watch.
   const past = timesMs.some((timeMs) => timeMs > 0)
     ? await changesPage(source, { range, since, limit: CHANGES_MAX, prevKv: true })
     : undefined;
@@ -144,8 +146,9 @@ async function describe(request: ApiRequest, queue: Queue): Promise<Lock> {
 }
 
 /**
- * Whether a change can have passed the lock to the holder. The newest such change did; the holder's
- * key may be much older.
+ * Whether a change may have passed the lock to its present holder: the deletion of an older key,
+ * the creation of the holder's key, or a new value of a single key. The newest such change is the
+ * handover.
  */
 function isHandover(change: api.Change, { layout, pairs: [holder] }: Queue): boolean {
   const { kv: pair, prevKv: before } = change;

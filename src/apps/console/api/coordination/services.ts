@@ -40,7 +40,10 @@ const BROKEN_MESSAGES_MAX = 5;
 const READ = { ...kv.txn, retry: "repeatable" } as const;
 const URGENCY = { failing: 0, drained: 1, absent: 2, passing: 3 } as const;
 
-/** A service matches the filter `q` if one of its instances does. */
+/**
+ * Lists one page of services, those in trouble first. A service matches the filter `q` if one of
+ * its instances does.
+ */
 export async function listServices({
   client,
   query,
@@ -124,8 +127,9 @@ async function recordsOf(pairs: readonly api.KeyValue[], rows: readonly Row[]) {
 }
 
 /**
- * The record's creation shows when the instance gained or lost traffic: only that gives a record a
- * new key, and a restart of its owner does not.
+ * An instance as the page shows it. `sinceMs` is the time of its drain, or else of its record's
+ * creation. A record gets a new key only when the instance gains or loses traffic, not when its
+ * owner restarts.
  */
 function detailsOf(row: Row, record: StoredRecord | undefined, createdMs: number): InstanceDetails {
   const { address, health, tags, metadata, reason, drainedSince = "" } = row;
@@ -144,7 +148,7 @@ function detailsOf(row: Row, record: StoredRecord | undefined, createdMs: number
   };
 }
 
-/** The body has `service`, `address`, and perhaps a `reason`. */
+/** Drains an instance. The body has `service`, `address`, and perhaps a `reason`. */
 export async function drainInstance(request: ApiRequest): Promise<object> {
   const { named, listing } = await instanceOf(request);
   const { reason = "" } = request.body;
@@ -153,7 +157,7 @@ export async function drainInstance(request: ApiRequest): Promise<object> {
   return {};
 }
 
-/** The body has `service` and `address`. */
+/** Ends the drain of an instance. The body has `service` and `address`. */
 export async function undrainInstance(request: ApiRequest): Promise<object> {
   const { named } = await instanceOf(request);
   await undrain(request.client, named, request.context);
@@ -188,7 +192,10 @@ function newTable() {
   return { table, broken };
 }
 
-/** An instance matches if each word is somewhere in what it shows, in any case. */
+/**
+ * Makes a filter of `text`. An instance matches if each word occurs, in upper or lower case, in its
+ * service, address, health, reason, tags or metadata.
+ */
 function filterOf(text: Uint8Array = EMPTY_BYTES): (row: Row) => boolean {
   const words = bytesToText(text).toLowerCase().match(/\S+/g);
   if (words === null) return () => true;
