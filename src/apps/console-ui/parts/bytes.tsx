@@ -12,7 +12,7 @@ export function Bytes({ value }: { value: number }) {
 /** `1,234` */
 export const formatNumber = (count: number): string => count.toLocaleString("en-US");
 
-/** `1 key`, `1,234 keys` */
+/** A count with its noun in the singular or the plural: `1 key`, `1,234 keys`. */
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${formatNumber(count)} ${count === 1 ? one : many}`;
 }

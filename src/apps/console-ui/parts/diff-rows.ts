@@ -5,7 +5,7 @@ import { isBinary } from "./value-kind.ts";
 
 /** Unchanged lines around each changed one. */
 const CONTEXT_LINES = 3;
-/** Lines that are shown of one side of one edit. */
+/** At most this many removed lines, and this many added lines, are shown of one edit. */
 const RUN_LINES_MAX = 300;
 /** Once a diff has this many rows, its remaining edits are only counted. */
 export const ROWS_MAX = 1000;
@@ -18,7 +18,10 @@ export interface LineRow {
   readonly kind: "same" | "removed" | "added";
   /** The line number, from 1: in the old value for a removed line, and otherwise in the new one. */
   readonly number: number;
-  /** The line without its line feed. The middle part differs from the line's counterpart. */
+  /**
+   * The line without its line feed, in three parts: before, within and after the stretch that
+   * differs from the corresponding line of the other value. Long parts are cut.
+   */
   readonly parts: readonly [string, string, string];
   /** This is the last line and has no line end, whereas the other value's last line has one. */
   readonly lacksEnd: boolean;

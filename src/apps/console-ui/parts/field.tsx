@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 interface Props {
   readonly label: string;
   readonly hint?: ComponentChildren;
-  /** Takes the place of the hint. */
+  /** An error message. While there is one, it is shown instead of the hint. */
   readonly error?: ComponentChildren;
   /** One plain `input`, `select` or `textarea`. */
   readonly children: ComponentChildren;

@@ -14,12 +14,15 @@ export interface LineEdit {
   readonly lines: readonly string[];
 }
 
-/** Each line keeps its end, so the lines together are the text. */
+/** Splits a text into lines. Each keeps its line end, so joining them gives the text again. */
 export function splitLines(text: string): string[] {
   return text.match(/[^\n]*\n|[^\n]+/g) ?? [];
 }
 
-/** In order, with at least one unchanged line between two edits. */
+/**
+ * The edits that turn the lines `olds` into `news`, in order. At least one unchanged line lies
+ * between two edits.
+ */
 export function lineEdits(olds: readonly string[], news: readonly string[]): LineEdit[] {
   const { head, tail } = commonEnds(olds, news);
   const removed = olds.slice(head, olds.length - tail);

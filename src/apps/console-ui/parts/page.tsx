@@ -10,7 +10,9 @@ interface Props {
   readonly children?: ComponentChildren;
 }
 
-/** `parent` is the list that this page is an entry of. */
+/**
+ * The frame of a view, with its title. `parent` adds a link to the list that the page belongs to.
+ */
 export function Page({
   title,
   summary,

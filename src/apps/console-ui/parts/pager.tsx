@@ -49,7 +49,10 @@ export function Filter({ label, placeholder }: { label: string; placeholder: str
   );
 }
 
-/** Keeps the last page on the screen while the next one loads. */
+/**
+ * Returns `load`, but with the previous data while new data is loading, so that a list does not
+ * blink between two pages. A failure without data clears the previous data.
+ */
 export function useLastLoaded<T>(load: Load<T>): Load<T> {
   const last = useRef<T | undefined>(undefined);
   if (load.data !== undefined || load.problem !== undefined) last.current = load.data;

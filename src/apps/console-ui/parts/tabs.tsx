@@ -9,7 +9,7 @@ interface Props<Id extends string> {
 
 const STEPS: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 };
 
-/** A choice of one among a few. The arrow keys move it. */
+/** A row of tabs, of which one is selected. The left and right arrow keys change the selection. */
 export function Tabs<Id extends string>({ label, tabs, selected, onSelect }: Props<Id>) {
   const move = (event: KeyboardEvent) => {
     const step = STEPS[event.key];

@@ -61,7 +61,10 @@ function escaped(text: string, kept: readonly string[]): ComponentChildren {
   });
 }
 
-/** The `blanksFrom` of each of the parts that make up one line. */
+/**
+ * For a line that is shown in several parts: the offset in each part at which the line's trailing
+ * blanks begin, to pass to `Text` as `blanksFrom`.
+ */
 export function trailingBlanksOf(parts: readonly string[]): number[] {
   let left = parts.join("").trimEnd().length;
   return parts.map(({ length }) => Math.max(0, (left -= length) + length));

@@ -30,7 +30,10 @@ export function Duration({ sinceMs }: { sinceMs: number }) {
   );
 }
 
-/** The time in ms since 1970. The component is rendered again every `everyMs`. */
+/**
+ * The current time in ms since 1970. If `everyMs` is a number, the component is rendered again at
+ * that interval while the tab is visible.
+ */
 export function useNow(everyMs: number | undefined): number {
   const [, tick] = useState(0);
   useTimer(() => tick(Date.now()), everyMs);

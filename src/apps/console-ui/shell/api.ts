@@ -40,7 +40,8 @@ export const TOKEN_FIELD = "Quord-Session";
 /** The token of the session. */
 export const token = new Store<string | undefined>(undefined);
 /**
- * Which of the two a failed request could not reach. The banner probes it, and clears this value.
+ * Whether the console's process or the cluster is unreachable; undefined if both answer. A failed
+ * request sets it, and the banner's probe sets or clears it.
  */
 export const lost = new Store<"console" | "cluster" | undefined>(undefined);
 
@@ -108,7 +109,10 @@ function proxyProblem({ status }: Response): Problem {
   return new Problem(502, `A proxy has refused the request with the status ${status}. ${advice}`);
 }
 
-/** `path` may have a query of its own if there are no `params`, as the `next` of a page has. */
+/**
+ * Fetches JSON with a GET. If there are no `params`, `path` may have a query of its own, as the
+ * `next` URL of a page has.
+ */
 export function getJson<T>(path: string, params: Params = {}, signal?: AbortSignal): Promise<T> {
   return send<T>("GET", path, { params, signal });
 }
@@ -219,7 +223,10 @@ export function useTimer(tick: () => void, everyMs: number | undefined): void {
 }
 
 export interface Action<A extends unknown[]> {
-  /** Never rejects. Does nothing while an earlier run is still in progress. */
+  /**
+   * Runs the action. It never rejects: a failure appears in `problem`. It does nothing while an
+   * earlier run is in progress.
+   */
   readonly run: (...args: A) => Promise<void>;
   readonly isBusy: boolean;
   readonly problem: Problem | undefined;

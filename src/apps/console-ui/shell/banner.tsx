@@ -5,7 +5,8 @@ import { useStore } from "./store.ts";
 
 const PROBE_MS = { whileFine: 3000, whileLost: 1000 };
 /**
- * The console's own timeout for the cluster is much longer than a user should wait for the banner.
+ * A probe gives up after this time. The console's own timeout for the cluster is much longer than a
+ * user should wait for the banner.
  */
 const PROBE_TIMEOUT_MS = 4000;
 
@@ -38,7 +39,10 @@ export function Banner() {
   );
 }
 
-/** Which of the two is unreachable, if any. A refusal counts as reachable. */
+/**
+ * Finds out whether the console's process or the cluster is unreachable; undefined if neither is. A
+ * refusal, such as a 403, counts as reachable.
+ */
 async function probe(stop: AbortSignal): Promise<typeof lost.value> {
   const timeout = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   const read = getJson("/api/cluster/probe", {}, AbortSignal.any([stop, timeout]));

@@ -36,7 +36,9 @@ const BATCH_MS = 250;
 const BATCH_CHANGES_MAX = 10_000;
 const RETRY_MS = 1000;
 
-/** `refused`: the user may not watch these keys. */
+/**
+ * The state of the tab's stream of changes. `refused` means that the user may not watch its keys.
+ */
 export const liveState = new Store<"off" | "live" | "refused">("off");
 
 const listeners = new Set<Listener>();
@@ -90,7 +92,8 @@ async function keepFollowing(prefix: Uint8Array, signal: AbortSignal): Promise<v
 type ChangeJson = PairJson & { readonly type: Change["type"] };
 
 /**
- * Always starts at the current revision: after a pause the page needs the state, not the backlog.
+ * Follows one stream of changes until it ends. It always starts at the current revision: after a
+ * pause the page needs the present state, not the changes that it has missed.
  */
 async function follow(prefix: Uint8Array, signal: AbortSignal): Promise<void> {
   const first = { prefix, limit: 1, values: false };

@@ -12,7 +12,7 @@ export { href };
 export const BASE_PATH = new URL("..", import.meta.url).pathname;
 
 export interface Route {
-  /** Within the console, such as `/keys`. */
+  /** The path without `BASE_PATH`, such as `/keys`. */
   readonly path: string;
   /** Returns the same array while the parameter is unchanged, so it can be a hook's dependency. */
   bytes(name: string): Uint8Array | undefined;
@@ -33,7 +33,10 @@ const guards = new Set<(url: URL) => boolean>();
 
 export const useRoute = (): Route => useStore(current);
 
-/** `target` comes from `href`, or from a link. */
+/**
+ * Shows `target`, a URL from `href` or from a link, without a page load. Does nothing if that URL
+ * is shown already, or if the user chooses to keep unsaved changes.
+ */
 export function navigate(target: string, { replace = false } = {}): void {
   const { pathname, search } = new URL(target, location.href);
   const url = pathname + search;

@@ -8,7 +8,10 @@ import { getJson, type Problem, problemOf, send, TOKEN_FIELD, token } from "./ap
 import { BASE_PATH } from "./router.ts";
 import { Store, useStore } from "./store.ts";
 
-/** One origin may have the consoles of several clusters, each below a path of its own. */
+/**
+ * The token's name in `sessionStorage`. It includes the base path, because one origin may serve the
+ * consoles of several clusters.
+ */
 const ITEM = BASE_PATH === "/" ? "quord.session" : `quord.session${BASE_PATH}`;
 /**
  * A tab without a session waits this long for another tab's token before it shows the sign-in. A
@@ -31,7 +34,10 @@ const tabs = new BroadcastChannel(ITEM);
 const postToTabs = tabs.postMessage.bind(tabs);
 let known: SessionInfo | undefined;
 
-/** For components inside the shell, which shows them only with a session. */
+/**
+ * The current session. Call it only in components below `SignedIn`, which renders them only while
+ * there is a session.
+ */
 export function useSession(): SessionInfo {
   useStore(entry);
   return known!;

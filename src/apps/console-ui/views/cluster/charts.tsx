@@ -61,7 +61,7 @@ const KINDS: readonly Kind[] = [
 
 /** The time axis grows by these steps, up to `WINDOW_MS`. */
 const SPANS_MS = [10_000, 30_000, 60_000, 120_000];
-/** Each style has a colour and a pattern of dashes. */
+/** The number of line styles in cluster.css, each with its own colour and pattern of dashes. */
 const STYLES = 5;
 
 interface Props {

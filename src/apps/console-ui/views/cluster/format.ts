@@ -1,7 +1,7 @@
 import { formatBytes } from "../../../../common/base/index.ts";
 import { formatNumber } from "../../parts/bytes.tsx";
 
-/** `0.25`, `3.5`, `1,234` */
+/** Two significant digits below 10, and a whole number from there on: `0.25`, `3.5`, `1,234`. */
 export function formatRate(value: number): string {
   return value < 10 ? String(Number(value.toPrecision(2))) : formatNumber(Math.round(value));
 }

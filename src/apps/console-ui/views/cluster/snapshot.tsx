@@ -11,8 +11,8 @@ import { largestOf } from "./members.tsx";
 import { Meter } from "./meter.tsx";
 
 /**
- * A snapshot consists of whole blocks, followed by their SHA-256. etcd recognizes the checksum by
- * the remainder of the length.
+ * A complete snapshot is a multiple of 512 bytes, followed by a SHA-256 of 32 bytes. So its length
+ * shows whether the checksum is there; etcd makes the same test.
  */
 const BLOCK_BYTES = 512;
 const DIGEST_BYTES = 32;

@@ -20,7 +20,8 @@ export interface DiffJson {
 
 const PART_KEYS = 50;
 /**
- * The most requests for one part. Each compares 25,000 keys, and is empty if none of them differs.
+ * The most requests that `readDifferences` makes. Each compares up to 25,000 keys, and gives an
+ * empty page if none of them differs.
  */
 const PART_REQUESTS = 8;
 
@@ -31,7 +32,10 @@ export function diffUrl(
   return href("/v1/diff", { ...scope, ...points, limit: PART_KEYS });
 }
 
-/** The first page from `url` on that has a difference, or the last that it has read. */
+/**
+ * Reads pages from `url` on, and returns the first that has a difference. If there is none within
+ * `PART_REQUESTS` pages, it returns the last page that it has read.
+ */
 export async function readDifferences(url: string, signal: AbortSignal): Promise<DiffJson> {
   let page = await getJson<DiffJson>(url, {}, signal);
   for (let count = 1; count < PART_REQUESTS && page.next && page.changes.length === 0; count++) {

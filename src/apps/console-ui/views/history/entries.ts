@@ -32,11 +32,16 @@ export interface Part extends Omit<HistoryJson, "changes"> {
 
 export const PART_CHANGES = 50;
 /**
- * A part ends at the first of these limits that it reaches. Its `next` URL continues from there.
+ * A part ends at the first of these limits, or of `PART_CHANGES`, that it reaches. Its `next` URL
+ * continues from there.
  */
 const PART = { requests: 20, characters: 4_000_000 };
 
-/** Reads a part of the timeline from `url` on. No transaction is spread over two parts. */
+/**
+ * Reads a part of the timeline from `url` on. A transaction that may be incomplete is left to the
+ * next part, or is marked `isCut` if it is the only one. Only a transaction at or below the
+ * compacted revision can be spread over two parts.
+ */
 export async function readPart(
   url: string,
   get: (url: string) => Promise<HistoryJson>,

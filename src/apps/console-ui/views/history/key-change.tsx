@@ -18,7 +18,7 @@ interface Props {
   readonly after: Partial<PairJson> | undefined;
   /** The badge's text, instead of the kind. */
   readonly label?: string;
-  /** Stands at the right of the key. */
+  /** Badges or buttons to show at the right of the key. */
   readonly children?: ComponentChildren;
 }
 

@@ -40,7 +40,9 @@ export type RolledBack = Counts & { readonly revision?: number };
 interface Preview extends Counts {
   readonly seen: number;
   readonly page: DiffJson;
-  /** For an undo: the first keys that have changed since its revision. */
+  /**
+   * Only for an undo: the first page of the keys that have changed after the revision to be undone.
+   */
   readonly later: DiffJson | undefined;
 }
 

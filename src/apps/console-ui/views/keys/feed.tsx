@@ -25,7 +25,10 @@ type Line = Omit<Change, "lease"> & {
 
 const NO_LINES: readonly Line[] = [];
 
-/** Render it with the prefix as its `key`, so that a new prefix resets its state. */
+/**
+ * The latest changes below a prefix. Give it the prefix as its Preact `key`, so that a new prefix
+ * resets its state.
+ */
 export function Feed({ prefix }: { prefix: Uint8Array }) {
   const { server } = useSession();
   // Earlier changes are loaded only from quord: etcd would have to replay its history.

@@ -25,7 +25,8 @@ export interface Listing {
 }
 
 /**
- * The calling component must have `source.id` as its `key`, so that a new source resets its state.
+ * Loads one page of a source, and keeps it up to date if the source is live. The calling component
+ * must have `source.id` as its Preact `key`, so that a new source resets its state.
  */
 export function useListing(source: Source): Listing {
   const [trail, setTrail] = useState<readonly Uint8Array[]>([]);

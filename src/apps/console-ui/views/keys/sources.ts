@@ -23,7 +23,7 @@ export interface Entry {
 
 export interface Page {
   readonly entries: readonly Entry[];
-  /** Where the page ends, if more may follow. */
+  /** The key or folder after which the next page begins; undefined on the last page. */
   readonly last: Uint8Array | undefined;
   /** How many keys a search has still to look at. */
   readonly keysLeft?: number;
@@ -33,7 +33,7 @@ export interface Source {
   readonly id: string;
   /** All of its keys begin with this. */
   readonly prefix: Uint8Array;
-  /** Undefined for the present. */
+  /** The past revision at which the keys are read; undefined for the latest. */
   readonly rev: number | undefined;
   /** Whether changes of keys make the page load again. */
   readonly isLive: boolean;

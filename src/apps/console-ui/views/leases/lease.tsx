@@ -95,8 +95,8 @@ function Lease({ lease }: { lease: Timed<LeaseDetails> }) {
 }
 
 /**
- * The list of keys is not refreshed while the user reads it. The server refuses to revoke the lease
- * if its keys have changed.
+ * Asks before a lease is revoked. The list of its keys is not refreshed while the user reads it,
+ * and the server refuses to revoke the lease if its keys differ from that list.
  */
 function RevokeDialog({ id, onClose }: { id: string; onClose: () => void }) {
   const load = useLoad((signal) => getJson<LeaseDetails>("/api/lease", { id }, signal), [id]);

@@ -139,7 +139,10 @@ export function LeaseLeft({
   );
 }
 
-/** If the handover is not in the history, only the time when the holder began to wait is known. */
+/**
+ * Shows when the holder got the lock. If the history lacks that moment, it shows when the holder's
+ * key was created, followed by "or later".
+ */
 export function HeldSince({ lock: { heldSinceMs, holder } }: { lock: Lock }) {
   if (heldSinceMs > 0) return <Time value={heldSinceMs} />;
   return (

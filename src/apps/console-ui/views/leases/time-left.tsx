@@ -9,7 +9,10 @@ import "./leases.css";
 /** An answer with the moment of its arrival, as `Date.now()`. */
 export type Timed<T> = T & { readonly readAt: number };
 
-/** Polls a path, and notes when each answer arrived. Lease renewals cause no watch events. */
+/**
+ * Polls a path, and notes when each answer arrived. Polling is needed because the renewal of a
+ * lease causes no watch event.
+ */
 export function useTimed<T>(path: string, params: Params, everyMs: number): Load<Timed<T>> {
   const read = async (signal: AbortSignal) => ({
     ...(await getJson<T>(path, params, signal)),

@@ -8,8 +8,8 @@ import { useStore } from "../../shell/store.ts";
 
 const DIRECTORY = textToBytes("services");
 /**
- * The pause between two reads: after a change, while there is no event stream, and while the stream
- * reports no change.
+ * The pause before the next read. `changed`: a key has changed. `withoutStream`: there is no event
+ * stream to report changes. `idle`: the stream has reported no change.
  */
 const PAUSE_MS = { changed: 300, withoutStream: 2000, idle: 60_000 };
 /**

@@ -176,7 +176,10 @@ function Instance({ instance, onChoose }: Chooser & { instance: InstanceDetails 
   );
 }
 
-/** etcd knows no times, only revisions. */
+/**
+ * How long the instance has been in its state. With etcd, which keeps no times, it shows the
+ * revision instead.
+ */
 function Since({ instance: { sinceMs, sinceRevision } }: { instance: InstanceDetails }) {
   if (sinceMs > 0)
     return (

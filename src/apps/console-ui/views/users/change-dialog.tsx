@@ -15,7 +15,9 @@ import "./users.css";
 
 const changeCount = new Store(0);
 
-/** As `useLoad` of a path, and again after each change that this tab makes. */
+/**
+ * Loads the JSON at `url`, and loads it again after each change of users or roles from this tab.
+ */
 export function useAuthLoad<T>(url: string): Load<T> {
   const load = useLoad((signal) => getJson<T>(url, {}, signal), [url]);
   useEffect(() => changeCount.listen(load.reload), []);

@@ -33,7 +33,8 @@ const LANGUAGES = { json, yaml, text: () => [] };
  */
 export function openEditor(host: HTMLElement, options: EditorOptions): EditorView {
   const root = host.shadowRoot ?? host.attachShadow({ mode: "open" });
-  // Outside the shadow root, a key press does not look like typing, and would trigger a shortcut.
+  // Key presses must not leave the shadow root. Outside it, they do not seem to come from a text
+  // field, and would trigger the page's shortcuts.
   root.addEventListener("keydown", keepInside);
   const save = () => (options.onSave(), true);
   return new EditorView({
@@ -65,7 +66,10 @@ export function openEditor(host: HTMLElement, options: EditorOptions): EditorVie
 
 const keepInside = (event: Event): void => event.stopPropagation();
 
-/** These characters never get into the DOM, where a browser might drop or replace them. */
+/**
+ * Shows control and other invisible characters as escapes. The characters themselves stay out of
+ * the DOM, where a browser might drop or replace them.
+ */
 const escapes = highlightSpecialChars({
   specialChars: /(?![\t\n])[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\ufffc\uffff]/gu,
   render: (code) => {

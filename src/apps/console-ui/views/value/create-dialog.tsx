@@ -14,7 +14,7 @@ import { languageOf, syntaxProblem } from "./syntax.ts";
 import { ttlSecondsOf } from "./ttl.ts";
 import { toastWithUndo } from "./undo.ts";
 
-/** Never replaces a key that exists. */
+/** The dialog that creates a key. It never replaces a key that exists. */
 export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: () => void }) {
   const target = useTypedKey(prefix);
   const { name, key } = target;

@@ -26,7 +26,7 @@ export function textDraft(value: Uint8Array): Draft {
   return { notation: "crlf", text: text.replaceAll("\r\n", "\n") };
 }
 
-/** 16 bytes in a line. */
+/** A value as hex digits for the editor, with 16 bytes in a line. */
 export function hexDraft(value: Uint8Array): Draft {
   const lines = bytesToHex(value).match(/.{1,32}/g) ?? [];
   return { notation: "hex", text: lines.map((line) => line.match(/../g)!.join(" ")).join("\n") };

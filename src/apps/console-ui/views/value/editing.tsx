@@ -133,7 +133,8 @@ function Actions({ problem, hasChanges, onReview, onDone }: ActionsProps) {
 }
 
 /**
- * Whether somebody has changed the key. A put of the same value, as by a heartbeat, does not count.
+ * Whether somebody has changed or deleted the key since `base` was read. A put of the same value,
+ * as by a heartbeat, does not count.
  */
 function isNewer(latest: Stored, base: Stored): boolean {
   if (latest.pair === undefined) return base.pair !== undefined;

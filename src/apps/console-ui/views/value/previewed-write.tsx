@@ -3,7 +3,10 @@ import { useState } from "preact/hooks";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { type Action, type Load, type Problem, problemOf, useAction } from "../../shell/api.ts";
 
-/** A conflict, or a compaction of the preview's revision. */
+/**
+ * Whether a status says that the preview is outdated: keys have changed since (409), or its
+ * revision was compacted (410).
+ */
 const isOutdated = (status = 0): boolean => status === 409 || status === 410;
 
 /** A write that is valid only for its preview. If the preview is outdated, it is loaded again. */

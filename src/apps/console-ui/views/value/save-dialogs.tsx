@@ -51,7 +51,8 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
     }
     on.onConflict(seen);
   });
-  // No way back while saving: the end of the save closes the editor, and would drop new input.
+  // The user cannot return to the editor during a save: the end of the save closes the editor,
+  // which would drop whatever was typed meanwhile.
   const back = () => save.isBusy || on.onClose();
   const footer = (
     <>

@@ -49,7 +49,10 @@ export function writeKey(
   return unlessChanged(send("PUT", "/v1/keys", { params, body, headers: conditionOf(over) }));
 }
 
-/** Resolves like `writeKey`. With "any", an existing key is deleted whatever its revision. */
+/**
+ * Deletes a key if its last change is still at the revision `over`, or with "any", if it exists.
+ * Resolves with the new revision, or with undefined if the key has changed or is gone.
+ */
 export function deleteKey(key: Uint8Array, over: number | "any"): Promise<number | undefined> {
   return unlessChanged(send("DELETE", "/v1/keys", { params: { key }, headers: conditionOf(over) }));
 }

@@ -6,7 +6,10 @@ export type Language = "json" | "yaml" | "text";
 const SAMPLE_CHARACTERS = 4096;
 const YAML_NAME = /^(?:- )?["']?[\w./-]+["']?:(?:[ \r]|$)/;
 
-/** `name` is the key. Invalid JSON counts as JSON only if the key ends with `.json`. */
+/**
+ * Guesses a value's language from the extension of its key `name`, or else from its text. Invalid
+ * JSON counts as JSON only if the key ends with `.json`.
+ */
 export function languageOf(name: string, text: string): Language {
   if (/\.ya?ml$/i.test(name)) return "yaml";
   if (/\.json$/i.test(name) || isJson(text)) return "json";
@@ -64,7 +67,10 @@ function kindInYaml(text: string, { before, after }: Around): Token["kind"] {
 /** The parser of YAML would hold up the page for seconds with a longer text. */
 export const YAML_CHARACTERS_MAX = 200_000;
 
-/** The syntax error in a text; undefined if it has none. */
+/**
+ * The syntax error in a JSON or YAML text; undefined if it has none. YAML longer than
+ * `YAML_CHARACTERS_MAX` is not checked.
+ */
 export async function syntaxProblem(text: string, language: Language): Promise<string | undefined> {
   if (language === "yaml" && text.length <= YAML_CHARACTERS_MAX)
     return (await import("./yaml.ts")).yamlProblem(text);

@@ -90,7 +90,8 @@ interface LinesProps {
   readonly text: string;
   readonly language: Language;
   /**
-   * Shows the line feed after a single line, which after a password or a number is often a mistake.
+   * If true, a value of one line gets a visible `\n` if it ends with a line feed. After a password
+   * or a number, that line feed is often a mistake.
    */
   readonly showsEnd?: boolean;
 }

@@ -1,7 +1,7 @@
 /** What needs a parser of YAML. It is loaded on demand. */
 import { isScalar, parseAllDocuments, parseDocument, visit } from "yaml";
 
-/** The first mistake, with its line. */
+/** The first syntax error in a YAML text, with its line number; undefined if there is none. */
 export function yamlProblem(text: string): string | undefined {
   const [error] = parseAllDocuments(text).flatMap(({ errors }) => errors);
   return error?.message.split("\n")[0]!.replace(/:$/, "");
