@@ -31,7 +31,10 @@ export class LookUps {
     setMaxListeners(UNDER_WAY_MAX, this.#closing.signal);
   }
 
-  /** Implements `FindAddresses`. Never rejects. */
+  /**
+   * Resolves to the A and AAAA records of a host: none if the name does not exist, and undefined
+   * after any other failure, or if too many look-ups are running. Never rejects.
+   */
   async find(host: string): Promise<ResourceRecord[] | undefined> {
     if (this.#underWay >= UNDER_WAY_MAX) return undefined;
     const { signal } = this.#closing;

@@ -18,7 +18,7 @@ export type FindAddresses = (name: string) => Promise<readonly ResourceRecord[] 
  */
 export class NamedHost {
   readonly name: string;
-  /** Its SRV record. The glue is the first of `addresses`. */
+  /** The instance's SRV record. Its glue, the address record sent with it, is `addresses[0]`. */
   readonly record: ResourceRecord;
   /** The result of the last successful look-up: A before AAAA, in a fixed order. */
   addresses: readonly ResourceRecord[] = [];

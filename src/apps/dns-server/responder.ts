@@ -11,7 +11,7 @@ import {
 } from "../../wire/dns/index.ts";
 import type { Zone } from "./zone.ts";
 
-/** Since the start of a server. */
+/** What a DNS server has counted since its start. */
 export interface DnsCounts {
   readonly responses: Record<CodeName, number>;
   /** Responses that did not fit into a datagram. */
@@ -20,7 +20,7 @@ export interface DnsCounts {
   dropped: number;
 }
 
-/** Turns the bytes of a query into those of its response, and counts. */
+/** Turns the bytes of a query into those of its response, and keeps the `DnsCounts`. */
 export class Responder {
   readonly counts: DnsCounts;
   readonly #zone: Zone;
@@ -31,7 +31,10 @@ export class Responder {
     this.counts = { responses: responses as DnsCounts["responses"], truncated: 0, dropped: 0 };
   }
 
-  /** Undefined for a message that must get no response; a promise while host names are looked up. */
+  /**
+   * The encoded response, or a promise of it if host names must be looked up first. Undefined for a
+   * message that must get no response.
+   */
   respond(message: Uint8Array, transport: Transport): Uint8Array | Promise<Uint8Array> | undefined {
     const query = decodeQuery(message);
     if (query === undefined) return this.drop();

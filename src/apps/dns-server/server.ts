@@ -79,7 +79,10 @@ export async function startDns(
   return { counts: responder.counts, close };
 }
 
-/** How the zone's NS record names this server. */
+/**
+ * The host in the zone's NS record: the address that the server listens on, or for a wildcard
+ * address, the machine's name.
+ */
 function ownHost({ host }: HostPort): string {
   if (!WILDCARDS.has(host)) return host;
   return isHostName(hostname()) ? hostname() : "localhost";

@@ -25,7 +25,7 @@ interface Tag extends Group {
   readonly instances: Instance[];
 }
 
-/** A query can spell any tag of printable ASCII that fits into a name. */
+/** The tags that a query can ask for: printable ASCII without spaces, short enough for a name. */
 const TAG = /^[!-~]{1,253}$/;
 
 /**
@@ -110,7 +110,8 @@ export class Services {
   }
 
   /**
-   * The catalog already reports and drops invalid addresses. They are checked again here, so that a
+   * The SRV record of a passing instance, or its `NamedHost`; undefined for any other instance. The
+   * catalog already reports and drops invalid addresses. They are checked again here, so that a
    * valid packet does not depend on that.
    */
   #recordOf(instance: Instance): ResourceRecord | NamedHost | undefined {

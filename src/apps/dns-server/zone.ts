@@ -88,7 +88,10 @@ export class Zone {
     return stop;
   }
 
-  /** The response has at most `recordsMax` answers. It is a promise while host names are looked up. */
+  /**
+   * Answers a query with at most `recordsMax` records in the answer section. With `mayWait`, the
+   * result is a promise if host names must be looked up first.
+   */
   answer(query: Query, recordsMax: number, mayWait: boolean = true): Response | Promise<Response> {
     const { problem, question } = query;
     if (problem !== undefined) return failure(problem);
@@ -97,7 +100,8 @@ export class Zone {
     const isInternet = question.class === CLASS.IN || question.class === CLASS.ANY;
     const isTransfer = type === TYPE.AXFR || type === TYPE.IXFR;
     if (path === undefined || !isInternet || isTransfer) return failure("REFUSED");
-    // Not NXDOMAIN: resolvers would cache it, and load balancers would drop their servers.
+    // Until the services are loaded, the answer is SERVFAIL. Resolvers would cache NXDOMAIN, and
+    // load balancers would drop their servers.
     if (!this.#catalog.isReady || this.#isLoading) return failure("SERVFAIL");
     const node = this.#find(path);
     if (node === undefined) return this.#denial("NXDOMAIN");
@@ -133,7 +137,10 @@ export class Zone {
     return isInside ? labels.slice(0, depth) : undefined;
   }
 
-  /** Undefined if the name does not exist. A service may be called "addr", too. */
+  /**
+   * The records of a name in the zone; undefined if the name does not exist. A service may be
+   * called "addr", although the names of addresses are below that label.
+   */
   #find(path: readonly Octets[]): Node | undefined {
     const last = path.at(-1);
     if (last === undefined) return nodeOf([this.#soa(), nsRecord(this.#server)]);
