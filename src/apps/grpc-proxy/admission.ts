@@ -16,7 +16,10 @@ export class Admission {
   readonly #total: Load = { calls: 0, bytes: 0 };
   readonly #byClient = new Map<string, Load>();
 
-  /** Returns false at a bound. Otherwise call `leave` with the same arguments later. */
+  /**
+   * Counts a call of `client` with a request of `bytes`. Returns false, and counts nothing, if a
+   * limit is reached. After true, call `leave` with the same arguments when the call ends.
+   */
   enter(client: string, bytes: number): boolean {
     const own = this.#byClient.get(client) ?? { calls: 0, bytes: 0 };
     if (!hasCapacity(own, CLIENT_SHARE) || !hasCapacity(this.#total, 1)) return false;

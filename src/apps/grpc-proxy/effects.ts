@@ -22,7 +22,7 @@ export interface Effects {
   readonly ranges: readonly KeyRange[] | undefined;
 }
 
-/** Throws ProtoError. */
+/** Finds the effects of an encoded request. Throws `ProtoError` if the request is malformed. */
 export function effectsOf(method: Pick<Method, "path">, bytes: Uint8Array): Effects {
   if (method.path === history.rollback.path) {
     const { dryRun, ...range } = decodeMessage(api.RollbackRequest, bytes);

@@ -36,7 +36,10 @@ const WAITING = /\/(Lock|Campaign)$/;
 const SWEEPING =
   /Revoke|Delete$|\/(UserChangePassword|RoleGrantPermission|Auth(En|Dis)able|Compact|Unlock|Proclaim|Resign)$/;
 
-/** A client with more unread responses gets this status in place of further ones. */
+/**
+ * While a client's connection has more unread bytes than this, its unary calls end with the status
+ * `UNREAD` in place of their response.
+ */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
 const UNREAD = { code: CODE.unavailable, message: "grpc-proxy: too many responses are unread" };
 

@@ -16,7 +16,10 @@ export class InOrder {
     this.#end = end;
   }
 
-  /** Calls `answer` when `work` and all earlier requests are done. */
+  /**
+   * Calls `answer` when `work` and all earlier requests are done. If `work` rejects, the stream is
+   * ended at that point instead.
+   */
   add<T>(work: Promise<T> | T, answer: (result: T) => void): void {
     if (++this.#waiting > WAITING_MAX) this.#end(fail("tooManyRequests"));
     this.#last = Promise.allSettled([work, this.#last]).then(([outcome]) => {

@@ -15,7 +15,10 @@ const NO_GREATER_REVISION =
 const INVALIDATIONS_MAX = 128;
 
 export interface KvOptions {
-  /** No read returns a lower revision than an earlier response of this proxy. */
+  /**
+   * If true, no read returns a lower revision than an earlier response of this proxy, unless a
+   * write has shown that the cluster was restored.
+   */
   readonly isOrdered: boolean;
   readonly leasing: Leasing | undefined;
 }
@@ -58,7 +61,10 @@ export class KvProxy {
     return response;
   }
 
-  /** A put, a delete, a transaction or a rollback. */
+  /**
+   * Forwards a put, a delete, a transaction or a rollback. Afterwards, even after a failure, it
+   * drops the cached ranges that the request may have made stale.
+   */
   async write(method: Method, bytes: Uint8Array, context: CallContext): Promise<Uint8Array> {
     const { mayWrite, ranges } = effectsOf(method, bytes);
     try {

@@ -88,7 +88,10 @@ export class Leasing {
     this.#ownership?.session.close();
   }
 
-  /** The encoded response; undefined if a member has to be asked in the usual way. */
+  /**
+   * Answers a read of one key from the leased copy, and first tries to lease the key if it is not
+   * yet leased. Returns the encoded response, or undefined if the caller must ask a member.
+   */
   async read(request: RangeRequest, context: CallContext): Promise<Uint8Array | undefined> {
     const ownership = this.#ownership;
     // The session has no user, so only callers without a user share its answers.
@@ -110,7 +113,10 @@ export class Leasing {
     );
   }
 
-  /** Runs a write when no reader owns its keys. Returns the encoded response. */
+  /**
+   * Runs a write once no reader owns its keys, after asking any owners to give them back. Returns
+   * the encoded response.
+   */
   async write(op: Partial<api.RequestOp>, context: CallContext): Promise<Uint8Array> {
     const markers = writtenBy(op).map((range) => this.#markers(range));
     const guarded = {

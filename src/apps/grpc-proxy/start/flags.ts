@@ -60,7 +60,7 @@ export const proxyFlags = {
 
 export type ProxyFlags = FlagValues<typeof proxyFlags>;
 
-/** Throws with etcd's texts. */
+/** Throws if a flag is invalid or contradicts another, with etcd's message where etcd has one. */
 export function checkProxyFlags(flags: ProxyFlags): void {
   const { "resolver-prefix": prefix, "resolver-ttl": ttl, "advertise-client-url": url } = flags;
   if (prefix !== "" && ttl < 1) throw new Error(`invalid resolver-ttl ${ttl}`);

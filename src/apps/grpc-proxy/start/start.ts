@@ -222,8 +222,8 @@ async function recoverOrdering(
       return;
     } catch (error) {
       const { message } = error as Error;
-      // With authentication on, the proxy cannot read by itself. The first caller's response sets
-      // the lowest revision instead.
+      // With authentication on, the proxy cannot read, since it has no user. The response to the
+      // first caller then sets the revision below which no read may fall.
       if (isStaleToken(message)) return;
       logger.warn("ordering recovery failed, retrying in 1s", { error: message });
     }

@@ -54,6 +54,8 @@ export class Broadcast {
 
   /**
    * Requests a progress notice from the member. Resolves with whether the watchers are up to date.
+   * If no notice comes within `PROGRESS_MS`, they count as up to date only if the watch starts
+   * after the member's latest revision.
    */
   sync(): Promise<boolean> {
     return this.#syncs.ask("", () => {

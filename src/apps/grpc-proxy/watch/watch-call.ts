@@ -21,8 +21,8 @@ import type { WatchGroups } from "./watch-groups.ts";
 import type { Sink, Watcher } from "./watcher.ts";
 
 /**
- * While a connection has more unread bytes, its watchers get no events and keep only their
- * position.
+ * While a connection has more unread bytes than this, its watchers are parked: they get no events,
+ * and keep only the revision at which to go on.
  */
 const UNREAD_BYTES_MAX = 16 * 1024 * 1024;
 /** The same limit for one stream, so that one stream cannot fill its connection's whole buffer. */
@@ -79,7 +79,10 @@ export class WatchCall implements Sink {
     if (isPeriodic && request.progressNotify) this.#sendProgress(idField, update.revision);
   }
 
-  /** As at a member, the id stays taken until the client cancels the watch. */
+  /**
+   * Tells the client that a member has canceled the watch. As at a member, the watch's id stays
+   * taken until the client cancels it, too.
+   */
   canceled({ idField }: Watcher, response: api.WatchResponse): void {
     this.#reply(idField, { ...response, watchId: 0, created: false });
   }
@@ -230,7 +233,8 @@ export class WatchCall implements Sink {
    */
   #drained(): void {
     this.#hasCapacity = true;
-    // Parked watchers had no broadcast that could have noticed a restore of the cluster.
+    // The cluster may have been restored while the watchers were parked, and no broadcast would
+    // have noticed. So the call is treated as if its watch at the member had resumed.
     if (this.#parked.size > 0) this.resumed();
     if (!this.#call.isOpen) return;
     for (const watcher of this.#parked) this.#groups.join(watcher, watcher.nextRevision - 1);

@@ -137,7 +137,7 @@ export class WatchGroups implements BroadcastEvents {
     if (response.events.length > 0) this.eventsCoalesced += watchers.size - 1;
     for (const other of this.#groups.get(broadcast.group)!) {
       if (other === broadcast || other.from > nextRevision || from > other.nextRevision) continue;
-      // Both will deliver the same events from now on.
+      // The two broadcasts will deliver the same events from now on, so they are merged.
       for (const watcher of this.#dissolve(broadcast)) other.add(watcher);
       return;
     }
