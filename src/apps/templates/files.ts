@@ -8,7 +8,10 @@ const POLL_MS = 1_000;
 
 export type Texts = Readonly<Record<string, string>>;
 
-/** Until the signal aborts, calls `onChange` with the texts by name, or with a read error. */
+/**
+ * Polls the files until the signal aborts. After the first read and after each change, calls
+ * `onChange` with the texts by name, or with the message of a read error.
+ */
 export async function followFiles(
   paths: Texts,
   signal: AbortSignal,
@@ -30,7 +33,10 @@ export function withoutSecrets(output: string, secrets: readonly string[]): stri
   return output.replace(/[\p{L}\d]{4,}/gu, (word) => (secrets.join().includes(word) ? "…" : word));
 }
 
-/** Drops a byte order mark and the last line end. Throws if empty: a write may be under way. */
+/**
+ * Reads a file as text, without a byte order mark and the last line end. Throws if the text is
+ * empty, because somebody may just be writing the file.
+ */
 async function textOf(path: string): Promise<string> {
   const bytes = await readFileInTime(path);
   const isUtf8 = encodingOf(bytes) === "utf-8";

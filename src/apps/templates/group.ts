@@ -40,7 +40,10 @@ export class Group {
   readonly #id = randomBytes(6).toString("hex");
   /** When the current wait for the disk began, by `performance.now()`; otherwise Infinity. */
   #waitingSince = Infinity;
-  /** The last attempt whose check has failed although the other new files were in place. */
+  /**
+   * The last attempt in which a check has failed even with the group's other new files in place. If
+   * the same attempt fails its check in the same way again, no file is renamed for it.
+   */
   #refused: { readonly changes: readonly file.Change[]; readonly cause: string } | undefined;
   /** The secrets in each member's `files`. They are masked in the logged output of commands. */
   readonly #secrets = new Map<LoadedTemplate, string[]>();
@@ -55,7 +58,10 @@ export class Group {
     return performance.now() - this.#waitingSince > HUNG_MS;
   }
 
-  /** Renders each member from its reading. Resolves with the files that differ, and writes none. */
+  /**
+   * Renders each member whose reading is `ready`. Resolves with the files that differ, and writes
+   * none.
+   */
   async changesFor(readings: readonly Reading[]): Promise<file.Change[]> {
     const changes: file.Change[] = [];
     for (const [i, reading] of readings.entries()) {
@@ -138,7 +144,10 @@ export class Group {
     await this.#step(first.loaded, file.unmark(first.path, "undo"));
   }
 
-  /** Resolves with the files of the group. */
+  /**
+   * Puts the old files back if an `undo` marker shows an unfinished replacement, and deletes the
+   * copies of the old files. Resolves with all files of the group.
+   */
   async #recover(): Promise<file.Located[]> {
     const all = await Promise.all(this.#members.map((it) => this.#step(it, file.locate(it))));
     const marked = await this.#marked(all, "undo");
@@ -153,7 +162,10 @@ export class Group {
     return all.filter((_, i) => has[i]);
   }
 
-  /** Runs a command for some files, with the longest of their timeouts. */
+  /**
+   * Runs a command for some files, with the longest of their timeouts. Resolves with the error if
+   * the command fails, but rejects with it if the group's signal has aborted.
+   */
   async #run(
     name: string,
     files: readonly file.Located[],

@@ -14,7 +14,10 @@ export interface Sources {
   catalog(): CatalogView;
 }
 
-/** `cause` says what is lacking. For `ready` and `short`, it names the services that are short. */
+/**
+ * The result of reading a template's inputs. `cause` says what is missing. For `ready` and `short`,
+ * it names the services that have too few instances.
+ */
 export type Reading =
   | { readonly kind: "ready"; readonly snapshot: Snapshot; readonly cause?: string | undefined }
   /** A read is in progress, or the catalog is stale (the catalog's owner logs that). */
@@ -66,7 +69,10 @@ export class Inputs {
     signal.addEventListener("abort", unsubscribe);
   }
 
-  /** With `mayHold`, a service with too few instances keeps its last list, and blocks nothing. */
+  /**
+   * Reads the current inputs. With `mayHold`, a service with too few instances is given its last
+   * sufficient list, so that the file can usually still be written; `#services` has the exceptions.
+   */
   read({ mayHold = false } = {}): Reading {
     const { target, env: names, vars, minKeys = 1 } = this.#options;
     const [prefixes, copy, files] = [prefixesOf(this.#options), this.#keys, this.#files];
@@ -112,7 +118,8 @@ export class Inputs {
     if (hasAll && services.size === 0 && min > 0) counts.push("any service: 0");
     if (counts.length === 0) return { services };
     const shortage = `healthy instances of ${counts.join(", of ")}, min-instances: ${min}`;
-    // A service without a last list is rendered as empty, unless `minInstances` is set.
+    // A service that is short and has no last list is rendered as empty, if at least one other
+    // service has a list. With `minInstances` set, the file waits until every service has one.
     const needed = minInstances === undefined ? 1 : Math.max(services.size, 1);
     return last !== undefined && filled.length >= needed ? { services, shortage } : { shortage };
   }

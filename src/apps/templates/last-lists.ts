@@ -30,8 +30,9 @@ export class LastLists {
   }
 
   /**
-   * Saves in the background. A failure is not reported, because its cause also makes the write of
-   * the target fail. The next call tries again.
+   * Takes the new lists, and saves them in the background if one of them has changed. A failure is
+   * not reported, because its cause also makes the write of the target fail. The next call tries
+   * again.
    */
   set(lists: Lists): void {
     const isSame = ([name, list]: [string, unknown]): boolean => this.lists!.get(name) === list;

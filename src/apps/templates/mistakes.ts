@@ -33,7 +33,10 @@ export function* mistakesOf(text: string, uses: StaticAnalysis, given: Given): G
   }
 }
 
-/** Checks a name up front: in a condition or before `default`, a typo would count as missing. */
+/**
+ * Why `root.name` cannot exist with these options; undefined if it can. This is checked before any
+ * rendering, because in a condition or before `default`, a typo would just count as missing.
+ */
 function problemOf(root: string, name: string | undefined, given: Given): string | undefined {
   const { prefix, services = [ALL_SERVICES], env, files, vars } = given;
   if (root === "keys") {

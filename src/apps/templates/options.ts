@@ -37,7 +37,10 @@ export interface TemplateOptions {
   readonly mode?: number | undefined;
   /** `USER`, `USER:GROUP` or `:GROUP`, by name or number. Default: those of the old file. */
   readonly owner?: string | undefined;
-  /** A command with `{file}` in an argument. The old file is replaced only if it succeeds. */
+  /**
+   * A command that tests the new file, whose path replaces `{file}` in its arguments. The old file
+   * is replaced only if the command succeeds.
+   */
   readonly check?: readonly string[] | undefined;
   /** A command that runs after the file has changed. It is retried until it succeeds. */
   readonly reload?: readonly string[] | undefined;

@@ -21,8 +21,8 @@ export interface RunningTemplate {
   /** Why the file, or the program that reads it, is out of date. Undefined if nothing failed. */
   readonly problem: string | undefined;
   /**
-   * Kills a running command, and does not wait for a hung disk. If a reload is still pending, the
-   * next start runs it.
+   * Stops all templates of the group. It kills a running command, and does not wait for a hung
+   * disk. If a reload is still pending, the next start runs it.
    */
   close(): Promise<void>;
 }
@@ -58,7 +58,10 @@ class Job {
   problem: string | undefined;
   #failures = 0;
 
-  /** A later call never postpones the job, so steady changes cannot starve it. */
+  /**
+   * Makes the job due at `time`, unless it is due earlier. A job is never postponed, so steady
+   * changes cannot starve it.
+   */
   dueBy(time: number): void {
     this.dueAt = Math.min(this.dueAt, time);
   }

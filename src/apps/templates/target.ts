@@ -43,7 +43,10 @@ export async function locate(loaded: LoadedTemplate): Promise<Located> {
   return { loaded, path: await followLinks(loaded.options.target) };
 }
 
-/** Compares with the file on the disk. Undefined if it has these bytes, its mode and its owner. */
+/**
+ * The change that would give the target these bytes, and the wanted mode and owner. Undefined if
+ * the file on the disk has all three already. Writes nothing.
+ */
 export async function changeTo(
   loaded: LoadedTemplate,
   bytes: Uint8Array,
@@ -71,7 +74,10 @@ export async function prepare({ path, after, next }: Change): Promise<void> {
   await create(next, after);
 }
 
-/** Saves the old file for an undo: as a hard link, or as a copy if the file system has none. */
+/**
+ * Saves the old file for an undo: as a hard link, or as a copy if the file system has none. If
+ * there is no old file, the marker `none` records that.
+ */
 export async function keepOld({ path, before }: Change): Promise<void> {
   if (before === undefined) return mark(path, "none");
   await fs.link(path, beside(path, "old")).catch(() => create(beside(path, "old"), before));
@@ -127,7 +133,10 @@ async function stateOf(path: string): Promise<FileState | undefined> {
   return { bytes: await fs.readFile(path), mode: mode & 0o7777, uid, gid };
 }
 
-/** Nobody else can open the file before it has its owner and its mode. */
+/**
+ * Creates and syncs a new file. It is created with the mode 0600, so that no other user can open it
+ * before it has its final owner and mode.
+ */
 async function create(path: string, { bytes, mode, uid = -1, gid = -1 }: FileState): Promise<void> {
   const file = await fs.open(path, "wx", 0o600);
   try {

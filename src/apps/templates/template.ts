@@ -25,7 +25,10 @@ export class Template {
   readonly text: string;
   /** What is probably a mistake, but does not keep the template from being used. */
   readonly warnings: readonly string[];
-  /** The services that the text names, and `*` if it may use others. */
+  /**
+   * The services that the template names. It includes `*` if the template uses `services` as a
+   * whole, or looks one up by a variable.
+   */
   readonly services: readonly string[];
   readonly #file: string;
   readonly #parts: Part[];
@@ -49,7 +52,10 @@ export class Template {
     this.warnings = Array.from(warningsOf(this.text), (it) => errorOf(file, it).message);
   }
 
-  /** Rejects for a missing key, a value that its filter cannot write, or a size or time limit. */
+  /**
+   * Renders the file. Rejects for a missing key, a value that its filter cannot write, or a size or
+   * time limit.
+   */
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Names(variables, liquid.options, {}, { liquid });

@@ -25,7 +25,10 @@ export interface Snapshot {
   readonly local: Readonly<Record<string, Texts | undefined>>;
 }
 
-/** For `runInSlices`. The keys are sorted, so that equal states give equal files on all machines. */
+/**
+ * Builds a template's variables, as a generator for `runInSlices` to drive. The keys are sorted, so
+ * that equal states give equal files on all machines.
+ */
 export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   const [keys, services, all] = [dictionary(), dictionary(), [] as TextPair[]];
   for (const { prefix, folder, pairs } of snapshot.keys) {
@@ -49,7 +52,10 @@ export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   return variables;
 }
 
-/** Yields often enough for short slices. A yield for each item would cost more than the work. */
+/**
+ * Calls `work` for each item, and yields once in 32 items. That keeps slices short, whereas a yield
+ * for each item would cost more than the work.
+ */
 function* each<T>(items: readonly T[], work: (item: T) => unknown): Slices<void> {
   for (let i = 0; i < items.length; i++) {
     work(items[i]!);

@@ -47,7 +47,10 @@ function outputsOf(token: TopLevelToken): readonly string[] {
   return token.name === "echo" ? [token.args] : [];
 }
 
-/** The quote or the `#` that is open at the end of a line; "" if there is none. */
+/**
+ * The quotation mark of a string that is still open at the end of a line, or `#` if the line ends
+ * in a comment; otherwise "".
+ */
 function openAtEndOf(line: string): string {
   let open = "";
   for (const [mark] of line.matchAll(/\\.|(?<=\w)'\w|["']|(?<!\S)#/g)) {

@@ -66,7 +66,8 @@ export const FILTERS: Record<string, Handler> = {
     return numbered.sort((a, b) => a.number - b.number).map(({ item }) => item);
   },
   uniq(list) {
-    // A number of JSON that keeps its digits, such as 1.0, is an object.
+    // A JSON number such as 1.0 is kept as an object, to preserve its digits. Liquid's `uniq` takes
+    // two such objects for different, so the items are compared by value here.
     const groups = Map.groupBy(usual(this, "uniq", list) as unknown[], toValue);
     return Array.from(groups.values(), ([first]) => first);
   },
@@ -137,7 +138,11 @@ function usual(call: Call, name: string, value: unknown, argument?: unknown): un
   return (filters[name] as Handler).call(call, value, argument);
 }
 
-/** The filter `default`. It keeps `false`. With a text as fallback, a folder counts as missing. */
+/**
+ * The filter `default`: gives the fallback for nil, empty text or an empty list, but not for
+ * `false`. A folder of keys counts as missing if the fallback is text, unless that text is JSON or
+ * empty. An empty fallback gives a `FolderOrEmpty`.
+ */
 function orDefault(drop: unknown, fallback: unknown): unknown {
   const value: unknown = toValue(drop);
   if (!allFolders.has(value as object)) {
@@ -151,7 +156,10 @@ function textOf(value: unknown): string {
   return raw(toValue(value));
 }
 
-/** Throws above 2^53. `isRounded` keeps 15 digits, so that 1.1 times 100 gives exactly 110. */
+/**
+ * Returns a result of arithmetic; throws if it is NaN or beyond ±2^53. With `isRounded`, a fraction
+ * is rounded to 15 digits, so that 1.1 times 100 gives exactly 110.
+ */
 function exact(result: number, { isRounded = true } = {}): number {
   if (!(Math.abs(result) <= Number.MAX_SAFE_INTEGER)) {
     throw new Error("a number is above 2^53, or comes of a division by 0 or a missing operand");
@@ -170,7 +178,10 @@ function partsOfUrl(text: string): Dictionary {
   return dictionary(Object.entries({ ...parts, path, query }).filter(([, part]) => part));
 }
 
-/** In a literal, Liquid would drop the backslash of `\d`. Here `\d` and `\\d` both mean a digit. */
+/**
+ * Compiles a filter's pattern. A quoted pattern is taken from the template's source, because Liquid
+ * would drop the backslash of `\d`. So `\d` and `\\d` both mean a digit.
+ */
 function patternOf(call: Call, pattern: unknown): RE2JS {
   const [token] = call.token.args;
   const source = TypeGuards.isQuotedToken(token)

@@ -37,8 +37,9 @@ for (const [name, write] of Object.entries(WRITING_FILTERS)) {
 for (const name of REMOVED_TAGS) delete liquid.tags[name];
 for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
 
-// Liquid takes `(1..keys.n)` for empty if the key is `30s`, and from 2^53 it counts until memory is
-// full. No option reaches a range, so this changes the parser for the whole process.
+// Both ends of a range are passed through `to_integer`, which throws for a bad value. Liquid itself
+// takes `(1..keys.n)` for empty if the key is `30s`, and from 2^53 it counts until memory is full.
+// Liquid has no option for this, so its parser is patched for the whole process.
 const { readGroupOrRange } = Tokenizer.prototype;
 Tokenizer.prototype.readGroupOrRange = function (this: Tokenizer) {
   const token = readGroupOrRange.call(this);
@@ -50,7 +51,8 @@ Tokenizer.prototype.readGroupOrRange = function (this: Tokenizer) {
 function writing(name: string, write: (value: unknown, indent?: number) => string): Handler {
   const isJson = name === "json" || name === "yaml";
   return function (value: { toJSON?: unknown } | undefined, indent?: number): string {
-    // A number of JSON that keeps its digits has `toJSON`. Other filters get these digits as text.
+    // A JSON number whose digits are preserved is an object with `toJSON`. The filters `json` and
+    // `yaml` get that object, and all others get the digits as text.
     const input = isJson && typeof value?.toJSON === "function" ? value : toValue(value);
     const isCount = isJson && /[^ \t]/.test(`${indent ?? ""}`);
     const text = write(input, isCount ? numberOf(indent) : indent);

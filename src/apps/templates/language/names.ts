@@ -18,7 +18,7 @@ type Path = Parameters<Context["_getFromScope"]>[1];
 /** Liquid's context, in which a dot also leads into a folder of keys, and into stored JSON. */
 export class Names extends Context {
   readonly trusts = new Trusts();
-  /** The result of `mapsIn` for the template. */
+  /** The dotted names that the template reads as maps, as `mapsIn` finds them. */
   maps: readonly Segments[] = [];
   /** True while a tag evaluates its conditions. There, a folder is missing unless it is in `maps`. */
   isInCondition = false;
@@ -39,7 +39,8 @@ export class Names extends Context {
         const isAsked = this.isInCondition && at + count === names.length;
         if (isAsked && allFolders.has(value as object) && !this.#readsAsMap(names)) return;
       }
-      // Invalid JSON or a YAML document is an error. It must not look like a map without the name.
+      // Looking up a name in text that is no plain word, such as invalid JSON or YAML, is an error.
+      // Otherwise such text would look like a map that lacks the name.
       if (value === undefined && typeof outer === "string" && !isPlain(outer)) {
         throw new Error(
           `${shown(names, at) || "an item"} is text, and not a list or a map of JSON`,

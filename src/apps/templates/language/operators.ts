@@ -7,7 +7,9 @@ const FALSE = /^(?:false|no|off|0)$/i;
 const NO_SWITCH = 'the value is neither true nor false; to compare text, write "true" in quotes';
 /** A number with a unit, such as `30s` or `1.5 GiB`. Comparing these as text would mislead. */
 const QUANTITY = /^-?\d[\d.]* ?[a-z\xb5%]/i;
-/** As numbers, JavaScript would round long ids. */
+/**
+ * Integers of this length, such as ids, are compared as BigInt, since a number would round them.
+ */
 const LONG_INTEGER = /^-?\d{16,99}$/;
 
 export const OPERATORS: typeof defaultOperators = {
@@ -21,7 +23,10 @@ export const OPERATORS: typeof defaultOperators = {
   contains: (whole: unknown, part: unknown) => contains(whole, part),
 };
 
-/** Text equals the number or boolean that it spells. Throws if the text is ambiguous. */
+/**
+ * The operator `==`. Text equals the number or boolean that it spells. Throws if `true` is compared
+ * with text that is no boolean, or a number with text such as `1s`.
+ */
 export function equals(left: unknown, right: unknown): boolean {
   if (isKeyword(left) || isKeyword(right)) {
     const usual = defaultOperators["=="] as (a: unknown, b: unknown, context?: Context) => never;
@@ -61,7 +66,11 @@ function order(left: unknown, right: unknown): number {
   return numberOf(a) - numberOf(b);
 }
 
-/** Finds an item in a list, a name in a map, or a substring. A JSON list of words is a list. */
+/**
+ * The operator `contains`: finds an item in a list, a name in a map, or a substring in text. Text
+ * that holds a JSON list is searched by item, and by substring only if the list has a map or `part`
+ * has a quotation mark.
+ */
 export function contains(whole: unknown, part: unknown): boolean {
   const [items, text] = [structureOf(whole), toValue(part)];
   if (isDictionary(items) && typeof whole !== "string") return items[`${text}`] !== undefined;
@@ -71,7 +80,7 @@ export function contains(whole: unknown, part: unknown): boolean {
   return (!isList || items.some(isDictionary) || `${text}`.includes('"')) && whole.includes(text);
 }
 
-/** `nil`, `empty` or `blank`. */
+/** Whether a value is one of Liquid's keywords `nil`, `empty` and `blank`. */
 function isKeyword(value: unknown): boolean {
   return value instanceof Drop && "equals" in value;
 }

@@ -25,14 +25,20 @@ const SAME_IN_JSON = /^[ !#-;=-[\]-~]*$/;
 const ESCAPED_IN_JSON = /<(?=\/|!--)/g;
 /** YAML forbids these characters, or takes them for line ends. */
 const ESCAPED_IN_YAML = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
-/** With these escaped, Latin-1 and UTF-8 give the same text, and `strip` cuts no escape in two. */
+/**
+ * What a properties file gets as `\uXXXX`. All but printable ASCII is escaped so that Latin-1 and
+ * UTF-8 readers agree. So is a final space, since `strip` would cut its usual escape in two.
+ */
 const CODED_IN_PROPERTIES = /[^ -~]| $/g;
 
 /** Beyond HTML's usual five, characters that could set an attribute or end a string in a script. */
 const ESCAPED_IN_HTML = /[&<>"'=`$()\\\r\n]/g;
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;" };
 
-/** nginx has no escape for `$`. It does read `\n`, which would begin a new header. */
+/**
+ * Characters that the filter `nginx` refuses. nginx has no escape for `$`, and a line break, even
+ * an escaped one, could begin a new header.
+ */
 const NOT_IN_NGINX = /[$\p{Cc}]/u;
 const NOT_IN_LINE = /(?!\t)[\p{Cc}\u2028\u2029]/u;
 
@@ -41,7 +47,7 @@ export const QUOTING_FILTERS = { json, yaml, shell, nginx, env, dotenv: env };
 /** The filters whose result is written as it is. */
 export const WRITING_FILTERS = { ...QUOTING_FILTERS, properties, line, escape, number, raw };
 
-/** Text, a number or a boolean as it is. */
+/** Text, a number or a boolean, without quoting. Throws for a list, a map or a missing value. */
 export function raw(value: unknown): string {
   if (value === undefined || value === null) throw new Error("the value is missing");
   if (typeof value === "object") throw new Error("a list or a map is not text: use json or join");
@@ -66,7 +72,7 @@ export function number(value: unknown): string {
   return text;
 }
 
-/** JSON. Stored text is always a string. */
+/** A value as JSON. Stored text becomes a JSON string, even if it spells a number or holds JSON. */
 export function json(value: unknown, indent?: number): string {
   if (typeof value === "string" && SAME_IN_JSON.test(value)) return `"${value}"`;
   return JSON.stringify(value ?? raw(value), checkMember, indent).replace(ESCAPED_IN_JSON, coded);

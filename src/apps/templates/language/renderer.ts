@@ -21,7 +21,10 @@ export class Output implements liquid.Emitter {
   }
 }
 
-/** Yields to `runInSlices`. Throws `LiquidError`. */
+/**
+ * Renders the parts of a template into `output`. This is a generator for `runInSlices` to drive.
+ * Throws `LiquidError`.
+ */
 export function* renderParts(
   parts: readonly liquid.Template[],
   context: Names,

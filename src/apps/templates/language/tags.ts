@@ -8,7 +8,7 @@ import { Output, renderParts } from "./renderer.ts";
 import { evaluate, type Result } from "./trust.ts";
 import { type Dictionary, itemsOf, looksLikeJson } from "./values.ts";
 
-/** Liquid's own `assign` would turn a missing key into nil. */
+/** The tag `assign`. It fails for a missing key, which Liquid's own would turn into nil. */
 class Assign extends liquid.AssignTag {
   override *render(context: Names): Generator<unknown, void, unknown> {
     const [[name], [value]] = [this.localScope(), this.arguments()];
@@ -39,7 +39,10 @@ class Case extends liquid.CaseTag {
   }
 }
 
-/** Also loops over stored JSON, and applies the filters after the list, which Liquid ignores. */
+/**
+ * The tag `for`. Unlike Liquid's own, it can loop over stored JSON, and it applies filters that are
+ * written after the list.
+ */
 class For extends liquid.ForTag {
   readonly #list: liquid.Value;
 
@@ -67,7 +70,8 @@ class For extends liquid.ForTag {
     const { value, trust } = yield* evaluate(this.#list, context);
     const items = itemsOf(value);
     if (looksLikeJson(items) && !isPlain(items)) throw new Error("the list is not valid JSON");
-    // An empty list runs `else`, where the name means the outer variable, which may be untrusted.
+    // The loop's variable is trusted only for a literal list with items. An empty list runs `else`,
+    // where the same name means an outer variable, which may be untrusted.
     const isLiteral = trust === "literal" && Array.isArray(items) && items.length > 0;
     const { loops } = context.trusts;
     loops.push({ name: this.variable, trust: isLiteral ? "literal" : "none" });

@@ -37,7 +37,7 @@ export function isOnlyWritten({ initial, filters }: Value): boolean {
   return isWritten && TypeGuards.isPropertyAccessToken(initial.postfix[0]);
 }
 
-/** A value and its trust. */
+/** Evaluates an expression with its filters, and works out how far the result is trusted. */
 export function* evaluate(expression: Value, context: Names): Generator<unknown, Result> {
   const { initial, filters } = expression;
   const { trusts } = context;

@@ -54,7 +54,10 @@ export class FolderOrEmpty extends Drop {
   toJSON = this.valueOf;
 }
 
-/** Undefined if the text is not JSON. The parser's error is dropped, as it could quote a secret. */
+/**
+ * Parses JSON into a template's values; undefined if the text is not JSON. The parser's error is
+ * dropped, as it could quote a secret.
+ */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text.trim(), (_name, value: unknown, context?: { source?: string }) => {
