@@ -20,8 +20,9 @@ export const endpointFlags = {
 type Endpoint = Pick<ClientRecord, "url" | "priority" | "weight">;
 
 /**
- * The members in DNS or, if DNS names no usable member, those of `--endpoints`. A member that is
- * down now stays in the list. Rejects if the domain has no records.
+ * The members that the SRV records of `--discovery-srv` name. Without that flag, or if the records
+ * name no usable member, those of `--endpoints`. A member that is down now stays in the list.
+ * Rejects if the domain has no records.
  */
 export async function findEndpoints(
   flags: Omit<FlagValues<typeof endpointFlags>, "listen-addr">,

@@ -16,7 +16,7 @@ export function openLog(level: LogLevel): Logger {
   return logger;
 }
 
-/** Rejects with etcd's text if the address is not available. */
+/** Opens a TCP port. Rejects with etcd's message if the address is not available. */
 export function openPort(place: HostPort, logger: Logger): Promise<Port> {
   const onError = (error: Error): void => logger.warn("accepting a connection failed", { error });
   return Port.open({ kind: "tcp", secure: false, ...place }, { onError });

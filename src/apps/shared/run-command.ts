@@ -54,8 +54,9 @@ export interface CommandOptions {
   /** The working directory. Default: that of this process. */
   readonly cwd?: string | undefined;
   /**
-   * Closes the output after the run, so that a background process gets SIGPIPE when it writes.
-   * Otherwise a command that runs again and again would pile up such processes and their readers.
+   * If true, the command's output pipes are closed after the run, so that a process that it has
+   * left in the background gets SIGPIPE when it writes. Otherwise a command that runs again and
+   * again would pile up such processes and their readers.
    */
   readonly closesOutput?: boolean | undefined;
 }

@@ -51,7 +51,10 @@ export class TcpGateway {
     every(options.retryMs, () => this.#inactive.forEach((each) => void this.#retry(each))).unref();
   }
 
-  /** Closes the connection if no endpoint can be reached. */
+  /**
+   * Joins a client's connection to an endpoint, trying each endpoint at most once. Closes the
+   * connection if none can be reached.
+   */
   async serve(client: Socket): Promise<void> {
     client.on("error", () => client.destroy());
     keepAlive(client);
