@@ -77,13 +77,9 @@ function proxyOf({ protocol, hostname, port }: URL, env: Variables): Proxy | und
     protocol === "https:" ? (["https", 443] as const) : (["http", 80] as const);
   const target = { scheme, host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) || usual };
   const name = `${scheme.toUpperCase()}_PROXY`;
-  let proxy: Proxy | undefined;
-  try {
-    proxy = proxyFor(target, env);
-  } catch {
-    // The value is not shown, since it may hold a password.
-    refuse(`${name} is not a URL; write % in a password as %25`);
-  }
+  // The value is not shown, since it may hold a password.
+  const onBadEscape = () => refuse(`${name} is not a URL; write % in a password as %25`);
+  const proxy = proxyFor(target, env, onBadEscape);
   // quord does not speak SOCKS.
   if (proxy === undefined || !/^https?:/i.test(proxy.url)) return undefined;
   if ((proxy.port ?? 0) > 65_535) refuse(`${name} has the port ${proxy.port}, which is too high`);

@@ -7,7 +7,7 @@ export interface Proxy {
   readonly host: string;
   /** Undefined if the variable has no port. The caller chooses the default. */
   readonly port: number | undefined;
-  /** `name:password`, or empty. */
+  /** `name:password` with one character for each byte, or empty. */
   readonly user: string;
 }
 
@@ -23,9 +23,13 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * The proxy for a server, by Go's rules: `HTTPS_PROXY` or `HTTP_PROXY`, depending on the scheme.
  * This machine and the hosts in `NO_PROXY` are reached directly. The variables' names may be in
  * lower case. Returns undefined for a direct connection, also if the variable is empty or
- * malformed.
+ * malformed. `onBadEscape` is called first if its user has a `%` without two hex digits.
  */
-export function proxyFor(target: ProxiedTarget, env: Environment): Proxy | undefined {
+export function proxyFor(
+  target: ProxiedTarget,
+  env: Environment,
+  onBadEscape: () => void = () => {},
+): Proxy | undefined {
   const variable = (name: string) => env[name] || env[name.toLowerCase()] || "";
   const isSecure = target.scheme === "https";
   // In a CGI script, HTTP_PROXY is ignored: it comes from a header of the request, which any client
@@ -34,13 +38,14 @@ export function proxyFor(target: ProxiedTarget, env: Environment): Proxy | undef
   if (isLoopback(target.host)) return undefined;
   const rules = variable("NO_PROXY").split(",");
   const isDirect = rules.some((rule) => covers(rule.trim().toLowerCase(), target));
-  return isDirect ? undefined : readProxy(variable(isSecure ? "HTTPS_PROXY" : "HTTP_PROXY"));
+  if (isDirect) return undefined;
+  return readProxy(variable(isSecure ? "HTTPS_PROXY" : "HTTP_PROXY"), onBadEscape);
 }
 
 /** The header that signs in at a proxy; none if the proxy has no user. */
 export function proxyHeaders({ user }: Proxy): Record<string, string> {
   if (user === "") return {};
-  return { "Proxy-Authorization": `Basic ${Buffer.from(user).toString("base64")}` };
+  return { "Proxy-Authorization": `Basic ${btoa(user)}` };
 }
 
 const PROXY =
@@ -49,19 +54,26 @@ const PROXY =
 /**
  * Parses `http://user:password@host:port/path`. All parts but the host are optional. Text before an
  * @ is never taken as the host, because messages show the host and must not show a password.
- * Returns undefined for other texts.
+ * Returns undefined for other texts, and if the user has a `%` without two hex digits.
  */
-function readProxy(text: string): Proxy | undefined {
+function readProxy(text: string, onBadEscape: () => void): Proxy | undefined {
   const match = PROXY.exec(text);
   if (match === null) return undefined;
   const [, scheme, user = "", address, name, port] = match;
+  if (/%(?![\da-f]{2})/i.test(user)) return void onBadEscape();
   return {
     url: scheme === undefined ? `http://${text}` : text,
     host: address ?? name!,
     port: port === undefined ? undefined : Number(port),
-    user: decodeURIComponent(user === "" || user.includes(":") ? user : `${user}:`),
+    user: unescaped(user === "" || user.includes(":") ? user : `${user}:`),
   };
 }
+
+/** Replaces each `%` and its two hex digits by a byte. The bytes need not be UTF-8. */
+const unescaped = (text: string): string =>
+  Buffer.from(text)
+    .toString("latin1")
+    .replace(/%(..)/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 
 const isLoopback = (host: string): boolean =>
   host === "localhost" ||
