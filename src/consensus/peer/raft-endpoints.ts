@@ -82,8 +82,8 @@ export const pipeline: Handler = async (transport, request, response) => {
   response.setHeader("X-Etcd-Cluster-Id", hex(transport.local.clusterId));
   if (!isCompatible(transport, request, response)) return;
   meetSender(transport, request);
-  const fail = (text: string, error: unknown): void => {
-    logger.warn(`failed to ${text.replace(/^error (\w+)ing raft/, "$1 Raft")}`, {
+  const fail = (verb: string, text: string, error: unknown): void => {
+    logger.warn(`failed to ${verb} Raft message`, {
       "local-member-id": hex(transport.local.memberId),
       error: reasonOf(error),
     });
@@ -95,14 +95,14 @@ export const pipeline: Handler = async (transport, request, response) => {
     body = await new Body(request, transport.local.readTimeoutMs).whole(MESSAGE_BYTES_MAX);
     if (body === undefined) throw new Error("it is too long");
   } catch (error) {
-    return fail("error reading raft message", error);
+    return fail("read", "error reading raft message", error);
   }
   let m: Message;
   try {
     m = readRaftMessage(new Reader(body));
   } catch (error) {
     if (!(error instanceof ProtoError)) throw error;
-    return fail("error unmarshalling raft message", error);
+    return fail("unmarshal", "error unmarshalling raft message", error);
   }
   metrics.receivedBytes.add(m.from, body.length);
   const refusal = transport.deliver(m);
