@@ -101,7 +101,8 @@ export class Elections {
   async advance(): Promise<void> {
     const { state, node, time, logger, text, wake, isStopped } = this.#options;
     const { memberId, electionTickAdvance, electionMs, tickMs } = this.#options;
-    if (!electionTickAdvance) return;
+    // A member that is alone has no peers to wait for: see `electAlone`.
+    if (!electionTickAdvance || state.members.list().length === 1) return;
     const until = time.now() + PEERS_LOOK_MS;
     const ids = () => state.members.list().map(({ id }) => id);
     const active = () => connected(ids(), this.#options).length;

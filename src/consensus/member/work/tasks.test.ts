@@ -5,9 +5,13 @@ import { Tasks } from "./tasks.ts";
 /** Timers that fire when the test says so. */
 class Timers {
   readonly sleeping = new Map<number, () => void>();
+  now = 0;
   readonly errors: unknown[] = [];
   readonly tasks = new Tasks({
-    time: { sleep: (ms) => new Promise<void>((wake) => this.sleeping.set(ms, wake)) },
+    time: {
+      now: () => this.now,
+      sleep: (ms) => new Promise<void>((wake) => this.sleeping.set(ms, wake)),
+    },
     onFatal: (error) => this.errors.push(error),
   });
 
@@ -22,13 +26,25 @@ test("work of the same interval shares a timer and is done in order, again and a
   const timers = new Timers();
   const done: string[] = [];
   timers.tasks.every(100, () => done.push("a"));
-  timers.tasks.every(500, () => done.push("long"));
+  timers.tasks.every(250, () => done.push("long"));
   timers.tasks.every(100, () => done.push("b"));
-  assert.deepEqual([...timers.sleeping.keys()], [100, 500]);
+  assert.deepEqual([...timers.sleeping.keys()], [100, 250]);
   await timers.fire(100);
   await timers.fire(100);
-  await timers.fire(500);
+  await timers.fire(250);
   assert.equal(done.join(" "), "a b a b long");
+});
+
+test("work whose interval is a multiple of a timer's shares it, also if the timer is late", async () => {
+  const timers = new Timers();
+  const times: number[] = [];
+  timers.tasks.every(100, () => {});
+  timers.tasks.every(300, () => times.push(timers.now));
+  for (timers.now of [100, 200, 299.5, 450, 600, 5000, 5100, 5200, 5300]) {
+    assert.deepEqual([...timers.sleeping.keys()], [100]);
+    await timers.fire(100);
+  }
+  assert.deepEqual(times, [299.5, 600, 5000, 5300]);
 });
 
 test("a stop ends all of it, also between two pieces of work", async () => {

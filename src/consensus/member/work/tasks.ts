@@ -1,9 +1,18 @@
 import type { TimePort } from "../ports.ts";
 
 export interface TasksOptions {
-  readonly time: Pick<TimePort, "sleep">;
+  readonly time: Pick<TimePort, "now" | "sleep">;
   /** A fatal error: the process must stop, and say why. */
   readonly onFatal: (error: unknown) => void;
+}
+
+interface Repeated {
+  readonly ms: number;
+  readonly work: () => void;
+  /** When the work last ran, or was added. */
+  ranAt: number;
+  /** The sum of its timer's intervals since then. */
+  sleptMs: number;
 }
 
 /**
@@ -12,8 +21,8 @@ export interface TasksOptions {
  */
 export class Tasks {
   readonly #options: TasksOptions;
-  /** Repeated work by its interval in milliseconds. Work with the same interval shares a timer. */
-  readonly #repeated = new Map<number, (() => void)[]>();
+  /** Repeated work, by the interval of its timer in milliseconds. */
+  readonly #timers = new Map<number, Repeated[]>();
   #isStopped = false;
 
   constructor(options: TasksOptions) {
@@ -37,21 +46,34 @@ export class Tasks {
     work.catch(this.stopProcess);
   };
 
-  /** Repeats work until the member stops. */
+  /**
+   * Repeats work until the member stops. A wake-up costs more than most of this work, so the work
+   * shares the timer of earlier work whose interval divides `ms`, if there is one.
+   */
   readonly every = (ms: number, work: () => void): void => {
-    const works = this.#repeated.get(ms);
-    if (works !== undefined) {
-      works.push(work);
-      return;
+    const repeated = { ms, work, ranAt: this.#options.time.now(), sleptMs: 0 };
+    for (const [timerMs, sharing] of this.#timers) {
+      if (ms % timerMs === 0) return void sharing.push(repeated);
     }
-    this.#repeated.set(ms, [work]);
+    this.#timers.set(ms, [repeated]);
     this.spawn(this.#repeat(ms));
   };
 
-  async #repeat(ms: number): Promise<void> {
+  async #repeat(timerMs: number): Promise<void> {
+    const { time } = this.#options;
+    const sharing = this.#timers.get(timerMs)!;
     while (!this.#isStopped) {
-      await this.#options.time.sleep(ms);
-      for (const work of this.#repeated.get(ms)!) if (!this.#isStopped) work();
+      await time.sleep(timerMs);
+      const now = time.now();
+      for (const repeated of sharing) {
+        repeated.sleptMs += timerMs;
+        // The clock keeps the delays of a late timer from adding up. The sum keeps a timer that is
+        // a fraction of a millisecond early from putting the work off.
+        if (Math.max(now - repeated.ranAt, repeated.sleptMs) < repeated.ms) continue;
+        repeated.ranAt = now;
+        repeated.sleptMs = 0;
+        if (!this.#isStopped) repeated.work();
+      }
     }
   }
 }
