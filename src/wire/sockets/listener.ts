@@ -61,14 +61,13 @@ export class Listener {
    */
   readonly #pending = new Map<Socket, number>();
   readonly #sockets = new Set<Socket>();
-  readonly #sweeper: Timer;
+  /** Runs only while connections are pending. */
+  #sweeper: Timer | undefined;
   #port: Acceptor | undefined;
 
   constructor(options: ListenerOptions) {
     this.#options = options;
     this.#headTimeoutMs = options.headTimeoutMs ?? 10_000;
-    this.#sweeper = every(Math.min(SWEEP_MS, this.#headTimeoutMs), () => this.#sweep());
-    this.#sweeper.unref();
   }
 
   /** Opens the port and serves it. Rejects with etcd's text if the address is not available. */
@@ -99,7 +98,7 @@ export class Listener {
   /** Accepts no more connections, and closes the open ones. */
   close(): void {
     this.stop();
-    this.#sweeper.stop();
+    this.#sweeper?.stop();
     for (const socket of this.#sockets) socket.destroy();
   }
 
@@ -114,7 +113,7 @@ export class Listener {
     raw.on("error", () => raw.destroy());
     const { secure, allowsPlain = false } = this.#options;
     if (secure !== undefined && !allowsPlain) return this.#toTls(raw, Buffer.alloc(0), secure);
-    this.#pending.set(raw, performance.now() + this.#headTimeoutMs);
+    this.#awaitHead(raw);
     this.#sniff(raw, secure);
   }
 
@@ -127,7 +126,7 @@ export class Listener {
     if (socket.destroyed) return;
     // As without TLS, a client that has ended its half of the connection still gets its answer.
     socket.allowHalfOpen = true;
-    this.#pending.set(socket, performance.now() + this.#headTimeoutMs);
+    this.#awaitHead(socket);
     socket.on("close", () => this.#pending.delete(socket));
     socket.on("error", () => socket.destroy());
     if (protocol === "h2") this.#toHttp2(socket, Buffer.alloc(0));
@@ -166,11 +165,18 @@ export class Listener {
     else onHttp1(socket, head, () => this.#pending.delete(socket));
   }
 
+  #awaitHead(socket: Socket): void {
+    this.#pending.set(socket, performance.now() + this.#headTimeoutMs);
+    this.#sweeper ??= every(Math.min(SWEEP_MS, this.#headTimeoutMs), () => this.#sweep()).unref();
+  }
+
   #sweep(): void {
     const now = performance.now();
     for (const [socket, deadline] of this.#pending) {
       if (deadline > now) return;
       socket.destroy();
     }
+    this.#sweeper?.stop();
+    this.#sweeper = undefined;
   }
 }
