@@ -11,7 +11,13 @@ const INTERVAL_MS = 4000;
 const HEALTHY_INTERVAL_MS = 30_000;
 const UNHEALTHY_INTERVAL_MS = 5000;
 const CLOCK_DRIFT_MAX_MS = 1000;
-const WEIGHT = 1 / 8;
+/**
+ * A probe without an agent opens a connection, which is the largest cost of an idle member. So after
+ * a check that found the peer healthy, such probes are left out until shortly before the next check.
+ */
+const PROBES_SKIPPED = Math.floor(HEALTHY_INTERVAL_MS / INTERVAL_MS) - 1;
+/** The weight of a new round trip in the average. Rare probes weigh more, so that it moves as fast. */
+const WEIGHT = { usual: 1 / 8, rare: 1 / 2 };
 const PROBE_BYTES_MAX = 4096;
 
 /** The two kinds of connection to a peer, as etcd's log names them. */
@@ -39,6 +45,7 @@ export class Prober {
   readonly #timer: Timer;
   #monitor: Timer;
   #url = 0;
+  #probesToSkip = 0;
   /** The average round trip, with more weight on recent ones. */
   #roundTripMs = 0;
   #clockDifferenceMs = 0;
@@ -71,12 +78,14 @@ export class Prober {
   }
 
   async #probe(): Promise<void> {
+    if (this.#probesToSkip > 0) return void this.#probesToSkip--;
+    const weight = this.#agent === undefined ? WEIGHT.rare : WEIGHT.usual;
     const begun = performance.now();
     try {
       const then = await this.#ask(this.#urls[this.#url]!);
       this.#isHealthy = true;
       this.#error = undefined;
-      this.#roundTripMs += WEIGHT * (performance.now() - begun - this.#roundTripMs);
+      this.#roundTripMs += weight * (performance.now() - begun - this.#roundTripMs);
       this.#clockDifferenceMs = Date.now() - then - this.#roundTripMs / 2;
     } catch (error) {
       this.#isHealthy = false;
@@ -127,6 +136,7 @@ export class Prober {
       logger.warn("prober found high clock drift", { ...facts, ...drift });
     }
     metrics.roundTripSeconds.observe(this.#id, this.#roundTripMs / 1000);
+    if (this.#isHealthy && this.#agent === undefined) this.#probesToSkip = PROBES_SKIPPED;
     this.#monitor = this.#lookLater(this.#isHealthy ? HEALTHY_INTERVAL_MS : UNHEALTHY_INTERVAL_MS);
   }
 }
