@@ -53,6 +53,7 @@ function world({ isOwn = true } = {}): World {
     storage,
     leadership: { isOwn },
     network: {
+      activeSince: (id: bigint) => (servers.has(id) ? 0 : undefined),
       version: async (id: bigint) => {
         const server = servers.get(id);
         return server === undefined
@@ -152,4 +153,15 @@ test("storage does not go below what the log needs to be read", async () => {
   await check();
   assert.equal(members.storageVersion, "3.7.0");
   assert.ok(said.includes("failed to update storage version"));
+});
+
+test("at the highest version, the leader asks every eighth time, unless a member is gone", async () => {
+  const { servers, members, said, check } = world();
+  members.version = members.storageVersion = "3.7.0";
+  servers.set(2n, "3.8.0");
+  for (let look = 0; look < 16; look++) await check();
+  assert.deepEqual(said.splice(0), Array(2).fill("leader found higher-versioned member"));
+  servers.delete(2n);
+  await check();
+  assert.deepEqual(said, ["failed to get version"]);
 });

@@ -21,6 +21,8 @@ import type { ErrorLogger, NetworkPort, TimePort } from "../ports.ts";
 
 /** How often the leader compares versions (etcd: `monitorVersionInterval`). */
 const LOOK_MS = 4000;
+/** While the answers can only lead to a warning, the leader asks at one of this many looks. */
+const SETTLED_LOOKS = 8;
 
 /** Bytes of entries that are scanned in a turn before the storage version is lowered. */
 const SCAN_BYTES = 1024 * 1024;
@@ -69,8 +71,9 @@ export class VersionMonitor {
 
   start(): void {
     const { every, spawn, downgradeCheckMs } = this.#options;
+    let looks = 0;
     every(LOOK_MS, () => {
-      this.check();
+      if (++looks % SETTLED_LOOKS === 0 || !this.#isSettled) this.check();
       spawn(this.#moveStorage());
     });
     if (downgradeCheckMs !== 0) every(downgradeCheckMs, () => spawn(this.#endDowngrade()));
@@ -98,6 +101,15 @@ export class VersionMonitor {
   }
 
   // ---- on the leader
+
+  /** Whether the cluster version can neither rise nor fall, and all members are connected. */
+  get #isSettled(): boolean {
+    const { state, memberId, network } = this.#options;
+    const { version, downgrade } = state.members;
+    if (isBelow(version, SERVER_VERSION) || downgrade.enabled) return false;
+    const isConnected = (id: bigint) => id === memberId || network.activeSince(id) !== undefined;
+    return state.members.list().every(({ id }) => isConnected(id));
+  }
 
   async #setClusterVersion(): Promise<void> {
     const { state, leadership, logger } = this.#options;
