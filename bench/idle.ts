@@ -1,0 +1,65 @@
+/**
+ * `npm run bench -- idle [--rounds 5] [--seconds 8] [--after 30]`: what members without clients
+ * cost, beside etcd. A single member and a cluster of three of each program run at once, so other
+ * work on the machine affects them alike. The rounds begin `after` seconds after the start, and the
+ * table shows their medians.
+ */
+import { readdirSync, readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { Cluster } from "../test/lib/cluster/cluster.ts";
+import type { Program } from "../test/lib/cluster/node.ts";
+import { median } from "../test/lib/figures.ts";
+
+interface Usage {
+  readonly cpuMs: number;
+  /** How often a thread was given a core. */
+  readonly wakeUps: number;
+}
+
+const { values } = parseArgs({
+  options: {
+    rounds: { type: "string", default: "5" },
+    seconds: { type: "string", default: "8" },
+    after: { type: "string", default: "30" },
+  },
+});
+const seconds = Number(values.seconds);
+
+/** What all threads of a process have used so far. */
+function usageOf(pid: number): Usage {
+  const threads = readdirSync(`/proc/${pid}/task`).map((id) =>
+    readFileSync(`/proc/${pid}/task/${id}/schedstat`, "utf8").split(" ").map(Number),
+  );
+  const total = (field: number): number => threads.reduce((sum, one) => sum + one[field]!, 0);
+  return { cpuMs: total(0) / 1e6, wakeUps: total(2) };
+}
+
+const clusters: Cluster[] = [];
+const members: { name: string; pid: number; readings: Usage[] }[] = [];
+for (const program of ["quord", "etcd"] satisfies Program[]) {
+  const single = await Cluster.start({ programs: [program] });
+  const three = await Cluster.start({ programs: [program, program, program] });
+  clusters.push(single, three);
+  const leader = await three.leader();
+  const follower = three.nodes.find((node) => node !== leader)!;
+  for (const [role, { pid }] of Object.entries({ single: single.nodes[0]!, leader, follower })) {
+    members.push({ name: `${role}, ${program}`, pid, readings: [] });
+  }
+}
+
+for (let round = 0; round <= Number(values.rounds); round++) {
+  await sleep(1000 * (round === 0 ? Number(values.after) : seconds));
+  for (const { pid, readings } of members) readings.push(usageOf(pid));
+}
+await Promise.all(clusters.map((cluster) => cluster.stop()));
+
+const rows = members.map(({ name, readings }) => {
+  const rate = (field: keyof Usage): number => {
+    const used = readings.slice(1).map((reading, at) => reading[field] - readings[at]![field]);
+    return Number((median(used) / seconds).toFixed(1));
+  };
+  return [name, { "CPU ms/s": rate("cpuMs"), "wake-ups/s": rate("wakeUps") }];
+});
+console.table(Object.fromEntries(rows));
+process.exit(0);
