@@ -1,8 +1,8 @@
 /**
- * `npm run bench -- idle [--rounds 5] [--seconds 8] [--after 30]`: what members without clients
+ * `npm run bench -- idle [--rounds 5] [--seconds 32] [--after 60]`: what members without clients
  * cost, beside etcd. A single member and a cluster of three of each program run at once, so other
- * work on the machine affects them alike. The rounds begin `after` seconds after the start, and the
- * table shows their medians.
+ * work on the machine affects them alike. The rounds begin `after` seconds after the start, when V8
+ * has compiled the code of a tick, and the table shows their medians.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,8 +20,8 @@ interface Usage {
 const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "5" },
-    seconds: { type: "string", default: "8" },
-    after: { type: "string", default: "30" },
+    seconds: { type: "string", default: "32" },
+    after: { type: "string", default: "60" },
   },
 });
 const seconds = Number(values.seconds);

@@ -126,7 +126,7 @@ export const BENCHMARKS: Groups = {
   ]),
   "What does quord cost by itself?": table("bench", [
     ["start", "start.ts", 2, "a release, time", "how soon the commands answer"],
-    ["idle", "idle.ts", 2, "etcd", "CPU time and wake-ups of members without clients"],
+    ["idle", "idle.ts", 4, "etcd", "CPU time and wake-ups of members without clients"],
     ["small", "small.ts", 10, "", "writes and lists with 128 MiB of memory"],
     ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],
     ["templates", "templates.ts", 1, "", "how soon a put reaches the agent's file"],

@@ -12,11 +12,11 @@ const HEALTHY_INTERVAL_MS = 30_000;
 const UNHEALTHY_INTERVAL_MS = 5000;
 const CLOCK_DRIFT_MAX_MS = 1000;
 /**
- * A probe without an agent opens a connection, which is the largest cost of an idle member. So after
- * a check that found the peer healthy, such probes are left out until shortly before the next check.
+ * A probe without an agent opens a connection, which with TLS also takes a handshake. So after a
+ * check that found the peer healthy, such probes are left out until shortly before the next check.
  */
 const PROBES_SKIPPED = Math.floor(HEALTHY_INTERVAL_MS / INTERVAL_MS) - 1;
-/** The weight of a new round trip in the average. Rare probes weigh more, so that it moves as fast. */
+/** The weight of a new round trip in the average. Rare probes weigh more, to move it as fast. */
 const WEIGHT = { usual: 1 / 8, rare: 1 / 2 };
 const PROBE_BYTES_MAX = 4096;
 
