@@ -7,7 +7,7 @@ import {
   checkKeys,
   gapText,
   neededForLatest,
-  type Piece,
+  type DataObject,
   readCatalog,
   readLogTail,
   Retention,
@@ -79,18 +79,18 @@ export class Destination {
       case "put-segment":
         return {
           kind: "stored",
-          piece: await effect.writer.putSegment(effect.entries, effect.facts),
+          object: await effect.writer.putSegment(effect.entries, effect.facts),
         };
       case "put-snapshot": {
         const { writer, file, facts } = effect;
-        return { kind: "stored", piece: await writer.putSnapshot(file.chunks(), facts) };
+        return { kind: "stored", object: await writer.putSnapshot(file.chunks(), facts) };
       }
       case "probe": {
-        const { name, bytes } = effect.piece;
+        const { name, bytes } = effect.object;
         return { kind: "probed", isThere: ((await store.sizeOf(name, signal)) ?? 0) >= bytes };
       }
       case "list":
-        return { kind: "listed", listing: await this.#list(effect.pieces) };
+        return { kind: "listed", listing: await this.#list(effect.objects) };
       case "prune":
         return this.#prune(effect.timeline);
       default:
@@ -134,7 +134,7 @@ export class Destination {
       return { needed, loss: undefined, tail: await readLogTail(this.#archive, timeline) };
     } catch (error) {
       if (!(error instanceof ArchiveError)) throw error;
-      const isNeeded = needed.some(({ name }) => name === error.piece?.name);
+      const isNeeded = needed.some(({ name }) => name === error.object?.name);
       if (isNeeded && error.problem !== "key") return lost(error.message);
       this.#options.logger.warn("cannot continue the newest timeline", { error });
       return { needed, loss: undefined, tail: undefined };
@@ -154,29 +154,29 @@ export class Destination {
   }
 
   /**
-   * Checks that `pieces` exist with their full size. The listing of each run's folder starts at the
-   * run's first object in `pieces`, so older objects cost no requests.
+   * Checks that `objects` exist with their full size. The listing of each run's folder starts at the
+   * run's first object in `objects`, so older objects cost no requests.
    */
-  async #list(pieces: readonly Piece[]): Promise<Listing> {
+  async #list(objects: readonly DataObject[]): Promise<Listing> {
     const { store, signal } = this.#archive;
     const losses: string[] = [];
-    for (const own of Map.groupBy(pieces, ({ run }) => run.id).values()) {
+    for (const own of Map.groupBy(objects, ({ run }) => run.id).values()) {
       const first = own.reduce((least, { name }) => (name < least ? name : least), own[0]!.name);
       const folder = first.slice(0, first.lastIndexOf("/") + 1);
       const sizes = new Map<string, number>();
       for await (const { name, bytes } of store.list(folder, signal, first.slice(0, -1))) {
         sizes.set(name, bytes);
       }
-      for (const piece of own.filter(({ name, bytes }) => (sizes.get(name) ?? 0) < bytes)) {
-        const bytes = sizes.get(piece.name);
-        const what = bytes === undefined ? "is missing" : `has ${bytes} of ${piece.bytes} bytes`;
-        losses.push(`${this.#pathOf(piece)} ${what}`);
+      for (const object of own.filter(({ name, bytes }) => (sizes.get(name) ?? 0) < bytes)) {
+        const bytes = sizes.get(object.name);
+        const what = bytes === undefined ? "is missing" : `has ${bytes} of ${object.bytes} bytes`;
+        losses.push(`${this.#pathOf(object)} ${what}`);
       }
     }
     if (losses.length === 0) return { losses, snapshot: undefined };
     // Objects are missing. The destination may have been replaced by a backup of another cluster,
     // for which `readCatalog` throws.
-    const { id, clusterId } = pieces.at(-1)!.run;
+    const { id, clusterId } = objects.at(-1)!.run;
     const { timelines } = await readCatalog(this.#archive, { writer: clusterId });
     const timeline = timelines.find(({ segments }) => segments.some(({ run }) => run.id === id));
     return { losses, snapshot: timeline?.snapshots.at(-1) };
@@ -192,7 +192,7 @@ export class Destination {
     return { kind: "pruned", refusal };
   }
 
-  #pathOf({ name }: Piece): string {
+  #pathOf({ name }: DataObject): string {
     return `${this.#archive.store.url}/${name}`;
   }
 }

@@ -2,14 +2,14 @@ import type { Archive } from "./archive.ts";
 import { hasKeyFor, keyFor } from "./envelope.ts";
 import { ArchiveError } from "./errors.ts";
 import { splitAtForks } from "./forks.ts";
-import { parseName, type Piece, PREFIX, type Run } from "./names.ts";
+import { parseName, type DataObject, PREFIX, type Run } from "./names.ts";
 import {
   type ArchiveRecord,
   parseRecord,
   type RetentionRecord,
   rulingRetention,
 } from "./records.ts";
-import { piecesOf, type Timeline, timelineOf, writtenMsOf } from "./timeline.ts";
+import { objectsOf, type Timeline, timelineOf, writtenMsOf } from "./timeline.ts";
 
 /** What an archive holds of one cluster. */
 export interface Catalog {
@@ -44,19 +44,19 @@ export async function readCatalog(
 ): Promise<Catalog> {
   const { store, signal } = archive;
   const runs = new Map<string, Run | undefined>();
-  const pieces: Piece[] = [];
+  const objects: DataObject[] = [];
   const records: ArchiveRecord[] = [];
-  for await (const object of store.list(PREFIX, signal)) {
-    const piece = parseName(object, runs);
-    const record = piece === undefined ? parseRecord(object.name) : undefined;
+  for await (const stored of store.list(PREFIX, signal)) {
+    const object = parseName(stored, runs);
+    const record = object === undefined ? parseRecord(stored.name) : undefined;
     if (record !== undefined) records.push(record);
-    if (piece !== undefined && (only ?? piece.run.clusterId) === piece.run.clusterId) {
-      pieces.push(piece);
+    if (object !== undefined && (only ?? object.run.clusterId) === object.run.clusterId) {
+      objects.push(object);
     }
   }
-  const clusterId = onlyCluster(store.url, pieces, writer);
+  const clusterId = onlyCluster(store.url, objects, writer);
   const timelines: Timeline[] = [];
-  for (const [id, own] of Map.groupBy(pieces, ({ run }) => run.timeline)) {
+  for (const [id, own] of Map.groupBy(objects, ({ run }) => run.timeline)) {
     timelines.push(...(await splitAtForks(archive, timelineOf(id, own))));
   }
   return {
@@ -68,8 +68,8 @@ export async function readCatalog(
   };
 }
 
-export function isListed({ timelines }: Catalog, piece: Piece): boolean {
-  return timelines.some((one) => piecesOf(one).some(({ name }) => name === piece.name));
+export function isListed({ timelines }: Catalog, object: DataObject): boolean {
+  return timelines.some((one) => objectsOf(one).some(({ name }) => name === object.name));
 }
 
 /**
@@ -78,15 +78,19 @@ export function isListed({ timelines }: Catalog, piece: Piece): boolean {
  * by a wrong key file than by a new key.
  */
 export function checkKeys(archive: Archive, { timelines }: Catalog): void {
-  const pieces = timelines.flatMap(piecesOf);
+  const objects = timelines.flatMap(objectsOf);
   const isPlain = archive.keys.length === 0;
-  const otherKind = pieces.find(({ run }) => (run.keyId === undefined) !== isPlain);
-  const unknown = pieces.some((piece) => hasKeyFor(archive, piece)) ? undefined : pieces.at(-1);
-  for (const piece of [otherKind, unknown]) if (piece !== undefined) keyFor(archive, piece);
+  const otherKind = objects.find(({ run }) => (run.keyId === undefined) !== isPlain);
+  const unknown = objects.some((object) => hasKeyFor(archive, object)) ? undefined : objects.at(-1);
+  for (const object of [otherKind, unknown]) if (object !== undefined) keyFor(archive, object);
 }
 
-function onlyCluster(url: string, pieces: readonly Piece[], writer?: bigint): bigint | undefined {
-  const ids = [...new Set(pieces.map(({ run }) => run.clusterId))];
+function onlyCluster(
+  url: string,
+  objects: readonly DataObject[],
+  writer?: bigint,
+): bigint | undefined {
+  const ids = [...new Set(objects.map(({ run }) => run.clusterId))];
   if (ids.every((id) => id === (writer ?? ids[0]))) return ids[0];
   const names = ids.map((id) => id.toString(16)).toSorted();
   const what =

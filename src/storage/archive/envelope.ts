@@ -12,7 +12,7 @@ import type { Archive } from "./archive.ts";
 import { decrypt, encrypt } from "./encryption.ts";
 import { ArchiveError, Damage, UnreadableError } from "./errors.ts";
 import type { Key } from "./keys.ts";
-import type { Piece } from "./names.ts";
+import type { DataObject } from "./names.ts";
 
 const DIGEST_BYTES = 32;
 const CHUNK_BYTES = 64 * 1024;
@@ -39,33 +39,33 @@ export async function writeObject(
 }
 
 /** Streams the content of an object. The content is verified only when the stream has ended. */
-export async function* readObject(archive: Archive, piece: Piece): Chunks {
-  const key = keyFor(archive, piece);
-  const stored = archive.store.get(piece.name, archive.signal);
-  const packed = key ? decrypt(stored, key.secret, piece.name) : checked(stored, piece.name);
+export async function* readObject(archive: Archive, object: DataObject): Chunks {
+  const key = keyFor(archive, object);
+  const stored = archive.store.get(object.name, archive.signal);
+  const packed = key ? decrypt(stored, key.secret, object.name) : checked(stored, object.name);
   const params = { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG_MAX };
   try {
     yield* through(packed, createZstdDecompress({ params, chunkSize: CHUNK_BYTES }));
   } catch (error) {
-    if (error instanceof Damage) throw damaged(archive, piece, error.message);
+    if (error instanceof Damage) throw damaged(archive, object, error.message);
     if (/^Z(STD)?_/.test(String((error as NodeJS.ErrnoException).code))) {
-      throw damaged(archive, piece, `it cannot be decompressed (${(error as Error).message})`);
+      throw damaged(archive, object, `it cannot be decompressed (${(error as Error).message})`);
     }
     if (!(error instanceof StoreError)) throw error;
-    if (error.problem === "missing") throw new ArchiveError("missing", error.message, piece);
-    throw new UnreadableError(error, piece);
+    if (error.problem === "missing") throw new ArchiveError("missing", error.message, object);
+    throw new UnreadableError(error, object);
   }
 }
 
-export function damaged({ store }: Archive, piece: Piece, why: string): ArchiveError {
-  return new ArchiveError("damaged", `${store.url}/${piece.name} is damaged: ${why}`, piece);
+export function damaged({ store }: Archive, object: DataObject, why: string): ArchiveError {
+  return new ArchiveError("damaged", `${store.url}/${object.name} is damaged: ${why}`, object);
 }
 
 /**
  * Whether the archive's keys allow reading this object. With a key, plain objects are not read,
  * because anyone who can write to the store could have forged them.
  */
-export function hasKeyFor({ keys }: Archive, { run }: Piece): boolean {
+export function hasKeyFor({ keys }: Archive, { run }: DataObject): boolean {
   return run.keyId === undefined ? keys.length === 0 : keys.some(({ id }) => id === run.keyId);
 }
 
@@ -73,9 +73,9 @@ export function hasKeyFor({ keys }: Archive, { run }: Piece): boolean {
  * The key that decrypts an object; undefined for a plain object in an archive without keys. Throws
  * an `ArchiveError` if the object's key is missing, or if it is plain although keys were given.
  */
-export function keyFor(archive: Archive, piece: Piece): Key | undefined {
-  const [{ store, keys }, { name, run }] = [archive, piece];
-  if (hasKeyFor(archive, piece)) return keys.find(({ id }) => id === run.keyId);
+export function keyFor(archive: Archive, object: DataObject): Key | undefined {
+  const [{ store, keys }, { name, run }] = [archive, object];
+  if (hasKeyFor(archive, object)) return keys.find(({ id }) => id === run.keyId);
   const ids = keys.map(({ id }) => id).join(", ");
   const why =
     run.keyId === undefined
@@ -83,7 +83,7 @@ export function keyFor(archive: Archive, piece: Piece): Key | undefined {
       : keys.length === 0
         ? `is encrypted: give its key, with the id ${run.keyId}, with --encryption-key-file`
         : `needs the key with the id ${run.keyId}, but the key file has a wrong key (${ids})`;
-  throw new ArchiveError("key", `${store.url}/${name} ${why}`, piece);
+  throw new ArchiveError("key", `${store.url}/${name} ${why}`, object);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { StoreError } from "../object-store/index.ts";
-import type { Piece } from "./names.ts";
+import type { DataObject } from "./names.ts";
 
 /**
  * - `damaged`: an object is not as it was written
@@ -23,22 +23,22 @@ export type ArchiveProblem =
 export class ArchiveError extends Error {
   readonly problem: ArchiveProblem;
   /** Set if only this object is at fault, so that a restore may try other objects instead. */
-  readonly piece: Piece | undefined;
+  readonly object: DataObject | undefined;
 
-  constructor(problem: ArchiveProblem, message: string, piece?: Piece) {
+  constructor(problem: ArchiveProblem, message: string, object?: DataObject) {
     super(message);
     this.problem = problem;
-    this.piece = piece;
+    this.object = object;
   }
 }
 
 /** The store failed while reading this object. Other objects may still be readable. */
 export class UnreadableError extends StoreError {
-  readonly piece: Piece;
+  readonly object: DataObject;
 
-  constructor({ problem, message }: StoreError, piece: Piece) {
+  constructor({ problem, message }: StoreError, object: DataObject) {
     super(problem, message);
-    this.piece = piece;
+    this.object = object;
   }
 }
 

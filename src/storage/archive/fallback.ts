@@ -3,7 +3,7 @@ import type { Archive } from "./archive.ts";
 import { type Catalog, isListed, readCatalog } from "./catalog.ts";
 import { hasKeyFor, keyFor } from "./envelope.ts";
 import { ArchiveError, UnreadableError } from "./errors.ts";
-import type { Piece } from "./names.ts";
+import type { DataObject } from "./names.ts";
 import { planRestore, type RestorePlan, type Target } from "./plans/restore-plan.ts";
 
 /**
@@ -32,8 +32,8 @@ export async function withFallback<T>(
   onSkip: (error: Error) => void = () => {},
 ): Promise<T> {
   const failures = new Map<string, Error>();
-  const isUsable = (piece: Piece): boolean =>
-    hasKeyFor(archive, piece) && !failures.has(piece.name);
+  const isUsable = (object: DataObject): boolean =>
+    hasKeyFor(archive, object) && !failures.has(object.name);
   const listAgain = (): Promise<Catalog> => readCatalog(archive, { only: listed.clusterId });
   let catalog = listed;
   let plan: RestorePlan;
@@ -44,21 +44,21 @@ export async function withFallback<T>(
     if (!(error instanceof ArchiveError && error.problem === "missing")) throw error;
     plan = planRestore((catalog = await listAgain()), target, timeline, isUsable);
   }
-  for (const piece of [plan.snapshot, ...plan.segments]) keyFor(archive, piece);
+  for (const object of [plan.snapshot, ...plan.segments]) keyFor(archive, object);
   for (;;) {
     try {
       return await attempt(plan);
     } catch (error) {
       if (!(error instanceof ArchiveError || error instanceof UnreadableError)) throw error;
-      if (error.piece === undefined || failures.size === ATTEMPTS_MAX) throw error;
-      failures.set(error.piece.name, error);
+      if (error.object === undefined || failures.size === ATTEMPTS_MAX) throw error;
+      failures.set(error.object.name, error);
       // Retention may have deleted objects meanwhile. If the whole store is down, the listing
       // throws.
       if (error.problem !== "damaged") catalog = await listAgain();
       const other = planAround(catalog, target, plan, isUsable);
       if (other === undefined) {
         const causes = [...failures.values()].map(({ message }) => message);
-        if (!isListed(catalog, error.piece)) causes.push(JUST_DELETED);
+        if (!isListed(catalog, error.object)) causes.push(JUST_DELETED);
         throw Object.assign(error, { message: causes.join("; ") });
       }
       plan = other;
@@ -75,7 +75,7 @@ function planAround(
   catalog: Catalog,
   target: Target,
   former: RestorePlan,
-  isUsable: (piece: Piece) => boolean,
+  isUsable: (object: DataObject) => boolean,
 ): RestorePlan | undefined {
   try {
     const plan = planRestore(catalog, target, former.timeline.id, isUsable);

@@ -6,7 +6,7 @@
 import type { Archive } from "./archive.ts";
 import { isSameEntry } from "./entries.ts";
 import { ArchiveError } from "./errors.ts";
-import type { Piece, Run, Segment } from "./names.ts";
+import type { DataObject, Run, Segment } from "./names.ts";
 import { readSegment } from "./segment.ts";
 import { type Timeline, timelineOf } from "./timeline.ts";
 
@@ -60,8 +60,8 @@ async function disagree(archive: Archive, overlaps: readonly Overlap[]): Promise
 
 function branchesOf({ snapshots, segments }: Timeline): Timeline[] {
   const byRun = Map.groupBy([...snapshots, ...segments], ({ run }) => run.id);
-  const runs = new Map([...byRun].map(([id, pieces]) => [id, pieces[0]!.run]));
-  const lineage = (leaf: Run): Piece[] => {
+  const runs = new Map([...byRun].map(([id, objects]) => [id, objects[0]!.run]));
+  const lineage = (leaf: Run): DataObject[] => {
     const parts = [byRun.get(leaf.id)!];
     const seen = new Set([leaf.id]);
     for (
@@ -73,22 +73,22 @@ function branchesOf({ snapshots, segments }: Timeline): Timeline[] {
       seen.add(id);
       // A child run continues from the last entry of one of its parent's segments. So a segment
       // that begins at or before `index` belongs to both runs as a whole.
-      const isShared = (piece: Piece): boolean =>
-        piece.kind === "snapshot" ? piece.index <= index : piece.firstIndex <= index;
+      const isShared = (object: DataObject): boolean =>
+        object.kind === "snapshot" ? object.index <= index : object.firstIndex <= index;
       parts.push((byRun.get(id) ?? []).filter(isShared));
     }
     return parts.flat();
   };
-  // Child runs come first, so a run gets its own timeline only if it has pieces that no child
+  // Child runs come first, so a run gets its own timeline only if it has objects that no child
   // includes.
   const order = [...runs.values()].toSorted(
     (a, b) => (b.parent?.index ?? 0) - (a.parent?.index ?? 0),
   );
-  const taken = new Set<Piece>();
+  const taken = new Set<DataObject>();
   return order.flatMap((run) => {
-    if (byRun.get(run.id)!.every((piece) => taken.has(piece))) return [];
-    const pieces = lineage(run);
-    for (const piece of pieces) taken.add(piece);
-    return [timelineOf(run.id, pieces)];
+    if (byRun.get(run.id)!.every((object) => taken.has(object))) return [];
+    const objects = lineage(run);
+    for (const object of objects) taken.add(object);
+    return [timelineOf(run.id, objects)];
   });
 }

@@ -17,7 +17,7 @@ export { withFallback } from "./fallback.ts";
 export { type KeyNeed, keyNeedsOf } from "./plans/key-needs.ts";
 export { type Absence, absencesOf } from "./plans/losses.ts";
 export { readKeysAgain } from "./keys.ts";
-export type { Piece, Segment, Snapshot } from "./names.ts";
+export type { DataObject, Segment, Snapshot } from "./names.ts";
 export { cutsAt } from "./plans/places.ts";
 export { type Now, Retention } from "./pruning.ts";
 export { writeRecord } from "./records.ts";

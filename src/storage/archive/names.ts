@@ -64,7 +64,8 @@ export interface Segment extends StoredObject, SegmentPosition {
   readonly run: Run;
 }
 
-export type Piece = Snapshot | Segment;
+/** An object with data, as opposed to a record about the archive. */
+export type DataObject = Snapshot | Segment;
 
 /** Indexes have one width, so that `ls` shows objects in order. */
 const padded = (index: number): string => String(index).padStart(16, "0");
@@ -91,12 +92,12 @@ const SEGMENT = /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,15})-(\d{1,15})-(start|next
 
 /**
  * Parses an object's name. Returns undefined for a name that quord does not write, and throws for a
- * name of another format version. `runs` is a cache, so that pieces of one folder share a `Run`.
+ * name of another format version. `runs` is a cache, so that objects of one folder share a `Run`.
  */
 export function parseName(
   object: StoredObject,
   runs = new Map<string, Run | undefined>(),
-): Piece | undefined {
+): DataObject | undefined {
   const { name, bytes, storedMs } = object;
   const slash = name.lastIndexOf("/");
   const [folder, file] = [name.slice(0, slash), name.slice(slash + 1)];

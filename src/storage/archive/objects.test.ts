@@ -168,8 +168,8 @@ test("fuzz: a changed name is read, ignored, or of another version", async () =>
   const edits = [fc.nat(name.length), fc.nat(3), fc.stringMatching(/^[-/.\da-f]{0,3}$/)] as const;
   const property = fc.property(...edits, (at, cut, text) => {
     try {
-      const piece = parseName({ name: name.slice(0, at) + text + name.slice(at + cut), bytes: 1 });
-      return piece?.kind !== "segment" || piece.firstIndex <= piece.lastIndex;
+      const object = parseName({ name: name.slice(0, at) + text + name.slice(at + cut), bytes: 1 });
+      return object?.kind !== "segment" || object.firstIndex <= object.lastIndex;
     } catch (error) {
       return error instanceof ArchiveError && error.problem === "version";
     }

@@ -1,7 +1,7 @@
 import { StoreError } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import type { Catalog } from "./catalog.ts";
-import { type Piece, PREFIX } from "./names.ts";
+import { type DataObject, PREFIX } from "./names.ts";
 import { recordName, type RetentionRecord, rulingRetention, writeRecord } from "./records.ts";
 import { planRetention } from "./plans/retention.ts";
 import {
@@ -18,7 +18,7 @@ export interface Now {
 
 export interface Pruned extends EffectiveRetention {
   /** The objects that retention chose to delete. If `refusal` is set, some of them still exist. */
-  readonly deleted: readonly Piece[];
+  readonly deleted: readonly DataObject[];
   /**
    * The first deletion that the store refused, as under Object Lock. The others were still tried.
    */
@@ -90,7 +90,7 @@ export class Retention {
     // Snapshots are deleted first. Without them the old segments form no span, so a partial
     // deletion does not look like a gap.
     for (const kind of ["snapshot", "segment"]) {
-      const names = deleted.filter((piece) => piece.kind === kind).map(({ name }) => name);
+      const names = deleted.filter((object) => object.kind === kind).map(({ name }) => name);
       await store.delete(names, signal).catch(note);
     }
     await store.delete(outdatedRecords(catalog), signal).catch(note);

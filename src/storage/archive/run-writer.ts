@@ -78,8 +78,8 @@ export class RunWriter {
   }
 
   async #put(name: string, content: Chunks | Uint8Array[]): Promise<Snapshot | Segment> {
-    const piece = parseName({ name, bytes: 0 });
-    assert(piece !== undefined, `the catalog could not read the name ${name}`);
-    return { ...piece, bytes: await writeObject(this.#archive, name, content) };
+    const object = parseName({ name, bytes: 0 });
+    assert(object !== undefined, `the catalog could not read the name ${name}`);
+    return { ...object, bytes: await writeObject(this.#archive, name, content) };
   }
 }

@@ -8,7 +8,7 @@ import { readCatalog } from "./catalog.ts";
 import { readEntries } from "./entries.ts";
 import { withFallback } from "./fallback.ts";
 import { keyOf } from "./keys.ts";
-import type { Piece, Segment, Snapshot } from "./names.ts";
+import type { DataObject, Segment, Snapshot } from "./names.ts";
 import { Retention } from "./pruning.ts";
 import type { Target } from "./plans/restore-plan.ts";
 import type { RetentionPolicy } from "./plans/retention.ts";
@@ -87,7 +87,7 @@ export function snap(writer: RunWriter, index: number, file?: Chunks): Promise<S
 export async function prune(
   archive: Archive,
   { keepMs, nowMs }: RetentionPolicy,
-): Promise<readonly Piece[]> {
+): Promise<readonly DataObject[]> {
   const retention = new Retention({ keepMs, mayShorten: true, isOnce: true });
   const now = { wallMs: nowMs, steadyMs: 0 };
   return (await retention.prune(archive, await readCatalog(archive), now)).deleted;

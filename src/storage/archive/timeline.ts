@@ -1,4 +1,4 @@
-import type { Piece, Segment, Snapshot } from "./names.ts";
+import type { DataObject, Segment, Snapshot } from "./names.ts";
 
 /**
  * The snapshots and segments of one log. Several runs may have written them, even with overlaps.
@@ -38,21 +38,24 @@ export interface Gap {
   readonly missingBefore: Segment | undefined;
 }
 
-export const piecesOf = ({ snapshots, segments }: Timeline): Piece[] => [...snapshots, ...segments];
+export const objectsOf = ({ snapshots, segments }: Timeline): DataObject[] => [
+  ...snapshots,
+  ...segments,
+];
 
 /** Whether a restore gets to the last entry of the timeline. */
 export const isWhole = ({ spans, lastIndex }: Timeline): boolean =>
   spans.at(-1)?.lastIndex === lastIndex;
 
-export const lastIndexOf = (piece: Piece): number =>
-  piece.kind === "snapshot" ? piece.index : piece.lastIndex;
+export const lastIndexOf = (object: DataObject): number =>
+  object.kind === "snapshot" ? object.index : object.lastIndex;
 
-export const lastMsOf = (piece: Piece): number =>
-  piece.kind === "snapshot" ? piece.timeMs : piece.latestMs;
+export const lastMsOf = (object: DataObject): number =>
+  object.kind === "snapshot" ? object.timeMs : object.latestMs;
 
-/** The index that a replay must have reached to go on with this piece. */
-export const startOf = (piece: Piece): number =>
-  piece.kind === "snapshot" ? piece.index : piece.firstIndex - 1;
+/** The index that a replay must have reached to go on with this object. */
+export const startOf = (object: DataObject): number =>
+  object.kind === "snapshot" ? object.index : object.firstIndex - 1;
 
 /**
  * The time of the timeline's last snapshot or last segment, whichever is later. `lastMs`, the
@@ -61,17 +64,17 @@ export const startOf = (piece: Piece): number =>
 export const writtenMsOf = ({ snapshots, segments }: Timeline): number =>
   Math.max(snapshots.at(-1)?.timeMs ?? 0, segments.at(-1)?.latestMs ?? 0);
 
-export function timelineOf(id: string, unsorted: readonly Piece[]): Timeline {
+export function timelineOf(id: string, unsorted: readonly DataObject[]): Timeline {
   // A snapshot sorts before the segment that continues from it.
-  const rank = (piece: Piece): number => (piece.kind === "snapshot" ? 0 : 1);
-  const pieces = unsorted.toSorted(
+  const rank = (object: DataObject): number => (object.kind === "snapshot" ? 0 : 1);
+  const objects = unsorted.toSorted(
     (a, b) => startOf(a) - startOf(b) || rank(a) - rank(b) || lastMsOf(a) - lastMsOf(b),
   );
-  const snapshots = pieces.filter((piece) => piece.kind === "snapshot");
-  const segments = pieces.filter((piece) => piece.kind === "segment");
-  const spans = spansOf(pieces);
-  const highest = (of: (piece: Piece) => number): number =>
-    pieces.reduce((most, piece) => Math.max(most, of(piece)), 0);
+  const snapshots = objects.filter((object) => object.kind === "snapshot");
+  const segments = objects.filter((object) => object.kind === "segment");
+  const spans = spansOf(objects);
+  const highest = (of: (object: DataObject) => number): number =>
+    objects.reduce((most, object) => Math.max(most, of(object)), 0);
   const lastIndex = highest(lastIndexOf);
   const gaps = spans
     .filter((span) => span.lastIndex < lastIndex)
@@ -80,33 +83,34 @@ export function timelineOf(id: string, unsorted: readonly Piece[]): Timeline {
       const next = segments.find((segment) => segment.lastIndex > after.lastIndex);
       return { after, until, missingBefore: next?.isStart === false ? next : undefined };
     });
-  const [lastRevision, lastMs] = [highest((piece) => piece.revision), highest(lastMsOf)];
+  const [lastRevision, lastMs] = [highest((object) => object.revision), highest(lastMsOf)];
   return { id, snapshots, segments, spans, gaps, lastIndex, lastRevision, lastMs };
 }
 
-function spansOf(pieces: readonly Piece[]): Span[] {
+function spansOf(objects: readonly DataObject[]): Span[] {
   const spans: Span[] = [];
   /** The segment that reaches furthest. It may begin before a span's snapshot, and end after it. */
   let furthest: Segment | undefined;
-  for (const piece of pieces) {
+  for (const object of objects) {
     const span = spans.at(-1);
-    if (span !== undefined && startOf(piece) <= span.lastIndex) {
-      spans[spans.length - 1] = extended(span, piece);
-    } else if (piece.kind === "snapshot") {
-      const { index: lastIndex, revision: lastRevision, timeMs: lastMs } = piece;
-      const begun = { first: piece, lastIndex, lastRevision, lastMs };
+    if (span !== undefined && startOf(object) <= span.lastIndex) {
+      spans[spans.length - 1] = extended(span, object);
+    } else if (object.kind === "snapshot") {
+      const { index: lastIndex, revision: lastRevision, timeMs: lastMs } = object;
+      const begun = { first: object, lastIndex, lastRevision, lastMs };
       spans.push(furthest && furthest.lastIndex > lastIndex ? extended(begun, furthest) : begun);
     }
-    if (piece.kind === "segment" && piece.lastIndex > (furthest?.lastIndex ?? 0)) furthest = piece;
+    if (object.kind === "segment" && object.lastIndex > (furthest?.lastIndex ?? 0))
+      furthest = object;
   }
   return spans;
 }
 
-function extended({ first, lastIndex, lastRevision, lastMs }: Span, piece: Piece): Span {
+function extended({ first, lastIndex, lastRevision, lastMs }: Span, object: DataObject): Span {
   return {
     first,
-    lastIndex: Math.max(lastIndex, lastIndexOf(piece)),
-    lastRevision: Math.max(lastRevision, piece.revision),
-    lastMs: Math.max(lastMs, lastMsOf(piece)),
+    lastIndex: Math.max(lastIndex, lastIndexOf(object)),
+    lastRevision: Math.max(lastRevision, object.revision),
+    lastMs: Math.max(lastMs, lastMsOf(object)),
   };
 }

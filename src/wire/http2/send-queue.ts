@@ -2,16 +2,16 @@ import { allocBytes, EMPTY_BYTES, spareMemory } from "../../common/base/index.ts
 import type { OutputBuffer } from "./output.ts";
 
 /** Short messages of a slow stream share buffers of this size. */
-export const PIECE_BYTES = 4096;
+export const CHUNK_BYTES = 4096;
 
 /**
- * Who owns a piece's bytes. The queue owns those that it has "copied" or was given ("owned",
+ * Who owns a chunk's bytes. The queue owns those that it has "copied" or was given ("owned",
  * "recycled"), and gives a "recycled" buffer to `spareMemory` once it is sent. The caller owns
  * "lent" bytes, which are valid for one call only.
  */
 type Source = "copied" | "owned" | "recycled" | "lent";
 
-class Piece {
+class Chunk {
   readonly bytes: Uint8Array;
   readonly source: Source;
   /**
@@ -28,21 +28,21 @@ class Piece {
   }
 }
 
-const SENT = new Piece(EMPTY_BYTES, "owned", 0);
+const SENT = new Chunk(EMPTY_BYTES, "owned", 0);
 
 /** The bytes of one stream that wait until the peer grants more. */
 export class SendQueue {
-  readonly #pieces: Piece[] = [];
+  readonly #chunks: Chunk[] = [];
   #first = 0;
   bytes = 0;
 
   /** Queues a copy. */
   push(source: Uint8Array): void {
     if (source.length === 0) return;
-    let last = this.#pieces.at(-1);
+    let last = this.#chunks.at(-1);
     if (last?.source !== "copied" || last.bytes.length - last.end < source.length) {
-      last = new Piece(allocBytes(Math.max(source.length, PIECE_BYTES)), "copied", 0);
-      this.#pieces.push(last);
+      last = new Chunk(allocBytes(Math.max(source.length, CHUNK_BYTES)), "copied", 0);
+      this.#chunks.push(last);
     }
     last.bytes.set(source, last.end);
     last.end += source.length;
@@ -52,18 +52,18 @@ export class SendQueue {
   /** Queues bytes without a copy. They must not change while they are queued. */
   pushUncopied(bytes: Uint8Array, source: Exclude<Source, "copied">): void {
     if (bytes.length === 0) return;
-    this.#pieces.push(new Piece(bytes, source, bytes.length));
+    this.#chunks.push(new Chunk(bytes, source, bytes.length));
     this.bytes += bytes.length;
   }
 
   /** Copies lent bytes that are still queued, because the caller reuses them. */
   returnLent(): void {
-    for (let i = this.#first; i < this.#pieces.length; i++) {
-      const piece = this.#pieces[i]!;
-      if (piece.source !== "lent") continue;
-      const copy = spareMemory.take(piece.end - piece.start);
-      copy.set(piece.bytes.subarray(piece.start, piece.end));
-      this.#pieces[i] = new Piece(copy, "recycled", copy.length);
+    for (let i = this.#first; i < this.#chunks.length; i++) {
+      const chunk = this.#chunks[i]!;
+      if (chunk.source !== "lent") continue;
+      const copy = spareMemory.take(chunk.end - chunk.start);
+      copy.set(chunk.bytes.subarray(chunk.start, chunk.end));
+      this.#chunks[i] = new Chunk(copy, "recycled", copy.length);
     }
   }
 
@@ -72,25 +72,25 @@ export class SendQueue {
     this.bytes -= count;
     let left = count;
     while (left > 0) {
-      const piece = this.#pieces[this.#first]!;
-      const part = Math.min(left, piece.end - piece.start);
-      out.appendRegion(piece.bytes, piece.start, piece.start + part);
-      piece.start += part;
+      const chunk = this.#chunks[this.#first]!;
+      const part = Math.min(left, chunk.end - chunk.start);
+      out.appendRegion(chunk.bytes, chunk.start, chunk.start + part);
+      chunk.start += part;
       left -= part;
-      if (piece.start < piece.end) continue;
-      if (piece.source === "recycled") spareMemory.give(piece.bytes);
+      if (chunk.start < chunk.end) continue;
+      if (chunk.source === "recycled") spareMemory.give(chunk.bytes);
       this.#dropFirst();
     }
   }
 
   /**
-   * Removes the first piece. The array is compacted only when it is empty or after 64 removals,
-   * because moving the other pieces each time would cost more.
+   * Removes the first chunk. The array is compacted only when it is empty or after 64 removals,
+   * because moving the other chunks each time would cost more.
    */
   #dropFirst(): void {
-    this.#pieces[this.#first++] = SENT;
-    if (this.#first < this.#pieces.length && this.#first < 64) return;
-    this.#pieces.splice(0, this.#first);
+    this.#chunks[this.#first++] = SENT;
+    if (this.#first < this.#chunks.length && this.#first < 64) return;
+    this.#chunks.splice(0, this.#first);
     this.#first = 0;
   }
 }

@@ -19,7 +19,7 @@ import {
   STREAM_QUEUE_BYTES,
 } from "./limits.ts";
 import { type OutputBuffer, writeFrameHeader } from "./output.ts";
-import { PIECE_BYTES } from "./send-queue.ts";
+import { CHUNK_BYTES } from "./send-queue.ts";
 import type { Stream } from "./stream.ts";
 
 /**
@@ -121,7 +121,7 @@ export class Sender<Owner> {
     const queue = stream.ensureQueue();
     queue.push(head);
     if (ownership !== "copy") queue.pushUncopied(body, ownership);
-    else if (body.length <= PIECE_BYTES) queue.push(body);
+    else if (body.length <= CHUNK_BYTES) queue.push(body);
     else queue.pushUncopied(body, "lent");
     this.queuedBytes += length;
     this.#enqueue(stream);

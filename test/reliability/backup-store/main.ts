@@ -139,21 +139,21 @@ const CHECKS: Record<string, () => Promise<void>> = {
       const archive = open(`proof${kind}`, { "s3-sse": kind });
       const writer = new RunWriter(archive, CLUSTER);
       relay.requests.length = 0;
-      const pieces = [await snap(writer, 1, noise(9)), await ship(writer, 2, 2)];
+      const objects = [await snap(writer, 1, noise(9)), await ship(writer, 2, 2)];
       const methods = relay.requests.map((one) => one.split(" ")[0]);
       assert.equal(methods.join(" "), "POST PUT PUT POST GET PUT");
-      for (const { name, bytes } of pieces) {
+      for (const { name, bytes } of objects) {
         assert.equal(await archive.store.sizeOf(name), bytes);
         const { headers } = await server.fetch(`backups/proof${kind}/${name}`, { method: "HEAD" });
         assert.equal(headers.get("x-amz-server-side-encryption") ?? "", kind);
       }
-      assert.equal(await archive.store.sizeOf(pieces[0]!.name.slice(0, -1)), undefined);
-      const behind = archive.store.list("", undefined, pieces[0]!.name);
+      assert.equal(await archive.store.sizeOf(objects[0]!.name.slice(0, -1)), undefined);
+      const behind = archive.store.list("", undefined, objects[0]!.name);
       assert.deepEqual(
         await Readable.from(behind)
           .map(({ name }) => name)
           .toArray(),
-        [pieces[1]!.name],
+        [objects[1]!.name],
       );
     }
   },

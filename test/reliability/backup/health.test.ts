@@ -22,9 +22,9 @@ const HOUR_MS = 3_600_000;
 /** The objects that `--at latest` reads. Throws if the user would have to choose a timeline. */
 async function latest(archive: Archive) {
   const { snapshot, segments } = planRestore(await readCatalog(archive), { kind: "latest" });
-  const pieces = [snapshot, ...segments];
-  const keyIds = [...new Set(pieces.map(({ run }) => run.keyId))];
-  return { names: pieces.map(({ name }) => name), revision: pieces.at(-1)!.revision, keyIds };
+  const objects = [snapshot, ...segments];
+  const keyIds = [...new Set(objects.map(({ run }) => run.keyId))];
+  return { names: objects.map(({ name }) => name), revision: objects.at(-1)!.revision, keyIds };
 }
 
 /**

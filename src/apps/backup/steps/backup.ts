@@ -1,5 +1,5 @@
 import { unreachable } from "../../../common/base/index.ts";
-import type { Piece, Snapshot, StoreError } from "../../../storage/archive/index.ts";
+import type { DataObject, Snapshot, StoreError } from "../../../storage/archive/index.ts";
 import { Checker } from "./checker.ts";
 import { type Clocks, Context, type Settings, type Step } from "./context.ts";
 import type { Event, Found, Listing, StoreEffect } from "./events.ts";
@@ -91,7 +91,7 @@ export class Backup {
       case "remembered":
         return this.#retries.succeeded({ isUpload: false });
       case "stored":
-        return this.#stored(event.piece);
+        return this.#stored(event.object);
       case "probed":
         return this.#checker.probed(event);
       case "listed":
@@ -154,20 +154,20 @@ export class Backup {
     if (this.#prunedAt !== undefined) this.#snapshotter.inherit(this.#prunedAt);
   }
 
-  #stored(piece: Piece): void {
+  #stored(object: DataObject): void {
     const { status, logger, clocks } = this.#context;
-    const { name, bytes, revision } = piece;
+    const { name, bytes, revision } = object;
     this.#retries.succeeded({ isUpload: true });
     status.lastUploadMs = clocks.wallMs;
     status.uploadedBytes += bytes;
-    if (piece.kind === "snapshot") {
+    if (object.kind === "snapshot") {
       logger.info("stored a snapshot", { name, bytes, revision });
-      this.#snapshotter.stored(piece, this.#source.shipper);
+      this.#snapshotter.stored(object, this.#source.shipper);
     } else {
       logger.debug("stored entries", { name, bytes, revision });
-      this.#source.shipper!.storedSegment(piece);
+      this.#source.shipper!.storedSegment(object);
     }
-    this.#checker.stored(piece);
+    this.#checker.stored(object);
   }
 
   #listed(listing: Listing): void {

@@ -45,7 +45,7 @@ for (const member of ["quord", "etcd"] as const) {
 test("an older copy of the destination is noticed in 30 s, although new uploads go into it", () => {
   const fixture = new Fixture(["quord"]);
   fixture.pass(2 * HOUR, { isBusy: true });
-  for (const piece of [...fixture.stored].slice(-60)) fixture.stored.delete(piece);
+  for (const object of [...fixture.stored].slice(-60)) fixture.stored.delete(object);
   fixture.pass(30 * SECOND, { isBusy: true });
   assert.equal(fixture.backup.status.losses, 1);
 });

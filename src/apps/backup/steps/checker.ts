@@ -1,5 +1,5 @@
 import { assert } from "../../../common/base/index.ts";
-import type { Piece, Segment, Snapshot } from "../../../storage/archive/index.ts";
+import type { DataObject, Segment, Snapshot } from "../../../storage/archive/index.ts";
 import type { Context } from "./context.ts";
 import type { Listing, Newest } from "./events.ts";
 
@@ -16,7 +16,7 @@ const PAGE_OBJECTS = 1000;
 /** The state of a probe or a listing. `last` is the last object stored before the check began. */
 type Check =
   | { readonly kind: "waiting"; readonly dueMs: number }
-  | { readonly kind: "asking"; readonly base: Snapshot; readonly last: Piece };
+  | { readonly kind: "asking"; readonly base: Snapshot; readonly last: DataObject };
 
 /**
  * Tracks the objects that a restore of the latest state reads, and checks that they exist. A probe
@@ -40,9 +40,9 @@ export class Checker {
    * The object that probes ask for: the last one stored before a check that passed. A later object
    * might have been written after the destination was replaced, and would hide the loss.
    */
-  #probeTarget: Piece | undefined;
+  #probeTarget: DataObject | undefined;
   /** The objects that were listed at the start. `--once` does not check them again. */
-  #inherited = new WeakSet<Piece>();
+  #inherited = new WeakSet<DataObject>();
   #probe: Check = { kind: "waiting", dueMs: Infinity };
   #list: Check = { kind: "waiting", dueMs: Infinity };
 
@@ -70,7 +70,7 @@ export class Checker {
   inherit({ needed, loss, othersMs }: Newest): void {
     const [base] = needed;
     if (base?.kind !== "snapshot") return this.#noteLoss(loss!);
-    this.#segments = needed.filter((piece) => piece.kind === "segment");
+    this.#segments = needed.filter((object) => object.kind === "segment");
     this.#inherited = new WeakSet(needed);
     this.#rebase(base);
     // If another timeline was written after this snapshot, a restore would have to ask the user
@@ -82,16 +82,16 @@ export class Checker {
     this.#probeTarget = needed.at(-1);
   }
 
-  stored(piece: Piece): void {
-    if (piece.kind === "snapshot") {
-      this.#rebase(piece);
+  stored(object: DataObject): void {
+    if (object.kind === "snapshot") {
+      this.#rebase(object);
       if (!this.#context.settings.isOnce) this.listNow();
     } else if (
-      piece.run.timeline !== this.base?.run.timeline ||
-      piece.lastIndex > this.base.index
+      object.run.timeline !== this.base?.run.timeline ||
+      object.lastIndex > this.base.index
     ) {
-      this.#segments.push(piece);
-      this.#keyIds.add(piece.run.keyId);
+      this.#segments.push(object);
+      this.#keyIds.add(object.run.keyId);
     }
   }
 
@@ -105,14 +105,14 @@ export class Checker {
     const asking = { kind: "asking", base, last: this.#segments.at(-1) ?? base } as const;
     if (this.#list.kind === "waiting" && context.hasReached(this.#list.dueMs)) {
       const needed = [base, ...this.#segments];
-      const isNew = (piece: Piece): boolean => !this.#inherited.has(piece);
-      const pieces = context.settings.isOnce ? needed.filter(isNew) : needed;
-      context.emit({ kind: "list", pieces });
+      const isNew = (object: DataObject): boolean => !this.#inherited.has(object);
+      const objects = context.settings.isOnce ? needed.filter(isNew) : needed;
+      context.emit({ kind: "list", objects });
       this.#list = asking;
       if (this.#probe.kind === "waiting") this.#probeLater();
     }
     if (this.#probe.kind === "waiting" && context.hasReached(this.#probe.dueMs)) {
-      context.emit({ kind: "probe", piece: this.#probeTarget ?? base });
+      context.emit({ kind: "probe", object: this.#probeTarget ?? base });
       this.#probe = asking;
     }
   }
@@ -163,7 +163,7 @@ export class Checker {
   #rebase(base: Snapshot): void {
     this.base = this.#probeTarget = base;
     this.#segments = this.#segments.filter(
-      (piece) => piece.run.timeline === base.run.timeline && piece.lastIndex > base.index,
+      (object) => object.run.timeline === base.run.timeline && object.lastIndex > base.index,
     );
     this.#keyIds = new Set([base, ...this.#segments].map(({ run }) => run.keyId));
   }

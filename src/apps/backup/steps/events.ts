@@ -4,7 +4,7 @@
  */
 import type { api, Entry } from "../../../wire/proto/index.ts";
 import type {
-  Piece,
+  DataObject,
   RunWriter,
   SegmentFacts,
   Snapshot,
@@ -55,9 +55,9 @@ export type StoreEffect =
       readonly facts: SnapshotFacts;
     }
   /** Answered by `probed`. */
-  | { readonly kind: "probe"; readonly piece: Piece }
+  | { readonly kind: "probe"; readonly object: DataObject }
   /** Answered by `listed`. */
-  | { readonly kind: "list"; readonly pieces: readonly Piece[] }
+  | { readonly kind: "list"; readonly objects: readonly DataObject[] }
   /** Deletes expired objects. Answered by `pruned`. `timeline` is the one that is being written. */
   | { readonly kind: "prune"; readonly timeline: string | undefined };
 
@@ -82,7 +82,7 @@ export type Event =
   | { readonly kind: "fetch-failed"; readonly failure: Failure }
   | { readonly kind: "opened"; readonly found: Found }
   | { readonly kind: "remembered" }
-  | { readonly kind: "stored"; readonly piece: Piece }
+  | { readonly kind: "stored"; readonly object: DataObject }
   | { readonly kind: "probed"; readonly isThere: boolean }
   | { readonly kind: "listed"; readonly listing: Listing }
   | { readonly kind: "pruned"; readonly error?: Error; readonly refusal?: Error | undefined }
@@ -136,7 +136,7 @@ export interface Newest {
   /**
    * The snapshot and the segments that a restore of the latest state reads. Empty if `loss` is set.
    */
-  readonly needed: readonly Piece[];
+  readonly needed: readonly DataObject[];
   /** Why the timeline's latest state cannot be restored; undefined if no such reason is known. */
   readonly loss: string | undefined;
   /** Undefined if the timeline cannot be continued. */

@@ -2,7 +2,7 @@
 import { textToBytes } from "../../../common/base/index.ts";
 import { Logger } from "../../../common/observe/index.ts";
 import type { Entry } from "../../../wire/proto/index.ts";
-import { type Piece, type RunWriter, StoreError } from "../../../storage/archive/index.ts";
+import { type DataObject, type RunWriter, StoreError } from "../../../storage/archive/index.ts";
 import { Backup } from "./backup.ts";
 import type { Clocks, Settings } from "./context.ts";
 import type { Effect, Event, Failure } from "./events.ts";
@@ -21,7 +21,7 @@ export class Fixture {
   wallMs = 1e12;
   readonly members: ("quord" | "etcd" | "down")[];
   readonly log: Entry[] = [];
-  readonly stored = new Set<Piece>();
+  readonly stored = new Set<DataObject>();
   /** The kinds of all effects so far. A listing appears once for each request that S3 would get. */
   readonly asked: Effect["kind"][] = [];
   /** Effects of the kinds in `hanging` get no answer, and those in `failing` fail. */
@@ -55,7 +55,7 @@ export class Fixture {
     return this.backup.status.healthProblemAt(this.nowMs);
   }
 
-  get snapshots(): Piece[] {
+  get snapshots(): DataObject[] {
     return [...this.stored].filter(({ kind }) => kind === "snapshot");
   }
 
@@ -98,7 +98,7 @@ export class Fixture {
   }
 
   #answer(effect: Effect): Event | void {
-    const requests = effect.kind === "list" ? Math.ceil(effect.pieces.length / 1000) : 1;
+    const requests = effect.kind === "list" ? Math.ceil(effect.objects.length / 1000) : 1;
     this.asked.push(...Array<Effect["kind"]>(requests).fill(effect.kind));
     if (this.hanging.has(effect.kind)) return;
     if (this.failing.has(effect.kind)) {
@@ -131,14 +131,14 @@ export class Fixture {
         const kind = effect.kind === "put-segment" ? "segment" : "snapshot";
         const lastIndex = effect.kind === "put-segment" && effect.entries.at(-1)!.index;
         const name = `${kind} ${this.asked.length}`;
-        const piece = { kind, name, bytes: 1, run: effect.writer.run, lastIndex, ...effect.facts };
-        this.stored.add(piece as Piece);
-        return { kind: "stored", piece: piece as Piece };
+        const object = { kind, name, bytes: 1, run: effect.writer.run, lastIndex, ...effect.facts };
+        this.stored.add(object as DataObject);
+        return { kind: "stored", object: object as DataObject };
       }
       case "probe":
-        return { kind: "probed", isThere: this.stored.has(effect.piece) };
+        return { kind: "probed", isThere: this.stored.has(effect.object) };
       case "list": {
-        const lost = effect.pieces.filter((piece) => !this.stored.has(piece));
+        const lost = effect.objects.filter((object) => !this.stored.has(object));
         const losses = lost.map(({ name }) => `${name} is missing`);
         return { kind: "listed", listing: { losses, snapshot: undefined } };
       }

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { readKeyFile } from "../../../wire/key-files/index.ts";
 import { api, REQUEST } from "../../../wire/proto/index.ts";
-import { type Piece, StoreError } from "../../../storage/archive/index.ts";
+import { type DataObject, StoreError } from "../../../storage/archive/index.ts";
 import { START_MS } from "../../../server/replay/testkit.ts";
 import { runUtl } from "../testkit.ts";
 import { Recorder, type RecorderOptions } from "./testkit.ts";
@@ -36,20 +36,20 @@ async function record(t: TestContext, dir: string, options: RecorderOptions = {}
   const recorder = await Recorder.open(dir, options);
   const { original } = recorder;
   t.after(() => original.close());
-  const pieces: Piece[] = [await recorder.snapshot()];
+  const objects: DataObject[] = [await recorder.snapshot()];
   const hashes = ["", original.fingerprint()["HashKV"]!];
   for (let n = 1; n <= 12; n++) {
     original.nowMs = START_MS + 1000 * n;
     original.put(`shop/k${n % 4}`, `v${n}`);
     hashes.push(original.fingerprint()["HashKV"]!);
-    if (n % 3 === 0 && options.hasLog !== false) pieces.push(await recorder.segment());
-    if (n === 6) pieces.push(await recorder.snapshot());
+    if (n % 3 === 0 && options.hasLog !== false) objects.push(await recorder.segment());
+    if (n === 6) objects.push(await recorder.snapshot());
   }
   return {
     recorder,
     original,
     hashes,
-    paths: pieces.map(({ name }) => join(recorder.folder, name)),
+    paths: objects.map(({ name }) => join(recorder.folder, name)),
   };
 }
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { api, REQUEST } from "../../../wire/proto/index.ts";
-import type { Piece } from "../../../storage/archive/index.ts";
+import type { DataObject } from "../../../storage/archive/index.ts";
 import { START_MS } from "../../../server/replay/testkit.ts";
 import { runUtl } from "../testkit.ts";
 import { Recorder, type RecorderOptions } from "./testkit.ts";
@@ -35,7 +35,7 @@ async function setUp(t: TestContext, options: RecorderOptions = {}, shared?: str
     const changes = out.match(/.+/g)?.map((line) => JSON.parse(line)) ?? [];
     return { status, err, changes, revisions: changes.map(({ revision }) => revision) };
   };
-  const pathOf = ({ name }: Piece) => join(folder, name);
+  const pathOf = ({ name }: DataObject) => join(folder, name);
   return { dir, recorder, original, puts, remove, compact, history, pathOf };
 }
 
@@ -43,8 +43,8 @@ async function setUp(t: TestContext, options: RecorderOptions = {}, shared?: str
 async function threeLogRanges(t: TestContext) {
   const fixture = await setUp(t);
   const { recorder, puts, compact } = fixture;
-  const snapshots: Piece[] = [];
-  const segments: Piece[] = [];
+  const snapshots: DataObject[] = [];
+  const segments: DataObject[] = [];
   for (let logRange = 0; logRange < 3; logRange++) {
     snapshots.push(await recorder.snapshot());
     for (let half = 0; half < 2; half++) {

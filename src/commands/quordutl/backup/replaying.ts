@@ -10,7 +10,7 @@ import { BoltError } from "../../../storage/bolt/index.ts";
 import {
   advancing,
   ArchiveError,
-  type Piece,
+  type DataObject,
   readEntries,
   readSnapshot,
   type Segment,
@@ -105,7 +105,7 @@ export function replayToIndex(
   return replaySegments(source, replay, used, { cut });
 }
 
-function named(error: unknown, url: string, piece: Piece): unknown {
+function named(error: unknown, url: string, object: DataObject): unknown {
   if (!(error instanceof ReplayError)) return error;
-  return new ArchiveError("damaged", `${url}/${piece.name}: ${error.message}`, piece);
+  return new ArchiveError("damaged", `${url}/${object.name}: ${error.message}`, object);
 }

@@ -146,10 +146,10 @@ async function* examineContent(
       replayed = yield* check(source, logRange);
     } catch (error) {
       source.archive.signal?.throwIfAborted();
-      const piece = error instanceof ArchiveError && error.problem === "missing" && error.piece;
-      if (piece && !isListed((await listedAgain(source)).catalog, piece)) {
+      const object = error instanceof ArchiveError && error.problem === "missing" && error.object;
+      if (object && !isListed((await listedAgain(source)).catalog, object)) {
         deleted.push(snapshot);
-        yield { timeline: id, result: "gap", text: `${piece.name} was deleted meanwhile` };
+        yield { timeline: id, result: "gap", text: `${object.name} was deleted meanwhile` };
       } else yield { timeline: id, result: "failed", text: reasonOf(error) };
     }
   }

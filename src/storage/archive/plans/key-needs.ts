@@ -1,4 +1,4 @@
-import type { Piece } from "../names.ts";
+import type { DataObject } from "../names.ts";
 import { routeTo } from "./route.ts";
 import { lastMsOf, type Timeline } from "../timeline.ts";
 
@@ -27,17 +27,17 @@ export function keyNeedsOf({ snapshots, segments, spans }: Timeline): KeyNeed[] 
     const log = routeTo(lastIndex, { snapshots: [snapshot], segments })!.segments;
     const ids = new Set<string>();
     let from = boundaryOf(snapshot);
-    for (const piece of [snapshot, ...log]) {
-      const keyIds = [...ids.add(piece.run.keyId ?? "plain")];
+    for (const object of [snapshot, ...log]) {
+      const keyIds = [...ids.add(object.run.keyId ?? "plain")];
       if (needs.at(-1)?.keyIds.join() === keyIds.join()) from = needs.pop()!.from;
-      needs.push({ keyIds, from, to: boundaryOf(piece) });
-      from = boundaryOf(piece);
+      needs.push({ keyIds, from, to: boundaryOf(object) });
+      from = boundaryOf(object);
     }
   }
   return needs;
 }
 
-const boundaryOf = (piece: Piece): Boundary => ({
-  revision: piece.revision,
-  timeMs: lastMsOf(piece),
+const boundaryOf = (object: DataObject): Boundary => ({
+  revision: object.revision,
+  timeMs: lastMsOf(object),
 });

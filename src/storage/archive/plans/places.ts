@@ -1,8 +1,15 @@
 /** Locates a revision or a time in a timeline, as far as the object names allow. */
 import { type Entry, entryTimeMs, isRequest } from "../../../wire/proto/index.ts";
 import { advancing } from "../entries.ts";
-import type { Piece } from "../names.ts";
-import { lastIndexOf, lastMsOf, piecesOf, type Span, startOf, type Timeline } from "../timeline.ts";
+import type { DataObject } from "../names.ts";
+import {
+  lastIndexOf,
+  lastMsOf,
+  objectsOf,
+  type Span,
+  startOf,
+  type Timeline,
+} from "../timeline.ts";
 
 export interface Place {
   readonly timeline: Timeline;
@@ -24,15 +31,15 @@ export function endOf(timeline: Timeline, span: Span): Place {
 export function placesOfRevision(timeline: Timeline, revision: number): Place[] {
   const span = timeline.spans.findLast(({ first }) => first.revision <= revision);
   if (span === undefined || span.lastRevision < revision) return [];
-  const reached = piecesOf(timeline)
-    .filter((piece) => piece.revision >= revision)
-    .reduce((lowest, piece) => Math.min(lowest, lastIndexOf(piece)), span.lastIndex);
+  const reached = objectsOf(timeline)
+    .filter((object) => object.revision >= revision)
+    .reduce((lowest, object) => Math.min(lowest, lastIndexOf(object)), span.lastIndex);
   const lastIndex = Math.max(reached, span.first.index);
   return [{ timeline, span, sureIndex: lastIndex, lastIndex }];
 }
 
-const firstMsOf = (piece: Piece): number =>
-  piece.kind === "snapshot" ? piece.timeMs : piece.earliestMs;
+const firstMsOf = (object: DataObject): number =>
+  object.kind === "snapshot" ? object.timeMs : object.earliestMs;
 
 /**
  * Finds each place where the log's times cross `timeMs`, or where a span ends before that time.

@@ -1,10 +1,10 @@
 import type { Catalog } from "../catalog.ts";
 import { ArchiveError } from "../errors.ts";
-import type { Piece, Snapshot } from "../names.ts";
+import type { DataObject, Snapshot } from "../names.ts";
 import { endOf, type Place, placesOfRevision, placesOfTime } from "./places.ts";
 import { type Route, routeTo } from "./route.ts";
 import { olderCandidates } from "./succession.ts";
-import { type Gap, isWhole, lastIndexOf, piecesOf, type Timeline } from "../timeline.ts";
+import { type Gap, isWhole, lastIndexOf, objectsOf, type Timeline } from "../timeline.ts";
 
 export type Target =
   | { readonly kind: "latest" }
@@ -47,7 +47,7 @@ export function planRestore(
   catalog: Catalog,
   target: Target,
   timelineId?: string,
-  isUsable: (piece: Piece) => boolean = () => true,
+  isUsable: (object: DataObject) => boolean = () => true,
 ): RestorePlan {
   const timelines = catalog.timelines.filter(({ id }) => id === (timelineId ?? id));
   if (catalog.timelines.length === 0) {
@@ -63,7 +63,7 @@ export function planRestore(
   const planOf = (place: Place): RestorePlan => planAt(place, target, isUsable);
   const plans = places.filter((place) => place.timeline === timeline).map(planOf);
   // Branches share the objects from before their fork.
-  const lastOf = ({ segments, snapshot }: Route): Piece => segments.at(-1) ?? snapshot;
+  const lastOf = ({ segments, snapshot }: Route): DataObject => segments.at(-1) ?? snapshot;
   const isShared = (place: Place): boolean => plans.map(lastOf).includes(lastOf(planOf(place)));
   if (!places.every((place) => place.timeline === timeline || isShared(place))) {
     const all = [...new Set(places.map((place) => place.timeline))];
@@ -98,9 +98,10 @@ function latestPlaces(timelines: readonly Timeline[]): Place[] {
   const newest = timelines.at(-1)!;
   if (!isWhole(newest)) return [];
   // Branches that end in the same object count as one timeline.
-  const endPieceOf = (one: Timeline): Piece | undefined => one.segments.at(-1) ?? one.snapshots[0];
+  const endObjectOf = (one: Timeline): DataObject | undefined =>
+    one.segments.at(-1) ?? one.snapshots[0];
   const older = olderCandidates(timelines, Date.now()).filter(
-    ({ timeline }) => endPieceOf(timeline) !== endPieceOf(newest),
+    ({ timeline }) => endObjectOf(timeline) !== endObjectOf(newest),
   );
   if (older.length === 0) return [endOf(newest, newest.spans.at(-1)!)];
   const all = [...older.map(({ timeline }) => timeline), newest];
@@ -116,7 +117,11 @@ function isAtOrBefore(snapshot: Snapshot, target: Target): boolean {
   return target.kind === "latest" || snapshot.timeMs <= target.timeMs;
 }
 
-function planAt(place: Place, target: Target, isUsable: (piece: Piece) => boolean): RestorePlan {
+function planAt(
+  place: Place,
+  target: Target,
+  isUsable: (object: DataObject) => boolean,
+): RestorePlan {
   const { timeline, span, lastIndex } = place;
   const all = { snapshots: startsOf(place, target), segments: timeline.segments };
   const usable = {
@@ -142,8 +147,8 @@ function startsOf({ timeline, span, sureIndex, lastIndex }: Place, target: Targe
 /** Describes the possible revisions of a place, as far as the object names show them. */
 function rangeText({ timeline, sureIndex, lastIndex }: Place): string {
   const [from, to] = [sureIndex, lastIndex].map((index) =>
-    piecesOf(timeline)
-      .filter((piece) => lastIndexOf(piece) <= index)
+    objectsOf(timeline)
+      .filter((object) => lastIndexOf(object) <= index)
       .reduce((most, { revision }) => Math.max(most, revision), 0),
   );
   return from === to ? `revision ${to}` : `a revision from ${from} to ${to}`;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import type { Catalog } from "../catalog.ts";
 import { ArchiveError } from "../errors.ts";
-import { parseName, type Piece, type Run, segmentName, snapshotName } from "../names.ts";
+import { parseName, type DataObject, type Run, segmentName, snapshotName } from "../names.ts";
 import { planRestore } from "./restore-plan.ts";
 import { planRetention } from "./retention.ts";
 import { RunWriter } from "../run-writer.ts";
@@ -44,8 +44,8 @@ test("a timeline stays while an empty object keeps its successor from being rest
     const old = await snap(new RunWriter(archive, CLUSTER), 1);
     const writer = new RunWriter(archive, CLUSTER);
     const [first, last] = [await snap(writer, 10), await snap(writer, 20)];
-    const pieces = { first, last, segment: await ship(writer, 21, 30) };
-    if (emptied !== undefined) archive.store.objects.set(pieces[emptied].name, Buffer.of());
+    const objects = { first, last, segment: await ship(writer, 21, 30) };
+    if (emptied !== undefined) archive.store.objects.set(objects[emptied].name, Buffer.of());
     const deleted = await prune(archive, { keepMs: 15_000, nowMs: 30_000 });
     return deleted.map(({ name }) => (name === old.name ? "old" : name));
   };
@@ -114,11 +114,11 @@ function playOut(steps: readonly Step[]) {
     names.add(segmentName(own.run, at));
     own.shipped = lastIndex;
   }
-  return { times, nowMs, pieces: [...names].map((name) => parseName({ name, bytes: 1 })!) };
+  return { times, nowMs, objects: [...names].map((name) => parseName({ name, bytes: 1 })!) };
 }
 
-function catalogOf(pieces: readonly Piece[]): Catalog {
-  const groups = Map.groupBy(pieces, ({ run }) => run.timeline);
+function catalogOf(objects: readonly DataObject[]): Catalog {
+  const groups = Map.groupBy(objects, ({ run }) => run.timeline);
   const timelines = [...groups].map(([id, own]) => timelineOf(id, own));
   return {
     url: "",
@@ -133,14 +133,14 @@ function catalogOf(pieces: readonly Piece[]): Catalog {
  * The model: a state is restorable if a snapshot has it, or a segment leads to it from a restorable
  * one.
  */
-function reachable(pieces: readonly Piece[], timeline: string, last: number): Set<number> {
-  const own = pieces.filter(({ run }) => run.timeline === timeline);
+function reachable(objects: readonly DataObject[], timeline: string, last: number): Set<number> {
+  const own = objects.filter(({ run }) => run.timeline === timeline);
   const states = new Set<number>();
   for (let index = 1; index <= last; index++) {
-    const gives = (piece: Piece): boolean =>
-      piece.kind === "snapshot"
-        ? piece.index === index
-        : states.has(index - 1) && piece.firstIndex <= index && index <= piece.lastIndex;
+    const gives = (object: DataObject): boolean =>
+      object.kind === "snapshot"
+        ? object.index === index
+        : states.has(index - 1) && object.firstIndex <= index && index <= object.lastIndex;
     if (own.some(gives)) states.add(index);
   }
   return states;
@@ -161,11 +161,11 @@ test("killed at any step and in any order, retention spares every moment of the 
   const steps = fc.array(STEP, { minLength: 10, maxLength: 40, size: "max" });
   let deleted = 0;
   const property = fc.property(steps, fc.nat(60), fc.nat(), (played, keepSeconds, order) => {
-    const { times, nowMs, pieces } = playOut(played);
+    const { times, nowMs, objects } = playOut(played);
     const policy = { keepMs: keepSeconds * 1000, nowMs };
-    const whole = catalogOf(pieces);
+    const whole = catalogOf(objects);
     const moments = whole.timelines.flatMap(({ id }) => {
-      const states = reachable(pieces, id, times.length);
+      const states = reachable(objects, id, times.length);
       for (const index of times.keys()) assert.equal(canPlan(whole, id, index), states.has(index));
       const recent = [...states].filter((index) => times[index]! > nowMs - policy.keepMs);
       const newest = id === whole.timelines.at(-1)!.id ? [Math.max(...states)] : [];
@@ -173,11 +173,11 @@ test("killed at any step and in any order, retention spares every moment of the 
     });
     // One process carries out its old plan, while the other one plans again before each step.
     const old = planRetention(whole, policy);
-    for (let [left, step] = [pieces, 0]; ; step++) {
+    for (let [left, step] = [objects, 0]; ; step++) {
       const fresh = planRetention(catalogOf(left), policy);
-      const doomed = [...fresh, ...old.filter((piece) => left.includes(piece))];
+      const doomed = [...fresh, ...old.filter((object) => left.includes(object))];
       if (doomed.length === 0) return;
-      left = left.filter((piece) => piece !== doomed[(order + step * 7) % doomed.length]);
+      left = left.filter((object) => object !== doomed[(order + step * 7) % doomed.length]);
       deleted++;
       const catalog = catalogOf(left);
       for (const { id, index } of moments) assert.ok(canPlan(catalog, id, index), `${id} ${index}`);

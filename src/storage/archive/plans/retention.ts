@@ -8,10 +8,10 @@
  * so the window is extended by the longest pause.
  */
 import type { Catalog } from "../catalog.ts";
-import type { Piece, Snapshot } from "../names.ts";
+import type { DataObject, Snapshot } from "../names.ts";
 import { routeTo } from "./route.ts";
 import { beganEmpty, CLOCK_ERROR_MS_MAX } from "./succession.ts";
-import { lastIndexOf, lastMsOf, piecesOf, startOf, type Timeline } from "../timeline.ts";
+import { lastIndexOf, lastMsOf, objectsOf, startOf, type Timeline } from "../timeline.ts";
 
 export interface RetentionPolicy {
   /** Every moment in the last `keepMs` before `nowMs` stays restorable. */
@@ -34,28 +34,28 @@ interface Cutoff {
 }
 
 /** The objects that no kept moment needs. */
-export function planRetention({ timelines }: Catalog, policy: RetentionPolicy): Piece[] {
-  const pieces = [...new Set(timelines.flatMap(piecesOf))];
+export function planRetention({ timelines }: Catalog, policy: RetentionPolicy): DataObject[] {
+  const objects = [...new Set(timelines.flatMap(objectsOf))];
   // The window ends at the newest object, so the backups of a dead cluster never expire.
   const endMs = Math.min(policy.nowMs, timelines.at(-1)?.lastMs ?? 0);
-  const storedEndMs = pieces.reduce((most, { storedMs = 0 }) => Math.max(most, storedMs), 0);
+  const storedEndMs = objects.reduce((most, { storedMs = 0 }) => Math.max(most, storedMs), 0);
   const cutoff = {
-    namedMs: windowStartMs(pieces, endMs, policy.keepMs),
+    namedMs: windowStartMs(objects, endMs, policy.keepMs),
     storedMs: storedEndMs - policy.keepMs,
   };
   const alive = timelines.filter(
     (one) => one.id === policy.timeline || !isReplaced(one, timelines, cutoff),
   );
   const kept = new Set(alive.flatMap((timeline) => keptOf(timeline, cutoff, policy.nowMs)));
-  return pieces.filter((piece) => !kept.has(piece));
+  return objects.filter((object) => !kept.has(object));
 }
 
 /**
  * The start of the window: `keepMs` before `endMs`, extended by the longest pause between objects
  * in the window.
  */
-function windowStartMs(pieces: readonly Piece[], endMs: number, keepMs: number): number {
-  const times = Float64Array.from(pieces, lastMsOf).toSorted();
+function windowStartMs(objects: readonly DataObject[], endMs: number, keepMs: number): number {
+  const times = Float64Array.from(objects, lastMsOf).toSorted();
   let [laterMs, pauseMs] = [endMs, 0];
   for (let at = times.length - 1; at >= 0 && laterMs > endMs - keepMs - pauseMs; at--) {
     const stepMs = laterMs - times[at]!;
@@ -65,12 +65,12 @@ function windowStartMs(pieces: readonly Piece[], endMs: number, keepMs: number):
   return endMs - keepMs - pauseMs;
 }
 
-function isOld(piece: Piece, cutoff: Cutoff): boolean {
-  return lastMsOf(piece) <= cutoff.namedMs && (piece.storedMs ?? -Infinity) <= cutoff.storedMs;
+function isOld(object: DataObject, cutoff: Cutoff): boolean {
+  return lastMsOf(object) <= cutoff.namedMs && (object.storedMs ?? -Infinity) <= cutoff.storedMs;
 }
 
 /** Whether the object is not empty. A listing cannot show any other kind of damage. */
-const hasBytes = ({ bytes }: Piece): boolean => bytes > 0;
+const hasBytes = ({ bytes }: DataObject): boolean => bytes > 0;
 
 /**
  * Whether the objects before this snapshot may be deleted: the snapshot is not empty, and is older
@@ -89,7 +89,7 @@ function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff
   const isLater = (one: Snapshot): boolean =>
     one.timeMs > timeline.lastMs && mayReplace(one, cutoff);
   return (
-    piecesOf(timeline).every((piece) => isOld(piece, cutoff)) &&
+    objectsOf(timeline).every((object) => isOld(object, cutoff)) &&
     all.some((one) => one.snapshots.some(isLater) && canRestore(one) && !beganEmpty(one, timeline))
   );
 }
@@ -104,20 +104,22 @@ function canRestore({ snapshots, segments, lastIndex }: Timeline): boolean {
  * The objects to keep: the newest snapshot before the window, and everything after it. All objects
  * are kept if the timeline has no such snapshot that is not empty.
  */
-function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): Piece[] {
-  const pieces = piecesOf(timeline);
+function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): DataObject[] {
+  const objects = objectsOf(timeline);
   // Clocks jump and differ, so the window begins at the lowest index whose time lies in the window.
-  const windowStart = pieces
-    .filter((piece) => lastMsOf(piece) > cutoff.namedMs && lastMsOf(piece) < nowMs + AHEAD_MS_MAX)
-    .reduce((lowest, piece) => Math.min(lowest, startOf(piece)), Infinity);
+  const windowStart = objects
+    .filter(
+      (object) => lastMsOf(object) > cutoff.namedMs && lastMsOf(object) < nowMs + AHEAD_MS_MAX,
+    )
+    .reduce((lowest, object) => Math.min(lowest, startOf(object)), Infinity);
   const base = timeline.snapshots.findLast(
     (one) => mayReplace(one, cutoff) && one.index <= windowStart,
   );
-  if (base === undefined) return pieces;
+  if (base === undefined) return objects;
   // The segment that ends at the snapshot is kept: the next run continues from its last entry.
-  return pieces.filter((piece) =>
-    piece.kind === "snapshot" && piece.index === base.index
-      ? piece.timeMs >= base.timeMs
-      : lastIndexOf(piece) >= base.index,
+  return objects.filter((object) =>
+    object.kind === "snapshot" && object.index === base.index
+      ? object.timeMs >= base.timeMs
+      : lastIndexOf(object) >= base.index,
   );
 }

@@ -1,4 +1,4 @@
-import type { Piece, Segment, Snapshot } from "../names.ts";
+import type { DataObject, Segment, Snapshot } from "../names.ts";
 import type { Timeline } from "../timeline.ts";
 
 /** The objects that a restore reads. */
@@ -31,7 +31,7 @@ export function routeTo(
  * The objects that a restore of the timeline's last entry reads, in order. Undefined if that entry
  * cannot be restored.
  */
-export function neededForLatest(timeline: Timeline): Piece[] | undefined {
+export function neededForLatest(timeline: Timeline): DataObject[] | undefined {
   const snapshots = timeline.snapshots.slice(-1);
   const route = routeTo(timeline.lastIndex, { snapshots, segments: timeline.segments });
   return route && [route.snapshot, ...route.segments];

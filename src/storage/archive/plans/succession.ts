@@ -1,5 +1,5 @@
 /** Decides whether a timeline has taken over from another one, as after a gap or a restore. */
-import { isWhole, lastIndexOf, lastMsOf, piecesOf, type Timeline } from "../timeline.ts";
+import { isWhole, lastIndexOf, lastMsOf, objectsOf, type Timeline } from "../timeline.ts";
 
 /** Clocks that work correctly differ by less than this. */
 export const CLOCK_ERROR_MS_MAX = 60_000;
@@ -19,10 +19,10 @@ export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
   if (earlier.lastRevision <= first.revision && earlier.lastIndex <= first.index) return false;
   // `earlier` must have been ahead before `later` began. A timeline that was written in parallel
   // may be ahead too, but only with objects from a later time.
-  return piecesOf(earlier).some(
-    (piece) =>
-      lastMsOf(piece) < first.timeMs &&
-      (piece.revision > first.revision || lastIndexOf(piece) > first.index),
+  return objectsOf(earlier).some(
+    (object) =>
+      lastMsOf(object) < first.timeMs &&
+      (object.revision > first.revision || lastIndexOf(object) > first.index),
   );
 }
 

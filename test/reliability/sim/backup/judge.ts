@@ -13,7 +13,7 @@ import {
   type Span,
   type Timeline,
 } from "../../../../src/storage/archive/index.ts";
-import { lastMsOf, piecesOf } from "../../../../src/storage/archive/timeline.ts";
+import { lastMsOf, objectsOf } from "../../../../src/storage/archive/timeline.ts";
 import type { Moment } from "./cluster.ts";
 import { type Process, type Environment, UPLOAD_INTERVAL_MS } from "./process.ts";
 import type { Restorer } from "./restorer.ts";
@@ -131,7 +131,7 @@ export class Judge {
   #checkExpired({ timelines }: Catalog): void {
     if (this.wasClockWrong) return;
     const times = timelines
-      .flatMap(piecesOf)
+      .flatMap(objectsOf)
       .map(lastMsOf)
       .toSorted((a, b) => a - b);
     const pauseMs = Math.max(0, ...times.slice(1).map((ms, at) => ms - times[at]!));

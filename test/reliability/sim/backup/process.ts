@@ -210,7 +210,7 @@ export class Process {
     world.after(waitMs, async () => {
       if (!this.isAlive && (!effect.kind.startsWith("put-") || world.random.oneIn(2))) return;
       const event = await (effect.kind === "prune" ? env.watchPruning(perform) : perform());
-      if (event.kind === "stored") this.timeline = event.piece.run.timeline;
+      if (event.kind === "stored") this.timeline = event.object.run.timeline;
       // An upload that was falsely confirmed may still be unknown to a list that begins soon after.
       if (event.kind === "listed" && event.listing.losses.length === 0) {
         this.lookedMs = Math.max(this.beganMs, askedMs - DELAY_MS_MAX);

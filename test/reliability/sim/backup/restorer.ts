@@ -7,7 +7,7 @@ import {
   type Archive,
   type Catalog,
   cutsAt,
-  type Piece,
+  type DataObject,
   readEntries,
   readSnapshot,
   type RestorePlan,
@@ -53,13 +53,14 @@ export class Restorer {
   }
 
   /** Reads an object as a replay would. Rejects with an `ArchiveError` if it is missing or bad. */
-  async read(piece: Piece): Promise<void> {
-    await (piece.kind === "snapshot" ? this.#stateOf(piece) : this.#entriesOf(piece));
+  async read(object: DataObject): Promise<void> {
+    await (object.kind === "snapshot" ? this.#stateOf(object) : this.#entriesOf(object));
   }
 
   /** The moments to which the unharmed objects of a timeline lead. */
   async reachable({ snapshots, segments }: Timeline): Promise<Set<Moment>> {
-    const isWhole = ({ name }: Piece): boolean => this.store.objects.get(name)?.harm === undefined;
+    const isWhole = ({ name }: DataObject): boolean =>
+      this.store.objects.get(name)?.harm === undefined;
     const whole = segments.filter(isWhole);
     const moments = new Set<Moment>();
     for (const snapshot of snapshots.filter(isWhole)) {
