@@ -17,6 +17,7 @@ export const SAMPLES: readonly string[] = [
   "endpoints",
   "install-check",
   "sim --seeds 10",
+  "sim-member --rounds 10 --seed 1",
   "flags --quick",
   "faults --rounds 1 --seed 1",
   "tls",

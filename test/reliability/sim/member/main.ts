@@ -15,7 +15,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: `${Date.now() % 1_000_000_000}` },
   },
 });
-execFileSync(process.execPath, ["--test", "faults.test.ts", "power.test.ts"], {
+execFileSync(process.execPath, [...process.execArgv, "--test", "faults.test.ts", "power.test.ts"], {
   cwd: import.meta.dirname,
   env: { ...process.env, [ALL_CALLS]: "1" },
   stdio: "inherit",
