@@ -35,11 +35,11 @@ export function parseComparison(line: string): Init<api.Compare> {
     const got = `${name}(${quoteText(key)}) ${operator} ""`;
     throw new TxnSyntaxError(`malformed comparison: ${line}; got ${got}`);
   }
-  const target = TARGETS[name];
+  const target = Object.hasOwn(TARGETS, name) ? TARGETS[name] : undefined;
   if (target === undefined) {
     throw new TxnSyntaxError(`malformed comparison: ${line} (unknown target ${name})`);
   }
-  const result = RESULTS[operator];
+  const result = Object.hasOwn(RESULTS, operator) ? RESULTS[operator] : undefined;
   if (result === undefined) {
     throw new TxnSyntaxError(`malformed comparison: ${line} (unknown result op ${operator})`);
   }

@@ -21,6 +21,8 @@ const refusal = (line: string): string => {
 test("a malformed comparison is refused with the part that was read", () => {
   const cases: readonly (readonly [line: string, text: string])[] = [
     ['foo("k") > "0"', 'malformed comparison: foo("k") > "0" (unknown target foo)'],
+    ['valueOf("k") > "0"', 'malformed comparison: valueOf("k") > "0" (unknown target valueOf)'],
+    ['c("k") valueOf "0"', 'malformed comparison: c("k") valueOf "0" (unknown result op valueOf)'],
     ['mod"k" > "0"', 'malformed comparison: mod"k" > "0"'],
     ['mod("k") > 0', 'malformed comparison: mod("k") > 0; got mod("k") > ""'],
     ['mod("k")', 'malformed comparison: mod("k"); got mod("k")  ""'],

@@ -166,7 +166,7 @@ class Dev {
     if (word === "quit" || word === "exit") return this.#stop(0);
     if (word === "status") return this.#printStatus();
     if (word === "console") return this.#printConsoleLink();
-    const action = ACTIONS[word];
+    const action = Object.hasOwn(ACTIONS, word) ? ACTIONS[word] : undefined;
     if (action === undefined) return print(HELP.trimEnd());
     const member = this.#members.find((one) => one.name === name);
     if (member === undefined) {

@@ -6,11 +6,8 @@ import { readTlsFiles } from "../../../wire/tls/index.ts";
 import { type ClientTls, fetchPage } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 
-/**
- * The time allowed for connecting, as in Go's default HTTP client. Over TLS, it limits the whole
- * request.
- */
-const DIAL_MS = 30_000;
+/** The time allowed for the whole request. Go's default HTTP client allows it for connecting. */
+const FETCH_MS = 30_000;
 
 const METRIC = "process_resident_memory_bytes";
 
@@ -34,7 +31,7 @@ export async function residentBytes(ctl: Ctl, endpoint: string): Promise<number>
 
 function fetchMetrics(ctl: Ctl, url: string): Promise<string> {
   const page = url.startsWith("https://")
-    ? fetchPage(url, "/metrics", { tls: tlsOf(ctl), timeoutMs: DIAL_MS })
+    ? fetchPage(url, "/metrics", { tls: tlsOf(ctl), timeoutMs: FETCH_MS })
     : fetchPlain(url);
   return page.catch((error: Error) => {
     throw new Error(`fetch error: Get ${quoteText(`${url}/metrics`)}: ${networkErrorText(error)}`);
@@ -73,7 +70,7 @@ function fetchPlain(url: string): Promise<string> {
  */
 function requestOf(url: string): ClientRequest {
   const { host, port } = parseTcpAddress(url);
-  const where = { host, port, path: "/metrics" };
+  const where = { host, port, path: "/metrics", signal: AbortSignal.timeout(FETCH_MS) };
   const proxy = proxyFor({ scheme: "http", host, port }, process.env);
   if (proxy !== undefined) {
     return http.request({
@@ -83,7 +80,7 @@ function requestOf(url: string): ClientRequest {
   }
   const agent = new http.Agent();
   const createConnection = (_options: object, created: Created): void => {
-    dial({ host, port }, { timeoutMs: DIAL_MS }).then((socket) => created(null, socket), created);
+    dial({ host, port }, { timeoutMs: FETCH_MS }).then((socket) => created(null, socket), created);
   };
   return http.request({ ...where, agent: Object.assign(agent, { createConnection }) });
 }
