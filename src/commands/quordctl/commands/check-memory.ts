@@ -1,6 +1,7 @@
 import http, { type ClientRequest } from "node:http";
 import type { Socket } from "node:net";
 import { networkErrorText, quoteText, systemErrorText } from "../../../common/base/index.ts";
+import { after } from "../../../common/timers/index.ts";
 import { dial, parseTcpAddress, proxyFor } from "../../../wire/sockets/index.ts";
 import { readTlsFiles } from "../../../wire/tls/index.ts";
 import { type ClientTls, fetchPage } from "../../../client/core/index.ts";
@@ -53,6 +54,7 @@ function tlsOf({ flags }: Ctl): ClientTls {
 function fetchPlain(url: string): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const request = requestOf(url);
+  after(FETCH_MS, () => request.destroy(new Error("i/o timeout"))).unref();
   request.on("error", reject);
   request.on("response", (response) => {
     const chunks: Buffer[] = [];
@@ -70,7 +72,7 @@ function fetchPlain(url: string): Promise<string> {
  */
 function requestOf(url: string): ClientRequest {
   const { host, port } = parseTcpAddress(url);
-  const where = { host, port, path: "/metrics", signal: AbortSignal.timeout(FETCH_MS) };
+  const where = { host, port, path: "/metrics" };
   const proxy = proxyFor({ scheme: "http", host, port }, process.env);
   if (proxy !== undefined) {
     return http.request({
