@@ -147,7 +147,7 @@ function stalledText({ totalMs, putP99Ms, growthMib, complete, compacted }: Stal
     `The same beside ${CONNECTIONS} more connections whose clients stop reading:`,
     `${whole(totalMs)} ms, p99 of a put ${putP99Ms.toFixed(1)} ms, growth ${growthMib.toFixed(0)} MiB. Half of those clients`,
     "then read again and get all events; then the history is compacted, and each watcher of the",
-    `other half gets all events or is told so: ${whole(complete)} got all,`,
+    `other half gets all events or is told that they are gone: ${whole(complete)} got all,`,
     `${whole(compacted)} were told.`,
   ].join("\n");
 }

@@ -1,4 +1,7 @@
-/** The log and the metrics page. Other modules use them through ports. */
+/**
+ * The logger and the page of metrics. Edge modules import them, and ported modules log through an
+ * interface that they are given.
+ */
 export { LoopMeter } from "./loop-meter.ts";
 export { type Family, formatNumber, type Labels, metricsPage, type Sample } from "./metrics.ts";
 export { at } from "./caller.ts";

@@ -194,7 +194,8 @@ export class FolderStore implements ObjectStore {
 
   /**
    * Whether the folder exists. False means that the caller may create it. Throws a `StoreError`
-   * while its network share is unmounted, or while too many calls hang.
+   * if the folder was seen earlier and its share is now unmounted, or while too many calls hang. A
+   * share that was unmounted from the start looks like a missing folder.
    */
   async #isThere(signal?: AbortSignal): Promise<boolean> {
     this.#calls.admit();

@@ -38,7 +38,7 @@ export class FrameReader {
   }
 
   /**
-   * Reads a chunk of input, but begins no frame after `bytesSoft` bytes. Returns the bytes that it
+   * Reads a chunk of input, but begins no frame after `bytesSoft` bytes. Returns how many bytes it
    * has used. Throws ConnectionError for a wrong preface or a frame that is too long.
    */
   feed(chunk: Uint8Array, bytesSoft = chunk.length): number {

@@ -84,7 +84,7 @@ export class KeyTable {
     return !this.#current.has(slot >>> CHUNK_SHIFT);
   }
 
-  /** A new slot with the same key and rows. */
+  /** Copies the key into a new slot, and returns that. Both slots point to the same rows. */
   copy(slot: number): number {
     const copy = this.add(this.key(slot));
     this.setNewest(copy, this.newest(slot));
