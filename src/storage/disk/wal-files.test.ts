@@ -117,6 +117,16 @@ test("a hard state that nobody waits for leaves with the next write, or at the e
   assert.equal((await reopened({ directory })).opened.hardState?.commit, 1);
 });
 
+test("a write is timed by the given clock, so that a simulation does not see the machine's", async () => {
+  const durations: number[] = [];
+  const time = { now: () => 0, sleep: () => new Promise<void>(() => {}) };
+  const wrote = (_bytes: number, seconds: number) => durations.push(seconds);
+  const wal = await createWal({ directory: newDirectory(), time, wrote }, metadata);
+  await save(wal, entry(1));
+  await wal.close();
+  assert.deepEqual(durations, [0]);
+});
+
 test("calls that overlap share a write and keep their order", async () => {
   const directory = newDirectory();
   let writes = 0;

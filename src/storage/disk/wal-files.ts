@@ -411,12 +411,13 @@ export class WalFiles {
   }
 
   async #write(file: SegmentFile): Promise<void> {
-    const start = performance.now();
+    const { time = REAL_TIME } = this.#options;
+    const start = time.now();
     const bytes = this.#encoder.length;
     await file.write(this.#encoder.view());
     this.#encoder.reset();
     this.#firstIndex = Infinity;
-    this.#options.wrote?.(bytes, (performance.now() - start) / 1000);
+    this.#options.wrote?.(bytes, (time.now() - start) / 1000);
   }
 
   /**
