@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { api, CODE, encodeMessage, RPC } from "../../../wire/proto/index.ts";
+import { api, CODE, encodeMessage, type Init, RPC } from "../../../wire/proto/index.ts";
 import { Watch } from "../../recipes/index.ts";
 import { type Client, cluster, kv, maintenance } from "../index.ts";
 import { fakeClient, watchAnswer } from "../testkit.ts";
@@ -67,6 +67,18 @@ test("a transaction needs a response for each operation of the branch that ran",
     const call = client.call(kv.txn, { failure });
     await assert.rejects(call, refusal(kv.txn, "lacks the responsePut"));
   }
+});
+
+test("a transaction that deletes may have one response of either kind, as from kine", async (t) => {
+  const [get, del] = [{ requestRange: { key } }, { requestDeleteRange: { key } }];
+  const guarded = { compare: [{ key }], success: [del], failure: [get] };
+  const call = (request: Init<api.TxnRequest>, reply: Init<api.TxnResponse>) =>
+    answering(t, encodeMessage(api.TxnResponse, { header, ...reply })).call(kv.txn, request);
+  for (const responses of [[{ responseRange: {} }], [{ responseDeleteRange: {} }]]) {
+    await call({ success: [get, del] }, { succeeded: true, responses });
+    for (const succeeded of [true, false]) await call(guarded, { succeeded, responses });
+  }
+  await assert.rejects(call(guarded, {}), refusal(kv.txn, "lacks the responseRange"));
 });
 
 test("a page that announces more keys needs a key to go on from", async (t) => {

@@ -41,8 +41,8 @@ export function decodeReply<R>(method: Replying<R>, bytes: Uint8Array, request?:
 
 /**
  * Returns the reply if it and the messages in its lists have their required fields. A transaction
- * also needs a response for each operation of `request` that ran, and a page with `more` needs a
- * key. Throws `BadReply`.
+ * also needs a response for each operation of `request` that ran, or a single one if it deletes. A
+ * page with `more` needs a key. Throws `BadReply`.
  */
 export function checkReply<R>(method: Replying<R>, reply: R, request?: unknown): R {
   const schema: Schema<unknown> = method.response;
@@ -66,6 +66,9 @@ function checkFields(method: Named, schema: Schema<unknown>, message: unknown): 
 }
 
 function checkTxn(reply: api.Nested<api.TxnResponse>, request: Init<api.TxnRequest>): void {
+  // kine answers a transaction that deletes with one response, whose kind depends on its version.
+  const deletes = request.success?.some((operation) => operation.requestDeleteRange);
+  if (deletes && reply.responses.length === 1) return;
   const operations = (reply.succeeded ? request.success : request.failure) ?? [];
   for (const [at, operation] of operations.entries()) {
     const response = reply.responses[at];
