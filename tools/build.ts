@@ -5,6 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
 import { BUNDLED_FILE, bundledPackages } from "./bundled.ts";
 import { callers } from "./callers.ts";
@@ -24,7 +25,7 @@ const COMMANDS = {
   "quordutl-backup": "src/commands/quordutl/main.ts",
 };
 
-const root = new URL("..", import.meta.url).pathname;
+const root = fileURLToPath(new URL("..", import.meta.url));
 
 /** `src/common/command-line/version.ts` reads this name. */
 const BUILT_FROM_COMMIT = JSON.stringify(commitOf(root));

@@ -6,6 +6,7 @@
  *   npm run suite -- sim-backup --seed 7                  one seed again, with its log
  *   npm run suite -- sim-backup --planted [NAME ...]      finds each of the bugs in plants.ts
  */
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { failingTest, runScript } from "../cluster/processes.ts";
 import { type Fault, FAULTS } from "./faults.ts";
@@ -15,7 +16,7 @@ import { simulate } from "./run.ts";
 /** Seeds to try before a bug counts as not found. */
 const PLANTED_SEEDS_MAX = 100;
 
-const ROOT = new URL("../../../..", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 
 const { values, positionals } = parseArgs({
   options: {

@@ -1,8 +1,9 @@
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
 
-const MAIN = new URL("main.ts", import.meta.url).pathname;
-const HOOK = new URL("../planted/plant-hook.ts", import.meta.url).pathname;
+const MAIN = fileURLToPath(new URL("main.ts", import.meta.url));
+const HOOK = fileURLToPath(new URL("../planted/plant-hook.ts", import.meta.url));
 
 /** Seeds that one process runs before a new process takes over. */
 const SEEDS_MAX = 50;

@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import type { Plant } from "./plant.ts";
 import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 import { PROGRESS_FOCUS } from "./progress-plants.ts";
@@ -6,7 +7,7 @@ import { failingTest, simulate } from "../cluster/processes.ts";
 /** Seeds to try before a bug counts as not found. */
 const SEEDS_MAX = 100;
 
-const ROOT = new URL("../../../..", import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
 
 /** Looks for the named bugs, or for all. Resolves to whether all were found. */
 export async function findPlants(names: readonly string[], jobs: number): Promise<boolean> {
