@@ -2,6 +2,7 @@
  * Steps are the blocks of `src/` that V8 counts for coverage, so no clock decides. Work within
  * built-in functions has no steps: `npm run suite -- fuzz` measures that.
  */
+// Needs its own process: V8 does not count steps in code that another file has loaded.
 import assert from "node:assert/strict";
 import { Session } from "node:inspector/promises";
 import { test } from "node:test";
