@@ -190,7 +190,9 @@ class Shell {
   constructor(script: string, { isAtTerminal = false } = {}) {
     const args = ["-c", `run() { exec ${CTL} run ${access.join(" ")} "$@"; }; ${script}`];
     const [program, words] = isAtTerminal ? atTerminal("sh", args) : ["sh", args];
-    this.process = spawn(program, words, { env: { PATH: process.env["PATH"] } });
+    // Node adds its variable for coverage to each environment that does not name it.
+    const env = { PATH: process.env["PATH"], NODE_V8_COVERAGE: undefined };
+    this.process = spawn(program, words, { env });
     endWithUs(this.process);
     for (const stream of [this.process.stdout, this.process.stderr])
       stream.on("data", (chunk) => (this.output += chunk));
