@@ -3,7 +3,7 @@
  * what there is.
  *
  *   npm run suite -- [NAME [ARGUMENT...]]
- *   npm run suite -- samples [NAME...]      the fixed samples that must pass before a change lands
+ *   npm run suite -- samples [[--except] NAME...]   what must pass before a change lands
  *   npm run bench -- [NAME [ARGUMENT...]]
  */
 import { join } from "node:path";

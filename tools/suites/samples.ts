@@ -65,11 +65,16 @@ const WITH_CPU_TIME = ["bash", "-c", 'TIMEFORMAT="%0U + %0S s of CPU time"; time
 
 const NODE = [process.execPath, ...ENGINE_FLAGS];
 
-/** Runs the samples of these names, or all. Resolves with whether none failed. */
-export async function runSamples(names: readonly string[]): Promise<boolean> {
+/**
+ * Runs the samples that `args` name. Without names it runs all, and after `--except` all others.
+ * Resolves with whether none failed.
+ */
+export async function runSamples(args: readonly string[]): Promise<boolean> {
+  const isExcept = args[0] === "--except";
+  const names = args.slice(isExcept ? 1 : 0);
   const nameOf = (sample: string): string => sample.split(" ")[0]!;
   const isWanted = (sample: string): boolean =>
-    names.length === 0 || names.includes(nameOf(sample));
+    names.length === 0 || names.includes(nameOf(sample)) !== isExcept;
   // Without the cache, each sample would strip the types of the same sources again.
   process.env["NODE_COMPILE_CACHE"] ??= join(tmpdir(), "node-compile-cache");
   // Each lane listens for the signals that end this process.

@@ -21,6 +21,8 @@ const REST_MS = 50;
 const SILENCE_MS = 1_500;
 /** The interval at which conditions are polled. */
 const LOOK_MS = 100;
+/** The interval at which a command is repeated. It is longer, because each costs a process. */
+const SETTLE_MS = 400;
 
 /** A command line with options for how it is run and compared. */
 export interface Line {
@@ -159,7 +161,7 @@ export class Side {
     const end = performance.now() + TIMEOUT_MS;
     while (!(await this.#execute(settles)).stdout.includes(settles.shows)) {
       if (performance.now() > end) throw new Error(`${settles.shows} never came after ${line}`);
-      await sleep(LOOK_MS);
+      await sleep(SETTLE_MS);
     }
   }
 
