@@ -4,7 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, beforeEach, test } from "node:test";
 import fc from "fast-check";
-import { nodeFileIo, PageFile, readEntries, readWal } from "../../storage/disk/index.ts";
+import {
+  commitTo,
+  nodeFileIo,
+  PageFile,
+  readEntries,
+  readWal,
+  runSlices,
+} from "../../storage/disk/index.ts";
 import { memberFromJson } from "../../state/cluster/index.ts";
 import { clusterId, memberId } from "../../state/member-ids/index.ts";
 import { runUtl } from "./testkit.ts";
@@ -201,6 +208,25 @@ test("defragmenting keeps the contents and removes free pages", async () => {
   assert.equal((await runUtl(["hashkv", db])).out, before);
   assert.ok((await readFile(db)).length < sizeBefore);
   assert.deepEqual((await runUtl(["snapshot", "status", db])).status, 0);
+});
+
+test("defragmenting keeps all of a database that takes several commits to copy", async () => {
+  const dataDir = await restoreInto("many keys", ...CLUSTER);
+  const keys = Array.from({ length: 10_500 }, (_, i) => String(100_000 + i));
+  const source = await PageFile.open(join(dataDir, "member/snap/db"));
+  const db = await source.openDb();
+  await runSlices(source, db.recoverFreePages());
+  for (const key of keys) db.bucket("test").put(Buffer.from(key), Buffer.from(key));
+  await commitTo(source, db);
+  await source.close();
+  assert.equal((await runUtl(["defrag", "--data-dir", dataDir])).status, 0);
+  const copy = await PageFile.open(source.path);
+  const cursor = (await copy.openDb()).bucket("test").cursor();
+  const values: string[] = [];
+  for (let found = cursor.first(); found; found = cursor.next())
+    values.push(Buffer.from(cursor.value).toString());
+  await copy.close();
+  assert.deepEqual(values, keys);
 });
 
 test("a damaged database, and any other file, is refused with a reason", async () => {

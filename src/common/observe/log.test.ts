@@ -273,6 +273,14 @@ test("a full file is put aside, old ones are packed and the oldest go", async ()
   assert.ok(readFileSync(path).length <= 1024 * 1024);
 });
 
+test("last words make the log file and its folder if nothing was written before", () => {
+  const path = join(dir, "never opened", "etcd.log");
+  const fd = new RotatingFile(path, ROTATION_DEFAULTS).lastFd();
+  writeSync(fd, "last\n");
+  closeSync(fd);
+  assert.equal(readFileSync(path, "utf8"), "last\n");
+});
+
 test("a log continues in the file it finds", async () => {
   const path = join(dir, "again.log");
   closeSync(openSync(path, "a"));

@@ -51,3 +51,10 @@ test("names that are not UTF-8 are told apart, and stored as they came", () => {
   toEnd(restored.restore());
   assert.deepEqual(restored.users.names(), ["root", "\udce9", "\udcff"]);
 });
+
+test("a request of an unknown kind is not skipped", () => {
+  const bench = new Bench();
+  bench.put("k");
+  assert.throws(() => bench.applyEncoded(1999, key), /log entry 2 holds a request \(field 1999\)/);
+  assert.equal(bench.state.appliedIndex, 1);
+});

@@ -87,6 +87,11 @@ test("all certificates that were sent count, also those that OpenSSL cannot link
   await expect("refused", pairOf(app, leaf, ROOT, expired));
 });
 
+test("a chain through a certificate that only OpenSSL can parse is refused", async () => {
+  const odd = issue(middle, root, [CA, has.unknown(), has.unknown()]);
+  await expect("refused", pairOf(app, issue(app, middle, [HERE]), odd));
+});
+
 test("a chain is not searched among more than 32 certificates", async () => {
   const chain = [
     issue(app, middle, [HERE, has.issuerKeyId(1)]),

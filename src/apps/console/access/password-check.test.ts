@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { StatusError } from "../../../client/core/index.ts";
+import { AUTHENTICATE, auth, StatusError } from "../../../client/core/index.ts";
 import { fakeClient } from "../../../client/core/testkit.ts";
-import { type ErrorName, fail } from "../../../wire/proto/index.ts";
-import { authStatus } from "./password-check.ts";
+import { api, encodeMessage, type ErrorName, fail } from "../../../wire/proto/index.ts";
+import { authStatus, PasswordCheck } from "./password-check.ts";
+
+const refusal = (name: ErrorName) => new StatusError(fail(name).code, fail(name).message);
 
 async function askRefusing(name: ErrorName): Promise<boolean> {
-  const { code, message } = fail(name);
-  const client = fakeClient({ unary: () => Promise.reject(new StatusError(code, message)) });
+  const client = fakeClient({ unary: () => Promise.reject(refusal(name)) });
   return (await authStatus(client).finally(() => client.close())).enabled;
 }
 
@@ -16,4 +17,30 @@ test("etcd before 3.7 shows that it has users by refusing a certificate that is 
     assert.equal(await askRefusing(name), true, name);
   }
   await assert.rejects(askRefusing("invalidAuthToken"), /invalid auth token/);
+});
+
+test("where only root may read the status, a refused read shows a change of passwords", async (t) => {
+  let [logins, authRevision] = [0, 1];
+  let isPasswordValid = true;
+  let issuedAt = 0;
+  const client = fakeClient({
+    unary: (path) => {
+      if (path === auth.status.path) throw refusal("permissionDenied");
+      if (path !== AUTHENTICATE.path)
+        throw refusal(issuedAt < authRevision ? "authOldRevision" : "permissionDenied");
+      if (!isPasswordValid) throw refusal("authFailed");
+      logins++;
+      issuedAt = authRevision;
+      return encodeMessage(api.AuthenticateResponse, { header: {}, token: "a.b.c" });
+    },
+  });
+  t.after(() => client.close());
+  const check = new PasswordCheck(client, "ann", "secret");
+  assert.deepEqual([await check.run(), await check.run(), logins], [true, true, 1]);
+  authRevision++;
+  assert.deepEqual([await check.run(), logins], [true, 2]);
+  authRevision++;
+  isPasswordValid = false;
+  await assert.rejects(check.run(), /authentication failed/);
+  await assert.rejects(check.run(), /authentication failed/);
 });

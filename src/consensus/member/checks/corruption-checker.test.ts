@@ -146,6 +146,18 @@ test("compactions and writes between two looks raise no alarm", async () => {
   assert.deepEqual(world.alarms, []);
 });
 
+test("a leader whose own hash changes between two looks names itself", async () => {
+  const world = new World();
+  world.meanwhile = () => {
+    const pairs = world.bench.db.bucket("key");
+    const cursor = pairs.cursor();
+    cursor.first();
+    pairs.put(cursor.key.slice(), cursor.value.with(cursor.value.length - 1, 0));
+  };
+  await world.checker.checkNow();
+  assert.deepEqual(world.alarms, [SELF]);
+});
+
 const wrong: [string, Partial<PeerHash>][] = [
   ["another hash", { hash: 1 }],
   ["a later revision", { revision: 99 }],

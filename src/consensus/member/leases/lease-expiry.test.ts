@@ -94,3 +94,16 @@ test("checkpoints go in entries of a thousand, one entry at a time", () => {
   log.pending.shift()!.waiter.settle(DONE);
   assert.deepEqual(sizes(), [500]);
 });
+
+test("the clearing of a checkpoint ends when its entry is applied, or refused", async () => {
+  const { lessor, log, expiry } = leases({ count: 1, ttlSeconds: 10, checkpointSeconds: 2 });
+  const cleared = expiry.clearCheckpoint(lessor.get(1n)!);
+  const { field, request, waiter } = log.pending[0]!;
+  assert.equal(field, REQUEST.leaseCheckpoint);
+  const { checkpoints } = decodeMessage(api.LeaseCheckpointRequest, request);
+  assert.deepEqual(checkpoints, [{ ID: 1n, remainingTTL: 0 }]);
+  waiter.settle(DONE);
+  await cleared;
+  log.refusal = fail("tooManyRequests");
+  await expiry.clearCheckpoint(lessor.get(1n)!);
+});
