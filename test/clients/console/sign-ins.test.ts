@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
+import { PasswordCheck } from "../../../src/apps/console/access/password-check.ts";
+import { checkingClient } from "../../../src/apps/console/access/connection.ts";
 import { eventually, until } from "../../lib/until.ts";
 import { addUser, checkSignIns, TOKENS, teamWith } from "./sign-ins.ts";
 
@@ -33,4 +35,25 @@ test("behind a proxy on the same machine, one guesser locks nobody else out", as
   const guesses = Array.from({ length: 15 }, (_, at) => signIn("x", `192.0.2.${at}, 192.0.2.100`));
   assert.ok((await Promise.all(guesses)).includes(429));
   assert.equal(await signIn("first", "192.0.2.101"), 200);
+});
+
+test("a password that is set anew during a check fails all later checks", async (t) => {
+  await using team = await teamWith("quord", "simple");
+  await addUser(team.root, "ann");
+  const client = checkingClient({ endpoints: team.endpoints });
+  t.after(() => client.close());
+  const check = new PasswordCheck(client, "ann", "first");
+  assert.equal(await check.run(), true);
+
+  // This change makes the next check log in again, and the password is set just before it does.
+  await team.root.roles.add("other");
+  const call = client.call.bind(client);
+  const changeFirst: typeof call = async (...args) => {
+    await team.root.users.changePassword("ann", "first");
+    return call(...args);
+  };
+  t.mock.method(client, "call").mock.mockImplementationOnce(changeFirst, 1);
+  await check.run();
+  await assert.rejects(check.run(), /set anew/);
+  await assert.rejects(check.run(), /set anew/);
 });

@@ -61,6 +61,7 @@ export async function teamWith(kind: Kind, tokens: Tokens, more: MemberOptions =
   await open({ listen: { host: "127.0.0.1", port }, externalUrl: "https://console.test/" });
   const stranger = new Caller(`http://127.0.0.1:${port}`);
   return {
+    endpoints,
     root,
     stranger,
     signIn: (name: string) => stranger.as({ name, password: FIRST }),

@@ -74,12 +74,16 @@ export class PasswordCheck {
   }
 
   async #verify(context: CallContext): Promise<boolean> {
-    if (this.#token === undefined) await this.#signIn(context);
+    this.#token ??= await this.#signIn(context);
     const { enabled, authRevision } = await this.#status(context);
     if (!enabled) return false;
     const isChanged =
       authRevision === undefined ? await this.#isOld(context) : authRevision !== this.authRevision;
-    if (isChanged) await this.#signIn(context);
+    if (isChanged) {
+      const token = await this.#signIn(context);
+      // A simple token that still works is kept: its revocation reveals a change made just now.
+      if (isJwt(token) || authRevision === undefined) this.#token = token;
+    }
     this.authRevision = authRevision;
     return true;
   }
@@ -94,12 +98,14 @@ export class PasswordCheck {
     } catch (error) {
       if (!isAny(error, "invalidAuthToken", "authOldRevision")) throw error;
       const mayBeRevoked = isAny(error, "invalidAuthToken") && !isJwt(this.#token!);
-      await this.#signIn(context);
-      const status = await authStatus(this.#client, this.#withToken(context));
+      const token = await this.#signIn(context);
+      const status = await authStatus(this.#client, { ...context, metadata: { token } });
       // Members revoke a user's simple tokens when the password is set, even to the same value. The
-      // new login then succeeds, but the session must still end.
+      // new login then succeeds, but the session must still end. The revoked token is kept, so
+      // that checks which are already queued fail, too.
       const before = this.authRevision ?? status.authRevision;
       if (mayBeRevoked && (status.authRevision ?? before) !== before) throw REVOKED;
+      this.#token = token;
       return status;
     }
   }
@@ -118,8 +124,8 @@ export class PasswordCheck {
     return false;
   }
 
-  async #signIn(context: CallContext): Promise<void> {
-    this.#token = (await this.#client.call(AUTHENTICATE, this.#user, context)).token;
+  async #signIn(context: CallContext): Promise<string> {
+    return (await this.#client.call(AUTHENTICATE, this.#user, context)).token;
   }
 
   #withToken(context: CallContext): CallContext {
