@@ -3,9 +3,9 @@ import { commands, ETCD_NAMES, licenses, manual } from "./contents.ts";
 import type { Executables } from "./executables.ts";
 import { type Platform, releaseName } from "./platforms.ts";
 import { ownFile, under, writeTree } from "./system.ts";
-import { type Compression, tarXz } from "./tar.ts";
+import { type Compression, tar, tarXz } from "./tar.ts";
 
-/** Writes a tar.xz with one folder to `out`. */
+/** Writes a tar.xz with one folder to `out`. A light one is a plain tar. */
 export function writeArchive(
   out: string,
   platform: Platform,
@@ -24,5 +24,7 @@ export function writeArchive(
     ...(platform.os === "linux" ? Object.fromEntries(units) : {}),
   };
   const name = releaseName(platform);
-  tarXz(writeTree(under(name, files)), name, out, compression);
+  const dir = writeTree(under(name, files));
+  if (compression === "light") tar(dir, ["--create", "--file", out, name]);
+  else tarXz(dir, name, out, compression);
 }

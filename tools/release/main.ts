@@ -27,7 +27,7 @@ const USAGE = `usage: npm run release -- [--platform NAME]... [--light] [--loose
        npm run release -- --renew-pins
 
   --platform NAME  ${NAMES.join(", ")}; all by default
-  --light          compress little, and finish much sooner
+  --light          compress little or not at all, and finish much sooner
   --loose-pins     for tests: replace pinned libraries that Debian has withdrawn
   --built          for tests: take dist/ as it is, since other tests may be running it
   --renew-pins     pin Debian's current libraries for the image, and build nothing
@@ -88,7 +88,8 @@ async function release(
     console.log(`  ${path}: ${megabytes(statSync(path).size)}`);
   };
   writeFileSync(join(out, `${releaseName(platform)}.cdx.json`), sbomText(built.nodeVersion));
-  make(".tar.xz", (path) => writeArchive(path, platform, built, compression));
+  const archive = compression === "light" ? ".tar" : ".tar.xz";
+  make(archive, (path) => writeArchive(path, platform, built, compression));
   if (platform.os !== "linux") return;
   make(".deb", (path) => writeDeb(path, platform, built, compression));
   make(".oci.tar", (path) => writeImage(path, platform, built, compression, ifWithdrawn));

@@ -23,7 +23,8 @@ const quordctl = join(opt, "quordctl");
 const [{ Layers }] = JSON.parse(run(["tar", "-xOf", `${RELEASE}.oci.tar`, "manifest.json"]));
 run(["sh", "-c", 'tar -xOf "$0" "$1" | tar -xz', `${RELEASE}.oci.tar`, Layers[0]], { cwd: root });
 mkdirSync(opt);
-run(["tar", "--strip-components=1", "-xf", `${RELEASE}.tar.xz`], { cwd: opt });
+const archive = [`${RELEASE}.tar.xz`, `${RELEASE}.tar`].find(existsSync)!;
+run(["tar", "--strip-components=1", "-xf", archive], { cwd: opt });
 
 /** Starts a command line in an empty directory, and waits until it has printed `ready`. */
 async function start(
@@ -43,7 +44,7 @@ const ctl = (box: Box, line: string): Promise<string> =>
 
 test("the checksums are right, and licenses, README and unit are inside", () => {
   const report = run(["sha256sum", "--check", "SHA256SUMS"], { cwd: dirname(RELEASE) });
-  assert.match(report, /amd64.deb: OK\n.*amd64.oci.tar: OK\n.*amd64.tar.xz: OK\n/);
+  assert.match(report, /amd64.deb: OK\n.*amd64.oci.tar: OK\n.*amd64.tar(.xz)?: OK\n/);
   const files = "LICENSE licenses/node.LICENSE licenses/yaml.LICENSE README.md quord.service";
   for (const file of files.split(" ")) assert.ok(existsSync(join(opt, file)), file);
   for (const library of ["preact", "codemirror-view", "re2js"]) {
