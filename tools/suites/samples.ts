@@ -8,7 +8,8 @@ import { findSuite, SUITES } from "./table.ts";
 
 /** Names with arguments. The longest come first, so that no core is idle at the end. */
 export const SAMPLES: readonly string[] = [
-  "cli --quick --server quord",
+  "cli --quick --server quord --scenario ^(?!.*cluster)",
+  "cli --quick --server quord --scenario cluster",
   "console --quick",
   "release-check",
   "examples --quick",
@@ -53,7 +54,7 @@ export const SAMPLES: readonly string[] = [
 ];
 
 /** Most samples wait for servers much of the time, so more of them run than there are cores. */
-const LANES = availableParallelism() + 1;
+const LANES = 2 * availableParallelism();
 
 /** A sample that hangs fails after this time. On two slow cores the longest takes under 10 minutes. */
 const DEADLINE_MS = 30 * 60_000;

@@ -20,7 +20,7 @@ import {
   spawnMember,
   startMember,
 } from "../../lib/processes.ts";
-import { everyNthOfKind } from "../../lib/cluster/sample.ts";
+import { everyNth } from "../../lib/cluster/sample.ts";
 import { until } from "../../lib/until.ts";
 import { type HelpPage, helpPages } from "./help-pages.ts";
 
@@ -44,22 +44,22 @@ interface Result {
 
 /**
  * Tries the examples of the commands whose names match; prints those that fail. With `isQuick`, it
- * tries every fourth subcommand of each command.
+ * tries every fourth example.
  */
 export async function tryExamples(only: RegExp, { isQuick = false } = {}): Promise<Result> {
   const pages: HelpPage[] = [];
   for (const [name, path] of Object.entries(PROGRAMS)) {
     const help = async (words: readonly string[]) =>
       (await promisify(execFile)(path, [...words, "--help"])).stdout;
-    const isKept = everyNthOfKind(isQuick ? 4 : 1);
     for (const page of await helpPages(help)) {
       const command = `${name} ${page.command}`;
       if (page.example === "" || !only.test(command)) continue;
-      if (isKept(page.command.split(" ")[0]!)) pages.push({ ...page, command });
+      pages.push({ ...page, command });
     }
   }
   let failed = 0;
-  const left = pages.values();
+  const chosen = everyNth(pages, isQuick ? 4 : 1);
+  const left = chosen.values();
   const worker = async () => {
     for (const page of left) {
       const problem = await tryExample(page);
@@ -69,7 +69,7 @@ export async function tryExamples(only: RegExp, { isQuick = false } = {}): Promi
     }
   };
   await Promise.all(Array.from({ length: AT_A_TIME }, worker));
-  return { tried: pages.length, failed };
+  return { tried: chosen.length, failed };
 }
 
 /** Returns the output if a command of the example fails. */

@@ -101,7 +101,7 @@ async function main(): Promise<number> {
   const { compared: fileLines, differing: fileDiffering } = files
     ? await compareUtl(new RegExp(values.only))
     : { compared: 0, differing: 0 };
-  const examples = /^(examples)?$/.test(values.scenario)
+  const examples = new RegExp(values.scenario).test("examples")
     ? await tryExamples(new RegExp(values.only), { isQuick: values.quick })
     : { tried: 0, failed: 0 };
   const distinct = scenarios.reduce((sum, { lines }) => sum + lines.length, 0);
