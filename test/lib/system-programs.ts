@@ -10,9 +10,11 @@ export const SYSTEM_PROGRAMS = {
   dig: "bind9-dnsutils",
   dnsmasq: "dnsmasq-base",
   dnsperf: "dnsperf",
+  "docker-compose": "docker-compose",
   haproxy: "haproxy",
   nginx: "nginx-light",
   prometheus: "prometheus",
+  promtool: "prometheus",
   python3: "python3",
   strace: "strace",
 } as const;

@@ -1,0 +1,53 @@
+{{/* What the pods of the members, of the backup and of the console have in common. */}}
+
+{{/* Takes (list $ COMPONENT). */}}
+{{- define "quord.podMetadata" -}}
+{{- $values := (first .).Values -}}
+labels:
+  {{- merge (include "quord.selector" . | fromYaml) $values.podLabels | toYaml | nindent 2 }}
+{{- with $values.podAnnotations }}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{- define "quord.podSpec" -}}
+automountServiceAccountToken: false
+{{- /* A service named etcd would set ETCD_* variables, which a member reads as flags. */}}
+enableServiceLinks: false
+{{- $context := dict }}
+{{- range $key, $value := .Values.podSecurityContext }}
+{{- if not (kindIs "invalid" $value) }}{{ $_ := set $context $key $value }}{{ end }}
+{{- end }}
+securityContext: {{- toYaml $context | nindent 2 }}
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" }}
+{{- with get $.Values $key }}
+{{ $key }}: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "quord.container" -}}
+image: {{ print .Values.image.repository ":" (.Values.image.tag | default (print "v" .Chart.AppVersion)) | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* Takes (list $ HOLDER). The files belong to root, and the pod reads them through fsGroup. */}}
+{{- define "quord.certificateVolume" -}}
+- name: {{ last . }}-tls
+  secret: { secretName: {{ include "quord.secret" . | quote }}, defaultMode: 288 } # 0440
+{{- end }}
+
+{{/* Takes HOLDER. */}}
+{{- define "quord.certificateMount" -}}
+- { name: {{ . }}-tls, mountPath: /etc/quord/{{ . }}-tls, readOnly: true }
+{{- end }}
+
+{{- define "quord.backupCredentials" -}}
+envFrom:
+  - secretRef: { name: {{ .Values.backup.credentialsSecret | quote }} }
+{{- end }}

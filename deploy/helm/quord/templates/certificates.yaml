@@ -1,0 +1,74 @@
+{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
+{{- $name := include "quord.name" . }}
+
+{{- /* A common name is a user. The wildcard covers every member that scaling may add. */}}
+{{- $memberHosts := include "quord.serviceHosts" (list . "") | splitList " " }}
+{{- $memberHosts = concat $memberHosts (list (print "*." (include "quord.membersDomain" .))) .Values.tls.extraHosts }}
+{{- $holders := dict "member" (dict "commonName" "" "hosts" $memberHosts) }}
+{{- if not .Values.tls.existingAdminSecret }}
+{{- $_ := set $holders "admin" (dict "commonName" "root" "hosts" list) }}
+{{- end }}
+{{- if and .Values.console.enabled (not .Values.tls.existingConsoleSecret) }}
+{{- $hosts := include "quord.serviceHosts" (list . "-console") | splitList " " }}
+{{- $_ := set $holders "console" (dict "commonName" "" "hosts" $hosts) }}
+{{- end }}
+
+{{- if .Values.tls.issuerRef }}
+{{- range $holder, $subject := $holders }}
+---
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata: {{- include "quord.metadata" (list $ $holder (print "-" $holder)) | nindent 2 }}
+spec:
+  secretName: {{ include "quord.secret" (list $ $holder) }}
+  issuerRef: {{- toYaml $.Values.tls.issuerRef | nindent 4 }}
+  privateKey: { algorithm: ECDSA, size: 256 }
+  {{- if $subject.hosts }}
+  dnsNames: {{- toYaml $subject.hosts | nindent 4 }}
+  usages: [digital signature, server auth, client auth]
+  {{- else }}
+  commonName: {{ $subject.commonName }}
+  usages: [digital signature, client auth]
+  {{- end }}
+{{- end }}
+
+{{- else }}
+{{- $days := int .Values.tls.days }}
+{{- $ca := dict }}
+{{- with (lookup "v1" "Secret" .Release.Namespace (print $name "-ca")).data }}
+{{- $ca = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
+{{- else }}
+{{- $ca = genCAWithKey "quord-ca" (max $days 3650 | int) (genPrivateKey "ecdsa") }}
+{{- end }}
+---
+# No pod mounts the authority's key. It outlives the release as the volumes do, so that clients
+# can keep their certificates.
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "quord.metadata" (list . "ca" "-ca") | nindent 2 }}
+  annotations: { helm.sh/resource-policy: keep }
+type: kubernetes.io/tls
+data:
+  tls.crt: {{ b64enc $ca.Cert }}
+  tls.key: {{ b64enc $ca.Key }}
+{{- range $holder, $subject := $holders }}
+{{- /* A certificate stays until its secret is deleted, or until what it was made from changes. */}}
+{{- $madeFrom := list $ca.Cert $subject $days | toJson | sha256sum }}
+{{- $stored := lookup "v1" "Secret" $.Release.Namespace (include "quord.secret" (list $ $holder)) }}
+{{- $data := $stored.data }}
+{{- if ne (dig "metadata" "annotations" "checksum/made-from" "" $stored) $madeFrom }}
+{{- $made := genSignedCertWithKey $subject.commonName list $subject.hosts $days $ca (genPrivateKey "ecdsa") }}
+{{- $data = dict "ca.crt" (b64enc $ca.Cert) "tls.crt" (b64enc $made.Cert) "tls.key" (b64enc $made.Key) }}
+{{- end }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "quord.metadata" (list $ $holder (print "-" $holder "-tls")) | nindent 2 }}
+  annotations: { checksum/made-from: {{ quote $madeFrom }} }
+type: kubernetes.io/tls
+data: {{- toYaml $data | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,21 @@
+# Gives each pod its host name. Members must find each other before any of them is ready.
+apiVersion: v1
+kind: Service
+metadata: {{- include "quord.metadata" (list . "member" "-members") | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "quord.selector" (list . "member") | nindent 4 }}
+  ports:
+    - { name: client, port: 2379, appProtocol: tcp }
+    - { name: peer, port: 2380, appProtocol: tcp }
+    - { name: metrics, port: 2381 }
+---
+# Leads clients to the members that are ready.
+apiVersion: v1
+kind: Service
+metadata: {{- include "quord.metadata" (list . "member" "") | nindent 2 }}
+spec:
+  selector: {{- include "quord.selector" (list . "member") | nindent 4 }}
+  ports:
+    - { name: client, port: 2379, appProtocol: tcp }

@@ -1,0 +1,106 @@
+# The number of pods. Three members survive one failure, and five survive two.
+replicas: 3
+
+# The number of pods that belong to the cluster; by default all. To shrink by half or more, lower
+# this number first, and `replicas` when the other pods are no longer ready.
+members: null
+
+# quord is in no public registry. Load the image of a release into the nodes, or push it to a
+# registry of yours and name that here.
+image:
+  repository: quord
+  # By default the chart's version of quord, such as v0.2.0.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# The DNS domain of the Kubernetes cluster. It cannot change after the installation.
+clusterDomain: cluster.local
+
+# The volume of each member. Kubernetes does not let these values change after the installation.
+storage:
+  # Twice the quota, and 1 GB for the log, with a margin.
+  size: 8Gi
+  # By default the cluster's default class.
+  className: ""
+
+# The size of the database at which puts are refused.
+quotaBytes: 2147483648
+
+# How long old values are kept. Set "0" if the application compacts, as Kubernetes does.
+compactionRetention: 24h
+
+# The id that `quordctl endpoint status` shows, in hex. With it, members that have all lost their
+# volumes wait, and do not found an empty cluster.
+expectedClusterId: ""
+
+# More flags and variables for the members.
+extraArgs: []
+extraEnv: []
+
+# TLS on the client port and the peer port, where both sides show a certificate. Without
+# `existingSecret` and `issuerRef`, the chart makes an authority and keeps it through upgrades.
+tls:
+  # It cannot change after the installation.
+  enabled: true
+  # How long the chart's certificates are valid.
+  days: 3650
+  # More host names by which clients call the members.
+  extraHosts: []
+  # An issuer of cert-manager that writes ca.crt, such as {name: my-ca, kind: ClusterIssuer}.
+  issuerRef: {}
+  # Secrets of your own, each with ca.crt, tls.crt and tls.key. The first is for the members. The
+  # second is for the backup and for quordctl in the pods, which otherwise use the first.
+  existingSecret: ""
+  existingAdminSecret: ""
+  existingConsoleSecret: ""
+
+# A continuous backup to S3. Members do not found a cluster while the destination holds one.
+backup:
+  enabled: false
+  # s3://bucket/prefix
+  destination: ""
+  # A secret with variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, and
+  # AWS_ENDPOINT_URL for a server other than Amazon's. The members get them, too.
+  credentialsSecret: ""
+  # A secret whose entry `key` encrypts the backup.
+  encryptionSecret: ""
+  extraArgs: []
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 512Mi }
+
+# The web console. People sign in with their own users, so the cluster must have users.
+console:
+  enabled: false
+  # The https:// address at which an ingress shows the console.
+  externalUrl: ""
+  extraArgs: []
+  resources:
+    requests: { cpu: 10m, memory: 64Mi }
+    limits: { memory: 256Mi }
+
+# A member reads its memory limit, and refuses requests when it comes near.
+resources:
+  requests: { cpu: 100m, memory: 256Mi }
+  limits: { memory: 1Gi }
+
+# With `required`, two members never share a node, and a member without a node of its own waits.
+antiAffinity: preferred
+topologySpreadConstraints: []
+priorityClassName: ""
+
+# These count for all pods of the chart.
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+podLabels: {}
+# On OpenShift, which assigns the ids, set the three of them to null.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  # Otherwise each start would open all files of the volume to the group.
+  fsGroupChangePolicy: OnRootMismatch
+  runAsNonRoot: true
+  seccompProfile: { type: RuntimeDefault }

@@ -1,0 +1,43 @@
+/** helm, and the chart as helm renders it. */
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { parseAllDocuments } from "yaml";
+import { ROOT } from "../../lib/binaries.ts";
+import { skip } from "../../lib/cluster/command.ts";
+import { condaProgram } from "../../lib/conda.ts";
+import { freshDir } from "../../lib/processes.ts";
+
+export const CHART = join(ROOT, "deploy/helm/quord");
+
+/** What all objects of Kubernetes have. A caller states the further fields that it reads. */
+export interface Manifest {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+}
+
+/** The path of helm, which is installed at the first use. Without it the command is skipped. */
+export function needHelm(): string {
+  const spec = "kubernetes-helm=4.2.0";
+  return condaProgram({ spec, folder: "helm-4.2.0", program: "helm" }) ?? skip("needs micromamba");
+}
+
+/**
+ * Runs helm and returns its output; `values` is its standard input. Throws with helm's message if
+ * it fails. helm has an empty home, so the only cluster that it knows is that of `kubeconfig`.
+ */
+export function helm(words: readonly string[], values: object, kubeconfig = "/dev/null"): string {
+  return execFileSync(needHelm(), [...words, "--values=-"], {
+    input: JSON.stringify(values),
+    env: { HOME: freshDir(), KUBECONFIG: kubeconfig },
+    encoding: "utf8",
+    stdio: "pipe",
+    timeout: 120_000,
+  });
+}
+
+/** The objects of a release. Each call makes new certificates, because it sees no cluster. */
+export function render(values: object, release = "store", namespace = "default"): Manifest[] {
+  const text = helm(["template", release, CHART, `--namespace=${namespace}`], values);
+  return parseAllDocuments(text).flatMap((document) => document.toJS() ?? []);
+}
