@@ -27,7 +27,7 @@ export const NAME_TAG = {
   uri: TAGGED + 6,
   address: TAGGED + 7,
 };
-const STRING_TAG = { utf8: 12, numeric: 18, printable: 19, t61: 20, ia5: 22, bmp: 30 };
+export const STRING_TAG = { utf8: 12, numeric: 18, printable: 19, t61: 20, ia5: 22, bmp: 30 };
 const COMMON_NAME = "2.5.4.3";
 const ORGANIZATION = "2.5.4.10";
 const BAD_ATTRIBUTE = "invalid RDNSequence: invalid attribute";
