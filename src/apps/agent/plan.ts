@@ -31,8 +31,8 @@ export async function readPlan(file: string): Promise<Plan> {
   return planOf(Setting.parse(file, readFileNow(file)));
 }
 
-/** The keys whose value is the path of a file that the agent reads. */
-const FILE_KEY = /^(source|cacert|cert|key)$|-file$/;
+/** The keys whose value is the path of a file or a folder that the agent reads. */
+const FILE_KEY = /^(source|certs|cacert|cert|key)$|-file$/;
 /** The keys of maps in which the user chooses the names. */
 const FREE_MAP_KEY = /^(metadata|headers|vars|files|prefix)$/;
 

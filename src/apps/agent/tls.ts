@@ -1,4 +1,4 @@
-import { followTlsFiles, type Reloaded } from "../../wire/tls/index.ts";
+import { clientFilesIn, followTlsFiles, type Reloaded } from "../../wire/tls/index.ts";
 import type { ClientTls } from "../../client/core/index.ts";
 import type { Setting } from "./setting.ts";
 
@@ -29,18 +29,22 @@ export const SYSTEM_TLS: TlsSettings = {
  */
 export function readTls(setting: Setting): TlsSettings {
   const keys = setting.keys({
-    optional: ["cacert", "cert", "key", "server-name", "insecure-skip-tls-verify"],
+    optional: ["certs", "cacert", "cert", "key", "server-name", "insecure-skip-tls-verify"],
   });
-  const tls = {
+  const given = {
     caFile: keys.cacert?.path() ?? "",
     certFile: keys.cert?.path() ?? "",
     keyFile: keys.key?.path() ?? "",
+  };
+  const folder = keys.certs?.path() ?? "";
+  const tls = {
+    ...setting.blame(() => clientFilesIn(folder, given)),
     serverName: keys["server-name"]?.text(),
     unverified: keys["insecure-skip-tls-verify"]?.bool() ?? false,
   };
   if (!keys.cert !== !keys.key) setting.fail("cert and key need each other");
   if (setting.blame(() => followTls(tls)).current().authorities?.length === 0) {
-    keys.cacert!.fail("the file holds no certificate in PEM");
+    (keys.cacert ?? keys.certs!).fail("the file holds no certificate in PEM");
   }
   return tls;
 }

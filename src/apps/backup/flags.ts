@@ -15,7 +15,7 @@ import {
 } from "../../common/command-line/index.ts";
 import { LOG_LEVELS, type Logger, type LogLevel } from "../../common/observe/index.ts";
 import { splitHostPort } from "../../wire/sockets/index.ts";
-import { followTlsFiles } from "../../wire/tls/index.ts";
+import { clientFilesIn, followTlsFiles } from "../../wire/tls/index.ts";
 import { checkEndpoint, type Credentials, dial } from "../../client/core/index.ts";
 import { ARCHIVE_FLAGS, openArchive } from "../../storage/archive/index.ts";
 import { findEndpoints } from "../shared/index.ts";
@@ -133,8 +133,8 @@ function tlsOf(flags: Flags, logger: Logger) {
   const { cert: certFile, key: keyFile, cacert: caFile } = flags;
   const unverified = flags["insecure-skip-tls-verify"];
   const serverName = flags["insecure-discovery"] ? undefined : flags["discovery-srv"] || undefined;
-  const isAsked = certFile || keyFile || caFile || serverName || unverified;
+  const isAsked = flags.certs || certFile || keyFile || caFile || serverName || unverified;
   if (!isAsked && flags["insecure-transport"]) return undefined;
-  const files = { certFile, keyFile, caFile };
+  const files = clientFilesIn(flags.certs, { certFile, keyFile, caFile });
   return followTlsFiles(files, (texts) => ({ ...texts, serverName, unverified }), logger);
 }

@@ -51,6 +51,8 @@ export interface Access {
   readonly token?: string;
   /** The prompt for the password, if the command has to ask for one. */
   readonly prompt: string;
+  /** A folder with the files that the next three fields do not name, or "". */
+  readonly certs: string;
   /** `cert`, `key` and `cacert` are paths of files, or "" if they are not given. */
   readonly cert: string;
   readonly key: string;
@@ -159,7 +161,7 @@ export class Ctl {
     const log = (line: string) => this.err(line);
     applyEnvironment(this.#flagSet, this.env, { watch: this.#watch, log });
     if (this.flags.debug) this.#listFlags();
-    for (const flag of ["cert", "key", "cacert"] as const) {
+    for (const flag of ["certs", "cert", "key", "cacert"] as const) {
       if (this.flags[flag] === "" && this.given(flag)) {
         throw new Exit(EXIT.badArgs, `empty string is passed to --${flag} option`);
       }
@@ -169,6 +171,8 @@ export class Ctl {
   #listFlags(): void {
     for (const name of Object.keys(globalFlags).toSorted()) {
       const value = this.#flagSet.values[name];
+      // etcdctl has no such flag, and the list is etcdctl's as long as nobody uses it.
+      if (name === "certs" && value === "") continue;
       const isDuration = globalFlags[name as keyof GlobalFlags].kind === "duration";
       const text = isDuration ? formatDuration(value as number) : String(value);
       this.err(`${variableOf(name)}=${Array.isArray(value) ? `[${text}]` : text}\n`);
@@ -263,11 +267,12 @@ export class Ctl {
   }
 
   #access(): Access {
-    const { user, password, cert, key, cacert, "auth-jwt-token": token } = this.flags;
+    const { user, password, certs, cert, key, cacert, "auth-jwt-token": token } = this.flags;
     return {
       user,
       password,
       token,
+      certs,
       cert,
       key,
       cacert,
@@ -308,11 +313,11 @@ interface Credentials {
  * change, because a watch or a lock may outlive a certificate.
  */
 async function tlsOf(access: Access): Promise<Reloaded<ClientTls> | undefined> {
-  const { cert, key, cacert, isPlain, domain = "", unverified = false } = access;
-  if (cert + key + cacert + domain === "" && isPlain && !unverified) return undefined;
-  const { followTlsFiles } = await import("../../wire/tls/index.ts");
+  const { certs, cert, key, cacert, isPlain, domain = "", unverified = false } = access;
+  if (certs + cert + key + cacert + domain === "" && isPlain && !unverified) return undefined;
+  const { clientFilesIn, followTlsFiles } = await import("../../wire/tls/index.ts");
   try {
-    const files = { certFile: cert, keyFile: key, caFile: cacert };
+    const files = clientFilesIn(certs, { certFile: cert, keyFile: key, caFile: cacert });
     const serverName = domain === "" ? undefined : domain;
     return followTlsFiles(files, (texts) => ({ ...texts, serverName, unverified }));
   } catch (error) {

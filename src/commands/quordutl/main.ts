@@ -33,6 +33,9 @@ quordutl snapshot status backup.db`,
         lazy("backup", 'List, verify, restore or read what "quord backup" has stored', () =>
           import("./commands/backup.ts").then((m) => m.backup),
         ),
+        lazy("certs", "Make or renew the certificates of a cluster", () =>
+          import("./commands/certs.ts").then((m) => m.certs),
+        ),
         lazy("hashkv", "Print a hash of the keys in a backup or a database file", () =>
           import("./commands/hashkv.ts").then((m) => m.hashKv),
         ),

@@ -1,8 +1,8 @@
-import { boolFlag, stringFlag, stringsFlag } from "./flags.ts";
+import { boolFlag, offering, stringFlag, stringsFlag } from "./flags.ts";
 
 /**
- * The flags of etcdctl for a cluster's endpoints and credentials. quordctl and `quord backup` use
- * them.
+ * The flags of etcdctl for a cluster's endpoints and credentials, and `--certs`. quordctl and
+ * `quord backup` use them.
  */
 export const connectionFlags = {
   endpoints: stringsFlag("servers to ask, with commas between", ["127.0.0.1:2379"]),
@@ -12,6 +12,10 @@ export const connectionFlags = {
   ),
   "insecure-discovery": boolFlag("let --discovery-srv find servers without TLS, too", true),
   "insecure-skip-tls-verify": boolFlag("trust any certificate of a server; only safe in tests"),
+  certs: offering(
+    "directories",
+    stringFlag('folder from "quordutl certs" or cert-manager, for --cacert, --cert and --key'),
+  ),
   cert: stringFlag("file with the certificate to show to servers"),
   key: stringFlag("file with the private key for --cert"),
   cacert: stringFlag("file with the authorities that sign certificates of servers"),

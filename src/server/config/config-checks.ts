@@ -186,7 +186,7 @@ export function checkTlsVersions(
 function checkAutoTls(settings: Settings, side: "client" | "peer"): void {
   const prefix = side === "peer" ? "peer-" : "";
   const files = settings.text(`${prefix}cert-file`) + settings.text(`${prefix}key-file`);
-  if (!settings.isOn(`${prefix}auto-tls`) || files !== "") return;
+  if (!settings.isOn(`${prefix}auto-tls`) || files + settings.text("certs") !== "") return;
   const limits = [
     `${prefix}client-cert-auth`,
     `${prefix}trusted-ca-file`,

@@ -1,6 +1,7 @@
 import { joinHostPort } from "../../wire/sockets/index.ts";
 import type { TlsSettings } from "../../wire/tls/index.ts";
 import type { TracingSettings } from "../tracing/index.ts";
+import { withCerts } from "./certs.ts";
 import { checkSettings } from "./config-checks.ts";
 import { type Features, type GateName, givenGates, parseFeatures } from "./features.ts";
 import { FLAGS } from "./flag-table.ts";
@@ -165,7 +166,7 @@ export function makeConfig(
   const name = settings.text("name");
   const advertising = { onNote, defaultHost };
   const advertisePeerUrls = advertised(settings, PEER_URLS, advertising);
-  return {
+  const config: Config = {
     name,
     dataDir: settings.text("data-dir") || `${name}.etcd`,
     walDir: settings.text("wal-dir"),
@@ -210,6 +211,7 @@ export function makeConfig(
     givenGates: givenGates(settings.text("feature-gates")),
     features: namedFeatures(featureGates),
   };
+  return withCerts(config, settings);
 }
 
 function listeners(
@@ -375,11 +377,11 @@ function advertised(
 ): string[] {
   const urls = settings.urls(advertise);
   const port = /^https?:\/\/0\.0\.0\.0:(\d+)$/.exec(settings.urls(listen)[0]!)?.[1];
-  if (port === undefined || urls.join() !== FLAGS[advertise].default) return urls;
+  if (port === undefined || urls.join() !== settings.defaultOf(advertise)) return urls;
   const host = defaultHost();
   if (host === undefined) return urls;
   onNote({ level: "info", message: "detected default host for advertise", fields: { host } });
-  return [`http://${joinHostPort(host, Number(port))}`];
+  return [`${new URL(urls[0]!).protocol}//${joinHostPort(host, Number(port))}`];
 }
 
 /**
@@ -391,5 +393,7 @@ function initialCluster(settings: Settings, name: string, peerUrls: readonly str
   if (settings.text("discovery-token") !== "") return alone;
   if (settings.text("discovery-srv") !== "") return "";
   if (settings.isSet("initial-cluster")) return settings.text("initial-cluster");
-  return name === NAME_DEFAULT ? `${name}=${FLAGS["initial-advertise-peer-urls"].default}` : alone;
+  return name === NAME_DEFAULT
+    ? `${name}=${settings.defaultOf("initial-advertise-peer-urls")}`
+    : alone;
 }

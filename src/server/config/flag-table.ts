@@ -267,6 +267,11 @@ const TIMES = {
 } satisfies Flags;
 
 const PEER_TLS = {
+  certs: flag(
+    "string",
+    "",
+    "folder from quordutl certs or cert-manager, for mutual TLS with members and clients (quord's own)",
+  ),
   "peer-cert-file": flag("string", "", "file with the certificate of this member"),
   "peer-key-file": flag("string", "", "file with the private key for --peer-cert-file"),
   "peer-trusted-ca-file": flag("string", "", "file with the authorities that sign for members"),

@@ -27,7 +27,14 @@ export class Settings {
   }
 
   text(name: FlagName): string {
-    return this.#flags.values.get(name) ?? FLAGS[name].default;
+    return this.#flags.values.get(name) ?? this.defaultOf(name);
+  }
+
+  /** With `--certs`, the default URLs have the scheme `https`. */
+  defaultOf(name: FlagName): string {
+    const text = FLAGS[name].default;
+    const isSecure = name.endsWith("-urls") && this.text("certs") !== "";
+    return isSecure ? text.replace("http://", "https://") : text;
   }
 
   /** Numbers above 2^53 lose their last digits. */
@@ -53,7 +60,7 @@ export class Settings {
 
   /** Sorted, without duplicates. A flag set to an empty text keeps its default. */
   urls(name: FlagName): string[] {
-    const text = this.text(name) || FLAGS[name].default;
+    const text = this.text(name) || this.defaultOf(name);
     if (text === "") return [];
     return [...new Set(text.split(",").map((url) => url.trim()))].toSorted();
   }

@@ -27,7 +27,7 @@ interface PairFiles {
   readonly keyFile: string;
 }
 
-interface TlsFiles extends PairFiles {
+export interface TlsFiles extends PairFiles {
   readonly caFile: string;
 }
 

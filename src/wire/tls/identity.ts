@@ -2,6 +2,7 @@ import type { SecureContext, SecureVersion, TLSSocketOptions } from "node:tls";
 import { systemErrorText } from "../../common/base/index.ts";
 import type { ConnectionLogger } from "../sockets/index.ts";
 import {
+  canServe,
   type Certificate,
   hostProblem,
   type KeyPair,
@@ -46,6 +47,11 @@ export interface TlsSettings {
   readonly trustsAnybody: boolean;
   /** If set, a client's IP address need not match the names and addresses in its certificate. */
   readonly skipsClientHosts: boolean;
+  /**
+   * Refuses a client whose certificate a server could not use. This tells members from clients
+   * where one authority signs for both.
+   */
+  readonly admitsOnlyServers?: boolean;
   /** Suites of TLS 1.2, by Go's names. An empty list means the default ones. */
   readonly cipherSuites: readonly string[];
   readonly minVersion: SecureVersion;
@@ -173,6 +179,9 @@ export class TlsIdentity {
   }
 
   #leafProblem(leaf: Certificate): string | undefined {
+    if (this.settings.admitsOnlyServers && !canServe(leaf)) {
+      return "not a member's certificate: it needs a host name or address, and the usage serverAuth";
+    }
     return this.#isAllowed(leaf)
       ? this.#revocation([leaf])
       : "client certificate authentication failed";

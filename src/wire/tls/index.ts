@@ -11,6 +11,7 @@ export {
   tlsFilesProblem,
   type TlsTexts,
 } from "./files.ts";
+export { clientFilesIn, memberFilesIn, PAIR_NAMES, pairNameOf } from "./folder.ts";
 export { clientSide, type ClientSide, handshake } from "./handshake.ts";
 export { TlsIdentity, type TlsSettings } from "./identity.ts";
 export { setReading } from "./node-internals.ts";

@@ -4,6 +4,11 @@ import { ipBytes, ipText } from "./ip.ts";
 /** From this number on, a message counts the names of a certificate and does not list them. */
 const LISTED_MAX = 100;
 
+/** The DNS names and IP addresses for which a certificate is valid. */
+export function hostsOf({ names }: Certificate): string[] {
+  return names === undefined ? [] : [...names.dns, ...names.addresses.map(ipText)];
+}
+
 /**
  * Why a certificate is not valid for a host name or IP address; undefined if it is (Go:
  * `VerifyHostname`). Only alternative names count. A wildcard is the whole first label, and stands

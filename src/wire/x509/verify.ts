@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { quoteText } from "../../common/base/index.ts";
 import type { Certificate } from "./certificate.ts";
-import { hostProblem } from "./hosts.ts";
+import { hostProblem, hostsOf } from "./hosts.ts";
 import { namesProblem } from "./name-constraints.ts";
 import { countNames } from "./names.ts";
 import { hasValidPolicies } from "./policies.ts";
@@ -58,6 +58,11 @@ export function chainProblem(sent: Chain, options: VerifyOptions): string | unde
     new Search(new Pool(others), options).problem(leaf) ??
     keyProblem(leaf.key)
   );
+}
+
+/** Whether a server could use this leaf: it has a host, and its extended key usage allows that. */
+export function canServe(leaf: Certificate): boolean {
+  return hostsOf(leaf).length > 0 && usageProblem([leaf], { usage: "server" }) === undefined;
 }
 
 /** A depth-first search through the issuers of one leaf. */

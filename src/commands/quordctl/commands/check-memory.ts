@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { networkErrorText, quoteText, systemErrorText } from "../../../common/base/index.ts";
 import { after } from "../../../common/timers/index.ts";
 import { dial, parseTcpAddress, proxyFor } from "../../../wire/sockets/index.ts";
-import { readTlsFiles } from "../../../wire/tls/index.ts";
+import { clientFilesIn, readTlsFiles } from "../../../wire/tls/index.ts";
 import { type ClientTls, fetchPage } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 
@@ -41,7 +41,8 @@ function fetchMetrics(ctl: Ctl, url: string): Promise<string> {
 
 function tlsOf({ flags }: Ctl): ClientTls {
   try {
-    const texts = readTlsFiles({ certFile: flags.cert, keyFile: flags.key, caFile: flags.cacert });
+    const given = { certFile: flags.cert, keyFile: flags.key, caFile: flags.cacert };
+    const texts = readTlsFiles(clientFilesIn(flags.certs, given));
     return { ...texts, unverified: flags["insecure-skip-tls-verify"] };
   } catch (error) {
     throw new Error(`client certificate error: ${systemErrorText(error as Error)}`, {
