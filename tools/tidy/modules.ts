@@ -73,6 +73,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     lease: { kind: "pure", imports: "base proto bolt" },
     auth: { kind: "pure", imports: "base proto bolt" },
     cluster: { kind: "pure", imports: "base proto bolt" },
+    "member-list": { kind: "pure", imports: "base cluster" },
     "member-ids": { kind: "edge", imports: "" },
     times: { kind: "pure", imports: "base proto bolt mvcc" },
     apply: { kind: "pure", imports: "base proto bolt mvcc lease auth cluster times" },
@@ -108,6 +109,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     bootstrap: { kind: "edge", imports: "*" },
     "data-dir": { kind: "edge", imports: "*" },
+    "members-file": { kind: "edge", imports: "*" },
     monitoring: { kind: "edge", imports: "*" },
     serve: { kind: "edge", imports: "*" },
     restore: {

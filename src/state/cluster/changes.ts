@@ -1,6 +1,12 @@
-import { bytesToText } from "../../common/base/index.ts";
+import { bytesToText, EMPTY_BYTES, textToBytes } from "../../common/base/index.ts";
 import { CONF_CHANGE_TYPE, type ConfChange, type ErrorName } from "../../wire/proto/index.ts";
-import { additionFromJson, type ClusterMember, memberFromJson } from "./member.ts";
+import {
+  additionFromJson,
+  type ClusterMember,
+  memberFromJson,
+  memberToJson,
+  promotionToJson,
+} from "./member.ts";
 import type { Members } from "./members.ts";
 
 /** A decoded configuration change. */
@@ -33,6 +39,28 @@ export function readChange({ type, nodeId: id, context }: ConfChange): Change {
     }
     default:
       throw new Error(`unknown type ${type} of a configuration change`);
+  }
+}
+
+/** The reverse of `readChange`. The proposer adds the id of the request. */
+export function writeChange(change: Change): Omit<ConfChange, "id"> {
+  const { addLearner, addNode, removeNode, updateNode } = CONF_CHANGE_TYPE;
+  const { id: nodeId } = change;
+  const json = (member: ClusterMember) => textToBytes(memberToJson(member, { withId: true }));
+  switch (change.kind) {
+    case "add": {
+      const { member } = change;
+      return { type: member.isLearner ? addLearner : addNode, nodeId, context: json(member) };
+    }
+    case "promote":
+      return { type: addNode, nodeId, context: textToBytes(promotionToJson(nodeId)) };
+    case "remove":
+      return { type: removeNode, nodeId, context: EMPTY_BYTES };
+    case "update": {
+      const { peerUrls } = change;
+      const member = { id: nodeId, peerUrls, isLearner: false, name: "", clientUrls: [] };
+      return { type: updateNode, nodeId, context: json(member) };
+    }
   }
 }
 

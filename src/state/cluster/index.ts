@@ -9,6 +9,7 @@ export {
   readChange,
   refusalOf,
   textOfVoid,
+  writeChange,
 } from "./changes.ts";
 export {
   alreadyServedText,

@@ -1,31 +1,25 @@
-import { deferred, textToBytes } from "../../../common/base/index.ts";
-import {
-  CONF_CHANGE_TYPE,
-  type ConfChange,
-  type ErrorName,
-  type Failure,
-  fail,
-} from "../../../wire/proto/index.ts";
+import { deferred } from "../../../common/base/index.ts";
+import { type ConfChange, type ErrorName, type Failure, fail } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import {
+  type Change,
   countConnected,
   HEALTH_MS,
   LEARNER_READY_SHARE,
   idToHex,
   type ClusterMember,
   memberText,
-  memberToJson,
   membersFromJson,
   membersToJson,
   type VoterCount,
   votersAfter,
-  promotionToJson,
   refusalOfLearner,
   refusalToAdd,
   refusalToPromote,
   refusalToRemove,
   type ClusterView,
   textOfVoid,
+  writeChange,
 } from "../../../state/cluster/index.ts";
 import { confChangeName, type RawNode } from "../../raft/index.ts";
 import type { Leadership } from "../leader/leadership.ts";
@@ -84,11 +78,7 @@ export class Membership {
       const fields = { "requested-member-add": memberText(member) };
       return this.#refuse("add", refusal, { outlook: votersAfter(view, "add"), fields });
     }
-    const members = await this.#change({
-      type: isLearner ? CONF_CHANGE_TYPE.addLearner : CONF_CHANGE_TYPE.addNode,
-      nodeId: id,
-      context: textToBytes(memberToJson(member, { withId: true })),
-    });
+    const members = await this.propose({ kind: "add", id, member });
     return isRefused(members) ? members : { member, members };
   }
 
@@ -104,8 +94,7 @@ export class Membership {
       const outlook = votersAfter(view, { remove: id });
       return this.#refuse("remove", refusal, { outlook, fields });
     }
-    const context = new Uint8Array(0);
-    return this.#change({ type: CONF_CHANGE_TYPE.removeNode, nodeId: id, context });
+    return this.propose({ kind: "remove", id });
   }
 
   /**
@@ -113,12 +102,7 @@ export class Membership {
    * the quorum.
    */
   async update(id: bigint, peerUrls: readonly string[]): Promise<ChangeOutcome> {
-    const member = { id, peerUrls, isLearner: false, name: "", clientUrls: [] };
-    return this.#change({
-      type: CONF_CHANGE_TYPE.updateNode,
-      nodeId: id,
-      context: textToBytes(memberToJson(member, { withId: true })),
-    });
+    return this.propose({ kind: "update", id, peerUrls });
   }
 
   /**
@@ -171,13 +155,7 @@ export class Membership {
     if (refusal === "notLeader") return fail(refusal);
     const { metrics } = this.#options;
     const outcome =
-      refusal === undefined
-        ? await this.#change({
-            type: CONF_CHANGE_TYPE.addNode,
-            nodeId: id,
-            context: textToBytes(promotionToJson(id)),
-          })
-        : fail(refusal);
+      refusal === undefined ? await this.propose({ kind: "promote", id }) : fail(refusal);
     if (isRefused(outcome)) metrics.promotionFailed(REASONS.get(outcome) ?? outcome.message);
     else metrics.promotions++;
     return outcome;
@@ -261,8 +239,12 @@ export class Membership {
     return failure;
   }
 
-  /** Proposes a change. Resolves to the members right after it was applied, or to why it failed. */
-  #change(change: Omit<ConfChange, "id">): Promise<ChangeOutcome> {
+  /**
+   * Proposes a change without the checks of `--strict-reconfig-check`. Resolves to the members
+   * right after it was applied, or to why it failed.
+   */
+  propose(wanted: Change): Promise<ChangeOutcome> {
+    const change = writeChange(wanted);
     const { promise, resolve } = deferred<ChangeOutcome>();
     const { state, logger, memberId } = this.#options;
     this.#options.change(change, {

@@ -1,0 +1,69 @@
+import { quoteText, urlProblem } from "../../common/base/index.ts";
+
+/** One member of the list. */
+export interface Line {
+  readonly name: string;
+  /** The peer URL, as `http://host:port` or `https://host:port`. */
+  readonly url: string;
+}
+
+/** The members that the cluster should have, sorted by name. Names and URLs are unique. */
+export type MemberList = readonly Line[];
+
+/** Each listed member is asked in every round, so a wrong file must not name thousands. */
+const LINES_MAX = 50;
+
+const LINE = /^([^\s=]+)\s*=\s*(\S+)$/;
+const URL_PARTS = /^https?:\/\/(?:\[[^\]]+\]|[\w.-]+):(\d{1,5})$/;
+
+/**
+ * Reads the text of a members file: `NAME=PEER_URL` on each line, or with commas between them as in
+ * `--initial-cluster`. A `#` begins a comment. Returns the list, or a text that says what is wrong.
+ */
+export function parseList(text: string): MemberList | string {
+  const list: Line[] = [];
+  for (const [at, row] of text.split(/\r\n?|\n/).entries()) {
+    for (const entry of row.split("#", 1)[0]!.split(",")) {
+      if (entry.trim() === "") continue;
+      const line = parseLine(entry.trim(), list);
+      if (typeof line === "string") return `line ${at + 1}: ${line}`;
+      if (list.push(line) > LINES_MAX) return `it names more than ${LINES_MAX} members`;
+    }
+  }
+  if (list.length === 0) return "it names no member";
+  return list.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function parseLine(entry: string, earlier: MemberList): Line | string {
+  if (entry.includes("\0")) return "a NUL byte, as in UTF-16 without a byte order mark";
+  const [, name, given] = LINE.exec(entry) ?? [];
+  if (name === undefined || given === undefined) {
+    return `${quoteText(entry.slice(0, 80))} does not have the form NAME=PEER_URL`;
+  }
+  const url = given.replace(/\/$/, "");
+  const port = Number(URL_PARTS.exec(url)?.[1]);
+  if (!(port > 1 && port < 65_536)) {
+    return urlProblem(url) ?? `${quoteText(url)} does not have the form https://HOST:PORT`;
+  }
+  if (lineOf(earlier, name) !== undefined) return `the name ${quoteText(name)} stands twice`;
+  if (earlier.some((line) => line.url === url)) return `the URL ${url} stands twice`;
+  return { name, url };
+}
+
+export function lineOf(list: MemberList, name: string): Line | undefined {
+  return list.find((line) => line.name === name);
+}
+
+/** Whether the list has this name with this URL. */
+export function hasLine(list: MemberList, { name, url }: Line): boolean {
+  return lineOf(list, name)?.url === url;
+}
+
+/** A text that `parseList` reads, and that is the same for equal lists. */
+export function listText(list: MemberList): string {
+  return list.map(({ name, url }) => `${name}=${url}`).join(",");
+}
+
+export function isSameList(a: MemberList, b: MemberList): boolean {
+  return listText(a) === listText(b);
+}

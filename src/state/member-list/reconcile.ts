@@ -1,0 +1,220 @@
+/**
+ * The decisions of a running member. Only the leader changes the members, by its own list, and one
+ * change at a time. It repairs and grows the cluster before it shrinks it.
+ */
+import type { Change, ClusterMember } from "../cluster/index.ts";
+import { isSameList, type Line, type MemberList } from "./list.ts";
+import {
+  type Answer,
+  type Answers,
+  answerOf,
+  clusterIdsOf,
+  leaderAmong,
+  servingReports,
+} from "./report.ts";
+import { type Wait, waits } from "./waits.ts";
+
+/** What a member knows about its cluster. Only a leader uses the three functions. */
+export interface ClusterState {
+  readonly id: bigint;
+  readonly clusterId: bigint;
+  /** 0 if none is known. A leader must have applied all committed changes of the members. */
+  readonly leader: bigint;
+  readonly members: readonly ClusterMember[];
+  readonly removedIds: readonly bigint[];
+  /** Whether raft's messages reach the member now. True for this member itself. */
+  readonly isActive: (id: bigint) => boolean;
+  /** Whether the member has been inactive for so long that it is not merely starting. */
+  readonly isGone: (id: bigint) => boolean;
+  /** Whether a learner is active, and has kept up with the log for some time. */
+  readonly isCaughtUp: (id: bigint) => boolean;
+}
+
+export type MemberStep =
+  | { readonly kind: "settled" }
+  | { readonly kind: "wait"; readonly wait: Wait }
+  /** Propose this change. `why` is for the log. */
+  | { readonly kind: "change"; readonly change: Change; readonly why: string }
+  /** The leader is not listed, so another voter must lead and remove it. */
+  | { readonly kind: "transfer"; readonly to: bigint }
+  /** The cluster has removed this member. */
+  | { readonly kind: "leave" };
+
+/** A line, with the answer at its URL and the member that it stands for, if there is one. */
+interface Slot {
+  readonly line: Line;
+  readonly answer: Answer;
+  readonly member: ClusterMember | undefined;
+}
+
+/** Whether the cluster is what the list says, so that there is no need to ask anybody. */
+export function isSettled(list: MemberList, cluster: ClusterState): boolean {
+  const { id: self, leader, members, isActive } = cluster;
+  const isInPlace = ({ id, isLearner }: ClusterMember): boolean =>
+    !isLearner && (leader !== self || isActive(id));
+  const ids = list.map(({ url }) => memberAt(url, members.filter(isInPlace))?.id);
+  const isOneToOne = new Set(ids).size === members.length && list.length === members.length;
+  return leader !== 0n && isOneToOne && !ids.includes(undefined);
+}
+
+/** The URLs whose answers `reconcile` needs: those of all lines and members. */
+export function urlsToAsk(list: MemberList, members: readonly ClusterMember[]): string[] {
+  return [...new Set([...list.map(({ url }) => url), ...members.flatMap((one) => one.peerUrls)])];
+}
+
+const memberAt = (url: string, members: readonly ClusterMember[]): ClusterMember | undefined =>
+  members.find(({ peerUrls }) => peerUrls.includes(url));
+
+const waitFor = (wait: Wait): MemberStep => ({ kind: "wait", wait });
+
+const remove = ({ id }: ClusterMember, why: string): MemberStep => {
+  return { kind: "change", change: { kind: "remove", id }, why };
+};
+
+/** The next step of a running member. `answers` has its own report under its own URLs. */
+export function reconcile(list: MemberList, cluster: ClusterState, answers: Answers): MemberStep {
+  if (isSettled(list, cluster)) return { kind: "settled" };
+  const all = new Set([cluster.clusterId, ...clusterIdsOf(list, answers)]);
+  if (all.size > 1) return waitFor(waits.twoClusters([...all], list, answers));
+  if (cluster.leader !== cluster.id) return follow(list, cluster, answers);
+  const voters = cluster.members.filter(({ isLearner }) => !isLearner);
+  if (!isMajority(voters, ({ id }) => cluster.isActive(id)))
+    return waitFor(waits.noQuorum(list, answers));
+  const slots = list.map((line) => slotOf(line, answerOf(line, answers), cluster));
+  const unlisted = cluster.members.filter(
+    (member) => !slots.some((slot) => slot.member === member),
+  );
+  const round = { list, cluster, answers, slots, unlisted };
+  return (
+    firstOf(slots, (slot) => repair(slot, cluster)) ??
+    grow(round) ??
+    firstOf(slots, (slot) => waitAt(slot, cluster)) ??
+    shrink(round)
+  );
+}
+
+function follow(list: MemberList, { id, leader }: ClusterState, answers: Answers): MemberStep {
+  const reports = servingReports(list, answers);
+  if (reports.some(({ removedIds }) => removedIds.includes(id))) return { kind: "leave" };
+  if (leader === 0n) return waitFor(waits.noQuorum(list, answers));
+  const report = leaderAmong(reports);
+  if (report === undefined) return waitFor(waits.silentLeader(list, answers));
+  if (!isSameList(report.list, list)) return waitFor(waits.otherLists([report.name]));
+  return waitFor(waits.leader(report.name));
+}
+
+/**
+ * A line stands for the member that answers at its URL. Without such an answer, it stands for the
+ * member that has its URL, or else its name.
+ */
+function slotOf(line: Line, answer: Answer, { members }: ClusterState): Slot {
+  const member =
+    members.find(({ id }) => answer.state !== "silent" && id === answer.id) ??
+    memberAt(line.url, members) ??
+    members.find(({ name }) => name === line.name);
+  return { line, answer, member };
+}
+
+/** Changes the member of a line: removes an id whose data is lost, corrects a URL, or promotes. */
+function repair({ line, answer, member }: Slot, cluster: ClusterState): MemberStep | undefined {
+  if (member === undefined) return undefined;
+  const { id, peerUrls, isLearner } = member;
+  // While the old id is active, its data is not lost: two processes have one name.
+  if (answer.state === "empty" && answer.id !== id && !cluster.isActive(id))
+    return remove(member, `${line.name} has lost its data`);
+  if (answer.state === "member" && answer.id === id && !peerUrls.includes(line.url)) {
+    const change: Change = { kind: "update", id, peerUrls: [line.url] };
+    return { kind: "change", change, why: `${line.name} has a new URL` };
+  }
+  if (!isLearner || !cluster.isCaughtUp(id)) return undefined;
+  return { kind: "change", change: { kind: "promote", id }, why: `${line.name} has caught up` };
+}
+
+interface Round {
+  readonly list: MemberList;
+  readonly cluster: ClusterState;
+  readonly answers: Answers;
+  readonly slots: readonly Slot[];
+  /** The members for which no line stands. */
+  readonly unlisted: readonly ClusterMember[];
+}
+
+/**
+ * Adds an empty process as the only learner, or removes a learner that is not needed. An unlisted
+ * learner without a members file was added by a person, and stays unless it is gone or in the way.
+ */
+function grow(round: Round): MemberStep | undefined {
+  const { cluster, slots, unlisted } = round;
+  const addition = firstOf(slots, ({ line, answer, member }): MemberStep | undefined => {
+    if (member !== undefined || answer.state !== "empty") return undefined;
+    const { id } = answer;
+    if (cluster.removedIds.includes(id)) return undefined;
+    const learner = { id, peerUrls: [line.url], isLearner: true, name: "", clientUrls: [] };
+    const change: Change = { kind: "add", id, member: learner };
+    return { kind: "change", change, why: `${line.name} is listed and empty` };
+  });
+  const learners = cluster.members.filter(({ isLearner }) => isLearner);
+  if (learners.length === 0) return addition;
+  return firstOf(learners, (learner) => {
+    const isInTheWay = addition !== undefined;
+    const isGone = cluster.isGone(learner.id);
+    if (!unlisted.includes(learner))
+      return isGone && isInTheWay ? remove(learner, "the learner is gone") : undefined;
+    const isLeaving = isGone || isInTheWay || listOf(learner, round) !== undefined;
+    return isLeaving ? remove(learner, "the learner is not listed") : undefined;
+  });
+}
+
+/** What the leader waits for, unless the line stands for an active voter. */
+function waitAt({ line, answer, member }: Slot, cluster: ClusterState): MemberStep | undefined {
+  const isActive = member !== undefined && cluster.isActive(member.id);
+  if (isActive && member.isLearner) return waitFor(waits.catchingUp(line.name));
+  if (isActive && answer.state === "empty") return waitFor(waits.nameInUse(line.name));
+  return isActive && member.peerUrls.includes(line.url)
+    ? undefined
+    : waitFor(waits.member(line, answer));
+}
+
+/**
+ * Removes one unlisted voter. All listed members and a majority of the voters must have the
+ * leader's list, so one stale or half-written file removes nobody. Voters that do not confirm the
+ * list go first, so the majority that has confirmed it stays a quorum.
+ */
+function shrink(round: Round): MemberStep {
+  const { list, cluster, slots, unlisted } = round;
+  const voters = cluster.members.filter(({ isLearner }) => !isLearner);
+  const leaving = voters.filter((voter) => unlisted.includes(voter));
+  if (leaving.length === 0) return { kind: "settled" };
+  const agrees = (member: ClusterMember): boolean =>
+    cluster.isActive(member.id) && isSameList(listOf(member, round) ?? [], list);
+  const staying = slots.flatMap(({ member }) => member ?? []);
+  if (!staying.every(agrees) || !isMajority(voters, agrees)) {
+    const asked = staying.every(agrees) ? leaving : staying;
+    return waitFor(waits.agreement(namesOf(leaving), namesOf(asked.filter((one) => !agrees(one)))));
+  }
+  const next = leaving.find((one) => !agrees(one)) ?? leaving.find(({ id }) => id !== cluster.id);
+  if (next === undefined) return { kind: "transfer", to: staying[0]!.id };
+  return remove(next, `${namesOf([next]).join()} is not listed`);
+}
+
+/** The list that this very member has reported in this round. */
+function listOf(member: ClusterMember, { answers, cluster }: Round): MemberList | undefined {
+  return firstOf(member.peerUrls, (url) => {
+    const answer = answers.get(url);
+    if (answer?.state !== "member") return undefined;
+    return answer.id === member.id && answer.clusterId === cluster.clusterId
+      ? answer.list
+      : undefined;
+  });
+}
+
+const namesOf = (members: readonly ClusterMember[]): string[] =>
+  members.map(({ name, peerUrls }) => name || peerUrls.join());
+
+function isMajority<T>(all: readonly T[], holds: (one: T) => boolean): boolean {
+  return 2 * all.filter(holds).length > all.length;
+}
+
+function firstOf<T, R>(all: readonly T[], find: (one: T) => R | undefined): R | undefined {
+  return all.map(find).find((found) => found !== undefined);
+}

@@ -1,0 +1,126 @@
+import { quoteText } from "../../common/base/index.ts";
+import { type ClusterMember, idToHex, membersFromJson, membersToJson } from "../cluster/index.ts";
+import { type Line, lineOf, listText, type MemberList, parseList } from "./list.ts";
+
+/** A process without data. `id` is the one that it has drawn, and will have as a member. */
+interface Empty {
+  readonly state: "empty";
+  readonly id: bigint;
+  /** The members with which it has promised to found a cluster; none if it has not promised. */
+  readonly founders: readonly ClusterMember[];
+}
+
+/** A process that serves the data of a member, with what it has applied so far. */
+interface InCluster {
+  readonly state: "member";
+  readonly id: bigint;
+  readonly clusterId: bigint;
+  /** 0 if it knows of no leader. */
+  readonly leader: bigint;
+  readonly members: readonly ClusterMember[];
+  readonly removedIds: readonly bigint[];
+}
+
+/** A process with the data of a member that its cluster has removed. */
+interface Removed {
+  readonly state: "removed";
+  readonly id: bigint;
+  readonly clusterId: bigint;
+}
+
+export type Presence = Empty | InCluster | Removed;
+
+/** What a process with a members file says about itself: its `--name`, its list, and its state. */
+export type Report<P extends Presence = Presence> = P & {
+  readonly name: string;
+  readonly list: MemberList;
+};
+
+/** The result of asking a URL. Silence proves nothing about the member, and its reason is for logs. */
+export type Answer = Report | { readonly state: "silent"; readonly reason: string };
+
+/** One round of answers, by peer URL. */
+export type Answers = ReadonlyMap<string, Answer>;
+
+/**
+ * The answer of a line's member. A stale name in DNS can lead to another process, so an answer with
+ * another name counts as silence. So does that of an empty process whose own file gives it another
+ * URL, because it may be meant for another cluster.
+ */
+export function answerOf({ name, url }: Line, answers: Answers): Answer {
+  const answer = answers.get(url) ?? silence("it was not asked yet");
+  if (answer.state === "silent") return answer;
+  if (answer.name !== name) return silence(`${quoteText(answer.name)} answers at its URL`);
+  if (answer.state !== "empty" || lineOf(answer.list, name)?.url === url) return answer;
+  return silence("its own members file does not give it this URL");
+}
+
+const silence = (reason: string): Answer => ({ state: "silent", reason });
+
+/** The reports of the listed members that serve data. */
+export function servingReports(list: MemberList, answers: Answers): Report<InCluster>[] {
+  return list.map((line) => answerOf(line, answers)).filter((one) => one.state === "member");
+}
+
+/** The report of the leader among these. */
+export function leaderAmong(reports: readonly Report<InCluster>[]): Report<InCluster> | undefined {
+  return reports.find(({ id, leader }) => id === leader);
+}
+
+/** The distinct ids of the clusters of which listed members have data. */
+export function clusterIdsOf(list: MemberList, answers: Answers): bigint[] {
+  const reports = list.map((line) => answerOf(line, answers));
+  return [...new Set(reports.flatMap((one) => ("clusterId" in one ? [one.clusterId] : [])))];
+}
+
+const VERSION = 1;
+
+/** Ids are texts in hexadecimal, and lists of members are texts in the form of `/members`. */
+export function reportToJson(report: Report): string {
+  const fields = { version: VERSION, ...report, list: listText(report.list) };
+  return JSON.stringify(fields, (key, value) => {
+    if (key === "members" || key === "founders") return membersToJson(value);
+    return typeof value === "bigint" ? idToHex(value) : value;
+  });
+}
+
+/** Reads what `reportToJson` wrote. Any other text gives silence, with the cause as its reason. */
+export function reportFromJson(json: string): Answer {
+  try {
+    const fields = JSON.parse(json) as Readonly<Record<string, unknown>>;
+    if (fields["version"] !== VERSION) throw new SyntaxError("it is of another version");
+    const list = parseList(textIn(fields["list"]));
+    if (typeof list === "string") throw new SyntaxError(list);
+    return { ...presenceIn(fields), name: textIn(fields["name"]), list };
+  } catch (error) {
+    return silence(`its answer cannot be read: ${(error as Error).message}`);
+  }
+}
+
+function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
+  const { state, founders, members, leader, removedIds } = fields;
+  const id = idIn(fields["id"]);
+  if (id === 0n) throw new SyntaxError("its id is 0");
+  if (state === "empty") return { state, id, founders: membersFromJson(textIn(founders)) };
+  const clusterId = idIn(fields["clusterId"]);
+  if (state === "removed") return { state, id, clusterId };
+  if (state !== "member" || !Array.isArray(removedIds)) throw new SyntaxError("unknown state");
+  return {
+    state,
+    id,
+    clusterId,
+    leader: idIn(leader),
+    members: membersFromJson(textIn(members)),
+    removedIds: removedIds.map(idIn),
+  };
+}
+
+function textIn(value: unknown): string {
+  if (typeof value !== "string") throw new SyntaxError("a text is missing");
+  return value;
+}
+
+function idIn(value: unknown): bigint {
+  if (!/^[\da-f]{1,16}$/.test(textIn(value))) throw new SyntaxError("an id is malformed");
+  return BigInt(`0x${value}`);
+}

@@ -1,0 +1,132 @@
+/** The states in which a member waits, in the words of the log, `doctor` and the console. */
+import { idToHex } from "../cluster/index.ts";
+import type { Line, MemberList } from "./list.ts";
+import { type Answer, type Answers, answerOf } from "./report.ts";
+
+export interface Wait {
+  /** A fixed word, which is also a label of the metric `quord_members_waiting`. */
+  readonly reason: string;
+  /** Whom or what the member waits for. */
+  readonly text: string;
+  /** What a person can do. */
+  readonly advice: string;
+}
+
+const RECOVERY = "See docs/guides/recovery.md.";
+const NOTHING = "Nothing, unless this lasts: the leader's log then says what it waits for.";
+
+function stateText(answer: Answer): string {
+  if (answer.state === "silent") return `does not answer (${answer.reason})`;
+  if (answer.state === "empty") return "is empty";
+  const cluster = `cluster ${idToHex(answer.clusterId)}`;
+  return answer.state === "removed" ? `was removed from ${cluster}` : `has data of ${cluster}`;
+}
+
+/** Such as "m1 has data of cluster 7e2a; m2 is empty". */
+const statesText = (list: MemberList, answers: Answers): string =>
+  list.map((line) => `${line.name} ${stateText(answerOf(line, answers))}`).join("; ");
+
+export const waits = {
+  notListed: (name: string): Wait => ({
+    reason: "not-listed",
+    text: `the members file has no line for ${name}`,
+    advice: "Add the line on all members, or correct --name.",
+  }),
+  removed: (name: string): Wait => ({
+    reason: "not-listed",
+    text: `${name} was removed from its cluster, and the members file has no line for it`,
+    advice: "Stop this member. If it is listed again, it puts its data aside and joins anew.",
+  }),
+  founders: (list: MemberList, answers: Answers): Wait => ({
+    reason: "founders",
+    text: `a new cluster needs all listed members to say that they are empty: ${statesText(list, answers)}`,
+    advice: "Start the missing members with --members-file, and check their URLs and certificates.",
+  }),
+  promises: (names: readonly string[]): Wait => ({
+    reason: "founders",
+    text: `all members are empty, but these have not agreed to found a cluster: ${names.join(", ")}`,
+    advice: "If this lasts, their logs say why.",
+  }),
+  expectedCluster: (id: bigint, list: MemberList, answers: Answers): Wait => ({
+    reason: "cluster-existed",
+    text: `no member of the expected cluster ${idToHex(id)} answers: ${statesText(list, answers)}`,
+    advice: `Bring back its members, or restore a backup. To begin anew, drop --expected-cluster-id. ${RECOVERY}`,
+  }),
+  backupExists: (destination: string): Wait => ({
+    reason: "cluster-existed",
+    text: `all members are empty, but ${destination} has a backup, so a cluster has existed`,
+    advice: `Restore the backup. To begin anew, give --backup-destination a new place. ${RECOVERY}`,
+  }),
+  backupUnknown: (problem: string): Wait => ({
+    reason: "backup-unreadable",
+    text: `all members are empty, but a backup may exist: ${problem}`,
+    advice: "Make the place of --backup-destination readable. A folder must exist.",
+  }),
+  twoClusters: (ids: readonly bigint[], list: MemberList, answers: Answers): Wait => ({
+    reason: "two-clusters",
+    text: `the clusters ${ids.map(idToHex).join(" and ")} cannot both be meant: ${statesText(list, answers)}`,
+    advice: "Decide which one is right. Stop the members of the other, and move their data away.",
+  }),
+  noQuorum: (list: MemberList, answers: Answers): Wait => ({
+    reason: "no-quorum",
+    text: `the cluster has no leader with a quorum: ${statesText(list, answers)}`,
+    advice:
+      "Bring back a majority of the members with their data. If that data is lost, restore a " +
+      `backup, or start one survivor once with --force-new-cluster. ${RECOVERY}`,
+  }),
+  silentLeader: (list: MemberList, answers: Answers): Wait => ({
+    reason: "leader",
+    text: `the leader is not among the listed members that answer: ${statesText(list, answers)}`,
+    advice: "Give the leader --members-file, or move the lead with quordctl move-leader.",
+  }),
+  otherLists: (names: readonly string[]): Wait => ({
+    reason: "lists-differ",
+    text: `the members file of ${names.join(", ")} differs from this member's`,
+    advice: "Give all members the same file.",
+  }),
+  admission: (): Wait => ({
+    reason: "leader",
+    text: "the leader has yet to add this member",
+    advice: NOTHING,
+  }),
+  leader: (name: string): Wait => ({
+    reason: "leader",
+    text: `the members differ from the file, and the leader ${name} has yet to change them`,
+    advice: NOTHING,
+  }),
+  member: ({ name, url }: Line, answer: Answer): Wait => ({
+    reason: "member",
+    text: `${name} is not connected at ${url}: it ${stateText(answer)}`,
+    advice: `Start ${name} with --members-file, or take it out of the file on all members.`,
+  }),
+  catchingUp: (name: string): Wait => ({
+    reason: "catching-up",
+    text: `${name} is a learner, and has not caught up yet`,
+    advice: `Nothing, unless this lasts: then check the network and the disk of ${name}.`,
+  }),
+  nameInUse: (name: string): Wait => ({
+    reason: "name-in-use",
+    text: `${name} answers that it is empty, but its old id is still connected`,
+    advice: `If two processes have the name ${name}, stop one of them.`,
+  }),
+  agreement: (leaving: readonly string[], missing: readonly string[]): Wait => ({
+    reason: "lists-differ",
+    text: `before ${leaving.join(", ")} can be removed, the list must be confirmed by ${missing.join(", ")}`,
+    advice: "Give these members the same file, and start them if they are down.",
+  }),
+  refused: (why: string, error: string): Wait => ({
+    reason: "change-failed",
+    text: `${why}, but the change of the members has failed: ${error}`,
+    advice: "Nothing, unless this lasts: then make the change with quordctl member.",
+  }),
+  separateLog: (): Wait => ({
+    reason: "removed",
+    text: "this member was removed and is listed again, but its log has a directory of its own",
+    advice: "Stop it, move the contents of --data-dir and --wal-dir away, and start it again.",
+  }),
+  badFile: (problem: string): Wait => ({
+    reason: "bad-file",
+    text: problem,
+    advice: "Mend the file. Until then, the list that was read last counts.",
+  }),
+} as const;
