@@ -33,6 +33,7 @@ import {
   stopOnSignals,
 } from "../../server/process/index.ts";
 import {
+  ListedServer,
   logRunning,
   ownName,
   reportFailure,
@@ -75,7 +76,8 @@ async function main(argv: readonly string[]): Promise<void> {
   await checkMachine(config);
   const dir = dataDirPaths(config);
   const isInitialized = await walExists(nodeFileIo, dir.wal).catch(() => false);
-  logger.info("starting an etcd server", startFields(config, { isInitialized }));
+  const logStart = (own: Config): void =>
+    logger.info("starting an etcd server", startFields(own, { isInitialized }));
   const die = (error: unknown): never => {
     logger.fatal("stopping: the member cannot continue safely", {
       error: asError(namingDamage(error, dir)),
@@ -87,6 +89,12 @@ async function main(argv: readonly string[]): Promise<void> {
   // This timer keeps the process alive until a signal or `process.exit`. The member's own timers do
   // not keep it alive, and before the ports are open there may be nothing else that does.
   after(Infinity, () => {});
+  if (config.membersFile !== undefined) {
+    return runListed(config, die, logStart).catch((error: unknown) => {
+      throw namingDamage(error, dir);
+    });
+  }
+  logStart(config);
   // A script may stop the member as soon as it is ready, and a leader must hand over its lead even
   // then. So the signal handlers are installed from within `serve`.
   const running: Running = await serve(config, logger, die, () =>
@@ -100,6 +108,29 @@ async function main(argv: readonly string[]): Promise<void> {
   wasReady = true;
   notifySystemd(process.env, logger);
   settleEngine({ isMemoryAmple: running.isMemoryAmple });
+}
+
+/** Runs a process with a members file, which outlives the removal of its member. */
+function runListed(
+  config: Config,
+  die: (error: unknown) => never,
+  beforeStart: (config: Config) => void,
+): Promise<void> {
+  let wasReady = false;
+  const server = new ListedServer({
+    config,
+    logger,
+    onFatal: die,
+    beforeStart,
+    onReady: ({ isMemoryAmple }) => {
+      if (wasReady) return;
+      wasReady = true;
+      notifySystemd(process.env, logger);
+      settleEngine({ isMemoryAmple });
+    },
+  });
+  stopOnSignals({ logger, stop: () => server.stop(), die });
+  return server.run();
 }
 
 /**

@@ -236,3 +236,20 @@ export function fetchDowngradeEnabled(route: PeerRoute): Promise<PeerReply<boole
     return found === "true" || found === "false" ? value(found === "true") : undefined;
   });
 }
+
+export const REPORT_PATH = "/quord/report";
+const REPORT_BYTES_MAX = 1024 * 1024;
+
+/** Asks a process with a members file who it is. The value is a `Report` as JSON. */
+export function fetchReport(route: PeerRoute): Promise<PeerReply<string>> {
+  const question: Question = { method: "GET", path: REPORT_PATH, bytesMax: REPORT_BYTES_MAX };
+  return ask<string>(route, question, ({ status, body }) => {
+    if (status === 200) return value(bytesToText(body));
+    return { kind: "unreached", reason: NO_REPORT[status] ?? `it answers with status ${status}` };
+  });
+}
+
+const NO_REPORT: Readonly<Record<number, string>> = {
+  404: "it runs without --members-file",
+  503: "it is starting",
+};

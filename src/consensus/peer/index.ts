@@ -7,6 +7,7 @@ export {
   type FetchedMembers,
   fetchDowngradeEnabled,
   fetchMembers,
+  fetchReport,
   logNotReached,
   version as fetchVersion,
   type PeerRoute,

@@ -47,7 +47,10 @@ test("peers may be silent for 600 hours, also between two requests", async (t) =
   const listen = (warning: Error) => warnings.push(warning);
   process.on("warning", listen);
   const never = new Promise<never>(() => {});
-  const server = createPeerServer(never, Promise.resolve(), 600 * 3_600_000);
+  const server = createPeerServer(never, {
+    bootstrapping: Promise.resolve(),
+    readTimeoutMs: 600 * 3_600_000,
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => {
     process.off("warning", listen);

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { after } from "../../common/timers/index.ts";
 import { escapeHtml, redirection } from "../../wire/http1/index.ts";
+import { REPORT_PATH } from "./calls.ts";
 import * as own from "./endpoints.ts";
 import { BATCH_PATH } from "./lease-batch.ts";
 import { reasonOf } from "./local.ts";
@@ -43,22 +44,38 @@ const FOLDERS: readonly (readonly [string, Handler])[] = [
   ["/members/promote/", own.promote],
 ];
 
+export interface PeerServerOptions {
+  /**
+   * Founding members ask each other for the members of a running cluster. Once this resolves, the
+   * server answers that it knows none, instead of waiting for the transport.
+   */
+  readonly bootstrapping?: Promise<void>;
+  readonly readTimeoutMs?: number;
+  /** A request that this function refuses gets 403. */
+  readonly admits?: (request: IncomingMessage) => boolean;
+  /** Set with a members file. Gives the report of this process, or undefined while it starts. */
+  readonly report?: (() => string | undefined) | undefined;
+}
+
 /**
  * Creates the HTTP server for peers. It does not listen: its connections come from a `Listener`.
- * Requests wait for `transport`, so the port can be open before the member exists. But founding
- * members ask each other for the members of a running cluster: when `bootstrapping` resolves, this
- * member answers that it knows none. A request that `admits` refuses gets 403.
+ * Requests wait for `transport`, so the port can be open before the member exists. If `transport`
+ * resolves with undefined, they get 503.
  */
 export function createPeerServer(
-  transport: Promise<Transport>,
-  bootstrapping: Promise<void> = new Promise(() => {}),
-  readTimeoutMs = READ_TIMEOUT_MS,
-  admits: (request: IncomingMessage) => boolean = () => true,
+  transport: Promise<Transport | undefined>,
+  {
+    bootstrapping = new Promise(() => {}),
+    readTimeoutMs = READ_TIMEOUT_MS,
+    admits = () => true,
+    report,
+  }: PeerServerOptions = {},
 ): Server {
   const { createServer } = process.getBuiltinModule("node:http");
   const options = { maxHeaderSize: HEAD_BYTES_MAX, noDelay: true };
   const server = createServer(options, (request, response) => {
     if (!admits(request)) return refuse(response, 403, NO_PAGES, { Connection: "close" });
+    if (request.url === REPORT_PATH && report !== undefined) return sendReport(response, report());
     const first = request.url === "/members" ? Promise.race([transport, bootstrapping]) : transport;
     void first.then((ready) => {
       // The sender has disconnected, and may have sent a newer request.
@@ -71,6 +88,11 @@ export function createPeerServer(
   server.keepAliveTimeout = Math.min(readTimeoutMs, IDLE_MS_MAX);
   server.requestTimeout = REQUEST_TIMEOUT_MS;
   return server;
+}
+
+function sendReport(response: ServerResponse, report: string | undefined): void {
+  if (report === undefined) refuse(response, 503, "the member is starting");
+  else respond(response, 200, { "Content-Type": "application/json" }, report);
 }
 
 async function serve(

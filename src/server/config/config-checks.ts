@@ -21,7 +21,8 @@ export function checkSettings(settings: Settings, gates: Features, onNote: OnNot
   checkBootstrapChoice(settings);
   checkTimes(settings);
   const mustAdvertise = !settings.isFromFile && settings.isSet("listen-client-urls");
-  if (mustAdvertise && !settings.isSet("advertise-client-urls")) {
+  const isAdvertised = settings.isSet("advertise-client-urls") || settings.differs("members-file");
+  if (mustAdvertise && !isAdvertised) {
     throw new FlagError(UNADVERTISED);
   }
   checkCompactionMode(settings.text("auto-compaction-mode"));

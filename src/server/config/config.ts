@@ -8,6 +8,7 @@ import { FLAGS } from "./flag-table.ts";
 import type { ParsedFlags, OnNote } from "./flags.ts";
 import { autoCompaction, intervals, peerTimes } from "./intervals.ts";
 import { localAddressIn } from "./local-address.ts";
+import { type MembersFileConfig, membersFileConfig } from "./members-file.ts";
 import { Settings } from "./settings.ts";
 
 /** Space for gRPC framing and metadata above the largest request (etcd: `grpcOverheadBytes`). */
@@ -49,6 +50,8 @@ export interface Config {
   readonly hasV2Discovery: boolean;
   /** The DNS domain that names the members, instead of `initialCluster`; empty for none. */
   readonly discoverySrv: { readonly domain: string; readonly name: string };
+  /** With a members file, `initialCluster` and the two kinds of discovery have no effect. */
+  readonly membersFile: MembersFileConfig | undefined;
   readonly forceNewCluster: boolean;
   readonly checksReconfiguration: boolean;
   readonly learnersMax: number;
@@ -197,6 +200,7 @@ export function makeConfig(
       domain: settings.text("discovery-srv"),
       name: settings.text("discovery-srv-name"),
     },
+    membersFile: membersFileConfig(settings),
     forceNewCluster: settings.isOn("force-new-cluster"),
     checksReconfiguration: settings.isOn("strict-reconfig-check"),
     learnersMax: settings.number("max-learners"),

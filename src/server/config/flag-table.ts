@@ -106,6 +106,21 @@ const CLUSTER = {
     "etcd-cluster",
     "any text that tells a new cluster from others with the same URLs",
   ),
+  "members-file": flag(
+    "string",
+    "",
+    "file with a line NAME=PEER_URL for each member, which the cluster follows (quord's own)",
+  ),
+  "expected-cluster-id": flag(
+    "string",
+    "",
+    "with --members-file: belong only to this cluster, and never found one (quord's own)",
+  ),
+  "backup-destination": flag(
+    "string",
+    "",
+    "with --members-file: found no cluster if this folder or s3:// URL has backups (quord's own)",
+  ),
   "strict-reconfig-check": flag(
     "bool",
     true,

@@ -133,7 +133,7 @@ async function readState(
   const audit = files && (await auditDirectory(state, files, config));
   if (audit !== undefined) await correctMembers(audit, { state, pageFile, logger });
   const roster = state.members.roster();
-  refuseMember(ids.memberId, roster, config);
+  refuseMember(ids, roster, config);
   if (log !== undefined) refuseLostMember(roster, log, pageFile.path, config);
   if (audit !== undefined && isBelow(state.members.version, MIN_PEER_VERSION)) {
     const others = audit.latest.members.filter(({ id }) => id !== ids.memberId);

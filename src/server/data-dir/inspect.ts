@@ -98,7 +98,7 @@ async function inspect(
     if (!isGrowing) refuseGap(state, log, path);
     const audit = await auditDirectory(state, { io, walDir: dir.wal, log, snapshots }, config);
     const roster = audit?.correction.roster ?? stored;
-    refuseMember(memberId, roster, config);
+    refuseMember({ memberId, clusterId }, roster, config);
     if (!isGrowing) refuseLostMember(roster, log, path, config);
     return audit ? { ...found, members: audit.latest.members, corrections: audit.faults } : found;
   } catch (error) {

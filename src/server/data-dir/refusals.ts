@@ -7,10 +7,21 @@ import {
   type Roster,
   refusalOfStorageVersion,
 } from "../../state/cluster/index.ts";
+import type { Bootstrap } from "../bootstrap/index.ts";
 import { type Config, startError } from "../config/index.ts";
 
 /** A reason not to start that the operator can do something about. */
 export class BootError extends Error {}
+
+/** The directory is that of a member which its cluster has removed. */
+export class RemovedError extends BootError {
+  readonly ids: Bootstrap["ids"];
+
+  constructor(ids: Bootstrap["ids"]) {
+    super("this member was removed from its cluster");
+    this.ids = ids;
+  }
+}
 
 /** What to do about a member whose files are damaged or incomplete. */
 export const WAY_OUT =
@@ -42,8 +53,13 @@ export function refuseGap({ storedIndex }: State, log: WalContent | undefined, p
  * Throws BootError if this member was removed from its cluster, or if it is a learner and
  * `--force-new-cluster` is set.
  */
-export function refuseMember(id: bigint, { members, removedIds }: Roster, config: Config): void {
-  if (removedIds.includes(id)) throw new BootError("this member was removed from its cluster");
+export function refuseMember(
+  ids: Bootstrap["ids"],
+  { members, removedIds }: Roster,
+  config: Config,
+): void {
+  const { memberId: id } = ids;
+  if (removedIds.includes(id)) throw new RemovedError(ids);
   if (config.forceNewCluster && members.some((member) => member.id === id && member.isLearner)) {
     throw new BootError("a learner cannot become the only member of its cluster: it has no vote");
   }

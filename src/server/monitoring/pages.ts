@@ -8,8 +8,10 @@ import {
   type Pages,
   type RequestHead,
 } from "../grpc-and-json/index.ts";
+import type { Situation } from "../members-file/index.ts";
 import { debugVars } from "./debug-vars.ts";
 import { Health } from "./health.ts";
+import { situationPage } from "./members-file.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { findProfile, PROFILES_FOLDER } from "./profiles.ts";
 import { Probes } from "./probes.ts";
@@ -24,9 +26,11 @@ export class MetricsPages implements Pages {
   readonly #probes: Probes;
   readonly #health: Health;
   readonly #newMetrics: NewMetrics;
+  readonly #situation: PageMaker | undefined;
   #metrics: Metrics | undefined;
 
-  constructor(member: Member, logger: Logger, newMetrics: NewMetrics) {
+  constructor(member: Member, logger: Logger, newMetrics: NewMetrics, situation?: () => Situation) {
+    this.#situation = situation && situationPage(situation);
     this.#probes = new Probes(member, logger);
     this.#health = new Health(member, logger);
     this.#newMetrics = newMetrics;
@@ -35,7 +39,7 @@ export class MetricsPages implements Pages {
   find(path: string): PageMaker | undefined {
     if (path === "/health") return getOnly((head) => this.#health.page(head));
     if (path === "/metrics") return { isGetOnly: false, make: (head) => this.#page(head) };
-    return this.#probes.find(path);
+    return path === "/members-file" ? this.#situation : this.#probes.find(path);
   }
 
   /** The tables of metrics are built at the first request. */

@@ -23,7 +23,11 @@ export interface PortsTls {
 export const isSecure = (url: string): boolean => parseAddress(url).secure;
 
 /** Reads the certificates if a URL needs them. Throws FlagError with etcd's texts. */
-export function prepareClientTls(config: Config, logger: Logger): PortsTls {
+export function prepareClientTls(
+  config: Config,
+  logger: Logger,
+  { isHttp1Only = false } = {},
+): PortsTls {
   const identity = new TlsIdentity(tlsOf("client", config, logger), logger);
   const { settings, hasCertificate } = identity;
   const urls = [...config.listenClientUrls, ...config.listenClientHttpUrls];
@@ -36,7 +40,7 @@ export function prepareClientTls(config: Config, logger: Logger): PortsTls {
   }
   if (hasCertificate) logger.info("starting with client TLS", tlsFields(settings));
   if (hasSecureMetrics || urls.some(isSecure)) checkAtStart(() => identity.check());
-  const common = { identity, endpoint: "client", logger } as const;
+  const common = { identity, endpoint: "client", logger, isHttp1Only } as const;
   return {
     clients: tlsServer({ ...common, checksAddresses: false }),
     metrics: tlsServer({ ...common, checksAddresses: !settings.skipsClientHosts }),

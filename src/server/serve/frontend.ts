@@ -12,7 +12,7 @@ import { newWebs } from "./web.ts";
 
 export interface FrontendOptions
   extends Pick<PortsOptions, "openPorts" | "tls" | "logger" | "onError">,
-    Pick<Sources, "config" | "memory" | "network"> {
+    Pick<Sources, "config" | "memory" | "network" | "situation"> {
   readonly onCall: CallHandler;
   /** Takes the place of `onCall` for calls that arrive as gRPC. */
   readonly onGrpcCall?: CallHandler;
@@ -27,7 +27,16 @@ export interface Frontend {
 
 /** Puts gRPC, the JSON gateway and the pages in front of a server. */
 export function newFrontend({ member, api }: KvServer, options: FrontendOptions): Frontend {
-  const { config, memory, network, logger, onCall, onGrpcCall = onCall, onError } = options;
+  const {
+    config,
+    memory,
+    network,
+    situation,
+    logger,
+    onCall,
+    onGrpcCall = onCall,
+    onError,
+  } = options;
   const stats = methodStats(config);
   const grpc = new GrpcServer({
     ...grpcOptions(config, member),
@@ -37,7 +46,7 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
   });
   const loop = new LoopMeter();
   const { hub, requests } = api;
-  const sources = { member, network, grpc, hub, stats, requests, config, loop, memory };
+  const sources = { member, network, grpc, hub, stats, requests, config, loop, memory, situation };
   const webs = newWebs({ sources, onCall, logger, onError });
   const ports = new ClientPorts({ ...options, grpc, web: webs.client, metricsWeb: webs.metrics });
   return { grpc, ports, loop };

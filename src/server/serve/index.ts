@@ -8,6 +8,7 @@ export { clientTurnBudget } from "./turn-budget.ts";
 export { openCredentials } from "./credentials.ts";
 export { type Frontend, newFrontend } from "./frontend.ts";
 export { KvServer } from "./kv-server.ts";
+export { ListedServer } from "./listed.ts";
 export { type Running, serve } from "./serve.ts";
 export { logRunning, ownName, reportFailure } from "./start-failure.ts";
 export { listenHttp1 } from "./http1-port.ts";

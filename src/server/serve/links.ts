@@ -8,7 +8,7 @@ import { checkAtStart, type Config, startError } from "../config/index.ts";
 import { Access } from "../grpc-and-json/index.ts";
 import { tlsFields } from "../monitoring/index.ts";
 import { DirectoryGuard } from "./directory-guard.ts";
-import { PeerPort } from "./peer-port.ts";
+import { PeerPort, type PeerPortOptions } from "./peer-port.ts";
 
 /** Connections between this member and the others: its peer ports, and the links that it opens. */
 export class Links {
@@ -20,7 +20,7 @@ export class Links {
   readonly #removal = Promise.withResolvers<void>();
   #transport: Transport | undefined;
 
-  constructor(config: Config, logger: Logger) {
+  constructor(config: Config, logger: Logger, report?: PeerPortOptions["report"]) {
     this.#config = config;
     this.#logger = logger;
     this.guard = new DirectoryGuard(logger);
@@ -31,6 +31,7 @@ export class Links {
       readTimeoutMs,
       reusePort: config.sockets.reusePort,
       access: new Access(config),
+      report,
     };
     this.#port = new PeerPort(config.listenPeerUrls, logger, options);
   }
@@ -72,6 +73,11 @@ export class Links {
    */
   beginBootstrap(): void {
     this.#port.beginBootstrap();
+  }
+
+  /** Call instead of `connect` and `serve` in a process that is not a member. */
+  standBy(): void {
+    this.#port.standBy();
   }
 
   /** Makes the links of the member that receives messages in `inbox`. */

@@ -20,6 +20,8 @@ export interface PeerPortOptions {
   readonly reusePort?: boolean;
   /** Keeps foreign web pages out. */
   readonly access?: Access;
+  /** Gives the answer to peers that follow a members file. */
+  readonly report?: (() => string | undefined) | undefined;
 }
 
 const READ_TIMEOUT_MS = 5000;
@@ -39,9 +41,10 @@ export class PeerPort {
   readonly #readTimeoutMs: number;
   readonly #reusePort: boolean | undefined;
   readonly #access: Access | undefined;
+  readonly #report: PeerPortOptions["report"];
   readonly #urls: readonly string[];
   readonly #listeners: Listener[] = [];
-  readonly #transport = Promise.withResolvers<Transport>();
+  readonly #transport = Promise.withResolvers<Transport | undefined>();
   readonly #bootstrapping = Promise.withResolvers<void>();
   #server: HttpServer | undefined;
   readonly #serveHttp1 = toNodeServer(() => (this.#server = this.#newServer()));
@@ -52,6 +55,7 @@ export class PeerPort {
     this.#identity = options.identity;
     this.#reusePort = options.reusePort;
     this.#access = options.access;
+    this.#report = options.report;
     this.#readTimeoutMs = options.readTimeoutMs ?? READ_TIMEOUT_MS;
   }
 
@@ -87,7 +91,12 @@ export class PeerPort {
       const field = (name: string): string | undefined => headers[name]?.toString();
       return this.#access?.admits({ field, tls: tlsClientOf(socket) }) ?? true;
     };
-    return createPeerServer(this.#transport.promise, bootstrapping, this.#readTimeoutMs, admits);
+    return createPeerServer(this.#transport.promise, {
+      bootstrapping,
+      readTimeoutMs: this.#readTimeoutMs,
+      admits,
+      report: this.#report,
+    });
   }
 
   /**
@@ -96,6 +105,11 @@ export class PeerPort {
    */
   beginBootstrap(): void {
     this.#bootstrapping.resolve();
+  }
+
+  /** Refuses all requests but those for the report, because no member will be served. */
+  standBy(): void {
+    this.#transport.resolve(undefined);
   }
 
   #secure(url: string): Secure {

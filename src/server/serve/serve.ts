@@ -3,8 +3,10 @@ import { Descriptor } from "../../common/command-line/index.ts";
 import type { Logger, LoopMeter } from "../../common/observe/index.ts";
 import { prepareDataDir } from "../../storage/disk/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
-import { askVersions, bootstrap, checkVersions } from "../bootstrap/index.ts";
+import type { Member } from "../../consensus/member/index.ts";
+import { askVersions, type Bootstrap, bootstrap, checkVersions } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
+import type { Situation } from "../members-file/index.ts";
 import {
   nameFields,
   urlFields,
@@ -41,6 +43,17 @@ export interface Running {
   stop(): Promise<void>;
 }
 
+/** What a members file adds to a server. */
+export interface Listing {
+  /** The answer to peers; undefined while the member starts. */
+  readonly report: () => string | undefined;
+  readonly situation: () => Situation;
+  /** Takes the place of the `--initial-*` flags. */
+  readonly bootstrap: () => Promise<Bootstrap>;
+  /** Called when the log exists, before the member sends or receives a message. */
+  readonly opened: (member: Member) => Promise<void>;
+}
+
 /**
  * Runs a member as a process: opens the ports, starts the server, and serves metrics. Resolves when
  * the server is open; `ready` may take longer, as a new cluster waits for its members.
@@ -51,10 +64,11 @@ export async function serve(
   logger: Logger,
   onFatal: (error: unknown) => void,
   beforeReady = (): void => {},
+  listing?: Listing,
 ): Promise<Running> {
   const config = { ...settings, peerTls: tlsOf("peer", settings, logger) };
   const memory = newMemoryGauge(config, logger);
-  const links = new Links(config, logger);
+  const links = new Links(config, logger, listing?.report);
   await links.listen();
   const tls = prepareClientTls(config, logger);
   const openPorts = await openClientPorts(config, logger);
@@ -65,14 +79,22 @@ export async function serve(
     logger,
     memory,
     credentials: openCredentials(config, logger),
-    bootstrap: () => bootstrap(config, logger, () => links.beginBootstrap()),
+    bootstrap:
+      listing?.bootstrap ?? (() => bootstrap(config, logger, () => links.beginBootstrap())),
     checkPeers: async (others) => checkVersions(await askVersions(others, config), config),
     flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,
     onFatal,
+  }).catch(async (error: unknown) => {
+    // With a members file, the process of a removed member goes on, and opens the ports again.
+    links.close();
+    for (const port of openPorts.values()) port.close();
+    await tracer?.close();
+    throw error;
   });
   const { member, api } = server;
+  await listing?.opened(member);
   memory.watch((ms, work) => member.every(ms, work));
   const traced = tracer?.around(api.serve) ?? api.serve;
   const stderr = new Descriptor(2);
@@ -81,6 +103,7 @@ export async function serve(
     logger,
     memory,
     network: links.metrics,
+    situation: listing?.situation,
     openPorts,
     tls,
     onCall: traced,

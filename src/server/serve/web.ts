@@ -18,7 +18,7 @@ export function newWebs(parts: WebParts): { client: WebOptions; metrics: WebOpti
   const { member, config, stats } = sources;
   const newMetrics = (tallies: Pick<Sources, "probes" | "health">) =>
     new Metrics({ ...sources, ...tallies });
-  const common = new MetricsPages(member, logger, newMetrics);
+  const common = new MetricsPages(member, logger, newMetrics, sources.situation);
   const messageBytesMax = config.requestBytesMax + GRPC_OVERHEAD_BYTES;
   const bodyBytesMax = config.requestBytesMax;
   const access = new Access(config);

@@ -100,3 +100,9 @@ function onlyCluster(
   const rule = "each cluster needs a destination of its own";
   throw new ArchiveError("clusters", `${url} has backups of ${what}; ${rule}`);
 }
+
+/** Whether the archive has any object of a backup, of any version. Fails with a `StoreError`. */
+export async function hasBackups({ store, signal }: Archive): Promise<boolean> {
+  for await (const _ of store.list(PREFIX, signal)) return true;
+  return false;
+}

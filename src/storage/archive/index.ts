@@ -10,7 +10,7 @@
  */
 export { StoreError } from "../object-store/index.ts";
 export { type Archive, ARCHIVE_FLAGS, type ArchiveOptions, openArchive } from "./archive.ts";
-export { type Catalog, checkKeys, isListed, readCatalog } from "./catalog.ts";
+export { type Catalog, checkKeys, hasBackups, isListed, readCatalog } from "./catalog.ts";
 export { advancing, isSameEntry, readEntries, readLogTail, type LogTail } from "./entries.ts";
 export { ArchiveError } from "./errors.ts";
 export { withFallback } from "./fallback.ts";

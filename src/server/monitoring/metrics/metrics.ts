@@ -6,6 +6,7 @@ import { idToHex } from "../../../state/cluster/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
 import type { PeerMetrics } from "../../../consensus/peer/index.ts";
 import type { ClientRequests } from "../../api/index.ts";
+import type { Situation } from "../../members-file/index.ts";
 import type { Config } from "../../config/index.ts";
 import type { MemoryGauge } from "../../process/index.ts";
 import type { GrpcServer, Page, RequestHead } from "../../grpc-and-json/index.ts";
@@ -36,6 +37,8 @@ export interface Sources {
   readonly probes: Probes;
   readonly health: Health;
   readonly config: Config;
+  /** Set with a members file. */
+  readonly situation?: (() => Situation) | undefined;
 }
 
 /** One reading of all metrics. */

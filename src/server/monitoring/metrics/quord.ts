@@ -1,9 +1,10 @@
 import { QUORD_VERSION } from "../../../common/command-line/index.ts";
 import type { Family, Sample } from "../../../common/observe/index.ts";
+import { waitingFamily } from "../members-file.ts";
 import type { Sources } from "./metrics.ts";
 
 /** quord's own metrics. */
-export function quordFamilies({ member, grpc, loop, memory }: Sources): Family[] {
+export function quordFamilies({ member, grpc, loop, memory, situation }: Sources): Family[] {
   const gauge = (name: string, help: string, value: () => number): Family => ({
     name,
     type: "gauge",
@@ -43,6 +44,7 @@ export function quordFamilies({ member, grpc, loop, memory }: Sources): Family[]
       help: "Times that the disk has stalled.",
       samples: () => [[{}, member.disk.stalls]],
     },
+    waitingFamily(situation),
     gauge("quord_leases", "Leases that exist.", () => member.state.lessor.size),
     gauge("quord_client_connections", "HTTP/2 connections of clients.", () => grpc.connections),
     gauge("quord_open_calls", "gRPC calls that are open.", () => grpc.openCalls),

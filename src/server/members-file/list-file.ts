@@ -1,0 +1,51 @@
+import { encodingOf, systemErrorText } from "../../common/base/index.ts";
+import { readFileInTime } from "../../common/files/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import { every } from "../../common/timers/index.ts";
+import { type MemberList, parseList } from "../../state/member-list/index.ts";
+import { startError } from "../config/index.ts";
+
+/** The file is read at this interval, because no system reports every way of replacing a file. */
+const READ_MS = 1000;
+const BYTES_MAX = 64 * 1024;
+
+/** The members file, read again and again. */
+export class ListFile {
+  /** The last list that was valid. */
+  list: MemberList;
+  /** Why the file is not valid now; undefined if it is. */
+  problem: string | undefined;
+
+  private constructor(list: MemberList) {
+    this.list = list;
+  }
+
+  /** Reads the file, and follows it from then on. Throws FlagError if it is not valid now. */
+  static async follow(path: string, logger: Logger): Promise<ListFile> {
+    const first = await readList(path);
+    if (typeof first === "string") throw startError(first);
+    const file = new ListFile(first);
+    every(READ_MS, async () => file.#take(await readList(path), logger)).unref();
+    return file;
+  }
+
+  #take(read: MemberList | string, logger: Logger): void {
+    this.problem = typeof read === "string" ? read : undefined;
+    if (typeof read === "string" || JSON.stringify(read) === JSON.stringify(this.list)) return;
+    this.list = read;
+    logger.info("the members file has changed", { members: read });
+  }
+}
+
+async function readList(path: string): Promise<MemberList | string> {
+  try {
+    const bytes = await readFileInTime(path);
+    const list =
+      bytes.length > BYTES_MAX
+        ? `it has more than ${BYTES_MAX} bytes`
+        : parseList(new TextDecoder(encodingOf(bytes)).decode(bytes));
+    return typeof list === "string" ? `the members file ${path} is not valid: ${list}` : list;
+  } catch (error) {
+    return `the members file cannot be read: ${systemErrorText(error as Error)}`;
+  }
+}

@@ -1,0 +1,112 @@
+import { backoffMs } from "../../common/base/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import {
+  type Answer,
+  type Answers,
+  type MemberList,
+  type Presence,
+  type Report,
+  reportFromJson,
+  type Wait,
+  waits,
+} from "../../state/member-list/index.ts";
+import type { TimePort } from "../../consensus/member/index.ts";
+import { fetchReport } from "../../consensus/peer/index.ts";
+import { routeTo } from "../bootstrap/index.ts";
+import type { Config } from "../config/index.ts";
+import type { ListFile } from "./list-file.ts";
+
+/** A round of questions ends after this time, and whoever has not answered counts as silent. */
+const ANSWER_MS = 3000;
+/** The pauses between rounds. They grow while the member waits for the same thing. */
+const PAUSES = { firstMs: 100, maxMs: 1000 };
+/** Elections and starts take a moment, so only a longer wait is logged. */
+const LOG_AFTER_MS = 2000;
+const LOG_AGAIN_MS = 60_000;
+
+/** Returns a function that asks a peer URL who is there, with the TLS of raft's messages. */
+export function askPeer(config: Config): (url: string) => Promise<Answer> {
+  const route = { ...routeTo([], config), timeoutMs: ANSWER_MS };
+  return async (url) => {
+    const reply = await fetchReport({ ...route, urls: [url] });
+    if (reply.kind === "value") return reportFromJson(reply.value);
+    const reason = reply.kind === "unreached" ? reply.reason : reply.failure.message;
+    return { state: "silent", reason };
+  };
+}
+
+/** The content of the page `/members-file`. */
+export interface Situation {
+  readonly state: Presence["state"];
+  readonly waiting: Wait | undefined;
+}
+
+export interface ObserverOptions {
+  readonly name: string;
+  readonly file: Pick<ListFile, "list" | "problem">;
+  readonly ask: (url: string) => Promise<Answer>;
+  readonly time: Pick<TimePort, "now" | "sleep">;
+  readonly logger: Logger;
+}
+
+/** Asks the peers in rounds, and keeps what this process says about itself, in all its states. */
+export class Observer {
+  /** Gives the present state. Undefined while the process changes from one state to the next. */
+  presence: (() => Presence) | undefined;
+  readonly #options: ObserverOptions;
+  #wait: Wait | undefined;
+  #rounds = 0;
+  #logAt = 0;
+
+  constructor(options: ObserverOptions) {
+    this.#options = options;
+  }
+
+  get name(): string {
+    return this.#options.name;
+  }
+
+  get list(): MemberList {
+    return this.#options.file.list;
+  }
+
+  /** What this process answers its peers. */
+  get report(): Report | undefined {
+    return this.presence && { ...this.presence(), name: this.name, list: this.list };
+  }
+
+  get situation(): Situation {
+    return { state: this.presence?.().state ?? "empty", waiting: this.#wait };
+  }
+
+  /** Asks all `urls` at once. For those among `ownUrls`, it takes this process's own report. */
+  async ask(urls: readonly string[], ownUrls: readonly string[]): Promise<Answers> {
+    const ask = async (url: string): Promise<[string, Answer]> => {
+      const own = ownUrls.includes(url) ? this.report : undefined;
+      return [url, own ?? (await this.#options.ask(url))];
+    };
+    return new Map(await Promise.all(urls.map(ask)));
+  }
+
+  /** Records what the process waits for, or that it waits for nothing, and pauses for a round. */
+  async pause(wait: Wait | undefined): Promise<void> {
+    const { file, time, logger } = this.#options;
+    const shown = file.problem === undefined ? wait : waits.badFile(file.problem);
+    if (shown?.reason !== this.#wait?.reason) {
+      this.#rounds = 0;
+      this.#logAt = time.now() + LOG_AFTER_MS;
+    }
+    this.#wait = shown;
+    if (shown !== undefined && time.now() >= this.#logAt) {
+      this.#logAt = time.now() + LOG_AGAIN_MS;
+      const { reason, text, advice } = shown;
+      logger.warn("waiting to follow the members file", { reason, waiting: text, advice });
+    }
+    await time.sleep(backoffMs(PAUSES, this.#rounds++));
+  }
+
+  /** Records that a step was taken, after which the next rounds come soon. */
+  advance(): void {
+    this.#rounds = 0;
+  }
+}

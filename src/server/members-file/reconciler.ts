@@ -1,0 +1,123 @@
+import type { Logger } from "../../common/observe/index.ts";
+import { idToHex } from "../../state/cluster/index.ts";
+import {
+  type ClusterState,
+  isSettled,
+  type MemberStep,
+  reconcile,
+  urlsToAsk,
+  type Wait,
+  waits,
+} from "../../state/member-list/index.ts";
+import { isRefused, type Member } from "../../consensus/member/index.ts";
+import type { Observer } from "./observer.ts";
+
+/** A learner is promoted after it has kept up with the log for this time. */
+const CAUGHT_UP_MS = 1000;
+/** A learner that has been inactive for this time gives its place to the next one. */
+const GONE_MS = 60_000;
+
+export interface ReconcilerOptions {
+  readonly member: Member;
+  readonly observer: Observer;
+  readonly logger: Logger;
+  /** Called when a peer reports that the cluster has removed this member. */
+  readonly onRemoved: () => void;
+}
+
+/** The loop of a running member. While the cluster is what the list says, it calls no peer. */
+export class Reconciler {
+  readonly #options: ReconcilerOptions;
+  /** Since when each learner has been caught up, or inactive, as far as this leader has seen. */
+  #caughtUpSince: ReadonlyMap<bigint, number> = new Map();
+  #inactiveSince: ReadonlyMap<bigint, number> = new Map();
+  #lastCommit = Number.POSITIVE_INFINITY;
+
+  constructor(options: ReconcilerOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the member has stopped. */
+  async run(): Promise<void> {
+    const { member, observer } = this.#options;
+    observer.presence = () => {
+      const { id, clusterId, leader, members, removedIds } = this.#state();
+      return { state: "member", id, clusterId, leader, members, removedIds };
+    };
+    while (!member.isStopped) {
+      const wait = await this.#round();
+      if (!member.isStopped) await observer.pause(wait);
+    }
+  }
+
+  async #round(): Promise<Wait | undefined> {
+    const { member, observer } = this.#options;
+    const { list } = observer;
+    const before = this.#state();
+    if (isSettled(list, before)) return undefined;
+    const own = before.members.find(({ id }) => id === before.id)?.peerUrls ?? [];
+    const answers = await observer.ask(urlsToAsk(list, before.members), own);
+    // A linearizable read proves that the leader has a quorum, and knows all committed changes.
+    const isConfirmed = member.leadership.isOwn && (await member.caughtUp()) === undefined;
+    if (member.isStopped) return undefined;
+    this.#timeLearners();
+    const state = this.#state();
+    const leader = state.leader === state.id && !isConfirmed ? 0n : state.leader;
+    return this.#take(reconcile(observer.list, { ...state, leader }, answers));
+  }
+
+  async #take(step: MemberStep): Promise<Wait | undefined> {
+    const { member, observer, logger, onRemoved } = this.#options;
+    if (step.kind === "wait") return step.wait;
+    if (step.kind === "leave") onRemoved();
+    if (step.kind === "transfer") {
+      const failure = await member.moveLeader(step.to);
+      if (failure !== undefined) return waits.refused("the leader is not listed", failure.message);
+    }
+    if (step.kind !== "change") return undefined;
+    const { change, why } = step;
+    const outcome = await member.membership.propose(change);
+    if (isRefused(outcome)) return waits.refused(why, outcome.message);
+    const fields = { change: change.kind, "member-id": idToHex(change.id), why };
+    logger.info("changed the members by the members file", fields);
+    observer.advance();
+    return undefined;
+  }
+
+  #state(): ClusterState {
+    const { member } = this.#options;
+    const { memberId: id, clusterId } = member.ids;
+    const active = [id, ...member.membership.connectedPeers()];
+    const lasts = (since: number | undefined, ms: number): boolean =>
+      since !== undefined && member.now() - since >= ms;
+    return {
+      id,
+      clusterId,
+      leader: member.leader,
+      members: member.state.members.list(),
+      removedIds: member.state.members.removedIds(),
+      isActive: (other) => active.includes(other),
+      isGone: (other) => lasts(this.#inactiveSince.get(other), GONE_MS),
+      isCaughtUp: (other) => lasts(this.#caughtUpSince.get(other), CAUGHT_UP_MS),
+    };
+  }
+
+  /**
+   * A learner is caught up if it has all that was committed in the round before. etcd's rule, 90 %
+   * of the index, would let the learner of an old cluster lag by millions of entries.
+   */
+  #timeLearners(): void {
+    const { member } = this.#options;
+    const { commit, progress } = member.raftStatus();
+    const { members, isActive } = this.#state();
+    const learners = member.leadership.isOwn ? members.filter(({ isLearner }) => isLearner) : [];
+    const since = (known: ReadonlyMap<bigint, number>, holds: (id: bigint) => boolean) =>
+      new Map(
+        learners.flatMap(({ id }) => (holds(id) ? [[id, known.get(id) ?? member.now()]] : [])),
+      );
+    const keepsUp = (id: bigint): boolean => (progress.get(id)?.match ?? 0) >= this.#lastCommit;
+    this.#caughtUpSince = since(this.#caughtUpSince, (id) => isActive(id) && keepsUp(id));
+    this.#inactiveSince = since(this.#inactiveSince, (id) => !isActive(id));
+    this.#lastCommit = commit;
+  }
+}

@@ -1,0 +1,214 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { Cluster, KV } from "../../../test/lib/api.ts";
+import { Client } from "../../../test/lib/grpc.ts";
+import { freePortPair, freshDir, type Member, spawnMember } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
+import type { Situation } from "../members-file/index.ts";
+
+const KEY = Buffer.from("key");
+
+/** Processes that share one members file, and get no flag but their name and their directory. */
+class Fixture {
+  readonly root = freshDir();
+  readonly #ports = new Map<string, number>();
+  readonly #running = new Map<string, Member>();
+
+  static async of(t: TestContext, names: string): Promise<Fixture> {
+    const fixture = new Fixture();
+    for (const name of names) fixture.#ports.set(name, await freePortPair());
+    fixture.list(names);
+    t.after(() => fixture.kill(names));
+    return fixture;
+  }
+
+  /** Each letter is a name. */
+  list(names: string): void {
+    const lines = [...names].map((name) => `${name}=${this.peerUrl(name)}\n`);
+    writeFileSync(join(this.root, "next"), lines.join(""));
+    renameSync(join(this.root, "next"), join(this.root, "members"));
+  }
+
+  peerUrl(name: string): string {
+    return `http://127.0.0.1:${this.#ports.get(name)! + 1}`;
+  }
+
+  async start(names: string, ...more: string[]): Promise<void> {
+    for (const name of names) {
+      const [dir, client] = [join(this.root, name), this.#ports.get(name)!];
+      const file = `--members-file=${join(this.root, "members")}`;
+      const flags = [`--name=${name}`, `--data-dir=${dir}`, file, ...more];
+      const ports = { client, peer: client + 1 };
+      this.#running.set(name, await spawnMember("quord", { dir, ports, flags, isBare: true }));
+    }
+  }
+
+  process(name: string): Member {
+    return this.#running.get(name)!;
+  }
+
+  async kill(names: string): Promise<void> {
+    await Promise.all([...names].map((name) => this.#running.get(name)?.kill()));
+  }
+
+  async wipe(names: string): Promise<void> {
+    await this.kill(names);
+    for (const name of names) rmSync(join(this.root, name), { recursive: true });
+  }
+
+  /** Undefined while the port is closed, or does not answer yet. */
+  page(name: string, path: string): Promise<Response | undefined> {
+    const signal = AbortSignal.timeout(2000);
+    return fetch(`http://${this.process(name).endpoint}${path}`, { signal }).catch(() => undefined);
+  }
+
+  /** Resolves once the process waits for this reason, with a text that matches. */
+  async waits(name: string, reason: string, text = /./): Promise<void> {
+    await this.until(async () => {
+      const page = await this.page(name, "/members-file");
+      const waiting = ((await page?.json().catch(() => {})) as Situation | undefined)?.waiting;
+      return waiting?.reason === reason && text.test(waiting.text);
+    });
+  }
+
+  /** Resolves with the members' ids by name, once `names` are the voters and there is no learner. */
+  async voters(names: string, asked = names[0]!): Promise<Record<string, bigint>> {
+    let ids: Record<string, bigint> = {};
+    await this.until(async () => {
+      const reply = await this.call(asked, (client) =>
+        client.call(Cluster.method.memberList, { linearizable: true }),
+      ).catch(() => undefined);
+      const members = reply?.members ?? [];
+      ids = Object.fromEntries(members.map(({ name, ID }) => [name, ID]));
+      const found = members.map(({ name, isLearner }) => (isLearner ? "?" : name || "?"));
+      return found.sort().join("") === names;
+    });
+    return ids;
+  }
+
+  async call<T>(name: string, work: (client: Client) => Promise<T>): Promise<T> {
+    const client = new Client(this.process(name).endpoint);
+    return work(client).finally(() => client.close());
+  }
+
+  put(name: string): Promise<unknown> {
+    return this.call(name, (client) => client.call(KV.method.put, { key: KEY, value: KEY }));
+  }
+
+  async hasKey(name: string): Promise<void> {
+    const read = () => this.call(name, (client) => client.call(KV.method.range, { key: KEY }));
+    await this.until(async () => (await read().catch(() => undefined))?.kvs.length === 1);
+  }
+
+  until(holds: () => boolean | Promise<boolean>): Promise<void> {
+    const logs = () => [...this.#running].map(([name, one]) => `${name}:\n${one.log()}`).join("\n");
+    return until(holds, 90_000).catch(() => assert.fail(logs()));
+  }
+}
+
+test("a cluster needs all founders, replaces a lost disk, and never guesses after two", async (t) => {
+  const cluster = await Fixture.of(t, "abc");
+  await cluster.start("ab");
+  await cluster.waits("a", "founders", /b is empty; c does not answer/);
+  assert.equal((await cluster.page("a", "/livez"))?.status, 200);
+  assert.equal((await cluster.page("a", "/readyz"))?.status, 503);
+  const metrics = await (await cluster.page("a", "/metrics"))!.text();
+  assert.match(metrics, /^quord_members_waiting\{reason="founders"\} 1$/m);
+  await cluster.start("c");
+  const before = await cluster.voters("abc");
+  await cluster.put("a");
+
+  await cluster.wipe("b");
+  await cluster.start("b");
+  const after = await cluster.voters("abc", "b");
+  assert.deepEqual(after, { ...before, b: after["b"] });
+  assert.notEqual(after["b"], before["b"]);
+  await cluster.hasKey("b");
+
+  await cluster.wipe("ab");
+  await cluster.start("ab");
+  for (const name of "abc") await cluster.waits(name, "no-quorum", /a is empty; b is empty; c has/);
+  assert.ok(!existsSync(join(cluster.root, "a/member/snap/db")));
+
+  // This is the advice of that state.
+  await cluster.kill("c");
+  await cluster.start("c", "--force-new-cluster");
+  assert.equal((await cluster.voters("abc", "c"))["c"], before["c"]);
+  await cluster.hasKey("a");
+});
+
+test("a cluster adopts the file, grows, loses its leader's line, and takes it back", async (t) => {
+  const cluster = await Fixture.of(t, "abc");
+  const own = cluster.peerUrl("a");
+  const client = own.replace(/\d+$/, (port) => `${Number(port) - 1}`);
+  await cluster.start(
+    "a",
+    "--members-file=",
+    `--initial-advertise-peer-urls=${own}`,
+    `--listen-peer-urls=${own}`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+  );
+  const { a: first } = await cluster.voters("a");
+  await cluster.put("a");
+  await cluster.start("bc");
+  await cluster.waits("b", "founders", /a does not answer \(it runs without --members-file\)/);
+  await cluster.kill("a");
+  await cluster.start("a");
+  assert.equal((await cluster.voters("abc"))["a"], first);
+
+  cluster.list("bc");
+  await cluster.voters("bc");
+  await cluster.waits("a", "not-listed", /a was removed/);
+  assert.equal((await cluster.page("a", "/livez"))?.status, 200);
+
+  // After a restart the process has to learn from its own files that it was removed.
+  await cluster.kill("a");
+  await cluster.start("a");
+  cluster.list("abc");
+  assert.notEqual((await cluster.voters("abc", "b"))["a"], first);
+  await cluster.hasKey("a");
+  const folders = readdirSync(join(cluster.root, "a")).sort();
+  assert.deepEqual(folders, ["member", `member.removed-${first!.toString(16)}`]);
+});
+
+test("a backup or an expected cluster keeps an empty member from founding", async (t) => {
+  const cluster = await Fixture.of(t, "a");
+  await cluster.start("a", "--expected-cluster-id=7e2a");
+  await cluster.waits("a", "cluster-existed", /expected cluster 7e2a/);
+  await cluster.kill("a");
+
+  const backups = join(cluster.root, "backups");
+  await cluster.start("a", `--backup-destination=${backups}`);
+  await cluster.waits("a", "backup-unreadable", /no such file/);
+  mkdirSync(join(cluster.root, "staged/quord-v1"), { recursive: true });
+  writeFileSync(join(cluster.root, "staged/quord-v1/object"), "");
+  renameSync(join(cluster.root, "staged"), backups);
+  await cluster.waits("a", "cluster-existed", /has a backup/);
+  rmSync(join(backups, "quord-v1/object"));
+  await cluster.voters("a");
+
+  writeFileSync(join(cluster.root, "members"), "a\n");
+  await cluster.waits("a", "bad-file", /line 1: "a" does not have the form NAME=PEER_URL/);
+  await cluster.put("a");
+
+  cluster.list("a");
+  await cluster.kill("a");
+  await cluster.start("a", "--expected-cluster-id=7e2a");
+  assert.equal((await cluster.process("a").exited).code, 1);
+  assert.match(cluster.process("a").log(), /but --expected-cluster-id is 7e2a/);
+});
+
+test("a member that has lost only its log does not come back under its id", async (t) => {
+  const cluster = await Fixture.of(t, "a");
+  await cluster.start("a");
+  const before = await cluster.voters("a");
+  await cluster.kill("a");
+  const wal = join(cluster.root, "a/member/wal");
+  for (const file of readdirSync(wal)) if (file.endsWith(".wal")) rmSync(join(wal, file));
+  rmSync(join(cluster.root, "a/member/snap/db"));
+  await cluster.start("a");
+  assert.notEqual((await cluster.voters("a"))["a"], before["a"]);
+});

@@ -1,0 +1,173 @@
+import type { Logger } from "../../common/observe/index.ts";
+import { type DataDir, nodeFileIo, prepareDataDir, walExists } from "../../storage/disk/index.ts";
+import { idToHex } from "../../state/cluster/index.ts";
+import { lineOf, reportToJson, waits } from "../../state/member-list/index.ts";
+import type { Member } from "../../consensus/member/index.ts";
+import type { Bootstrap } from "../bootstrap/index.ts";
+import { type Config, startError } from "../config/index.ts";
+import { RemovedError } from "../data-dir/index.ts";
+import {
+  askPeer,
+  awaitCluster,
+  awaitRelisting,
+  ClaimFile,
+  ListFile,
+  Observer,
+  Reconciler,
+  withLine,
+} from "../members-file/index.ts";
+import { loopTime } from "../process/index.ts";
+import { tlsOf } from "./auto-tls.ts";
+import { type Listing, type Running, serve } from "./serve.ts";
+import { openStandbyPorts } from "./standby-ports.ts";
+
+type Ids = Bootstrap["ids"];
+
+export interface ListedOptions {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly onFatal: (error: unknown) => void;
+  /** Called with the settings before each start of the member. */
+  readonly beforeStart: (config: Config) => void;
+  /** Called each time that the member begins to serve clients. */
+  readonly onReady: (running: Running) => void;
+}
+
+/**
+ * A process with a members file. It goes round three states: empty, a member, and removed. Each
+ * state opens and closes its own ports.
+ */
+export class ListedServer {
+  readonly #options: ListedOptions;
+  readonly #stopping = new AbortController();
+  #running: Running | undefined;
+  /** The stop of the member that ran last. */
+  #stopped: Promise<void> = Promise.resolve();
+
+  constructor(options: ListedOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves after `stop`. Rejects if the process cannot go on, as `serve` does. */
+  async run(): Promise<void> {
+    const { config, logger } = this.#options;
+    const file = await ListFile.follow(config.membersFile!.path, logger);
+    let url: string | undefined;
+    const ownConfig = (): Config => {
+      // A member whose line is gone keeps its ports.
+      url = lineOf(file.list, config.name)?.url ?? url;
+      const own = withLine(config, url);
+      return { ...own, peerTls: tlsOf("peer", own, logger) };
+    };
+    let ask = askPeer(config);
+    const observer = new Observer({
+      name: config.name,
+      file,
+      ask: (url) => ask(url),
+      time: loopTime,
+      logger,
+    });
+    const { signal } = this.#stopping;
+    let removed: Ids | undefined;
+    while (!signal.aborted) {
+      const own = ownConfig();
+      ask = askPeer(own);
+      const dir = await prepareDataDir({ ...own, warn: () => {} });
+      const options = { observer, config: own, dir, logger, signal };
+      const standBy = (wait: () => Promise<void>) => this.#standBy(own, observer, wait);
+      if (own.listenPeerUrls.length === 0) await standBy(() => this.#awaitLine(observer));
+      else if (removed !== undefined) {
+        const ids = removed;
+        await standBy(() => awaitRelisting(ids, options));
+        removed = undefined;
+      } else {
+        if (!(await walExists(nodeFileIo, dir.wal))) await standBy(() => awaitCluster(options));
+        if (!signal.aborted) removed = await this.#beMember(own, dir, observer);
+      }
+    }
+  }
+
+  /** Stops the member, if one runs. */
+  stop(): Promise<void> {
+    this.#stopping.abort();
+    return this.#stopMember();
+  }
+
+  #stopMember(): Promise<void> {
+    this.#stopped = this.#running?.stop() ?? this.#stopped;
+    this.#running = undefined;
+    return this.#stopped;
+  }
+
+  /** Without a line, and without flags for its URLs, the process does not know where to listen. */
+  async #awaitLine(observer: Observer): Promise<void> {
+    const { name } = observer;
+    while (lineOf(observer.list, name) === undefined && !this.#stopping.signal.aborted)
+      await observer.pause(waits.notListed(name));
+  }
+
+  async #standBy(config: Config, observer: Observer, wait: () => Promise<void>): Promise<void> {
+    const { logger, onFatal } = this.#options;
+    const close = await openStandbyPorts(config, pagesOf(observer), logger, onFatal);
+    await wait();
+    close();
+    observer.presence = undefined;
+  }
+
+  /** Serves the data directory. Resolves with the member's ids when the cluster has removed it. */
+  async #beMember(config: Config, dir: DataDir, observer: Observer): Promise<Ids> {
+    const { logger, onFatal, beforeStart, onReady } = this.#options;
+    const claims = new ClaimFile(dir.wal);
+    const claim = await claims.read();
+    const removal = Promise.withResolvers<Ids>();
+    let member!: Member;
+    const listing: Listing = {
+      ...pagesOf(observer),
+      bootstrap: async () => {
+        if (claim?.start !== undefined) return claim.start;
+        throw startError(`the log in ${dir.wal} has no entries; move the member's data away`);
+      },
+      opened: async (opened) => {
+        member = opened;
+        refuseOtherCluster(member.ids, config);
+        if (claim?.start !== undefined && !claim.isUsed)
+          await claims.write({ ...claim, isUsed: true });
+      },
+    };
+    beforeStart(config);
+    const running = await serve(config, logger, onFatal, undefined, listing).catch((error) => {
+      if (error instanceof RemovedError) return error;
+      throw error;
+    });
+    if (running instanceof RemovedError) return running.ids;
+    this.#running = running;
+    const onRemoved = (): void => removal.resolve(member.ids);
+    void running.removed.then(onRemoved);
+    running.ready.then(() => member.isStopped || onReady(running)).catch(removal.reject);
+    const reconciling = new Reconciler({ member, observer, logger, onRemoved }).run();
+    reconciling.catch(removal.reject);
+    const ids = await removal.promise;
+    observer.presence = undefined;
+    await this.#stopMember();
+    return ids;
+  }
+}
+
+function pagesOf(observer: Observer): Pick<Listing, "report" | "situation"> {
+  return {
+    report: () => {
+      const { report } = observer;
+      return report && reportToJson(report);
+    },
+    situation: () => observer.situation,
+  };
+}
+
+function refuseOtherCluster({ clusterId }: Ids, { membersFile, dataDir }: Config): void {
+  const expected = membersFile?.expectedClusterId ?? clusterId;
+  if (expected === clusterId) return;
+  throw startError(
+    `${dataDir} has data of cluster ${idToHex(clusterId)}, but --expected-cluster-id is ` +
+      `${idToHex(expected)}; after a restore, give the flag the new id`,
+  );
+}
