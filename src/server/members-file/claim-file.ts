@@ -22,7 +22,7 @@ export interface StoredClaim extends Claim {
   readonly isUsed?: boolean;
 }
 
-/** Keeps the claim of an empty process across crashes. docs/reference/files.md has the format. */
+/** Keeps the claim of an empty process across crashes. The file is one line of JSON. */
 export class ClaimFile {
   readonly #directory: string;
 
