@@ -37,6 +37,9 @@ expectedClusterId: ""
 # More flags and variables for the members.
 extraArgs: []
 extraEnv: []
+# More files for the members and the backup, such as a key for JWTs or the authority of S3.
+extraVolumes: []
+extraVolumeMounts: []
 
 # TLS on the client port and the peer port, where both sides show a certificate. Without
 # `existingSecret` and `issuerRef`, the chart makes an authority and keeps it through upgrades.

@@ -66,5 +66,5 @@ labels:
 {{- $ := first . -}}
 {{- $service := print (include "quord.name" $) (last .) -}}
 {{- $qualified := print $service "." $.Release.Namespace -}}
-{{ $service }} {{ $qualified }} {{ $qualified }}.svc {{ $service }}.{{ include "quord.domain" $ }} localhost
+{{ list $service $qualified (print $qualified ".svc") (print $service "." (include "quord.domain" $)) "localhost" | toYaml }}
 {{- end }}

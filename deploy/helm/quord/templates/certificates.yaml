@@ -2,14 +2,14 @@
 {{- $name := include "quord.name" . }}
 
 {{- /* A common name is a user. The wildcard covers every member that scaling may add. */}}
-{{- $memberHosts := include "quord.serviceHosts" (list . "") | splitList " " }}
+{{- $memberHosts := include "quord.serviceHosts" (list . "") | fromYamlArray }}
 {{- $memberHosts = concat $memberHosts (list (print "*." (include "quord.membersDomain" .))) .Values.tls.extraHosts }}
 {{- $holders := dict "member" (dict "commonName" "" "hosts" $memberHosts) }}
 {{- if not .Values.tls.existingAdminSecret }}
 {{- $_ := set $holders "admin" (dict "commonName" "root" "hosts" list) }}
 {{- end }}
 {{- if and .Values.console.enabled (not .Values.tls.existingConsoleSecret) }}
-{{- $hosts := include "quord.serviceHosts" (list . "-console") | splitList " " }}
+{{- $hosts := include "quord.serviceHosts" (list . "-console") | fromYamlArray }}
 {{- $_ := set $holders "console" (dict "commonName" "" "hosts" $hosts) }}
 {{- end }}
 

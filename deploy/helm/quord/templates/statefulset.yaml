@@ -4,7 +4,9 @@
 {{- $selector := include "quord.selector" (list . "member") -}}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "quord.metadata" (list . "member" "") | nindent 2 }}
+metadata:
+  {{- include "quord.metadata" (list . "member" "") | nindent 2 }}
+  annotations: { quord/storage: {{ toJson .Values.storage | quote }} }
 spec:
   replicas: {{ int .Values.replicas }}
   serviceName: {{ $name }}-members
@@ -111,12 +113,18 @@ spec:
             {{- include "quord.certificateMount" "member" | nindent 12 }}
             {{- include "quord.certificateMount" "admin" | nindent 12 }}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: members
           configMap: { name: {{ $name }}-members }
         {{- if .Values.tls.enabled }}
         {{- include "quord.certificateVolume" (list . "member") | nindent 8 }}
         {{- include "quord.certificateVolume" (list . "admin") | nindent 8 }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
