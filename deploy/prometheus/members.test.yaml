@@ -1,0 +1,194 @@
+# promtool test rules members.test.yaml
+# Each case has a moment at which its alert is still silent, and one at which it fires.
+rule_files: [members.rules.yaml]
+tests:
+  - name: a member that is down alerts, and an agent does not
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quord", instance="m1"}', values: 1 0x5 }
+      - { series: 'up{job="quord", instance="m2"}', values: 1x6 }
+      - { series: 'up{job="quord-agent", instance="a"}', values: 0x6 }
+    alert_rule_test:
+      - { alertname: QuordMemberIsDown, eval_time: 2m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordMemberIsDown", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: a member that is no target alerts, and a removed one does not
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quord", instance="m1"}', values: 1x30 }
+      - { series: 'etcd_network_known_peers{job="quord", instance="m1", Remote="1"}', values: 1x30 }
+      - {
+          series: 'etcd_network_known_peers{job="quord", instance="m1", Remote="2"}',
+          values: 0x14 1x15,
+        }
+    alert_rule_test:
+      - { alertname: QuordMemberIsMissing, eval_time: 24m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordMemberIsMissing", alertstate="firing"})
+        eval_time: 25m
+        exp_samples: [{ labels: '{job="quord"}', value: 1 }]
+
+  - name: a cluster without any target alerts
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quord-backup", instance="b"}', values: 1x10 }
+    alert_rule_test:
+      - { alertname: QuordMemberIsMissing, eval_time: 9m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordMemberIsMissing", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{ labels: "{}", value: 1 }]
+
+  - name: a member that waits for long alerts
+    interval: 1m
+    input_series:
+      - { series: 'quord_members_waiting{job="quord", instance="m1", reason="any"}', values: 1x10 }
+    alert_rule_test:
+      - { alertname: QuordMemberWaits, eval_time: 9m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordMemberWaits", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: a member without a leader alerts, and Kubernetes' own etcd does not
+    interval: 1m
+    input_series:
+      - { series: 'etcd_server_has_leader{job="quord", instance="m1"}', values: 0 1 0 0 }
+      - { series: 'etcd_server_has_leader{job="etcd", instance="e"}', values: 0x3 }
+    alert_rule_test:
+      - { alertname: QuordHasNoLeader, eval_time: 2m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordHasNoLeader", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: many elections alert, and two do not
+    interval: 1m
+    input_series:
+      - {
+          series: 'etcd_server_leader_changes_seen_total{job="quord", instance="m1"}',
+          values: 1+1x20,
+        }
+      - {
+          series: 'etcd_server_leader_changes_seen_total{job="quord", instance="m2"}',
+          values: 1x9 2 3x9,
+        }
+    alert_rule_test:
+      - { alertname: QuordLeaderKeepsChanging, eval_time: 5m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordLeaderKeepsChanging", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: an alarm alerts at once
+    interval: 1m
+    input_series:
+      - {
+          series: 'etcd_debugging_server_alarms{job="quord", instance="m1", alarm_type="NOSPACE"}',
+          values: 0 1,
+        }
+    alert_rule_test:
+      - { alertname: QuordHasAnAlarm, eval_time: 0m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordHasAnAlarm", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: a database near its quota alerts, and one without a quota does not
+    interval: 1m
+    input_series:
+      - {
+          series: 'etcd_mvcc_db_total_size_in_bytes{job="quord", instance="m1"}',
+          values: 79x9 81x5,
+        }
+      - { series: 'etcd_server_quota_backend_bytes{job="quord", instance="m1"}', values: 100x15 }
+      - { series: 'etcd_mvcc_db_total_size_in_bytes{job="quord", instance="m2"}', values: 81x15 }
+      - { series: 'etcd_server_quota_backend_bytes{job="quord", instance="m2"}', values: 0x15 }
+    alert_rule_test:
+      - { alertname: QuordIsNearItsQuota, eval_time: 14m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordIsNearItsQuota", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: a new stall alerts, and an old one does not
+    interval: 1m
+    input_series:
+      - { series: 'quord_disk_stalls_total{job="quord", instance="m1"}', values: 1x4 2 }
+    alert_rule_test:
+      - { alertname: QuordDiskHasStalled, eval_time: 4m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordDiskHasStalled", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: two slow syncs in a hundred alert
+    interval: 1m
+    input_series:
+      - {
+          series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="quord", instance="m1", le="0.128"}',
+          values: 0+98x15,
+        }
+      - {
+          series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="quord", instance="m1", le="0.256"}',
+          values: 0+100x15,
+        }
+      - {
+          series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="quord", instance="m1", le="+Inf"}',
+          values: 0+100x15,
+        }
+      - {
+          series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="quord", instance="m2", le="0.128"}',
+          values: 0+100x15,
+        }
+      - {
+          series: 'etcd_disk_wal_fsync_duration_seconds_bucket{job="quord", instance="m2", le="+Inf"}',
+          values: 0+100x15,
+        }
+    alert_rule_test:
+      - { alertname: QuordDiskIsSlow, eval_time: 9m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordDiskIsSlow", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: writes that keep failing alert, and one burst does not
+    interval: 1m
+    input_series:
+      - { series: 'etcd_server_proposals_failed_total{job="quord", instance="m1"}', values: 0+1x20 }
+      - {
+          series: 'etcd_server_proposals_failed_total{job="quord", instance="m2"}',
+          values: 0 50x19,
+        }
+    alert_rule_test:
+      - { alertname: QuordWritesFail, eval_time: 14m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordWritesFail", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: a refused request alerts
+    interval: 1m
+    input_series:
+      - { series: 'quord_requests_shed_total{job="quord", instance="m1"}', values: 0x4 1 }
+    alert_rule_test:
+      - { alertname: QuordIsShortOfMemory, eval_time: 4m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordIsShortOfMemory", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: too many open files alert
+    interval: 1m
+    input_series:
+      - { series: 'process_open_fds{job="quord", instance="m1"}', values: 79x9 81x5 }
+      - { series: 'process_max_fds{job="quord", instance="m1"}', values: 100x15 }
+    alert_rule_test:
+      - { alertname: QuordIsShortOfFiles, eval_time: 14m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordIsShortOfFiles", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
