@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { interopBin } from "./binaries.ts";
+import { skip } from "./cluster/command.ts";
 
 export interface CondaProgram {
   /** The package and its version: `consul=1.7.3`. */
@@ -20,4 +21,14 @@ export function condaProgram({ spec, folder, program }: CondaProgram): string | 
     stdio: "inherit",
   });
   return existsSync(path) ? path : undefined;
+}
+
+/** The path of kube-apiserver. Without it the command prints "skipped" and ends. */
+export function needKubeApiServer(): string {
+  const spec = "kubernetes-server=1.34.3";
+  return (
+    process.env["KUBE_APISERVER"] ??
+    condaProgram({ spec, folder: "kubernetes", program: "kube-apiserver" }) ??
+    skip("needs micromamba, or KUBE_APISERVER=PATH")
+  );
 }

@@ -8,6 +8,7 @@ import { condaProgram } from "../../lib/conda.ts";
 import { freshDir } from "../../lib/processes.ts";
 
 export const CHART = join(ROOT, "deploy/helm/quord");
+const HOME = freshDir();
 
 /** What all objects of Kubernetes have. A caller states the further fields that it reads. */
 export interface Manifest {
@@ -29,7 +30,7 @@ export function needHelm(): string {
 export function helm(words: readonly string[], values: object, kubeconfig = "/dev/null"): string {
   return execFileSync(needHelm(), [...words, "--values=-"], {
     input: JSON.stringify(values),
-    env: { HOME: freshDir(), KUBECONFIG: kubeconfig },
+    env: { HOME, KUBECONFIG: kubeconfig },
     encoding: "utf8",
     stdio: "pipe",
     timeout: 120_000,

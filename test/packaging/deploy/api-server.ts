@@ -1,0 +1,89 @@
+/** A real kube-apiserver that keeps its objects in quord. No controller and no kubelet runs. */
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { request } from "node:https";
+import { text } from "node:stream/consumers";
+import { needKubeApiServer } from "../../lib/conda.ts";
+import { Daemon, freshFile } from "../../lib/daemon.ts";
+import { Pki } from "../../lib/pki.ts";
+import { freePort, startMember } from "../../lib/processes.ts";
+import { eventually } from "../../lib/until.ts";
+
+const PATIENCE_MS = 120_000;
+
+export class ApiServer {
+  /** The path of a file that makes helm an administrator of this server. */
+  readonly kubeconfig: string;
+  readonly #pki = new Pki();
+  readonly #url: string;
+
+  private constructor(port: number) {
+    this.#url = `https://127.0.0.1:${port}`;
+    this.#pki.issue("server");
+    this.#pki.issue("admin", { subject: "/O=system:masters/CN=admin" });
+    const path = (file: string): string => this.#pki.path(file);
+    const cluster = { server: this.#url, "certificate-authority": path("ca.crt") };
+    const user = { "client-certificate": path("admin.crt"), "client-key": path("admin.key") };
+    const config = {
+      clusters: [{ name: "test", cluster }],
+      users: [{ name: "test", user }],
+      contexts: [{ name: "test", context: { cluster: "test", user: "test" } }],
+      "current-context": "test",
+    };
+    this.kubeconfig = freshFile("kubeconfig", JSON.stringify(config));
+  }
+
+  /** Runs `use` with a fresh server, and stops the server afterwards. */
+  static async with(use: (server: ApiServer) => Promise<void>): Promise<void> {
+    const store = await startMember("quord");
+    const port = await freePort();
+    const server = new ApiServer(port);
+    const [certificate, key, ca] = ["server.crt", "server.key", "ca.crt"].map((file) =>
+      server.#pki.path(file),
+    );
+    const flags = `--etcd-servers=http://${store.endpoint} --watch-cache=false
+      --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port=${port}
+      --endpoint-reconciler-type=none --service-cluster-ip-range=10.96.0.0/16
+      --tls-cert-file=${certificate} --tls-private-key-file=${key} --client-ca-file=${ca}
+      --service-account-key-file=${certificate} --service-account-signing-key-file=${key}
+      --service-account-issuer=https://localhost`;
+    const daemon = new Daemon(needKubeApiServer(), flags.split(/\s+/));
+    try {
+      await eventually(() => server.call("GET", "/readyz?verbose")).catch((cause) => {
+        throw new Error(daemon.log, { cause });
+      });
+      await use(server);
+    } finally {
+      await daemon.stop("SIGKILL");
+      await store.kill();
+    }
+  }
+
+  /** Resolves with the body of the answer. Rejects with it unless the status is 2xx. */
+  async call(method: string, path: string, body?: object): Promise<string> {
+    const [ca, cert, key] = ["ca.crt", "admin.crt", "admin.key"].map((f) => this.#pki.read(f));
+    const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
+    const headers = { "content-type": type };
+    const signal = AbortSignal.timeout(PATIENCE_MS);
+    const sent = request(this.#url + path, {
+      method,
+      headers,
+      ca,
+      cert,
+      key,
+      signal,
+      agent: false,
+    });
+    const [response] = (await once(sent.end(JSON.stringify(body)), "response")) as [
+      IncomingMessage,
+    ];
+    const answer = await text(response);
+    if (response.statusCode! >= 300) throw new Error(`${method} ${path}: ${answer}`);
+    return answer;
+  }
+
+  /** The objects of a collection, such as `/api/v1/namespaces/default/pods`. */
+  async list<T>(path: string): Promise<T[]> {
+    return (JSON.parse(await this.call("GET", path)) as { items: T[] }).items;
+  }
+}

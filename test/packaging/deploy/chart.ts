@@ -1,0 +1,193 @@
+/** The chart, installed and upgraded by helm against a real API server. */
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { QUORD_VERSION } from "../../../src/common/command-line/version.ts";
+import { say } from "../../lib/cluster/command.ts";
+import { freshDir } from "../../lib/processes.ts";
+import { eventually } from "../../lib/until.ts";
+import { ApiServer } from "./api-server.ts";
+import { CHART, render } from "./helm.ts";
+import { podsOf, Release } from "./release.ts";
+
+const BACKUP = { enabled: true, destination: "s3://bucket/store", credentialsSecret: "s3" };
+
+/** Together with the defaults, these take each branch of the templates. */
+const VARIANTS: Readonly<Record<string, object>> = {
+  everything: {
+    replicas: 5,
+    image: { repository: "registry.example/quord", tag: "latest" },
+    imagePullSecrets: [{ name: "registry" }],
+    clusterDomain: "cluster.example",
+    storage: { size: "20Gi", className: "fast" },
+    quotaBytes: 8 * 2 ** 30,
+    compactionRetention: 0,
+    expectedClusterId: "cdf818194e3a8c32",
+    extraArgs: ["--log-level=warn"],
+    extraEnv: [{ name: "TZ", value: "UTC" }],
+    extraVolumes: [{ name: "jwt", secret: { secretName: "jwt" } }],
+    extraVolumeMounts: [{ name: "jwt", mountPath: "/etc/quord/jwt" }],
+    tls: { extraHosts: ["store.example"] },
+    backup: { ...BACKUP, encryptionSecret: "key", extraArgs: ["--retention=24h"] },
+    console: { enabled: true, extraArgs: ["--read-only"] },
+    antiAffinity: "required",
+    topologySpreadConstraints: [
+      { maxSkew: 1, topologyKey: "zone", whenUnsatisfiable: "DoNotSchedule" },
+    ],
+    priorityClassName: "system-cluster-critical",
+    nodeSelector: { disk: "ssd" },
+    tolerations: [{ key: "store", operator: "Exists" }],
+    podAnnotations: { "prometheus.io/scrape": "true" },
+    podLabels: { team: "platform" },
+  },
+  plain: {
+    replicas: 1,
+    tls: { enabled: false },
+    backup: BACKUP,
+    console: { enabled: true, externalUrl: "https://console.example/" },
+  },
+  "own-secrets": {
+    tls: { existingSecret: "members", existingConsoleSecret: "console" },
+    console: { enabled: true },
+    podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null },
+  },
+  "cert-manager": {
+    tls: { issuerRef: { name: "ca", kind: "ClusterIssuer" } },
+    console: { enabled: true },
+  },
+};
+
+const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
+  [{ replicaCount: 5 }, /replicaCount/],
+  [{ replicas: 0 }, /replicas/],
+  [{ members: 5 }, /more than replicas/],
+  [{ backup: { ...BACKUP, destination: "/var/backups" } }, /destination/],
+  [{ tls: { existingSecret: "a", issuerRef: { name: "b" } } }, /either/],
+  [{ tls: { existingSecret: "a" }, console: { enabled: true } }, /existingConsoleSecret/],
+  [{ tls: { enabled: false }, console: { enabled: true } }, /externalUrl/],
+];
+
+/** cert-manager is not installed. This definition lets the server store any Certificate. */
+const CERTIFICATE_DEFINITION = {
+  metadata: { name: "certificates.cert-manager.io" },
+  spec: {
+    group: "cert-manager.io",
+    scope: "Namespaced",
+    names: { kind: "Certificate", plural: "certificates" },
+    versions: [
+      {
+        name: "v1",
+        served: true,
+        storage: true,
+        schema: {
+          openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
+        },
+      },
+    ],
+  },
+};
+
+export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Promise<void> {
+  const image = `"image":"quord:v${QUORD_VERSION}"`;
+  assert.ok(JSON.stringify(render({})).includes(image), "Chart.yaml has another version");
+  for (const [values, message] of MISTAKES) assert.throws(() => render(values), message);
+  say("helm refuses wrong values");
+  await ApiServer.with(async (server) => {
+    await checkVariants(server);
+    await checkScaling(await Release.prepare(server, "scaling"));
+    if (!isQuick) await checkUpgrades(await Release.prepare(server, "upgrades"));
+  });
+}
+
+async function checkVariants(server: ApiServer): Promise<void> {
+  const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+  await server.call("POST", definitions, CERTIFICATE_DEFINITION);
+  await eventually(async () => assert.match(await server.call("GET", "/apis"), /cert-manager/));
+  await eventually(() => server.call("GET", "/apis/cert-manager.io/v1/certificates"));
+  for (const [namespace, values] of Object.entries(VARIANTS)) {
+    // helm allows 53 characters, and dots.
+    const name = namespace === "everything" ? "long.name-".padEnd(53, "x") : "store";
+    const release = await Release.prepare(server, namespace, name);
+    release.apply(values);
+    const pods = (await release.workloads()).flatMap(podsOf);
+    const unrestricted = { ...pods[0]!, spec: { ...pods[0]!.spec, securityContext: {} } };
+    await assert.rejects(release.create(unrestricted), /violates PodSecurity/);
+    for (const pod of pods) await release.create(pod);
+    say(`${namespace}: the server accepts the objects, and the pods as restricted`);
+  }
+}
+
+async function checkScaling(release: Release): Promise<void> {
+  /** A change of these would restart pods, or shut clients out. */
+  const lasting = async (): Promise<unknown> => [
+    await release.certificates(),
+    (await release.workloads())[0]!.spec.template,
+  ];
+  const report = async (status: "True" | "False", ...ordinals: number[]): Promise<void> => {
+    for (const ordinal of ordinals) await release.report(`store-quord-${ordinal}`, status);
+  };
+  const refuses = (replicas: number, count: string): void =>
+    assert.throws(() => release.apply({ replicas }), RegExp(`lose the quorum: ${count} voters`));
+
+  release.apply({});
+  const installed = await lasting();
+  refuses(1, "1 of 3");
+  assert.equal((await release.members()).length, 3);
+
+  release.apply({ replicas: 5 });
+  await assertCertified(release);
+  for (const pod of (await release.workloads()).flatMap(podsOf)) await release.create(pod);
+  await report("True", 0, 2, 3, 4);
+  refuses(3, "2 of 5");
+  await report("True", 1);
+  release.apply({ replicas: 3 });
+
+  release.apply({ replicas: 3, members: 1 });
+  refuses(1, "1 of 3");
+  await report("False", 1, 2);
+  release.apply({ replicas: 1 });
+  assert.equal((await release.members()).length, 1);
+  assert.deepEqual(await lasting(), installed);
+  say("3, 5, 3, 1 replicas: certificates and pods stay, and no step may cost the quorum");
+}
+
+/** The members' certificate is from the release's authority, and valid for each listed host. */
+async function assertCertified(release: Release): Promise<void> {
+  const secrets = await release.certificates();
+  const [ca, member] = ["store-quord-ca", "store-quord-member-tls"].map(
+    (name) => new X509Certificate(atob(secrets[name]!["tls.crt"]!)),
+  );
+  assert.ok(member!.verify(ca!.publicKey));
+  for (const line of await release.members()) {
+    assert.ok(member!.checkHost(new URL(line.split("=")[1]!).hostname), line);
+  }
+}
+
+async function checkUpgrades(release: Release): Promise<void> {
+  const renewedBy = async (change: () => void): Promise<string[]> => {
+    const before = await release.certificates();
+    change();
+    const after = await release.certificates();
+    await assertCertified(release);
+    return Object.keys(after).filter(
+      (name) => after[name]!["tls.crt"] !== before[name]?.["tls.crt"],
+    );
+  };
+  release.apply({});
+  assert.throws(() => release.apply({ tls: { enabled: false } }), /cannot change/);
+  assert.throws(() => release.apply({ replicas: 5, storage: { size: "9Gi" } }), /cascade=orphan/);
+  assert.equal((await release.members()).length, 3);
+
+  const next = freshDir();
+  cpSync(CHART, next, { recursive: true });
+  const versioned = readFileSync(join(next, "Chart.yaml"), "utf8");
+  writeFileSync(join(next, "Chart.yaml"), versioned.replaceAll(QUORD_VERSION, "99.0.0"));
+  assert.deepEqual(await renewedBy(() => release.apply({}, next)), []);
+
+  await release.deleteSecret("store-quord-admin-tls");
+  assert.deepEqual(await renewedBy(() => release.apply({})), ["store-quord-admin-tls"]);
+  const tls = { extraHosts: ["store.example"] };
+  assert.deepEqual(await renewedBy(() => release.apply({ tls })), ["store-quord-member-tls"]);
+  say("a later chart keeps the certificates, and renewals keep the authority");
+}

@@ -1,0 +1,121 @@
+/** The alerts and the dashboard, with promtool and with a Prometheus that scrapes real members. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { ctlProgram, ROOT, serverProgram } from "../../lib/binaries.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import { say } from "../../lib/cluster/command.ts";
+import { Daemon, freshFile } from "../../lib/daemon.ts";
+import { freePort, freePortPair, freshDir, run } from "../../lib/processes.ts";
+import { needProgram } from "../../lib/system-programs.ts";
+import { eventually } from "../../lib/until.ts";
+
+interface Rule {
+  readonly alert: string;
+  readonly expr: string;
+  readonly annotations: { readonly description: string };
+}
+
+interface Dashboard {
+  readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[];
+}
+
+const read = (path: string): string => readFileSync(path, "utf8");
+
+const RULE_FILES = globSync(join(ROOT, "deploy/prometheus/*.rules.yaml"));
+const TEST_FILES = globSync(join(ROOT, "deploy/prometheus/*.test.yaml"));
+const RULES = RULE_FILES.flatMap((file) => parse(read(file)).groups[0].rules as Rule[]);
+const DASHBOARD = JSON.parse(read(join(ROOT, "deploy/grafana/quord.json"))) as Dashboard;
+
+/** The dashboard's queries, with its variables filled in as Grafana does it. */
+const QUERIES = DASHBOARD.panels
+  .flatMap(({ targets }) => targets)
+  .map(({ expr }) => expr.replaceAll("$job", "quord").replaceAll("$__rate_interval", "5m"));
+
+export function checkRules(): void {
+  execFileSync(needProgram("promtool"), ["test", "rules", ...TEST_FILES], { timeout: 120_000 });
+  const tests = TEST_FILES.map(read).join("");
+  for (const { alert, annotations } of RULES) {
+    assert.ok(tests.includes(`alertname="${alert}"`), `${alert} has no test`);
+    assert.ok(annotations.description, `${alert} does not say what to do`);
+  }
+  say(`promtool passes the tests of ${RULES.length} alerts`);
+}
+
+export async function checkQueries(): Promise<void> {
+  const cluster = await Cluster.start({
+    programs: ["quord", "quord", "quord"],
+    flags: ["--quota-backend-bytes=1"],
+  });
+  const members = cluster.nodes.map(({ endpoint }) => endpoint);
+  const [backup, prometheus] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+  const waiting = await startWaitingMember();
+  const daemons = [
+    waiting.daemon,
+    new Daemon(serverProgram("quord"), [
+      "backup",
+      `--to=${freshDir()}`,
+      `--endpoints=${members}`,
+      `--metrics-addr=${backup}`,
+    ]),
+    startPrometheus(prometheus, { quord: [...members, waiting.address], "quord-backup": [backup] }),
+  ];
+  const hasResult = (query: string): Promise<void> =>
+    eventually(async () => assert.notEqual(await countResults(prometheus, query), 0, query));
+  try {
+    // The put raises the alarm NOSPACE, and is counted as a call that failed.
+    await eventually(async () => {
+      const put = await run(ctlProgram("quord"), [`--endpoints=${members[0]}`, "put", "a", "b"]);
+      assert.match(put.stderr, /database space exceeded/);
+    });
+    // A wrong name could hide in a query that has a fallback, or in an alert that is silent.
+    const texts = [...QUERIES, ...RULES.map(({ expr }) => expr)].join("\n");
+    const metrics = new Set(texts.match(/\b(?:etcd|quord|process|grpc_server)_\w+/g));
+    for (const query of [...metrics, ...QUERIES]) await hasResult(query);
+    for (const alert of ["QuordHasAnAlarm", "QuordIsNearItsQuota", "QuordMemberWaits"]) {
+      await hasResult(`ALERTS{alertname="${alert}"}`);
+    }
+    say(`Prometheus has all ${metrics.size} metrics, and results for ${QUERIES.length} queries`);
+  } finally {
+    await Promise.all(daemons.map((daemon) => daemon.stop("SIGKILL")));
+    await cluster.stop();
+  }
+}
+
+/** Starts an empty member whose only peer never comes. `address` serves its metrics. */
+async function startWaitingMember(): Promise<{ daemon: Daemon; address: string }> {
+  const [port, absent] = [await freePortPair(), await freePort()];
+  const lines = `waiting=http://127.0.0.1:${port + 1}\nabsent=http://127.0.0.1:${absent}\n`;
+  const daemon = new Daemon(serverProgram("quord"), [
+    "--name=waiting",
+    `--members-file=${freshFile("members", lines)}`,
+    `--data-dir=${freshDir()}`,
+  ]);
+  return { daemon, address: `127.0.0.1:${port}` };
+}
+
+function startPrometheus(address: string, jobs: Record<string, readonly string[]>): Daemon {
+  const config = {
+    global: { scrape_interval: "2s", evaluation_interval: "2s" },
+    rule_files: RULE_FILES,
+    scrape_configs: Object.entries(jobs).map(([job_name, targets]) => ({
+      job_name,
+      static_configs: [{ targets }],
+    })),
+  };
+  return new Daemon(needProgram("prometheus"), [
+    `--config.file=${freshFile("prometheus.yml", JSON.stringify(config))}`,
+    `--storage.tsdb.path=${freshDir()}`,
+    `--web.listen-address=${address}`,
+  ]);
+}
+
+/** The number of series that a query gives. Rejects with Prometheus' error. */
+async function countResults(address: string, query: string): Promise<number> {
+  const url = `http://${address}/api/v1/query?${new URLSearchParams({ query })}`;
+  const response = await fetch(url, { signal: AbortSignal.timeout(60_000) });
+  if (!response.ok) throw new Error(`${query}: ${await response.text()}`);
+  return ((await response.json()) as { data: { result: unknown[] } }).data.result.length;
+}

@@ -1,0 +1,106 @@
+/** A release of the chart, in a namespace of its own that enforces the restricted Pod Security level. */
+import type { ApiServer } from "./api-server.ts";
+import { CHART, helm } from "./helm.ts";
+
+interface Named {
+  readonly metadata: { readonly name: string };
+}
+
+export interface Pod {
+  readonly metadata: object;
+  readonly spec: { readonly volumes?: readonly object[]; readonly securityContext: object };
+}
+
+interface Workload extends Named {
+  readonly spec: {
+    readonly replicas: number;
+    readonly template: Pod;
+    readonly volumeClaimTemplates?: readonly Named[];
+  };
+}
+
+type Data = Readonly<Record<string, string>>;
+
+export class Release {
+  readonly #server: ApiServer;
+  readonly #namespace: string;
+  readonly #name: string;
+  /** The path of the namespace's core objects. */
+  readonly #core: string;
+
+  private constructor(server: ApiServer, namespace: string, name: string) {
+    this.#server = server;
+    this.#namespace = namespace;
+    this.#name = name;
+    this.#core = `/api/v1/namespaces/${namespace}`;
+  }
+
+  /** Makes the namespace, and installs nothing yet. */
+  static async prepare(server: ApiServer, namespace: string, name = "store"): Promise<Release> {
+    const release = new Release(server, namespace, name);
+    const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
+    await server.call("POST", "/api/v1/namespaces", { metadata: { name: namespace, labels } });
+    await server.call("POST", `${release.#core}/serviceaccounts`, {
+      metadata: { name: "default" },
+    });
+    return release;
+  }
+
+  /** Installs or upgrades. Throws with helm's message if helm refuses. */
+  apply(values: object, chart = CHART): void {
+    const words = ["upgrade", "--install", this.#name, chart, `--namespace=${this.#namespace}`];
+    // The server checks each field in any case. helm's own check would double the CPU time.
+    helm([...words, "--disable-openapi-validation"], values, this.#server.kubeconfig);
+  }
+
+  /** The StatefulSet, and then the Deployments. */
+  async workloads(): Promise<Workload[]> {
+    const path = `/apis/apps/v1/namespaces/${this.#namespace}`;
+    const statefulSets = await this.#server.list<Workload>(`${path}/statefulsets`);
+    return [...statefulSets, ...(await this.#server.list<Workload>(`${path}/deployments`))];
+  }
+
+  /** The lines of the members file. */
+  async members(): Promise<string[]> {
+    const [file] = await this.#server.list<{ data: Data }>(`${this.#core}/configmaps`);
+    return file!.data["members"]!.trim().split("\n");
+  }
+
+  /** The files of the secrets that hold certificates, in base64, by the secret's name. */
+  async certificates(): Promise<Record<string, Data>> {
+    const path = `${this.#core}/secrets?fieldSelector=type=kubernetes.io/tls`;
+    const secrets = await this.#server.list<Named & { data: Data }>(path);
+    return Object.fromEntries(secrets.map(({ metadata, data }) => [metadata.name, data]));
+  }
+
+  async deleteSecret(name: string): Promise<void> {
+    await this.#server.call("DELETE", `${this.#core}/secrets/${name}`);
+  }
+
+  /** Creates a pod. Rejects if the server does not admit it. */
+  async create(pod: Pod): Promise<void> {
+    await this.#server.call("POST", `${this.#core}/pods?fieldValidation=Strict`, pod);
+  }
+
+  /** Does the part of a kubelet that reports a pod's readiness probe. */
+  async report(pod: string, status: "True" | "False"): Promise<void> {
+    const patch = { status: { conditions: [{ type: "Ready", status }] } };
+    await this.#server.call("PATCH", `${this.#core}/pods/${pod}/status`, patch);
+  }
+}
+
+/** The pods that a controller would make for a workload. */
+export function podsOf({ metadata, spec }: Workload): Pod[] {
+  return Array.from({ length: spec.replicas }, (_, ordinal) => {
+    const name = `${metadata.name}-${ordinal}`;
+    const claims = (spec.volumeClaimTemplates ?? []).map((claim) => ({
+      name: claim.metadata.name,
+      persistentVolumeClaim: { claimName: `${claim.metadata.name}-${name}` },
+    }));
+    const volumes = [...claims, ...(spec.template.spec.volumes ?? [])];
+    return {
+      metadata: { ...spec.template.metadata, name },
+      spec: { ...spec.template.spec, volumes },
+    };
+  });
+}
