@@ -1,8 +1,8 @@
 import { systemErrorText } from "../../common/base/index.ts";
 import { parseAddress } from "../../wire/sockets/index.ts";
-import { memberFilesIn, type TlsSettings } from "../../wire/tls/index.ts";
+import { memberFilesIn, tlsFilesProblem, type TlsSettings } from "../../wire/tls/index.ts";
 import type { Config } from "./config.ts";
-import { FlagError } from "./flags.ts";
+import { FlagError, type OnNote } from "./flags.ts";
 import type { Settings } from "./settings.ts";
 
 /**
@@ -10,12 +10,10 @@ import type { Settings } from "./settings.ts";
  * An empty one does not, since it would open the port to the system's authorities. Throws FlagError
  * if the folder has no certificate for this member.
  */
-export function withCerts(config: Config, settings: Settings): Config {
+export function withCerts(config: Config, settings: Settings, onNote: OnNote): Config {
   const folder = settings.text("certs");
   if (folder === "") return config;
-  const hosts = config.advertisePeerUrls
-    .map(parseAddress)
-    .flatMap((address) => (address.kind === "tcp" ? [address.host] : []));
+  const hosts = hostsIn(config.advertisePeerUrls);
   const complete = (tls: TlsSettings, auth: `${"" | "peer-"}client-cert-auth`): TlsSettings => {
     const given = { certFile: tls.certFile, keyFile: tls.keyFile, caFile: tls.trustedCaFile };
     const { caFile, ...pair } = memberFilesIn(folder, { name: config.name, hosts }, given);
@@ -23,13 +21,36 @@ export function withCerts(config: Config, settings: Settings): Config {
     return { ...tls, ...pair, trustedCaFile: caFile, clientCertAuth };
   };
   try {
-    return {
-      ...config,
-      clientTls: complete(config.clientTls, "client-cert-auth"),
-      // One authority signs for members and clients, and the peer port can change all data.
-      peerTls: { ...complete(config.peerTls, "peer-client-cert-auth"), admitsOnlyServers: true },
-    };
+    const clientTls = complete(config.clientTls, "client-cert-auth");
+    const peerTls = complete(config.peerTls, "peer-client-cert-auth");
+    warnOfRefusal(peerTls, config.advertisePeerUrls, onNote);
+    // One authority signs for members and clients, and the peer port can change all data.
+    return { ...config, clientTls, peerTls: { ...peerTls, admitsOnlyServers: true } };
   } catch (error) {
     throw new FlagError(`--certs: ${systemErrorText(error as Error)}`);
   }
+}
+
+/** Without this warning, only the logs of the other members would say what is wrong. */
+function warnOfRefusal(tls: TlsSettings, urls: readonly string[], onNote: OnNote): void {
+  const caFile = tls.trustedCaFile;
+  const served = { certFile: tls.certFile, keyFile: tls.keyFile, caFile };
+  const hasOther = tls.clientCertFile !== "";
+  const shown = hasOther
+    ? { certFile: tls.clientCertFile, keyFile: tls.clientKeyFile, caFile }
+    : served;
+  const hosts = hostsIn(urls.filter((url) => parseAddress(url).secure));
+  const error = [
+    ...hosts.map((host) => tlsFilesProblem(served, { usage: "server", host })),
+    tlsFilesProblem(shown, { usage: "client" }),
+  ].find((problem) => problem !== undefined);
+  if (error === undefined) return;
+  const message = "other members will refuse the certificate of this member";
+  onNote({ level: "warn", message, fields: { "cert-file": tls.certFile, error } });
+}
+
+function hostsIn(urls: readonly string[]): string[] {
+  return urls
+    .map(parseAddress)
+    .flatMap((address) => (address.kind === "tcp" ? [address.host] : []));
 }

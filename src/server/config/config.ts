@@ -215,7 +215,7 @@ export function makeConfig(
     givenGates: givenGates(settings.text("feature-gates")),
     features: namedFeatures(featureGates),
   };
-  return withCerts(config, settings);
+  return withCerts(config, settings, onNote);
 }
 
 function listeners(
