@@ -114,10 +114,14 @@ async function openDb(file: PageFile, status: number): Promise<Db> {
 }
 
 /**
- * Makes a function that locks an open database. If the file is in use, the function logs that,
+ * Makes a function that locks an open file. If the file is in use, the function logs that,
  * waits for up to `--timeout` (0 is for ever), and then throws `LockError`.
  */
-export function waitForLock(utl: Utl, path: string): (fd: number) => Promise<void> {
+export function waitForLock(
+  utl: Utl,
+  path: string,
+  logWait = (): void => utl.log("bbolt/db.go:239", "waiting for the lock on the db file", { path }),
+): (fd: number) => Promise<void> {
   const { timeout } = utl.flags;
   const until = timeout === 0 ? Number.POSITIVE_INFINITY : performance.now() + timeout;
   return async (fd) => {
@@ -126,7 +130,7 @@ export function waitForLock(utl: Utl, path: string): (fd: number) => Promise<voi
         return await lockFile(fd, path);
       } catch (error) {
         if (!(error instanceof LockError)) throw error;
-        if (!isWaiting) utl.log("bbolt/db.go:239", "waiting for the lock on the db file", { path });
+        if (!isWaiting) logWait();
         if (performance.now() >= until) throw error;
       }
       await sleep(LOCK_RETRY_MS);

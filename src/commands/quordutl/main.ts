@@ -20,7 +20,7 @@ export function main(argv: readonly string[], env: NodeJS.ProcessEnv, io: Io): P
   const program: Program<Utl> = {
     root: {
       use: name,
-      short: "Work on backups, and on the files of a member that is stopped",
+      short: "Work on backups, certificates, and the files of a member that is stopped",
       example: `
 quordctl snapshot save backup.db
 quordutl snapshot status backup.db`,

@@ -71,7 +71,9 @@ function readHost(text: string): string {
   const bare = ipBytes(place) ? place : place.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
   const address = ipBytes(bare);
   if (address !== undefined) return ipText(address);
-  const name = (/[^ -~]/.test(bare) ? domainToASCII(bare) : bare).toLowerCase().replace(/\.$/, "");
+  // `domainToASCII` reads the start of a URL, and would drop the rest without an error.
+  const isInternational = /[^ -~]/.test(bare) && !/[/\\?#%\s]/.test(bare);
+  const name = (isInternational ? domainToASCII(bare) : bare).toLowerCase().replace(/\.$/, "");
   const labels = name.replace(/^\*\./, "").split(".");
   // A name that ends in a number is a mistyped IP address.
   const isName = labels.every((label) => LABEL.test(label)) && /\D/.test(labels.at(-1)!);

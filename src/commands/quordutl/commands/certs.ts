@@ -63,7 +63,7 @@ quordutl certs --client app --days 90 --out certs`,
       utl.err(`Keep ${join(out, CA_KEY)} safe, and off the members: it signs all certificates.\n`);
     } else if (certificate.notAfterMs < nowMs + days * DAY_MS) {
       const end = dayText(certificate.notAfterMs);
-      utl.err(`Warning: ${CA_CERT} expires on ${end}, and the certificates with it. Replace it.\n`);
+      utl.err(`Warning: the certificates end early, because ${CA_CERT} expires on ${end}.\n`);
     }
   },
 });
@@ -73,14 +73,14 @@ async function withLock<T>(utl: Utl, path: string, work: () => Promise<T>): Prom
   try {
     makeDirectories(path, 0o755);
     const folder = await open(path, "r");
-    return await waitForLock(
-      utl,
-      path,
-    )(folder.fd)
+    const lock = waitForLock(utl, path, () => utl.err(`Waiting for the lock on ${path}.\n`));
+    return await lock(folder.fd)
       .then(work)
       .finally(() => folder.close());
   } catch (error) {
-    if (error instanceof LockError) throw new Exit(EXIT.error, error.message);
+    if (error instanceof LockError) {
+      throw new Exit(EXIT.error, error.message.replace("the data directory", "the folder"));
+    }
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     throw new Exit(EXIT.error, systemErrorText(error as Error));
   }
