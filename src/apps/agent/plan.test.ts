@@ -152,6 +152,7 @@ const MISTAKES: readonly (readonly [text: string, error: string])[] = [
   [withCheck("{http: healthz}"), "4: services[0].check.http: expected a path such as /healthz"],
   [withCheck('{http: /, headers: {A: "1\\nB: 2"}}'), "4: services[0].check.headers.A: a header is"],
   [withCheck("{http: /, tls: {cacert: no.crt}}"), "4: services[0].check.tls: open no.crt: no such"],
+  [`${API}cluster: {tls: {certs: /}}`, "4: cluster.tls: / has no root.crt"],
   [`${API}cluster: {tls: {cacert: agent.yaml}}`, "4: cluster.tls.cacert: the file holds no cert"],
   [`${API}cluster: {endpoints: [db]}`, "4: cluster.endpoints: the endpoint db has no port"],
   [`${API}cluster: {user: ada}`, "4: cluster.user: the key password or password-file is missing"],

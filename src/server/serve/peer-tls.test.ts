@@ -15,6 +15,8 @@ import { until } from "../../../test/lib/until.ts";
 import { Logger } from "../../common/observe/index.ts";
 import { TlsIdentity, type TlsSettings } from "../../wire/tls/index.ts";
 import { CERTIFICATES, NO_TLS_FILES, REVOKED_SERIAL } from "../../wire/tls/testkit.ts";
+import { pemText } from "../../wire/x509/index.ts";
+import { type Extension, has, holder, issue } from "../../wire/x509/testkit.ts";
 import { fetchVersion, Transport } from "../../consensus/peer/index.ts";
 import { FakeInbox, transportOptions } from "../../consensus/peer/testkit.ts";
 import { makeConfig } from "../config/config.ts";
@@ -91,6 +93,33 @@ test("a peer without a certificate, or with one for another address, is refused"
   assert.match(lines.at(-1)!, /rejected connection on peer endpoint.*10\.9\.9\.9/);
   const anywhere = await listen(settings("peer", { skipsClientHosts: true }));
   assert.equal(await ask(anywhere, settings("far")), "3.7.3");
+});
+
+test("with --certs, a client's certificate is no peer's, even if addresses are not compared", async () => {
+  const certs = mkdtempSync(join(folder, "certs-"));
+  const authority = holder("ca");
+  const caFile = join(certs, "ca.crt");
+  writeFileSync(caFile, pemText(issue(authority, authority, [has.authority()])));
+  const pair = (name: string, ...extensions: Extension[]): TlsSettings => {
+    const one = holder(name);
+    const [certFile, keyFile] = [join(certs, `${name}.crt`), join(certs, `${name}.key`)];
+    writeFileSync(certFile, pemText(issue(one, authority, extensions)));
+    writeFileSync(keyFile, one.privateKey.export({ type: "pkcs8", format: "pem" }));
+    return settings("", { certFile, keyFile, trustedCaFile: caFile });
+  };
+  const [here, both] = [has.names("address:127.0.0.1"), has.usages("server", "client")];
+  pair("tls", here, both);
+  const flags = parseFlags([`--certs=${certs}`, "--peer-skip-client-san-verification"], {});
+  const url = await listen(makeConfig(flags).peerTls);
+  for (const member of [pair("pod", has.names("dns:*.test"), both), pair("any-usage", here)]) {
+    assert.equal(await ask(url, member), "3.7.3");
+  }
+  const clients = [pair("bare"), pair("no-host", both), pair("client", here, has.usages("client"))];
+  for (const client of clients) {
+    lines.length = 0;
+    assert.notEqual(await ask(url, client), "3.7.3");
+    await until(() => lines.some((line) => line.includes("not a member's certificate")));
+  }
 });
 
 const UNKNOWN = "tls: failed to verify certificate: x509: certificate signed by unknown authority";

@@ -6,9 +6,9 @@ import { endWithUs, freshDir, type Member } from "../../lib/processes.ts";
 import { atTerminal, textOfTerminal } from "../../lib/terminal.ts";
 import { candidateNames, helpOutline } from "./help-outline.ts";
 
-/** Lines of help and of completion with the commands and flags that only quordctl has. */
+/** Lines of help and of completion with the commands and flags that only quord's tools have. */
 const EXTRAS =
-  /^ *(console|diff|doctor|export|history|import|replace|rollback|run|service|top|--at(?: string)?|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
+  /^ *(certs|console|diff|doctor|export|history|import|replace|rollback|run|service|top|--at(?: string)?|--(?:dest-)?certs(?: string)?|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
 const TIMEOUT_MS = 20_000;
 /**

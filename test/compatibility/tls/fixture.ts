@@ -24,7 +24,12 @@ export type Case = readonly [name: string, probe: Probe, outcome: string, outcom
 /** In all texts, `@/` stands for the folder of the fixture, and `#1` to `#9` for its ports. */
 export interface Scenario {
   readonly name: string;
-  /** For each server its flags and `VARIABLE=value` pairs, divided by white space. */
+  /** A command that runs before the servers start. */
+  readonly before?: string;
+  /**
+   * For each server its flags and `VARIABLE=value` pairs, divided by white space. With `KIND=etcd`
+   * or `KIND=quord`, a server is of that kind in every fixture.
+   */
   readonly servers: readonly string[];
   /** The contents of `@/config.yml`. */
   readonly configFile?: string;
@@ -51,16 +56,19 @@ export class Fixture {
   }
 
   /** Resolves when each server serves clients or has ended. */
-  async start({ servers, configFile = "" }: Scenario): Promise<void> {
+  async start({ before, servers, configFile = "" }: Scenario): Promise<void> {
     cpSync(pki.folder, this.#folder, { recursive: true });
     while (this.#ports.length < 9) this.#ports.push(await freePort());
     writeFileSync(this.fill("@/config.yml"), this.fill(configFile));
+    if (before !== undefined) await this.run(before);
     for (const line of servers) {
       const words = this.#words(`ETCD_LOG_LEVEL=info ${line}`);
       const flags = words.filter((word) => word.startsWith("-"));
       const pairs = words.filter((word) => !word.startsWith("-"));
-      const env = Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/)));
-      this.members.push(await spawnMember(this.kind, { flags, env, isBare: true }));
+      const { KIND: kind = this.kind, ...env } = Object.fromEntries(
+        pairs.map((pair) => pair.split(/=(.*)/)),
+      );
+      this.members.push(await spawnMember(kind, { flags, env, isBare: true }));
     }
     const deadline = performance.now() + START_MS_MAX;
     for (const member of this.members) {

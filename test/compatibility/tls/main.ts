@@ -1,6 +1,7 @@
 /**
- * TLS of quord beside that of etcd: a table of good and bad clients, the command line clients, and
- * the settings of well-known installers. Each case states the outcome for both servers.
+ * TLS of quord beside that of etcd: a table of good and bad clients, the command line clients, the
+ * settings of well-known installers, and the files of `quordutl certs`. Each case states the
+ * outcome for both servers.
  *
  *   npm run suite -- tls [--only REGEXP]
  */
@@ -8,6 +9,7 @@ import { spawnSync } from "node:child_process";
 import { readArguments, runCommand, skip } from "../../lib/cluster/command.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import { CTL } from "./ctl.ts";
+import { FOLDER } from "./folder.ts";
 import { SETUPS } from "./setups.ts";
 import { type Case, type Scenario, Fixture } from "./fixture.ts";
 import { TABLE } from "./table.ts";
@@ -41,7 +43,7 @@ async function compare(scenario: Scenario): Promise<string[]> {
 const only = new RegExp(readArguments(["only"]).text("only") ?? "");
 if (!String(spawnSync("curl", ["-V"]).stdout).includes("HTTP2")) skip("no curl with HTTP/2");
 await runCommand("tls", async () => {
-  const scenarios = [...TABLE, ...CTL, ...SETUPS].filter(({ name }) => only.test(name));
+  const scenarios = [...TABLE, ...CTL, ...SETUPS, FOLDER].filter(({ name }) => only.test(name));
   const problems: string[] = [];
   for (const scenario of scenarios) problems.push(...(await compare(scenario)));
   const cases = scenarios.flatMap((scenario) => scenario.cases);
