@@ -13,7 +13,7 @@ import { freshDir, run } from "../../lib/processes.ts";
 const inNamespace = (script: string) =>
   run("unshare", ["--map-root-user", "--net", "bash", "-ec", `ip link set lo up\n${script}`]);
 
-if ((await inNamespace("openssl version")).code !== 0) skip("needs openssl, ip and namespaces");
+if ((await inNamespace("true")).code !== 0) skip("needs ip and namespaces");
 const page = readFileSync(join(ROOT, "docs/guides/security.md"), "utf8");
 const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block);
 const start = `cd "${freshDir()}"; PATH="${ROOT}/bin:$PATH"; trap 'kill $!; wait' EXIT`;
