@@ -110,6 +110,8 @@ test("a later run replaces only the certificates that it names, and no key", asy
   assert.equal(await changedBy("--client app --days 7"), "app.crt");
   rmSync(out.path("app.key"));
   assert.equal(await changedBy("--client app"), "app.crt app.key");
+  rmSync(out.path("m2.key"));
+  assert.match((await out.run("m2.example")).out, /^kept .*\nrekeyed .*\nrenewed .*root\n$/);
   out.check("m1", "m2", "m3", "root", "app");
 });
 

@@ -37,7 +37,8 @@ export interface Folder {
 export interface Outcome {
   readonly name: string;
   readonly kind: "authority" | Subject["kind"];
-  readonly action: "created" | "renewed" | "kept";
+  /** "rekeyed" is a renewal whose key was missing, so that its holder needs both files. */
+  readonly action: "created" | "renewed" | "rekeyed" | "kept";
   readonly certificate: Certificate;
   /** The files to write, by name, with the key before its certificate. */
   readonly writes: readonly (readonly [file: string, text: string])[];
@@ -133,7 +134,7 @@ function issue(
     if (problem !== undefined) refuse(`${CA_CERT} cannot sign ${certFile}: ${problem}`);
   }
   const keyWrites = oldKey === undefined ? [[keyFile, keyText(key)] as const] : [];
-  const action = old === undefined ? "created" : "renewed";
+  const action = old === undefined ? "created" : oldKey === undefined ? "rekeyed" : "renewed";
   return { name, kind, action, certificate, writes: [...keyWrites, [certFile, cert]] };
 }
 
