@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { CERTIFICATES } from "../../wire/tls/testkit.ts";
+import { withCerts } from "./certs.ts";
 import { type Config, makeConfig } from "./config.ts";
 import { readConfigFile } from "./file/config-file.ts";
 import { type Note, parseFlags } from "./flags.ts";
@@ -62,6 +63,12 @@ test("a member without a pair in the folder does not start, and names what it ha
   const message = `--certs: ${folder} has no m1.crt and no tls.crt and no localhost.crt`;
   assert.throws(() => config("--name=m1"), { message });
   assert.throws(() => config(`--certs=${folder}/none`), /--certs: .*none: no such file/);
+});
+
+test("with a members file, the host of the member's line can choose its pair", () => {
+  const early = config("--name=m1", "--members-file=members");
+  const { peerTls } = withCerts({ ...early, advertisePeerUrls: ["https://far.example:2380"] });
+  assert.equal(peerTls.certFile, join(folder, "far.crt"));
 });
 
 test("a member warns if the others will refuse its certificate", () => {

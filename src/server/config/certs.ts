@@ -3,26 +3,24 @@ import { parseAddress } from "../../wire/sockets/index.ts";
 import { memberFilesIn, tlsFilesProblem, type TlsSettings } from "../../wire/tls/index.ts";
 import type { Config } from "./config.ts";
 import { FlagError, type OnNote } from "./flags.ts";
-import type { Settings } from "./settings.ts";
 
 /**
- * Adds what `--certs` stands for to the TLS settings of both ports. A flag that names a file wins.
- * An empty one does not, since it would open the port to the system's authorities. Throws FlagError
+ * Adds the files of `--certs` to the TLS settings of both ports. A flag that names a file wins. An
+ * empty one does not, since it would open the port to the system's authorities. The peer URLs must
+ * be known, so a member with a members file calls this when it has read its line. Throws FlagError
  * if the folder has no certificate for this member.
  */
-export function withCerts(config: Config, settings: Settings, onNote: OnNote): Config {
-  const folder = settings.text("certs");
-  if (folder === "") return config;
-  const hosts = hostsIn(config.advertisePeerUrls);
-  const complete = (tls: TlsSettings, auth: `${"" | "peer-"}client-cert-auth`): TlsSettings => {
+export function withCerts(config: Config, onNote: OnNote = () => {}): Config {
+  if (config.certs === "") return config;
+  const member = { name: config.name, hosts: hostsIn(config.advertisePeerUrls) };
+  const complete = (tls: TlsSettings): TlsSettings => {
     const given = { certFile: tls.certFile, keyFile: tls.keyFile, caFile: tls.trustedCaFile };
-    const { caFile, ...pair } = memberFilesIn(folder, { name: config.name, hosts }, given);
-    const clientCertAuth = tls.clientCertAuth || !settings.isSet(auth);
-    return { ...tls, ...pair, trustedCaFile: caFile, clientCertAuth };
+    const { caFile, ...pair } = memberFilesIn(config.certs, member, given);
+    return { ...tls, ...pair, trustedCaFile: caFile };
   };
   try {
-    const clientTls = complete(config.clientTls, "client-cert-auth");
-    const peerTls = complete(config.peerTls, "peer-client-cert-auth");
+    const clientTls = complete(config.clientTls);
+    const peerTls = complete(config.peerTls);
     warnOfRefusal(peerTls, config.advertisePeerUrls, onNote);
     // One authority signs for members and clients, and the peer port can change all data.
     return { ...config, clientTls, peerTls: { ...peerTls, admitsOnlyServers: true } };

@@ -32,6 +32,8 @@ export interface Config {
   readonly sockets: { readonly reusePort: boolean; readonly reuseAddress: boolean };
   /** The IP address from which to connect to peers; undefined lets the system choose. */
   readonly localAddress: string | undefined;
+  /** The folder from which `withCerts` completes the next two fields; empty for none. */
+  readonly certs: string;
   readonly peerTls: TlsSettings;
   readonly clientTls: TlsSettings;
   /** For which side the member signs its own certificate, and for how many years it is valid. */
@@ -181,6 +183,7 @@ export function makeConfig(
     localAddress: featureGates.get("SetMemberLocalAddr")
       ? localAddressIn(advertisePeerUrls, onNote)
       : undefined,
+    certs: settings.text("certs"),
     peerTls: tlsSettings(settings, "peer"),
     clientTls: tlsSettings(settings, "client"),
     autoTls: {
@@ -215,7 +218,7 @@ export function makeConfig(
     givenGates: givenGates(settings.text("feature-gates")),
     features: namedFeatures(featureGates),
   };
-  return withCerts(config, settings, onNote);
+  return config.membersFile === undefined ? withCerts(config, onNote) : config;
 }
 
 function listeners(

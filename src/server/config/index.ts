@@ -2,6 +2,7 @@
  * What the operator asked for: flags, variables and the configuration file become a checked
  * `Config`. `flag-table.ts` lists all flags.
  */
+export { withCerts } from "./certs.ts";
 export { checkTlsVersions, flagWarnings, UNADVERTISED } from "./config-checks.ts";
 export {
   type Config,

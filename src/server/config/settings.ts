@@ -30,11 +30,12 @@ export class Settings {
     return this.#flags.values.get(name) ?? this.defaultOf(name);
   }
 
-  /** With `--certs`, the default URLs have the scheme `https`. */
+  /** With `--certs`, the default URLs are `https`, and both ports demand certificates. */
   defaultOf(name: FlagName): string {
     const text = FLAGS[name].default;
-    const isSecure = name.endsWith("-urls") && this.text("certs") !== "";
-    return isSecure ? text.replace("http://", "https://") : text;
+    if (!this.#flags.values.get("certs")) return text;
+    if (name === "client-cert-auth" || name === "peer-client-cert-auth") return "true";
+    return name.endsWith("-urls") ? text.replace("http://", "https://") : text;
   }
 
   /** Numbers above 2^53 lose their last digits. */

@@ -4,7 +4,7 @@ import { idToHex } from "../../state/cluster/index.ts";
 import { lineOf, reportToJson, waits } from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
-import { type Config, startError } from "../config/index.ts";
+import { type Config, startError, withCerts } from "../config/index.ts";
 import { RemovedError } from "../data-dir/index.ts";
 import {
   askPeer,
@@ -56,7 +56,9 @@ export class ListedServer {
     const ownConfig = (): Config => {
       // A member whose line is gone keeps its ports.
       url = lineOf(file.list, config.name)?.url ?? url;
-      const own = withLine(config, url);
+      const own = withCerts(withLine(config, url), ({ message, fields }) =>
+        logger.warn(message, fields),
+      );
       return { ...own, peerTls: tlsOf("peer", own, logger) };
     };
     let ask = askPeer(config);

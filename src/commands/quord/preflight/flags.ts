@@ -10,6 +10,7 @@ import {
   parseFlags,
   readConfigFile,
   RefusedFlags,
+  withCerts,
   withoutRefusedLeftovers,
 } from "../../../server/config/index.ts";
 import { openCredentials } from "../../../server/serve/index.ts";
@@ -32,7 +33,7 @@ export async function checkFlags(
   const flags = withoutRefusedLeftovers(given);
   findings.push(...flagWarnings(flags).map(noteOf));
   logOptions(flags);
-  const config = makeConfig(flags, { defaultHost });
+  const config = withCerts(makeConfig(flags, { defaultHost }));
   openCredentials(config, SILENT);
   if (config.forceNewCluster)
     findings.push(note("--force-new-cluster removes all other members at each start"));
