@@ -4,6 +4,7 @@ import { api, decodeMessage, encodeMessage, type Init } from "../../wire/proto/i
 import { diagnose } from "./diagnose.ts";
 import type { CertificateFacts, Examination, ExaminedMember } from "./examine.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
+import { parseSituation, type Situation } from "./situation.ts";
 import type { EndpointError } from "./survey.ts";
 
 const DAY = 86_400_000;
@@ -71,6 +72,21 @@ const ahead = member(1, { status: { raftIndex: 5010, raftAppliedIndex: 5010 } })
 const at = (id: number, index: number) => member(id, { status: { raftAppliedIndex: index } });
 const weekOld = { startedAtMs: NOW - 7 * DAY };
 
+function situation(name: string, state: Situation["state"], reason = "", text = "t"): Situation {
+  return { name, state, waiting: reason ? { reason, text, advice: "Do." } : undefined };
+}
+
+/** A member with a members file, which waits if there is a `reason`. */
+const listed = (one: ExaminedMember, reason?: string, text?: string): ExaminedMember => ({
+  ...one,
+  situation: situation(one.name, "member", reason, text),
+});
+
+const standby = (id: number, state: "empty" | "removed", reason: string): ExaminedMember => ({
+  ...silent(id, "standby"),
+  situation: situation(`m${id}`, state, reason),
+});
+
 // biome-ignore format: a table
 const CASES: readonly (readonly [story: string, members: ExaminedMember[], findings: string])[] = [
   ["a fresh member", [m1], ""],
@@ -131,6 +147,19 @@ const CASES: readonly (readonly [story: string, members: ExaminedMember[], findi
   ["a disk that is always slow", [member(1, { metrics: syncs(10, 60, 0) })], "warning disk"],
   ["quord beside etcd", [m1, m2, member(3, { metrics: { quordVersion: "1" } })], "note versions"],
   ["3.6 beside 3.7", [m1, m2, member(3, { status: { version: "3.6.1" } })], "warning versions"],
+  ["the members are what their file says", [m1, m2, m3].map((one) => listed(one)), ""],
+  ["the file's learner catches up",
+    [listed(m1, "catching-up"), listed(m2, "leader"), member(3, { status: { isLearner: true } })],
+    "note members-file, note learner"],
+  ["one of three has lost its disk", [sees(m1, 2), m2, standby(3, "empty", "leader")],
+    "warning member, note members-file"],
+  ["two of three have lost their disks",
+    [listed(sees(lost(1)), "no-quorum"), ...[2, 3].map((id) => standby(id, "empty", "no-quorum"))],
+    "critical members-file, critical leader, critical member, critical member"],
+  ["only one is without a quorum", [m1, m2, listed(lost(3), "no-quorum")],
+    "warning members-file, warning leader"],
+  ["two clusters", [listed(m1, "two-clusters")], "critical members-file"],
+  ["a reason of a newer server", [listed(m1, "constructor")], "warning members-file"],
 ];
 
 test("each state of a cluster gives its findings, and no others", () => {
@@ -152,6 +181,48 @@ test("a member is called down, and its replacement is mentioned, only on the lea
   assert.deepEqual(said(sees(m2, 1), ...away(1)), ["m3 is down, or cut off from m2", false]);
   assert.deepEqual(said(sees(m1), ...away(2)), ["m3 is down, or cut off from m1", false]);
   assert.deepEqual(said(m1, m2), ["m3 cannot be reached from here", false]);
+});
+
+test("a person is not told to change the members where the leader follows a file", () => {
+  const stalled = member(2, { status: { errors: [STALLED] } });
+  const learners = [
+    member(5, { status: { isLearner: true } }),
+    { ...silent(6, "down"), isLearner: true },
+  ];
+  const others = [stalled, ...away(3), silent(4, "unstarted"), member(7), member(8), ...learners];
+  const commands = (...members: ExaminedMember[]): number =>
+    of(members).findings.filter(({ next }) => next.includes("quordctl member")).length;
+  const leader = sees(m1, 2, 7, 8);
+  assert.equal(commands(leader, ...others), 6);
+  assert.equal(commands(listed(leader), ...others), 0);
+  assert.equal(commands(leader, listed(stalled), ...others.slice(1)), 6);
+});
+
+test("a wait is said once, with each different view of it", () => {
+  const { findings } = of(
+    [m1, m2, m3].map((one) => listed(one, "bad-file", one === m2 ? "y" : "x")),
+  );
+  assert.deepEqual(
+    findings.map(({ title, detail, next }) => [title, detail, next]),
+    [["m1, m2 and m3 wait for a valid members file", "m1 and m3 say: x. m2 says: y.", "Do."]],
+  );
+});
+
+test("a removed member is a note, but says nothing of the cluster's health", () => {
+  const failedEndpoints = [standby(4, "removed", "not-listed")] as Examination["failedEndpoints"];
+  const [beside, alone] = [of([m1], { failedEndpoints }), of([], { failedEndpoints })];
+  assert.deepEqual(
+    [beside.verdict, beside.findings.map(({ title }) => title), alone.verdict],
+    ["healthy", ["m4 is removed and idle"], "unknown"],
+  );
+});
+
+test("a page of another shape is no situation, and long texts are cut", () => {
+  const page = (text: unknown): string =>
+    JSON.stringify({ name: "m", state: "empty", waiting: { reason: "r", text, advice: "a" } });
+  for (const bad of ["<html>", "null", '{"name":"m","state":"x"}', page(1), page("x".repeat(1e5))])
+    assert.throws(() => parseSituation(bad));
+  assert.equal(parseSituation(page("x".repeat(5000))).waiting!.text.length, 1501);
 });
 
 test("the cluster is said to have no leader only if the silent members are no majority", () => {

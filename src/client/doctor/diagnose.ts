@@ -1,10 +1,11 @@
 import type { Examination, ExaminedMember } from "./examine.ts";
 import { certificates } from "./rules/certificates.ts";
-import { type Finding, LEVELS, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
+import { byLevel, type Finding, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
 import { absences, endpoints, lag, leader, learners, versions, voters } from "./rules/members.ts";
 import { origins } from "./rules/origins.ts";
 import { isAbsent, presenceOf } from "./rules/presence.ts";
 import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.ts";
+import { waits } from "./rules/waits.ts";
 
 export interface Diagnosis {
   /**
@@ -21,6 +22,7 @@ export interface Diagnosis {
 const RULES: readonly ((examination: Examination) => Finding[])[] = [
   certificates,
   stalledDisks,
+  waits,
   leader,
   alarms,
   absences,
@@ -37,9 +39,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
 
 /** Applies all rules. This is a pure function: even the current time comes from the examination. */
 export function diagnose(examination: Examination): Diagnosis {
-  const findings = RULES.flatMap((rule) => rule(examination)).sort(
-    (a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level),
-  );
+  const findings = RULES.flatMap((rule) => rule(examination)).sort(byLevel);
   const unchecked = uncheckedOf(examination);
   const worst = findings[0]?.level ?? "note";
   const isSeen = examination.members.some(({ status }) => status !== undefined);
@@ -62,6 +62,9 @@ function uncheckedOf({ members, failedEndpoints }: Examination): Unchecked[] {
     }),
   );
   const peerUrls = members.flatMap((member) => member.peerUrls);
+  if (members.length === 0 && failedEndpoints.some(({ error }) => error.kind === "standby")) {
+    unchecked.push({ what: "The cluster", cause: "no endpoint leads to a member that serves" });
+  }
   if (members.length > 0 && peerUrls.length === 0) {
     unchecked.push({
       what: "The other members",

@@ -1,7 +1,8 @@
 import { parseCertificate, pemBlocks } from "../../wire/x509/index.ts";
 import { type ClientTls, fetchPage } from "../core/index.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
-import type { Connections, FailedEndpoint, Reading, Survey } from "./survey.ts";
+import { fetchSituation, type Situation } from "./situation.ts";
+import type { Connections, EndpointError, FailedEndpoint, Reading, Survey } from "./survey.ts";
 
 /** All that can be learned of a cluster at one moment, from its client ports. */
 export interface Examination {
@@ -12,13 +13,18 @@ export interface Examination {
    * The user's endpoints that have not answered. Endpoints of members in `members` that have no
    * status are left out, because the member's `error` covers them.
    */
-  readonly failedEndpoints: readonly FailedEndpoint[];
+  readonly failedEndpoints: readonly (FailedEndpoint & Situated)[];
   /** The certificates that this client presents: its own first, then those of the authorities. */
   readonly ownCertificates: readonly CertificateFacts[];
 }
 
+interface Situated {
+  /** What the process at the endpoint says about its members file, if it has one. */
+  readonly situation?: Situation;
+}
+
 /** A member that has a `status` also has `metrics` or a `metricsError`. */
-export interface ExaminedMember extends Reading {
+export interface ExaminedMember extends Reading, Situated {
   readonly metrics?: Metrics;
   readonly metricsError?: string;
   /**
@@ -43,29 +49,56 @@ export interface CertificateFacts {
 export interface ExamineOptions {
   /** The TLS settings of the survey's client. */
   readonly tls: ClientTls | undefined;
-  /** If set, no metrics are fetched, and this text is reported as the reason. */
+  /** If set, neither metrics nor certificates are read, and this text is given as the reason. */
   readonly metricsRefusal?: string | undefined;
 }
 
 /**
- * Collects the status, connections, metrics and certificates of all members. It only reads. The
- * failure of a member is recorded in the result, and does not cause a rejection.
+ * Collects the status, connections, metrics, certificates and waits of all members. It only reads.
+ * The failure of a member is recorded in the result, and does not cause a rejection.
  */
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
-  const { readings, failedEndpoints } = await survey.look();
-  const results = await Promise.all(readings.map((each) => examineMember(each, survey, options)));
+  const { readings, failedEndpoints: failed } = await survey.look();
+  const situate = (each: Reading | FailedEndpoint) => situationAt(each, survey, options);
+  const [results, situations, failedEndpoints] = await Promise.all([
+    Promise.all(readings.map((each) => examineMember(each, survey, options))),
+    Promise.all(readings.map(situate)),
+    Promise.all(failed.map(async (each) => Object.assign(each, await situate(each)))),
+  ]);
   const reported = results.flatMap(({ connections }) => connections);
-  const members = results.map(({ member }) =>
-    Object.assign(member, {
+  const members = results.map(({ member }, at) =>
+    Object.assign(member, situations[at], {
       peers: reported.find(({ memberId }) => memberId === member.id)?.peers,
     }),
   );
-  const own = pemBlocks(options.tls?.certificate ?? "").filter(
-    ({ type }) => type === "CERTIFICATE",
-  );
+  const ownPem = options.metricsRefusal ? "" : (options.tls?.certificate ?? "");
+  const own = pemBlocks(ownPem).filter(({ type }) => type === "CERTIFICATE");
   const ownCertificates = own.flatMap(({ der }) => factsOf(der));
   return { nowMs: Date.now(), members, failedEndpoints, ownCertificates };
 }
+
+/**
+ * Reads the page `/members-file`. A process that is empty or removed closes connections of gRPC,
+ * which looks like a fault of the network or of TLS. Its page then gives the true `error`.
+ */
+async function situationAt(
+  { endpoint, error }: Reading | FailedEndpoint,
+  { timeoutMs }: Survey,
+  { tls }: ExamineOptions,
+): Promise<Situated & { readonly error?: EndpointError }> {
+  if (error !== undefined && !mayHavePage(error)) return {};
+  const situation = await fetchSituation(endpoint, { tls, timeoutMs });
+  if (situation === undefined) return {};
+  const { name, state } = situation;
+  if (state === "member" || (error?.kind !== "down" && error?.kind !== "tls")) return { situation };
+  const reason = `${name} runs there, but ${state === "empty" ? "has no data" : "was removed"}`;
+  return { situation, error: { kind: "standby", reason } };
+}
+
+/** An endpoint that has let one call time out is not given the same time again. */
+const mayHavePage = ({ kind, reason }: EndpointError): boolean =>
+  !["unstarted", "plain", "stranger"].includes(kind) &&
+  !/deadline exceeded|timeout|timed out/.test(reason);
 
 /**
  * Adds metrics and certificates to a reading. If the endpoint is a load balancer, the returned

@@ -1,8 +1,8 @@
 /**
  * Looks at a cluster of quord or etcd from outside, for `quordctl top`, `quordctl doctor` and the
  * console. In reading order: `survey.ts` finds the members and asks each of them; `activity.ts`
- * joins their answers for `top`; `examine.ts` adds their connections, metrics and certificates;
- * `diagnose.ts` turns that into findings, by the pure functions in `rules/`.
+ * joins their answers for `top`; `examine.ts` adds their connections, metrics, certificates and
+ * waits; `diagnose.ts` turns that into findings, by the pure functions in `rules/`.
  */
 export {
   makeReport,
@@ -18,4 +18,6 @@ export type { Finding, Unchecked } from "./rules/finding.ts";
 export { lagOf, programOf } from "./rules/members.ts";
 export { presenceOf } from "./rules/presence.ts";
 export { alarmsOf, quotaOf } from "./rules/storage.ts";
+export { waitFindings, waitsInBrief } from "./rules/waits.ts";
+export { fetchSituation, type Situation } from "./situation.ts";
 export { type Reading, roleOf, type EndpointError, Survey } from "./survey.ts";

@@ -42,6 +42,8 @@ export interface EndpointError {
     | "leaderless"
     /** Another server than the expected one answers. */
     | "stranger"
+    /** A process with a members file is there, which is empty or removed. `examine` finds that. */
+    | "standby"
     /** The server runs, and has some other objection. */
     | "refused";
   readonly reason: string;
@@ -314,6 +316,10 @@ export function roleOf({ id, status }: Reading): "leader" | "follower" | "learne
 }
 
 export const hasLeader = ({ status }: Reading): boolean => (status?.leader ?? 0n) !== 0n;
+
+/** A learner never campaigns, so it still names its last leader after that one is gone. */
+export const isVoterWithLeader = (member: Reading): boolean =>
+  !member.isLearner && hasLeader(member);
 
 const UNSTARTED: EndpointError = { kind: "unstarted", reason: "has not started yet" };
 const PLAIN: EndpointError = {

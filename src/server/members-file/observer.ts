@@ -37,6 +37,7 @@ export function askPeer(config: Config): (url: string) => Promise<Answer> {
 
 /** The content of the page `/members-file`. */
 export interface Situation {
+  readonly name: string;
   readonly state: Presence["state"];
   readonly waiting: Wait | undefined;
 }
@@ -76,7 +77,7 @@ export class Observer {
   }
 
   get situation(): Situation {
-    return { state: this.presence?.().state ?? "empty", waiting: this.#wait };
+    return { name: this.name, state: this.presence?.().state ?? "empty", waiting: this.#wait };
   }
 
   /** Asks all `urls` at once. For those among `ownUrls`, it takes this process's own report. */

@@ -19,6 +19,7 @@ export interface Finding {
 }
 
 export type Check =
+  | "members-file"
   | "leader"
   | "member"
   | "endpoint"
@@ -38,6 +39,10 @@ export interface Unchecked {
   readonly what: string;
   readonly cause: string;
 }
+
+/** Sorts the worst findings first. */
+export const byLevel = (a: Finding, b: Finding): number =>
+  LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level);
 
 export const DAY_MS = 86_400_000;
 

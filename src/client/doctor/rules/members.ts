@@ -1,8 +1,16 @@
 /** Findings on who is in the cluster, and who answers. */
 import type { Examination, ExaminedMember } from "../examine.ts";
-import { hasLeader, type FailedEndpoint, type Reading, roleOf } from "../survey.ts";
+import {
+  hasLeader,
+  type FailedEndpoint,
+  isVoterWithLeader,
+  type Reading,
+  roleOf,
+} from "../survey.ts";
+import { adviceFor } from "./advice.ts";
 import { counted, type Finding, listOf, nameOf, namesOf } from "./finding.ts";
 import { isAbsent, majorityOf, presenceOf } from "./presence.ts";
+import { situationsOf } from "./waits.ts";
 
 /** etcd refuses requests at a member that has this many committed entries left to apply. */
 const LAG_ENTRIES_MAX = 5000;
@@ -40,13 +48,11 @@ export function leader({ members, failedEndpoints }: Examination): Finding[] {
   ];
 }
 
-/** A learner never campaigns, so it still names its last leader after that one is gone. */
-const isVoterWithLeader = (member: Reading): boolean => !member.isLearner && hasLeader(member);
-
 const isLeaderless = (member: ExaminedMember): boolean =>
   member.status === undefined ? member.error?.kind === "leaderless" : !hasLeader(member);
 
-export function absences({ members }: Examination): Finding[] {
+export function absences(examination: Examination): Finding[] {
+  const { members } = examination;
   const voters = members.filter(({ isLearner }) => !isLearner);
   const absent = voters.filter((member) => isAbsent(member, members));
   const left = voters.length - absent.length;
@@ -62,7 +68,7 @@ export function absences({ members }: Examination): Finding[] {
   // absent from here.
   const level = spare < 0 && !members.some(isVoterWithLeader) ? "critical" : "warning";
   return absent.map((member) => {
-    const { title, seen, next } = absenceOf(member, members);
+    const { title, seen, next } = absenceOf(member, examination);
     return { check: "member", level, title, detail: `${seen} ${count} ${margin}`, next };
   });
 }
@@ -70,15 +76,22 @@ export function absences({ members }: Examination): Finding[] {
 /** The texts for an absent member. They claim only what its `Presence` proves. */
 function absenceOf(
   member: ExaminedMember,
-  all: readonly ExaminedMember[],
+  examination: Examination,
 ): { title: string; seen: string; next: string } {
-  const name = nameOf(member);
+  const [name, all, advice] = [nameOf(member), examination.members, adviceFor(examination)];
   const presence = presenceOf(member, all);
   if (presence === "unstarted") {
     return {
       title: `${name} was added, but has never started`,
       seen: "It counts as a voter.",
-      next: `Start it, or take it out with \`quordctl member remove ${member.id.toString(16)}\`.`,
+      next: `Start it, or ${advice.remove(member)}.`,
+    };
+  }
+  if (member.situation?.name === name && member.situation.state === "empty") {
+    return {
+      title: `${name} has lost its data`,
+      seen: "Its process runs, and is empty.",
+      next: "If its data is only not mounted, stop it and mount the data. Otherwise a leader with the members file replaces it by itself.",
     };
   }
   const here =
@@ -89,7 +102,7 @@ function absenceOf(
     return {
       title: `${name} is down`,
       seen: `${here}The leader has no connection to it.`,
-      next: `${look} and the certificates between the members. If not, read its log, and start it again. Only if its data is lost, use \`quordctl member replace\`.`,
+      next: `${look} and the certificates between the members. If not, read its log, and start it again. Only if its data is lost, ${advice.replace}.`,
     };
   }
   if (presence === "disconnected") {
@@ -109,7 +122,7 @@ function absenceOf(
 /** Endpoints that do not work for this client, although their members may run. */
 export function endpoints({ members, failedEndpoints }: Examination): Finding[] {
   const isAnyThere = [...members, ...failedEndpoints].some(
-    ({ error }) => !["down", "tls", "plain", "unstarted"].includes(error?.kind ?? ""),
+    ({ error }) => !["down", "tls", "plain", "unstarted", "standby"].includes(error?.kind ?? ""),
   );
   // If nothing answers, nothing is known of the members, but this client can no longer work.
   const kinds = isAnyThere ? ["tls"] : ["tls", "down"];
@@ -161,20 +174,20 @@ export function lag({ members }: Examination): Finding[] {
   });
 }
 
-export function learners({ members }: Examination): Finding[] {
+export function learners(examination: Examination): Finding[] {
+  const { members } = examination;
+  const advice = adviceFor(examination);
   return members
     .filter(({ isLearner }) => isLearner)
     .map((member) => {
-      const [name, id] = [nameOf(member), member.id.toString(16)];
-      const remove = `take it out with \`quordctl member remove ${id}\``;
       if (isAbsent(member, members)) {
-        const { title, seen } = absenceOf(member, members);
+        const { title, seen } = absenceOf(member, examination);
         return {
           check: "learner",
           level: "warning",
           title: `The learner ${title}`,
           detail: `${seen} It may be left from a replacement. By default, no other learner can be added.`,
-          next: `Start it if it does not run, or ${remove}.`,
+          next: `Start it if it does not run, or ${advice.remove(member)}.`,
         };
       }
       const entries = lagOf(member, members);
@@ -182,16 +195,19 @@ export function learners({ members }: Examination): Finding[] {
       return {
         check: "learner",
         level: "note",
-        title: `${name} is still a learner`,
+        title: `${nameOf(member)} is still a learner`,
         detail: `A learner copies the data, but has no vote, so it makes up for no failure.${behind}`,
-        next: `When it has caught up, run \`quordctl member promote ${id}\`, or ${remove}.`,
+        next: advice.promote(member),
       };
     });
 }
 
-export function voters({ members }: Examination): Finding[] {
+export function voters(examination: Examination): Finding[] {
+  const { members } = examination;
   const count = members.filter(({ isLearner, peerUrls }) => !isLearner && peerUrls[0]).length;
   if (count === 0 || count % 2 === 1) return [];
+  // A members file replaces and adds voters one by one, so their number is even on the way.
+  if (situationsOf(examination).some(({ waiting }) => waiting?.reason === "catching-up")) return [];
   const failures = count - majorityOf(count);
   const survives = failures === 0 ? "no failure" : counted(failures, "failure");
   return [
@@ -200,7 +216,7 @@ export function voters({ members }: Examination): Finding[] {
       level: "warning",
       title: `The cluster has an even number of voters: ${count}`,
       detail: `It survives ${survives}, just as with ${count - 1}, and has one more member that can fail.`,
-      next: `Go to ${count + 1} with \`quordctl member add\`, or to ${count - 1} with \`quordctl member remove\`.`,
+      next: adviceFor(examination).makeOdd(count),
     },
   ];
 }

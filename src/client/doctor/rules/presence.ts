@@ -50,7 +50,8 @@ export function isAbsent(member: ExaminedMember, all: readonly ExaminedMember[])
 
 /**
  * Whether the member has shown that it runs. A refused call counts, and so does a failed TLS
- * handshake.
+ * handshake. A process that is empty or removed is not the member.
  */
 const hasAnswered = ({ error, peers }: ExaminedMember): boolean =>
-  peers !== undefined || !["down", "stranger", "plain", "unstarted"].includes(error?.kind ?? "");
+  peers !== undefined ||
+  !["down", "stranger", "plain", "unstarted", "standby"].includes(error?.kind ?? "");

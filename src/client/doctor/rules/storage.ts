@@ -3,6 +3,7 @@ import { formatBytes } from "../../../common/base/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import type { Buckets } from "../metrics.ts";
+import { adviceFor } from "./advice.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
 
 const QUOTA_SHARE = { warning: 0.8, critical: 0.95 };
@@ -145,7 +146,8 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
  * A member reports a stalled disk in its status. It may also refuse a sign-in for that reason,
  * because a sign-in writes to its log.
  */
-export function stalledDisks({ members, failedEndpoints }: Examination): Finding[] {
+export function stalledDisks(examination: Examination): Finding[] {
+  const { members, failedEndpoints } = examination;
   const { message } = fail("diskStalled");
   const reports = [
     ...members.map((member) => ({
@@ -164,7 +166,7 @@ export function stalledDisks({ members, failedEndpoints }: Examination): Finding
         level: "critical",
         title: `The disk of ${name} is stalled`,
         detail: `A file call hangs: ${call}. Until the disk works, the member stores nothing and does not help to make a majority.`,
-        next: "Check the volume and the kernel's log of that machine. The member goes on by itself when the disk returns. If it does not, use `quordctl member replace`.",
+        next: `Check the volume and the kernel's log of that machine. The member goes on by itself when the disk returns. If it does not, ${adviceFor(examination).replace}.`,
       },
     ];
   });

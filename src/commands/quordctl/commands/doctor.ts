@@ -15,7 +15,8 @@ export const doctor = define({
 Asks all members, of quord or etcd, and says what needs attention and what to do
 next: members that are down or behind, no leader, alarms, a quota nearly
 reached, no compaction, a slow disk, certificates that expire, an even number
-of voters, learners and mixed versions. It changes nothing.
+of voters, learners, mixed versions, and what members with a members file wait
+for. It changes nothing.
 
 The exit status is 0 if all is well, 1 for warnings, 2 if something is critical,
 and 3 if the members refused to tell anything.`,
@@ -30,8 +31,10 @@ quordctl doctor --write-out=json`,
     const timeoutMs = ctl.flags["command-timeout"];
     const look = () => examine(new Survey(client, { timeoutMs, tls }), { tls });
     let examination = await look();
-    // Try once more: a load balancer may have sent the connection to the one member that is down.
-    const isSilent = examination.failedEndpoints.every(({ error }) => error.kind === "down");
+    // Try once more: a load balancer may have chosen the one member that is down or empty.
+    const isSilent = examination.failedEndpoints.every(({ error }) =>
+      ["down", "standby"].includes(error.kind),
+    );
     if (examination.members.length === 0 && isSilent) examination = await look();
     const diagnosis = diagnose(examination);
     const { members, nowMs } = examination;

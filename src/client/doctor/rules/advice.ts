@@ -1,0 +1,32 @@
+/** How a person changes the members: by commands, or by the members file if the cluster has one. */
+import type { Examination } from "../examine.ts";
+import type { Target } from "../survey.ts";
+import { followsFile } from "./waits.ts";
+
+/** `replace` and `remove` end a sentence, and the others are whole sentences. */
+interface Advice {
+  readonly replace: string;
+  readonly remove: (member: Target) => string;
+  readonly promote: (learner: Target) => string;
+  readonly makeOdd: (voters: number) => string;
+}
+
+const BY_COMMANDS: Advice = {
+  replace: "use `quordctl member replace`",
+  remove: ({ id }) => `take it out with \`quordctl member remove ${id.toString(16)}\``,
+  promote: (learner) =>
+    `When it has caught up, run \`quordctl member promote ${learner.id.toString(16)}\`, or ${BY_COMMANDS.remove(learner)}.`,
+  makeOdd: (voters) =>
+    `Go to ${voters + 1} with \`quordctl member add\`, or to ${voters - 1} with \`quordctl member remove\`.`,
+};
+
+const BY_FILE: Advice = {
+  replace: "start it with `--members-file` and an empty data directory, and the leader replaces it",
+  remove: () => "see that no members file lists it, and the leader removes it",
+  promote: () => "If the members file lists it, the leader promotes it when it has caught up.",
+  makeOdd: (voters) =>
+    `List ${voters + 1} or ${voters - 1} members in the members file, and see that all of them run.`,
+};
+
+export const adviceFor = (examination: Examination): Advice =>
+  followsFile(examination) ? BY_FILE : BY_COMMANDS;

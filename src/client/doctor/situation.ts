@@ -1,0 +1,53 @@
+/** Reads `/members-file`, the page on which a process with `--members-file` says how it stands. */
+import { type ClientTls, fetchPage } from "../core/index.ts";
+
+/** A longer page is not a member's, and is not parsed. */
+const PAGE_CHARS_MAX = 64 * 1024;
+/** Each text of the page is cut to this length. */
+const TEXT_CHARS_MAX = 1500;
+
+/** All texts come from the server, so they may have control characters. */
+export interface Situation {
+  readonly name: string;
+  /** A process that is empty or removed speaks only HTTP/1. */
+  readonly state: "empty" | "member" | "removed";
+  readonly waiting: Wait | undefined;
+}
+
+export interface Wait {
+  /** A fixed word, such as `no-quorum`. A newer server may have further ones. */
+  readonly reason: string;
+  /** Whom the process waits for. */
+  readonly text: string;
+  /** What a person can do. */
+  readonly advice: string;
+}
+
+/** Undefined unless the endpoint gives the page. etcd and members without the flag answer 404. */
+export function fetchSituation(
+  endpoint: string,
+  options: { readonly tls: ClientTls | undefined; readonly timeoutMs: number },
+): Promise<Situation | undefined> {
+  return fetchPage(endpoint, "/members-file", options)
+    .then(parseSituation)
+    .catch(() => undefined);
+}
+
+/** Throws if the text is not that page. */
+export function parseSituation(page: string): Situation {
+  if (page.length > PAGE_CHARS_MAX) throw new Error("the page is too long");
+  const { name, state, waiting } = JSON.parse(page);
+  if (!["empty", "member", "removed"].includes(state)) throw new Error("the state is unknown");
+  return { name: textOf(name), state, waiting: waiting ? waitOf(waiting) : undefined };
+}
+
+function waitOf({ reason, text, advice }: Readonly<Record<string, unknown>>): Wait {
+  return { reason: textOf(reason), text: textOf(text), advice: textOf(advice) };
+}
+
+/** In a finding, backticks mark the doctor's own commands, so a server's text has none. */
+function textOf(value: unknown): string {
+  if (typeof value !== "string") throw new Error("a text is missing");
+  const text = value.length > TEXT_CHARS_MAX ? `${value.slice(0, TEXT_CHARS_MAX)}…` : value;
+  return text.toWellFormed().replaceAll("`", "'");
+}
