@@ -1,4 +1,4 @@
-import { StatusError } from "../../client/core/index.ts";
+import { asStatusError, StatusError } from "../../client/core/index.ts";
 import type { Exchange } from "../../server/grpc-and-json/index.ts";
 import {
   CERTIFICATE_HINT,
@@ -9,7 +9,9 @@ import {
 } from "../../server/http-api/index.ts";
 import { About } from "./about.ts";
 import type { Authenticator } from "./access/authenticator.ts";
+import type { Connection } from "./access/connection.ts";
 import type { Principal } from "./access/principal.ts";
+import { getWaits } from "./api/cluster.ts";
 import { jsonObjectOf, serveRoute } from "./api/serve.ts";
 import type { NoSession, SessionInfo, SignedIn } from "./api/session-types.ts";
 import { forwardedPeer, pathWithin } from "./external-url.ts";
@@ -26,6 +28,7 @@ const BODY_BYTES_MAX = 10 * 1024 * 1024;
 const SESSION_PATH = "/api/session";
 
 export interface SiteOptions extends Site {
+  readonly connection: Connection;
   readonly authenticator: Authenticator;
   readonly isReadOnly: boolean;
   readonly readPageFile: ReadPageFile;
@@ -71,16 +74,23 @@ export class ConsoleSite {
       throw new Problem(403, `the console runs with --read-only, and serves no ${method}`);
     }
     const bytes = await request.body(isWrite ? BODY_BYTES_MAX : 0);
-    await authenticator.confirm(principal, request).catch((error: unknown) => {
-      // The check of the sign-in has failed, so the request has not run. The error is therefore
-      // reported as for a read, without the warning that a write may have been applied.
-      throw error instanceof StatusError ? problemOf(error) : error;
-    });
+    const failure = await authenticator.confirm(principal, request).catch(asStatusError);
+    if (failure instanceof StatusError) return await this.#answerUnconfirmed(request, failure);
     // The session may have ended during that wait.
     this.#principalOf(request);
     if (reply.signal.aborted) return;
     if (path.startsWith("/v1/")) this.#apiOf(principal).serve(exchange, bytes);
     else await serveRoute(exchange, reply, { principal, bytes, isTeam: authenticator.isTeam });
+  }
+
+  /** During an outage, a session that was valid before may still see what the members wait for. */
+  async #answerUnconfirmed({ exchange, reply }: ConsoleRequest, error: StatusError): Promise<void> {
+    const wantsCluster = exchange.method === "GET" && exchange.rawPath === "/api/cluster";
+    const waits = wantsCluster && error.isOutage && (await getWaits(this.#options.connection));
+    if (waits) return reply.json(waits);
+    // The request has not run. The error is therefore reported as for a read, without the warning
+    // that a write may have been applied.
+    throw problemOf(error);
   }
 
   async #serveSession(request: ConsoleRequest): Promise<void> {

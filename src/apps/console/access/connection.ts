@@ -10,6 +10,7 @@ import {
   LONG_LIVED_CLIENT,
   StatusError,
 } from "../../../client/core/index.ts";
+import { fetchSituation, type Situation } from "../../../client/doctor/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
 
 /** Short, so that the page soon learns when no member accepts the connection. */
@@ -57,6 +58,13 @@ export function userClient(connection: Connection, name: string, password: strin
     dial: async (endpoint, limits) => demandingToken(await options.dial(endpoint, limits)),
     askCredentials: async () => ({ name, password }),
   });
+}
+
+/** What the processes at the endpoints say about their members file. It needs no leader. */
+export async function readSituations({ endpoints, tls }: Connection): Promise<Situation[]> {
+  const options = { tls: await tls?.fresh(), timeoutMs: SILENCE_MS };
+  const situations = await Promise.all(endpoints.map((each) => fetchSituation(each, options)));
+  return situations.filter((situation) => situation !== undefined);
 }
 
 function optionsOf({ endpoints, tls, limits }: Connection): ClientOptions {

@@ -37,7 +37,7 @@ export class Principal {
   /**
    * The console's TLS settings, to fetch a member's HTTP page such as `/metrics`. Members check no
    * user for these pages. So in a team's console, the caller must first verify with another call
-   * that the user has the role root.
+   * that the user has the role root, except for `/members-file`, which every user may see.
    */
   async tls(): Promise<ClientTls | undefined> {
     return this.#connection.tls?.fresh();

@@ -1,6 +1,14 @@
+import { readableText } from "../../../common/base/index.ts";
 import { type Client, StatusError } from "../../../client/core/index.ts";
+import { waitFindings, waitsInBrief } from "../../../client/doctor/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
-import { type Connection, checkingClient, NO_USERS, userClient } from "./connection.ts";
+import {
+  type Connection,
+  checkingClient,
+  NO_USERS,
+  readSituations,
+  userClient,
+} from "./connection.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { LoginThrottle, networkOf } from "./login-throttle.ts";
 import { authStatus, PasswordCheck } from "./password-check.ts";
@@ -45,7 +53,9 @@ export class TeamAuthenticator implements Authenticator {
       throw new Error("a team's console needs a cluster with users: see quordctl auth enable");
     } catch (error) {
       checker.close();
-      throw error;
+      throw error instanceof StatusError && error.isOutage
+        ? await withWaits(error, connection)
+        : error;
     }
   }
 
@@ -127,9 +137,20 @@ export class TeamAuthenticator implements Authenticator {
       if (!(error instanceof StatusError)) throw error;
       if (isRefusal(error)) return undefined;
       // The real error is withheld, since it would reveal the members' addresses before a sign-in.
-      throw new Problem(503, "the cluster does not answer: try again");
+      const what = waitsInBrief(await readSituations(this.#connection));
+      const next = what ? `its members wait ${what}; quordctl doctor says more` : "try again";
+      throw new Problem(503, `the cluster does not answer: ${next}`);
     }
   }
+}
+
+/** For the operator's terminal: what the members wait for, or `error` if none of them waits. */
+async function withWaits(error: Error, connection: Connection): Promise<Error> {
+  const lines = waitFindings(await readSituations(connection)).map(({ title, detail, next }) =>
+    readableText(`${title}. ${detail} Next: ${next}`),
+  );
+  if (lines.length === 0) return error;
+  return new Error(["a team's console needs a cluster that answers", ...lines].join("\n"));
 }
 
 const isText = (value: unknown): value is string =>

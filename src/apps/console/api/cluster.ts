@@ -10,8 +10,10 @@ import {
   programOf,
   quotaOf,
   roleOf,
+  waitFindings,
 } from "../../../client/doctor/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
+import { type Connection, readSituations } from "../access/connection.ts";
 import type { ActivityInfo, ClusterInfo, MemberInfo } from "./cluster-types.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -32,17 +34,36 @@ export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
   const { principal, isTeam } = request;
   // Members serve their metrics to any client certificate. A team's console uses its certificate
   // for that only if the user has the role root.
-  const options =
+  const metricsRefusal =
     !isTeam || (await isRoot(request))
-      ? { tls: await principal.tls() }
-      : { tls: undefined, metricsRefusal: "a team's console shows metrics only to the role root" };
-  const examination = await examine(principal.survey, options);
+      ? undefined
+      : "a team's console shows metrics only to the role root";
+  const tls = await principal.tls();
+  const examination = await examine(principal.survey, { tls, metricsRefusal });
   const { nowMs, members } = examination;
   return {
     timeMs: nowMs,
     ...diagnose(examination),
     members: members.map((member) => memberInfo(member, members)),
     alarms: alarmsOf(members),
+  };
+}
+
+/**
+ * What a team's console shows in place of `getCluster` while the cluster cannot confirm a sign-in.
+ * Undefined if no member waits for its members file.
+ */
+export async function getWaits(connection: Connection): Promise<ClusterInfo | undefined> {
+  const findings = waitFindings(await readSituations(connection));
+  if (findings.length === 0) return undefined;
+  const cause = "a team's console needs a leader to confirm your sign-in; run `quordctl doctor`";
+  return {
+    timeMs: Date.now(),
+    verdict: findings.some(({ level }) => level === "critical") ? "critical" : "unknown",
+    findings,
+    unchecked: [{ what: "Everything else", cause }],
+    members: [],
+    alarms: [],
   };
 }
 
