@@ -87,7 +87,8 @@ export class Reconciler {
   #state(): ClusterState {
     const { member } = this.#options;
     const { memberId: id, clusterId } = member.ids;
-    const active = [id, ...member.membership.connectedPeers()];
+    const { progress } = member.raftStatus();
+    const connected = [id, ...member.membership.connectedPeers()];
     const lasts = (since: number | undefined, ms: number): boolean =>
       since !== undefined && member.now() - since >= ms;
     return {
@@ -96,7 +97,8 @@ export class Reconciler {
       leader: member.leader,
       members: member.state.members.list(),
       removedIds: member.state.members.removedIds(),
-      isActive: (other) => active.includes(other),
+      // A member whose URL no longer leads to it has no stream, but still dials this one and votes.
+      isActive: (other) => connected.includes(other) || progress.get(other)?.recentActive === true,
       isGone: (other) => lasts(this.#inactiveSince.get(other), GONE_MS),
       isCaughtUp: (other) => lasts(this.#caughtUpSince.get(other), CAUGHT_UP_MS),
     };
