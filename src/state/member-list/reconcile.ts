@@ -18,11 +18,14 @@ import { type Wait, waits } from "./waits.ts";
 export interface ClusterState {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** 0 if none is known. A leader must have applied all committed changes of the members. */
+  /** 0 if none is known. A leader must have just confirmed its lead by a linearizable read. */
   readonly leader: bigint;
   readonly members: readonly ClusterMember[];
   readonly removedIds: readonly bigint[];
-  /** Whether raft's messages reach the member now. True for this member itself. */
+  /**
+   * Whether the member is connected. True for this member itself, and for each one that has
+   * confirmed the lead: so the quorum does not depend on an inactive member.
+   */
   readonly isActive: (id: bigint) => boolean;
   /** Whether the member has been inactive for so long that it is not merely starting. */
   readonly isGone: (id: bigint) => boolean;
@@ -86,8 +89,9 @@ export function reconcile(list: MemberList, cluster: ClusterState, answers: Answ
   );
   const round = { list, cluster, answers, slots, unlisted };
   return (
-    firstOf(slots, (slot) => repair(slot, cluster)) ??
+    firstOf(slots, (slot) => correctUrl(slot, cluster) ?? repair(slot, cluster)) ??
     grow(round) ??
+    handOver(round) ??
     firstOf(slots, (slot) => waitAt(slot, cluster)) ??
     shrink(round)
   );
@@ -115,18 +119,28 @@ function slotOf(line: Line, answer: Answer, { members }: ClusterState): Slot {
   return { line, answer, member };
 }
 
-/** Changes the member of a line: removes an id whose data is lost, corrects a URL, or promotes. */
-function repair({ line, answer, member }: Slot, cluster: ClusterState): MemberStep | undefined {
+/** Whether the member of a line has itself answered at the line's URL, as a running member. */
+const hasAnswered = ({ answer, member }: Slot): boolean =>
+  answer.state === "member" && answer.id === member?.id;
+
+/** Gives a member the URL at which it answers, unless a member has that URL already. */
+function correctUrl(slot: Slot, { members }: ClusterState): MemberStep | undefined {
+  const { line, member } = slot;
+  if (!hasAnswered(slot) || memberAt(line.url, members) !== undefined) return undefined;
+  const change: Change = { kind: "update", id: member!.id, peerUrls: [line.url] };
+  return { kind: "change", change, why: `${line.name} has a new URL` };
+}
+
+/** Removes the id of a line whose data is lost, or promotes its learner. */
+function repair(slot: Slot, cluster: ClusterState): MemberStep | undefined {
+  const { line, answer, member } = slot;
   if (member === undefined) return undefined;
-  const { id, peerUrls, isLearner } = member;
+  const { id, isLearner } = member;
   // While the old id is active, its data is not lost: two processes have one name.
   if (answer.state === "empty" && answer.id !== id && !cluster.isActive(id))
     return remove(member, `${line.name} has lost its data`);
-  if (answer.state === "member" && answer.id === id && !peerUrls.includes(line.url)) {
-    const change: Change = { kind: "update", id, peerUrls: [line.url] };
-    return { kind: "change", change, why: `${line.name} has a new URL` };
-  }
-  if (!isLearner || !cluster.isCaughtUp(id)) return undefined;
+  // A learner that has lost its power stays active for seconds, and caught up if nobody writes.
+  if (!isLearner || !cluster.isCaughtUp(id) || !hasAnswered(slot)) return undefined;
   return { kind: "change", change: { kind: "promote", id }, why: `${line.name} has caught up` };
 }
 
@@ -165,12 +179,29 @@ function grow(round: Round): MemberStep | undefined {
   });
 }
 
+/**
+ * An unlisted leader gives the lead to a listed voter that has its list. It does so before it waits
+ * for anybody, because a removed member that is listed again waits for a listed leader.
+ */
+function handOver(round: Round): MemberStep | undefined {
+  const { cluster, slots, unlisted } = round;
+  if (!unlisted.some(({ id }) => id === cluster.id)) return undefined;
+  return firstOf(slots, ({ member }): MemberStep | undefined =>
+    member?.isLearner === false && agrees(member, round)
+      ? { kind: "transfer", to: member.id }
+      : undefined,
+  );
+}
+
 /** What the leader waits for, unless the line stands for an active voter. */
-function waitAt({ line, answer, member }: Slot, cluster: ClusterState): MemberStep | undefined {
+function waitAt(slot: Slot, cluster: ClusterState): MemberStep | undefined {
+  const { line, answer, member } = slot;
   const isActive = member !== undefined && cluster.isActive(member.id);
-  if (isActive && member.isLearner) return waitFor(waits.catchingUp(line.name));
-  if (isActive && answer.state === "empty") return waitFor(waits.nameInUse(line.name));
-  return isActive && member.peerUrls.includes(line.url)
+  if (isActive && answer.state === "empty" && answer.id !== member.id)
+    return waitFor(waits.nameInUse(line.name));
+  if (isActive && member.isLearner && hasAnswered(slot))
+    return waitFor(waits.catchingUp(line.name));
+  return isActive && !member.isLearner && member.peerUrls.includes(line.url)
     ? undefined
     : waitFor(waits.member(line, answer));
 }
@@ -181,20 +212,24 @@ function waitAt({ line, answer, member }: Slot, cluster: ClusterState): MemberSt
  * list go first, so the majority that has confirmed it stays a quorum.
  */
 function shrink(round: Round): MemberStep {
-  const { list, cluster, slots, unlisted } = round;
+  const { cluster, slots, unlisted } = round;
   const voters = cluster.members.filter(({ isLearner }) => !isLearner);
   const leaving = voters.filter((voter) => unlisted.includes(voter));
   if (leaving.length === 0) return { kind: "settled" };
-  const agrees = (member: ClusterMember): boolean =>
-    cluster.isActive(member.id) && isSameList(listOf(member, round) ?? [], list);
+  const confirms = (member: ClusterMember): boolean => agrees(member, round);
   const staying = slots.flatMap(({ member }) => member ?? []);
-  if (!staying.every(agrees) || !isMajority(voters, agrees)) {
-    const asked = staying.every(agrees) ? leaving : staying;
-    return waitFor(waits.agreement(namesOf(leaving), namesOf(asked.filter((one) => !agrees(one)))));
+  if (!staying.every(confirms) || !isMajority(voters, confirms)) {
+    const missing = (staying.every(confirms) ? leaving : staying).filter((one) => !confirms(one));
+    return waitFor(waits.agreement(namesOf(leaving), namesOf(missing)));
   }
-  const next = leaving.find((one) => !agrees(one)) ?? leaving.find(({ id }) => id !== cluster.id);
-  if (next === undefined) return { kind: "transfer", to: staying[0]!.id };
+  // The leader is not among them, or it would have handed over to one that stays.
+  const next = leaving.find((one) => !confirms(one)) ?? leaving[0]!;
   return remove(next, `${namesOf([next]).join()} is not listed`);
+}
+
+/** Whether a member is active, and has reported the leader's list in this round. */
+function agrees(member: ClusterMember, round: Round): boolean {
+  return round.cluster.isActive(member.id) && isSameList(listOf(member, round) ?? [], round.list);
 }
 
 /** The list that this very member has reported in this round. */

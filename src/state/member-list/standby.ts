@@ -61,13 +61,20 @@ export function decideEmpty(survey: Survey, claim: Claim, expectedClusterId?: bi
 function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {
   const reports = servingReports(survey.list, survey.answers);
   // A member publishes its client URLs when it has started, so an id that has them is used up.
-  const hasServed = (member: ClusterMember): boolean =>
-    member.id === id && member.clientUrls.length > 0;
-  if (reports.some(({ members, removedIds }) => removedIds.includes(id) || members.some(hasServed)))
+  // So is the id of another line's member, whose volume was copied from the same image.
+  const isOwn = ({ name, peerUrls }: ClusterMember): boolean =>
+    name === line.name || peerUrls.includes(line.url);
+  const usesId = (member: ClusterMember): boolean =>
+    member.id === id && (member.clientUrls.length > 0 || !isOwn(member));
+  if (reports.some(({ members, removedIds }) => removedIds.includes(id) || members.some(usesId)))
     return { kind: "redraw" };
   const naming = reports.find(({ members }) => members.some((member) => member.id === id));
-  if (naming === undefined) return waitFor(obstacleAtLeader(survey, line) ?? waits.admission());
-  return { kind: "join", clusterId: naming.clusterId, members: naming.members };
+  if (naming !== undefined)
+    return { kind: "join", clusterId: naming.clusterId, members: naming.members };
+  // A leader that is connected to all its members asks nobody, so only this process can tell.
+  const isInUse = leaderAmong(reports)?.members.some(isOwn);
+  const delay = isInUse ? waits.nameInUse(line.name) : waits.admission();
+  return waitFor(obstacleAtLeader(survey, line) ?? delay);
 }
 
 /** Why the leader cannot add this line; undefined if it can. */

@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { listText, parseList } from "./list.ts";
+
+const LIST = [
+  { name: "m1", url: "https://m1.example:2380" },
+  { name: "m2", url: "http://[::1]:2380" },
+];
+
+test("order, comments, commas, spaces, line ends and a last slash do not change a list", () => {
+  for (const text of [
+    "m1=https://m1.example:2380\nm2=http://[::1]:2380\n",
+    "m2=http://[::1]:2380,m1=https://m1.example:2380",
+    "# a, b=c\r\n\r\n m1 = https://m1.example:2380/ # first\r\n\tm2=http://[::1]:2380,\r",
+  ])
+    assert.deepEqual(parseList(text), LIST);
+});
+
+test("a wrong file is refused whole, with its line and the cause", () => {
+  const many = Array.from({ length: 51 }, (_, at) => `m${at}=http://m${at}:2380`).join();
+  for (const [text, problem] of [
+    ["# nobody\n", /^it names no member$/],
+    ["a=http://a:2380\nb", /^line 2: "b" does not have the form NAME=PEER_URL$/],
+    ["a=http://a:2380 b=http://b:2380", /^line 1: .* NAME=PEER_URL$/],
+    ["a=http://a", /^line 1: .*http:\/\/a/],
+    ["a=http://a:65536", /^line 1: .*65536/],
+    ["a=http://a:2380/raft", /^line 1: .*raft/],
+    ["a=http://a:2380\na=http://b:2380", /^line 2: the name "a" stands twice$/],
+    ["a=http://a:2380\nb=http://a:2380/", /^line 2: the URL http:\/\/a:2380 stands twice$/],
+    ["a\0=\0", /^line 1: a NUL byte/],
+    [many, /^it names more than 50 members$/],
+  ] as const)
+    assert.match(parseList(text) as string, problem);
+});
+
+test("any text gives a problem, or a list that peers read back the same", () => {
+  const odd = fc.string({ unit: fc.constantFrom(..."ab=,#/:[] \n\0é"), maxLength: 3 });
+  const part = (...usual: string[]) =>
+    fc.oneof({ arbitrary: fc.constantFrom(...usual), weight: 9 }, odd);
+  const line = fc.tuple(
+    part("a", "b", "c"),
+    part("=http://", " = https://"),
+    part("a", "b.c", "[::1]"),
+    part(":2380", ":2/"),
+    part("\n", ","),
+  );
+  const holds = (lines: string[][]): void => {
+    const list = parseList(lines.flat().join(""));
+    if (typeof list !== "string") assert.deepEqual(parseList(listText(list)), list);
+  };
+  fc.assert(fc.property(fc.array(line, { maxLength: 3 }), holds), { numRuns: 500 });
+});
