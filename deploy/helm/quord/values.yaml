@@ -1,9 +1,9 @@
 # The number of pods. Three members survive one failure, and five survive two.
 replicas: 3
 
-# The number of pods that belong to the cluster; by default all. To shrink by half or more, lower
+# The number of pods that belong to the cluster; 0 means all. To shrink by half or more, lower
 # this number first, and `replicas` when the other pods are no longer ready.
-members: null
+members: 0
 
 # quord is in no public registry. Load the image of a release into the nodes, or push it to a
 # registry of yours and name that here.
@@ -46,7 +46,7 @@ extraVolumeMounts: []
 tls:
   # It cannot change after the installation.
   enabled: true
-  # How long the chart's certificates are valid.
+  # How long the chart's certificates are valid. Its authority lasts a hundred years.
   days: 3650
   # More host names by which clients call the members.
   extraHosts: []
@@ -73,7 +73,15 @@ backup:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
 
-# The web console. People sign in with their own users, so the cluster must have users.
+# Makes a new cluster of one member from a backup, with the two secrets of `backup`. Empty `from`
+# again when the member is ready: with it, a pod whose volume has data does not start.
+restore:
+  # s3://bucket/prefix
+  from: ""
+  # A revision or a time, as a string.
+  at: latest
+
+# The web console. People sign in with their own users, so add users before you enable it.
 console:
   enabled: false
   # The https:// address at which an ingress shows the console.

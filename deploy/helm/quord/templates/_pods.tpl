@@ -51,3 +51,8 @@ securityContext:
 envFrom:
   - secretRef: { name: {{ .Values.backup.credentialsSecret | quote }} }
 {{- end }}
+
+{{- define "quord.encryptionVolume" -}}
+- name: encryption
+  secret: { secretName: {{ quote .Values.backup.encryptionSecret }}, defaultMode: 288 } # 0440
+{{- end }}

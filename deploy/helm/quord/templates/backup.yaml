@@ -54,9 +54,8 @@ spec:
         {{- if .Values.tls.enabled }}
         {{- include "quord.certificateVolume" (list . "admin") | nindent 8 }}
         {{- end }}
-        {{- with .Values.backup.encryptionSecret }}
-        - name: encryption
-          secret: { secretName: {{ quote . }}, defaultMode: 288 } # 0440
+        {{- if .Values.backup.encryptionSecret }}
+        {{- include "quord.encryptionVolume" . | nindent 8 }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -38,7 +38,7 @@ spec:
 {{- with (lookup "v1" "Secret" .Release.Namespace (print $name "-ca")).data }}
 {{- $ca = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
 {{- else }}
-{{- $ca = genCAWithKey "quord-ca" (max $days 3650 | int) (genPrivateKey "ecdsa") }}
+{{- $ca = genCAWithKey "quord-ca" 36500 (genPrivateKey "ecdsa") }}
 {{- end }}
 ---
 # No pod mounts the authority's key. It outlives the release as the volumes do, so that clients

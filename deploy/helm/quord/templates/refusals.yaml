@@ -9,6 +9,9 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- if gt (int .Values.members) $replicas }}
 {{- fail "members cannot be more than replicas: each member needs a pod" }}
 {{- end }}
+{{- if and .Values.restore.from (or (ne $replicas 1) (not .Values.backup.credentialsSecret)) }}
+{{- fail "restore.from needs backup.credentialsSecret and replicas=1; grow the cluster afterwards" }}
+{{- end }}
 {{- if and .Values.tls.existingSecret .Values.tls.issuerRef }}
 {{- fail "set either tls.existingSecret or tls.issuerRef" }}
 {{- end }}

@@ -35,6 +35,9 @@ spec:
             - weight: 100
               podAffinityTerm: {{- toYaml $apart | nindent 16 }}
           {{- end }}
+      {{- if .Values.restore.from }}
+      initContainers: {{- include "quord.restore" . | nindent 8 }}
+      {{- end }}
       containers:
         - name: quord
           {{- include "quord.container" . | nindent 10 }}
@@ -122,6 +125,9 @@ spec:
         {{- if .Values.tls.enabled }}
         {{- include "quord.certificateVolume" (list . "member") | nindent 8 }}
         {{- include "quord.certificateVolume" (list . "admin") | nindent 8 }}
+        {{- end }}
+        {{- if and .Values.restore.from .Values.backup.encryptionSecret }}
+        {{- include "quord.encryptionVolume" . | nindent 8 }}
         {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
