@@ -25,6 +25,7 @@ export const SAMPLES: readonly string[] = [
   "files",
   "addresses",
   "backup-store --quick",
+  "deploy --quick",
   "times --quick --seed 1",
   "users --quick",
   "backup --quick --seed 1",

@@ -2,14 +2,14 @@
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
 import { text } from "node:stream/consumers";
 import { needKubeApiServer } from "../../lib/conda.ts";
 import { Daemon, freshFile } from "../../lib/daemon.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freePort, startMember } from "../../lib/processes.ts";
-import { eventually } from "../../lib/until.ts";
 
-const PATIENCE_MS = 120_000;
+const PATIENCE_MS = 300_000;
 
 export class ApiServer {
   /** The path of a file that makes helm an administrator of this server. */
@@ -49,9 +49,7 @@ export class ApiServer {
       --service-account-issuer=https://localhost`;
     const daemon = new Daemon(needKubeApiServer(), flags.split(/\s+/));
     try {
-      await eventually(() => server.call("GET", "/readyz?verbose")).catch((cause) => {
-        throw new Error(daemon.log, { cause });
-      });
+      await daemon.until(() => server.#isReady(), PATIENCE_MS);
       await use(server);
     } finally {
       await daemon.stop("SIGKILL");
@@ -85,5 +83,16 @@ export class ApiServer {
   /** The objects of a collection, such as `/api/v1/namespaces/default/pods`. */
   async list<T>(path: string): Promise<T[]> {
     return (JSON.parse(await this.call("GET", path)) as { items: T[] }).items;
+  }
+
+  /** The server's own service shows that it can give addresses to services. */
+  async #isReady(): Promise<boolean> {
+    try {
+      await this.call("GET", "/readyz");
+      await this.call("GET", "/api/v1/namespaces/default/services/kubernetes");
+      return true;
+    } catch {
+      return sleep(250, false);
+    }
   }
 }

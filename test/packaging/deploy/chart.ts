@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parse } from "yaml";
 import { QUORD_VERSION } from "../../../src/common/command-line/version.ts";
 import { say } from "../../lib/cluster/command.ts";
 import { freshDir } from "../../lib/processes.ts";
@@ -44,7 +45,8 @@ const VARIANTS: Readonly<Record<string, object>> = {
   plain: {
     replicas: 1,
     tls: { enabled: false },
-    backup: BACKUP,
+    backup: { ...BACKUP, encryptionSecret: "key" },
+    restore: { from: "s3://bucket/old", at: "2026-03-01 10:05 UTC" },
     console: { enabled: true, externalUrl: "https://console.example/" },
   },
   "own-secrets": {
@@ -63,6 +65,7 @@ const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
   [{ replicas: 0 }, /replicas/],
   [{ members: 5 }, /more than replicas/],
   [{ backup: { ...BACKUP, destination: "/var/backups" } }, /destination/],
+  [{ backup: BACKUP, restore: { from: "s3://bucket/old" } }, /replicas=1/],
   [{ tls: { existingSecret: "a", issuerRef: { name: "b" } } }, /either/],
   [{ tls: { existingSecret: "a" }, console: { enabled: true } }, /existingConsoleSecret/],
   [{ tls: { enabled: false }, console: { enabled: true } }, /externalUrl/],
@@ -89,9 +92,10 @@ const CERTIFICATE_DEFINITION = {
 };
 
 export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Promise<void> {
-  const image = `"image":"quord:v${QUORD_VERSION}"`;
-  assert.ok(JSON.stringify(render({})).includes(image), "Chart.yaml has another version");
-  for (const [values, message] of MISTAKES) assert.throws(() => render(values), message);
+  const { appVersion } = parse(readFileSync(join(CHART, "Chart.yaml"), "utf8"));
+  assert.equal(appVersion, QUORD_VERSION, "the version in Chart.yaml");
+  const mistakes = isQuick ? MISTAKES.slice(0, 1) : MISTAKES;
+  for (const [values, message] of mistakes) assert.throws(() => render(values), message);
   say("helm refuses wrong values");
   await ApiServer.with(async (server) => {
     await checkVariants(server);
@@ -143,13 +147,15 @@ async function checkScaling(release: Release): Promise<void> {
   await report("True", 1);
   release.apply({ replicas: 3 });
 
-  release.apply({ replicas: 3, members: 1 });
+  release.apply({ members: 1 });
   refuses(1, "1 of 3");
   await report("False", 1, 2);
-  release.apply({ replicas: 1 });
+  release.apply({ replicas: 1, members: 0 });
   assert.equal((await release.members()).length, 1);
+  release.apply({ replicas: 3 });
+  assert.equal((await release.members()).length, 3);
   assert.deepEqual(await lasting(), installed);
-  say("3, 5, 3, 1 replicas: certificates and pods stay, and no step may cost the quorum");
+  say("3, 5, 3, 1, 3 replicas: certificates and pods stay, and no step may cost the quorum");
 }
 
 /** The members' certificate is from the release's authority, and valid for each listed host. */

@@ -30,7 +30,7 @@ export function needHelm(): string {
 export function helm(words: readonly string[], values: object, kubeconfig = "/dev/null"): string {
   return execFileSync(needHelm(), [...words, "--values=-"], {
     input: JSON.stringify(values),
-    env: { HOME, KUBECONFIG: kubeconfig },
+    env: { HOME, KUBECONFIG: kubeconfig, GOGC: process.env["GOGC"] },
     encoding: "utf8",
     stdio: "pipe",
     timeout: 120_000,

@@ -20,6 +20,8 @@ needHelm();
 needKubeApiServer();
 if (!isWithin()) process.exit(runWithin() ?? skip("this user can make no networks"));
 must("ip link set dev lo up");
+// The programs in Go live for seconds, and save CPU time if they collect less garbage.
+process.env["GOGC"] ??= "400";
 
 await runCommand("deploy", async () => {
   checkCompose();

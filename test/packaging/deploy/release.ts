@@ -46,11 +46,15 @@ export class Release {
     return release;
   }
 
-  /** Installs or upgrades. Throws with helm's message if helm refuses. */
+  /** Installs, or changes some values and keeps the others. Throws if helm refuses. */
   apply(values: object, chart = CHART): void {
     const words = ["upgrade", "--install", this.#name, chart, `--namespace=${this.#namespace}`];
     // The server checks each field in any case. helm's own check would double the CPU time.
-    helm([...words, "--disable-openapi-validation"], values, this.#server.kubeconfig);
+    helm(
+      [...words, "--reuse-values", "--disable-openapi-validation"],
+      values,
+      this.#server.kubeconfig,
+    );
   }
 
   /** The StatefulSet, and then the Deployments. */
