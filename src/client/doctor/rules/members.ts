@@ -91,7 +91,7 @@ function absenceOf(
     return {
       title: `${name} has lost its data`,
       seen: "Its process runs, and is empty.",
-      next: "If its data is only not mounted, stop it and mount the data. Otherwise a leader with the members file replaces it by itself.",
+      next: "If its data is only not mounted, stop it and mount the data. Otherwise the leader replaces it, if the cluster has a quorum and the leader has the members file.",
     };
   }
   const here =
