@@ -255,7 +255,7 @@ test("a server has 20 seconds to send its settings", async (t) => {
   assert.equal(reason, "");
   await time.pass(1000);
   await attempt;
-  assert.equal(reason, "error reading server preface: EOF");
+  assert.equal(reason, "error reading server preface: i/o timeout");
 });
 
 test("pings, and the time for their answers, are those of grpc-go", () => {

@@ -48,7 +48,7 @@ export async function connectChannel(address: Address, options: DialOptions): Pr
   const socket = await openSocket(address, options.tls, { timeoutMs, signal, ip });
   const channel = new Channel(socket, address, options);
   const giveUp = (): void => void socket.destroy();
-  const timer = after(until - performance.now(), giveUp);
+  const timer = after(until - performance.now(), () => socket.destroy(new Error("i/o timeout")));
   signal?.addEventListener("abort", giveUp);
   try {
     await channel.settled();
