@@ -3,9 +3,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
+import { createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import type { ClusterInfo } from "../../src/apps/console/api/cluster-types.ts";
+import { Client, dial, LONG_LIVED_CLIENT } from "../../src/client/core/index.ts";
+import { examine, Survey } from "../../src/client/doctor/index.ts";
 import { runCtl } from "../../src/commands/quordctl/testkit.ts";
 import { Pki } from "../lib/pki.ts";
 import { freePort, freePortPair, freshDir, type Member, spawnMember } from "../lib/processes.ts";
@@ -126,6 +129,32 @@ test("the doctor and the console show the waits, also if no process speaks gRPC"
       "the cluster does not answer: its members wait for a quorum; quordctl doctor says more",
     );
   });
+});
+
+test("a server that says nothing is not also asked for its page", async (t) => {
+  let received = "";
+  const server = createTcpServer((socket) =>
+    socket.on("data", (chunk) => (received += chunk)).on("error", () => {}),
+  );
+  const port = await freePort();
+  await once(server.listen(port, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+  // In each round, another time limit ends the call.
+  for (const [callMs, connectWaitMs, dialMs] of [
+    [50, 60_000, 60_000],
+    [60_000, 50, 60_000],
+    [60_000, 60_000, 50],
+  ] as const) {
+    const client = new Client({
+      ...LONG_LIVED_CLIENT,
+      endpoints: [`127.0.0.1:${port}`],
+      connectWaitMs,
+      dial: (endpoint, options) => dial(endpoint, { ...options, timeoutMs: dialMs }),
+    });
+    const survey = new Survey(client, { timeoutMs: callMs, tls: undefined });
+    await examine(survey, { tls: undefined }).finally(() => client.close());
+  }
+  assert.doesNotMatch(received, /members-file/);
 });
 
 test("a server's texts reach the terminal without control characters", async (t) => {

@@ -4,6 +4,9 @@ import { type Metrics, parseMetrics } from "./metrics.ts";
 import { fetchSituation, type Situation } from "./situation.ts";
 import type { Connections, EndpointError, FailedEndpoint, Reading, Survey } from "./survey.ts";
 
+/** Matches the client's messages for a server that says nothing, such as a paused one. */
+const TIMED_OUT = /deadline exceeded|timeout|timed out|opened in time|no answer from/;
+
 /** All that can be learned of a cluster at one moment, from its client ports. */
 export interface Examination {
   /** The time of the examination, in milliseconds since 1970. */
@@ -97,8 +100,7 @@ async function situationAt(
 
 /** An endpoint that has let one call time out is not given the same time again. */
 const mayHavePage = ({ kind, reason }: EndpointError): boolean =>
-  !["unstarted", "plain", "stranger"].includes(kind) &&
-  !/deadline exceeded|timeout|timed out/.test(reason);
+  !["unstarted", "plain", "stranger"].includes(kind) && !TIMED_OUT.test(reason);
 
 /**
  * Adds metrics and certificates to a reading. If the endpoint is a load balancer, the returned
