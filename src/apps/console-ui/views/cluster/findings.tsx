@@ -1,3 +1,4 @@
+import { Fragment } from "preact";
 import type { ClusterInfo, FindingInfo } from "../../../console/api/cluster-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { counted } from "../../parts/bytes.tsx";
@@ -84,7 +85,12 @@ function Sentence({ text }: { text: string }) {
     <>
       {parts.map((part, at) =>
         at % 2 === 0 ? (
-          <Text key={at} value={part} />
+          // `Text` would mark the blanks beside the code, as it does at the ends of a key.
+          <Fragment key={at}>
+            {part.startsWith(" ") && " "}
+            <Text value={part.trim()} />
+            {part.endsWith(" ") && " "}
+          </Fragment>
         ) : (
           <code key={at}>
             <Text value={part} />
