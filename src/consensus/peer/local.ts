@@ -48,6 +48,11 @@ export interface TransportOptions {
   readonly logger: PeerLogger;
   /** Called when a peer reports that this member was removed. The member must stop. */
   readonly onRemoved: (reason: string) => void;
+  /**
+   * Takes only the status 410 of a stream as a removal, and not the 403 of a message. etcd also
+   * answers 403 to a message for another id, and so may a proxy.
+   */
+  readonly ignoresForbidden?: boolean;
 }
 
 /** The data that all links of a member share. */

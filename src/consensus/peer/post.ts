@@ -9,7 +9,7 @@ import { hex, type Local, type Remote, REMOVED } from "./local.ts";
  */
 export function checkPosted(local: Local, remote: Remote, reply: Reply): string | undefined {
   if (reply.status === 204) return undefined;
-  if (reply.status === 403) {
+  if (reply.status === 403 && local.ignoresForbidden !== true) {
     local.onRemoved(REMOVED);
     return REMOVED;
   }

@@ -95,6 +95,8 @@ export class Links {
       guard: this.guard,
       logger: this.#logger,
       onRemoved: this.remove,
+      // With a members file, a member that takes itself for removed gives up its data.
+      ignoresForbidden: this.#config.membersFile !== undefined,
     };
     this.#transport = new Transport(options, inbox);
     return this.#transport;

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Cluster, KV } from "../../../test/lib/api.ts";
@@ -211,4 +213,21 @@ test("a member that has lost only its log does not come back under its id", asyn
   rmSync(join(cluster.root, "a/member/snap/db"));
   await cluster.start("a");
   assert.notEqual((await cluster.voters("a"))["a"], before["a"]);
+});
+
+test("a member does not take itself for removed when a stranger refuses its messages", async (t) => {
+  const cluster = await Fixture.of(t, "ab");
+  await cluster.start("ab");
+  await cluster.voters("ab");
+  await cluster.kill("b");
+  let posts = 0;
+  const stranger = createServer(({ method }, response) => {
+    if (method === "POST") posts++;
+    response.writeHead(403, { Connection: "close" }).end();
+  });
+  await once(stranger.listen(cluster.process("b").ports.peer, "127.0.0.1"), "listening");
+  t.after(() => stranger.close());
+  await cluster.until(() => posts > 0);
+  await cluster.waits("a", "no-quorum", /b does not answer .*403/);
+  await cluster.waits("a", "no-quorum", /a has data/);
 });
