@@ -231,3 +231,12 @@ test("a member does not take itself for removed when a stranger refuses its mess
   await cluster.waits("a", "no-quorum", /b does not answer .*403/);
   await cluster.waits("a", "no-quorum", /a has data/);
 });
+
+test("a process that gets its line while it waits serves clients at that line's URL", async (t) => {
+  const cluster = await Fixture.of(t, "ab");
+  cluster.list("a");
+  await cluster.start("b", `--listen-peer-urls=${cluster.peerUrl("b")}`);
+  await cluster.until(() => cluster.process("b").log().includes("has no line for b"));
+  cluster.list("b");
+  await cluster.voters("b");
+});

@@ -59,7 +59,8 @@ export class ListedServer {
       const own = withCerts(withLine(config, url), ({ message, fields }) =>
         logger.warn(message, fields),
       );
-      return { ...own, peerTls: tlsOf("peer", own, logger) };
+      const autoTls = { ...own.autoTls, peer: false };
+      return { ...own, autoTls, peerTls: tlsOf("peer", own, logger) };
     };
     let ask = askPeer(config);
     const observer = new Observer({
@@ -83,8 +84,11 @@ export class ListedServer {
         await standBy(() => awaitRelisting(ids, options));
         removed = undefined;
       } else {
-        if (!(await walExists(nodeFileIo, dir.wal))) await standBy(() => awaitCluster(options));
-        if (!signal.aborted) removed = await this.#beMember(own, dir, observer);
+        const isEmpty = !(await walExists(nodeFileIo, dir.wal));
+        if (isEmpty) await standBy(() => awaitCluster(options));
+        // The line may have come, or changed, while the process was waiting.
+        const now = isEmpty ? ownConfig() : own;
+        if (!signal.aborted) removed = await this.#beMember(now, dir, observer);
       }
     }
   }
