@@ -4,5 +4,5 @@
  */
 export { type Booted, bootIn, type BootOptions } from "./boot.ts";
 export { namingDamage } from "./damage.ts";
-export { inspectDirectory, type Inspection } from "./inspect.ts";
+export { inspectDirectory, type Inspection, refuseLostLog } from "./inspect.ts";
 export { RemovedError } from "./refusals.ts";

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import { Logger } from "../../common/observe/index.ts";
 import {
+  type DataDir,
   dataDirPaths,
   type FileIo,
   nodeFileIo,
@@ -13,7 +14,7 @@ import {
   walExists,
   withPages,
 } from "../../storage/disk/index.ts";
-import type { State } from "../../state/apply/index.ts";
+import { type State, storedIndexOf } from "../../state/apply/index.ts";
 import type { ClusterMember } from "../../state/cluster/index.ts";
 import type { Config } from "../config/index.ts";
 import { machine } from "../process/index.ts";
@@ -76,10 +77,7 @@ async function inspect(
   try {
     const path = join(dir.snap, "db");
     if (!(await walExists(io, dir.wal))) {
-      // A page file without a log is refused: a wrong --wal-dir can cause that.
-      if (statSync(path, { throwIfNoEntry: false })?.size) {
-        refuseGap(await readPageFile(path, config), undefined, path);
-      }
+      await refuseLostLog(dir);
       return undefined;
     }
     const snapshots = new SnapshotFiles({ directory: dir.snap, io, kept: 0, warn: () => {} });
@@ -103,6 +101,26 @@ async function inspect(
     return audit ? { ...found, members: audit.latest.members, corrections: audit.faults } : found;
   } catch (error) {
     return { ...found, refusals: [systemErrorText(namingDamage(error, dir) as Error)] };
+  }
+}
+
+/**
+ * For a directory without a log: throws BootError if its page file has data, as with a wrong
+ * `--wal-dir`. Takes no lock and writes nothing.
+ */
+export async function refuseLostLog({ snap }: DataDir): Promise<void> {
+  const path = join(snap, "db");
+  if (!statSync(path, { throwIfNoEntry: false })?.size) return;
+  const file = await PageFile.open(path, { io });
+  try {
+    if (await file.isBlank()) return;
+    const storedIndex = await readingPages(path, async () => {
+      const db = await file.openDb();
+      return withPages(file, () => storedIndexOf(db));
+    });
+    refuseGap({ storedIndex }, undefined, path);
+  } finally {
+    await file.close();
   }
 }
 

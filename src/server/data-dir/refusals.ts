@@ -42,7 +42,11 @@ export function refuseVersions({ members }: State, config: Config): void {
 }
 
 /** Refuses a log that does not continue the page file at `path`. Throws BootError. */
-export function refuseGap({ storedIndex }: State, log: WalContent | undefined, path: string): void {
+export function refuseGap(
+  { storedIndex }: Pick<State, "storedIndex">,
+  log: WalContent | undefined,
+  path: string,
+): void {
   const snapshotIndex = log?.snapshot.index ?? 0;
   if (storedIndex < snapshotIndex) throw missingData(path, storedIndex, snapshotIndex);
   const lastIndex = Math.max(log?.lastIndex ?? 0, snapshotIndex);

@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
@@ -207,9 +215,17 @@ test("a member that has lost only its log does not come back under its id", asyn
   const cluster = await Fixture.of(t, "a");
   await cluster.start("a");
   const before = await cluster.voters("a");
-  await cluster.kill("a");
+  await cluster.process("a").stop();
   const wal = join(cluster.root, "a/member/wal");
   for (const file of readdirSync(wal)) if (file.endsWith(".wal")) rmSync(join(wal, file));
+
+  // The page file may be the last copy of the data, so the process must not say that it is empty.
+  const claim = readFileSync(join(wal, "member-claim"), "utf8");
+  await cluster.start("a");
+  assert.equal((await cluster.process("a").exited).code, 1);
+  assert.match(cluster.process("a").log(), /is ahead of the log/);
+  assert.equal(readFileSync(join(wal, "member-claim"), "utf8"), claim);
+
   rmSync(join(cluster.root, "a/member/snap/db"));
   await cluster.start("a");
   assert.notEqual((await cluster.voters("a"))["a"], before["a"]);

@@ -5,7 +5,7 @@ import { lineOf, reportToJson, waits } from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
 import { type Config, startError, withCerts } from "../config/index.ts";
-import { RemovedError } from "../data-dir/index.ts";
+import { refuseLostLog, RemovedError } from "../data-dir/index.ts";
 import {
   askPeer,
   awaitCluster,
@@ -85,7 +85,10 @@ export class ListedServer {
         removed = undefined;
       } else {
         const isEmpty = !(await walExists(nodeFileIo, dir.wal));
-        if (isEmpty) await standBy(() => awaitCluster(options));
+        if (isEmpty) {
+          await refuseLostLog(dir);
+          await standBy(() => awaitCluster(options));
+        }
         // The line may have come, or changed, while the process was waiting.
         const now = isEmpty ? ownConfig() : own;
         if (!signal.aborted) removed = await this.#beMember(now, dir, observer);
