@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { stat } from "node:fs/promises";
 import { systemErrorText } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
+import type { Archive } from "../../storage/archive/index.ts";
 import { type DataDir, nodeFileIo, renameFile } from "../../storage/disk/index.ts";
 import { type ClusterMember, idToHex } from "../../state/cluster/index.ts";
 import { clusterId } from "../../state/member-ids/index.ts";
@@ -27,10 +28,18 @@ export interface StandbyOptions {
   readonly signal: AbortSignal;
 }
 
+/** Operators set this flag on a running cluster so that empty members never found another. */
+const EXISTING: Wait = {
+  reason: "cluster-existed",
+  text: "all members are empty, but --initial-cluster-state=existing says that a cluster has existed",
+  advice: "Restore a backup. To begin anew, drop that flag. See docs/guides/recovery.md.",
+};
+
 /** Waits as an empty process until the claim file names the cluster with which it can start. */
 export async function awaitCluster(options: StandbyOptions): Promise<void> {
   const { observer, config, dir, logger, signal } = options;
   const { expectedClusterId, backupDestination } = config.membersFile!;
+  const backupObstacle = backupCheck(backupDestination);
   const file = new ClaimFile(dir.wal);
   const store = (next: StoredClaim): Promise<StoredClaim> => file.write(next).then(() => next);
   const stored = await file.read();
@@ -42,7 +51,7 @@ export async function awaitCluster(options: StandbyOptions): Promise<void> {
     let wait = step.kind === "wait" ? step.wait : undefined;
     if (step.kind === "redraw") claim = await store(newClaim());
     else if (step.kind === "promise") {
-      wait = await backupObstacle(backupDestination);
+      wait = config.initialClusterState === "existing" ? EXISTING : await backupObstacle();
       if (wait === undefined) claim = await store({ id: claim.id, founders: step.founders });
     } else if (step.kind !== "wait") {
       const start = startOf(claim, step.kind === "join" ? step : undefined);
@@ -73,20 +82,26 @@ function startOf(
   return { ids, members: cluster.members, isFounder, hasServed: false };
 }
 
-/** Why the destination of backups forbids a new cluster: it has one, or it cannot be read. */
-async function backupObstacle(destination: string): Promise<Wait | undefined> {
-  if (destination === "") return undefined;
-  const { hasBackups, openArchive } = await import("../../storage/archive/index.ts");
-  try {
-    const env = { ...process.env, QUORD_BACKUP_KEY_FILE: undefined };
-    const archive = openArchive(destination, { flags: {}, env });
-    if (await hasBackups(archive)) return waits.backupExists(archive.store.url);
-    // A store lists a missing folder as empty, but its share may just not be mounted.
-    if (archive.store.url.startsWith("/")) await stat(archive.store.url);
-    return undefined;
-  } catch (error) {
-    return waits.backupUnknown(systemErrorText(error as Error));
-  }
+/**
+ * Returns a function that says why the destination of backups forbids a new cluster: it has one, or
+ * it cannot be read. All calls share one archive, which bounds its connections and hanging calls.
+ */
+function backupCheck(destination: string): () => Promise<Wait | undefined> {
+  let archive: Archive | undefined;
+  return async () => {
+    if (destination === "") return undefined;
+    const { hasBackups, openArchive } = await import("../../storage/archive/index.ts");
+    try {
+      const env = { ...process.env, QUORD_BACKUP_KEY_FILE: undefined };
+      archive ??= openArchive(destination, { flags: {}, env });
+      if (await hasBackups(archive)) return waits.backupExists(archive.store.url);
+      // A store lists a missing folder as empty, but its share may just not be mounted.
+      if (archive.store.url.startsWith("/")) await stat(archive.store.url);
+      return undefined;
+    } catch (error) {
+      return waits.backupUnknown(systemErrorText(error as Error));
+    }
+  };
 }
 
 /** Waits as a removed member until it is listed again, and then renames the folder of its data. */

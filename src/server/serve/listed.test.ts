@@ -16,6 +16,7 @@ import { Cluster, KV } from "../../../test/lib/api.ts";
 import { Client } from "../../../test/lib/grpc.ts";
 import { freePortPair, freshDir, type Member, spawnMember } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
+import { KEYS, listen, listing } from "../../storage/object-store/testkit.ts";
 import type { Situation } from "../members-file/index.ts";
 
 const KEY = Buffer.from("key");
@@ -23,6 +24,8 @@ const KEY = Buffer.from("key");
 /** Processes that share one members file, and get no flag but their name and their directory. */
 class Fixture {
   readonly root = freshDir();
+  /** Variables for the processes. */
+  readonly env: Record<string, string> = {};
   readonly #ports = new Map<string, number>();
   readonly #running = new Map<string, Member>();
 
@@ -51,7 +54,8 @@ class Fixture {
       const file = `--members-file=${join(this.root, "members")}`;
       const flags = [`--name=${name}`, `--data-dir=${dir}`, file, ...more];
       const ports = { client, peer: client + 1 };
-      this.#running.set(name, await spawnMember("quord", { dir, ports, flags, isBare: true }));
+      const options = { dir, ports, flags, env: this.env, isBare: true };
+      this.#running.set(name, await spawnMember("quord", options));
     }
   }
 
@@ -190,6 +194,10 @@ test("a backup or an expected cluster keeps an empty member from founding", asyn
   await cluster.waits("a", "cluster-existed", /expected cluster 7e2a/);
   await cluster.kill("a");
 
+  await cluster.start("a", "--initial-cluster-state=existing");
+  await cluster.waits("a", "cluster-existed", /--initial-cluster-state=existing/);
+  await cluster.kill("a");
+
   const backups = join(cluster.root, "backups");
   await cluster.start("a", `--backup-destination=${backups}`);
   await cluster.waits("a", "backup-unreadable", /no such file/);
@@ -255,4 +263,19 @@ test("a process that gets its line while it waits serves clients at that line's 
   await cluster.until(() => cluster.process("b").log().includes("has no line for b"));
   cluster.list("b");
   await cluster.voters("b");
+});
+
+test("a process that waits because of a backup in S3 keeps to one connection", async (t) => {
+  const cluster = await Fixture.of(t, "a");
+  const askers: (number | undefined)[] = [];
+  const s3 = createServer({ keepAliveTimeout: 0 }, ({ socket }, response) => {
+    askers.push(socket.remotePort);
+    listing({ "quord-v1/object": 1 })(response, Buffer.alloc(0));
+  });
+  const endpoint = `http://127.0.0.1:${await listen(t, s3)}`;
+  Object.assign(cluster.env, KEYS, { AWS_ENDPOINT_URL_S3: endpoint });
+  await cluster.start("a", "--backup-destination=s3://b/p");
+  await cluster.waits("a", "cluster-existed", /has a backup/);
+  await cluster.until(() => askers.length >= 3);
+  assert.equal(new Set(askers).size, 1);
 });
