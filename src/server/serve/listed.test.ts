@@ -279,3 +279,17 @@ test("a process that waits because of a backup in S3 keeps to one connection", a
   await cluster.until(() => askers.length >= 3);
   assert.equal(new Set(askers).size, 1);
 });
+
+test("a process does not join a cluster that is above its --max-cluster-version", async (t) => {
+  const cluster = await Fixture.of(t, "ab");
+  cluster.list("a");
+  await cluster.start("a");
+  await cluster.until(async () => {
+    const text = await (await cluster.page("a", "/version"))?.text().catch(() => "");
+    return /"etcdcluster":"3\.7/.test(text ?? "");
+  });
+  cluster.list("ab");
+  await cluster.start("b", "--max-cluster-version=3.5");
+  await cluster.until(() => !cluster.process("b").alive());
+  assert.match(cluster.process("b").log(), /cannot lower a cluster/);
+});

@@ -3,7 +3,7 @@ import { type DataDir, nodeFileIo, prepareDataDir, walExists } from "../../stora
 import { idToHex } from "../../state/cluster/index.ts";
 import { lineOf, reportToJson, waits } from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
-import type { Bootstrap } from "../bootstrap/index.ts";
+import { askVersions, type Bootstrap, checkVersions } from "../bootstrap/index.ts";
 import { type Config, startError, withCerts } from "../config/index.ts";
 import { refuseLostLog, RemovedError } from "../data-dir/index.ts";
 import {
@@ -133,8 +133,10 @@ export class ListedServer {
     const listing: Listing = {
       ...pagesOf(observer),
       bootstrap: async () => {
-        if (claim?.start !== undefined) return claim.start;
-        throw startError(`the log in ${dir.wal} has no entries; move the member's data away`);
+        if (claim?.start === undefined)
+          throw startError(`the log in ${dir.wal} has no entries; move the member's data away`);
+        await refuseLowHold(claim.start, config);
+        return claim.start;
       },
       opened: async (opened) => {
         member = opened;
@@ -179,4 +181,11 @@ function refuseOtherCluster({ clusterId }: Ids, { membersFile, dataDir }: Config
     `${dataDir} has data of cluster ${idToHex(clusterId)}, but --expected-cluster-id is ` +
       `${idToHex(expected)}; after a restore, give the flag the new id`,
   );
+}
+
+/** A member whose `--max-cluster-version` is too low would join, and then refuse its next start. */
+async function refuseLowHold({ ids, members, isFounder }: Bootstrap, config: Config): Promise<void> {
+  if (isFounder || config.maxClusterVersion === "") return;
+  const others = members.filter(({ id }) => id !== ids.memberId);
+  checkVersions(await askVersions(others, config), config);
 }
