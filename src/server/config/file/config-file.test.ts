@@ -184,3 +184,8 @@ discovery-config:
     caFile: "da",
   });
 });
+
+test("the expected cluster's id needs no quotes", async () => {
+  const flags = await read("members-file: m\nexpected-cluster-id: 14841639068965178418\n");
+  assert.equal(makeConfig(flags).membersFile?.expectedClusterId, 14841639068965178418n);
+});

@@ -109,6 +109,8 @@ function loosened(flag: string, value: unknown): unknown {
   if (flag === "proxy" && typeof value === "boolean") return value ? "on" : "off";
   // In etcd 3.2 this key was a number of hours; today it is a text.
   if (flag === "auto-compaction-retention" && typeof value === "bigint") return String(value);
+  // YAML reads an id that has only digits as a number.
+  if (flag === "expected-cluster-id" && typeof value === "bigint") return String(value);
   // This key was one text in etcd 3.3, and a list in 3.4.
   if (flag === "log-output" && typeof value === "string") return [value];
   return value;
