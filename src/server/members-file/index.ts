@@ -4,7 +4,7 @@
  * `reconciler.ts` while it is one. `serve/listed.ts` joins both to the ports and the server.
  */
 export { ClaimFile } from "./claim-file.ts";
-export { ListFile } from "./list-file.ts";
+export { ListFile, readList } from "./list-file.ts";
 export { askPeer, Observer, type Situation } from "./observer.ts";
 export { withLine } from "./own-urls.ts";
 export { Reconciler } from "./reconciler.ts";

@@ -37,7 +37,8 @@ export class ListFile {
   }
 }
 
-async function readList(path: string): Promise<MemberList | string> {
+/** The list in the file, or a text that says why there is none. */
+export async function readList(path: string): Promise<MemberList | string> {
   try {
     const bytes = await readFileInTime(path);
     const list =

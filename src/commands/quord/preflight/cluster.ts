@@ -38,6 +38,9 @@ export async function checkCluster(
   config: Config,
   directory: Inspection | undefined,
 ): Promise<Finding[]> {
+  // The listed processes may be empty, too, and then they do not tell their versions.
+  if (directory === undefined && config.membersFile !== undefined)
+    return [note("the members of the file were not asked")];
   const peers =
     directory?.members.map((member) =>
       Object.assign({ isSelf: member.id === directory.memberId }, member),

@@ -19,6 +19,8 @@ export async function checkDirectory(
   await checkMachine(config);
   const path = resolve(config.dataDir);
   if (found === undefined) {
+    if (config.membersFile !== undefined)
+      return [note(`${path} has no data: quord would follow the members file; check --data-dir`)];
     return config.initialClusterState === "existing"
       ? [ok(`${path} has no data: quord joins as a new member`)]
       : [note(`${path} has no data: quord would begin an empty cluster; check --data-dir`)];

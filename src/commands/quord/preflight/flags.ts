@@ -1,4 +1,5 @@
 import { defaultHost } from "../../../wire/sockets/index.ts";
+import { lineOf } from "../../../state/member-list/index.ts";
 import {
   type Config,
   configFileOf,
@@ -10,9 +11,11 @@ import {
   parseFlags,
   readConfigFile,
   RefusedFlags,
+  startError,
   withCerts,
   withoutRefusedLeftovers,
 } from "../../../server/config/index.ts";
+import { readList, withLine } from "../../../server/members-file/index.ts";
 import { openCredentials } from "../../../server/serve/index.ts";
 import { type Finding, isStop, note, ok, SILENT, stopsOf } from "./findings.ts";
 
@@ -33,12 +36,22 @@ export async function checkFlags(
   const flags = withoutRefusedLeftovers(given);
   findings.push(...flagWarnings(flags).map(noteOf));
   logOptions(flags);
-  const config = withCerts(makeConfig(flags, { defaultHost }));
+  const config = await withMembersFile(makeConfig(flags, { defaultHost }), findings);
   openCredentials(config, SILENT);
   if (config.forceNewCluster)
     findings.push(note("--force-new-cluster removes all other members at each start"));
   if (!findings.some(isStop)) findings.unshift(ok("quord takes these settings"));
   return { config, findings };
+}
+
+/** The settings with the URLs and certificates that follow from the member's line, if it has one. */
+async function withMembersFile(config: Config, findings: Finding[]): Promise<Config> {
+  if (config.membersFile === undefined) return config;
+  const list = await readList(config.membersFile.path);
+  if (typeof list === "string") throw startError(list);
+  const url = lineOf(list, config.name)?.url;
+  if (url === undefined) findings.push(note(`the members file has no line for ${config.name}`));
+  return withCerts(withLine(config, url));
 }
 
 async function readFlags(

@@ -129,3 +129,13 @@ test("a running member must not stop while the majority needs it; files stay as 
   writeFileSync(join(dir, "member/snap/db"), "damaged".repeat(4096));
   assert.match(await checkFirst(), /^1 .*directory\n +stop/s);
 });
+
+test("a members file is read, and its line gives the URLs that are checked", async () => {
+  const path = join(freshDir(), "members");
+  const flags = ["--name=a", `--members-file=${path}`];
+  assert.match(await check(flags), /^1 .*stop +the members file cannot be read/s);
+  writeFileSync(path, "a=https://127.0.0.1:2\n");
+  assert.match(await check(flags), /^1 .*stop +peers: https:\S+ needs a certificate/s);
+  writeFileSync(path, "a=http://127.0.0.1:2\n");
+  assert.match(await check(flags), /^0 .*would follow the members file/s);
+});
