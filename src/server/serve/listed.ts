@@ -184,7 +184,10 @@ function refuseOtherCluster({ clusterId }: Ids, { membersFile, dataDir }: Config
 }
 
 /** A member whose `--max-cluster-version` is too low would join, and then refuse its next start. */
-async function refuseLowHold({ ids, members, isFounder }: Bootstrap, config: Config): Promise<void> {
+async function refuseLowHold(
+  { ids, members, isFounder }: Bootstrap,
+  config: Config,
+): Promise<void> {
   if (isFounder || config.maxClusterVersion === "") return;
   const others = members.filter(({ id }) => id !== ids.memberId);
   checkVersions(await askVersions(others, config), config);
