@@ -45,6 +45,19 @@ groups:
             If all members say so, the cluster is down. Bring the other members or the network back; the cluster then goes on by
             itself. If a majority has lost its data for good, follow docs/guides/recovery.md.
 
+      # A process that is down or empty has no metric for the leader, so the rule above is silent.
+      - alert: QuordClusterIsDown
+        expr: |
+          count by (job) (up{job=~".*quord.*", job!~".*-(backup|agent|proxy)"})
+          unless count by (job) (etcd_server_has_leader)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No member of {{ $labels.job }} answers with data."
+          description: >-
+            All members are down, out of Prometheus' reach, or empty and waiting. Their logs and `quordctl doctor` say which. Start
+            them with their data; if all of it is lost, follow docs/guides/recovery.md.
+
       - alert: QuordLeaderKeepsChanging
         expr: increase(etcd_server_leader_changes_seen_total{job=~".*quord.*"}[15m]) > 3
         for: 5m

@@ -65,6 +65,22 @@ tests:
         eval_time: 3m
         exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
 
+  - name: a cluster whose members are all down or empty alerts, and one that has a member does not
+    interval: 1m
+    input_series:
+      - { series: 'up{job="quord", instance="down"}', values: 0x2 }
+      - { series: 'up{job="quord", instance="empty"}', values: 1x2 }
+      - { series: 'up{job="quord-b", instance="down"}', values: 0x2 }
+      - { series: 'up{job="quord-b", instance="m2"}', values: 1x2 }
+      - { series: 'etcd_server_has_leader{job="quord-b", instance="m2"}', values: 1x2 }
+      - { series: 'up{job="quord-backup", instance="b"}', values: 1x2 }
+    alert_rule_test:
+      - { alertname: QuordClusterIsDown, eval_time: 1m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, severity) (ALERTS{alertname="QuordClusterIsDown", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{job="quord", severity="critical"}', value: 1 }]
+
   - name: many elections alert, and two do not
     interval: 1m
     input_series:
