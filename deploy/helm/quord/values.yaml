@@ -50,7 +50,8 @@ tls:
   days: 3650
   # More host names by which clients call the members.
   extraHosts: []
-  # An issuer of cert-manager that writes ca.crt, such as {name: my-ca, kind: ClusterIssuer}.
+  # An issuer of cert-manager that writes ca.crt, such as {name: store-ca, kind: Issuer}. Whoever
+  # may use it can become root or a member, so give it an authority that signs for nothing else.
   issuerRef: {}
   # Secrets of your own, each with ca.crt, tls.crt and tls.key. The first is for the members. The
   # second is for the backup and for quordctl in the pods, which otherwise use the first.
