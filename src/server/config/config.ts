@@ -203,7 +203,7 @@ export function makeConfig(
       domain: settings.text("discovery-srv"),
       name: settings.text("discovery-srv-name"),
     },
-    membersFile: membersFileConfig(settings),
+    membersFile: membersFileConfig(settings, onNote),
     forceNewCluster: settings.isOn("force-new-cluster"),
     checksReconfiguration: settings.isOn("strict-reconfig-check"),
     learnersMax: settings.number("max-learners"),

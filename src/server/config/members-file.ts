@@ -1,5 +1,5 @@
 import { quoteText } from "../../common/base/index.ts";
-import { FlagError } from "./flags.ts";
+import { FlagError, type OnNote } from "./flags.ts";
 import type { Settings } from "./settings.ts";
 
 const URL_FLAGS = {
@@ -21,12 +21,16 @@ export interface MembersFileConfig {
 }
 
 /** Undefined without `--members-file`. Throws FlagError. */
-export function membersFileConfig(settings: Settings): MembersFileConfig | undefined {
+export function membersFileConfig(
+  settings: Settings,
+  onNote: OnNote,
+): MembersFileConfig | undefined {
   const path = settings.text("members-file");
   if (path === "") {
     const flags = ["expected-cluster-id", "backup-destination"] as const;
-    const flag = flags.find((name) => settings.text(name) !== "");
-    if (flag !== undefined) throw new FlagError(`--${flag} needs --members-file`);
+    // Scripts around etcd set variables such as ETCD_BACKUP_DESTINATION for their own use.
+    for (const flag of flags.filter((name) => settings.text(name) !== ""))
+      onNote({ level: "warn", message: `--${flag} has no effect without --members-file` });
     return undefined;
   }
   const given = Object.entries(URL_FLAGS).filter(

@@ -33,9 +33,9 @@ export function stopOnSignals({ logger, stop, die }: Stop): void {
   process.on("SIGINT", onSignal);
 }
 
-export function stopInTime(stop: Stop["stop"], die: Stop["die"]): Promise<void> {
-  after(STOP_MS_MAX, () => die(new Error("the stop took too long"))).unref();
-  return stop();
+export function stopInTime(stop: Stop["stop"], die: (error: unknown) => void): Promise<void> {
+  const timer = after(STOP_MS_MAX, () => die(new Error("the stop took too long"))).unref();
+  return stop().then(() => timer.stop());
 }
 
 function endBy(signal: StopSignal, logger: Logger): void {

@@ -16,7 +16,7 @@ import {
   Reconciler,
   withLine,
 } from "../members-file/index.ts";
-import { loopTime } from "../process/index.ts";
+import { loopTime, stopInTime } from "../process/index.ts";
 import { tlsOf } from "./auto-tls.ts";
 import { type Listing, type Running, serve } from "./serve.ts";
 import { openStandbyPorts } from "./standby-ports.ts";
@@ -159,7 +159,7 @@ export class ListedServer {
     reconciling.catch(removal.reject);
     const ids = await removal.promise;
     observer.presence = undefined;
-    await this.#stopMember();
+    await stopInTime(() => this.#stopMember(), onFatal);
     return ids;
   }
 }

@@ -90,6 +90,8 @@ test("a learner that a person has added stays, unless a listed process needs its
   const story = { list: "a", members: [memberOf("a"), learner("x")], active: "a" };
   assert.equal(stepOfA(story), "settled");
   assert.equal(stepOfA({ ...story, list: "ab", reports: [empty("b", "ab")] }), "remove x");
+  const members = [...membersOf("ab"), learner("x")];
+  assert.equal(stepOfA({ list: "ab", members, active: "ab", leader: "b" }), "settled");
 });
 
 test("a follower changes nothing, and two clusters stop the leader", () => {

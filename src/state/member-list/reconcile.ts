@@ -97,10 +97,14 @@ export function reconcile(list: MemberList, cluster: ClusterState, answers: Answ
   );
 }
 
-function follow(list: MemberList, { id, leader }: ClusterState, answers: Answers): MemberStep {
+function follow(list: MemberList, cluster: ClusterState, answers: Answers): MemberStep {
+  const { id, leader } = cluster;
   const reports = servingReports(list, answers);
   if (reports.some(({ removedIds }) => removedIds.includes(id))) return { kind: "leave" };
   if (leader === 0n) return waitFor(waits.noQuorum(list, answers));
+  // The leader may keep a learner that a person has added.
+  const members = cluster.members.filter(({ isLearner }) => !isLearner);
+  if (isSettled(list, { ...cluster, members })) return { kind: "settled" };
   const report = leaderAmong(reports);
   if (report === undefined) return waitFor(waits.silentLeader(list, answers));
   if (!isSameList(report.list, list)) return waitFor(waits.otherLists([report.name]));
