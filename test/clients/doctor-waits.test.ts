@@ -82,11 +82,14 @@ test("the doctor and the console show the waits, also if no process speaks gRPC"
   for (const name of "ab") await cluster.start(name);
   const founders = ["critical: a and b wait to found a cluster"];
   assert.match(await finds("ab", founders), /c does not answer.*Start the missing members/);
-  const own = await Caller.of(await (await cluster.console("ab", "--user=root:r")).link());
-  await shows(own, founders);
-  await eventually(() =>
-    assert.rejects(cluster.console("ab", ...team), /a and b wait to found a cluster\. /),
-  );
+  await Promise.all([
+    cluster
+      .console("ab", "--user=root:r")
+      .then(async (own) => shows(await Caller.of(await own.link()), founders)),
+    eventually(() =>
+      assert.rejects(cluster.console("ab", ...team), /a and b wait to found a cluster\. /),
+    ),
+  ]);
 
   await cluster.start("c");
   await finds("abc", []);
