@@ -43,6 +43,7 @@ export const SAMPLES: readonly string[] = [
   "traces",
   "h2spec",
   "stories",
+  "sim-members --seeds 150",
   // These samples have time limits of a few seconds, so they run after the costly ones.
   "agent --quick --server quord",
   "proxy --quick",

@@ -60,6 +60,7 @@ export const SUITES: Groups = {
     ["sim", "sim/cluster/main.ts", 7, "", "simulated clusters, from a seed"],
     ["sim-member", "sim/member/main.ts", 3, "", "a simulated member on a failing disk"],
     ["sim-backup", "sim/backup/main.ts", 7, "", "a simulated backup in a failing store"],
+    ["sim-members", "sim/members-file/main.ts", 2, "", "simulated clusters that follow a list"],
     ["crash", "crash/main.ts", 10, "", "kill -9 under load"],
     ["faults", "faults/main.ts", 2, "strace", "system calls fail under load"],
     ["failover", "cluster/failover.ts", 9, "etcd, strace, root", "calls while a leader is lost"],

@@ -2,10 +2,11 @@
 import { registerHooks } from "node:module";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
+import { MEMBERS_FILE_PLANTS } from "../members-file/plants.ts";
 import { PLANTS } from "./plants.ts";
 
 const name = process.env["QUORD_SIM_PLANT"];
-const plant = [...PLANTS, ...RECIPE_PLANTS, ...BACKUP_PLANTS].find(
+const plant = [...PLANTS, ...RECIPE_PLANTS, ...BACKUP_PLANTS, ...MEMBERS_FILE_PLANTS].find(
   (candidate) => candidate.name === name,
 );
 if (plant === undefined) throw new Error(`there is no bug called ${name}`);

@@ -1,0 +1,141 @@
+/** The invariants that hold at each step. The judge sees the truth, and uses none of the decisions. */
+import { equalBytes } from "../../../../src/common/base/index.ts";
+import type { Entry } from "../../../../src/consensus/raft/index.ts";
+import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
+import { type Change, type ClusterMember, idToHex } from "../../../../src/state/cluster/index.ts";
+import type { MemberList } from "../../../../src/state/member-list/index.ts";
+import { Violation, type World } from "../backup/world.ts";
+import type { Pod } from "./pod.ts";
+import type { Log, Replica } from "./replica.ts";
+
+/** The run has met a combination of faults that `main.ts` lists as inherent. */
+export class Inherent extends Error {}
+
+interface Founding {
+  readonly ids: readonly bigint[];
+  /** Whether each line of the list led to an empty process of its name that had no witness. */
+  readonly wasUnaware: boolean;
+}
+
+export class Judge {
+  /** The cluster that has had a leader. */
+  clusterId: bigint | undefined;
+  /** Its applied entries, each of which may have been acknowledged to a client. */
+  readonly entries: Entry[] = [];
+  /** Its members after these entries. */
+  members: readonly ClusterMember[] = [];
+  /** Set once a disk was lost, or a list has changed before all founders had started. */
+  mayLoseQuorum = false;
+  readonly #foundings = new Map<bigint, Founding>();
+  /** The names that a list of the operator has left out, or that two processes have had. */
+  readonly doubted = new Set<string>();
+  readonly #world: World;
+  readonly #pods: () => readonly Pod[];
+  readonly #logs = new Map<bigint, Log>();
+  /** The names of the processes that have promised with an id, and had no witness. */
+  readonly #promisers = new Map<bigint, string>();
+  /** The members that each one could have reached at some time since its round began. */
+  readonly #reached = new Map<Replica, Set<bigint>>();
+  #lastId = 0n;
+
+  constructor(world: World, pods: () => readonly Pod[]) {
+    [this.#world, this.#pods] = [world, pods];
+  }
+
+  /** Ids are short for the log, in random order, and never drawn twice. */
+  drawId(): bigint {
+    return BigInt(this.#world.between(1, 15) << 12) + ++this.#lastId;
+  }
+
+  noteListChange(): void {
+    const founders = this.#foundings.get(this.clusterId ?? 0n)?.ids ?? [];
+    if (this.clusterId === undefined || founders.some((id) => !this.#logs.has(id)))
+      this.mayLoseQuorum = true;
+  }
+
+  promises({ name }: Pod, { id, hasWitness }: { id: bigint; hasWitness: boolean }): void {
+    if (!hasWitness) this.#promisers.set(id, name);
+  }
+
+  founds({ ids: { clusterId }, members }: Bootstrap, list: MemberList): void {
+    const ids = members.map(({ id }) => id);
+    const names = ids.map((id) => this.#promisers.get(id));
+    const wasUnaware = list.every(({ name }) => names.includes(name));
+    if (!this.#foundings.has(clusterId)) this.#foundings.set(clusterId, { ids, wasUnaware });
+  }
+
+  /** Never two clusters. One that never gets a leader has never served, and does not count. */
+  leads({ log: { clusterId }, pod }: Replica): void {
+    pod.note("leads");
+    this.clusterId ??= clusterId;
+    if (clusterId === this.clusterId) return;
+    const [first, second] = [this.clusterId, clusterId].map((id) => this.#foundings.get(id));
+    const sharesFounder = first?.ids.some((id) => second!.ids.includes(id));
+    if (second?.wasUnaware && !sharesFounder) throw new Inherent("all listed processes were empty");
+    throw new Violation(`${pod.name} leads a second cluster`);
+  }
+
+  /** No id runs without the log in which it has voted. */
+  starts({ id, log, pod }: Replica): void {
+    pod.note(`runs as ${idToHex(id)} of cluster ${idToHex(log.clusterId).slice(0, 4)}`);
+    if ((this.#logs.get(id) ?? log) !== log)
+      throw new Violation(`${pod.name} runs as ${idToHex(id)}, which has had another log`);
+    this.#logs.set(id, log);
+    this.noteContacts();
+  }
+
+  /** Nothing that was acknowledged is lost or changed. */
+  applies({ log, pod, members }: Replica, entry: Entry): void {
+    if (log.clusterId !== this.clusterId) return;
+    const known = this.entries[entry.index];
+    if (entry.index >= this.entries.length) this.members = members.allKnown();
+    if (known === undefined) this.entries[entry.index] = entry;
+    else if (known.term !== entry.term || !equalBytes(known.data, entry.data))
+      throw new Violation(`${pod.name} applies another entry ${entry.index}`);
+  }
+
+  /** Data is put aside only if the cluster has removed its member. */
+  putsAside(pod: Pod, { memberId, clusterId }: Log): void {
+    pod.note("puts its data aside");
+    if (clusterId !== this.clusterId || this.members.some(({ id }) => id === memberId))
+      throw new Violation(`${pod.name} puts the data of a member aside`);
+  }
+
+  beginsRound(replica: Replica): void {
+    this.#reached.set(replica, new Set());
+    this.#noteContactsOf(replica);
+  }
+
+  /** Call this whenever members can reach each other that could not before. */
+  noteContacts(): void {
+    for (const { replica } of this.#pods())
+      if (replica !== undefined) this.#noteContactsOf(replica);
+  }
+
+  #noteContactsOf(one: Replica): void {
+    for (const { replica } of this.#pods())
+      if (replica !== undefined && one.reaches(replica)) this.#reached.get(one)?.add(replica.id);
+  }
+
+  /** No step costs the quorum, as far as the leader could know during its round. */
+  proposes(leader: Replica, change: Change): void {
+    const { kind, id } = change;
+    const before = leader.listed.filter(({ isLearner }) => !isLearner).map((one) => one.id);
+    if (kind === "remove" && before.includes(id)) this.#checkRemoval(leader, id);
+    if (kind === "update") return;
+    const after = kind === "remove" ? before.filter((one) => one !== id) : [...before];
+    if (kind === "promote" || (change.kind === "add" && !change.member.isLearner)) after.push(id);
+    const up = after.filter((one) => this.#reached.get(leader)!.has(one));
+    if (2 * up.length <= after.length)
+      throw new Violation(`to ${kind} ${idToHex(id)} leaves ${up.length} of ${after.length} up`);
+  }
+
+  /** A voter that has its data is removed only for a reason. */
+  #checkRemoval(leader: Replica, id: bigint): void {
+    const pod = this.#pods().find(({ disk }) => disk.log?.memberId === id);
+    if (pod === undefined) return;
+    if (!this.doubted.has(pod.name)) throw new Violation(`${pod.name} is removed without a reason`);
+    if (leader.streams.has(id) && leader.pod.list.some(({ name }) => name === pod.name))
+      throw new Violation(`${pod.name} is removed while it is listed and connected`);
+  }
+}

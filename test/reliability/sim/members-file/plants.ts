@@ -1,0 +1,167 @@
+/** Safeguards of `state/member-list`, taken out of the sources as they are loaded. See `../planted/`. */
+import { type Plant, plant } from "../planted/plant.ts";
+import type { Fault } from "./faults.ts";
+
+export interface MembersFilePlant extends Plant {
+  /** The faults that expose the bug. */
+  readonly faults: readonly Fault[];
+}
+
+const REPORT = "state/member-list/report.ts";
+const STANDBY = "state/member-list/standby.ts";
+const RECONCILE = "state/member-list/reconcile.ts";
+
+const under = (faults: readonly Fault[], ...plants: Plant[]): MembersFilePlant[] =>
+  plants.map((one) => ({ ...one, faults }));
+
+export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
+  ...under(
+    ["wipe", "partition", "crash-at-writes"],
+    plant(
+      "members-majority-founds",
+      "a majority of empty processes founds a cluster",
+      STANDBY,
+      "  if (reports.length < list.length) return",
+      `  if (2 * reports.length > list.length) {
+        list = list.filter((line) => answerOf(line, answers).state === "empty");
+        reports.forEach((report, at) => (reports[at] = { ...report, list }));
+      } else return`,
+    ),
+    plant(
+      "members-witness-ignored",
+      "empty processes found a cluster although another one is expected",
+      STANDBY,
+      "if (expectedClusterId === undefined) return decideFounding",
+      "if (true) return decideFounding",
+    ),
+    plant(
+      "members-promise-kept",
+      "a process keeps a promise to a founder that is gone",
+      STANDBY,
+      'if (isOutdated(claim)) return { kind: "redraw" };',
+      "if (isOutdated(claim)) return waitFor(waits.promises([]));",
+    ),
+    plant(
+      "members-silence-is-loss",
+      "a member that does not answer is removed",
+      RECONCILE,
+      'answer.state === "empty" && answer.id !== id &&',
+      'answer.state !== "member" && answer.id !== id &&',
+    ),
+  ),
+  ...under(
+    ["twin", "stale-name", "slow"],
+    plant(
+      "members-promises-twice",
+      "an id that has promised one set of founders promises another",
+      STANDBY,
+      'if (isOutdated(claim)) return { kind: "redraw" };',
+      'if (isOutdated(claim)) return { kind: "promise", founders };',
+    ),
+    plant(
+      "members-founds-alone",
+      "a process founds without the promises of the others",
+      STANDBY,
+      "if (reports.every(hasPromised))",
+      "if (hasPromised(claim))",
+    ),
+  ),
+  ...under(
+    ["twin", "crash", "stale-name"],
+    plant(
+      "members-twin-evicts",
+      "an empty process removes a member of its name that is still connected",
+      RECONCILE,
+      "answer.id !== id && !cluster.isActive(id))",
+      "answer.id !== id)",
+    ),
+  ),
+  ...under(
+    ["stale-name", "crash", "wipe"],
+    plant(
+      "members-any-name-answers",
+      "a process answers for the line whose stale name leads to it",
+      REPORT,
+      "if (answer.name !== name) return",
+      "if (false) return",
+    ),
+  ),
+  ...under(
+    ["half-written"],
+    plant(
+      "members-one-file-removes",
+      "the leader removes a member by a list that nobody else has",
+      RECONCILE,
+      "if (!staying.every(confirms) || !isMajority(voters, confirms))",
+      "if (false)",
+    ),
+  ),
+  ...under(
+    ["resize", "crash"],
+    plant(
+      "members-running-leave-first",
+      "a running voter is removed before a stopped one",
+      RECONCILE,
+      "leaving.find((one) => !confirms(one)) ?? leaving[0]!",
+      "leaving[0]!",
+    ),
+    plant(
+      "members-added-as-voter",
+      "an empty process is added as a voter",
+      RECONCILE,
+      'isLearner: true, name: ""',
+      'isLearner: false, name: ""',
+    ),
+    plant(
+      "members-silent-promoted",
+      "a learner is promoted that has failed, but still seems active",
+      RECONCILE,
+      " || !hasAnswered(slot)) return undefined;\n  return {",
+      ") return undefined;\n  return {",
+    ),
+    plant(
+      "members-unknown-is-removed",
+      "a member leaves because a peer that lags does not know it yet",
+      RECONCILE,
+      "({ removedIds }) => removedIds.includes(id)",
+      "({ members }) => !members.some((one) => one.id === id)",
+    ),
+  ),
+  ...under(
+    ["replace-line"],
+    plant(
+      "members-removed-id-kept",
+      "a process keeps an id that was removed before it could start",
+      STANDBY,
+      "removedIds.includes(id) || members.some(usesId)",
+      "members.some(usesId)",
+    ),
+    plant(
+      "members-hands-over-last",
+      "an unlisted leader waits for a removed member, which waits for a listed leader",
+      RECONCILE,
+      "handOver(round) ??\n    firstOf(slots, (slot) => waitAt(slot, cluster)) ??",
+      "firstOf(slots, (slot) => waitAt(slot, cluster)) ?? handOver(round) ??",
+    ),
+  ),
+  ...under(
+    ["resize", "clone"],
+    plant(
+      "members-copy-joins",
+      "two processes whose volumes are copies of one image join with one id",
+      STANDBY,
+      " || !isOwn(member)",
+      "",
+    ),
+  ),
+  ...under(
+    ["change-url"],
+    plant(
+      "members-url-kept",
+      "the cluster keeps the old URL of a member",
+      RECONCILE,
+      "correctUrl(slot, cluster) ?? ",
+      "",
+    ),
+  ),
+];

@@ -1,0 +1,211 @@
+/** A running member: the real raft and the real member list, with a model of the transport. */
+import { bytesToText, textToBytes } from "../../../../src/common/base/index.ts";
+import {
+  decodeConfChange,
+  ENTRY_TYPE,
+  type Entry,
+  type MemoryStorage,
+  type Message,
+  RawNode,
+} from "../../../../src/consensus/raft/index.ts";
+import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
+import { changeMembers } from "../../../../src/state/apply/member-change.ts";
+import { type ClusterMember, Members, memberToJson } from "../../../../src/state/cluster/index.ts";
+import { newDb } from "../../../../src/state/cluster/testkit.ts";
+import type { Pod } from "./pod.ts";
+
+/** Coarser than in production, because heartbeats take most of a run's time. */
+const TICK_MS = 300;
+const ELECTION_TICKS = 5;
+/** A stream that carries nothing ends after this time. */
+const SILENCE_MS = 5000;
+const LATENCY_MS_MAX = 20;
+
+/** What a member has on its disk. It is never compacted, and each start applies all of it. */
+export interface Log extends Readonly<Bootstrap["ids"]> {
+  readonly storage: MemoryStorage;
+}
+
+interface Stream {
+  readonly writer: Replica;
+  heardAt: number;
+}
+
+export class Replica {
+  readonly pod: Pod;
+  readonly log: Log;
+  readonly id: bigint;
+  readonly node: RawNode;
+  readonly members = new Members({ db: newDb() });
+  /** `members.list()`, which is needed at each tick. */
+  listed: readonly ClusterMember[] = [];
+  leader = 0n;
+  appliedIndex = 0;
+  /** The last confirmed read, with the value of `heard` at that moment. */
+  confirmed: { readonly index: number; readonly heard: readonly bigint[] } | undefined;
+  /** The id of the last change of the members that was applied. */
+  lastChangeId = 0n;
+  isRemoved = false;
+  /** "closed" if the system has closed its connections, and "silent" if peers notice nothing. */
+  end: "closed" | "silent" | undefined;
+  /** The streams that this member reads, by the id of the peer. */
+  readonly streams = new Map<bigint, Stream>();
+  readonly #readers = new Map<bigint, Replica>();
+  /** The URLs of senders that this member's list does not have yet. */
+  readonly #strangers = new Map<bigint, string>();
+  #reads = 0;
+
+  /** `start` is set if the log has no committed entry. */
+  constructor(pod: Pod, log: Log, start: Bootstrap | undefined) {
+    [this.pod, this.log, this.id] = [pod, log, log.memberId];
+    this.node = new RawNode({
+      id: this.id,
+      storage: log.storage,
+      electionTicks: ELECTION_TICKS,
+      heartbeatTicks: 1,
+      random: (bound) => pod.site.world.random.below(bound),
+      // Small messages make a learner need some time to catch up.
+      messageBytesMax: 400,
+      committedBytesMax: Number.MAX_SAFE_INTEGER,
+      inflightMessagesMax: 2,
+      stepDownOnRemoval: true,
+      checkQuorum: true,
+      preVote: true,
+    });
+    this.members.expect(start?.members ?? []);
+    this.listed = this.members.list();
+    if (start?.isFounder !== true || log.storage.lastIndex > 0) return;
+    const contextOf = (member: ClusterMember) =>
+      textToBytes(memberToJson(member, { withId: true }));
+    this.node.bootstrap(start.members.map((one) => ({ id: one.id, context: contextOf(one) })));
+  }
+
+  get isLeader(): boolean {
+    return this.leader === this.id;
+  }
+
+  /** The members that have lately answered this one as their leader. */
+  get heard(): bigint[] {
+    return [...this.node.status().progress].flatMap(([id, one]) => (one.recentActive ? [id] : []));
+  }
+
+  /** Applies the log, and then ticks until the member ends. */
+  run(): void {
+    this.work();
+    this.#tick();
+  }
+
+  #tick(): void {
+    if (this.end !== undefined) return;
+    for (const peer of this.listed) if (peer.id !== this.id) this.#tendStream(peer);
+    this.node.tick();
+    const isPublished = this.members.get(this.id)?.clientUrls.length === 1;
+    if (!isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
+    this.work();
+    this.pod.site.world.after(TICK_MS, () => this.#tick());
+  }
+
+  write(text: string): void {
+    this.node.propose([textToBytes(text)]);
+    this.work();
+  }
+
+  /** Begins a linearizable read, which sets `confirmed` if a quorum confirms it. */
+  read(): void {
+    this.confirmed = undefined;
+    this.node.readIndex(textToBytes(`${++this.#reads}`));
+    this.work();
+  }
+
+  /** Does what raft asks for. The disk takes no time. */
+  work(): void {
+    const { node, log } = this;
+    while (node.hasReady) {
+      const ready = node.ready();
+      log.storage.append(ready.entries);
+      if (ready.hardState !== undefined) log.storage.setHardState(ready.hardState);
+      for (const m of ready.messages) this.#send(m);
+      for (const m of ready.messagesAfterAppend) this.#send(m);
+      for (const entry of ready.committed) this.#apply(entry);
+      for (const { index, context } of ready.readStates)
+        if (bytesToText(context) === `${this.#reads}`)
+          this.confirmed = { index, heard: this.heard };
+      this.leader = ready.softState?.lead ?? this.leader;
+      if (ready.softState?.role === "leader") this.pod.site.judge.leads(this);
+      node.advance();
+    }
+  }
+
+  #apply(entry: Entry): void {
+    const { members, node } = this;
+    this.appliedIndex = entry.index;
+    if (entry.type === ENTRY_TYPE.confChange) {
+      const { changed } = changeMembers(decodeConfChange(entry.data), {
+        members,
+        isReplayed: false,
+        learnersMax: 1,
+        toRaft: (change) => node.applyConfChange(change),
+      });
+      this.lastChangeId = changed.id;
+      this.isRemoved ||= members.isRemoved(this.id);
+      if (changed.removed !== undefined) this.streams.delete(changed.removed.id);
+      this.listed = members.list();
+    } else if (entry.data[0] === "p".charCodeAt(0)) {
+      const [, id, name] = bytesToText(entry.data).split(" ");
+      members.setAttributes(BigInt(id!), { name: name!, clientUrls: ["-"] }, { store: false });
+      this.listed = members.list();
+    }
+    this.pod.site.judge.applies(this, entry);
+  }
+
+  /** Keeps a stream from the peer open. An open stream does not depend on the peer's name. */
+  #tendStream({ id, peerUrls }: ClusterMember): void {
+    const { nowMs } = this.pod.site.world;
+    const stream = this.streams.get(id);
+    if (stream !== undefined) {
+      const { writer } = stream;
+      if (this.reaches(writer)) stream.heardAt = nowMs;
+      const isClosed = writer.end === "closed" || writer.members.isRemoved(this.id);
+      const isKnown = isClosed && this.pod.side === writer.pod.side;
+      if (!isKnown && nowMs - stream.heardAt < SILENCE_MS) return;
+      this.streams.delete(id);
+    }
+    const writer = this.#dial(peerUrls[0]!);
+    if (writer === undefined) return;
+    if (writer.members.isRemoved(this.id)) this.isRemoved = true;
+    else if (writer.members.get(this.id) === undefined) writer.#meet(this);
+    else if (writer.id === id) {
+      this.streams.set(id, { writer, heardAt: nowMs });
+      writer.#readers.set(this.id, this);
+    }
+  }
+
+  reaches(other: Replica): boolean {
+    return other.end === undefined && other.pod.side === this.pod.side;
+  }
+
+  #dial(url: string): Replica | undefined {
+    const found = this.pod.dial(url)?.replica;
+    return found?.log.clusterId === this.log.clusterId ? found : undefined;
+  }
+
+  #meet({ id, pod }: Replica): void {
+    if (!this.#strangers.has(id)) this.#strangers.set(id, pod.url);
+  }
+
+  /** A message goes into the stream that its receiver reads, or else to the receiver's URL. */
+  #send(m: Message): void {
+    const reader = this.#readers.get(m.to);
+    const isOpen = reader?.end === undefined && reader?.streams.get(this.id)?.writer === this;
+    const url = this.members.get(m.to)?.peerUrls[0] ?? this.#strangers.get(m.to);
+    const to = isOpen ? reader : url === undefined ? undefined : this.#dial(url);
+    if (to?.id !== m.to) return;
+    const { world } = this.pod.site;
+    world.after(world.between(1, LATENCY_MS_MAX), () => {
+      if (!this.reaches(to) || to.members.isRemoved(this.id)) return;
+      if (!isOpen) to.#meet(this);
+      to.node.step(m);
+      to.work();
+    });
+  }
+}

@@ -1,0 +1,195 @@
+/** One seed: a start, a time of faults under writes, and the wait for the voters to be the list. */
+import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
+import { type ClusterMember, idToHex } from "../../../../src/state/cluster/index.ts";
+import type { Line } from "../../../../src/state/member-list/index.ts";
+import { Violation, World } from "../backup/world.ts";
+import { destroy, type Fault, FAULTS, firstLines } from "./faults.ts";
+import { Inherent, Judge } from "./judge.ts";
+import { Pod, type Site } from "./pod.ts";
+import type { Replica } from "./replica.ts";
+
+const FAULTS_MS = 40_000;
+/** The time for the cluster to become the list, once nothing fails any more. */
+const HEALING_MS = 60_000;
+const WRITE_MS = 1500;
+
+export interface Result {
+  readonly faults: readonly Fault[];
+  /** "healed", or the inherent limit that the run has met; undefined after a violation. */
+  readonly end: string | undefined;
+  readonly violation: string | undefined;
+  readonly lines: readonly string[];
+}
+
+/** Without `given`, the seed picks about a third of the kinds of faults. */
+export async function simulate(seed: number, given?: readonly Fault[]): Promise<Result> {
+  const world = new World(seed);
+  const faults = given ?? (Object.keys(FAULTS) as Fault[]).filter(() => world.random.oneIn(3));
+  const site: Site = {
+    world,
+    judge: new Judge(world, () => site.pods),
+    pods: [],
+    list: firstLines(world.pick([1, 3, 3, 3, 5])!),
+    expectedClusterId: undefined,
+    crashesAtWrites: false,
+    namesFlap: false,
+  };
+  const result = { faults, end: undefined, violation: undefined, lines: world.lines };
+  try {
+    begin(site, { isAdopting: faults.includes("toggle-file") && world.random.oneIn(2) });
+    await injectFaults(site, faults);
+    await heal(site);
+    return { ...result, end: "healed" };
+  } catch (error) {
+    if (error instanceof Inherent) return { ...result, end: error.message };
+    const text = error instanceof Violation ? error.message : (error as Error).stack;
+    return { ...result, violation: text };
+  }
+}
+
+/** The pods begin empty, or as members of a cluster that was founded without the file. */
+function begin(site: Site, { isAdopting }: { readonly isAdopting: boolean }): void {
+  const { world, judge, list } = site;
+  const members = list.map(({ name, url }): ClusterMember => {
+    return { id: judge.drawId(), name, peerUrls: [url], clientUrls: [], isLearner: false };
+  });
+  for (const [at, line] of list.entries()) {
+    const pod = new Pod(site, line);
+    pod.startIn(world.between(1, 2000));
+    if (!isAdopting) continue;
+    const ids = { memberId: members[at]!.id, clusterId: 1n };
+    const start = { ids, members, isFounder: true, hasServed: false };
+    const claim = { id: ids.memberId, founders: [], start, isUsed: true };
+    pod.disk = { claim, log: { ...ids, storage: new MemoryStorage() } };
+    pod.getsFile = false;
+  }
+  const hasWitness = world.random.oneIn(3);
+  const write = (): void => {
+    world.pick(site.pods)?.replica?.write(`write ${world.nowMs}`);
+    if (hasWitness) site.expectedClusterId = judge.clusterId;
+    world.after(world.between(1, WRITE_MS), write);
+  };
+  write();
+}
+
+/** Faults come in bursts. In half of the runs, the first burst hits the founding. */
+async function injectFaults(site: Site, faults: readonly Fault[]): Promise<void> {
+  const { world } = site;
+  if (world.random.oneIn(2)) await world.runUntil(7000);
+  while (world.nowMs < FAULTS_MS) {
+    const [fault, pod] = [world.pick(faults), pickVictim(site)];
+    const isDestructive = fault === "wipe" || fault === "lose-log" || fault === "rename";
+    // Most runs keep a quorum of disks, because only those show that the cluster heals.
+    const isWanted = !isDestructive || canSpare(site, pod) || world.random.oneIn(8);
+    if (fault !== undefined && isWanted) FAULTS[fault](pod);
+    await world.runUntil(world.nowMs + world.between(1, world.random.oneIn(4) ? 12_000 : 1500));
+  }
+}
+
+/** A member is a learner only for a moment, so a learner is preferred. */
+function pickVictim(site: Site): Pod {
+  const { world, judge, pods } = site;
+  const learners = judge.members.filter(({ isLearner }) => isLearner).map(({ id }) => id);
+  const [learner] = podsOf(site, learners);
+  return learner !== undefined && world.random.oneIn(2) ? learner : world.pick(pods)!;
+}
+
+const votersOf = (members: readonly ClusterMember[]): bigint[] =>
+  members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+
+/** The pods that have the log of one of these members. */
+const podsOf = ({ pods }: Site, ids: readonly bigint[]): Pod[] =>
+  pods.filter(({ disk }) => disk.log !== undefined && ids.includes(disk.log.memberId));
+
+function canSpare(site: Site, pod: Pod): boolean {
+  const voters = votersOf(site.judge.members);
+  const left = podsOf(site, voters).filter((other) => other !== pod);
+  return voters.length === 0 || 2 * left.length > voters.length;
+}
+
+/** Ends all faults. Of two processes with one name, the one that is not a member is stopped. */
+async function heal(site: Site): Promise<void> {
+  const { world, judge } = site;
+  world.note("the faults end");
+  site.crashesAtWrites = false;
+  const memberPods = podsOf(
+    site,
+    judge.members.map(({ id }) => id),
+  );
+  for (const pod of site.pods.filter((one) => !memberPods.includes(one)).concat(memberPods))
+    if (site.pods.some((other) => other !== pod && other.name === pod.name)) destroy(pod);
+  for (const pod of site.pods) {
+    if (!pod.getsFile) pod.kill();
+    Object.assign(pod, { getsFile: true, side: 0, askMsMax: 20, list: site.list });
+    pod.staleNames.clear();
+    pod.startIn(world.between(1, 1000));
+  }
+  judge.noteContacts();
+  if (await becomesList(site)) return;
+  if (needsUnlisted(site)) {
+    world.note("the unlisted pods are needed");
+    for (const pod of site.pods) Object.assign(pod, { isHeld: false }).startIn(1);
+    if (await becomesList(site)) return;
+  }
+  const limit = inherentLimit(site);
+  if (limit !== undefined) throw new Inherent(limit);
+  const states = site.pods.map(({ name, lastNote }) => `${name} ${lastNote}`).join("\n    ");
+  throw new Violation(
+    `the voters [${votersOf(judge.members).map(idToHex)}] are not the list:\n    ${states}`,
+  );
+}
+
+/** Waits until the listed pods are the only members, are voters, and have all that was applied. */
+async function becomesList(site: Site): Promise<boolean> {
+  const { world, judge, list } = site;
+  const [endMs, index] = [world.nowMs + HEALING_MS, judge.entries.length];
+  const isInPlace = ({ name, url }: Line): boolean => {
+    const replica = site.pods.find((pod) => pod.name === name)?.replica;
+    const member = judge.members.find(({ id }) => id === replica?.id);
+    return (
+      member?.isLearner === false && member.peerUrls[0] === url && replica!.appliedIndex > index
+    );
+  };
+  const hasLeft = ({ name, replica }: Pod): boolean =>
+    replica === undefined || list.some((line) => line.name === name);
+  while (world.nowMs < endMs) {
+    await world.runUntil(world.nowMs + 1000);
+    const isList = judge.members.length === list.length && list.every(isInPlace);
+    if (isList && site.pods.every(hasLeft)) return true;
+  }
+  return false;
+}
+
+/** Whether there is no leader, or the listed voters are too few to remove the others. */
+function needsUnlisted(site: Site): boolean {
+  const voters = votersOf(site.judge.members);
+  const running = podsOf(site, voters).filter(({ isRunning }) => isRunning);
+  return 2 * running.length <= voters.length || !site.pods.some(({ replica }) => replica?.isLeader);
+}
+
+/** Why no program could make the voters the list without a guess; undefined if one could. */
+function inherentLimit(site: Site): string | undefined {
+  const { judge, pods, list } = site;
+  const clusters = new Set(pods.flatMap(({ disk }) => disk.log?.clusterId ?? []));
+  if (clusters.size === 0 && judge.clusterId === undefined) return undefined;
+  const replicas = pods.flatMap(({ replica }) => replica ?? []);
+  if (clusters.size > 1 || !replicas.some((one) => canWin(one, replicas))) {
+    const isFounding = clusters.size > 1 || judge.clusterId === undefined;
+    const limit = isFounding ? "a founding was abandoned" : "a quorum of disks was lost";
+    // A list that has lost names can have begun a second founding, and then have changed again.
+    const isExplained = judge.mayLoseQuorum || (clusters.size > 1 && judge.doubted.size > 0);
+    return isExplained ? limit : undefined;
+  }
+  const voters = podsOf(site, votersOf(judge.members));
+  const isListed = ({ name }: Pod): boolean => list.some((line) => line.name === name);
+  return voters.some(isListed) ? undefined : "the list named no voter with data";
+}
+
+/** Whether a majority of those whom a member takes for the voters could elect it. */
+function canWin(candidate: Replica, all: readonly Replica[]): boolean {
+  const rank = ({ log: { storage } }: Replica): number =>
+    storage.term(storage.lastIndex)! * 1e6 + storage.lastIndex;
+  const voters = votersOf(candidate.members.allKnown());
+  const votes = all.filter((one) => voters.includes(one.id) && rank(one) <= rank(candidate));
+  return voters.includes(candidate.id) && 2 * votes.length > voters.length;
+}
