@@ -88,7 +88,7 @@ export class Reconciler {
     const { member } = this.#options;
     const { memberId: id, clusterId } = member.ids;
     const { progress } = member.raftStatus();
-    const connected = [id, ...member.membership.connectedPeers()];
+    const connected = new Set([id, ...member.membership.connectedPeers()]);
     const lasts = (since: number | undefined, ms: number): boolean =>
       since !== undefined && member.now() - since >= ms;
     return {
@@ -98,7 +98,7 @@ export class Reconciler {
       members: member.state.members.list(),
       removedIds: member.state.members.removedIds(),
       // A member whose URL no longer leads to it has no stream, but still dials this one and votes.
-      isActive: (other) => connected.includes(other) || progress.get(other)?.recentActive === true,
+      isActive: (other) => connected.has(other) || progress.get(other)?.recentActive === true,
       isGone: (other) => lasts(this.#inactiveSince.get(other), GONE_MS),
       isCaughtUp: (other) => lasts(this.#caughtUpSince.get(other), CAUGHT_UP_MS),
     };
