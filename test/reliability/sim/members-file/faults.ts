@@ -46,7 +46,7 @@ function publish(site: Site, lines: readonly Line[]): void {
   judge.noteListChange();
   world.note(`the list is ${list.map(({ name, url }) => `${name}=${url.slice(7, -5)}`)}`);
   for (const line of list)
-    if (!site.pods.some(({ name }) => name === line.name)) new Pod(site, line);
+    if (!site.pods.some(({ name }) => name === line.name)) site.pods.push(new Pod(site, line));
   const stopsAtOnce = world.random.oneIn(2);
   for (const pod of site.pods) {
     world.after(someMs(site), () => (pod.list = site.list));
@@ -80,6 +80,8 @@ const editing =
 const unusedName = ({ world, pods }: Site): string | undefined =>
   world.pick(NAMES.filter((name) => !pods.some((pod) => pod.name === name)));
 
+const copiedClaims = new WeakSet<object>();
+
 /** Each fault gets a pod, which it may ignore. */
 export const FAULTS = {
   crash: (pod) => restart(pod),
@@ -94,6 +96,9 @@ export const FAULTS = {
     const source = pod.site.world.pick(empty.filter(({ name }) => name !== pod.name));
     const claim = source?.disk.claim;
     if (claim?.founders.length !== 0 || claim.start || !empty.includes(pod)) return;
+    // A copy of a copy could come back to the first name.
+    if (copiedClaims.has(claim)) return;
+    copiedClaims.add(claim);
     replaceDisk(pod, { claim }, `gets a copy of the disk of ${source!.name}`);
   },
   partition: ({ site }) => {
@@ -124,7 +129,9 @@ export const FAULTS = {
     const { site } = pod;
     if (site.pods.filter(({ name }) => name === pod.name).length > 1) return;
     site.judge.doubted.add(pod.name);
-    new Pod(site, pod).startIn(1);
+    const twin = new Pod(site, pod);
+    site.pods.push(twin);
+    twin.startIn(1);
     site.namesFlap = site.world.random.oneIn(2);
     if (site.namesFlap) return;
     for (const other of site.pods) {

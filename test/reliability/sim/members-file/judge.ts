@@ -59,8 +59,8 @@ export class Judge {
 
   founds({ ids: { clusterId }, members }: Bootstrap, list: MemberList): void {
     const ids = members.map(({ id }) => id);
-    const names = ids.map((id) => this.#promisers.get(id));
-    const wasUnaware = list.every(({ name }) => names.includes(name));
+    const names = new Set(ids.map((id) => this.#promisers.get(id)));
+    const wasUnaware = list.every(({ name }) => names.has(name));
     if (!this.#foundings.has(clusterId)) this.#foundings.set(clusterId, { ids, wasUnaware });
   }
 
@@ -70,17 +70,20 @@ export class Judge {
     this.clusterId ??= clusterId;
     if (clusterId === this.clusterId) return;
     const [first, second] = [this.clusterId, clusterId].map((id) => this.#foundings.get(id));
-    const sharesFounder = first?.ids.some((id) => second!.ids.includes(id));
-    if (second?.wasUnaware && !sharesFounder) throw new Inherent("all listed processes were empty");
+    const sharesFounder = first?.ids.some((id) => second?.ids.includes(id));
+    // A cluster that began without the file has no founding, and may be the later one to lead.
+    if ((second ?? first)?.wasUnaware && !sharesFounder)
+      throw new Inherent("all listed processes were empty");
     throw new Violation(`${pod.name} leads a second cluster`);
   }
 
-  /** No id runs without the log in which it has voted. */
+  /** No id runs in a cluster without the log in which it has voted there. */
   starts({ id, log, pod }: Replica): void {
     pod.note(`runs as ${idToHex(id)} of cluster ${idToHex(log.clusterId).slice(0, 4)}`);
-    if ((this.#logs.get(id) ?? log) !== log)
+    const earlier = this.#logs.get(id) ?? log;
+    if (earlier !== log && earlier.clusterId === log.clusterId)
       throw new Violation(`${pod.name} runs as ${idToHex(id)}, which has had another log`);
-    this.#logs.set(id, log);
+    this.#logs.set(id, earlier);
     this.noteContacts();
   }
 

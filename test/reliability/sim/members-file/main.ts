@@ -25,9 +25,9 @@
  * - "the list named no voter with data": the listed processes cannot find the cluster.
  *
  * These faults are not injected, because the design does not cover them: a volume that goes back to
- * an earlier state or is copied for the same name, a change of the list before the cluster has taken
- * a member's new URL, a member that takes the URL of another, and half-written files on several
- * members at once. Nor does the model have snapshots, one-way cuts, or a backup as the witness.
+ * an earlier state or is copied for the same name, a change of the list before the cluster has
+ * taken a member's new URL, a member that takes the URL of another, and half-written files on
+ * several members at once. The model has no snapshots, no one-way cuts, and no backup as a witness.
  */
 import { parseArgs } from "node:util";
 import { runScript } from "../cluster/processes.ts";

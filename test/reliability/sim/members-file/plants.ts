@@ -12,7 +12,7 @@ const STANDBY = "state/member-list/standby.ts";
 const RECONCILE = "state/member-list/reconcile.ts";
 
 const under = (faults: readonly Fault[], ...plants: Plant[]): MembersFilePlant[] =>
-  plants.map((one) => ({ ...one, faults }));
+  plants.map(({ name, what, edits }) => ({ name, what, edits, faults }));
 
 export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
   ...under(

@@ -47,7 +47,6 @@ export class Pod {
 
   constructor(site: Site, { name, url }: Line) {
     [this.site, this.name, this.url, this.list] = [site, name, url, site.list];
-    site.pods.push(this);
   }
 
   get isRunning(): boolean {

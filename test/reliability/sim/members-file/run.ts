@@ -55,6 +55,7 @@ function begin(site: Site, { isAdopting }: { readonly isAdopting: boolean }): vo
   });
   for (const [at, line] of list.entries()) {
     const pod = new Pod(site, line);
+    site.pods.push(pod);
     pod.startIn(world.between(1, 2000));
     if (!isAdopting) continue;
     const ids = { memberId: members[at]!.id, clusterId: 1n };
