@@ -16,7 +16,7 @@ of etcd had are on [a page of their own](old-flags.md). The other programs list 
 | way | example | rule |
 | --- | --- | --- |
 | command line | \`--data-dir /srv/quord\` | A switch is on when it is named, and off with \`=false\`: \`--pre-vote=false\`. |
-| environment | \`ETCD_DATA_DIR=/srv/quord\` | The name is \`ETCD_\` and the flag in capitals, with \`_\` for \`-\`. A member refuses to start if both a flag and its variable are set. |
+| environment | \`ETCD_DATA_DIR=/srv/quord\` | The name is \`ETCD_\` and the flag in capitals, with \`_\` for \`-\`; only \`--certs\` has \`QUORD_CERTS\`, which yields to its flag. A member refuses to start if both a flag and its variable are set. |
 | YAML or JSON file | \`data-dir: /srv/quord\` | With \`--config-file\`, the member ignores other flags and variables, except that it refuses \`--max-cluster-version\`. The file has etcd's format, in which the settings for TLS stand under \`client-transport-security\` and \`peer-transport-security\`. |
 
 A member reads its settings only when it starts.

@@ -19,7 +19,7 @@ const config = (...args: string[]): Config =>
 test("--certs, its variable and its key make both ports demand certificates", async () => {
   const file = join(folder, "config.yml");
   writeFileSync(file, `name: peer\ncerts: ${folder}\n`);
-  const others = [parseFlags(["--name=peer"], { ETCD_CERTS: folder }), await readConfigFile(file)];
+  const others = [parseFlags(["--name=peer"], { QUORD_CERTS: folder }), await readConfigFile(file)];
   for (const { clientTls, peerTls } of [config(), ...others.map((flags) => makeConfig(flags))]) {
     for (const { certFile, keyFile, trustedCaFile, clientCertAuth } of [clientTls, peerTls]) {
       const paths = ["peer.crt", "peer.key", "ca.crt"].map((name) => join(folder, name));
@@ -27,6 +27,11 @@ test("--certs, its variable and its key make both ports demand certificates", as
     }
     assert.deepEqual([clientTls.admitsOnlyServers, peerTls.admitsOnlyServers], [undefined, true]);
   }
+});
+
+test("ETCD_CERTS, which scripts for etcd export for themselves, sets nothing", () => {
+  assert.equal(makeConfig(parseFlags([], { ETCD_CERTS: folder })).certs, "");
+  assert.equal(parseFlags(["--certs=a"], { ETCD_CERTS: folder }).values.get("certs"), "a");
 });
 
 test("with --certs the default URLs are https, and given ones stay as they are", () => {

@@ -503,9 +503,12 @@ export const FLAGS = {
 
 export type FlagName = keyof typeof FLAGS;
 
-/** The environment variable that sets a flag. */
+/**
+ * The environment variable that sets a flag. `ETCD_CERTS` sets none, because scripts for etcd
+ * export it for their own use.
+ */
 export const variableOf = (name: string): string =>
-  `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;
+  name === "certs" ? "QUORD_CERTS" : `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;
 
 /** The flag of this name, if there is one. */
 export function flagNamed(name: string): Flag | undefined {
