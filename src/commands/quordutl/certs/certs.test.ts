@@ -112,6 +112,8 @@ test("a later run replaces only the certificates that it names, and no key", asy
   assert.equal(await changedBy("--client app"), "app.crt app.key");
   rmSync(out.path("m2.key"));
   assert.match((await out.run("m2.example")).out, /^kept .*\nrekeyed .*\nrenewed .*root\n$/);
+  writeFileSync(out.path("app.key"), out.read("m3.key"));
+  assert.match((await out.run("--client app")).out, /^rekeyed .*user app$/m);
   out.check("m1", "m2", "m3", "root", "app");
 });
 

@@ -37,7 +37,7 @@ export interface Folder {
 export interface Outcome {
   readonly name: string;
   readonly kind: "authority" | Subject["kind"];
-  /** "rekeyed" is a renewal whose key was missing, so that its holder needs both files. */
+  /** "rekeyed" is a renewal with another key, so that its holder needs both files. */
   readonly action: "created" | "renewed" | "rekeyed" | "kept";
   readonly certificate: Certificate;
   /** The files to write, by name, with the key before its certificate. */
@@ -134,7 +134,7 @@ function issue(
     if (problem !== undefined) refuse(`${CA_CERT} cannot sign ${certFile}: ${problem}`);
   }
   const keyWrites = oldKey === undefined ? [[keyFile, keyText(key)] as const] : [];
-  const action = old === undefined ? "created" : oldKey === undefined ? "rekeyed" : "renewed";
+  const action = old === undefined ? "created" : isKeyOf(old, keyText(key)) ? "renewed" : "rekeyed";
   return { name, kind, action, certificate, writes: [...keyWrites, [certFile, cert]] };
 }
 
