@@ -44,11 +44,13 @@ export interface WithMetadata {
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
-/** Contents of PEM files. */
+/** The buffers are contents of PEM files. */
 export interface ClientTls {
   readonly ca: Buffer;
   readonly cert: Buffer;
   readonly key: Buffer;
+  /** The name that the server's certificate must have. The default is the endpoint's host. */
+  readonly serverName?: string;
 }
 
 function metadataOf(token: string | undefined, options: WithMetadata = {}): grpc.Metadata {
@@ -79,6 +81,7 @@ export class Client {
       "grpc.max_reconnect_backoff_ms": 200,
       "grpc.enable_retries": 0,
       "grpc.use_local_subchannel_pool": 1,
+      ...(tls?.serverName !== undefined && { "grpc.ssl_target_name_override": tls.serverName }),
     });
   }
 

@@ -5,7 +5,7 @@ import { KV } from "../api.ts";
 import type { Operation, Request } from "../history/index.ts";
 import { END, type Failure, perform } from "./calls.ts";
 import { Observer } from "./observer.ts";
-import type { ClusterNode } from "./node.ts";
+import type { Target } from "./node.ts";
 
 const KEYS = 200;
 const LEASES_MAX = 12;
@@ -22,7 +22,7 @@ const CATCH_UP_MS = 30_000;
 
 export interface LoadOptions {
   /** Returns the nodes that may get requests. It is called for each request. */
-  readonly nodes: () => readonly ClusterNode[];
+  readonly nodes: () => readonly Target[];
   readonly seed: number;
   readonly perSecond: number;
   /** Sends only puts, to measure gaps between acknowledged writes. */
@@ -87,7 +87,7 @@ export class Load {
     this.#observers.push(observer);
   }
 
-  #failed(kind: string, { program }: ClusterNode): void {
+  #failed(kind: string, { program }: Target): void {
     this.failures.set(kind, (this.failures.get(kind) ?? 0) + 1);
     this.failedAt.set(kind, (this.failedAt.get(kind) ?? new Set()).add(program));
   }
@@ -114,7 +114,7 @@ export class Load {
   /**
    * Mostly chooses a member that serves, as real clients do. One choice in 20 is among all members.
    */
-  #choose(): ClusterNode | undefined {
+  #choose(): Target | undefined {
     const nodes = this.#options.nodes();
     const isAny = this.#prng.oneIn(20);
     const chosen = isAny ? nodes : nodes.filter(({ isServing }) => isServing);
@@ -122,7 +122,7 @@ export class Load {
   }
 
   /** Makes a request that counts as part of the load. Never rejects. */
-  async perform(node: ClusterNode, request: Request): Promise<Operation> {
+  async perform(node: Target, request: Request): Promise<Operation> {
     const operation: Operation = { by: node.name, calledAt: performance.now(), request };
     this.operations.push(operation);
     this.#count++;

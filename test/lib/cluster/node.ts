@@ -76,6 +76,9 @@ export function patienceMs(begun: number): number {
   return Math.max(1_000, Math.round((performance.now() - begun) / 3));
 }
 
+/** What a load needs of a member to which it sends requests. */
+export type Target = Readonly<Pick<ClusterNode, "name" | "program" | "client" | "isServing">>;
+
 export class ClusterNode {
   readonly name: string;
   readonly address: string;

@@ -4,7 +4,7 @@ import { Event_EventType, Watch, type WatchResponse } from "../api.ts";
 import { type Duplex, pathOf } from "../grpc.ts";
 import type { Change, Span, WatchMessage, Watched } from "../history/index.ts";
 import { bytesOf, END, type Failure, pairOf, textOf } from "./calls.ts";
-import type { ClusterNode } from "./node.ts";
+import type { Target } from "./node.ts";
 
 const RECONNECT_MS = 50;
 /** The interval between progress requests. */
@@ -13,10 +13,10 @@ const PROGRESS_MS = 1_000;
 export interface ObserverOptions extends Span {
   readonly by: string;
   /** Returns the node to watch. It is called for each new stream. */
-  readonly node: () => ClusterNode | undefined;
+  readonly node: () => Target | undefined;
   readonly from: number;
   /** Called when a stream fails, or when the server cancels the watch without a compaction. */
-  readonly failed: (failure: Failure, node: ClusterNode) => void;
+  readonly failed: (failure: Failure, node: Target) => void;
 }
 
 export class Observer {
@@ -25,7 +25,7 @@ export class Observer {
   readonly #options: ObserverOptions;
   readonly #ticker: NodeJS.Timeout;
   #stream: Duplex | undefined;
-  #node: ClusterNode | undefined;
+  #node: Target | undefined;
   #next: number;
   #closed = false;
   /** All events up to this revision have been received. */
