@@ -30,8 +30,8 @@ quotaBytes: 2147483648
 # How long old values are kept. Set "0" if the application compacts, as Kubernetes does.
 compactionRetention: 24h
 
-# The id that `quordctl endpoint status` shows, in hex. With it, members that have all lost their
-# volumes wait, and do not found an empty cluster.
+# The ClusterID of `quordctl member list -w fields`, in quotes. With it, members that have all lost
+# their volumes wait, and do not found an empty cluster.
 expectedClusterId: ""
 
 # More flags and variables for the members.

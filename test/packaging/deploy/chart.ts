@@ -137,6 +137,7 @@ async function checkScaling(release: Release): Promise<void> {
   release.apply({});
   const installed = await lasting();
   refuses(1, "1 of 3");
+  assert.throws(() => release.apply({ members: 1 }), /none of the pods that stay is ready/);
   assert.equal((await release.members()).length, 3);
 
   release.apply({ replicas: 5 });

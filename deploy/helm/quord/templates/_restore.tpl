@@ -11,12 +11,16 @@
     - --name=$(POD_NAME)
     - --initial-advertise-peer-urls={{ $url }}
     - --initial-cluster=$(POD_NAME)={{ $url }}
+    # Each restore gets a cluster id of its own, so that volumes of an earlier one are noticed.
+    - --initial-cluster-token=$(POD_UID)
     {{- if .Values.backup.encryptionSecret }}
     - --encryption-key-file=/etc/quord/encryption/key
     {{- end }}
   env:
     - name: POD_NAME
       valueFrom: { fieldRef: { fieldPath: metadata.name } }
+    - name: POD_UID
+      valueFrom: { fieldRef: { fieldPath: metadata.uid } }
   {{- include "quord.backupCredentials" . | nindent 2 }}
   resources: {{- toYaml .Values.resources | nindent 4 }}
   volumeMounts:

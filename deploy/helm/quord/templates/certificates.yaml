@@ -38,6 +38,10 @@ spec:
 {{- with (lookup "v1" "Secret" .Release.Namespace (print $name "-ca")).data }}
 {{- $ca = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
 {{- else }}
+{{- $member := lookup "v1" "Secret" .Release.Namespace (include "quord.secret" (list . "member")) }}
+{{- if dig "metadata" "annotations" "checksum/made-from" "" $member }}
+{{- fail (printf "the secret %s-ca is gone, and a new authority would shut all clients out. Put it back, or delete the secret %s, too" $name $member.metadata.name) }}
+{{- end }}
 {{- $ca = genCAWithKey "quord-ca" 36500 (genPrivateKey "ecdsa") }}
 {{- end }}
 ---
@@ -66,7 +70,8 @@ apiVersion: v1
 kind: Secret
 metadata:
   {{- include "quord.metadata" (list $ $holder (print "-" $holder "-tls")) | nindent 2 }}
-  annotations: { checksum/made-from: {{ quote $madeFrom }} }
+  # Helm would delete the secret when tls.existingSecret begins to name it.
+  annotations: { checksum/made-from: {{ quote $madeFrom }}, helm.sh/resource-policy: keep }
 type: kubernetes.io/tls
 data: {{- toYaml $data | nindent 2 }}
 {{- end }}

@@ -59,4 +59,18 @@ while it is ready. A pod that does not exist is about to be made, and counts as 
 {{- fail (printf "replicas=%d would lose the quorum: %d of %d voters would be up. First upgrade with replicas=%d and members=%d, and wait until only the first %d of the pods are ready. Then lower replicas" $replicas $staying $voters $pods $replicas $replicas) }}
 {{- end }}
 {{- end }}
+
+{{- /* Pods that have lost their volumes, and list only each other, would found a second cluster. */}}
+{{- $listed := include "quord.members" $ | trim | splitList "\n" | len }}
+{{- if lt $listed (len $lines) }}
+{{- $hasData := false }}
+{{- range $ordinal := until $listed }}
+{{- range lookup "v1" "Pod" $namespace (print $name "-" $ordinal) | dig "status" "conditions" list }}
+{{- if and (eq .type "Ready") (eq .status "True") }}{{ $hasData = true }}{{ end }}
+{{- end }}
+{{- end }}
+{{- if not $hasData }}
+{{- fail "the list of members cannot get shorter while none of the pods that stay is ready: they may be empty, and would found a second cluster" }}
+{{- end }}
+{{- end }}
 {{- end }}
