@@ -17,6 +17,7 @@ export const SAMPLES: readonly string[] = [
   "client --quick --seed 1",
   "endpoints",
   "install-check",
+  "pods --quick --seed 1",
   "sim --seeds 10",
   "sim-member --rounds 10 --seed 1",
   "flags --quick",
