@@ -26,7 +26,6 @@ export const SAMPLES: readonly string[] = [
   "files",
   "addresses",
   "backup-store --quick",
-  "deploy --quick",
   "times --quick --seed 1",
   "users --quick",
   "backup --quick --seed 1",
@@ -47,6 +46,7 @@ export const SAMPLES: readonly string[] = [
   "sim-members --seeds 150",
   // These samples have time limits of a few seconds, so they run after the costly ones.
   "agent --quick --server quord",
+  "deploy --quick",
   "proxy --quick",
   "events --kills 2",
   "failover --quick --only quord --faults disk --seed 1",

@@ -10,6 +10,7 @@ import { Pki } from "../../lib/pki.ts";
 import { freePort, startMember } from "../../lib/processes.ts";
 
 const PATIENCE_MS = 300_000;
+const STARTS_MAX = 3;
 
 export class ApiServer {
   /** The path of a file that makes helm an administrator of this server. */
@@ -47,9 +48,8 @@ export class ApiServer {
       --tls-cert-file=${certificate} --tls-private-key-file=${key} --client-ca-file=${ca}
       --service-account-key-file=${certificate} --service-account-signing-key-file=${key}
       --service-account-issuer=https://localhost`;
-    const daemon = new Daemon(needKubeApiServer(), flags.split(/\s+/));
+    const daemon = await server.#start(flags.split(/\s+/));
     try {
-      await daemon.until(() => server.#isReady(), PATIENCE_MS);
       await use(server);
     } finally {
       await daemon.stop("SIGKILL");
@@ -83,6 +83,19 @@ export class ApiServer {
   /** The objects of a collection, such as `/api/v1/namespaces/default/pods`. */
   async list<T>(path: string): Promise<T[]> {
     return (JSON.parse(await this.call("GET", path)) as { items: T[] }).items;
+  }
+
+  /** On a busy machine, the server ends if one of its first writes times out. It starts again. */
+  async #start(flags: readonly string[]): Promise<Daemon> {
+    for (let starts = 1; ; starts++) {
+      const daemon = new Daemon(needKubeApiServer(), flags);
+      try {
+        return await daemon.until(() => this.#isReady(), PATIENCE_MS);
+      } catch (error) {
+        await daemon.stop("SIGKILL");
+        if (starts === STARTS_MAX) throw error;
+      }
+    }
   }
 
   /** The server's own service shows that it can give addresses to services. */
