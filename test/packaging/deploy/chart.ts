@@ -66,6 +66,7 @@ const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
   [{ members: 5 }, /more than replicas/],
   [{ backup: { ...BACKUP, destination: "/var/backups" } }, /destination/],
   [{ backup: BACKUP, restore: { from: "s3://bucket/old" } }, /replicas=1/],
+  [{ extraArgs: ["--force-new-cluster"] }, /throw the others out/],
   [{ tls: { existingSecret: "a", issuerRef: { name: "b" } } }, /either/],
   [{ tls: { existingSecret: "a" }, console: { enabled: true } }, /existingConsoleSecret/],
   [{ tls: { enabled: false }, console: { enabled: true } }, /externalUrl/],
@@ -101,7 +102,19 @@ export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Pr
     await checkVariants(server);
     await checkScaling(await Release.prepare(server, "scaling"));
     if (!isQuick) await checkUpgrades(await Release.prepare(server, "upgrades"));
+    if (!isQuick) await checkOldVolume(server);
   });
+}
+
+async function checkOldVolume(server: ApiServer): Promise<void> {
+  const release = await Release.prepare(server, "old-volume");
+  await server.call("POST", "/api/v1/namespaces/old-volume/persistentvolumeclaims", {
+    metadata: { name: "data-store-quord-2" },
+    spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+  });
+  const values = { replicas: 1, backup: BACKUP, restore: { from: "s3://bucket/old" } };
+  assert.throws(() => release.apply(values), /data-store-quord-2 exists/);
+  say("a restore is refused beside a volume of the old cluster");
 }
 
 async function checkVariants(server: ApiServer): Promise<void> {

@@ -12,6 +12,17 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- if and .Values.restore.from (or (ne $replicas 1) (not .Values.backup.credentialsSecret)) }}
 {{- fail "restore.from needs backup.credentialsSecret and replicas=1; grow the cluster afterwards" }}
 {{- end }}
+{{- if regexMatch "(?i)force.new.cluster" (list .Values.extraArgs .Values.extraEnv | toJson) }}
+{{- fail "every pod would get --force-new-cluster at every start, and throw the others out. Scale the StatefulSet to 0, run one pod with the flag once on the survivor's volume, and scale back" }}
+{{- end }}
+{{- if .Values.restore.from }}
+{{- range untilStep 1 9 1 }}
+{{- $claim := print "data-" $name "-" . }}
+{{- if lookup "v1" "PersistentVolumeClaim" $namespace $claim }}
+{{- fail (printf "restore.from needs new volumes, but %s exists: the old members would run beside the restored one" $claim) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if and .Values.tls.existingSecret .Values.tls.issuerRef }}
 {{- fail "set either tls.existingSecret or tls.issuerRef" }}
 {{- end }}
