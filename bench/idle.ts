@@ -2,7 +2,8 @@
  * `npm run bench -- idle [--rounds 5] [--seconds 32] [--after 60]`: what members without clients
  * cost, beside etcd. A single member and a cluster of three of each program run at once, so other
  * work on the machine affects them alike. The rounds begin `after` seconds after the start, when V8
- * has compiled the code of a tick, and the table shows their medians.
+ * has compiled the code of a tick, and the table shows their medians. Three more members of each
+ * program run as pods: with TLS, and each under a limit of 150m of CPU.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,6 +11,7 @@ import { parseArgs } from "node:util";
 import { Cluster } from "../test/lib/cluster/cluster.ts";
 import type { Program } from "../test/lib/cluster/node.ts";
 import { median } from "../test/lib/figures.ts";
+import { type Pod, startPods } from "./lib/pods.ts";
 
 interface Usage {
   readonly cpuMs: number;
@@ -48,11 +50,28 @@ for (const program of ["quord", "etcd"] satisfies Program[]) {
   }
 }
 
+const pods: Record<string, Pod[]> = {
+  quord: await startPods("quord"),
+  etcd: await startPods("etcd"),
+};
+const podMembers = Object.entries(pods).flatMap(([program, three]) =>
+  three.map((pod) => ({ name: `pod, ${program}`, pid: pod.pid, readings: [], pod })),
+);
+members.push(...podMembers);
+
 for (let round = 0; round <= Number(values.rounds); round++) {
   await sleep(1000 * (round === 0 ? Number(values.after) : seconds));
   for (const { pid, readings } of members) readings.push(usageOf(pid));
 }
-await Promise.all(clusters.map((cluster) => cluster.stop()));
+try {
+  // The roles are read after the rounds, because an answer with all metrics costs CPU.
+  for (const [at, member] of podMembers.entries()) {
+    const role = (await member.pod.isLeader()) ? "leader" : "follower";
+    member.name = `${role} in ${member.name} m${(at % 3) + 1}`;
+  }
+} finally {
+  await Promise.all([...clusters, ...podMembers.map(({ pod }) => pod)].map((one) => one.stop()));
+}
 
 const rows = members.map(({ name, readings }) => {
   const rate = (field: keyof Usage): number => {

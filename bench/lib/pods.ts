@@ -1,0 +1,84 @@
+/** Three members as the Helm chart runs them: with TLS on both ports, and under a limit of CPU. */
+import { existsSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Pki } from "../../test/lib/pki.ts";
+import { freePort, freePortPair, freshDir, spawnMember } from "../../test/lib/processes.ts";
+
+const V1 = "/sys/fs/cgroup/cpu";
+const V2 = "/sys/fs/cgroup";
+
+/** A limit of 150m, in the kernel's default period of 100 ms. */
+const QUOTA_US = 15_000;
+
+export interface Pod {
+  readonly pid: number;
+  isLeader(): Promise<boolean>;
+  stop(): Promise<void>;
+}
+
+/** Starts three members. quord gets a members file and `--certs`, and etcd the same in its flags. */
+export async function startPods(program: "quord" | "etcd"): Promise<Pod[]> {
+  const [root, pki] = [freshDir(), new Pki()];
+  pki.issue("tls");
+  const places: { name: string; client: number; metrics: number }[] = [];
+  for (const name of ["m1", "m2", "m3"]) {
+    places.push({ name, client: await freePortPair(), metrics: await freePort() });
+  }
+  const url = (port: number): string => `https://127.0.0.1:${port}`;
+  const list = places.map(({ name, client }) => `${name}=${url(client + 1)}`);
+  writeFileSync(join(root, "members"), `${list.join("\n")}\n`);
+  const tls = pki.serverFlags("tls");
+  const shared = {
+    quord: [`--members-file=${root}/members`, `--certs=${pki.folder}`, "--auto-disarm-nospace"],
+    etcd: [`--initial-cluster=${list}`, ...tls, ...tls.map((flag) => `--peer-${flag.slice(2)}`)],
+  }[program];
+
+  const pods = places.map(async ({ name, client, metrics }): Promise<Pod> => {
+    const [dir, peer] = [join(root, name), client + 1];
+    const flags = [
+      `--name=${name}`,
+      `--data-dir=${dir}`,
+      `--listen-client-urls=${url(client)}`,
+      `--advertise-client-urls=${url(client)}`,
+      `--listen-peer-urls=${url(peer)}`,
+      `--initial-advertise-peer-urls=${url(peer)}`,
+      `--listen-metrics-urls=http://127.0.0.1:${metrics}`,
+      ...shared,
+    ];
+    const member = await spawnMember(program, {
+      dir,
+      ports: { client, peer },
+      flags,
+      isBare: true,
+    });
+    const group = limitCpu(member.pid);
+    return {
+      pid: member.pid,
+      async isLeader() {
+        const response = await fetch(`http://127.0.0.1:${metrics}/metrics`);
+        return /^etcd_server_is_leader 1$/m.test(await response.text());
+      },
+      async stop() {
+        await member.kill();
+        if (group !== undefined) rmdirSync(group);
+      },
+    };
+  });
+  return Promise.all(pods);
+}
+
+/** Moves a process into a new cgroup and returns its path. Warns if the machine forbids that. */
+function limitCpu(pid: number): string | undefined {
+  const isV1 = existsSync(V1);
+  const group = join(isV1 ? V1 : V2, `quord-${pid}`);
+  try {
+    mkdirSync(group);
+    writeFileSync(join(group, isV1 ? "cpu.cfs_quota_us" : "cpu.max"), String(QUOTA_US));
+    writeFileSync(join(group, "cgroup.procs"), String(pid));
+    return group;
+  } catch (error) {
+    if (existsSync(group)) rmdirSync(group);
+    console.warn(`process ${pid} runs without a limit of CPU: ${error}`);
+    return undefined;
+  }
+}
