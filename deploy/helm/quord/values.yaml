@@ -82,6 +82,13 @@ restore:
   # A revision or a time, as a string.
   at: latest
 
+# For a quorum that is lost for good. docs/guides/kubernetes.md has the three upgrades.
+recovery:
+  # The name of a pod that still has its data. Only this pod runs.
+  survivor: ""
+  # The survivor starts with --force-new-cluster, which removes all other members.
+  force: false
+
 # The web console. People sign in with their own users, so add users before you enable it.
 console:
   enabled: false

@@ -10,6 +10,7 @@ import { freshDir } from "../../lib/processes.ts";
 import { eventually } from "../../lib/until.ts";
 import { ApiServer } from "./api-server.ts";
 import { CHART, render } from "./helm.ts";
+import { checkAuthority, checkOldVolume, checkRecovery } from "./refusals.ts";
 import { podsOf, Release } from "./release.ts";
 
 const BACKUP = { enabled: true, destination: "s3://bucket/store", credentialsSecret: "s3" };
@@ -25,7 +26,7 @@ const VARIANTS: Readonly<Record<string, object>> = {
     quotaBytes: 8 * 2 ** 30,
     compactionRetention: 0,
     expectedClusterId: "cdf818194e3a8c32",
-    extraArgs: ["--log-level=warn"],
+    extraArgs: ["--log-level=warn", "--force-new-cluster=false"],
     extraEnv: [{ name: "TZ", value: "UTC" }],
     extraVolumes: [{ name: "jwt", secret: { secretName: "jwt" } }],
     extraVolumeMounts: [{ name: "jwt", mountPath: "/etc/quord/jwt" }],
@@ -45,6 +46,7 @@ const VARIANTS: Readonly<Record<string, object>> = {
   plain: {
     replicas: 1,
     tls: { enabled: false },
+    extraEnv: [{ name: "ETCD_FORCE_NEW_CLUSTER", value: "false" }],
     backup: { ...BACKUP, encryptionSecret: "key" },
     restore: { from: "s3://bucket/old", at: "2026-03-01 10:05 UTC" },
     console: { enabled: true, externalUrl: "https://console.example/" },
@@ -66,7 +68,11 @@ const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
   [{ members: 5 }, /more than replicas/],
   [{ backup: { ...BACKUP, destination: "/var/backups" } }, /destination/],
   [{ backup: BACKUP, restore: { from: "s3://bucket/old" } }, /replicas=1/],
-  [{ extraArgs: ["--force-new-cluster"] }, /throw the others out/],
+  [{ extraArgs: ["--force-new-cluster"] }, /throw the others out.*recovery.survivor/],
+  [{ extraArgs: ["-force-new-cluster=1"] }, /throw the others out/],
+  [{ extraEnv: [{ name: "ETCD_FORCE_NEW_CLUSTER", valueFrom: {} }] }, /throw the others out/],
+  [{ recovery: { force: true } }, /needs recovery.survivor/],
+  [{ recovery: { survivor: "store-quord-3" } }, /one of the members' pods/],
   [{ tls: { existingSecret: "a", issuerRef: { name: "b" } } }, /either/],
   [{ tls: { existingSecret: "a" }, console: { enabled: true } }, /existingConsoleSecret/],
   [{ tls: { enabled: false }, console: { enabled: true } }, /externalUrl/],
@@ -98,23 +104,25 @@ export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Pr
   const mistakes = isQuick ? MISTAKES.slice(0, 1) : MISTAKES;
   for (const [values, message] of mistakes) assert.throws(() => render(values), message);
   say("helm refuses wrong values");
+  checkConsole();
   await ApiServer.with(async (server) => {
     await checkVariants(server);
     await checkScaling(await Release.prepare(server, "scaling"));
-    if (!isQuick) await checkUpgrades(await Release.prepare(server, "upgrades"));
-    if (!isQuick) await checkOldVolume(server);
+    if (isQuick) return;
+    await checkUpgrades(await Release.prepare(server, "upgrades"));
+    for (const check of [checkOldVolume, checkAuthority, checkRecovery]) await check(server);
   });
 }
 
-async function checkOldVolume(server: ApiServer): Promise<void> {
-  const release = await Release.prepare(server, "old-volume");
-  await server.call("POST", "/api/v1/namespaces/old-volume/persistentvolumeclaims", {
-    metadata: { name: "data-store-quord-2" },
-    spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
-  });
-  const values = { replicas: 1, backup: BACKUP, restore: { from: "s3://bucket/old" } };
-  assert.throws(() => release.apply(values), /data-store-quord-2 exists/);
-  say("a restore is refused beside a volume of the old cluster");
+/** A service would hide the pods that are not ready, and those are the ones that wait. */
+export function checkConsole(): void {
+  const objects = render({ console: { enabled: true } });
+  const deployment = JSON.stringify(objects.find(({ kind }) => kind === "Deployment"));
+  const urls = [0, 1, 2].map(
+    (n) => `https://store-quord-${n}.store-quord-members.default.svc.cluster.local:2379`,
+  );
+  assert.equal(/"--endpoints=([^"]*)"/.exec(deployment)?.[1], urls.join());
+  say("the console calls each member by its own name");
 }
 
 async function checkVariants(server: ApiServer): Promise<void> {

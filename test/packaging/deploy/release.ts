@@ -7,13 +7,14 @@ interface Named {
 }
 
 export interface Pod {
-  readonly metadata: object;
+  readonly metadata: Named["metadata"];
   readonly spec: { readonly volumes?: readonly object[]; readonly securityContext: object };
 }
 
 interface Workload extends Named {
   readonly spec: {
     readonly replicas: number;
+    readonly ordinals?: { readonly start: number };
     readonly template: Pod;
     readonly volumeClaimTemplates?: readonly Named[];
   };
@@ -77,6 +78,23 @@ export class Release {
     return Object.fromEntries(secrets.map(({ metadata, data }) => [metadata.name, data]));
   }
 
+  async createSecret(name: string, stringData: Data): Promise<void> {
+    await this.#server.call("POST", `${this.#core}/secrets`, { metadata: { name }, stringData });
+  }
+
+  async createClaim(name: string): Promise<void> {
+    await this.#server.call("POST", `${this.#core}/persistentvolumeclaims`, {
+      metadata: { name },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    });
+  }
+
+  /** Does what `kubectl annotate statefulset NAME KEY-` does. */
+  async removeAnnotation(key: string): Promise<void> {
+    const path = `/apis/apps/v1/namespaces/${this.#namespace}/statefulsets/${this.#name}-quord`;
+    await this.#server.call("PATCH", path, { metadata: { annotations: { [key]: null } } });
+  }
+
   async deleteSecret(name: string): Promise<void> {
     await this.#server.call("DELETE", `${this.#core}/secrets/${name}`);
   }
@@ -95,8 +113,8 @@ export class Release {
 
 /** The pods that a controller would make for a workload. */
 export function podsOf({ metadata, spec }: Workload): Pod[] {
-  return Array.from({ length: spec.replicas }, (_, ordinal) => {
-    const name = `${metadata.name}-${ordinal}`;
+  return Array.from({ length: spec.replicas }, (_, index) => {
+    const name = `${metadata.name}-${(spec.ordinals?.start ?? 0) + index}`;
     const claims = (spec.volumeClaimTemplates ?? []).map((claim) => ({
       name: claim.metadata.name,
       persistentVolumeClaim: { claimName: `${claim.metadata.name}-${name}` },

@@ -27,6 +27,13 @@
 {{ include "quord.scheme" . }}://{{ include "quord.name" . }}.{{ include "quord.domain" . }}:2379
 {{- end }}
 
+{{/* The members' own client URLs, which also lead to members that are not ready. */}}
+{{- define "quord.memberEndpoints" -}}
+{{- range until (.Values.members | default .Values.replicas | int) -}}
+{{ if . }},{{ end }}{{ include "quord.scheme" $ }}://{{ include "quord.name" $ }}-{{ . }}.{{ include "quord.membersDomain" $ }}:2379
+{{- end -}}
+{{- end }}
+
 {{/* The members file. */}}
 {{- define "quord.members" -}}
 {{- range until (.Values.members | default .Values.replicas | int) -}}
@@ -59,6 +66,18 @@ labels:
 {{- $admin := $tls.existingAdminSecret | default $tls.existingSecret -}}
 {{- $existing := dict "member" $tls.existingSecret "admin" $admin "console" $tls.existingConsoleSecret -}}
 {{ get $existing (last .) | default (print (include "quord.name" (first .)) "-" (last .) "-tls") }}
+{{- end }}
+
+{{/* Where the members' certificate comes from. */}}
+{{- define "quord.certificateSource" -}}
+{{- $tls := .Values.tls -}}
+{{- if $tls.existingSecret -}}
+the secret {{ $tls.existingSecret }}
+{{- else if $tls.issuerRef -}}
+the {{ $tls.issuerRef.kind | default "Issuer" }} {{ $tls.issuerRef.name }}
+{{- else -}}
+the chart
+{{- end -}}
 {{- end }}
 
 {{/* Takes (list $ SUFFIX), and gives a service's host names; localhost is for port-forward. */}}

@@ -25,7 +25,7 @@ spec:
           command: [/usr/local/bin/quordctl, console]
           args:
             - --listen=:8443
-            - --endpoints={{ include "quord.endpoint" . }}
+            - --endpoints={{ include "quord.memberEndpoints" . }}
             {{- if .Values.tls.enabled }}
             - --certs=/etc/quord/console-tls
             - --listen-cert=/etc/quord/console-tls/tls.crt

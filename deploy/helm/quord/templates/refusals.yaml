@@ -2,9 +2,20 @@
 Changes that would harm a running cluster. `lookup` sees the cluster in `helm install` and
 `helm upgrade`, but not in `helm template`, and `helm rollback` renders nothing.
 */}}
+
+{{- /* Takes (list $ ORDINAL), and gives an empty text unless that member's pod is ready. */}}
+{{- define "quord.isReady" }}
+{{- $ := first . }}
+{{- $pod := lookup "v1" "Pod" $.Release.Namespace (print (include "quord.name" $) "-" (last .)) }}
+{{- range dig "status" "conditions" list $pod }}
+{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- $name := include "quord.name" . }}
 {{- $namespace := .Release.Namespace }}
 {{- $replicas := int .Values.replicas }}
+{{- $listed := .Values.members | default $replicas | int }}
 
 {{- if gt (int .Values.members) $replicas }}
 {{- fail "members cannot be more than replicas: each member needs a pod" }}
@@ -12,15 +23,13 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- if and .Values.restore.from (or (ne $replicas 1) (not .Values.backup.credentialsSecret)) }}
 {{- fail "restore.from needs backup.credentialsSecret and replicas=1; grow the cluster afterwards" }}
 {{- end }}
-{{- if regexMatch "(?i)force.new.cluster" (list .Values.extraArgs .Values.extraEnv | toJson) }}
-{{- fail "every pod would get --force-new-cluster at every start, and throw the others out. Scale the StatefulSet to 0, run one pod with the flag once on the survivor's volume, and scale back" }}
+{{- $settings := .Values.extraArgs | default list }}
+{{- range .Values.extraEnv }}
+{{- $settings = append $settings (print .name "=" .value) }}
 {{- end }}
-{{- if .Values.restore.from }}
-{{- range untilStep 1 9 1 }}
-{{- $claim := print "data-" $name "-" . }}
-{{- if lookup "v1" "PersistentVolumeClaim" $namespace $claim }}
-{{- fail (printf "restore.from needs new volumes, but %s exists: the old members would run beside the restored one" $claim) }}
-{{- end }}
+{{- range $settings }}
+{{- if and (regexMatch "^(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)(=|$)" .) (not (regexMatch "(?i)=(0|f|false)$" .)) }}
+{{- fail "every pod would get --force-new-cluster at every start, and throw the others out. Use recovery.survivor, as \"A lost quorum\" in docs/guides/kubernetes.md shows" }}
 {{- end }}
 {{- end }}
 {{- if and .Values.tls.existingSecret .Values.tls.issuerRef }}
@@ -40,7 +49,73 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- fail (printf "a StatefulSet's storage cannot change from %s. Resize each volume claim, run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which leaves the pods running, and upgrade again" $storage $name $namespace) }}
 {{- end }}
 
-{{- with (lookup "v1" "ConfigMap" $namespace (print $name "-members")).data }}
+{{- /* A pod with another authority cannot reach the others, and the upgrade would stop at it. */}}
+{{- $source := include "quord.certificateSource" . }}
+{{- $oldSource := dig "metadata" "annotations" "quord/certificates" $source $statefulSet }}
+{{- if and .Values.tls.enabled (ne $source $oldSource) }}
+{{- $old := "" }}
+{{- range $statefulSet.spec.template.spec.volumes }}
+{{- if eq .name "member-tls" }}
+{{- $old = lookup "v1" "Secret" $namespace .secret.secretName | dig "data" "ca.crt" "" }}
+{{- end }}
+{{- end }}
+{{- $new := "" }}
+{{- if .Values.tls.existingSecret }}
+{{- $new = lookup "v1" "Secret" $namespace .Values.tls.existingSecret | dig "data" "ca.crt" "" }}
+{{- else if not .Values.tls.issuerRef }}
+{{- $new = lookup "v1" "Secret" $namespace (print $name "-ca") | dig "data" "tls.crt" "" }}
+{{- end }}
+{{- if or (not $new) (ne (b64dec $new | nospace) (b64dec $old | nospace)) }}
+{{- fail (printf "the members have their certificate from %s. One from %s may have another authority, which would split the cluster and shut its clients out. Keep the values of tls, or name a secret with the same ca.crt. To change all the same, run `kubectl annotate statefulset %s --namespace %s quord/certificates-`, upgrade, and delete all pods at once" $oldSource $source $name $namespace) }}
+{{- end }}
+{{- end }}
+
+{{- $recovery := .Values.recovery | default dict }}
+{{- $survivor := $recovery.survivor | default "" }}
+{{- if and $recovery.force (not $survivor) }}
+{{- fail "recovery.force needs recovery.survivor" }}
+{{- end }}
+{{- if $survivor }}
+{{- if not (regexMatch (printf "^%s-[0-%d]$" $name (sub $listed 1)) $survivor) }}
+{{- fail (printf "recovery.survivor must be one of the members' pods, such as %s-0" $name) }}
+{{- end }}
+{{- if semverCompare "<1.27.0-0" .Capabilities.KubeVersion.Version }}
+{{- fail "recovery.survivor needs Kubernetes 1.27: an older one would run the first pod in its place" }}
+{{- end }}
+{{- range until $listed }}
+{{- $pod := print $name "-" . }}
+{{- if and (ne $pod $survivor) (include "quord.isReady" (list $ .)) }}
+{{- fail (printf "%s is ready, so the cluster has its quorum, and needs no recovery.survivor" $pod) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- /* Kubernetes starts further pods before it replaces the one that has the flag. */}}
+{{- range dig "spec" "template" "spec" "containers" list $statefulSet }}
+{{- $forcing := print $name "-" (dig "spec" "ordinals" "start" 0 $statefulSet) }}
+{{- if and (has "--force-new-cluster" (.args | default list)) (ne $survivor $forcing) }}
+{{- fail (printf "%s still has --force-new-cluster, and a restart would throw the others out. First upgrade with only recovery.force=false" $forcing) }}
+{{- end }}
+{{- end }}
+
+{{- /* The volume claims outlive `helm uninstall`, and the members file does not. */}}
+{{- $file := lookup "v1" "ConfigMap" $namespace (print $name "-members") }}
+{{- if or .Values.restore.from (not $file) }}
+{{- $hasListedClaim := false }}
+{{- range $ordinal := until 9 }}
+{{- $claim := print "data-" $name "-" $ordinal }}
+{{- if lookup "v1" "PersistentVolumeClaim" $namespace $claim }}
+{{- if lt $ordinal $listed }}
+{{- $hasListedClaim = true }}
+{{- else if $.Values.restore.from }}
+{{- fail (printf "restore.from needs new volumes, but %s exists: the old members would run beside the restored one. Install under another name, or uninstall and delete all claims data-%s-N, if you no longer need their data" $claim $name) }}
+{{- else if not $hasListedClaim }}
+{{- fail (printf "no listed pod has a volume, so they would found a second cluster beside %s. Install with as many members as the old cluster had, at least replicas=%d. For an empty cluster, use another name, or delete all claims data-%s-N" $claim (add1 $ordinal) $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- with $file.data }}
 {{- $lines := .members | trim | splitList "\n" }}
 {{- if not (hasPrefix (first $lines) (include "quord.members" $)) }}
 {{- fail (printf "tls.enabled and clusterDomain cannot change, because the members know each other by URLs such as %s" (first $lines)) }}
@@ -57,10 +132,7 @@ while it is ready. A pod that does not exist is about to be made, and counts as 
 {{- $staying := 0 }}
 {{- range $ordinal := until $pods }}
 {{- $pod := lookup "v1" "Pod" $namespace (print $name "-" $ordinal) }}
-{{- $isReady := false }}
-{{- range dig "status" "conditions" list $pod }}
-{{- if eq .type "Ready" }}{{ $isReady = eq .status "True" }}{{ end }}
-{{- end }}
+{{- $isReady := include "quord.isReady" (list $ $ordinal) }}
 {{- if or (lt $ordinal (len $lines)) $isReady }}
 {{- $voters = add1 $voters }}
 {{- if and (lt $ordinal $replicas) (or $isReady (not $pod)) }}{{ $staying = add1 $staying }}{{ end }}
@@ -72,13 +144,10 @@ while it is ready. A pod that does not exist is about to be made, and counts as 
 {{- end }}
 
 {{- /* Pods that have lost their volumes, and list only each other, would found a second cluster. */}}
-{{- $listed := include "quord.members" $ | trim | splitList "\n" | len }}
 {{- if lt $listed (len $lines) }}
 {{- $hasData := false }}
 {{- range $ordinal := until $listed }}
-{{- range lookup "v1" "Pod" $namespace (print $name "-" $ordinal) | dig "status" "conditions" list }}
-{{- if and (eq .type "Ready") (eq .status "True") }}{{ $hasData = true }}{{ end }}
-{{- end }}
+{{- if include "quord.isReady" (list $ $ordinal) }}{{ $hasData = true }}{{ end }}
 {{- end }}
 {{- if not $hasData }}
 {{- fail "the list of members cannot get shorter while none of the pods that stay is ready: they may be empty, and would found a second cluster" }}

@@ -1,14 +1,24 @@
 {{- $name := include "quord.name" . }}
 {{- $scheme := include "quord.scheme" . }}
 {{- $domain := include "quord.membersDomain" . }}
+{{- $recovery := .Values.recovery | default dict }}
 {{- $selector := include "quord.selector" (list . "member") -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "quord.metadata" (list . "member" "") | nindent 2 }}
-  annotations: { quord/storage: {{ toJson .Values.storage | quote }} }
+  annotations:
+    quord/storage: {{ toJson .Values.storage | quote }}
+    {{- if .Values.tls.enabled }}
+    quord/certificates: {{ include "quord.certificateSource" . | quote }}
+    {{- end }}
 spec:
+  {{- with $recovery.survivor }}
+  replicas: 1
+  ordinals: { start: {{ splitList "-" . | last }} }
+  {{- else }}
   replicas: {{ int .Values.replicas }}
+  {{- end }}
   serviceName: {{ $name }}-members
   # No member is ready before a quorum runs, so the pods cannot start one after the other.
   podManagementPolicy: Parallel
@@ -71,6 +81,9 @@ spec:
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
+            {{- end }}
+            {{- if $recovery.force }}
+            - --force-new-cluster
             {{- end }}
           env:
             - name: POD_NAME

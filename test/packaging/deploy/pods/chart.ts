@@ -8,6 +8,7 @@ export interface Values {
   readonly replicas: number;
   readonly members?: number;
   readonly image: { readonly tag: string };
+  readonly recovery?: { readonly survivor: string; readonly force: boolean };
 }
 
 export interface Probe {
@@ -58,6 +59,7 @@ export interface PodSpec {
 interface StatefulSet extends Manifest {
   readonly spec: {
     readonly replicas: number;
+    readonly ordinals?: { readonly start: number };
     readonly serviceName: string;
     readonly podManagementPolicy?: string;
     readonly template: { readonly spec: PodSpec };

@@ -1,6 +1,8 @@
-/** The last event: two of three pods lose their volumes, and together they are a majority. */
+/** The last events: two of three pods lose their volumes, and together they are a majority. */
 import assert from "node:assert/strict";
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../../lib/binaries.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { hashAt, membersAt, reach, type Settled, settle, situationOf } from "./checks.ts";
 import type { MemberPod, Release } from "./release.ts";
@@ -21,9 +23,7 @@ export async function loseQuorum(
   const third = release.pod(kept);
   const data = await dataOf(third);
   const oldVolume = release.volumes.get(lost[0]!)!;
-  await Promise.all(lost.map((ordinal) => release.delete(ordinal, "killed")));
-  for (const ordinal of lost) release.volumes.delete(ordinal);
-  await Promise.all(lost.map((ordinal) => release.create(ordinal)));
+  await loseVolumes(release, lost);
 
   await assertWaiting(release, lost, { reason: "no-quorum", host: third.host });
   assert.deepEqual(await dataOf(third), data, "the third member has changed");
@@ -40,6 +40,32 @@ export async function loseQuorum(
   const { ids } = await settle(release);
   assert.deepEqual(ids.toSpliced(lost[1]!, 1), before.ids.toSpliced(lost[1]!, 1));
   say("one old volume is back: the same cluster has three voters again");
+}
+
+/** No volume comes back, and a person runs the upgrades of docs/guides/kubernetes.md. */
+export async function recoverQuorum(release: Release): Promise<void> {
+  const before = await settle(release);
+  await loseVolumes(release, [0, 2]);
+  await assertWaiting(release, [0, 2], { reason: "no-quorum", host: release.pod(1).host });
+  const guide = readFileSync(join(ROOT, "docs/guides/kubernetes.md"), "utf8");
+  const recovery = { survivor: "", force: false };
+  for (const [line] of guide.matchAll(/^helm upgrade .* --set recovery\..*/gm)) {
+    for (const [, key, text] of line.matchAll(/--set recovery\.(\w+)=(\S*)/g))
+      Object.assign(recovery, { [key!]: key === "force" ? text === "true" : text });
+    await release.upgrade({ ...release.values, recovery: { ...recovery } });
+  }
+  const { ids } = await settle(release);
+  assert.deepEqual(
+    ids.map((id) => before.ids.includes(id)),
+    [false, true, false],
+  );
+  say("two of three volumes lost for good: the guide's upgrades bring three voters back");
+}
+
+async function loseVolumes(release: Release, lost: readonly number[]): Promise<void> {
+  await Promise.all(lost.map((ordinal) => release.delete(ordinal, "killed")));
+  for (const ordinal of lost) release.volumes.delete(ordinal);
+  await Promise.all(lost.map((ordinal) => release.create(ordinal)));
 }
 
 /** The empty pods must be live and not ready, say why, and have begun no log. */

@@ -5,7 +5,8 @@
  *
  *   npm run suite -- pods [--events 200] [--seed N] [--quick]
  *
- * `--quick` has one event of each kind, except for the hang. Times are printed, and decide nothing.
+ * `--quick` has one event of each kind, except for the hang, and no recovery by a person.
+ * `--events 0` runs only the lost quorum and that recovery. Times are printed, and decide nothing.
  */
 import assert from "node:assert/strict";
 import { readFileSync, rmSync } from "node:fs";
@@ -18,7 +19,7 @@ import { isWithin, runWithin } from "../../../lib/machine.ts";
 import { needHelm } from "../helm.ts";
 import { assertSound, hashAt, reach, settle } from "./checks.ts";
 import { drawKind, EVENTS, type Kind, type Recovery, seconds, type World } from "./events.ts";
-import { loseQuorum } from "./lost-quorum.ts";
+import { loseQuorum, recoverQuorum } from "./lost-quorum.ts";
 import { PodNetwork } from "./network.ts";
 import { Release } from "./release.ts";
 
@@ -100,6 +101,8 @@ async function runAll(release: Release): Promise<string[]> {
   };
   await reach(release, assertEqualHashes);
   await loseQuorum(release, world.before, load.revision);
+  await reach(release, assertEqualHashes);
+  if (!args.quick) await recoverQuorum(release);
   await reach(release, assertEqualHashes);
   assertSound(release);
   say(`the only cluster was ${[...release.journal.clusterIds].join()}`);

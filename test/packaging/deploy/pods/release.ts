@@ -66,9 +66,10 @@ export class Release {
   async upgrade(values: Values): Promise<void> {
     const before = this.chart;
     this.values = values;
-    const { replicas, template } = this.chart.statefulSet.spec;
-    const surplus = [...this.pods.keys()].filter((ordinal) => ordinal >= replicas);
-    const missing = ordinals(replicas).filter((ordinal) => !this.pods.has(ordinal));
+    const { spec } = this.chart.statefulSet;
+    const wanted = ordinals(spec.replicas).map((index) => (spec.ordinals?.start ?? 0) + index);
+    const surplus = [...this.pods.keys()].filter((ordinal) => !wanted.includes(ordinal));
+    const missing = wanted.filter((ordinal) => !this.pods.has(ordinal));
     for (const pod of this.pods.values()) this.#syncLater(pod);
     await Promise.all([
       ...surplus.map((ordinal) => this.delete(ordinal, "stopped")),
@@ -79,8 +80,8 @@ export class Release {
         this.#syncLater(pod);
       }),
     ]);
-    for (const ordinal of ordinals(replicas).toReversed()) {
-      if (isDeepStrictEqual(this.pod(ordinal).spec, template.spec)) continue;
+    for (const ordinal of wanted.toReversed()) {
+      if (isDeepStrictEqual(this.pod(ordinal).spec, spec.template.spec)) continue;
       await this.delete(ordinal, "stopped");
       const pod = await this.create(ordinal);
       await until(() => pod.isReady, WAIT_MS_MAX);
