@@ -57,6 +57,8 @@ export class StreamWriter {
   /** The current chunk. Its first bytes are free for the chunk's length. */
   readonly #out = new Writer(BUFFER_BYTES);
   #buffer = this.#out.bytes;
+  /** Whether the last chunk was made in `#buffer`, so that the socket may still need its bytes. */
+  #isBufferLent = false;
   #messages = 0;
   /** The rest of a chunk that the socket has not taken yet. */
   #rest: Uint8Array | undefined;
@@ -82,6 +84,7 @@ export class StreamWriter {
   /** Adds a message to the chunk. Returns false if the buffer is full: the message is not sent. */
   write(m: Message): boolean {
     if (this.#isClosed || this.#isFull()) return false;
+    this.#reclaimBuffer();
     this.#makeSpaceFor(m);
     this.#encoder.encode(this.#out, m);
     this.#messages++;
@@ -96,9 +99,7 @@ export class StreamWriter {
     this.#messages = 0;
     this.#events.sent(this.#rest.length);
     this.#pump();
-    // If the kernel has all bytes, the buffer can be reused.
-    const isFree = this.#rest === undefined && this.#socket.writableLength === 0;
-    if (!isFree && out.bytes === this.#buffer) this.#buffer = allocBytes(BUFFER_BYTES);
+    this.#isBufferLent = out.bytes === this.#buffer;
     out.bytes = this.#buffer;
     out.length = CHUNK_HEAD_BYTES;
   }
@@ -110,6 +111,7 @@ export class StreamWriter {
   tick(now: number): void {
     if (this.#isClosed) return;
     if (this.#blockedSince === undefined) {
+      this.#reclaimBuffer();
       this.#encoder.heartbeat(this.#out);
       this.flush();
     } else if (now - this.#blockedSince >= this.#timeoutMs) this.#lose("i/o timeout");
@@ -146,6 +148,17 @@ export class StreamWriter {
   #isFull(): boolean {
     const queued = (this.#rest?.length ?? 0) + this.#socket.writableLength + this.#out.length;
     return this.#messages >= STREAM_MESSAGES_MAX || queued >= STREAM_BYTES_MAX;
+  }
+
+  /**
+   * Reuses the buffer if the kernel has all its bytes, and replaces it otherwise. `flush` is too
+   * early to decide that, because a write over TLS never ends at once.
+   */
+  #reclaimBuffer(): void {
+    if (this.#isBufferLent && this.#socket.writableLength > 0) {
+      this.#out.bytes = this.#buffer = allocBytes(BUFFER_BYTES);
+    }
+    this.#isBufferLent = false;
   }
 
   #makeSpaceFor({ entries }: Message): void {

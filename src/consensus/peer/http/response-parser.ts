@@ -61,9 +61,11 @@ export class ResponseParser {
     const stop = end < 0 ? bytes.length : end;
     this.#linesBytes += stop - at;
     if (this.#linesBytes > LINES_BYTES_MAX) malformed("a head without end");
-    this.#line += bytesToText(bytes.subarray(at, stop));
+    // Each chunk has two short lines, for which a call of the decoder costs more than this loop.
+    if (this.#state === "head") this.#line += bytesToText(bytes.subarray(at, stop));
+    else for (let i = at; i < stop; i++) this.#line += String.fromCharCode(bytes[i]!);
     if (end < 0) return stop;
-    const line = this.#line.replace(/\r$/, "");
+    const line = this.#line.endsWith("\r") ? this.#line.slice(0, -1) : this.#line;
     this.#line = "";
     this.#takeLine(line);
     return end + 1;

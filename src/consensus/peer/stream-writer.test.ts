@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import type { Socket } from "node:net";
+import { Writable } from "node:stream";
+import { test } from "node:test";
+import { MESSAGE_TYPE } from "../../wire/proto/index.ts";
+import { MessageEncoder } from "./encoders.ts";
+import { StreamWriter } from "./stream-writer.ts";
+import { messageOf } from "./testkit.ts";
+
+/** A writer whose socket ends a write only at `finish`. A socket with TLS also ends it later. */
+function slowStream() {
+  const chunks: Uint8Array[] = [];
+  const pending: (() => void)[] = [];
+  const socket = new Writable({
+    write(chunk: Uint8Array, _encoding, done) {
+      chunks.push(chunk);
+      pending.push(done);
+    },
+  });
+  const options = { encoder: new MessageEncoder(), timeoutMs: 5000 };
+  const writer = new StreamWriter(socket as Socket, options, { sent() {}, lost: assert.fail });
+  const send = (): void => {
+    writer.write(messageOf({ type: MESSAGE_TYPE.heartbeat, term: 1 + chunks.length }));
+    writer.flush();
+  };
+  return { chunks, send, tick: () => writer.tick(0), finish: () => pending.shift()!() };
+}
+
+for (const next of ["send", "tick"] as const) {
+  test(`a ${next} leaves the bytes of a write that is under way as they are`, () => {
+    const stream = slowStream();
+    stream.send();
+    const before = [...stream.chunks[0]!];
+    stream[next]();
+    assert.deepEqual([...stream.chunks[0]!], before);
+  });
+}
+
+test("the buffer is reused if the write has ended before the next message", () => {
+  const { chunks, send, finish } = slowStream();
+  send();
+  finish();
+  send();
+  assert.equal(chunks[1]!.buffer, chunks[0]!.buffer);
+});
