@@ -161,3 +161,25 @@ test("work survives by the limit of the system, whatever the limit of the flag i
   const gauge = () => new MemoryGauge({ ...options, hardLimitBytes: 200 * MIB });
   assert.deepEqual([gauge().survives(70 * MIB), gauge().survives(90 * MIB)], [true, false]);
 });
+
+test("the timer measures at each tick while the process works, and each second while it is idle", () => {
+  let [now, idleMs, measurements] = [0, 0, 0];
+  const gauge = new MemoryGauge({
+    limitBytes: 1000 * MIB,
+    heldBytes: () => ++measurements,
+    now: () => now,
+    idleMs: () => idleMs,
+  });
+  const ticks: (() => void)[] = [];
+  gauge.watch((_ms, work) => ticks.push(work));
+  const measurementsIn2s = (workMsPerTick: number): number => {
+    measurements = 0;
+    for (let tick = 0; tick < 20; tick++) {
+      now += 100;
+      idleMs += 100 - workMsPerTick;
+      ticks[0]!();
+    }
+    return measurements;
+  };
+  assert.deepEqual([0, 10, 5, 0].map(measurementsIn2s), [2, 20, 10, 2]);
+});

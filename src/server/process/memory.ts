@@ -23,6 +23,12 @@ const COLLECT_MS = 1000;
  */
 const SAMPLE_MS = 100;
 const SAMPLE_AGAIN_MS = 5;
+/**
+ * A process makes garbage only while it works. So the timer measures only after the event loop has
+ * worked for `SAMPLE_WORK_MS`, or else after `SAMPLE_IDLE_MS`.
+ */
+const SAMPLE_WORK_MS = 10;
+const SAMPLE_IDLE_MS = 1000;
 /** How long a heavy request waits for memory before it is refused, and how many may wait. */
 const WAIT_MS = 2000;
 const WAIT_STEP_MS = 20;
@@ -43,6 +49,8 @@ export interface MemoryGaugeOptions {
   readonly hardLimitBytes?: number;
   readonly heldBytes?: () => number;
   readonly now?: () => number;
+  /** Milliseconds that the event loop has waited for events so far. */
+  readonly idleMs?: () => number;
   /** Starts a collection of garbage. */
   readonly collect?: () => void;
   /** Called at most every `REPORT_MS` while requests are refused, with fields for the log. */
@@ -55,6 +63,7 @@ export class MemoryGauge implements MemoryPort {
   readonly #hardLimitBytes: number;
   readonly #heldBytes: () => number;
   readonly #now: () => number;
+  readonly #idleMs: () => number;
   readonly #collect: () => void;
   readonly #onScarce: (fields: object) => void;
   #sampledAt = Number.NEGATIVE_INFINITY;
@@ -75,6 +84,7 @@ export class MemoryGauge implements MemoryPort {
     this.#hardLimitBytes = options.hardLimitBytes ?? Number.POSITIVE_INFINITY;
     this.#heldBytes = options.heldBytes ?? heldBytes;
     this.#now = options.now ?? (() => performance.now());
+    this.#idleMs = options.idleMs ?? (() => performance.nodeTiming.idleTime);
     this.#collect = options.collect ?? (() => {});
     this.#onScarce = options.onScarce ?? (() => {});
   }
@@ -105,7 +115,14 @@ export class MemoryGauge implements MemoryPort {
    * compactions make garbage while no request comes, and a measurement starts its collection.
    */
   watch(every: (ms: number, work: () => void) => void): void {
-    if (Number.isFinite(this.limitBytes)) every(SAMPLE_MS, () => this.#measure(SAMPLE_AGAIN_MS));
+    if (!Number.isFinite(this.limitBytes)) return;
+    let workedMs = 0;
+    every(SAMPLE_MS, () => {
+      const workMs = this.#now() - this.#idleMs();
+      const hasWorked = workMs - workedMs >= SAMPLE_WORK_MS;
+      if (hasWorked) workedMs = workMs;
+      this.#measure(hasWorked ? SAMPLE_AGAIN_MS : SAMPLE_IDLE_MS);
+    });
   }
 
   admits(bytes: number, hasBegun = false): boolean {
