@@ -27,8 +27,9 @@ export function readFileInTime(path: string, timeoutMs: number = READ_MS_MAX): P
   const read = reading.get(path) ?? readFile(path).finally(() => reading.delete(path));
   reading.set(path, read);
   return new Promise((resolve, reject) => {
-    const late = Object.assign(new Error(`read ${path}: i/o timeout`), { code: "ETIMEDOUT" });
-    const timer = after(timeoutMs, () => reject(late));
+    const timer = after(timeoutMs, () => {
+      reject(Object.assign(new Error(`read ${path}: i/o timeout`), { code: "ETIMEDOUT" }));
+    });
     read
       .then(resolve, (error) => reject(Object.assign(error, { path })))
       .finally(() => timer.stop());

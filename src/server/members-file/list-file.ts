@@ -15,6 +15,8 @@ export class ListFile {
   list: MemberList;
   /** Why the file is not valid now; undefined if it is. */
   problem: string | undefined;
+  /** What the last read found. The same bytes are not parsed again. */
+  #found: Buffer | string = "";
 
   private constructor(list: MemberList) {
     this.list = list;
@@ -25,11 +27,15 @@ export class ListFile {
     const first = await readList(path);
     if (typeof first === "string") throw startError(first);
     const file = new ListFile(first);
-    every(READ_MS, async () => file.#take(await readList(path), logger)).unref();
+    every(READ_MS, async () => file.#take(path, await readBytes(path), logger)).unref();
     return file;
   }
 
-  #take(read: MemberList | string, logger: Logger): void {
+  #take(path: string, found: Buffer | string, logger: Logger): void {
+    const last = this.#found;
+    if (typeof found !== "string" && typeof last !== "string" && found.equals(last)) return;
+    this.#found = found;
+    const read = listOf(path, found);
     this.problem = typeof read === "string" ? read : undefined;
     if (typeof read === "string" || JSON.stringify(read) === JSON.stringify(this.list)) return;
     this.list = read;
@@ -39,14 +45,21 @@ export class ListFile {
 
 /** The list in the file, or a text that says why there is none. */
 export async function readList(path: string): Promise<MemberList | string> {
-  try {
-    const bytes = await readFileInTime(path);
-    const list =
-      bytes.length > BYTES_MAX
-        ? `it has more than ${BYTES_MAX} bytes`
-        : parseList(new TextDecoder(encodingOf(bytes)).decode(bytes));
-    return typeof list === "string" ? `the members file ${path} is not valid: ${list}` : list;
-  } catch (error) {
-    return `the members file cannot be read: ${systemErrorText(error as Error)}`;
-  }
+  return listOf(path, await readBytes(path));
+}
+
+/** The contents of the file, or a text that says why it cannot be read. */
+function readBytes(path: string): Promise<Buffer | string> {
+  return readFileInTime(path).catch(
+    (error: Error) => `the members file cannot be read: ${systemErrorText(error)}`,
+  );
+}
+
+function listOf(path: string, found: Buffer | string): MemberList | string {
+  if (typeof found === "string") return found;
+  const list =
+    found.length > BYTES_MAX
+      ? `it has more than ${BYTES_MAX} bytes`
+      : parseList(new TextDecoder(encodingOf(found)).decode(found));
+  return typeof list === "string" ? `the members file ${path} is not valid: ${list}` : list;
 }
