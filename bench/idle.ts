@@ -3,7 +3,7 @@
  * cost, beside etcd. A single member and a cluster of three of each program run at once, so other
  * work on the machine affects them alike. The rounds begin `after` seconds after the start, when V8
  * has compiled the code of a tick, and the table shows their medians. Three more members of each
- * program run as pods: with TLS, and each under a limit of 150m of CPU.
+ * program run as pods: with TLS, each under a limit of 150m of CPU, and quord with one of memory.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

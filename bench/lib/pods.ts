@@ -9,6 +9,8 @@ const V2 = "/sys/fs/cgroup";
 
 /** A limit of 150m, in the kernel's default period of 100 ms. */
 const QUOTA_US = 15_000;
+/** The flag stands for the limit of memory that a member of the chart reads from its cgroup. */
+const CHART_FLAGS = ["--auto-disarm-nospace", `--memory-limit-bytes=${2 ** 30}`];
 
 export interface Pod {
   readonly pid: number;
@@ -29,7 +31,7 @@ export async function startPods(program: "quord" | "etcd"): Promise<Pod[]> {
   writeFileSync(join(root, "members"), `${list.join("\n")}\n`);
   const tls = pki.serverFlags("tls");
   const shared = {
-    quord: [`--members-file=${root}/members`, `--certs=${pki.folder}`, "--auto-disarm-nospace"],
+    quord: [`--members-file=${root}/members`, `--certs=${pki.folder}`, ...CHART_FLAGS],
     etcd: [`--initial-cluster=${list}`, ...tls, ...tls.map((flag) => `--peer-${flag.slice(2)}`)],
   }[program];
 
