@@ -121,7 +121,7 @@ export function writeFounders(node: RawNode, { members }: Bootstrap): void {
   node.bootstrap(
     members.map((member) => ({
       id: member.id,
-      context: textToBytes(memberToJson(member, { withId: true })),
+      context: textToBytes(memberToJson(member)),
     })),
   );
 }

@@ -74,7 +74,7 @@ function removals(
   const add = {
     type: CONF_CHANGE_TYPE.addNode,
     nodeId: self,
-    context: textToBytes(memberToJson(named, { withId: true })),
+    context: textToBytes(memberToJson(named)),
   };
   const others = [...members].filter((id) => id !== self).sort((a, b) => (a < b ? -1 : 1));
   const changes = others.map((nodeId) => ({

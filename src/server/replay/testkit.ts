@@ -94,7 +94,7 @@ export class Original {
   addMember(id: bigint, { isLearner = false } = {}): void {
     const member = { id, name: "", peerUrls: [`http://m${id}:2380`], clientUrls: [], isLearner };
     const type = isLearner ? CONF_CHANGE_TYPE.addLearner : CONF_CHANGE_TYPE.addNode;
-    const context = textToBytes(memberToJson(member, { withId: true }));
+    const context = textToBytes(memberToJson(member));
     const data = encodeConfChange({ id: 0n, type, nodeId: id, context });
     const entry = this.#append(ENTRY_TYPE.confChange, data);
     this.state.applyConfChange(entry, () => ({ ...EMPTY_CONF_STATE, voters: [2n] }));

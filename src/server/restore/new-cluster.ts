@@ -87,7 +87,7 @@ function storeMembers(logger: RestoreLog, db: Db, founding: Founding): void {
   const bucket = db.bucket("members");
   for (const member of founding.members) {
     const id = idToHex(member.id);
-    bucket.put(textToBytes(id), textToBytes(memberToJson(member, { withId: true })));
+    bucket.put(textToBytes(id), textToBytes(memberToJson(member)));
     logger.log("membership/cluster.go:408", "added member", {
       "cluster-id": idToHex(founding.clusterId),
       "local-member-id": "0",
@@ -128,7 +128,7 @@ export async function writeLog(
       id: 0n,
       type: CONF_CHANGE_TYPE.addNode,
       nodeId: member.id,
-      context: textToBytes(memberToJson(member, { withId: true })),
+      context: textToBytes(memberToJson(member)),
     }),
   }));
   const hardState = { term: FIRST_TERM, vote: members[0]!.id, commit };

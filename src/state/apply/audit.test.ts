@@ -27,7 +27,6 @@ type Logged = Pick<Entry, "type" | "data">;
 
 const { addNode, addLearner, removeNode, updateNode } = CONF_CHANGE_TYPE;
 const learner = (id: bigint) => member(id, { isLearner: true });
-const json = (one: ClusterMember) => memberToJson(one, { withId: true });
 
 function change(
   type: (typeof CONF_CHANGE_TYPE)[keyof typeof CONF_CHANGE_TYPE],
@@ -38,7 +37,8 @@ function change(
   return { type: ENTRY_TYPE.confChange, data };
 }
 
-const add = (one: ClusterMember) => change(one.isLearner ? addLearner : addNode, one.id, json(one));
+const add = (one: ClusterMember) =>
+  change(one.isLearner ? addLearner : addNode, one.id, memberToJson(one));
 
 function request(field: number, body: Uint8Array): Logged {
   const data = encodeInternalRequest(new Arena(), field, body, { member: 1, sequence: 1 });
@@ -70,7 +70,7 @@ test("the log decides about members, roles and URLs", () => {
     add(learner(2n)),
     change(addNode, 2n, promotionToJson(2n)),
     add(learner(3n)),
-    change(updateNode, 1n, json(moved)),
+    change(updateNode, 1n, memberToJson(moved)),
   ]);
   assert.deepEqual(audit.correction.roster.members, [moved, member(2n), learner(3n)]);
   assert.deepEqual(audit.faults, [

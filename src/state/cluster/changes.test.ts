@@ -21,11 +21,11 @@ function conf(type: number, nodeId: bigint, context = ""): ConfChange {
 }
 
 const adding = (added: ClusterMember) =>
-  conf(added.isLearner ? addLearner : addNode, added.id, memberToJson(added, { withId: true }));
+  conf(added.isLearner ? addLearner : addNode, added.id, memberToJson(added));
 const promoting = (id: bigint) => conf(addNode, id, promotionToJson(id));
 const removing = (id: bigint) => conf(removeNode, id);
 const updating = (id: bigint, ...peerUrls: string[]) =>
-  conf(updateNode, id, memberToJson(member(id, { peerUrls }), { withId: true }));
+  conf(updateNode, id, memberToJson(member(id, { peerUrls })));
 
 class Bench {
   readonly db = newDb();

@@ -46,7 +46,7 @@ export function readChange({ type, nodeId: id, context }: ConfChange): Change {
 export function writeChange(change: Change): Omit<ConfChange, "id"> {
   const { addLearner, addNode, removeNode, updateNode } = CONF_CHANGE_TYPE;
   const { id: nodeId } = change;
-  const json = (member: ClusterMember) => textToBytes(memberToJson(member, { withId: true }));
+  const json = (member: ClusterMember) => textToBytes(memberToJson(member));
   switch (change.kind) {
     case "add": {
       const { member } = change;

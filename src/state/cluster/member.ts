@@ -27,13 +27,10 @@ export function idFromHex(text: string): bigint {
 
 /**
  * The stored JSON of a member. Field order, omissions and escapes are those of Go's encoder,
- * because other members read it, and snapshots are compared byte by byte. The field `id` is written
- * only if `withId` is true.
+ * because other members read it, and snapshots are compared byte by byte.
  */
-export function memberToJson(member: ClusterMember, options: { withId: boolean }): string {
-  const fields: string[] = [];
-  if (options.withId) fields.push(`"id":${member.id}`);
-  fields.push(`"peerURLs":${urlsToJson(member.peerUrls)}`);
+export function memberToJson(member: ClusterMember): string {
+  const fields = [`"id":${member.id}`, `"peerURLs":${urlsToJson(member.peerUrls)}`];
   if (member.isLearner) fields.push(`"isLearner":true`);
   if (member.name !== "") fields.push(`"name":${goJson(member.name)}`);
   if (member.clientUrls.length > 0) fields.push(`"clientURLs":${goJson(member.clientUrls)}`);
@@ -47,7 +44,7 @@ export function promotionToJson(id: bigint): string {
 
 /** The members as `/members` returns them. */
 export function membersToJson(members: readonly ClusterMember[]): string {
-  return `[${members.map((member) => memberToJson(member, { withId: true })).join(",")}]`;
+  return `[${members.map(memberToJson).join(",")}]`;
 }
 
 /** Reads the response of `/members`. Throws SyntaxError. */

@@ -203,7 +203,7 @@ export class Members {
 
   #put(member: ClusterMember): ClusterMember {
     assert(member.id !== 0n, "a stored member has an id");
-    const json = memberToJson(member, { withId: true });
+    const json = memberToJson(member);
     this.#buckets.members.put(textToBytes(idToHex(member.id)), textToBytes(json));
     this.#members.set(member.id, member);
     this.#expected.delete(member.id);
