@@ -158,6 +158,7 @@ const CASES: readonly (readonly [story: string, members: ExaminedMember[], findi
     "critical members-file, critical leader, critical member, critical member"],
   ["only one is without a quorum", [m1, m2, listed(lost(3), "no-quorum")],
     "warning members-file, warning leader"],
+  ["the leader has no members file", [m1, listed(m2, "silent-leader"), m3], "warning members-file"],
   ["two clusters", [listed(m1, "two-clusters")], "critical members-file"],
   ["a reason of a newer server", [listed(m1, "constructor")], "warning members-file"],
 ];

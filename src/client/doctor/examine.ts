@@ -7,6 +7,12 @@ import type { Connections, EndpointError, FailedEndpoint, Reading, Survey } from
 /** Matches the client's messages for a server that says nothing, such as a paused one. */
 const TIMED_OUT = /deadline exceeded|timeout|timed out|opened in time|no answer from/;
 
+const STANDBY_TEXTS = {
+  empty: "has no data",
+  member: "serves no clients yet",
+  removed: "was removed",
+};
+
 /** All that can be learned of a cluster at one moment, from its client ports. */
 export interface Examination {
   /** The time of the examination, in milliseconds since 1970. */
@@ -81,8 +87,8 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
 }
 
 /**
- * Reads the page `/members-file`. A process that is empty or removed closes connections of gRPC,
- * which looks like a fault of the network or of TLS. Its page then gives the true `error`.
+ * Reads the page `/members-file`. A process that is empty, removed or starting closes connections
+ * of gRPC, which looks like a fault of the network or of TLS. Its page then gives the true `error`.
  */
 async function situationAt(
   { endpoint, error }: Reading | FailedEndpoint,
@@ -92,9 +98,10 @@ async function situationAt(
   if (error !== undefined && !mayHavePage(error)) return {};
   const situation = await fetchSituation(endpoint, { tls, timeoutMs });
   if (situation === undefined) return {};
-  const { name, state } = situation;
-  if (state === "member" || (error?.kind !== "down" && error?.kind !== "tls")) return { situation };
-  const reason = `${name} runs there, but ${state === "empty" ? "has no data" : "was removed"}`;
+  const { name, state, isStarting } = situation;
+  const serves = state === "member" && !isStarting;
+  if (serves || (error?.kind !== "down" && error?.kind !== "tls")) return { situation };
+  const reason = `${name} runs there, but ${STANDBY_TEXTS[state]}`;
   return { situation, error: { kind: "standby", reason } };
 }
 

@@ -9,8 +9,10 @@ const TEXT_CHARS_MAX = 1500;
 /** All texts come from the server, so they may have control characters. */
 export interface Situation {
   readonly name: string;
-  /** A process that is empty or removed speaks only HTTP/1. */
+  /** A process that is empty, removed or starting speaks only HTTP/1. */
   readonly state: "empty" | "member" | "removed";
+  /** Set while a member does not serve clients yet, as without a quorum. */
+  readonly isStarting?: boolean;
   readonly waiting: Wait | undefined;
 }
 
@@ -36,9 +38,14 @@ export function fetchSituation(
 /** Throws if the text is not that page. */
 export function parseSituation(page: string): Situation {
   if (page.length > PAGE_CHARS_MAX) throw new Error("the page is too long");
-  const { name, state, waiting } = JSON.parse(page);
+  const { name, state, isStarting, waiting } = JSON.parse(page);
   if (!["empty", "member", "removed"].includes(state)) throw new Error("the state is unknown");
-  return { name: textOf(name), state, waiting: waiting ? waitOf(waiting) : undefined };
+  return {
+    name: textOf(name),
+    state,
+    ...(isStarting === true && { isStarting }),
+    waiting: waiting ? waitOf(waiting) : undefined,
+  };
 }
 
 function waitOf({ reason, text, advice }: Readonly<Record<string, unknown>>): Wait {

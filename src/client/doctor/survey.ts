@@ -42,7 +42,7 @@ export interface EndpointError {
     | "leaderless"
     /** Another server than the expected one answers. */
     | "stranger"
-    /** A process with a members file is there, which is empty or removed. `examine` finds that. */
+    /** A process with a members file is there, and serves no clients. `examine` finds that. */
     | "standby"
     /** The server runs, and has some other objection. */
     | "refused";

@@ -25,6 +25,8 @@ export interface Http1ServerOptions {
   readonly web: Pick<Web, "serve" | "upgrade" | "serveSocket">;
   readonly intake: Intake;
   readonly onError: (error: unknown) => void;
+  /** Closes each connection after its first answer. */
+  readonly isOneShot?: boolean;
 }
 
 /** Serves HTTP/1.1 on sockets that are known to speak it. */
@@ -92,7 +94,10 @@ class SocketConnection implements Worker {
     this.#server = server;
     this.#ready = ready;
     this.#http = new Http1Connection({
-      onRequest: (request) => this.#serve(request),
+      onRequest: (request) => {
+        if (server.options.isOneShot === true) request.closeAfter();
+        this.#serve(request);
+      },
       wantsFlush: () => this.#flushSoon(),
       date: () => server.date(),
       unsentBytes: () => socket.writableLength,

@@ -39,6 +39,8 @@ export function askPeer(config: Config): (url: string) => Promise<Answer> {
 export interface Situation {
   readonly name: string;
   readonly state: Presence["state"];
+  /** Set from the start of a member until it serves clients. */
+  readonly isStarting: boolean;
   readonly waiting: Wait | undefined;
 }
 
@@ -54,7 +56,10 @@ export interface ObserverOptions {
 export class Observer {
   /** Gives the present state. Undefined while the process changes from one state to the next. */
   presence: (() => Presence) | undefined;
+  /** See `Situation`. */
+  isStarting = false;
   readonly #options: ObserverOptions;
+  #state: Presence["state"] = "empty";
   #wait: Wait | undefined;
   #rounds = 0;
   #logAt = 0;
@@ -77,7 +82,16 @@ export class Observer {
   }
 
   get situation(): Situation {
-    return { name: this.name, state: this.presence?.().state ?? "empty", waiting: this.#wait };
+    const { name, isStarting } = this;
+    return { name, state: this.#state, isStarting, waiting: this.#wait };
+  }
+
+  /** Forgets the report and the wait of the last state. */
+  enter(state: Presence["state"]): void {
+    this.#state = state;
+    this.isStarting = state === "member";
+    this.presence = undefined;
+    this.#wait = undefined;
   }
 
   /** Asks all `urls` at once. For those among `ownUrls`, it takes this process's own report. */
@@ -104,6 +118,14 @@ export class Observer {
       logger.warn("waiting to follow the members file", { reason, waiting: text, advice });
     }
     await time.sleep(backoffMs(PAUSES, this.#rounds++));
+  }
+
+  /** Gives the result of `work`, and shows `wait` while that takes longer than a peer may. */
+  async during<T>(work: Promise<T>, wait: Wait): Promise<T> {
+    const done = work.then(() => true);
+    let pause = this.#options.time.sleep(ANSWER_MS);
+    while (!(await Promise.race([done, pause]))) pause = this.pause(wait);
+    return work;
   }
 
   /** Records that a step was taken, after which the next rounds come soon. */

@@ -21,6 +21,8 @@ export interface ReconcilerOptions {
   readonly member: Member;
   readonly observer: Observer;
   readonly logger: Logger;
+  /** What the member shows while it waits for nothing else. */
+  readonly lastingWait: Wait | undefined;
   /** Called when a peer reports that the cluster has removed this member. */
   readonly onRemoved: () => void;
 }
@@ -39,14 +41,15 @@ export class Reconciler {
 
   /** Resolves when the member has stopped. */
   async run(): Promise<void> {
-    const { member, observer } = this.#options;
-    observer.presence = () => {
-      const { id, clusterId, leader, members, removedIds } = this.#state();
-      return { state: "member", id, clusterId, leader, members, removedIds };
-    };
+    const { member, observer, lastingWait } = this.#options;
+    observer.presence = () => ({
+      state: "member",
+      ...factsOf(member),
+      isStarting: observer.isStarting,
+    });
     while (!member.isStopped) {
       const wait = await this.#round();
-      if (!member.isStopped) await observer.pause(wait);
+      if (!member.isStopped) await observer.pause(wait ?? lastingWait);
     }
   }
 
@@ -60,8 +63,9 @@ export class Reconciler {
     // A linearizable read proves that the leader has a quorum, and knows all committed changes.
     const isConfirmed = member.leadership.isOwn && (await member.caughtUp()) === undefined;
     if (member.isStopped) return undefined;
-    this.#timeLearners();
+    // The answers took time, so the state may have changed.
     const state = this.#state();
+    this.#timeLearners(state);
     const leader = state.leader === state.id && !isConfirmed ? 0n : state.leader;
     return this.#take(reconcile(observer.list, { ...state, leader }, answers));
   }
@@ -86,17 +90,12 @@ export class Reconciler {
 
   #state(): ClusterState {
     const { member } = this.#options;
-    const { memberId: id, clusterId } = member.ids;
     const { progress } = member.raftStatus();
-    const connected = new Set([id, ...member.membership.connectedPeers()]);
+    const connected = new Set([member.ids.memberId, ...member.membership.connectedPeers()]);
     const lasts = (since: number | undefined, ms: number): boolean =>
       since !== undefined && member.now() - since >= ms;
     return {
-      id,
-      clusterId,
-      leader: member.leader,
-      members: member.state.members.list(),
-      removedIds: member.state.members.removedIds(),
+      ...factsOf(member),
       // A member whose URL no longer leads to it has no stream, but still dials this one and votes.
       isActive: (other) => connected.has(other) || progress.get(other)?.recentActive === true,
       isGone: (other) => lasts(this.#inactiveSince.get(other), GONE_MS),
@@ -108,10 +107,9 @@ export class Reconciler {
    * A learner is caught up if it has all that was committed in the round before. etcd's rule, 90 %
    * of the index, would let the learner of an old cluster lag by millions of entries.
    */
-  #timeLearners(): void {
+  #timeLearners({ members, isActive }: ClusterState): void {
     const { member } = this.#options;
     const { commit, progress } = member.raftStatus();
-    const { members, isActive } = this.#state();
     const learners = member.leadership.isOwn ? members.filter(({ isLearner }) => isLearner) : [];
     const since = (known: ReadonlyMap<bigint, number>, holds: (id: bigint) => boolean) =>
       new Map(
@@ -122,4 +120,9 @@ export class Reconciler {
     this.#inactiveSince = since(this.#inactiveSince, (id) => !isActive(id));
     this.#lastCommit = commit;
   }
+}
+
+/** What both a member's report and its decisions need. */
+function factsOf({ ids: { memberId: id, clusterId }, leader, state: { members } }: Member) {
+  return { id, clusterId, leader, members: members.list(), removedIds: members.removedIds() };
 }

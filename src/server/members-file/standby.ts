@@ -28,17 +28,11 @@ export interface StandbyOptions {
   readonly signal: AbortSignal;
 }
 
-/** Operators set this flag on a running cluster so that empty members never found another. */
-const EXISTING: Wait = {
-  reason: "cluster-existed",
-  text: "all members are empty, but --initial-cluster-state=existing says that a cluster has existed",
-  advice: "Restore a backup. To begin anew, drop that flag. See docs/guides/recovery.md.",
-};
-
 /** Waits as an empty process until the claim file names the cluster with which it can start. */
 export async function awaitCluster(options: StandbyOptions): Promise<void> {
   const { observer, config, dir, logger, signal } = options;
   const { expectedClusterId, backupDestination } = config.membersFile!;
+  const witness = { expectedClusterId, isExisting: config.initialClusterState === "existing" };
   const backupObstacle = backupCheck(backupDestination);
   const file = new ClaimFile(dir.wal);
   const store = (next: StoredClaim): Promise<StoredClaim> => file.write(next).then(() => next);
@@ -47,11 +41,12 @@ export async function awaitCluster(options: StandbyOptions): Promise<void> {
   let claim = stored === undefined || stored.isUsed ? await store(newClaim()) : stored;
   observer.presence = () => ({ state: "empty", id: claim.id, founders: claim.founders });
   while (!signal.aborted) {
-    const step = decideEmpty(await survey(observer), claim, expectedClusterId);
+    const step = decideEmpty(await survey(observer), claim, witness);
     let wait = step.kind === "wait" ? step.wait : undefined;
     if (step.kind === "redraw") claim = await store(newClaim());
     else if (step.kind === "promise") {
-      wait = config.initialClusterState === "existing" ? EXISTING : await backupObstacle();
+      const hanging = waits.backupUnknown("--backup-destination has not answered yet");
+      wait = await observer.during(backupObstacle(), hanging);
       if (wait === undefined) claim = await store({ id: claim.id, founders: step.founders });
     } else if (step.kind !== "wait") {
       const start = startOf(claim, step.kind === "join" ? step : undefined);

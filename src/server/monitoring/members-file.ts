@@ -25,7 +25,7 @@ export function waitingFamily(situation: (() => Situation) | undefined): Family 
   };
 }
 
-/** The pages of a process that is not a member: it is live, and not ready. */
+/** The pages of a process that serves no clients: it is live, and not ready. */
 export function standbyPages(situation: () => Situation): Pages {
   const reason = (): string => situation().waiting?.text ?? "the member is starting";
   const pages: ReadonlyMap<string, () => Page> = new Map([

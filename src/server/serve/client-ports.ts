@@ -3,6 +3,7 @@ import type { PlainCall } from "../../wire/grpc/index.ts";
 import {
   type Acceptor,
   Listener,
+  type ListenerOptions,
   parseAddress,
   placeOf,
   Port,
@@ -47,13 +48,18 @@ interface Offer {
 }
 
 /** Open ports by address, such as `127.0.0.1:2379`. */
-type PortsByAddress = ReadonlyMap<string, Acceptor>;
+export type PortsByAddress = ReadonlyMap<string, Acceptor>;
 
 /**
  * Opens the ports for clients before the member starts. The start fails early if a port is in use,
- * and clients that connect early wait instead of being refused. Throws FlagError.
+ * and clients that connect early wait instead of being refused. `lent` are ports that are open
+ * already. Throws FlagError.
  */
-export async function openClientPorts(config: Config, logger: Logger): Promise<PortsByAddress> {
+export async function openClientPorts(
+  config: Config,
+  logger: Logger,
+  lent?: PortsByAddress,
+): Promise<PortsByAddress> {
   const { listenClientUrls, listenClientHttpUrls } = config;
   logger.info("configuring client listeners", { "listen-client-urls": listenClientUrls });
   const both = listenClientHttpUrls.find((url) => listenClientUrls.some(isAt(url)));
@@ -62,14 +68,16 @@ export async function openClientPorts(config: Config, logger: Logger): Promise<P
       "cannot bind both --listen-client-urls and --listen-client-http-urls on the same url " + both,
     );
   }
+  if (lent !== undefined) return lent;
   const openPorts = new Map<string, Port>();
   for (const url of distinct([...listenClientUrls, ...listenClientHttpUrls])) {
-    openPorts.set(addressIn(url), await open(url, config, logger));
+    openPorts.set(addressIn(url), await openPort(url, config, logger));
   }
   return openPorts;
 }
 
-async function open(url: string, { sockets }: Config, logger: Logger): Promise<Port> {
+/** Throws FlagError. */
+export async function openPort(url: string, { sockets }: Config, logger: Logger): Promise<Port> {
   const onError = (error: Error): void => logger.warn("accepting a connection failed", { error });
   try {
     return await Port.open(parseAddress(url), { onError, reusePort: sockets.reusePort });
@@ -97,13 +105,15 @@ export class ClientPorts {
     this.#serveAll(listenClientHttpUrls, { traffic: "http", site, secure });
   }
 
-  async listenForMetrics(config: Config): Promise<void> {
+  /** Opens the ports for metrics, except those among `lent`, and serves them. */
+  async listenForMetrics(config: Config, lent?: PortsByAddress): Promise<void> {
     const urls = config.listenMetricsUrls;
     if (urls.length === 0) return;
     const { metricsWeb, tls, logger } = this.#options;
     const offer: Offer = { traffic: "http", site: this.#newSite(metricsWeb), secure: tls.metrics };
     for (const url of distinct(urls)) {
-      this.#serve(await open(url, config, logger), urls.filter(isAt(url)), offer);
+      const port = lent?.get(addressIn(url)) ?? (await openPort(url, config, logger));
+      this.#serve(port, urls.filter(isAt(url)), offer);
       logger.info("serving metrics", { address: url });
     }
   }
@@ -140,13 +150,11 @@ export class ClientPorts {
     }
   }
 
-  /** A port that `urls` name with both `http` and `https` serves both. */
   #serve(port: Acceptor, urls: readonly string[], offer: Offer): void {
     const listener = new Listener({
       onHttp2: this.#http2(offer),
       onHttp1: offer.traffic === "grpc" ? undefined : offer.site.onHttp1,
-      secure: urls.some(isSecure) ? offer.secure : undefined,
-      allowsPlain: !urls.every(isSecure),
+      ...securityOf(urls, offer.secure),
     });
     listener.serve(port);
     this.#listeners.push(listener);
@@ -166,6 +174,14 @@ export class ClientPorts {
   }
 }
 
+/** A port that `urls` name with both `http` and `https` serves both. */
+export function securityOf(
+  urls: readonly string[],
+  secure: Secure,
+): Pick<ListenerOptions, "secure" | "allowsPlain"> {
+  return { secure: urls.some(isSecure) ? secure : undefined, allowsPlain: !urls.every(isSecure) };
+}
+
 /** On a TLS port that serves HTTP, etcd does not enforce `--grpc-keepalive-min-time`. */
 const ANY_PINGS = { intervalMsMin: 0, withoutStreams: true } as const;
 
@@ -173,7 +189,7 @@ const SECURELY = "serving client traffic securely";
 const INSECURELY = "serving client traffic insecurely; this is strongly discouraged!";
 
 /** `host:port`, or the path of a socket. */
-const addressIn = (url: string): string => placeOf(parseAddress(url));
+export const addressIn = (url: string): string => placeOf(parseAddress(url));
 
 function isAt(url: string): (other: string) => boolean {
   const address = addressIn(url);

@@ -9,13 +9,21 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Cluster, KV } from "../../../test/lib/api.ts";
 import { Client } from "../../../test/lib/grpc.ts";
-import { freePortPair, freshDir, type Member, spawnMember } from "../../../test/lib/processes.ts";
+import {
+  freePort,
+  freePortPair,
+  freshDir,
+  type Member,
+  spawnMember,
+} from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
+import { runCtl } from "../../commands/quordctl/testkit.ts";
+import { sleep } from "../../common/timers/index.ts";
 import { KEYS, listen, listing } from "../../storage/object-store/testkit.ts";
 import type { Situation } from "../members-file/index.ts";
 
@@ -292,4 +300,62 @@ test("a process does not join a cluster that is above its --max-cluster-version"
   await cluster.start("b", "--max-cluster-version=3.5");
   await cluster.until(() => !cluster.process("b").alive());
   assert.match(cluster.process("b").log(), /cannot lower a cluster/);
+});
+
+test("a member that starts without a quorum says so on its client port", async (t) => {
+  const cluster = await Fixture.of(t, "ab");
+  await cluster.start("ab");
+  await cluster.voters("ab");
+  await cluster.kill("ab");
+  await cluster.start("a");
+  await cluster.waits("a", "no-quorum", /a has data .*; b does not answer/);
+  assert.equal((await cluster.page("a", "/livez"))?.status, 200);
+  assert.equal((await cluster.page("a", "/readyz"))?.status, 503);
+  const { out } = await runCtl([`--endpoints=${cluster.process("a").endpoint}`, "doctor"]);
+  assert.match(`${out}`, /^CRITICAL +a waits for a quorum/);
+  assert.doesNotMatch(`${out}`, /No member answers|has no data/);
+  await cluster.start("b");
+  await cluster.until(async () => (await cluster.page("a", "/readyz"))?.status === 200);
+});
+
+test("every liveness probe passes from the wait until the member is ready", async (t) => {
+  const cluster = await Fixture.of(t, "ab");
+  const metrics = `http://127.0.0.1:${await freePort()}`;
+  const statusOf = async (path: string): Promise<number> => {
+    const response = await fetch(metrics + path);
+    return response.text().then(() => response.status);
+  };
+  await cluster.start("a", `--listen-metrics-urls=${metrics}`);
+  await cluster.until(async () => (await statusOf("/livez").catch(() => 0)) === 200);
+  await cluster.start("b");
+  let isReady = false;
+  const ready = cluster.voters("ab").finally(() => (isReady = true));
+  for (; !isReady; await sleep(5)) assert.equal(await statusOf("/livez"), 200);
+  await ready;
+  await cluster.until(async () => (await statusOf("/readyz")) === 200);
+});
+
+test("a member that has started without a client port asks for a restart", async (t) => {
+  const cluster = await Fixture.of(t, "ab");
+  cluster.list("a");
+  await cluster.start("a");
+  await cluster.voters("a");
+  await cluster.kill("a");
+  cluster.list("b");
+  await cluster.start("a", `--listen-peer-urls=${cluster.peerUrl("a")}`);
+  await cluster.until(() => cluster.process("a").log().includes("has no port for clients"));
+  cluster.list("a");
+  await cluster.until(() => cluster.process("a").log().includes('"reason":"no-client-port"'));
+});
+
+test("a process says that it waits for a destination of backups that hangs", async (t) => {
+  const cluster = await Fixture.of(t, "a");
+  const asked = Promise.withResolvers<ServerResponse>();
+  const s3 = createServer((_request, response) => asked.resolve(response));
+  const endpoint = `http://127.0.0.1:${await listen(t, s3)}`;
+  Object.assign(cluster.env, KEYS, { AWS_ENDPOINT_URL_S3: endpoint });
+  await cluster.start("a", "--backup-destination=s3://b/p");
+  await cluster.waits("a", "backup-unreadable", /has not answered yet/);
+  listing({})(await asked.promise, Buffer.alloc(0));
+  await cluster.voters("a");
 });

@@ -18,10 +18,12 @@ import {
 } from "../members-file/index.ts";
 import { loopTime, stopInTime } from "../process/index.ts";
 import { tlsOf } from "./auto-tls.ts";
+import { Links } from "./links.ts";
 import { type Listing, type Running, serve } from "./serve.ts";
-import { openStandbyPorts } from "./standby-ports.ts";
+import { StandbyPorts } from "./standby-ports.ts";
 
 type Ids = Bootstrap["ids"];
+type Ports = Pick<Listing, "clientPorts" | "metricsPorts">;
 
 export interface ListedOptions {
   readonly config: Config;
@@ -35,7 +37,7 @@ export interface ListedOptions {
 
 /**
  * A process with a members file. It goes round three states: empty, a member, and removed. Each
- * state opens and closes its own ports.
+ * state opens and closes its own peer ports, and all share the ports for clients and for metrics.
  */
 export class ListedServer {
   readonly #options: ListedOptions;
@@ -50,7 +52,7 @@ export class ListedServer {
 
   /** Resolves after `stop`. Rejects if the process cannot go on, as `serve` does. */
   async run(): Promise<void> {
-    const { config, logger } = this.#options;
+    const { config, logger, onFatal } = this.#options;
     const file = await ListFile.follow(config.membersFile!.path, logger);
     let url: string | undefined;
     const ownConfig = (): Config => {
@@ -62,7 +64,7 @@ export class ListedServer {
       const autoTls = { ...own.autoTls, peer: false };
       return { ...own, autoTls, peerTls: tlsOf("peer", own, logger) };
     };
-    let ask = askPeer(config);
+    let ask: ReturnType<typeof askPeer>;
     const observer = new Observer({
       name: config.name,
       file,
@@ -71,11 +73,23 @@ export class ListedServer {
       logger,
     });
     const { signal } = this.#stopping;
+    const standby = { situation: () => observer.situation, logger, onError: onFatal, signal };
+    const clients = new StandbyPorts("clients", standby);
+    const metrics = new StandbyPorts("metrics", standby);
+    const openPorts = async (own: Config): Promise<Ports> => {
+      await clients.open(own);
+      await metrics.open(own);
+      return { clientPorts: clients.lent, metricsPorts: metrics.lent };
+    };
     let removed: Ids | undefined;
     while (!signal.aborted) {
       const own = ownConfig();
       ask = askPeer(own);
       const dir = await prepareDataDir({ ...own, warn: () => {} });
+      const isEmpty = !(await walExists(nodeFileIo, dir.wal));
+      if (isEmpty) await refuseLostLog(dir);
+      observer.enter(removed !== undefined ? "removed" : isEmpty ? "empty" : "member");
+      await openPorts(own);
       const options = { observer, config: own, dir, logger, signal };
       const standBy = (wait: () => Promise<void>) => this.#standBy(own, observer, wait);
       if (own.listenPeerUrls.length === 0) await standBy(() => this.#awaitLine(observer));
@@ -84,14 +98,11 @@ export class ListedServer {
         await standBy(() => awaitRelisting(ids, options));
         removed = undefined;
       } else {
-        const isEmpty = !(await walExists(nodeFileIo, dir.wal));
-        if (isEmpty) {
-          await refuseLostLog(dir);
-          await standBy(() => awaitCluster(options));
-        }
+        if (isEmpty) await standBy(() => awaitCluster(options));
         // The line may have come, or changed, while the process was waiting.
         const now = isEmpty ? ownConfig() : own;
-        if (!signal.aborted) removed = await this.#beMember(now, dir, observer);
+        if (!signal.aborted)
+          removed = await this.#beMember(now, dir, observer, await openPorts(now));
       }
     }
   }
@@ -115,23 +126,27 @@ export class ListedServer {
       await observer.pause(waits.notListed(name));
   }
 
+  /** Gives peers only the report of this process until `wait` has ended. */
   async #standBy(config: Config, observer: Observer, wait: () => Promise<void>): Promise<void> {
-    const { logger, onFatal } = this.#options;
-    const close = await openStandbyPorts(config, pagesOf(observer), logger, onFatal);
+    const links = new Links(config, this.#options.logger, reportOf(observer));
+    await links.listen();
+    links.standBy();
     await wait();
-    close();
-    observer.presence = undefined;
+    links.close();
   }
 
   /** Serves the data directory. Resolves with the member's ids when the cluster has removed it. */
-  async #beMember(config: Config, dir: DataDir, observer: Observer): Promise<Ids> {
+  async #beMember(config: Config, dir: DataDir, observer: Observer, ports: Ports): Promise<Ids> {
     const { logger, onFatal, beforeStart, onReady } = this.#options;
+    observer.enter("member");
     const claims = new ClaimFile(dir.wal);
     const claim = await claims.read();
     const removal = Promise.withResolvers<Ids>();
     let member!: Member;
     const listing: Listing = {
-      ...pagesOf(observer),
+      ...ports,
+      report: reportOf(observer),
+      situation: () => observer.situation,
       bootstrap: async () => {
         if (claim?.start === undefined)
           throw startError(`the log in ${dir.wal} has no entries; move the member's data away`);
@@ -154,23 +169,26 @@ export class ListedServer {
     this.#running = running;
     const onRemoved = (): void => removal.resolve(member.ids);
     void running.removed.then(onRemoved);
-    running.ready.then(() => member.isStopped || onReady(running)).catch(removal.reject);
-    const reconciling = new Reconciler({ member, observer, logger, onRemoved }).run();
+    const onServing = (): void => {
+      observer.isStarting = false;
+      onReady(running);
+    };
+    running.ready.then(() => member.isStopped || onServing()).catch(removal.reject);
+    const lastingWait = config.listenClientUrls.length === 0 ? waits.noClientPort() : undefined;
+    if (lastingWait !== undefined) logger.warn(lastingWait.text, { advice: lastingWait.advice });
+    const reconciling = new Reconciler({ member, observer, logger, lastingWait, onRemoved }).run();
     reconciling.catch(removal.reject);
     const ids = await removal.promise;
-    observer.presence = undefined;
+    observer.enter("removed");
     await stopInTime(() => this.#stopMember(), onFatal);
     return ids;
   }
 }
 
-function pagesOf(observer: Observer): Pick<Listing, "report" | "situation"> {
-  return {
-    report: () => {
-      const { report } = observer;
-      return report && reportToJson(report);
-    },
-    situation: () => observer.situation,
+function reportOf(observer: Observer): Listing["report"] {
+  return () => {
+    const { report } = observer;
+    return report && reportToJson(report);
   };
 }
 

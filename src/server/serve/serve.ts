@@ -18,7 +18,7 @@ import { cgroupLimitBytes, collectGarbage, machine, MemoryGauge } from "../proce
 import { openCredentials } from "./credentials.ts";
 import type { DirectoryGuard } from "./directory-guard.ts";
 import { type Frontend, newFrontend } from "./frontend.ts";
-import { type ClientPorts, openClientPorts } from "./client-ports.ts";
+import { type ClientPorts, openClientPorts, type PortsByAddress } from "./client-ports.ts";
 import { Links } from "./links.ts";
 import { KvServer, type KvServerOptions } from "./kv-server.ts";
 import { tlsOf } from "./auto-tls.ts";
@@ -48,6 +48,9 @@ export interface Listing {
   /** The answer to peers; undefined while the member starts. */
   readonly report: () => string | undefined;
   readonly situation: () => Situation;
+  /** The ports that the process keeps open. */
+  readonly clientPorts: PortsByAddress;
+  readonly metricsPorts: PortsByAddress;
   /** Takes the place of the `--initial-*` flags. */
   readonly bootstrap: () => Promise<Bootstrap>;
   /** Called when the log exists, before the member sends or receives a message. */
@@ -71,7 +74,7 @@ export async function serve(
   const links = new Links(config, logger, listing?.report);
   await links.listen();
   const tls = prepareClientTls(config, logger);
-  const openPorts = await openClientPorts(config, logger);
+  const openPorts = await openClientPorts(config, logger, listing?.clientPorts);
   const tracer = config.tracing && (await openTracer(config.tracing, logger));
   // The member flushes replies, and needs this function before there is a gRPC server.
   let frontend: Frontend | undefined = undefined;
@@ -87,7 +90,7 @@ export async function serve(
     onRemoved: links.remove,
     onFatal,
   }).catch(async (error: unknown) => {
-    // With a members file, the process of a removed member goes on, and opens the ports again.
+    // With a members file, the process of a removed member goes on, and needs its ports.
     links.close();
     for (const port of openPorts.values()) port.close();
     await tracer?.close();
@@ -111,7 +114,7 @@ export async function serve(
     onError: onFatal,
   });
   const { grpc, ports, loop } = frontend;
-  await ports.listenForMetrics(config);
+  await ports.listenForMetrics(config, listing?.metricsPorts);
   const unwatchFiles = watchOpenFiles(logger);
   const endCalls = async () => {
     loop.stop();

@@ -1,50 +1,73 @@
 import type { Logger } from "../../common/observe/index.ts";
-import { parseAddress, placeOf, type Secure } from "../../wire/sockets/index.ts";
-import { type Config, startError } from "../config/index.ts";
+import type { Acceptor, Secure } from "../../wire/sockets/index.ts";
+import type { Config } from "../config/index.ts";
 import { Access, Web } from "../grpc-and-json/index.ts";
+import type { Situation } from "../members-file/index.ts";
 import { standbyPages } from "../monitoring/index.ts";
-import { isSecure, prepareClientTls } from "./client-tls.ts";
-import { listenHttp1 } from "./http1-port.ts";
-import { Links } from "./links.ts";
-import type { Listing } from "./serve.ts";
+import { addressIn, openPort, type PortsByAddress, securityOf } from "./client-ports.ts";
+import { prepareClientTls } from "./client-tls.ts";
+import { newHttp1Listener } from "./http1-port.ts";
+
+export interface StandbyOptions {
+  readonly situation: () => Situation;
+  readonly logger: Logger;
+  readonly onError: (error: unknown) => void;
+  /** Aborts when the process stops. */
+  readonly signal: AbortSignal;
+}
 
 /**
- * Opens the ports of a process that is not a member, and resolves with a function that closes them.
- * Peers get its report, and clients get pages that say why it is not ready. It does not speak
- * HTTP/2, so gRPC clients send their calls to other endpoints. Throws FlagError.
+ * The ports of a process with a members file, for clients or for metrics. They stay open while its
+ * members come and go, so that no probe fails. Unless a member serves a port, it has pages that say
+ * why the process is not ready. It then speaks no HTTP/2, so gRPC clients use other endpoints.
  */
-export async function openStandbyPorts(
-  config: Config,
-  { report, situation }: Pick<Listing, "report" | "situation">,
-  logger: Logger,
-  onError: (error: unknown) => void,
-): Promise<() => void> {
-  const links = new Links(config, logger, report);
-  await links.listen();
-  links.standBy();
-  const access = new Access(config);
-  const web = new Web({
-    pages: standbyPages(situation),
-    admits: (head) => access.admits(head),
-    onError,
-  });
-  const tls = prepareClientTls(config, logger, { isHttp1Only: true });
-  const ports = new Map<string, { close(): void }>();
-  const listen = async (urls: readonly string[], secure: Secure): Promise<void> => {
-    for (const url of urls) {
-      const address = parseAddress(url);
-      if (ports.has(placeOf(address))) continue;
-      const options = { web, onError, secure: isSecure(url) ? secure : undefined };
-      const port = await listenHttp1(address, options).catch((error: Error) => {
-        throw startError(error.message);
-      });
-      ports.set(placeOf(address), port);
-    }
-  };
-  await listen([...config.listenClientUrls, ...config.listenClientHttpUrls], tls.clients);
-  await listen(config.listenMetricsUrls, tls.metrics);
-  return () => {
-    links.close();
-    for (const port of ports.values()) port.close();
-  };
+export class StandbyPorts {
+  /**
+   * The open ports, for a member. Its `serve` takes a port over, and its `close` gives the port
+   * back, or closes it if the process stops.
+   */
+  lent: PortsByAddress = new Map();
+  readonly #kind: "clients" | "metrics";
+  readonly #options: StandbyOptions;
+  #urls = "";
+  #parts: { close(): void }[] = [];
+
+  constructor(kind: "clients" | "metrics", options: StandbyOptions) {
+    this.#kind = kind;
+    this.#options = options;
+  }
+
+  /** Opens the ports of these settings, unless they are open. Throws FlagError. */
+  async open(config: Config): Promise<void> {
+    const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls } = config;
+    const urls =
+      this.#kind === "metrics" ? listenMetricsUrls : [...listenClientUrls, ...listenClientHttpUrls];
+    if (urls.join() === this.#urls) return;
+    for (const part of this.#parts.splice(0)) part.close();
+    const secure = prepareClientTls(config, this.#options.logger, { isHttp1Only: true })[
+      this.#kind
+    ];
+    const lent = new Map<string, Acceptor>();
+    for (const [address, urlsOfPort] of Map.groupBy(urls, addressIn))
+      lent.set(address, await this.#openOne(urlsOfPort, config, secure));
+    [this.lent, this.#urls] = [lent, urls.join()];
+  }
+
+  async #openOne(urls: readonly string[], config: Config, secure: Secure): Promise<Acceptor> {
+    const { situation, logger, onError, signal } = this.#options;
+    const port = await openPort(urls[0]!, config, logger);
+    const access = new Access(config);
+    const pages = standbyPages(situation);
+    const web = new Web({ pages, admits: (head) => access.admits(head), onError });
+    // A connection that stayed open would still get these pages while a member serves the port.
+    const http1 = newHttp1Listener({ web, onError, isOneShot: true, ...securityOf(urls, secure) });
+    const standBy = (): void => http1.listener.serve(port);
+    standBy();
+    this.#parts.push(http1);
+    return {
+      number: port.number,
+      serve: (serve) => port.serve(serve),
+      close: () => (signal.aborted ? port.close() : standBy()),
+    };
+  }
 }

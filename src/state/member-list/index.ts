@@ -22,5 +22,12 @@ export {
   reportFromJson,
   reportToJson,
 } from "./report.ts";
-export { type Claim, decideEmpty, decideRemoved, type EmptyStep, type Survey } from "./standby.ts";
+export {
+  type Claim,
+  decideEmpty,
+  decideRemoved,
+  type EmptyStep,
+  type Survey,
+  type Witness,
+} from "./standby.ts";
 export { type Wait, waits } from "./waits.ts";

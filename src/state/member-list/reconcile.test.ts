@@ -58,6 +58,12 @@ test("a learner that still seems active is not promoted unless it answers", () =
   assert.equal(stepOfA({ ...story, reports: [empty("b", "")] }), "member");
 });
 
+test("a learner that has the log is not promoted before it serves clients", () => {
+  const story = { list: "ab", members: [memberOf("a"), learner("b")], active: "ab" };
+  const reports = [serving("b", "ab", { isStarting: true })];
+  assert.equal(stepOfA({ ...story, reports }), "catching-up");
+});
+
 test("a member gets the URL at which it answers", () => {
   const members = [memberOf("a"), memberOf("b", { peerUrls: [urlOf("x")] })];
   const story = { list: "ab", members, active: "ab" };
@@ -100,6 +106,8 @@ test("a follower changes nothing, and two clusters stop the leader", () => {
     serving("b", "abcd", { leader: idOf("b"), ...more }),
   ];
   assert.equal(stepOfA({ ...story, leader: "b", reports: leading({}) }), "leader");
+  const own = [serving("a", "abcd", { leader: idOf("b") })];
+  assert.equal(stepOfA({ ...story, leader: "b", active: "a", reports: own }), "silent-leader");
   const reports = leading({ removedIds: [idOf("a")] });
   assert.equal(stepOfA({ ...story, leader: "b", reports }), "leave");
   assert.equal(stepOfA({ ...story, reports: leading({ clusterId: 2n }) }), "two-clusters");

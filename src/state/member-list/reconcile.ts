@@ -145,6 +145,8 @@ function repair(slot: Slot, cluster: ClusterState): MemberStep | undefined {
     return remove(member, `${line.name} has lost its data`);
   // A learner that has lost its power stays active for seconds, and caught up if nobody writes.
   if (!isLearner || !cluster.isCaughtUp(id) || !hasAnswered(slot)) return undefined;
+  // It may have the log, and yet be applying it. The next step could remove the voters that serve.
+  if (answer.state === "member" && answer.isStarting) return undefined;
   return { kind: "change", change: { kind: "promote", id }, why: `${line.name} has caught up` };
 }
 

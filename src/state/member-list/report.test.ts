@@ -8,6 +8,7 @@ const LARGE = 2n ** 64n - 3n;
 const REPORTS: readonly Report[] = [
   empty("a", "ab", { id: LARGE, founders: [memberOf("a", { id: LARGE })] }),
   serving("a", "ab", { members: [memberOf("b", { isLearner: true })], removedIds: [LARGE] }),
+  serving("a", "ab", { isStarting: true }),
   { state: "removed", id: 1n, clusterId: LARGE, name: "a", list: listOf("b") },
 ];
 

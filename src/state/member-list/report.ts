@@ -19,6 +19,8 @@ interface InCluster {
   readonly leader: bigint;
   readonly members: readonly ClusterMember[];
   readonly removedIds: readonly bigint[];
+  /** Set until it serves clients. */
+  readonly isStarting: boolean;
 }
 
 /** A process with the data of a member that its cluster has removed. */
@@ -98,7 +100,7 @@ export function reportFromJson(json: string): Answer {
 }
 
 function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
-  const { state, founders, members, leader, removedIds } = fields;
+  const { state, founders, members, leader, removedIds, isStarting } = fields;
   const id = idIn(fields["id"]);
   if (id === 0n) throw new SyntaxError("its id is 0");
   if (state === "empty") return { state, id, founders: membersFromJson(textIn(founders)) };
@@ -112,6 +114,7 @@ function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
     leader: idIn(leader),
     members: membersFromJson(textIn(members)),
     removedIds: removedIds.map(idIn),
+    isStarting: isStarting === true,
   };
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Report } from "./report.ts";
-import { type Claim, decideEmpty, decideRemoved } from "./standby.ts";
+import { type Claim, decideEmpty, decideRemoved, type Witness } from "./standby.ts";
 import {
   answersOf,
   CLUSTER_ID,
@@ -16,10 +16,10 @@ import {
 const PROMISED = { founders: membersOf("abc") };
 
 /** The kind of c's next step, or the reason for which it waits. */
-function stepOfC(others: Report[], more: Partial<Claim> = {}, expectedClusterId?: bigint): string {
+function stepOfC(others: Report[], more: Partial<Claim> = {}, witness: Witness = {}): string {
   const claim = { id: idOf("c"), founders: [], ...more };
   const answers = answersOf(...others, empty("c", "abc", claim));
-  const step = decideEmpty({ name: "c", list: listOf("abc"), answers }, claim, expectedClusterId);
+  const step = decideEmpty({ name: "c", list: listOf("abc"), answers }, claim, witness);
   return step.kind === "wait" ? step.wait.reason : step.kind;
 }
 
@@ -28,7 +28,8 @@ test("a process promises when all are empty, and founds when all have promised",
   const [promisedA, promisedB] = [empty("a", "abc", PROMISED), empty("b", "abc", PROMISED)];
   assert.equal(stepOfC([a]), "founders");
   assert.equal(stepOfC([a, empty("b", "abcd")]), "lists-differ");
-  assert.equal(stepOfC([a, b], {}, CLUSTER_ID), "cluster-existed");
+  assert.equal(stepOfC([a, b], {}, { expectedClusterId: CLUSTER_ID }), "cluster-existed");
+  assert.equal(stepOfC([promisedA, promisedB], PROMISED, { isExisting: true }), "cluster-existed");
   assert.equal(stepOfC([a, b]), "promise");
   assert.equal(stepOfC([promisedA, b], PROMISED), "founders");
   assert.equal(stepOfC([promisedA, promisedB], PROMISED), "found");
@@ -49,7 +50,8 @@ test("one member with data keeps all from founding, and the process joins once i
   assert.equal(stepOfC([serving("a", "abc", { members: [old] }), b]), "name-in-use");
   const adding = serving("a", "abc", { members: [memberOf("c", { name: "" })] });
   assert.equal(stepOfC([adding, b]), "join");
-  assert.equal(stepOfC([adding, b], {}, CLUSTER_ID + 1n), "two-clusters");
+  assert.equal(stepOfC([adding, b], {}, { expectedClusterId: 2n }), "two-clusters");
+  assert.equal(stepOfC([adding, b], {}, { isExisting: true }), "join");
   assert.equal(stepOfC([adding, serving("b", "abc", { clusterId: 2n })]), "two-clusters");
 });
 

@@ -28,6 +28,14 @@ export interface Survey {
   readonly answers: Answers;
 }
 
+/** What the flags say about a cluster that has existed. With either, a process founds none. */
+export interface Witness {
+  /** The only cluster that the process may join. */
+  readonly expectedClusterId?: bigint | undefined;
+  /** Set by `--initial-cluster-state=existing`. */
+  readonly isExisting?: boolean;
+}
+
 export type EmptyStep =
   | { readonly kind: "wait"; readonly wait: Wait }
   /** Store a claim with a new id and without founders. */
@@ -45,17 +53,19 @@ export type EmptyStep =
 
 const waitFor = (wait: Wait): EmptyStep => ({ kind: "wait", wait });
 
-/** The next step of an empty process. With `expectedClusterId`, it only joins that cluster. */
-export function decideEmpty(survey: Survey, claim: Claim, expectedClusterId?: bigint): EmptyStep {
+/** The next step of an empty process. */
+export function decideEmpty(survey: Survey, claim: Claim, witness: Witness): EmptyStep {
   const { name, list, answers } = survey;
+  const { expectedClusterId, isExisting } = witness;
   const line = lineOf(list, name);
   if (line === undefined) return waitFor(waits.notListed(name));
   const seen = clusterIdsOf(list, answers);
   const all = new Set(expectedClusterId === undefined ? seen : [expectedClusterId, ...seen]);
   if (all.size > 1) return waitFor(waits.twoClusters([...all], list, answers));
   if (seen.length > 0) return decideJoining(survey, line, claim);
-  if (expectedClusterId === undefined) return decideFounding(survey, claim);
-  return waitFor(waits.expectedCluster(expectedClusterId, list, answers));
+  if (expectedClusterId !== undefined)
+    return waitFor(waits.expectedCluster(expectedClusterId, list, answers));
+  return isExisting ? waitFor(waits.existing(list, answers)) : decideFounding(survey, claim);
 }
 
 function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {

@@ -26,7 +26,8 @@ export function empty(name: string, names: string, more: object = {}): Report {
 /** The report of a member that has the list `names`, and whose leader is a. */
 export function serving(name: string, names: string, more: object = {}): Report {
   const cluster = { clusterId: CLUSTER_ID, leader: idOf("a"), members: [], removedIds: [] };
-  return { state: "member", id: idOf(name), ...cluster, name, list: listOf(names), ...more };
+  const own = { id: idOf(name), isStarting: false, name, list: listOf(names) };
+  return { state: "member", ...own, ...cluster, ...more };
 }
 
 /** Each report is the answer at the URL of its name. */

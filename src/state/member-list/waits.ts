@@ -52,6 +52,11 @@ export const waits = {
     text: `no member of the expected cluster ${idToHex(id)} answers: ${statesText(list, answers)}`,
     advice: `Bring back its members, or restore a backup. To begin anew, drop --expected-cluster-id. ${RECOVERY}`,
   }),
+  existing: (list: MemberList, answers: Answers): Wait => ({
+    reason: "cluster-existed",
+    text: `--initial-cluster-state=existing says that a cluster has existed, but none of its members answers: ${statesText(list, answers)}`,
+    advice: `Bring back its members, or restore a backup. To begin anew, drop that flag. ${RECOVERY}`,
+  }),
   backupExists: (destination: string): Wait => ({
     reason: "cluster-existed",
     text: `all members are empty, but ${destination} has a backup, so a cluster has existed`,
@@ -75,7 +80,7 @@ export const waits = {
       `backup, or start one survivor once with --force-new-cluster. ${RECOVERY}`,
   }),
   silentLeader: (list: MemberList, answers: Answers): Wait => ({
-    reason: "leader",
+    reason: "silent-leader",
     text: `the leader is not among the listed members that answer: ${statesText(list, answers)}`,
     advice: "Give the leader --members-file, or move the lead with quordctl move-leader.",
   }),
@@ -123,6 +128,11 @@ export const waits = {
     reason: "removed",
     text: "this member was removed and is listed again, but its log has a directory of its own",
     advice: "Stop it, move the contents of --data-dir and --wal-dir away, and start it again.",
+  }),
+  noClientPort: (): Wait => ({
+    reason: "no-client-port",
+    text: "this member has started without its line, so it has no port for clients",
+    advice: "Restart it when the members file has its line.",
   }),
   badFile: (problem: string): Wait => ({
     reason: "bad-file",

@@ -25,6 +25,8 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
   ["name-in-use", { level: "warning", what: "for a name that is in use" }],
   ["change-failed", { level: "warning", what: "to change the members" }],
   ["removed", { level: "warning", what: "for old data to be moved away" }],
+  ["silent-leader", { level: "warning", what: "for a leader that has the members file" }],
+  ["no-client-port", { level: "warning", what: "for a restart that opens the client port" }],
   ["catching-up", { level: "note", what: "for a learner to catch up" }],
   ["leader", { level: "note", what: "for the leader" }],
 ]);
@@ -38,9 +40,9 @@ export function waits(examination: Examination): Finding[] {
     (member) => roleOf(member) === "leader" && member.situation?.waiting !== undefined,
   );
   // Followers say only that they wait for the leader, whose own wait is the cause.
-  const causes = situationsOf(examination).filter(
-    ({ state, waiting }) => !(doesLeaderWait && state === "member" && waiting?.reason === "leader"),
-  );
+  const isEcho = ({ state, waiting }: Situation): boolean =>
+    state === "member" && ["leader", "silent-leader"].includes(waiting?.reason ?? "");
+  const causes = situationsOf(examination).filter((one) => !(doesLeaderWait && isEcho(one)));
   return waitFindings(causes, members);
 }
 

@@ -126,6 +126,8 @@ export class Judge {
     const before = leader.listed.filter(({ isLearner }) => !isLearner).map((one) => one.id);
     if (kind === "remove" && before.includes(id)) this.#checkRemoval(leader, id);
     if (kind === "update") return;
+    if (kind === "promote" && leader.members.get(id)?.clientUrls.length === 0)
+      throw new Violation(`${idToHex(id)} is promoted before it has served clients`);
     const after = kind === "remove" ? before.filter((one) => one !== id) : [...before];
     if (kind === "promote" || (change.kind === "add" && !change.member.isLearner)) after.push(id);
     const up = after.filter((one) => this.#reached.get(leader)!.has(one));

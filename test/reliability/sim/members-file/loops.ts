@@ -20,6 +20,7 @@ import {
   reconcile,
   type Survey,
   urlsToAsk,
+  type Witness,
 } from "../../../../src/state/member-list/index.ts";
 import type { Pod } from "./pod.ts";
 import { type Log, Replica } from "./replica.ts";
@@ -39,9 +40,9 @@ const SILENCE: Answer = { state: "silent", reason: "-" };
 /** Goes round the three states. A process without the file only serves a log that it has. */
 export function* runProcess(pod: Pod): Steps {
   const { getsFile: hasFile } = pod;
-  const { expectedClusterId } = pod.site;
+  const { witness } = pod.site;
   while (hasFile || pod.disk.log !== undefined) {
-    const log = pod.disk.log ?? (yield* awaitCluster(pod, expectedClusterId));
+    const log = pod.disk.log ?? (yield* awaitCluster(pod, witness));
     yield* beMember(pod, log, { hasFile });
     if (!hasFile) return;
     yield* awaitRelisting(pod, log);
@@ -94,7 +95,7 @@ function* survey(pod: Pod): Steps<Survey> {
 }
 
 /** Waits as an empty process, and then creates the log. */
-function* awaitCluster(pod: Pod, expectedClusterId: bigint | undefined): Steps<Log> {
+function* awaitCluster(pod: Pod, witness: Witness): Steps<Log> {
   const { judge } = pod.site;
   const stored = function* (next: StoredClaim): Steps<StoredClaim> {
     yield* store(pod, { claim: next });
@@ -107,11 +108,11 @@ function* awaitCluster(pod: Pod, expectedClusterId: bigint | undefined): Steps<L
   pod.presence = () => ({ state: "empty", id: claim.id, founders: claim.founders });
   for (;;) {
     const seen = yield* survey(pod);
-    const step = decideEmpty(seen, claim, expectedClusterId);
+    const step = decideEmpty(seen, claim, witness);
     if (step.kind === "wait") pod.note(`waits: ${step.wait.text}`);
     else if (step.kind === "redraw") claim = yield* drawn();
     else if (step.kind === "promise") {
-      judge.promises(pod, { id: claim.id, hasWitness: expectedClusterId !== undefined });
+      judge.promises(pod, { id: claim.id, hasWitness: Object.keys(witness).length > 0 });
       claim = yield* stored({ id: claim.id, founders: step.founders });
     } else {
       const start = startOf(claim, step);
@@ -180,7 +181,8 @@ class Reconciler {
 
   presence(): ReturnType<NonNullable<Pod["presence"]>> {
     const { id, clusterId, leader, members, removedIds } = this.#state();
-    return { state: "member", id, clusterId, leader, members, removedIds };
+    const isStarting = !this.#replica.isPublished;
+    return { state: "member", id, clusterId, leader, members, removedIds, isStarting };
   }
 
   *round(): Steps {

@@ -12,7 +12,7 @@
  * that meets it ends there, and is counted:
  *
  * - "all listed processes were empty": each line of a list leads to an empty process of its name
- *   that has this list and no `--expected-cluster-id`. That takes the loss of all disks, a second
+ *   that has this list and no flag against founding. That takes the loss of all disks, a second
  *   process for each name, a list that keeps no member with data (also a half-written one that has
  *   only the reader's own line), or a mix of these.
  *

@@ -31,8 +31,15 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-witness-ignored",
       "empty processes found a cluster although another one is expected",
       STANDBY,
-      "if (expectedClusterId === undefined) return decideFounding",
-      "if (true) return decideFounding",
+      "if (expectedClusterId !== undefined)\n",
+      "if (false)\n",
+    ),
+    plant(
+      "members-existing-ignored",
+      "empty processes found a cluster although their flag says that one exists",
+      STANDBY,
+      "return isExisting ?",
+      "return false ?",
     ),
     plant(
       "members-promise-kept",
@@ -116,8 +123,8 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-silent-promoted",
       "a learner is promoted that has failed, but still seems active",
       RECONCILE,
-      " || !hasAnswered(slot)) return undefined;\n  return {",
-      ") return undefined;\n  return {",
+      " || !hasAnswered(slot)) return undefined;\n  //",
+      ") return undefined;\n  //",
     ),
     plant(
       "members-unknown-is-removed",

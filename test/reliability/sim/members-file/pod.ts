@@ -1,6 +1,11 @@
 /** The machines of a run, and the names by which they find each other. */
 import type { StoredClaim } from "../../../../src/server/members-file/claim-file.ts";
-import type { Line, MemberList, Presence } from "../../../../src/state/member-list/index.ts";
+import type {
+  Line,
+  MemberList,
+  Presence,
+  Witness,
+} from "../../../../src/state/member-list/index.ts";
 import type { World } from "../backup/world.ts";
 import type { Judge } from "./judge.ts";
 import { runProcess } from "./loops.ts";
@@ -12,8 +17,8 @@ export interface Site {
   pods: Pod[];
   /** The list that the operator wants. It reaches each pod at another time. */
   list: MemberList;
-  /** The value of `--expected-cluster-id` for processes that start from now on. */
-  expectedClusterId: bigint | undefined;
+  /** The flags of processes that start from now on. */
+  witness: Witness;
   /** Set while a process may crash right before or after it stores something. */
   crashesAtWrites: boolean;
   /** Set while a URL that two pods have leads to either at random, and not to the newer one. */

@@ -75,13 +75,16 @@ export class Replica {
     this.members.expect(start?.members ?? []);
     this.listed = this.members.list();
     if (start?.isFounder !== true || log.storage.lastIndex > 0) return;
-    const contextOf = (member: ClusterMember) =>
-      textToBytes(memberToJson(member, { withId: true }));
+    const contextOf = (member: ClusterMember) => textToBytes(memberToJson(member));
     this.node.bootstrap(start.members.map((one) => ({ id: one.id, context: contextOf(one) })));
   }
 
   get isLeader(): boolean {
     return this.leader === this.id;
+  }
+
+  get isPublished(): boolean {
+    return this.members.get(this.id)?.clientUrls.length === 1;
   }
 
   /** The members that have lately answered this one as their leader. */
@@ -99,8 +102,7 @@ export class Replica {
     if (this.end !== undefined) return;
     for (const peer of this.listed) if (peer.id !== this.id) this.#tendStream(peer);
     this.node.tick();
-    const isPublished = this.members.get(this.id)?.clientUrls.length === 1;
-    if (!isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
+    if (!this.isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
     this.work();
     this.pod.site.world.after(TICK_MS, () => this.#tick());
   }

@@ -30,7 +30,7 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
     judge: new Judge(world, () => site.pods),
     pods: [],
     list: firstLines(world.pick([1, 3, 3, 3, 5])!),
-    expectedClusterId: undefined,
+    witness: {},
     crashesAtWrites: false,
     namesFlap: false,
   };
@@ -65,9 +65,11 @@ function begin(site: Site, { isAdopting }: { readonly isAdopting: boolean }): vo
     pod.getsFile = false;
   }
   const hasWitness = world.random.oneIn(3);
+  const namesId = hasWitness && world.random.oneIn(2);
   const write = (): void => {
     world.pick(site.pods)?.replica?.write(`write ${world.nowMs}`);
-    if (hasWitness) site.expectedClusterId = judge.clusterId;
+    if (hasWitness && judge.clusterId !== undefined)
+      site.witness = namesId ? { expectedClusterId: judge.clusterId } : { isExisting: true };
     world.after(world.between(1, WRITE_MS), write);
   };
   write();
