@@ -213,15 +213,12 @@ export class Peer {
 
   #probe(): void {
     const peer = { id: this.#remote.id, urls: this.urls, onRefusal: () => this.#disconnect() };
-    this.#probers = [
-      new Prober(
-        this.#local,
-        peer,
-        "ROUND_TRIPPER_SNAPSHOT",
-        () => (this.#agent ??= newAgent({ keepsThem: true })),
-      ),
-      new Prober(this.#local, peer, "ROUND_TRIPPER_RAFT_MESSAGE"),
-    ];
+    const agent = () => (this.#agent ??= newAgent({ keepsThem: true }));
+    const kept = new Prober(this.#local, peer, "ROUND_TRIPPER_SNAPSHOT", { agent });
+    // Without a stream, new connections may be what fails, and the log should give the reason.
+    const standIn = () => (this.activeSince === undefined ? undefined : kept);
+    const fresh = new Prober(this.#local, peer, "ROUND_TRIPPER_RAFT_MESSAGE", { standIn });
+    this.#probers = [kept, fresh];
   }
 
   #tick(): void {
