@@ -213,12 +213,15 @@ export class Peer {
 
   #probe(): void {
     const peer = { id: this.#remote.id, urls: this.urls, onRefusal: () => this.#disconnect() };
-    const agent = () => (this.#agent ??= newAgent({ keepsThem: true }));
-    const kept = new Prober(this.#local, peer, "ROUND_TRIPPER_SNAPSHOT", { agent });
-    // Without a stream, new connections may be what fails, and the log should give the reason.
-    const standIn = () => (this.activeSince === undefined ? undefined : kept);
-    const fresh = new Prober(this.#local, peer, "ROUND_TRIPPER_RAFT_MESSAGE", { standIn });
-    this.#probers = [kept, fresh];
+    this.#probers = [
+      new Prober(
+        this.#local,
+        peer,
+        "ROUND_TRIPPER_SNAPSHOT",
+        () => (this.#agent ??= newAgent({ keepsThem: true })),
+      ),
+      new Prober(this.#local, peer, "ROUND_TRIPPER_RAFT_MESSAGE"),
+    ];
   }
 
   #tick(): void {

@@ -11,10 +11,13 @@ const INTERVAL_MS = 4000;
 const HEALTHY_INTERVAL_MS = 30_000;
 const UNHEALTHY_INTERVAL_MS = 5000;
 const CLOCK_DRIFT_MAX_MS = 1000;
-/** While another prober stands in, a new connection is tried only once in five minutes. */
-const PROBES_SKIPPED = 300_000 / INTERVAL_MS - 1;
-/** The weight of a new round trip in the average. */
-const WEIGHT = 1 / 8;
+/**
+ * A probe without an agent opens a connection, which with TLS also takes a handshake. So after a
+ * check that found the peer healthy, such probes are left out until shortly before the next check.
+ */
+const PROBES_SKIPPED = Math.floor(HEALTHY_INTERVAL_MS / INTERVAL_MS) - 1;
+/** The weight of a new round trip in the average. Rare probes weigh more, to move it as fast. */
+const WEIGHT = { usual: 1 / 8, rare: 1 / 2 };
 const PROBE_BYTES_MAX = 4096;
 
 /** The two kinds of connection to a peer, as etcd's log names them. */
@@ -27,17 +30,6 @@ interface Probed {
   readonly onRefusal?: () => void;
 }
 
-interface Connections {
-  /** Keeps a connection. Without it each probe opens one, which with TLS takes a handshake. */
-  readonly agent?: () => Agent;
-  /**
-   * A prober on a kept connection. While it and this one find the peer healthy, its measurements
-   * replace most probes. The rest find what only a new connection shows, such as an expired
-   * certificate or a name that leads to another process.
-   */
-  readonly standIn?: () => Prober | undefined;
-}
-
 /**
  * Asks a peer for its time at intervals, to measure the round trip and the difference of the
  * clocks.
@@ -48,7 +40,7 @@ export class Prober {
   readonly #urls: readonly string[];
   readonly #onRefusal: Probed["onRefusal"];
   readonly #name: RoundTripper;
-  readonly #connections: Connections;
+  readonly #agent: (() => Agent) | undefined;
   readonly #stop = new AbortController();
   readonly #timer: Timer;
   #monitor: Timer;
@@ -60,13 +52,13 @@ export class Prober {
   #isHealthy = false;
   #error: string | undefined;
 
-  constructor(local: Local, peer: Probed, name: RoundTripper, connections: Connections = {}) {
+  constructor(local: Local, peer: Probed, name: RoundTripper, agent?: () => Agent) {
     this.#local = local;
     this.#id = peer.id;
     this.#urls = peer.urls;
     this.#onRefusal = peer.onRefusal;
     this.#name = name;
-    this.#connections = connections;
+    this.#agent = agent;
     this.#timer = every(INTERVAL_MS, () => void this.#probe()).unref();
     this.#monitor = this.#lookLater(UNHEALTHY_INTERVAL_MS);
   }
@@ -86,20 +78,14 @@ export class Prober {
   }
 
   async #probe(): Promise<void> {
-    const standIn = this.#connections.standIn?.();
-    if (this.#isHealthy && standIn !== undefined && standIn.#isHealthy && this.#probesToSkip > 0) {
-      this.#probesToSkip--;
-      this.#roundTripMs = standIn.#roundTripMs;
-      this.#clockDifferenceMs = standIn.#clockDifferenceMs;
-      return;
-    }
-    this.#probesToSkip = PROBES_SKIPPED;
+    if (this.#probesToSkip > 0) return void this.#probesToSkip--;
+    const weight = this.#agent === undefined ? WEIGHT.rare : WEIGHT.usual;
     const begun = performance.now();
     try {
       const then = await this.#ask(this.#urls[this.#url]!);
       this.#isHealthy = true;
       this.#error = undefined;
-      this.#roundTripMs += WEIGHT * (performance.now() - begun - this.#roundTripMs);
+      this.#roundTripMs += weight * (performance.now() - begun - this.#roundTripMs);
       this.#clockDifferenceMs = Date.now() - then - this.#roundTripMs / 2;
     } catch (error) {
       this.#isHealthy = false;
@@ -115,7 +101,7 @@ export class Prober {
       method: "GET",
       path: "/raft/probing",
       fields: identityFields(this.#local),
-      agent: this.#connections.agent?.(),
+      agent: this.#agent?.(),
       identity: this.#local.identity,
       dialTimeoutMs: this.#local.dialTimeoutMs,
       timeoutMs: INTERVAL_MS,
@@ -150,6 +136,7 @@ export class Prober {
       logger.warn("prober found high clock drift", { ...facts, ...drift });
     }
     metrics.roundTripSeconds.observe(this.#id, this.#roundTripMs / 1000);
+    if (this.#isHealthy && this.#agent === undefined) this.#probesToSkip = PROBES_SKIPPED;
     this.#monitor = this.#lookLater(this.#isHealthy ? HEALTHY_INTERVAL_MS : UNHEALTHY_INTERVAL_MS);
   }
 }

@@ -21,11 +21,8 @@ import type { ErrorLogger, NetworkPort, TimePort } from "../ports.ts";
 
 /** How often the leader compares versions (etcd: `monitorVersionInterval`). */
 const LOOK_MS = 4000;
-/**
- * While the answers can only lead to a warning, the leader asks at one of this many looks: once in
- * five minutes, because each question opens a connection.
- */
-const SETTLED_LOOKS = 300_000 / LOOK_MS;
+/** While the answers can only lead to a warning, the leader asks at one of this many looks. */
+const SETTLED_LOOKS = 8;
 
 /** Bytes of entries that are scanned in a turn before the storage version is lowered. */
 const SCAN_BYTES = 1024 * 1024;
