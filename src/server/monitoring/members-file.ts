@@ -1,9 +1,19 @@
 /** What a process with a members file shows about following it. */
 import { type Family, metricsPage } from "../../common/observe/index.ts";
-import { errorPage, type Page, type PageMaker, type Pages } from "../grpc-and-json/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import {
+  errorPage,
+  type Mount,
+  type Page,
+  type PageMaker,
+  type Pages,
+} from "../grpc-and-json/index.ts";
 import type { Situation } from "../members-file/index.ts";
 
 const JSON_FIELDS = { "Content-Type": "application/json" };
+
+const AWAY = "this member serves no clients now; the page /members-file says why";
+const RETRY_FIELDS = { "Retry-After": "1" };
 
 /** `GET /members-file`. */
 export function situationPage(situation: () => Situation): PageMaker {
@@ -25,6 +35,31 @@ export function waitingFamily(situation: (() => Situation) | undefined): Family 
   };
 }
 
+/** The answer of the JSON gateway in a process that serves no clients. */
+const UNAVAILABLE: PageMaker = {
+  isGetOnly: false,
+  make: async () => ({
+    status: 503,
+    fields: { ...JSON_FIELDS, ...RETRY_FIELDS },
+    body: JSON.stringify({ code: CODE.unavailable, message: AWAY }),
+  }),
+};
+
+/** `/v1/` in a process that serves no clients. A 404 would say that a key does not exist. */
+export const STANDBY_API: Mount = {
+  bodyBytesMax: 0,
+  serve(exchange) {
+    const problem = JSON.stringify({ title: "Service Unavailable", status: 503, detail: AWAY });
+    // An `EventSource` never reconnects after a status other than 200.
+    if (exchange.method === "GET" && exchange.field("accept") === "text/event-stream") {
+      const fields = { "Content-Type": "text/event-stream" };
+      return exchange.respond(200, fields, `event: problem\ndata: ${problem}\n\n`);
+    }
+    const fields = { "Content-Type": "application/problem+json", ...RETRY_FIELDS };
+    exchange.respond(503, fields, `${problem}\n`);
+  },
+};
+
 /** The pages of a process that serves no clients: it is live, and not ready. */
 export function standbyPages(situation: () => Situation): Pages {
   const reason = (): string => situation().waiting?.text ?? "the member is starting";
@@ -45,6 +80,7 @@ export function standbyPages(situation: () => Situation): Pages {
     folders: [],
     find: (path) => {
       if (path === "/members-file") return situationPage(situation);
+      if (path === "/version" || path.startsWith("/v3/")) return UNAVAILABLE;
       const page = pages.get(path.replace(/^(\/(?:livez|readyz))\/\w+$/, "$1"));
       return page && { isGetOnly: true, make: async () => page() };
     },

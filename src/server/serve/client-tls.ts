@@ -26,7 +26,7 @@ export const isSecure = (url: string): boolean => parseAddress(url).secure;
 export function prepareClientTls(
   config: Config,
   logger: Logger,
-  { isHttp1Only = false } = {},
+  { prefersHttp1 = false } = {},
 ): PortsTls {
   const identity = new TlsIdentity(tlsOf("client", config, logger), logger);
   const { settings, hasCertificate } = identity;
@@ -40,7 +40,7 @@ export function prepareClientTls(
   }
   if (hasCertificate) logger.info("starting with client TLS", tlsFields(settings));
   if (hasSecureMetrics || urls.some(isSecure)) checkAtStart(() => identity.check());
-  const common = { identity, endpoint: "client", logger, isHttp1Only } as const;
+  const common = { identity, endpoint: "client", logger, prefersHttp1 } as const;
   return {
     clients: tlsServer({ ...common, checksAddresses: false }),
     metrics: tlsServer({ ...common, checksAddresses: !settings.skipsClientHosts }),

@@ -3,7 +3,7 @@ import type { Acceptor, Secure } from "../../wire/sockets/index.ts";
 import type { Config } from "../config/index.ts";
 import { Access, Web } from "../grpc-and-json/index.ts";
 import type { Situation } from "../members-file/index.ts";
-import { standbyPages } from "../monitoring/index.ts";
+import { STANDBY_API, standbyPages } from "../monitoring/index.ts";
 import { addressIn, openPort, type PortsByAddress, securityOf } from "./client-ports.ts";
 import { prepareClientTls } from "./client-tls.ts";
 import { newHttp1Listener } from "./http1-port.ts";
@@ -44,7 +44,7 @@ export class StandbyPorts {
       this.#kind === "metrics" ? listenMetricsUrls : [...listenClientUrls, ...listenClientHttpUrls];
     if (urls.join() === this.#urls) return;
     for (const part of this.#parts.splice(0)) part.close();
-    const secure = prepareClientTls(config, this.#options.logger, { isHttp1Only: true })[
+    const secure = prepareClientTls(config, this.#options.logger, { prefersHttp1: true })[
       this.#kind
     ];
     const lent = new Map<string, Acceptor>();
@@ -58,7 +58,12 @@ export class StandbyPorts {
     const port = await openPort(urls[0]!, config, logger);
     const access = new Access(config);
     const pages = standbyPages(situation);
-    const web = new Web({ pages, admits: (head) => access.admits(head), onError });
+    const web = new Web({
+      pages,
+      httpApi: STANDBY_API,
+      admits: (head) => access.admits(head),
+      onError,
+    });
     // A connection that stayed open would still get these pages while a member serves the port.
     const http1 = newHttp1Listener({ web, onError, isOneShot: true, ...securityOf(urls, secure) });
     const standBy = (): void => http1.listener.serve(port);

@@ -28,6 +28,11 @@ export interface TlsServerOptions {
   readonly checksAddresses: boolean;
   /** A port for clients offers HTTP/2 unless this is set. */
   readonly isHttp1Only?: boolean;
+  /**
+   * Agrees on HTTP/2 only with clients that offer nothing else. A port that drops those for a while
+   * needs this, because they take a handshake without HTTP/2 for a fault of their settings.
+   */
+  readonly prefersHttp1?: boolean;
   readonly logger: ConnectionLogger;
   /** Shortens the limit of a handshake. */
   readonly timeoutMs?: number;
@@ -68,7 +73,8 @@ export function tlsServer(options: TlsServerOptions): Secure {
   const queue = new HandshakeQueue();
   const timeoutMs = Math.min(options.timeoutMs ?? HANDSHAKE_MS, HANDSHAKE_MS);
   const offersHttp2 = endpoint === "client" && options.isHttp1Only !== true;
-  const alpn = offersHttp2 ? { ALPNProtocols: ["h2", "http/1.1"] } : {};
+  const protocols = options.prefersHttp1 === true ? ["http/1.1", "h2"] : ["h2", "http/1.1"];
+  const alpn = offersHttp2 ? { ALPNProtocols: protocols } : {};
   const socketOptions = (): TLSSocketOptions => ({ ...identity.server(), ...alpn });
   return (raw, head, admit) => {
     const { remoteAddress, remotePort } = raw;
