@@ -14,7 +14,7 @@ export type Commands = <Name extends string>(
 ) => Record<Name, string>;
 
 export function guideCommands(page: string): Commands {
-  const sections = readFileSync(join(ROOT, page), "utf8").split(/^## /m);
+  const sections = readFileSync(join(ROOT, page), "utf8").split(/^## |(?<![^])# /m);
   return <Name extends string>(heading: string, names: readonly Name[]) => {
     const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? "";
     const blocks = [...section.matchAll(/^```sh\n(.*?)\n```/gms)];

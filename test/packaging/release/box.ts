@@ -32,7 +32,7 @@ export interface BoxOptions {
   readonly flags?: readonly string[];
 }
 
-/** One container. It shares the network with the test, and is killed when the test ends. */
+/** One container, which is killed when the test ends. Without `--net` it has the test's network. */
 export class Box {
   readonly #child: ChildProcessWithoutNullStreams;
   /** The command's exit status. */
@@ -58,7 +58,8 @@ export class Box {
     t.after(() => this.stop("SIGKILL"));
   }
 
-  get #pid(): number {
+  /** The command's process id, as the test sees it. */
+  get pid(): number {
     const { pid } = this.#child;
     return Number(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"));
   }
@@ -88,12 +89,12 @@ export class Box {
 
   /** Runs another command inside, which flags of nsenter(1) may precede. See `outputOf`. */
   exec(...command: readonly string[]): Promise<string> {
-    return outputOf("nsenter", `--target=${this.#pid}`, "--all", "--root", "--wd", ...command);
+    return outputOf("nsenter", `--target=${this.pid}`, "--all", "--root", "--wd", ...command);
   }
 
   /** Signals the command, and resolves with its exit status. */
   stop(signal: NodeJS.Signals): Promise<number | null> {
-    const pid = this.#isRunning ? this.#pid : 0;
+    const pid = this.#isRunning ? this.pid : 0;
     if (pid !== 0) process.kill(pid, signal);
     return this.status;
   }

@@ -21,8 +21,13 @@ export function makeGroup(): string | undefined {
   return mkdtempSync(join(mount, own, "quord-test-"));
 }
 
-/** Boots a machine that has the folder `shared` at /mnt. */
-export async function boot(t: TestContext, shared: string, group: string): Promise<Box> {
+/** Boots a machine that has the folder `shared` at /mnt. `flags` are those of unshare(1). */
+export async function boot(
+  t: TestContext,
+  shared: string,
+  group: string,
+  flags: readonly string[] = [],
+): Promise<Box> {
   const init = "mount -t cgroup2 none /sys/fs/cgroup && container=test exec /lib/systemd/systemd";
   const box = new Box(t, {
     root: freshDir(),
@@ -40,7 +45,7 @@ export async function boot(t: TestContext, shared: string, group: string): Promi
       echo 127.0.0.1 localhost > etc/hosts
       rm -f usr/sbin/policy-rc.d etc/dpkg/dpkg.cfg.d/*
       mkdir old; pivot_root . old; umount -l old`,
-    flags: ["--cgroup"],
+    flags: ["--cgroup", ...flags],
     command: ["sh", "-c", init],
   });
   t.after(() => run(["find", group, "-type", "d", "-delete"]));
