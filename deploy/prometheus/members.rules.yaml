@@ -133,3 +133,15 @@ groups:
           description: >-
             It will soon be unable to accept connections. Find the client that leaks connections, or raise the limit, which is
             LimitNOFILE under systemd.
+
+      # By default, cert-manager renews 30 days ahead. Lower the threshold for certificates that last less than six weeks.
+      - alert: QuordCertificateExpires
+        expr: quord_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.file }} of {{ $labels.instance }} expires within 14 days, or has expired."
+          description: >-
+            From then on, no new connection that depends on it can be opened. Renew it with `quordutl certs`, or find out why your
+            issuer has not. The member reads the new files without a restart, and logs why if it cannot. For an authority, let members
+            and clients trust a new one too, and then replace every certificate that the old one has signed.

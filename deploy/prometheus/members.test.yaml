@@ -208,3 +208,19 @@ tests:
       - expr: count by (job, instance) (ALERTS{alertname="QuordIsShortOfFiles", alertstate="firing"})
         eval_time: 15m
         exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
+  - name: a certificate alerts 14 days ahead and after its end, but not after a renewal
+    interval: 1m
+    input_series:
+      - { series: 'quord_certificate_expiry_timestamp_seconds{file="due"}', values: 1209630x20 }
+      - { series: 'quord_certificate_expiry_timestamp_seconds{file="over"}', values: 60x20 }
+      - {
+          series: 'quord_certificate_expiry_timestamp_seconds{file="renewed"}',
+          values: 60x14 1300000x5,
+        }
+    alert_rule_test:
+      - { alertname: QuordCertificateExpires, eval_time: 9m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (file) (ALERTS{alertname="QuordCertificateExpires", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{ labels: '{file="due"}', value: 1 }, { labels: '{file="over"}', value: 1 }]

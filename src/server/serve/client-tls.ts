@@ -17,6 +17,8 @@ const IGNORED_CERT_AUTH =
 export interface PortsTls {
   readonly clients: Secure;
   readonly metrics: Secure;
+  /** Undefined if no port has TLS, so that its files were never read. */
+  readonly identity: TlsIdentity | undefined;
 }
 
 /** Whether the scheme is `https` or `unixs`. */
@@ -39,11 +41,13 @@ export function prepareClientTls(
     );
   }
   if (hasCertificate) logger.info("starting with client TLS", tlsFields(settings));
-  if (hasSecureMetrics || urls.some(isSecure)) checkAtStart(() => identity.check());
+  const isUsed = hasSecureMetrics || urls.some(isSecure);
+  if (isUsed) checkAtStart(() => identity.check());
   const common = { identity, endpoint: "client", logger, prefersHttp1 } as const;
   return {
     clients: tlsServer({ ...common, checksAddresses: false }),
     metrics: tlsServer({ ...common, checksAddresses: !settings.skipsClientHosts }),
+    identity: isUsed ? identity : undefined,
   };
 }
 

@@ -1,5 +1,6 @@
 import { LoopMeter } from "../../common/observe/index.ts";
 import { type CallHandler, MethodStats } from "../../wire/grpc/index.ts";
+import type { TlsIdentity } from "../../wire/tls/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { METHODS } from "../api/index.ts";
 import { type Config, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
@@ -13,6 +14,7 @@ import { newWebs } from "./web.ts";
 export interface FrontendOptions
   extends Pick<PortsOptions, "openPorts" | "tls" | "logger" | "onError">,
     Pick<Sources, "config" | "memory" | "network" | "situation"> {
+  readonly peerIdentity?: TlsIdentity;
   readonly onCall: CallHandler;
   /** Takes the place of `onCall` for calls that arrive as gRPC. */
   readonly onGrpcCall?: CallHandler;
@@ -47,7 +49,10 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
   const loop = new LoopMeter();
   const { hub, requests } = api;
   const sources = { member, network, grpc, hub, stats, requests, config, loop, memory, situation };
-  const webs = newWebs({ sources, onCall, logger, onError });
+  const identities = [options.peerIdentity, options.tls.identity].filter(
+    (one) => one !== undefined,
+  );
+  const webs = newWebs({ sources: { ...sources, identities }, onCall, logger, onError });
   const ports = new ClientPorts({ ...options, grpc, web: webs.client, metricsWeb: webs.metrics });
   return { grpc, ports, loop };
 }

@@ -102,8 +102,8 @@ export class Links {
     return this.#transport;
   };
 
-  get metrics(): PeerMetrics {
-    return this.#transport!.metrics;
+  get sources(): { readonly network: PeerMetrics; readonly peerIdentity: TlsIdentity } {
+    return { network: this.#transport!.metrics, peerIdentity: this.#identity };
   }
 
   /** Resolves when this member learns that it was removed: from the log or from another member. */

@@ -105,7 +105,7 @@ export async function serve(
     config,
     logger,
     memory,
-    network: links.metrics,
+    ...links.sources,
     situation: listing?.situation,
     openPorts,
     tls,

@@ -14,6 +14,7 @@ import type { ClientSide } from "./handshake.ts";
 import type { Reloaded } from "./reloaded.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 import { type ContextOptions, newContext } from "./context.ts";
+import { authoritiesExpiryMs, chainExpiryMs, chainOf } from "./expiry.ts";
 import { authoritiesIn, keyPairIn, revocationsIn } from "./files.ts";
 import type { Trust } from "./verdict.ts";
 
@@ -67,6 +68,8 @@ export class TlsIdentity {
   readonly settings: TlsSettings;
   readonly #served: Context;
   readonly #shown: Context;
+  /** By the path of the certificate. */
+  readonly #pairs: ReadonlyMap<string, Reloaded<KeyPair> | undefined>;
   readonly #authorities: Reloaded<Pool> | undefined;
   readonly #revoked: Reloaded<Set<string>> | undefined;
   readonly #followed: readonly (Reloaded<object> | undefined)[];
@@ -81,6 +84,10 @@ export class TlsIdentity {
     this.#served = new Context({ side: "server", settings, pair: served, authorities });
     const revoked = revocationsIn(settings.crlFile, logger);
     this.#shown = new Context({ side: "client", settings, pair: shown, authorities, revoked });
+    this.#pairs = new Map([
+      [settings.certFile, served],
+      [certFile || settings.certFile, shown],
+    ]);
     this.#authorities = authorities;
     this.#revoked = revoked;
     this.#followed = [...new Set([authorities, served, shown, revoked])];
@@ -89,6 +96,21 @@ export class TlsIdentity {
   /** Reloads the files that have changed. Waits for at most 1 s, and never rejects. */
   async refresh(): Promise<void> {
     await Promise.all(this.#followed.map(async (files) => files?.refresh()));
+  }
+
+  /**
+   * For each file of certificates, its path and the time at which the contents in force expire, in
+   * milliseconds since 1970. Throws unless `check` has passed.
+   */
+  expiries(): [file: string, ms: number][] {
+    const chains = [...this.#pairs].flatMap(([file, pair]) =>
+      pair === undefined ? [] : [{ file, chain: chainOf(pair.current().cert) }],
+    );
+    const all = chains.map(({ file, chain }): [string, number] => [file, chainExpiryMs(chain)]);
+    const pool = this.#authorities?.current();
+    if (pool === undefined) return all;
+    const ms = authoritiesExpiryMs(pool, chains[0]?.chain ?? []);
+    return [...all, [this.settings.trustedCaFile, ms]];
   }
 
   /** Whether each client must send a certificate. */

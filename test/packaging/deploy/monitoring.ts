@@ -8,6 +8,7 @@ import { ctlProgram, ROOT, serverProgram } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { say } from "../../lib/cluster/command.ts";
 import { Daemon, freshFile } from "../../lib/daemon.ts";
+import { Pki } from "../../lib/pki.ts";
 import { freePort, freePortPair, freshDir, run } from "../../lib/processes.ts";
 import { needProgram } from "../../lib/system-programs.ts";
 import { eventually } from "../../lib/until.ts";
@@ -45,9 +46,16 @@ export function checkRules(): void {
 }
 
 export async function checkQueries(): Promise<void> {
+  // The members read the files for their peers also while their URLs have no TLS.
+  const pki = new Pki();
+  pki.issue("peer", { until: new Date(Date.now() + 86_400_000) });
+  const pair = [
+    `--peer-cert-file=${pki.path("peer.crt")}`,
+    `--peer-key-file=${pki.path("peer.key")}`,
+  ];
   const cluster = await Cluster.start({
     programs: ["quord", "quord", "quord"],
-    flags: ["--quota-backend-bytes=1"],
+    flags: ["--quota-backend-bytes=1", ...pair],
   });
   const members = cluster.nodes.map(({ endpoint }) => endpoint);
   const [backup, prometheus] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
@@ -74,7 +82,12 @@ export async function checkQueries(): Promise<void> {
     const texts = [...QUERIES, ...RULES.map(({ expr }) => expr)].join("\n");
     const metrics = new Set(texts.match(/\b(?:etcd|quord|process|grpc_server)_\w+/g));
     for (const query of [...metrics, ...QUERIES]) await hasResult(query);
-    for (const alert of ["QuordHasAnAlarm", "QuordIsNearItsQuota", "QuordMemberWaits"]) {
+    for (const alert of [
+      "QuordHasAnAlarm",
+      "QuordIsNearItsQuota",
+      "QuordMemberWaits",
+      "QuordCertificateExpires",
+    ]) {
       await hasResult(`ALERTS{alertname="${alert}"}`);
     }
     say(`Prometheus has all ${metrics.size} metrics, and results for ${QUERIES.length} queries`);

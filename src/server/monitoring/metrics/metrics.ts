@@ -1,6 +1,7 @@
 import { textToBytes } from "../../../common/base/index.ts";
 import { type Family, type LoopMeter, metricsPage } from "../../../common/observe/index.ts";
 import type { MethodStats } from "../../../wire/grpc/index.ts";
+import type { TlsIdentity } from "../../../wire/tls/index.ts";
 import type { WatchHub } from "../../../storage/mvcc/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
@@ -37,6 +38,8 @@ export interface Sources {
   readonly probes: Probes;
   readonly health: Health;
   readonly config: Config;
+  /** The files of TLS that the member has read at its start. */
+  readonly identities?: readonly TlsIdentity[] | undefined;
   /** Set with a members file. */
   readonly situation?: (() => Situation) | undefined;
 }
@@ -54,6 +57,7 @@ const TYPE = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 export class Metrics {
   readonly #families: readonly Family[];
   readonly #member: Member;
+  readonly #identities: readonly TlsIdentity[];
   readonly #text = new Coalesced(() => this.#makeText());
   #process: Process | undefined;
   #inFlight = 0;
@@ -61,6 +65,7 @@ export class Metrics {
 
   constructor(sources: Sources) {
     this.#member = sources.member;
+    this.#identities = sources.identities ?? [];
     const families = [
       ...[...DISK_ROWS, ...STORE_ROWS, ...SERVER_ROWS].map((row) => toFamily(row, sources)),
       ...grpcFamilies(sources),
@@ -95,6 +100,8 @@ export class Metrics {
   }
 
   async #makeText(): Promise<Text> {
+    // Otherwise only a new connection would make the member notice a renewed certificate.
+    await Promise.all(this.#identities.map((identity) => identity.refresh()));
     this.#process = await readProcess();
     const parts: Uint8Array[] = [];
     for (const part of metricsPage(this.#families)) {

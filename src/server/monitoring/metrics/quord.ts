@@ -4,7 +4,8 @@ import { waitingFamily } from "../members-file.ts";
 import type { Sources } from "./metrics.ts";
 
 /** quord's own metrics. */
-export function quordFamilies({ member, grpc, loop, memory, situation }: Sources): Family[] {
+export function quordFamilies(sources: Sources): Family[] {
+  const { member, grpc, loop, memory, situation, identities = [] } = sources;
   const gauge = (name: string, help: string, value: () => number): Family => ({
     name,
     type: "gauge",
@@ -45,6 +46,16 @@ export function quordFamilies({ member, grpc, loop, memory, situation }: Sources
       samples: () => [[{}, member.disk.stalls]],
     },
     waitingFamily(situation),
+    {
+      name: "quord_certificate_expiry_timestamp_seconds",
+      type: "gauge",
+      help: "Unix time at which the certificates that the member has read from a file expire.",
+      samples: () => {
+        // The ports may share a file. The earliest time comes last, so the map keeps it.
+        const all = identities.flatMap((one) => one.expiries()).sort(([, a], [, b]) => b - a);
+        return [...new Map(all)].map(([file, ms]): Sample => [{ file }, ms / 1000]);
+      },
+    },
     gauge("quord_leases", "Leases that exist.", () => member.state.lessor.size),
     gauge("quord_client_connections", "HTTP/2 connections of clients.", () => grpc.connections),
     gauge("quord_open_calls", "gRPC calls that are open.", () => grpc.openCalls),
