@@ -40,6 +40,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     x509: { kind: "edge", imports: "base" },
     tls: { kind: "edge", imports: "base timers files sockets x509" },
     "key-files": { kind: "pure", imports: "base" },
+    policy: { kind: "pure", imports: "base proto" },
   },
   client: {
     core: {
@@ -84,7 +85,10 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     peer: { kind: "edge", imports: "base timers proto http1 sockets tls", types: "member" },
   },
   server: {
-    api: { kind: "ported", imports: "base proto grpc mvcc lease auth cluster times apply member" },
+    api: {
+      kind: "ported",
+      imports: "base proto grpc policy mvcc lease auth cluster times apply member",
+    },
     "grpc-and-json": {
       kind: "edge",
       imports: "base timers proto http1 http2 grpc sockets tls api",

@@ -20,6 +20,7 @@ export {
   health,
   history,
   insight,
+  policies,
   kv,
   lease,
   maintenance,

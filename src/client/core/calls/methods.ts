@@ -82,4 +82,12 @@ export const insight = {
   activity: unary(RPC.Insight.Activity),
   revisionAges: unary(RPC.Insight.RevisionAges, "repeatable"),
   peers: unary(RPC.Insight.Peers, "repeatable"),
+  usage: unary(RPC.Insight.Usage, "repeatable"),
+} as const;
+
+/** Calls of quord's service Policies. A member that enforces none answers `unimplemented`. */
+export const policies = {
+  list: unary(RPC.Policies.List, "repeatable"),
+  check: unary(RPC.Policies.Check, "repeatable"),
+  try: unary(RPC.Policies.Try, "repeatable"),
 } as const;

@@ -1511,6 +1511,23 @@ export const SlowRequest: Schema<SlowRequest> = message("quordpb.SlowRequest", {
   request: string(5),
 });
 
+export type ClientTraffic = {
+  user: string;
+  host: string;
+  calls: number;
+  requestBytes: number;
+  responseBytes: number;
+  refusals: number;
+};
+export const ClientTraffic: Schema<ClientTraffic> = message("quordpb.ClientTraffic", {
+  user: string(1),
+  host: string(2),
+  calls: uint64(3),
+  request_bytes: uint64(4),
+  response_bytes: uint64(5),
+  refusals: uint64(6),
+});
+
 export type ActivityResponse = {
   header: ResponseHeader;
   durationMs: number;
@@ -1519,6 +1536,7 @@ export type ActivityResponse = {
   traffic: PrefixTraffic[];
   watchers: PrefixWatchers[];
   slowRequests: SlowRequest[];
+  clients: ClientTraffic[];
 };
 export const ActivityResponse: Schema<ActivityResponse> = message("quordpb.ActivityResponse", {
   header: required(one(1, ResponseHeader)),
@@ -1528,6 +1546,7 @@ export const ActivityResponse: Schema<ActivityResponse> = message("quordpb.Activ
   traffic: many(one(5, PrefixTraffic)),
   watchers: many(one(6, PrefixWatchers)),
   slow_requests: many(one(7, SlowRequest)),
+  clients: many(one(8, ClientTraffic)),
 });
 
 export type RevisionAgesRequest = {};
@@ -1565,6 +1584,134 @@ export const PeersResponse: Schema<PeersResponse> = message("quordpb.PeersRespon
   header: one(1, ResponseHeader),
   members: many(one(2, Member)),
   connected: many(id(3)),
+});
+
+export type UsageRequest = {
+  prefix: Uint8Array;
+  depth: number;
+};
+export const UsageRequest: Schema<UsageRequest> = message("quordpb.UsageRequest", {
+  prefix: bytes(1),
+  depth: uint32(2),
+});
+
+export type PrefixUsage = {
+  prefix: Uint8Array;
+  keys: number;
+  currentBytes: number;
+  storedBytes: number;
+};
+export const PrefixUsage: Schema<PrefixUsage> = message("quordpb.PrefixUsage", {
+  prefix: bytes(1),
+  keys: uint64(2),
+  current_bytes: uint64(3),
+  stored_bytes: uint64(4),
+});
+
+export type UsageResponse = {
+  header: ResponseHeader | undefined;
+  rows: PrefixUsage[];
+  total: PrefixUsage | undefined;
+};
+export const UsageResponse: Schema<UsageResponse> = message("quordpb.UsageResponse", {
+  header: one(1, ResponseHeader),
+  rows: many(one(2, PrefixUsage)),
+  total: one(3, PrefixUsage),
+});
+
+export type PolicyListRequest = {};
+export const PolicyListRequest: Schema<PolicyListRequest> = message("quordpb.PolicyListRequest", {});
+
+export type PolicyStatus = {
+  name: string;
+  modRevision: number;
+  policy: string;
+  problems: string[];
+  isCounted: boolean;
+  keys: number;
+  storedBytes: number;
+  violations: number;
+};
+export const PolicyStatus: Schema<PolicyStatus> = message("quordpb.PolicyStatus", {
+  name: string(1),
+  mod_revision: int64(2),
+  policy: string(3),
+  problems: many(string(4)),
+  is_counted: bool(5),
+  keys: uint64(6),
+  stored_bytes: uint64(7),
+  violations: uint64(8),
+});
+
+export type PolicyListResponse = {
+  header: ResponseHeader | undefined;
+  policies: PolicyStatus[];
+};
+export const PolicyListResponse: Schema<PolicyListResponse> = message("quordpb.PolicyListResponse", {
+  header: one(1, ResponseHeader),
+  policies: many(one(2, PolicyStatus)),
+});
+
+export type PolicyCheckRequest = {
+  key: Uint8Array;
+  value: Uint8Array;
+};
+export const PolicyCheckRequest: Schema<PolicyCheckRequest> = message("quordpb.PolicyCheckRequest", {
+  key: bytes(1),
+  value: bytes(2),
+});
+
+export type SchemaVerdict = {
+  policy: string;
+  problem: string;
+  onlyWarns: boolean;
+};
+export const SchemaVerdict: Schema<SchemaVerdict> = message("quordpb.SchemaVerdict", {
+  policy: string(1),
+  problem: string(2),
+  only_warns: bool(3),
+});
+
+export type PolicyCheckResponse = {
+  header: ResponseHeader | undefined;
+  verdicts: SchemaVerdict[];
+};
+export const PolicyCheckResponse: Schema<PolicyCheckResponse> = message("quordpb.PolicyCheckResponse", {
+  header: one(1, ResponseHeader),
+  verdicts: many(one(2, SchemaVerdict)),
+});
+
+export type PolicyTryRequest = {
+  name: string;
+  policy: Uint8Array;
+};
+export const PolicyTryRequest: Schema<PolicyTryRequest> = message("quordpb.PolicyTryRequest", {
+  name: string(1),
+  policy: bytes(2),
+});
+
+export type BrokenKey = {
+  key: Uint8Array;
+  problem: string;
+};
+export const BrokenKey: Schema<BrokenKey> = message("quordpb.BrokenKey", {
+  key: bytes(1),
+  problem: string(2),
+});
+
+export type PolicyTryResponse = {
+  header: ResponseHeader | undefined;
+  skippedRules: string[];
+  broken: BrokenKey[];
+  brokenCount: number;
+  unchecked: string;
+};
+export const PolicyTryResponse: Schema<PolicyTryResponse> = message("quordpb.PolicyTryResponse", {
+  header: one(1, ResponseHeader),
+  skipped_rules: many(string(2)),
+  broken: many(one(3, BrokenKey)),
+  broken_count: uint64(4),
+  unchecked: string(5),
 });
 
 export type CampaignRequest = {

@@ -356,6 +356,32 @@ export const RPC = {
       request: api.PeersRequest,
       response: api.PeersResponse,
     },
+    Usage: {
+      path: "/quordpb.Insight/Usage",
+      type: "unary",
+      request: api.UsageRequest,
+      response: api.UsageResponse,
+    },
+  },
+  Policies: {
+    List: {
+      path: "/quordpb.Policies/List",
+      type: "unary",
+      request: api.PolicyListRequest,
+      response: api.PolicyListResponse,
+    },
+    Check: {
+      path: "/quordpb.Policies/Check",
+      type: "unary",
+      request: api.PolicyCheckRequest,
+      response: api.PolicyCheckResponse,
+    },
+    Try: {
+      path: "/quordpb.Policies/Try",
+      type: "unary",
+      request: api.PolicyTryRequest,
+      response: api.PolicyTryResponse,
+    },
   },
   Election: {
     Campaign: {

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file quordpb/insight.proto.
  */
 export const file_quordpb_insight: GenFile = /*@__PURE__*/
-  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIvUBChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QiaQoNUHJlZml4VHJhZmZpYxIOCgZwcmVmaXgYASABKAwSDQoFcmVhZHMYAiABKAQSEgoKcmVhZF9ieXRlcxgDIAEoBBIOCgZ3cml0ZXMYBCABKAQSFQoNd3JpdHRlbl9ieXRlcxgFIAEoBCJCCg5QcmVmaXhXYXRjaGVycxIOCgZwcmVmaXgYASABKAwSEAoId2F0Y2hlcnMYAiABKAQSDgoGYmVoaW5kGAMgASgEImMKC1Nsb3dSZXF1ZXN0Eg4KBmFnZV9tcxgBIAEoBBITCgtkdXJhdGlvbl9tcxgCIAEoBBIOCgZtZXRob2QYAyABKAkSDgoGY2xpZW50GAQgASgJEg8KB3JlcXVlc3QYBSABKAkiFQoTUmV2aXNpb25BZ2VzUmVxdWVzdCJqChRSZXZpc2lvbkFnZXNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJAoFc3BhbnMYAiADKAsyFS5xdW9yZHBiLlJldmlzaW9uU3BhbiJNCgxSZXZpc2lvblNwYW4SFQoNbGFzdF9yZXZpc2lvbhgBIAEoAxISCgptaW5fYWdlX21zGAIgASgEEhIKCm1heF9hZ2VfbXMYAyABKAQiDgoMUGVlcnNSZXF1ZXN0IncKDVBlZXJzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiUKB21lbWJlcnMYAiADKAsyFC5ldGNkc2VydmVycGIuTWVtYmVyEhEKCWNvbm5lY3RlZBgDIAMoBDLPAQoHSW5zaWdodBI/CghBY3Rpdml0eRIYLnF1b3JkcGIuQWN0aXZpdHlSZXF1ZXN0GhkucXVvcmRwYi5BY3Rpdml0eVJlc3BvbnNlEksKDFJldmlzaW9uQWdlcxIcLnF1b3JkcGIuUmV2aXNpb25BZ2VzUmVxdWVzdBodLnF1b3JkcGIuUmV2aXNpb25BZ2VzUmVzcG9uc2USNgoFUGVlcnMSFS5xdW9yZHBiLlBlZXJzUmVxdWVzdBoWLnF1b3JkcGIuUGVlcnNSZXNwb25zZWIGcHJvdG8z", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
+  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIp4CChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QSJwoHY2xpZW50cxgIIAMoCzIWLnF1b3JkcGIuQ2xpZW50VHJhZmZpYyJ7Cg1DbGllbnRUcmFmZmljEgwKBHVzZXIYASABKAkSDAoEaG9zdBgCIAEoCRINCgVjYWxscxgDIAEoBBIVCg1yZXF1ZXN0X2J5dGVzGAQgASgEEhYKDnJlc3BvbnNlX2J5dGVzGAUgASgEEhAKCHJlZnVzYWxzGAYgASgEImkKDVByZWZpeFRyYWZmaWMSDgoGcHJlZml4GAEgASgMEg0KBXJlYWRzGAIgASgEEhIKCnJlYWRfYnl0ZXMYAyABKAQSDgoGd3JpdGVzGAQgASgEEhUKDXdyaXR0ZW5fYnl0ZXMYBSABKAQiQgoOUHJlZml4V2F0Y2hlcnMSDgoGcHJlZml4GAEgASgMEhAKCHdhdGNoZXJzGAIgASgEEg4KBmJlaGluZBgDIAEoBCJjCgtTbG93UmVxdWVzdBIOCgZhZ2VfbXMYASABKAQSEwoLZHVyYXRpb25fbXMYAiABKAQSDgoGbWV0aG9kGAMgASgJEg4KBmNsaWVudBgEIAEoCRIPCgdyZXF1ZXN0GAUgASgJIhUKE1JldmlzaW9uQWdlc1JlcXVlc3QiagoUUmV2aXNpb25BZ2VzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiQKBXNwYW5zGAIgAygLMhUucXVvcmRwYi5SZXZpc2lvblNwYW4iTQoMUmV2aXNpb25TcGFuEhUKDWxhc3RfcmV2aXNpb24YASABKAMSEgoKbWluX2FnZV9tcxgCIAEoBBISCgptYXhfYWdlX21zGAMgASgEIg4KDFBlZXJzUmVxdWVzdCJ3Cg1QZWVyc1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIlCgdtZW1iZXJzGAIgAygLMhQuZXRjZHNlcnZlcnBiLk1lbWJlchIRCgljb25uZWN0ZWQYAyADKAQiLQoMVXNhZ2VSZXF1ZXN0Eg4KBnByZWZpeBgBIAEoDBINCgVkZXB0aBgCIAEoDSKGAQoNVXNhZ2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISIgoEcm93cxgCIAMoCzIULnF1b3JkcGIuUHJlZml4VXNhZ2USIwoFdG90YWwYAyABKAsyFC5xdW9yZHBiLlByZWZpeFVzYWdlIlgKC1ByZWZpeFVzYWdlEg4KBnByZWZpeBgBIAEoDBIMCgRrZXlzGAIgASgEEhUKDWN1cnJlbnRfYnl0ZXMYAyABKAQSFAoMc3RvcmVkX2J5dGVzGAQgASgEMocCCgdJbnNpZ2h0Ej8KCEFjdGl2aXR5EhgucXVvcmRwYi5BY3Rpdml0eVJlcXVlc3QaGS5xdW9yZHBiLkFjdGl2aXR5UmVzcG9uc2USSwoMUmV2aXNpb25BZ2VzEhwucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXF1ZXN0Gh0ucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXNwb25zZRI2CgVQZWVycxIVLnF1b3JkcGIuUGVlcnNSZXF1ZXN0GhYucXVvcmRwYi5QZWVyc1Jlc3BvbnNlEjYKBVVzYWdlEhUucXVvcmRwYi5Vc2FnZVJlcXVlc3QaFi5xdW9yZHBiLlVzYWdlUmVzcG9uc2ViBnByb3RvMw", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.ActivityRequest
@@ -90,6 +90,13 @@ export type ActivityResponse = Message<"quordpb.ActivityResponse"> & {
    * @generated from field: repeated quordpb.SlowRequest slow_requests = 7;
    */
   slowRequests: SlowRequest[];
+
+  /**
+   * The callers of this member, beginning with the one that made the most calls.
+   *
+   * @generated from field: repeated quordpb.ClientTraffic clients = 8;
+   */
+  clients: ClientTraffic[];
 };
 
 /**
@@ -98,6 +105,56 @@ export type ActivityResponse = Message<"quordpb.ActivityResponse"> & {
  */
 export const ActivityResponseSchema: GenMessage<ActivityResponse> = /*@__PURE__*/
   messageDesc(file_quordpb_insight, 1);
+
+/**
+ * An empty host stands for all clients that are not listed.
+ *
+ * @generated from message quordpb.ClientTraffic
+ */
+export type ClientTraffic = Message<"quordpb.ClientTraffic"> & {
+  /**
+   * Empty without authentication.
+   *
+   * @generated from field: string user = 1;
+   */
+  user: string;
+
+  /**
+   * @generated from field: string host = 2;
+   */
+  host: string;
+
+  /**
+   * @generated from field: uint64 calls = 3;
+   */
+  calls: bigint;
+
+  /**
+   * The bytes of the client's requests, and of the answers to them.
+   *
+   * @generated from field: uint64 request_bytes = 4;
+   */
+  requestBytes: bigint;
+
+  /**
+   * @generated from field: uint64 response_bytes = 5;
+   */
+  responseBytes: bigint;
+
+  /**
+   * Calls that ended with an error.
+   *
+   * @generated from field: uint64 refusals = 6;
+   */
+  refusals: bigint;
+};
+
+/**
+ * Describes the message quordpb.ClientTraffic.
+ * Use `create(ClientTrafficSchema)` to create a new message.
+ */
+export const ClientTrafficSchema: GenMessage<ClientTraffic> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 2);
 
 /**
  * @generated from message quordpb.PrefixTraffic
@@ -138,7 +195,7 @@ export type PrefixTraffic = Message<"quordpb.PrefixTraffic"> & {
  * Use `create(PrefixTrafficSchema)` to create a new message.
  */
 export const PrefixTrafficSchema: GenMessage<PrefixTraffic> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 2);
+  messageDesc(file_quordpb_insight, 3);
 
 /**
  * @generated from message quordpb.PrefixWatchers
@@ -167,7 +224,7 @@ export type PrefixWatchers = Message<"quordpb.PrefixWatchers"> & {
  * Use `create(PrefixWatchersSchema)` to create a new message.
  */
 export const PrefixWatchersSchema: GenMessage<PrefixWatchers> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 3);
+  messageDesc(file_quordpb_insight, 4);
 
 /**
  * @generated from message quordpb.SlowRequest
@@ -206,7 +263,7 @@ export type SlowRequest = Message<"quordpb.SlowRequest"> & {
  * Use `create(SlowRequestSchema)` to create a new message.
  */
 export const SlowRequestSchema: GenMessage<SlowRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 4);
+  messageDesc(file_quordpb_insight, 5);
 
 /**
  * @generated from message quordpb.RevisionAgesRequest
@@ -219,7 +276,7 @@ export type RevisionAgesRequest = Message<"quordpb.RevisionAgesRequest"> & {
  * Use `create(RevisionAgesRequestSchema)` to create a new message.
  */
 export const RevisionAgesRequestSchema: GenMessage<RevisionAgesRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 5);
+  messageDesc(file_quordpb_insight, 6);
 
 /**
  * @generated from message quordpb.RevisionAgesResponse
@@ -243,7 +300,7 @@ export type RevisionAgesResponse = Message<"quordpb.RevisionAgesResponse"> & {
  * Use `create(RevisionAgesResponseSchema)` to create a new message.
  */
 export const RevisionAgesResponseSchema: GenMessage<RevisionAgesResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 6);
+  messageDesc(file_quordpb_insight, 7);
 
 /**
  * @generated from message quordpb.RevisionSpan
@@ -272,7 +329,7 @@ export type RevisionSpan = Message<"quordpb.RevisionSpan"> & {
  * Use `create(RevisionSpanSchema)` to create a new message.
  */
 export const RevisionSpanSchema: GenMessage<RevisionSpan> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 7);
+  messageDesc(file_quordpb_insight, 8);
 
 /**
  * @generated from message quordpb.PeersRequest
@@ -285,7 +342,7 @@ export type PeersRequest = Message<"quordpb.PeersRequest"> & {
  * Use `create(PeersRequestSchema)` to create a new message.
  */
 export const PeersRequestSchema: GenMessage<PeersRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 8);
+  messageDesc(file_quordpb_insight, 9);
 
 /**
  * @generated from message quordpb.PeersResponse
@@ -316,7 +373,101 @@ export type PeersResponse = Message<"quordpb.PeersResponse"> & {
  * Use `create(PeersResponseSchema)` to create a new message.
  */
 export const PeersResponseSchema: GenMessage<PeersResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 9);
+  messageDesc(file_quordpb_insight, 10);
+
+/**
+ * @generated from message quordpb.UsageRequest
+ */
+export type UsageRequest = Message<"quordpb.UsageRequest"> & {
+  /**
+   * Only keys that begin with this are counted. Empty: all keys.
+   *
+   * @generated from field: bytes prefix = 1;
+   */
+  prefix: Uint8Array;
+
+  /**
+   * The number of segments after `prefix`, between slashes, that make a row; 0 is 1.
+   *
+   * @generated from field: uint32 depth = 2;
+   */
+  depth: number;
+};
+
+/**
+ * Describes the message quordpb.UsageRequest.
+ * Use `create(UsageRequestSchema)` to create a new message.
+ */
+export const UsageRequestSchema: GenMessage<UsageRequest> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 11);
+
+/**
+ * @generated from message quordpb.UsageResponse
+ */
+export type UsageResponse = Message<"quordpb.UsageResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+
+  /**
+   * The 100 rows with the most stored bytes, largest first.
+   *
+   * @generated from field: repeated quordpb.PrefixUsage rows = 2;
+   */
+  rows: PrefixUsage[];
+
+  /**
+   * The sum of all rows, also of those that are not listed.
+   *
+   * @generated from field: quordpb.PrefixUsage total = 3;
+   */
+  total?: PrefixUsage | undefined;
+};
+
+/**
+ * Describes the message quordpb.UsageResponse.
+ * Use `create(UsageResponseSchema)` to create a new message.
+ */
+export const UsageResponseSchema: GenMessage<UsageResponse> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 12);
+
+/**
+ * @generated from message quordpb.PrefixUsage
+ */
+export type PrefixUsage = Message<"quordpb.PrefixUsage"> & {
+  /**
+   * A key with fewer segments counts for its folder. Without a folder after the request's prefix,
+   * it has a row of its own.
+   *
+   * @generated from field: bytes prefix = 1;
+   */
+  prefix: Uint8Array;
+
+  /**
+   * @generated from field: uint64 keys = 2;
+   */
+  keys: bigint;
+
+  /**
+   * The bytes of the keys' current revisions, and of all their revisions that are not compacted.
+   *
+   * @generated from field: uint64 current_bytes = 3;
+   */
+  currentBytes: bigint;
+
+  /**
+   * @generated from field: uint64 stored_bytes = 4;
+   */
+  storedBytes: bigint;
+};
+
+/**
+ * Describes the message quordpb.PrefixUsage.
+ * Use `create(PrefixUsageSchema)` to create a new message.
+ */
+export const PrefixUsageSchema: GenMessage<PrefixUsage> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 13);
 
 /**
  * @generated from service quordpb.Insight
@@ -351,6 +502,16 @@ export const Insight: GenService<{
     methodKind: "unary";
     input: typeof PeersRequestSchema;
     output: typeof PeersResponseSchema;
+  },
+  /**
+   * Counts keys and bytes by prefix, without reading the disk. Needs the right to read the prefix.
+   *
+   * @generated from rpc quordpb.Insight.Usage
+   */
+  usage: {
+    methodKind: "unary";
+    input: typeof UsageRequestSchema;
+    output: typeof UsageResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_quordpb_insight, 0);

@@ -1,0 +1,19 @@
+/**
+ * What members and clients both know of policies. A policy says what one prefix may hold, and is an
+ * ordinary key. `policy.ts` has its format, and `refusals.ts` the errors that a policy causes.
+ */
+export {
+  encodePolicy,
+  isPolicyKey,
+  nameProblem,
+  POLICY_LIMITS,
+  POLICY_PREFIX,
+  type Policy,
+  type PolicyReading,
+  policyKey,
+  policyNameOf,
+  readPolicy,
+  readStoredPolicy,
+} from "./policy.ts";
+export { brokenPolicy, type Rule, RULES, refusal, ruleOfRefusal } from "./refusals.ts";
+export { formatSize } from "./size.ts";
