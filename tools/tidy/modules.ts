@@ -53,6 +53,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     transfer: { kind: "edge", imports: "base proto core recipes history", types: "key-files" },
     directory: { kind: "edge", imports: "base timers files proto sockets core recipes" },
     doctor: { kind: "edge", imports: "base timers proto x509 core" },
+    policies: { kind: "edge", imports: "base timers proto policy core history doctor" },
     sdk: {
       kind: "edge",
       imports: "base timers files points proto sockets tls core recipes history directory",

@@ -28,7 +28,7 @@ export {
   withValues,
 } from "./diff.ts";
 export { FutureRevision, withFutureHint } from "./future.ts";
-export { type Source, sourceOf, type WatchStream } from "./source.ts";
+export { ifImplemented, type Source, sourceOf, type WatchStream } from "./source.ts";
 export {
   BeforeHistory,
   momentOf,

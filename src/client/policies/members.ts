@@ -1,0 +1,141 @@
+import { sleep } from "../../common/timers/index.ts";
+import type { Policy } from "../../wire/policy/index.ts";
+import { type api, CODE } from "../../wire/proto/index.ts";
+import {
+  asStatusError,
+  type Client,
+  type ClientTls,
+  Deadline,
+  MemberConnections,
+  policies,
+  StatusError,
+} from "../core/index.ts";
+import { type EndpointError, type Reading, Survey } from "../doctor/index.ts";
+import type { Caller } from "./policies.ts";
+
+/** The pause between two questions to a member doubles, from the first to the longest. */
+const PAUSE_MS = { first: 10, max: 250 };
+/** The time for one answer, so that a member which hangs does not use up the whole wait. */
+const ANSWER_MS = 2000;
+
+/** What `setPolicy` or `deletePolicy` has written. A deletion has no `policy`. */
+export interface PolicyChange {
+  readonly name: string;
+  readonly revision: number;
+  readonly policy?: Policy;
+}
+
+export interface MemberState {
+  /** The member's name or, if it has none, its id in hexadecimal or its endpoint. */
+  readonly member: string;
+  /**
+   * `ready`: the change is in force there. `pending`: it was not yet when the wait ended.
+   * `partial`: the member does not understand all of the policy. `unsupported`: it enforces no
+   * policies. `unknown`: it gave no answer.
+   */
+  readonly state: "ready" | "pending" | "partial" | "unsupported" | "unknown";
+  /** The state in words, which can follow the member's name. */
+  readonly detail: string;
+}
+
+type Verdict = Omit<MemberState, "member">;
+
+export interface WaitOptions {
+  /** How long a member may take to apply the change and count the prefix. */
+  readonly waitMs: number;
+  /** The TLS settings of the client. */
+  readonly tls: ClientTls | undefined;
+  /** Ends the wait early. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Asks each member, on a connection of its own, until the change is in force there. A member that
+ * is down is asked only once. It never rejects for a failed call, since the change is written.
+ */
+export async function awaitMembers(
+  client: Client,
+  change: PolicyChange,
+  { waitMs, tls, signal }: WaitOptions,
+): Promise<MemberState[]> {
+  const deadline = Deadline.in(waitMs);
+  const timeoutMs = Math.min(waitMs, ANSWER_MS);
+  const model = client.fork({
+    lookUp: undefined,
+    onFailedAttempt: undefined,
+    onConnection: undefined,
+  });
+  const connections = new MemberConnections(model, { leaderlessMs: Infinity });
+  const close = (): void => {
+    model.close();
+    connections.close();
+  };
+  const stateOf = async ({ id, name, endpoint, error }: Reading): Promise<MemberState> => {
+    const member = name || id.toString(16);
+    // A user who may not read a member's status may still list its policies.
+    if (error !== undefined && error.kind !== "denied") return silent(member, error);
+    const call: Caller["call"] = (method, request) =>
+      connections.call(endpoint, method, request, timeoutMs);
+    return { member, ...(await awaitMember({ call }, change, deadline)) };
+  };
+  const ended = AbortSignal.any(signal === undefined ? [client.closed] : [client.closed, signal]);
+  ended.addEventListener("abort", close);
+  if (ended.aborted) close();
+  try {
+    const { readings, failedEndpoints } = await new Survey(model, { timeoutMs, tls }).look();
+    if (readings.length > 0) return await Promise.all(readings.map(stateOf));
+    return failedEndpoints.map(({ endpoint, error }) => silent(endpoint, error));
+  } finally {
+    ended.removeEventListener("abort", close);
+    close();
+  }
+}
+
+/** Like `awaitMembers`, for the one member that answers `caller`. */
+export async function awaitMember(
+  caller: Caller,
+  change: PolicyChange,
+  deadline: Deadline,
+): Promise<Verdict> {
+  for (let pauseMs = PAUSE_MS.first; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS.max)) {
+    const verdict = verdictOf(await caller.call(policies.list, {}).catch(asStatusError), change);
+    if (verdict.state !== "pending" || deadline.expired) return verdict;
+    await sleep(pauseMs);
+  }
+}
+
+function verdictOf(answer: api.PolicyListResponse | StatusError, change: PolicyChange): Verdict {
+  if (answer instanceof StatusError)
+    return answer.code === CODE.unimplemented ? UNSUPPORTED : unknown(answer.message);
+  if ((answer.header?.revision ?? 0) < change.revision)
+    return { state: "pending", detail: "has not applied the change yet" };
+  const { name, revision, policy } = change;
+  const status = answer.policies.find((one) => one.name === name && one.modRevision === revision);
+  // The policy was deleted or replaced, or the caller may write it but not read it.
+  if (status === undefined) return READY;
+  if (status.problems.length > 0)
+    return {
+      state: "partial",
+      detail: `does not enforce all of it: ${status.problems.join("; ")}`,
+    };
+  const needsCount = policy?.maxBytes !== undefined || policy?.maxKeys !== undefined;
+  if (status.isCounted || !needsCount) return READY;
+  return {
+    state: "pending",
+    detail: "is still counting; maxBytes and maxKeys hold when it is done",
+  };
+}
+
+const READY: Verdict = { state: "ready", detail: "has the change in force" };
+const UNSUPPORTED: Verdict = {
+  state: "unsupported",
+  detail: "enforces no policies for its clients: it is etcd, or an older quord",
+};
+
+function unknown(reason: string): Verdict {
+  return { state: "unknown", detail: `did not answer: ${reason}` };
+}
+
+function silent(member: string, { reason }: EndpointError): MemberState {
+  return { member, ...unknown(reason) };
+}

@@ -1,0 +1,153 @@
+/** All functions reject with `StatusError`. A bad name or policy has the code `invalidArgument`. */
+import { quoteText, textToBytes } from "../../common/base/index.ts";
+import {
+  brokenPolicy,
+  encodePolicy,
+  nameProblem,
+  POLICY_PREFIX,
+  type Policy,
+  type PolicyReading,
+  policyKey,
+  policyNameOf,
+  readPolicy,
+  readStoredPolicy,
+} from "../../wire/policy/index.ts";
+import { type api, CODE } from "../../wire/proto/index.ts";
+import { kv, pagesOf, policies, prefixRange, StatusError } from "../core/index.ts";
+import { ifImplemented, type Source } from "../history/index.ts";
+
+/** A page of this many policies has at most about 3 MiB. */
+const PAGE_SIZE = 50;
+const SHOWN_NAME_MAX = 80;
+
+/** The way to call any one member, with one caller's permissions and time limits. */
+export type Caller = Pick<Source, "call">;
+
+export interface StoredPolicy extends PolicyReading {
+  readonly name: string;
+  /** The revision that wrote the policy. */
+  readonly revision: number;
+}
+
+/** How much of its limits a policy's prefix uses, as one member has counted. */
+export interface PolicyUse {
+  readonly keys: number;
+  /** The bytes of all revisions that are not compacted. */
+  readonly storedBytes: number;
+  /** The requests that have broken the policy at this member since its start. */
+  readonly violations: number;
+}
+
+export interface ListedPolicy extends StoredPolicy {
+  /** Undefined if the member enforces no policies, or has not counted the prefix yet. */
+  readonly use?: PolicyUse | undefined;
+}
+
+/** What a policy means for the keys that are stored already. */
+export interface Trial {
+  /** The rules of the schema that concern several keys, and so are not enforced. */
+  readonly skippedRules: readonly string[];
+  /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
+  readonly broken: readonly { readonly key: Uint8Array; readonly problem: string }[];
+  readonly brokenCount: number;
+  /** Why not all stored keys were checked against the schema; undefined if all were. */
+  readonly unchecked: string | undefined;
+}
+
+/** Checks the `fields` of a policy, as `readPolicy` takes them, and writes nothing. */
+export async function tryPolicy(
+  caller: Caller,
+  name: string,
+  fields: unknown,
+): Promise<{ policy: Policy; trial: Trial }> {
+  checkName(name);
+  const policy = understood(name, readPolicy(fields));
+  const value = textToBytes(encodePolicy(policy));
+  // Only the encoded policy shows whether it is too long, and etcd would store it at any length.
+  understood(name, readStoredPolicy(value));
+  const answer = await ifImplemented(caller.call(policies.try, { name, policy: value }));
+  const { skippedRules = [], broken = [], brokenCount = 0 } = answer ?? {};
+  const isUntried = answer === undefined && policy.schema !== undefined;
+  const unchecked = isUntried ? "the member that answered checks no schemas" : answer?.unchecked;
+  return {
+    policy,
+    trial: { skippedRules, broken, brokenCount, unchecked: unchecked || undefined },
+  };
+}
+
+/** Tries a policy, and writes it. `awaitMembers` then tells when it is in force. */
+export async function setPolicy(
+  caller: Caller,
+  name: string,
+  fields: unknown,
+): Promise<{ name: string; revision: number; policy: Policy; trial: Trial }> {
+  const { policy, trial } = await tryPolicy(caller, name, fields);
+  const request = { key: policyKey(name), value: textToBytes(encodePolicy(policy)) };
+  const { header } = await caller.call(kv.put, request);
+  return { name, revision: header.revision, policy, trial };
+}
+
+/** Needs the right to read the policy's key. Undefined if there is no such policy. */
+export async function getPolicy(caller: Caller, name: string): Promise<StoredPolicy | undefined> {
+  checkName(name);
+  const { kvs } = await caller.call(kv.range, { key: policyKey(name) });
+  return kvs[0] && storedPolicyOf(kvs[0]);
+}
+
+/** Resolves with undefined if there was no such policy. */
+export async function deletePolicy(
+  caller: Caller,
+  name: string,
+): Promise<{ name: string; revision: number } | undefined> {
+  checkName(name);
+  const { header, deleted } = await caller.call(kv.deleteRange, { key: policyKey(name) });
+  return deleted === 0 ? undefined : { name, revision: header.revision };
+}
+
+/**
+ * The policies by name, and whether the member that answered enforces them. Such a member lists
+ * those whose key or prefix the caller may read. At others, the caller must be able to read all.
+ */
+export async function listPolicies(
+  caller: Caller,
+): Promise<{ policies: ListedPolicy[]; isEnforced: boolean }> {
+  const answer = await ifImplemented(caller.call(policies.list, {}));
+  if (answer !== undefined) return { policies: answer.policies.map(listedOf), isEnforced: true };
+  const stored: ListedPolicy[] = [];
+  let revision = 0;
+  const pages = pagesOf(
+    prefixRange(textToBytes(POLICY_PREFIX)),
+    { pageSize: PAGE_SIZE },
+    async (rest) => {
+      const page = await caller.call(kv.range, { ...rest, revision });
+      revision ||= page.header.revision;
+      return page;
+    },
+  );
+  for await (const pairs of pages) stored.push(...pairs.map(storedPolicyOf));
+  return { policies: stored, isEnforced: false };
+}
+
+function storedPolicyOf({ key, value, modRevision }: api.KeyValue): StoredPolicy {
+  return { name: policyNameOf(key), revision: modRevision, ...readStoredPolicy(value) };
+}
+
+function listedOf(status: api.PolicyStatus): ListedPolicy {
+  const { name, modRevision, problems, isCounted, keys, storedBytes, violations } = status;
+  const { policy } = readStoredPolicy(textToBytes(status.policy));
+  const use = isCounted ? { keys, storedBytes, violations } : undefined;
+  return { name, revision: modRevision, policy, problems, use };
+}
+
+function understood(name: string, { policy, problems }: PolicyReading): Policy {
+  if (policy !== undefined && problems.length === 0) return policy;
+  const { code, message } = brokenPolicy(name, problems);
+  throw new StatusError(code, message, true);
+}
+
+function checkName(name: string): void {
+  const problem = nameProblem(name);
+  if (problem === undefined) return;
+  const message = `quord: no policy can be named ${quoteText(name.slice(0, SHOWN_NAME_MAX))}: ${problem}`;
+  throw new StatusError(CODE.invalidArgument, message, true);
+}

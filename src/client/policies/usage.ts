@@ -1,0 +1,32 @@
+import { type api, CODE } from "../../wire/proto/index.ts";
+import { insight, present, StatusError } from "../core/index.ts";
+import { ifImplemented } from "../history/index.ts";
+import type { Caller } from "./policies.ts";
+
+export type UsageRow = api.PrefixUsage;
+
+export interface Usage {
+  readonly revision: number;
+  /** The 100 prefixes with the most stored bytes, largest first. */
+  readonly rows: readonly UsageRow[];
+  /** The sum of all prefixes, also of those without a row. */
+  readonly total: Omit<UsageRow, "prefix">;
+}
+
+/**
+ * The keys and bytes under `prefix`, in rows of `depth` further segments. Rejects with
+ * `StatusError`, whose code is `unimplemented` if the member is etcd or an older quord.
+ */
+export async function usageOf(
+  caller: Caller,
+  request: { readonly prefix: Uint8Array; readonly depth: number },
+): Promise<Usage> {
+  const answer = await ifImplemented(caller.call(insight.usage, request));
+  if (answer === undefined) {
+    const message = "the member that answered cannot count usage: it is etcd, or an older quord";
+    throw new StatusError(CODE.unimplemented, message);
+  }
+  const { revision } = present(answer.header, insight.usage, "a header");
+  const { keys, currentBytes, storedBytes } = present(answer.total, insight.usage, "a total");
+  return { revision, rows: answer.rows, total: { keys, currentBytes, storedBytes } };
+}
