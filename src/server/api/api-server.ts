@@ -11,6 +11,7 @@ import type { Health } from "./handlers/health.ts";
 import { gatherPendingWatchers, WatchService } from "./handlers/watch.ts";
 import { Activity } from "./insight/activity.ts";
 import { METHODS } from "./methods.ts";
+import type { PolicySet } from "./policies/policy-set.ts";
 import type { ClientRequests } from "./stats/client-requests.ts";
 
 export interface ApiServerOptions {
@@ -53,6 +54,7 @@ export class ApiServer {
   readonly hub: WatchHub;
   readonly health: Health;
   readonly requests: ClientRequests;
+  readonly policies: PolicySet;
   readonly #context: HandlerContext;
 
   constructor(options: ApiServerOptions) {
@@ -83,12 +85,14 @@ export class ApiServer {
       serviceNames: SERVICE_NAMES,
     });
     this.health = this.#context.health;
+    this.policies = this.#context.policies;
     const dispatcher = new Dispatcher(this.#context);
     this.requests = dispatcher.requests;
     this.serve = (call) => dispatcher.serve(call);
     const noticeTickMs = Math.min(TICK_MS, options.progressIntervalMs / TICKS_PER_NOTICE_MIN);
     member.every(noticeTickMs, () => watches.tick(member.now()));
     member.every(TICK_MS, () => activity.tick());
+    member.every(TICK_MS, () => this.#context.guard.tick());
     member.every(TICK_MS, () => {
       dispatcher.diskDependent.endIfStalled();
       this.health.followDisk(member.disk.refusal);
@@ -110,15 +114,17 @@ export class ApiServer {
     return failure ?? (refusal && fail(refusal));
   }
 
-  /** Tells the watches what a write has changed. */
+  /** Tells the watches and the policies what a write has changed. */
   publish(changes: ChangeList): void {
     this.hub.publish(changes);
     this.#context.activity.wrote(changes);
+    this.policies.wrote(changes);
   }
 
   /** Call when a snapshot has replaced the store: the watches continue from its history. */
   restored(): void {
     this.hub.restored(this.#context.state.store);
+    this.policies.missed(0);
   }
 
   /** Ends calls that wait for a lock, an election or a report. Watches end with their connections. */

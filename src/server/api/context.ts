@@ -1,4 +1,4 @@
-import { Arena, type SliceResult, type Slices } from "../../common/base/index.ts";
+import { Arena, type SliceResult, type Slices, spareMemory } from "../../common/base/index.ts";
 import type { Caller } from "../../wire/grpc/index.ts";
 import { encodeMessage, fail, type Init, type Schema } from "../../wire/proto/index.ts";
 import { PermissionCheck, Replies, type State } from "../../state/apply/index.ts";
@@ -12,8 +12,13 @@ import type { Activity } from "./insight/activity.ts";
 import { ClientSlots } from "./load/client-slots.ts";
 import { LongChecks } from "./load/long-checks.ts";
 import { SharedWork } from "./load/shared-work.ts";
+import { PolicyGuard } from "./policies/guard.ts";
+import { PolicySet } from "./policies/policy-set.ts";
 import { notingResult, type TracedWaiter } from "./stats/spans.ts";
 import type { UnaryCall } from "./unary-call.ts";
+
+/** The copy of a request of this length or more is made in a buffer from `spareMemory`. */
+const LONG_BYTES = 16 * 1024;
 
 export interface Limits {
   readonly txnOpsMax: number;
@@ -69,6 +74,8 @@ export class HandlerContext {
   readonly health: Health;
   readonly activity: Activity;
   readonly serviceNames: readonly string[];
+  readonly policies: PolicySet;
+  readonly guard: PolicyGuard;
   readonly sharedWork = new SharedWork();
   readonly slots = new ClientSlots();
   readonly recipeCalls = new RecipeCalls();
@@ -95,6 +102,8 @@ export class HandlerContext {
     this.timeText = options.timeText;
     this.health = new Health(options.logger);
     this.serviceNames = options.serviceNames;
+    this.policies = new PolicySet(member);
+    this.guard = new PolicyGuard(this);
   }
 
   /** Whether this member is a learner: it has no vote, and its store may be far behind. */
@@ -134,9 +143,21 @@ export class HandlerContext {
    * Proposes a request. While memory is scarce it fails the call with "too many requests" instead,
    * because a proposal stays in memory until it is applied.
    */
-  propose(field: number, request: Uint8Array, call: UnaryCall): void {
-    if (this.memory.admits(request.length)) this.proposeAs(call.caller, field, request, call);
-    else call.fail(fail("tooManyRequests"));
+  propose(field: number, request: Uint8Array, call: UnaryCall, waiter: TracedWaiter = call): void {
+    if (this.memory.admits(request.length)) this.proposeAs(call.caller, field, request, waiter);
+    else waiter.fail(fail("tooManyRequests"));
+  }
+
+  /**
+   * A copy of a request that has to wait, since the request's own buffer is reused. Give the copy
+   * to `spareMemory` once it is proposed.
+   */
+  keep(request: Uint8Array): Uint8Array {
+    const isLong = request.length >= LONG_BYTES;
+    const kept = isLong ? spareMemory.take(request.length) : this.arena.alloc(request.length);
+    kept.set(request);
+    spareMemory.give(request);
+    return kept;
   }
 
   /** Proposes a request in the name of the caller. `apply` checks the caller's permissions. */

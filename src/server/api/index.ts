@@ -1,6 +1,7 @@
 /**
  * The API of etcd. `methods.ts` lists all methods; `dispatcher.ts` takes a call to its handler;
  * `handlers/` has a file for each gRPC service; `access/` finds out which user calls;
+ * `policies/` checks writes before the log, beginning in `guard.ts`;
  * `insight/` keeps the counts and times that quordctl shows; `api-server.ts` puts the parts together.
  */
 export type {
@@ -14,6 +15,7 @@ export { ApiServer } from "./api-server.ts";
 export type { MemoryPort } from "./context.ts";
 export { ClientRequests, type RequestTally } from "./stats/client-requests.ts";
 export { METHODS, type Method } from "./methods.ts";
+export type { EnforcedPolicy, PolicySet } from "./policies/policy-set.ts";
 export { malformed } from "./malformed.ts";
 export { WATCH_REFUSALS } from "./handlers/watch-call.ts";
 export { sendPaced } from "./streams.ts";

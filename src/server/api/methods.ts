@@ -13,6 +13,7 @@ import * as kv from "./handlers/kv.ts";
 import * as lease from "./handlers/lease.ts";
 import * as lock from "./handlers/lock.ts";
 import * as maintenance from "./handlers/maintenance.ts";
+import * as policies from "./handlers/policies.ts";
 import { isSerializableRange, range } from "./handlers/range.ts";
 import { rangeStream } from "./handlers/range-stream.ts";
 import { serverReflectionInfo as reflection } from "./handlers/reflection.ts";
@@ -170,6 +171,9 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
     "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
     "/quordpb.Insight/Peers": { ...unary("user", cluster.peers), learner: () => true },
+    "/quordpb.Insight/Usage": unary("keys", insight.usage),
+
+    "/quordpb.Policies/List": { ...unary("user", policies.list), learner: () => true },
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

@@ -47,12 +47,13 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
     onError,
   });
   const loop = new LoopMeter();
-  const { hub, requests } = api;
-  const sources = { member, network, grpc, hub, stats, requests, config, loop, memory, situation };
+  const { hub, requests, policies } = api;
   const identities = [options.peerIdentity, options.tls.identity].filter(
     (one) => one !== undefined,
   );
-  const webs = newWebs({ sources: { ...sources, identities }, onCall, logger, onError });
+  const parts = { member, network, grpc, hub, stats, requests, policies };
+  const sources = { ...parts, config, loop, memory, situation, identities };
+  const webs = newWebs({ sources, onCall, logger, onError });
   const ports = new ClientPorts({ ...options, grpc, web: webs.client, metricsWeb: webs.metrics });
   return { grpc, ports, loop };
 }

@@ -72,7 +72,7 @@ export class KvServer {
   async start(): Promise<void> {
     this.member.start();
     const { name, advertiseClientUrls: clientUrls } = this.#config;
-    await this.member.publish({ name, clientUrls });
+    await Promise.all([this.member.publish({ name, clientUrls }), this.api.policies.read()]);
   }
 
   /**

@@ -100,6 +100,11 @@ export class Members {
     return this.#removed.has(id);
   }
 
+  /** The length of `list`. */
+  get size(): number {
+    return this.#members.size + this.#expected.size;
+  }
+
   /** All members, expected ones included, in ascending order of id. */
   list(): ClusterMember[] {
     return ascending([...this.#members.values(), ...this.#expected.values()]);

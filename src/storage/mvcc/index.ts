@@ -20,6 +20,7 @@ export {
 export type { KvHash } from "./compaction/kv-hash.ts";
 export type { PastChange, Place } from "./past-changes.ts";
 export type { RangeQuery, RangeResult } from "./range/range.ts";
+export type { Usage } from "./range/usage.ts";
 export type { RecordScan } from "./records/record-scan.ts";
 export {
   isTombstone,

@@ -1,5 +1,5 @@
 import { assert, type PageMiss, type Slices } from "../../common/base/index.ts";
-import type { Compare } from "../../wire/proto/index.ts";
+import type { Compare, PutRequest } from "../../wire/proto/index.ts";
 import type { Bucket } from "../bolt/index.ts";
 import { ChangeList } from "./change-list.ts";
 import type { StoreCounters } from "./counters.ts";
@@ -11,6 +11,8 @@ import { hashAt, type KvHash } from "./compaction/kv-hash.ts";
 import { type ChangeQuery, type PastChange, type Place, pastChanges } from "./past-changes.ts";
 import { type RangeQuery, type RangeResult, readRange } from "./range/range.ts";
 import { type IndexedKey, visitKeys } from "./range/visit-keys.ts";
+import { measureUsage, type Usage } from "./range/usage.ts";
+import { keyValueBytes } from "./records/key-value.ts";
 import { RecordScan } from "./records/record-scan.ts";
 import { restore } from "./restore.ts";
 import { NO_ROW } from "./key-index/row-slab.ts";
@@ -82,6 +84,28 @@ export class Store {
   /** Existing keys in the range of a request, with the changes of an open transaction. */
   count(key: Uint8Array, rangeEnd: Uint8Array): number {
     return this.#state.index.countLive(keyRange(key, rangeEnd));
+  }
+
+  /** See `range/usage.ts`. */
+  measureUsage(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    usageOf: (key: Uint8Array) => Usage,
+  ): Slices<void> {
+    return measureUsage(this.#state, keyRange(key, rangeEnd), usageOf);
+  }
+
+  /** About how many bytes the record of a put would have, and whether it would create its key. */
+  sizeOfPut({ key, value, lease, ignoreValue }: PutRequest): { bytes: number; creates: boolean } {
+    const { index, currentRevision } = this.#state;
+    const row = index.liveRow(index.find(key));
+    const creates = row === NO_ROW;
+    // A put that keeps the value stores it once more.
+    if (ignoreValue) return { bytes: creates ? 0 : index.rows.recordBytes(row), creates: false };
+    const next = currentRevision + 1;
+    const version = creates ? 1 : index.rows.version(row) + 1;
+    const pair = { key, createRevision: next, modRevision: next, version, value, lease };
+    return { bytes: keyValueBytes(pair), creates };
   }
 
   get counters(): StoreCounters {

@@ -68,6 +68,8 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   Activity: [ROOT, { durationMs: 1 }],
   RevisionAges: [USER, {}],
   Peers: [USER, {}],
+  Usage: [KEYS, { prefix: bytes("own/") }],
+  "Policies/List": [[EMPTY, BAD_TOKEN, OLD, OK, OK], {}],
   "Health/Check": [OPEN, {}],
   "Health/List": [OPEN, {}],
   "Health/Watch": [OPEN, {}],

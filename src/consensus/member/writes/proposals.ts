@@ -17,7 +17,7 @@ export interface ProposalWaiter {
    * The server itself has made the request, within a limit of its own: `requestBytesMax` does not
    * apply.
    */
-  readonly isOwnRequest?: true;
+  readonly isOwnRequest?: true | undefined;
   /** The entry was applied. Its reply is valid only during this call. */
   settle(applied: Applied): void;
   /** The request was refused, or its result is unknown: the entry may still be applied later. */

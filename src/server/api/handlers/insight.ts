@@ -1,7 +1,15 @@
 import type { ServerCall } from "../../../wire/grpc/index.ts";
-import { api, CODE, decodeMessage, encodeMessage, fail } from "../../../wire/proto/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  fail,
+  prefixRange,
+} from "../../../wire/proto/index.ts";
 import { revisionAges as agesAt } from "../../../state/times/index.ts";
 import type { HandlerContext } from "../context.ts";
+import { usageByPrefix } from "../insight/usage.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
 const DURATION_MS_DEFAULT = 1000;
@@ -34,6 +42,19 @@ export function revisionAges(context: HandlerContext, _: Uint8Array, call: Unary
     const header = context.header();
     context.run(call, agesAt(times, store, context.member.wallMs()), (spans) => {
       context.reply(call, api.RevisionAgesResponse, { header, spans });
+    });
+  });
+}
+
+/** Counts the keys and bytes under a prefix, from this member's index. */
+export function usage(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { prefix, depth } = decodeMessage(api.UsageRequest, context.arena.copy(bytes));
+  call.whenCapacity(() => {
+    const denial = context.authorizer.refusalToRead(call.caller, prefixRange(prefix));
+    if (denial !== undefined) return call.fail(fail(denial));
+    const header = context.header();
+    context.run(call, usageByPrefix(context.state.store, prefix, depth || 1), (report) => {
+      context.reply(call, api.UsageResponse, { header, ...report });
     });
   });
 }

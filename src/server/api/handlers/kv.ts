@@ -20,8 +20,22 @@ export function put(context: HandlerContext, request: Uint8Array, call: UnaryCal
   const refusal = checkPut(decoded);
   if (refusal !== undefined) return call.fail(fail(refusal));
   call.span &&= call.span.child("put", { key: decoded.key });
+  if (context.guard.concerns(decoded.key)) return putUnderPolicies(context, request, call);
   context.propose(REQUEST.put, request, call);
   spareMemory.give(request);
+}
+
+function putUnderPolicies(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
+  const kept = context.keep(request);
+  context.guard.admit({
+    operation: { kind: "put", put: decodePutRequest(new Reader(kept)) },
+    bytes: kept.length,
+    call,
+    propose: (waiter) => {
+      context.propose(REQUEST.put, kept, call, waiter);
+      spareMemory.give(kept);
+    },
+  });
 }
 
 /**
@@ -34,7 +48,16 @@ export function deleteRange(context: HandlerContext, request: Uint8Array, call: 
   if (refusal !== undefined) return call.fail(fail(refusal));
   if (!deleteFits(context, decoded, call.caller)) return call.fail(fail("deleteTooLarge"));
   call.span &&= deleteSpan(call.span, decoded);
-  context.proposeAs(call.caller, REQUEST.deleteRange, request, call);
+  if (context.policies.size === 0) {
+    return context.proposeAs(call.caller, REQUEST.deleteRange, request, call);
+  }
+  const kept = context.arena.copy(request);
+  context.guard.admit({
+    operation: { kind: "delete", delete: decodeDeleteRangeRequest(new Reader(kept)) },
+    bytes: kept.length,
+    call,
+    propose: (waiter) => context.proposeAs(call.caller, REQUEST.deleteRange, kept, waiter),
+  });
 }
 
 /**

@@ -2,11 +2,13 @@ import { concatBytes, SliceBudget, type Slices } from "../../../common/base/inde
 import {
   api,
   decodeMessage,
+  decodeTxnRequest,
   encodeMessage,
   type ErrorName,
   fail,
   Reader,
   REQUEST,
+  type TxnRequest,
   VARINT,
 } from "../../../wire/proto/index.ts";
 import { costOfPut, RollbackPlan } from "../../../state/apply/index.ts";
@@ -25,10 +27,14 @@ interface Prepared {
   readonly outcome: Uint8Array;
   readonly seen: number;
   /**
-   * The encoded transaction, and the bytes that it counts against the quota. Undefined for a dry
+   * The transaction, and the bytes that it counts against the quota. Undefined for a dry
    * run, and if there is nothing to write.
    */
-  readonly txn?: { readonly bytes: Uint8Array; readonly cost: number };
+  readonly txn?: {
+    readonly bytes: Uint8Array;
+    readonly cost: number;
+    readonly decoded: TxnRequest;
+  };
 }
 
 /** Plans a rollback from this member's store, and proposes it as a txn of the caller. */
@@ -71,7 +77,12 @@ function* prepare(
     budget.spend(KEY_NANOSECONDS);
     if (budget.isSpent()) yield;
   }
-  return { outcome, seen, txn: { bytes: yield* plan.encode(), cost } };
+  const bytes = yield* plan.encode();
+  return {
+    outcome,
+    seen,
+    txn: { bytes, cost, decoded: yield* decodeTxnRequest(new Reader(bytes)) },
+  };
 }
 
 function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call: UnaryCall): void {
@@ -95,7 +106,14 @@ function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call
     },
   };
   const { ROLLBACK: cause } = api.CAUSE;
-  context.member.propose(REQUEST.txn, txn.bytes, waiter, { ...identity, cause });
+  context.guard.admit({
+    operation: { kind: "txn", txn: txn.decoded },
+    bytes: txn.bytes.length,
+    call,
+    waiter,
+    propose: (admitted) =>
+      context.member.propose(REQUEST.txn, txn.bytes, admitted, { ...identity, cause }),
+  });
 }
 
 /**

@@ -28,18 +28,9 @@ import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
-/**
- * A request of this length or more is copied into a buffer from the pool `spareMemory`. The buffer
- * returns to the pool once the request is proposed.
- */
-const LONG_BYTES = 16 * 1024;
-
 /** Transactions that write go through the log; the others read the store as a Range does. */
 export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
-  const isLong = request.length >= LONG_BYTES;
-  const kept = isLong ? spareMemory.take(request.length) : context.arena.alloc(request.length);
-  kept.set(request);
-  spareMemory.give(request);
+  const kept = context.keep(request);
   const proceed = (decoded: TxnRequest | undefined): void => {
     if (decoded !== undefined) route(context, kept, decoded, call);
   };
@@ -87,9 +78,15 @@ function route(
   call.span &&= txnSpan(call.span, decoded);
   if (!isReadOnly(decoded)) {
     context.activity.readByTxn(decoded, 0);
-    context.propose(REQUEST.txn, request, call);
-    spareMemory.give(request);
-    return;
+    return context.guard.admit({
+      operation: { kind: "txn", txn: decoded },
+      bytes: request.length,
+      call,
+      propose: (waiter) => {
+        context.propose(REQUEST.txn, request, call, waiter);
+        spareMemory.give(request);
+      },
+    });
   }
   const arrived = context.member.now();
   const read = () =>

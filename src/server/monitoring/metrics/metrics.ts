@@ -6,7 +6,7 @@ import type { WatchHub } from "../../../storage/mvcc/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
 import type { PeerMetrics } from "../../../consensus/peer/index.ts";
-import type { ClientRequests } from "../../api/index.ts";
+import type { ClientRequests, PolicySet } from "../../api/index.ts";
 import type { Situation } from "../../members-file/index.ts";
 import type { Config } from "../../config/index.ts";
 import type { MemoryGauge } from "../../process/index.ts";
@@ -18,6 +18,7 @@ import { STORE_ROWS } from "./etcd-store.ts";
 import { peerFamilies } from "./peers.ts";
 import { grpcFamilies } from "./grpc.ts";
 import { zeroFamilies } from "./always-zero.ts";
+import { policyFamilies } from "./policies.ts";
 import { quordFamilies } from "./quord.ts";
 import { type Process, processFamilies, readProcess } from "./process.ts";
 import { runtimeFamilies } from "./runtime.ts";
@@ -32,6 +33,7 @@ export interface Sources {
   readonly grpc: GrpcServer;
   readonly hub: WatchHub;
   readonly requests: ClientRequests;
+  readonly policies: PolicySet;
   readonly loop: LoopMeter;
   readonly memory: MemoryGauge;
   readonly stats: ReadonlyMap<string, MethodStats>;
@@ -70,6 +72,7 @@ export class Metrics {
       ...[...DISK_ROWS, ...STORE_ROWS, ...SERVER_ROWS].map((row) => toFamily(row, sources)),
       ...grpcFamilies(sources),
       ...quordFamilies(sources),
+      ...policyFamilies(sources.policies),
       ...peerFamilies({
         metrics: sources.network,
         localId: idToHex(sources.member.ids.memberId),

@@ -1,0 +1,124 @@
+import { compareBytes, deeper, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { isPolicyKey } from "../../../wire/policy/index.ts";
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  prefixRange,
+  type RequestOp,
+} from "../../../wire/proto/index.ts";
+import type { Store } from "../../../storage/mvcc/index.ts";
+import type { Rights } from "../../../state/auth/index.ts";
+import type { Amount } from "./meter.ts";
+import type { EnforcedPolicy, PolicySet } from "./policy-set.ts";
+
+/** What a request would add to one prefix, and how many keys it would delete there. */
+export interface Demand extends Amount {
+  deleted: number;
+}
+
+export type Demands = Map<EnforcedPolicy, Demand>;
+
+/** Nanoseconds for finding the policies of an operation, and for its work on one of them. */
+const OPERATION_COST = 1000;
+const POLICY_COST = 2000;
+
+/**
+ * Finds what a request asks of each policy. An operation that the caller may not make asks nothing,
+ * because a refusal would tell a stranger about the prefix. `apply` denies it later. Writing or
+ * deleting one policy's key asks nothing either, so that no policy can prevent its own change.
+ */
+export class DemandFinder {
+  /** The puts that policies cover, and those of policies' keys, in all branches. */
+  readonly puts: PutRequest[] = [];
+  readonly #policies: PolicySet;
+  readonly #store: Store;
+  readonly #rights: Rights;
+  readonly #budget = new SliceBudget();
+
+  constructor(policies: PolicySet, store: Store, rights: Rights) {
+    this.#policies = policies;
+    this.#store = store;
+    this.#rights = rights;
+  }
+
+  /** The demands of operations that all run. Of a txn's branches, each figure takes the higher. */
+  *of(operations: readonly RequestOp[]): Slices<Demands> {
+    const demands: Demands = new Map();
+    for (const op of operations) {
+      if (op.kind === "put") this.#addPut(demands, op.put);
+      else if (op.kind === "delete") yield* this.#addDelete(demands, op.delete);
+      else if (op.kind === "txn") {
+        const success = yield* deeper(this.of(op.txn.success));
+        const failure = yield* deeper(this.of(op.txn.failure));
+        addHigher(demands, success, failure);
+        this.#budget.spend((success.size + failure.size) * POLICY_COST);
+      }
+      this.#budget.spend(OPERATION_COST);
+      if (this.#budget.isSpent()) yield;
+    }
+    return demands;
+  }
+
+  #addPut(demands: Demands, put: PutRequest): void {
+    const covering = this.#policies.covering(put.key);
+    const isPolicy = isPolicyKey(put.key);
+    if (covering.length === 0 && !isPolicy) return;
+    if (this.#rights.refusalToWrite(put.key) !== undefined) return;
+    this.puts.push(put);
+    if (isPolicy) return;
+    const { bytes, creates } = this.#store.sizeOfPut(put);
+    for (const policy of covering) {
+      const demand = demandOf(demands, policy);
+      demand.bytes += bytes;
+      if (creates) demand.keys++;
+    }
+    this.#budget.spend(covering.length * POLICY_COST);
+  }
+
+  *#addDelete(demands: Demands, { key, rangeEnd }: DeleteRangeRequest): Slices<void> {
+    if (rangeEnd.length === 0 && isPolicyKey(key)) return;
+    if (this.#rights.refusalToWrite(key, rangeEnd) !== undefined) return;
+    for (const policy of this.#policies.overlapping(key, rangeEnd)) {
+      const count = this.#store.count(...within(policy.prefix, key, rangeEnd));
+      const demand = demandOf(demands, policy);
+      demand.deleted += count;
+      demand.keys -= count;
+      this.#budget.spend(POLICY_COST);
+      if (this.#budget.isSpent()) yield;
+    }
+  }
+}
+
+const NOTHING: Readonly<Demand> = { keys: 0, bytes: 0, deleted: 0 };
+
+function demandOf(demands: Demands, policy: EnforcedPolicy): Demand {
+  let demand = demands.get(policy);
+  if (demand === undefined) demands.set(policy, (demand = { keys: 0, bytes: 0, deleted: 0 }));
+  return demand;
+}
+
+function addHigher(demands: Demands, success: Demands, failure: Demands): void {
+  for (const policy of new Set([...success.keys(), ...failure.keys()])) {
+    const [a, b] = [success.get(policy) ?? NOTHING, failure.get(policy) ?? NOTHING];
+    const demand = demandOf(demands, policy);
+    demand.keys += Math.max(a.keys, b.keys);
+    demand.bytes += Math.max(a.bytes, b.bytes);
+    demand.deleted += Math.max(a.deleted, b.deleted);
+  }
+}
+
+/** The part of a request's range that has the prefix. The two must overlap. */
+function within(
+  prefix: Uint8Array,
+  key: Uint8Array,
+  rangeEnd: Uint8Array,
+): [key: Uint8Array, rangeEnd: Uint8Array] {
+  if (rangeEnd.length === 0) return [key, rangeEnd];
+  const end = prefixRange(prefix).rangeEnd;
+  const endsFirst = !isOpen(end) && (isOpen(rangeEnd) || compareBytes(end, rangeEnd) < 0);
+  return [compareBytes(prefix, key) > 0 ? prefix : key, endsFirst ? end : rangeEnd];
+}
+
+function isOpen(rangeEnd: Uint8Array): boolean {
+  return rangeEnd.length === 1 && rangeEnd[0] === 0;
+}

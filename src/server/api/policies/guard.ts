@@ -1,0 +1,208 @@
+import type { Slices } from "../../../common/base/index.ts";
+import type { Span } from "../../../wire/grpc/index.ts";
+import {
+  brokenPolicy,
+  isPolicyKey,
+  nameProblem,
+  POLICY_LIMITS,
+  policyNameOf,
+  readStoredPolicy,
+  refusal,
+} from "../../../wire/policy/index.ts";
+import { type Failure, fail, type PutRequest, type RequestOp } from "../../../wire/proto/index.ts";
+import type { Applied } from "../../../state/apply/index.ts";
+import type { Outcome } from "../../../consensus/member/index.ts";
+import type { HandlerContext } from "../context.ts";
+import type { TracedWaiter } from "../stats/spans.ts";
+import type { UnaryCall } from "../unary-call.ts";
+import { type Demand, DemandFinder, type Demands } from "./demands.ts";
+import { mustWait, needsRoom, type Violation, violationOf } from "./limits.ts";
+import type { Meter } from "./meter.ts";
+import type { EnforcedPolicy } from "./policy-set.ts";
+import { WaitingWrites } from "./waiting-writes.ts";
+
+/** The log has at most one line in this time for each policy. Its metric counts all violations. */
+const LOG_INTERVAL_MS = 10_000;
+
+/** A request that writes, on its way to the log. */
+export interface Write {
+  /** Its bytes must stay valid until `propose` is called. */
+  readonly operation: RequestOp;
+  /** The length of the encoded request. */
+  readonly bytes: number;
+  readonly call: UnaryCall;
+  /** Gets the result of the proposal. The default is `call`. */
+  readonly waiter?: TracedWaiter;
+  /** Proposes the request, and sees to it that the waiter gets a result. */
+  readonly propose: (waiter: TracedWaiter) => void;
+}
+
+/**
+ * Checks writes against the policies before they go into the log. `apply` never looks at a policy:
+ * etcd would apply the entry that quord refuses, and the members would differ.
+ */
+export class PolicyGuard {
+  readonly #context: HandlerContext;
+  /** Only meters for which writes wait have a queue. */
+  readonly #queues = new Map<Meter, WaitingWrites>();
+  readonly #loggedAt = new WeakMap<Meter, number>();
+
+  constructor(context: HandlerContext) {
+    this.#context = context;
+    context.policies.onCounted = (meter) => this.#queues.get(meter)?.wake();
+  }
+
+  /** Whether a put of this key must go through `admit`. */
+  concerns(key: Uint8Array): boolean {
+    const { policies } = this.#context;
+    return isPolicyKey(key) || (policies.size > 0 && policies.covering(key).length > 0);
+  }
+
+  /** Proposes the write, now or later, or fails its call. */
+  admit(write: Write): void {
+    this.#context.run(write.call, this.#examine(write, { hasWaited: false }), ignore);
+  }
+
+  /** Call it several times a second. */
+  tick(): void {
+    const { policies } = this.#context;
+    policies.countStale();
+    for (const [meter, queue] of this.#queues) {
+      if (queue.isEmpty) this.#queues.delete(meter);
+      else queue.wake();
+    }
+  }
+
+  *#examine(write: Write, { hasWaited }: { hasWaited: boolean }): Slices<void> {
+    const { policies, state, authorizer } = this.#context;
+    const finder = new DemandFinder(policies, state.store, authorizer.rightsOf(write.call.caller));
+    const demands = yield* finder.of([write.operation]);
+    for (const put of finder.puts) {
+      if (!isPolicyKey(put.key)) continue;
+      const failure = this.#refusalOfPolicy(put);
+      if (failure !== undefined) return write.call.fail(failure);
+      yield;
+    }
+    this.#decide(write, demands, hasWaited);
+  }
+
+  #refusalOfPolicy({ key, value, ignoreValue }: PutRequest): Failure | undefined {
+    if (ignoreValue) return undefined;
+    const { policies } = this.#context;
+    const name = policyNameOf(key.subarray(0, NAME_BYTES_SHOWN));
+    const badName = nameProblem(name);
+    const problems = badName === undefined ? [...readStoredPolicy(value).problems] : [badName];
+    if (policies.size >= POLICY_LIMITS.policies && policies.get(key) === undefined) {
+      problems.push(`a cluster may have ${POLICY_LIMITS.policies} policies`);
+    }
+    return problems.length === 0 ? undefined : brokenPolicy(name, problems);
+  }
+
+  #decide(write: Write, demands: Demands, hasWaited: boolean): void {
+    let blocking: EnforcedPolicy | undefined;
+    for (const [enforced, demand] of demands) {
+      const { name, policy, meter } = enforced;
+      if (policy.mode === "warn") continue;
+      const isBlocked = this.#isBlocked(enforced, demand);
+      const violation = violationOf(policy, meter.used, demand);
+      if (violation !== undefined && !isBlocked) {
+        this.note(enforced, violation, write.call);
+        return write.call.fail(refusal(name, violation.rule, violation.detail));
+      }
+      const isBehindOthers = !hasWaited && this.#queues.get(meter)?.isEmpty === false;
+      if (isBlocked || (isBehindOthers && needsRoom(policy, demand))) blocking = enforced;
+    }
+    if (blocking !== undefined) return this.#hold(write, blocking, demands.get(blocking)!);
+    for (const [enforced, demand] of demands) {
+      const { policy, meter } = enforced;
+      const violation = policy.mode === "warn" && violationOf(policy, meter.used, demand);
+      if (violation) this.note(enforced, violation, write.call);
+    }
+    const waiter = write.waiter ?? write.call;
+    write.propose(demands.size === 0 ? waiter : new Reservation(waiter, demands, this.#queues));
+  }
+
+  /** Whether the answer depends on a count, or on proposals, that are under way. */
+  #isBlocked({ policy, meter }: EnforcedPolicy, demand: Demand): boolean {
+    const violation = violationOf(policy, meter.used, demand);
+    const members = this.#context.state.members.size;
+    if (violation === undefined) return mustWait(policy, meter, demand, members);
+    return violation.rule !== "maxDelete" && meter.isStale;
+  }
+
+  #hold(write: Write, enforced: EnforcedPolicy, demand: Demand): void {
+    const { member, memory, policies } = this.#context;
+    if (enforced.meter.needsCount) policies.countStale();
+    const queue = this.#queues.get(enforced.meter) ?? new WaitingWrites(member);
+    this.#queues.set(enforced.meter, queue);
+    const waiting = {
+      call: write.call,
+      bytes: write.bytes,
+      isBlocked: () => this.#isBlocked(enforced, demand),
+      resume: () => this.#examine(write, { hasWaited: true }),
+    };
+    if (!memory.admits(write.bytes) || !queue.add(waiting))
+      write.call.fail(fail("tooManyRequests"));
+  }
+
+  /** Counts and logs a violation. */
+  note(enforced: EnforcedPolicy, { rule, detail }: Violation, { caller }: UnaryCall): void {
+    const { member, logger, authorizer } = this.#context;
+    const { mode } = enforced.policy;
+    enforced.violations[mode][rule] = (enforced.violations[mode][rule] ?? 0) + 1;
+    const now = member.now();
+    if (now < (this.#loggedAt.get(enforced.meter) ?? -Infinity) + LOG_INTERVAL_MS) return;
+    this.#loggedAt.set(enforced.meter, now);
+    const user = authorizer.identify(caller)?.user ?? "";
+    const fields = { policy: enforced.name, rule, mode, user, remote: caller.address, detail };
+    logger.warn("a request breaks a policy", fields);
+  }
+}
+
+/** More than any valid name has, so that a name which is cut is still refused. */
+const NAME_BYTES_SHOWN = 128;
+
+function ignore(): void {}
+
+/** Holds room in the prefixes of a proposal until its result is known, and passes that on. */
+class Reservation implements TracedWaiter {
+  readonly span: Span | undefined;
+  readonly isOwnRequest: true | undefined;
+  readonly #waiter: TracedWaiter;
+  readonly #demands: Demands;
+  readonly #queues: ReadonlyMap<Meter, WaitingWrites>;
+
+  constructor(waiter: TracedWaiter, demands: Demands, queues: ReadonlyMap<Meter, WaitingWrites>) {
+    this.span = waiter.span;
+    this.isOwnRequest = waiter.isOwnRequest;
+    this.#waiter = waiter;
+    this.#demands = demands;
+    this.#queues = queues;
+    for (const [{ meter }, { keys, bytes }] of demands) {
+      meter.reserved.keys += Math.max(0, keys);
+      meter.reserved.bytes += bytes;
+    }
+  }
+
+  settle(applied: Applied): void {
+    this.#release();
+    this.#waiter.settle(applied);
+  }
+
+  fail(failure: Failure): void {
+    this.#release();
+    this.#waiter.fail(failure);
+  }
+
+  wasSlow(ms: number, outcome: Outcome | undefined): void {
+    this.#waiter.wasSlow?.(ms, outcome);
+  }
+
+  #release(): void {
+    for (const [{ meter }, { keys, bytes }] of this.#demands) {
+      meter.reserved.keys -= Math.max(0, keys);
+      meter.reserved.bytes -= bytes;
+      this.#queues.get(meter)?.wake();
+    }
+  }
+}

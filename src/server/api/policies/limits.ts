@@ -1,0 +1,74 @@
+/** Whether a request keeps the limits of a policy. */
+import { quoteText } from "../../../common/base/index.ts";
+import { formatSize, type Policy, type Rule } from "../../../wire/policy/index.ts";
+import type { Demand } from "./demands.ts";
+import type { Amount } from "./meter.ts";
+
+/**
+ * A member does not see what the others have proposed. So all members together may have only this
+ * part of the free room under way, which bounds how far they can pass a limit.
+ */
+const SHARE_UNDER_WAY = 1 / 5;
+
+export interface Violation {
+  readonly rule: Rule;
+  /** The figure, and the way out. */
+  readonly detail: string;
+}
+
+/** The limit that the request breaks. `used` is undefined until the prefix has been counted. */
+export function violationOf(
+  { prefix, maxBytes = Infinity, maxKeys = Infinity, maxDelete = Infinity }: Policy,
+  used: Amount | undefined,
+  { keys, bytes, deleted }: Demand,
+): Violation | undefined {
+  if (deleted > maxDelete) {
+    const wayOut =
+      maxDelete === 0 ? "change the policy first" : "delete in parts, or raise the limit";
+    const figure = `the request would delete ${keysText(deleted)} under ${quoteText(prefix)}`;
+    return { rule: "maxDelete", detail: `${figure}, and may delete ${maxDelete}; ${wayOut}` };
+  }
+  if (used === undefined) return undefined;
+  if (keys > 0 && used.keys + keys > maxKeys) {
+    const figure = `${quoteText(prefix)} has ${used.keys} of ${keysText(maxKeys)}`;
+    const detail = `${figure}, and the request would add ${keys}; delete keys, or raise the limit`;
+    return { rule: "maxKeys", detail };
+  }
+  if (bytes > 0 && used.bytes + bytes > maxBytes) {
+    const detail =
+      `${quoteText(prefix)} takes ${formatSize(used.bytes)} of ${formatSize(maxBytes)} with its ` +
+      `history, and the request would add ${formatSize(bytes)}; overwritten and deleted values ` +
+      "count until the next compaction, so compact, or raise the limit";
+    return { rule: "maxBytes", detail };
+  }
+  return undefined;
+}
+
+/** Whether a request that keeps the limits must wait for the proposals that have `reserved`. */
+export function mustWait(
+  { maxBytes = Infinity, maxKeys = Infinity }: Policy,
+  { used, reserved }: { readonly used: Amount | undefined; readonly reserved: Amount },
+  demand: Demand,
+  members: number,
+): boolean {
+  if (used === undefined) return false;
+  const share = members === 1 ? 1 : SHARE_UNDER_WAY / members;
+  return (
+    exceeds(demand.keys, reserved.keys, share * (maxKeys - used.keys)) ||
+    exceeds(demand.bytes, reserved.bytes, share * (maxBytes - used.bytes))
+  );
+}
+
+/** Whether the request takes room of a kind that the policy limits. */
+export function needsRoom({ maxBytes, maxKeys }: Policy, { keys, bytes }: Demand): boolean {
+  return (keys > 0 && maxKeys !== undefined) || (bytes > 0 && maxBytes !== undefined);
+}
+
+/** One request may always be under way, however large it is. */
+function exceeds(asked: number, reserved: number, room: number): boolean {
+  return asked > 0 && reserved > 0 && reserved + asked > room;
+}
+
+function keysText(count: number): string {
+  return count === 1 ? "1 key" : `${count} keys`;
+}

@@ -1,0 +1,64 @@
+import { compareBytes } from "../../../common/base/index.ts";
+
+const NONE: readonly never[] = [];
+
+/** Finds the items whose prefixes match a key or a range, by binary search. It never changes. */
+export class PrefixIndex<T extends { readonly prefix: Uint8Array }> {
+  readonly #sorted: readonly T[];
+  /** For each item: the earlier items whose prefixes begin its own, and then the item. */
+  readonly #chains: (readonly T[])[] = [];
+
+  constructor(items: readonly T[]) {
+    this.#sorted = items.toSorted((a, b) => compareBytes(a.prefix, b.prefix));
+    for (const item of this.#sorted) {
+      this.#chains.push([...matching(this.#chains.at(-1) ?? NONE, item.prefix), item]);
+    }
+  }
+
+  /** The items whose prefixes begin the key, shortest first. */
+  covering(key: Uint8Array): readonly T[] {
+    // Everything between a key's prefix and the key has that prefix, too.
+    const count = this.#countUpTo(key);
+    return count === 0 ? NONE : matching(this.#chains[count - 1]!, key);
+  }
+
+  /** The items that cover at least one key of a request's range. */
+  overlapping(key: Uint8Array, rangeEnd: Uint8Array): readonly T[] {
+    if (rangeEnd.length === 0) return this.covering(key);
+    const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
+    if (!isOpen && compareBytes(rangeEnd, key) <= 0) return NONE;
+    const inside = this.#sorted
+      .slice(this.#countUpTo(key), isOpen ? undefined : this.#countUpTo(rangeEnd))
+      .filter(({ prefix }) => isOpen || compareBytes(prefix, rangeEnd) < 0);
+    return [...this.covering(key), ...inside];
+  }
+
+  /** How many prefixes are not after the key. */
+  #countUpTo(key: Uint8Array): number {
+    let low = 0;
+    let high = this.#sorted.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (compareBytes(this.#sorted[middle]!.prefix, key) <= 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/** The first items of a chain, as far as their prefixes begin the key. */
+function matching<T extends { readonly prefix: Uint8Array }>(
+  chain: readonly T[],
+  key: Uint8Array,
+): readonly T[] {
+  let count = chain.length;
+  while (count > 0 && !begins(chain[count - 1]!.prefix, key)) count--;
+  if (count === chain.length) return chain;
+  return count === 0 ? NONE : chain.slice(0, count);
+}
+
+function begins(prefix: Uint8Array, key: Uint8Array): boolean {
+  if (prefix.length > key.length) return false;
+  for (let at = prefix.length - 1; at >= 0; at--) if (prefix[at] !== key[at]) return false;
+  return true;
+}
