@@ -33,9 +33,7 @@ async function start(t: TestContext, dir = freshDir(), flags: string[] = []) {
   const put = (request: Init<api.PutRequest>) =>
     send("/etcdserverpb.KV/Put", api.PutRequest, request);
   const counted = () =>
-    until("the prefixes are counted", () =>
-      server.api.policies.list().every(({ enforced }) => !enforced?.meter.isStale),
-    );
+    until(() => server.api.policies.list().every(({ enforced }) => !enforced?.meter.isStale));
   return {
     server,
     send,
@@ -167,7 +165,7 @@ test("several policies of one txn hold, also from the first request after a rest
     requestPut: { key: policyKey(name), value: value(name) },
   }));
   await before.txn({ success: [...puts, putOp("b")] });
-  await until("both are read", () => before.server.api.policies.size === 2);
+  await until(() => before.server.api.policies.size === 2);
   await before.server.stop();
   assert.equal(await (await start(t, dir)).remove("b"), "maxDelete");
 });
