@@ -51,12 +51,13 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     recipes: { kind: "edge", imports: "base timers proto core" },
     history: { kind: "edge", imports: "base timers points proto core recipes" },
     transfer: { kind: "edge", imports: "base proto core recipes history", types: "key-files" },
-    directory: { kind: "edge", imports: "base timers files proto sockets core recipes" },
+    directory: { kind: "edge", imports: "base timers files proto sockets policy core recipes" },
     doctor: { kind: "edge", imports: "base timers proto x509 core" },
     policies: { kind: "edge", imports: "base timers proto policy core history doctor" },
     sdk: {
       kind: "edge",
-      imports: "base timers files points proto sockets tls core recipes history directory",
+      imports:
+        "base timers files points proto sockets tls policy core recipes history directory policies",
     },
   },
   storage: {
@@ -109,7 +110,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     "http-api": {
       kind: "edge",
       imports:
-        "base timers points proto http1 grpc core recipes history directory grpc-and-json process",
+        "base timers points proto http1 grpc policy core recipes history directory policies grpc-and-json process",
       folders: "backends calls handlers",
     },
     bootstrap: { kind: "edge", imports: "*" },
@@ -163,7 +164,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line points proto sockets tls key-files core recipes history transfer directory doctor archive console-loader keys changes quordutl",
+        "base timers command-line points proto sockets tls key-files policy core recipes history transfer directory doctor policies archive console-loader keys changes quordutl",
       folders: "printers top replace program rollback commands",
     },
   },

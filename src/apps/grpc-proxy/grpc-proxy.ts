@@ -1,6 +1,7 @@
 import { textToBytes } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
-import type { ServerCall } from "../../wire/grpc/index.ts";
+import type { GrpcStatus, ServerCall } from "../../wire/grpc/index.ts";
+import { refusal, ruleOfRefusal } from "../../wire/policy/index.ts";
 import { api, CODE, decodeMessage, fail } from "../../wire/proto/index.ts";
 import {
   auth,
@@ -8,8 +9,10 @@ import {
   type Client,
   cluster,
   history,
+  insight,
   kv,
   lease,
+  policies,
   StatusError,
 } from "../../client/core/index.ts";
 import { callType } from "../../server/grpc-and-json/index.ts";
@@ -48,6 +51,14 @@ const UNREAD = { code: CODE.unavailable, message: "grpc-proxy: too many response
  * leased keys. Clients then fall back to a transaction of their own.
  */
 const NO_ROLLBACK = "grpc-proxy: with leased keys, a rollback must be a transaction";
+
+/**
+ * With a namespace, the methods about policies and usage are refused, because they take and show
+ * whole keys. The code is not `unimplemented`: a client would then write the policy's key unchecked,
+ * into the namespace, where it has no effect.
+ */
+const NO_POLICIES =
+  "grpc-proxy: policies and usage concern whole keys, and this proxy has a namespace";
 
 export interface GrpcProxyOptions {
   /** The client for the members. It has no user of its own. */
@@ -126,7 +137,8 @@ export class GrpcProxy {
       if ((call.connectionBufferedBytes ?? 0) > UNREAD_BYTES_MAX) call.end(UNREAD);
       else call.reply(response, "owned");
     } catch (error) {
-      call.end(statusOf(error));
+      const status = statusOf(error);
+      call.end(this.#options.client.hasNamespace ? withoutKeys(status) : status);
     } finally {
       this.#admission.leave(address, request.length);
     }
@@ -143,6 +155,13 @@ export class GrpcProxy {
       case history.rollback.path:
         if (this.#leasing !== undefined) throw new StatusError(CODE.unimplemented, NO_ROLLBACK);
         return this.keys.write(method, request, context);
+      case policies.list.path:
+      case policies.check.path:
+      case policies.try.path:
+      case insight.usage.path:
+        if (this.#options.client.hasNamespace)
+          throw new StatusError(CODE.failedPrecondition, NO_POLICIES);
+        return this.#forward(method, request, context);
       case cluster.memberList.path:
         return this.#resolver?.memberList(context) ?? this.#forward(method, request, context);
       default:
@@ -160,4 +179,12 @@ export class GrpcProxy {
     }
     return response;
   }
+}
+
+/** Drops the details of a policy's refusal, whose whole keys would show the namespace. */
+function withoutKeys(status: GrpcStatus): GrpcStatus {
+  const broken = ruleOfRefusal(status.message);
+  if (broken === undefined) return status;
+  const detail = "the request breaks this rule; the details are not shown within a namespace";
+  return refusal(broken.policy, broken.rule, detail);
 }

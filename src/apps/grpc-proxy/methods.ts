@@ -8,6 +8,7 @@ import {
   kv,
   lease,
   maintenance,
+  policies,
   type Unary,
   unary,
 } from "../../client/core/index.ts";
@@ -21,7 +22,7 @@ export type Method = Unary<unknown, unknown>;
  */
 function* allMethods(): Iterable<Method> {
   for (const route of ROUTES.values()) yield unary(route);
-  const ofQuord = [backup, history, insight];
+  const ofQuord = [backup, history, insight, policies];
   for (const service of [kv, lease, cluster, maintenance, auth, ...ofQuord, { health }]) {
     for (const method of Object.values(service)) yield { retry: "once", ...method };
   }

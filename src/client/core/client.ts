@@ -92,6 +92,10 @@ export class Client {
     return this.#balancer.isClosed;
   }
 
+  get hasNamespace(): boolean {
+    return this.#namespace.prefix.length > 0;
+  }
+
   /** A view of this client in which all keys have a prefix. Closing one of the two closes both. */
   namespaced(prefix: Uint8Array): Client {
     const view = new Client(this.#options, this);

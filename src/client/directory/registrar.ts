@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { RepeatedFailures } from "../../common/base/index.ts";
+import { ruleOfRefusal } from "../../wire/policy/index.ts";
 import type { api, Init } from "../../wire/proto/index.ts";
 import {
   canceled,
@@ -270,7 +271,7 @@ export class Registrar extends LeaseKeeper {
       if (lease === undefined) return await this.#fallBackWhenFull(unstored);
       await this.#write(Array.from(unstored.keys(), ({ offer }) => storeTxn(offer!, lease)));
     } catch (error) {
-      if (isFull(error)) await this.#fallBackWhenFull(unstored);
+      if (isFull(error) || isPrefixFull(error)) await this.#fallBackWhenFull(unstored);
       throw error;
     }
     for (const owned of unstored.keys()) this.#settle(owned);
@@ -322,6 +323,10 @@ const idOf = ({ service, address }: Named): string => `${service}/${address}`;
 
 const isFull = (error: unknown): error is StatusError =>
   error instanceof StatusError && errorNameOf(error) === "noSpace";
+
+/** Whether a policy has refused a write for lack of room. Deletes and renewals may still work. */
+const isPrefixFull = (error: unknown): boolean =>
+  error instanceof StatusError && ruleOfRefusal(error.message)?.rule === "maxBytes";
 
 /** Whether the same call may succeed in a moment. */
 const isTransient = (error: StatusError): boolean =>

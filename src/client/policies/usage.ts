@@ -3,6 +3,9 @@ import { insight, present, StatusError } from "../core/index.ts";
 import { ifImplemented } from "../history/index.ts";
 import type { Caller } from "./policies.ts";
 
+/** The highest `depth` that the front ends take. */
+export const USAGE_DEPTH_MAX = 100;
+
 export type UsageRow = api.PrefixUsage;
 
 export interface Usage {

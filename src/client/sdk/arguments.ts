@@ -50,6 +50,7 @@ const CHECKS: Readonly<Record<string, (value: never, name: string) => unknown>> 
   descending: flag,
   keepLease: flag,
   isLearner: flag,
+  dryRun: flag,
   check: orNull(callback),
 };
 

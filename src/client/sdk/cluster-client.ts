@@ -2,10 +2,12 @@ import { kv } from "../core/index.ts";
 import { authOf, rolesOf, usersOf } from "./admin/access.ts";
 import { ask } from "./admin/call.ts";
 import { membersOf, statusOf } from "./admin/members.ts";
+import { policiesOf, usageOf } from "./admin/policies.ts";
 import type { Auth, Members, Roles, Status, Users } from "./api/admin.ts";
 import type { Client } from "./api/client.ts";
 import type { Connection } from "./api/connection.ts";
-import type { CallOptions } from "./api/keys.ts";
+import type { Bytes, CallOptions } from "./api/keys.ts";
+import type { Policies, Usage, UsageOptions } from "./api/policies.ts";
 import { wholeNumber } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { Space } from "./space.ts";
@@ -19,15 +21,21 @@ export class ClusterClient extends Space implements Omit<Client, keyof Connectio
   readonly users: Users;
   readonly roles: Roles;
   readonly auth: Auth;
+  readonly policies: Policies;
   readonly #core: Core;
 
-  constructor(core: Core) {
+  constructor(core: Core, transport: { readonly hasTls: boolean }) {
     super(core);
     this.#core = core;
     this.members = membersOf(core);
     this.users = usersOf(core);
     this.roles = rolesOf(core);
     this.auth = authOf(core);
+    this.policies = policiesOf(core, transport);
+  }
+
+  usage(prefix: Bytes = "", options: UsageOptions = {}): Promise<Usage> {
+    return usageOf(this.#core, prefix, options);
   }
 
   status(options: CallOptions = {}): Promise<Status> {

@@ -49,19 +49,20 @@ export function connect(options: ClientOptions): Client {
       if (event.kind === "opened" || event.kind === "lost") follower?.listSoon();
     },
   });
+  const transport = { hasTls: Boolean(options.tls) };
   const follower = flag(followMembers, "followMembers")
-    ? new MemberFollower(rpc, monitor, { hasTls: Boolean(options.tls) })
+    ? new MemberFollower(rpc, monitor, transport)
     : undefined;
   rpc.closed.addEventListener("abort", () => monitor.close());
-  return new MonitoredClient(Core.of(rpc, timeoutMs), monitor);
+  return new MonitoredClient(Core.of(rpc, timeoutMs), monitor, transport);
 }
 
 class MonitoredClient extends ClusterClient implements Client {
   readonly #rpc: RpcClient;
   readonly #monitor: Monitor;
 
-  constructor(core: Core, monitor: Monitor) {
-    super(core);
+  constructor(core: Core, monitor: Monitor, transport: { readonly hasTls: boolean }) {
+    super(core, transport);
     this.#rpc = core.rpc;
     this.#monitor = monitor;
   }

@@ -1,3 +1,4 @@
+import { ruleOfRefusal } from "../../wire/policy/index.ts";
 import { CODE, fail } from "../../wire/proto/index.ts";
 import { errorNameOf, isStaleToken, StatusError, UNREACHABLE, wasRefused } from "../core/index.ts";
 import { BeforeHistory, TimesUnknown } from "../history/index.ts";
@@ -9,6 +10,7 @@ import {
   InvalidArgumentError,
   LeaseLostError,
   PermissionDeniedError,
+  PolicyError,
   QuordError,
   ResourceExhaustedError,
   TimeoutError,
@@ -26,6 +28,8 @@ const BY_CODE: Readonly<Record<number, typeof QuordError>> = {
 export function publicError(error: unknown, { isWrite } = { isWrite: false }): unknown {
   if (error instanceof SessionExpired) return new LeaseLostError(error.message, CODE.notFound);
   if (!(error instanceof StatusError)) return error;
+  const broken = ruleOfRefusal(error.message);
+  if (broken !== undefined) return new PolicyError(error.message, error.code, broken);
   const name = errorNameOf(error);
   const { code, message } = name !== undefined && error.code === CODE.unknown ? fail(name) : error;
   if (error instanceof TimesUnknown) return new TimeUnknownError(message, code);

@@ -77,6 +77,17 @@ export type {
   User,
   Users,
 } from "./api/admin.ts";
+export type {
+  ListedPolicy,
+  Policies,
+  Policy,
+  PolicyMember,
+  PolicyResult,
+  StoredPolicy,
+  Usage,
+  UsageCounts,
+  UsageOptions,
+} from "./api/policies.ts";
 export type { Issue, Schema } from "./api/schema.ts";
 export {
   AuthError,
@@ -87,6 +98,7 @@ export {
   LeaseLostError,
   LockLostError,
   PermissionDeniedError,
+  PolicyError,
   QuordError,
   ResourceExhaustedError,
   TimeoutError,

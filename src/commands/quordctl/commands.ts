@@ -221,6 +221,18 @@ const EXTRA_ROWS: readonly Row[] = [
     "Find what is wrong with a cluster, and say what to do",
     () => import("./commands/doctor.ts").then((m) => m.doctor),
   ],
+  [
+    CLUSTER,
+    "usage",
+    "Show which prefixes fill the store",
+    () => import("./commands/usage.ts").then((m) => m.usage),
+  ],
+  [
+    ACCESS,
+    "policy",
+    "Limit, validate and audit what a prefix holds",
+    () => import("./commands/policy.ts").then((m) => m.policy),
+  ],
 ];
 
 /** All commands. The code of each is loaded when it is called. */

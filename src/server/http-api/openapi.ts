@@ -1,4 +1,6 @@
 /** The description of the API in OpenAPI 3.1. The tests check every response against it. */
+import { RULES } from "../../wire/policy/index.ts";
+import { USAGE_DEPTH_MAX } from "../../client/policies/index.ts";
 import { CHANGES_DEFAULT } from "./handlers/history.ts";
 import { ENTRIES_MAX } from "./handlers/listing.ts";
 import { TTL_SECONDS_MAX } from "./handlers/request.ts";
@@ -54,8 +56,67 @@ const ROLLED = {
   skipped: about(listOf(object(KEY)), "Keys that stay as they are: their old lease has ended"),
 };
 
+const STORED_BYTES = about(COUNT, "The bytes of all revisions that are not compacted");
+const USED = { keys: COUNT, currentBytes: COUNT, storedBytes: STORED_BYTES };
+
+const POLICY_SCHEMAS = {
+  Policy: object({
+    prefix: about(TEXT, "The empty text covers all keys"),
+    "maxBytes?": about(
+      { anyOf: [COUNT, TEXT] },
+      "Of all stored revisions; a request may say 64MiB",
+    ),
+    "maxKeys?": COUNT,
+    "maxDelete?": about(COUNT, "The most keys that one request may delete"),
+    "schema?": about({ anyOf: [{ type: "object" }, FLAG] }, "A JSON Schema of draft 2020-12"),
+    "audit?": oneOf("writes", "all"),
+    "mode?": oneOf("enforce", "warn"),
+  }),
+  Policies: object({
+    enforced: about(FLAG, "False in front of etcd or an older quord"),
+    policies: listOf(
+      object({
+        name: TEXT,
+        revision: REVISION,
+        "policy?": schema("Policy"),
+        problems: about(listOf(TEXT), "The parts of the stored value that are not understood"),
+        "use?": object({ keys: COUNT, storedBytes: STORED_BYTES, violations: COUNT }),
+      }),
+    ),
+  }),
+  PolicySet: object({
+    "revision?": about(REVISION, "Missing after a dry run, as is member"),
+    "member?": about(
+      object({
+        state: oneOf("ready", "pending", "partial", "unsupported", "unknown"),
+        detail: TEXT,
+      }),
+      "Whether the policy is in force on the member that answered",
+    ),
+    skippedRules: about(listOf(TEXT), "Rules about several keys, which are not enforced"),
+    broken: about(
+      listOf(object({ ...KEY, problem: TEXT })),
+      "The first keys that break the schema",
+    ),
+    brokenCount: COUNT,
+    "unchecked?": about(TEXT, "Why not all stored keys were checked"),
+  }),
+  Usage: object({
+    revision: REVISION,
+    total: object(USED),
+    prefixes: about(listOf(object({ ...KEY, ...USED })), "The 100 largest; key has the prefix"),
+  }),
+};
+
 const SCHEMAS = {
-  Problem: object({ title: TEXT, status: { type: "integer" }, detail: TEXT }),
+  Problem: object({
+    title: TEXT,
+    status: { type: "integer" },
+    detail: TEXT,
+    "policy?": about(TEXT, "The policy that has refused the write"),
+    "rule?": oneOf(...RULES),
+  }),
+  ...POLICY_SCHEMAS,
   Pair: object({
     ...KEY,
     ...VALUE,
@@ -157,24 +218,25 @@ const CONDITIONS = [
 
 /** What each status of an error means. */
 const PROBLEMS: Readonly<Record<string, string>> = {
-  400: "The request is malformed, or names a future revision",
+  400: "The request is malformed, names a future revision, or breaks the schema of a policy",
   401: "Credentials are missing or wrong",
   403: "The user lacks a permission, or a foreign web page has sent the request",
-  404: "The key or the instance does not exist",
-  409: "Keys have changed since the preview, and nothing was rolled back",
+  404: "The key, the instance or the policy does not exist",
+  409: "A policy forbids the delete, or keys have changed since the preview of a rollback",
   410: "The revision was compacted, or the time is before the history",
   412: "A condition fails; ETag has the key's present tag",
   413: "The body or the rollback is too large",
   415: "The body has a Content-Encoding",
   421: "The host is not allowed",
-  422: "The server does not know the times or authors that the request needs",
+  422: "The server does not know the times or authors that the request needs, or a stored policy is not valid",
   429: "The member has too much to do",
+  501: "The cluster is etcd or an older quord, which lacks the call",
   503: "The cluster is away, and nothing was changed",
   504: "The cluster has not answered, and the write may have happened",
-  507: "The database is full",
+  507: "The database is full, or the prefix of a policy is",
 };
 const ALWAYS = [400, 401, 403, 413, 421, 429, 503];
-const WRITING = [415, 504, 507];
+const WRITING = [409, 415, 504, 507];
 
 const ETAG = { ETag: { description: "The revision of the key's last change", schema: TEXT } };
 /**
@@ -344,7 +406,7 @@ const ROLLBACK = {
       operationId: "rollBack",
       summary: "Give keys the values of an earlier point, in one new revision",
       parameters: [...TARGET, inQuery("seen", REVISION, "A change after it refuses the rollback")],
-      responses: answers({ 200: json("RolledBack", "Rolled back") }, [409, 410, 422, ...WRITING]),
+      responses: answers({ 200: json("RolledBack", "Rolled back") }, [410, 422, ...WRITING]),
     },
   },
 };
@@ -389,6 +451,54 @@ const SERVICES = {
   },
 };
 
+const POLICIES = {
+  "/v1/policies": {
+    get: {
+      operationId: "listPolicies",
+      summary: "List policies, with their use",
+      responses: answers({ 200: json("Policies", "The policies, by name") }, [410]),
+    },
+  },
+  "/v1/policies/{name}": {
+    parameters: [inPath("name", TEXT, "Up to 63 letters, digits, dots, underscores and dashes")],
+    get: {
+      operationId: "getPolicy",
+      summary: "Read a policy",
+      responses: answers({ 200: json("Policy", "The policy") }, [404, 422]),
+    },
+    put: {
+      operationId: "putPolicy",
+      summary: "Create or replace a policy",
+      parameters: [inQuery("dryRun", { ...FLAG, default: false }, "Checks, and writes nothing")],
+      requestBody: {
+        required: true,
+        content: { "application/json": { schema: schema("Policy") } },
+      },
+      responses: answers({ 200: json("PolicySet", "What the policy means for the keys") }, WRITING),
+    },
+    delete: {
+      operationId: "deletePolicy",
+      summary: "Delete a policy",
+      responses: answers({ 200: json("Deleted", "Deleted") }, [404, ...WRITING]),
+    },
+  },
+  "/v1/usage": {
+    get: {
+      operationId: "showUsage",
+      summary: "Count keys and bytes by prefix",
+      parameters: [
+        inQuery("prefix", TEXT, "Only keys with this beginning"),
+        inQuery(
+          "depth",
+          { ...REVISION, maximum: USAGE_DEPTH_MAX, default: 1 },
+          "Segments in a row",
+        ),
+      ],
+      responses: answers({ 200: json("Usage", "The largest prefixes, and the sum of all") }, [501]),
+    },
+  },
+};
+
 const PROBLEM = { "application/problem+json": { schema: schema("Problem") } };
 
 export const OPENAPI = {
@@ -406,6 +516,7 @@ export const OPENAPI = {
     ...HISTORY,
     ...ROLLBACK,
     ...SERVICES,
+    ...POLICIES,
     "/v1/openapi.json": {
       get: {
         operationId: "describe",

@@ -4,6 +4,13 @@ import { Problem, shown } from "./calls/problem.ts";
 import { findRevision, listChanges, listDifferences } from "./handlers/history.ts";
 import { deleteKey, deletePrefix, getKey, putKey } from "./handlers/keys.ts";
 import { listKeys } from "./handlers/listing.ts";
+import {
+  deletePolicy,
+  getPolicy,
+  listPolicies,
+  putPolicy,
+  showUsage,
+} from "./handlers/policies.ts";
 import { unescapeBytes } from "./handlers/query.ts";
 import type { Handler } from "./handlers/request.ts";
 import { makeRollback, showRollback } from "./handlers/rollback.ts";
@@ -97,6 +104,13 @@ export const ROUTES: Readonly<Record<string, Operations>> = {
     PUT: { handler: register, parameters: ["ttl"] },
     DELETE: { handler: deregister, parameters: [] },
   },
+  "/v1/policies": { GET: { handler: listPolicies, parameters: [] } },
+  "/v1/policies/{name}": {
+    GET: { handler: getPolicy, parameters: [] },
+    PUT: { handler: putPolicy, parameters: ["dryRun"] },
+    DELETE: { handler: deletePolicy, parameters: [] },
+  },
+  "/v1/usage": { GET: { handler: showUsage, parameters: ["prefix", "depth"] } },
   "/v1/openapi.json": { GET: { handler: describe, parameters: [] } },
 };
 
@@ -117,6 +131,8 @@ export function route(head: RequestHead): { operations: Operations; parts: Uint8
 function templateOf(rawPath: string): { path: string; variables: string[] } {
   const [, key] = /^\/v1\/keys\/(.*)$/s.exec(rawPath) ?? [];
   if (key !== undefined) return { path: "/v1/keys/{key}", variables: [key] };
+  const [, policy] = /^\/v1\/policies\/([^/]+)$/.exec(rawPath) ?? [];
+  if (policy !== undefined) return { path: "/v1/policies/{name}", variables: [policy] };
   const [, name, address] = /^\/v1\/services\/([^/]+)(?:\/([^/]+))?$/.exec(rawPath) ?? [];
   if (name === undefined) return { path: rawPath, variables: [] };
   return address === undefined

@@ -42,6 +42,32 @@ export function flatten(source: Source, root: Tree | undefined): Map<string, str
   if (root === undefined) return texts;
   if (root.kind !== "map") source.fail(root.at, "expected a map of names to values");
   const claim = source.uniqueNames();
+  const { counted, jsonOf } = writersFor(source);
+
+  const add = (members: readonly Member[], folder: string, depth: number): void => {
+    for (const { name, at, value } of members) {
+      if (depth > DEPTH_MAX) source.fail(at, TOO_DEEP);
+      const key = counted(folder + name, at);
+      if (value.kind === "map" && value.members.length > 0) {
+        add(value.members, `${key}/`, depth + 1);
+        continue;
+      }
+      claim(key, at);
+      texts.set(key, "text" in value ? counted(value.text, at) : jsonOf(value, depth));
+    }
+  };
+
+  add(root.members, "", 1);
+  return texts;
+}
+
+/** The value of a tree, as `JSON.parse` would return it. Throws `KeyFileError`. */
+export function valueOf(source: Source, root: Tree): unknown {
+  return JSON.parse(writersFor(source).jsonOf(root, 0));
+}
+
+/** Functions that make texts of a file's tree, and fail when these grow too long in sum. */
+function writersFor(source: Source) {
   let charactersLeft = CHARACTERS_OF_ANY_FILE + GROWTH_MAX * source.text.length;
 
   const counted = (text: string, at: number): string => {
@@ -66,19 +92,5 @@ export function flatten(source: Source, root: Tree | undefined): Map<string, str
     return `{${pairs}}`;
   };
 
-  const add = (members: readonly Member[], folder: string, depth: number): void => {
-    for (const { name, at, value } of members) {
-      if (depth > DEPTH_MAX) source.fail(at, TOO_DEEP);
-      const key = counted(folder + name, at);
-      if (value.kind === "map" && value.members.length > 0) {
-        add(value.members, `${key}/`, depth + 1);
-        continue;
-      }
-      claim(key, at);
-      texts.set(key, "text" in value ? counted(value.text, at) : jsonOf(value, depth));
-    }
-  };
-
-  add(root.members, "", 1);
-  return texts;
+  return { counted, jsonOf };
 }

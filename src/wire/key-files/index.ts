@@ -14,8 +14,10 @@ export {
   KEY_FILE_FORMATS,
   type KeyFileFormat,
   readKeyFile,
+  readValueFile,
   variableNamesIn,
   writeKeyFile,
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
 export { type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
+export { writeValueFile } from "./write-tree.ts";

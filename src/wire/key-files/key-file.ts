@@ -1,7 +1,7 @@
 import { anyTextToBytes, compareBytes } from "../../common/base/index.ts";
 import { readDotenv, writeDotenv } from "./dotenv.ts";
 import type { Entry } from "./entry.ts";
-import { flatten } from "./flatten.ts";
+import { flatten, valueOf } from "./flatten.ts";
 import { readJson } from "./read-json.ts";
 import { readYaml } from "./read-yaml.ts";
 import { Source } from "./source.ts";
@@ -30,6 +30,17 @@ export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document 
     name: anyTextToBytes(name),
     value: anyTextToBytes(value),
   })).toSorted((a, b) => compareBytes(a.name, b.name));
+}
+
+/**
+ * The one value of a JSON or YAML file; undefined if the file is empty. In YAML, only what JSON
+ * spells the same way is a number, a boolean or null. Throws as `readKeyFile` does.
+ */
+export function readValueFile(bytes: Uint8Array, format?: KeyFileFormat): unknown {
+  const source = new Source(bytes);
+  const isJson = format === undefined ? /^\s*\{\s*"/.test(source.text) : format === "json";
+  const tree = isJson ? readJson(source) : readYaml(source, 0, "the file may have only one");
+  return tree && valueOf(source, tree);
 }
 
 /** The names of the variables if the file is `.env`; otherwise none. Throws as `readKeyFile` does. */

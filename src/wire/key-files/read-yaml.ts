@@ -12,9 +12,14 @@ const STANDARD_TAG = /^tag:yaml\.org,2002:(str|binary|int|float|bool|null|timest
 
 /**
  * Parses one document of a YAML file; undefined if the file has no content. `document` counts the
- * non-empty documents from 1. With 0, the file must not have more than one. Throws `KeyFileError`.
+ * non-empty documents from 1. With 0, the file must not have more than one, and `advice` ends the
+ * error that says so. Throws `KeyFileError`.
  */
-export function readYaml(source: Source, document: number): Tree | undefined {
+export function readYaml(
+  source: Source,
+  document: number,
+  advice = "choose one with --document",
+): Tree | undefined {
   const pasted = pastedSpaceInYaml(source.text);
   if (pasted !== undefined) source.refusePastedSpace(pasted);
   const documents = parseAllDocuments(source.text, {
@@ -32,7 +37,7 @@ export function readYaml(source: Source, document: number): Tree | undefined {
   if (error !== undefined) source.fail(error.pos[0], error.message.split(/: |[^ -~]/)[0]!);
   const filled = documents.filter(({ contents }) => !isNothing(contents));
   if (document === 0 && filled.length > 1)
-    source.fail(filled[1]!.range[0], "a second document begins: choose one with --document");
+    source.fail(filled[1]!.range[0], `a second document begins: ${advice}`);
   if (document > filled.length)
     source.fail(source.text.length, `the file ends before document ${document}`);
   const chosen = filled[Math.max(0, document - 1)];

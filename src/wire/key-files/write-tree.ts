@@ -36,6 +36,15 @@ export function writeYaml(entries: readonly Entry[]): string[] {
   return entries.length === 0 ? ["{}"] : [...yamlLines(nest(entries.map(leafOf)), "")];
 }
 
+/** The lines of a YAML file that `readValueFile` reads as `fields`. Nested values are in JSON. */
+export function writeValueFile(fields: object): string[] {
+  return Object.entries(fields).flatMap(([name, value]) => {
+    if (typeof value === "string") return `${yamlText(name)}: ${yamlText(value)}`;
+    const [first, ...rest] = JSON.stringify(value, undefined, 2).split("\n").map(escaped);
+    return [`${yamlText(name)}: ${first}`].concat(rest.map((line) => `  ${line}`));
+  });
+}
+
 function leafOf({ name, value }: Entry): Leaf {
   return [bytesToAnyText(name), bytesToAnyText(value)];
 }

@@ -21,6 +21,7 @@ import { Client, pathOf } from "../../lib/grpc.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freePort, freshDir, type Member, run, startMember } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
+import { clientOf } from "../../lib/clients/fixture.ts";
 import { until } from "../../lib/until.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
 import { App, bytes, text, watchersAt, WatchStream } from "./app.ts";
@@ -163,6 +164,21 @@ test("serializable ranges are cached, and follow writes through the proxy and ar
   assert.deepEqual([await app.get("cached"), await app.get("cached", CACHED)], ["3", "3"]);
   await direct.put("cached", "4");
   await until(async () => (await app.get("cached", CACHED)) === "4");
+});
+
+test("a policy holds in a namespace, whose prefix no answer shows", async (t) => {
+  const [inside, { endpoint }] = await proxyWith(t, "--namespace=hidden/");
+  const client = clientOf(t, { endpoint });
+  await direct.put("quord-policies/kept", '{"version":1,"prefix":"hidden/","maxDelete":0}');
+  await inside.put("k", "1");
+  await assert.rejects(client.delete("k"), { rule: "maxDelete", message: /^(?!.*hidden)/ });
+  const { policies } = client;
+  for (const call of [
+    () => client.usage(),
+    () => policies.list(),
+    () => policies.set("a", { prefix: "" }),
+  ])
+    await assert.rejects(call, /this proxy has a namespace/);
 });
 
 test("a namespace prefixes keys, and hides the other keys of a lease", async (t) => {

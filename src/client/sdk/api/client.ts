@@ -29,6 +29,7 @@ import type {
   Updater,
 } from "./keys.ts";
 import type { Lease, LeaseOptions, Locks, Session } from "./leases.ts";
+import type { Policies, Usage, UsageOptions } from "./policies.ts";
 import type { Schema } from "./schema.ts";
 import type { Txn } from "./txn.ts";
 import type { Watcher, WatchOptions } from "./watch.ts";
@@ -39,6 +40,9 @@ export interface Client extends KeySpace, Connection, AsyncDisposable {
   readonly users: Users;
   readonly roles: Roles;
   readonly auth: Auth;
+  readonly policies: Policies;
+  /** What fills the store, below a prefix or in all. etcd answers with the code 12, Unimplemented. */
+  usage(prefix?: Bytes, options?: UsageOptions): Promise<Usage>;
   /** The state of whichever member answers the call. It works even while there is no leader. */
   status(options?: CallOptions): Promise<Status>;
   /** Removes the history of all keys before a revision. */

@@ -73,6 +73,21 @@ export class ResourceExhaustedError extends QuordError {
   override readonly name = "ResourceExhaustedError";
 }
 
+/** A policy has refused a write, and nothing was changed. The client does not repeat the write. */
+export class PolicyError extends QuordError {
+  override readonly name = "PolicyError";
+  /** The name of the policy. */
+  readonly policy: string;
+  /** The field of the policy that the write breaks. */
+  readonly rule: "maxBytes" | "maxKeys" | "maxDelete" | "schema";
+
+  constructor(message: string, code: number, broken: Pick<PolicyError, "policy" | "rule">) {
+    super(message, code);
+    this.policy = broken.policy;
+    this.rule = broken.rule;
+  }
+}
+
 /** The lease was revoked, has expired, or could not be renewed within its TTL. */
 export class LeaseLostError extends QuordError {
   override readonly name = "LeaseLostError";

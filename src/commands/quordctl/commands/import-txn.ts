@@ -1,4 +1,5 @@
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { ruleOfRefusal } from "../../../wire/policy/index.ts";
 import { type api, CODE, type Init } from "../../../wire/proto/index.ts";
 import {
   type Client,
@@ -41,6 +42,7 @@ function explain(error: StatusError, reason: string): string {
     const advice = error.limit === "bytes" ? ", or split the file" : "";
     return `nothing was imported: ${error.message}${advice}`;
   }
+  if (ruleOfRefusal(error.message)) return `nothing was imported: ${error.message}`;
   if (REFUSALS.has(error.code)) return `nothing was imported: ${reason}`;
   return `all or nothing was imported, and it is safe to repeat the command: ${reason}`;
 }

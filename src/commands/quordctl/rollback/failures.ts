@@ -4,6 +4,7 @@
  * errors.
  */
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { ruleOfRefusal } from "../../../wire/policy/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
 import { describeError, StatusError, wasRefused } from "../../../client/core/index.ts";
 import { IN_A_BACKUP } from "../points.ts";
@@ -20,20 +21,23 @@ const REFUSALS: ReadonlySet<number> = new Set([
   CODE.outOfRange,
 ]);
 
+const isRefusal = ({ code, message }: StatusError): boolean =>
+  REFUSALS.has(code) || ruleOfRefusal(message) !== undefined;
+
 export function refuse(error: unknown): never {
   if (!(error instanceof StatusError)) throw error;
   throw new Exit(EXIT.error, `nothing was rolled back: ${reasonOf(error)}`);
 }
 
 export function explain(error: unknown): never {
-  if (!(error instanceof StatusError) || REFUSALS.has(error.code) || wasRefused(error))
+  if (!(error instanceof StatusError) || isRefusal(error) || wasRefused(error))
     return refuse(error);
   const doubt = "all or nothing was rolled back, and --dry-run with the same revision tells which";
   throw new Exit(EXIT.error, `${doubt}: ${reasonOf(error)}`);
 }
 
 export function reasonOf(error: StatusError): string {
-  const reason = REFUSALS.has(error.code) ? error.message : describeError(error);
+  const reason = isRefusal(error) ? error.message : describeError(error);
   const advice = ADVICE.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
   return reason.replace(/^rollback: /, "") + advice;
 }

@@ -8,6 +8,7 @@ import {
 import { BeforeHistory, TimesUnknown } from "../../../client/history/index.ts";
 import { TxnOverLimit } from "../../../client/recipes/index.ts";
 import { statusText } from "../../../wire/http1/index.ts";
+import { type Rule, ruleOfRefusal } from "../../../wire/policy/index.ts";
 import { CODE, type ErrorName, fail } from "../../../wire/proto/index.ts";
 import type { Fields } from "../../grpc-and-json/index.ts";
 
@@ -28,7 +29,8 @@ export class Problem extends Error {
   }
 
   get json(): object {
-    return { title: statusText(this.status), status: this.status, detail: this.message };
+    const { status, message: detail } = this;
+    return { title: statusText(status), status, detail, ...ruleOfRefusal(detail) };
   }
 }
 
@@ -72,8 +74,16 @@ const BY_CODE: Readonly<Record<number, number>> = {
   [CODE.outOfRange]: 400,
   [CODE.unauthenticated]: 401,
   [CODE.permissionDenied]: 403,
-  // Apart from the errors in `BY_NAME`, only a message above gRPC's size limit has this code.
+  // Apart from `BY_NAME` and `BY_RULE`, only a message above gRPC's size limit has this code.
   [CODE.resourceExhausted]: 413,
+  [CODE.unimplemented]: 501,
+};
+
+const BY_RULE: Readonly<Record<Rule, number>> = {
+  maxBytes: 507,
+  maxKeys: 507,
+  maxDelete: 409,
+  schema: 400,
 };
 
 /** Converts the error of a failed call into an HTTP problem. */
@@ -81,6 +91,8 @@ export function problemOf(error: StatusError, { isWrite } = { isWrite: false }):
   if (error instanceof TimesUnknown) return new Problem(422, error.message);
   if (error instanceof BeforeHistory) return new Problem(410, error.message);
   if (error instanceof TxnOverLimit) return new Problem(413, error.message);
+  const broken = ruleOfRefusal(error.message);
+  if (broken !== undefined) return new Problem(BY_RULE[broken.rule], error.message);
   const name = errorNameOf(error);
   const { code, message } = name === undefined ? error : fail(name);
   const [status = BY_CODE[code], detail = message] = (name && BY_NAME[name]) ?? [];

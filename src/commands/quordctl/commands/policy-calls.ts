@@ -1,0 +1,26 @@
+import { readableText } from "../../../common/base/index.ts";
+import { EXIT, Exit, type Format } from "../../../common/command-line/index.ts";
+import { type Client, Deadline, StatusError } from "../../../client/core/index.ts";
+import { sourceOf } from "../../../client/history/index.ts";
+import type { Caller } from "../../../client/policies/index.ts";
+import type { Ctl } from "../ctl.ts";
+
+/**
+ * Connects, and runs work in which each call has `--command-timeout`. `formats` are the output
+ * formats besides simple and JSON. Throws `Exit`.
+ */
+export async function withCaller<T>(
+  ctl: Ctl,
+  work: (caller: Caller, client: Client) => Promise<T>,
+  formats: readonly Format[] = [],
+): Promise<T> {
+  ctl.requireFormat("simple", "json", ...formats);
+  const client = await ctl.connect(undefined, { isQuiet: true });
+  const contextOf = () => ({ deadline: Deadline.in(ctl.flags["command-timeout"]) });
+  try {
+    return await work(sourceOf(client, contextOf), client);
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    throw new Exit(EXIT.error, readableText(error.message));
+  }
+}

@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { textToBytes } from "../../../common/base/index.ts";
+import { api, RPC } from "../../../wire/proto/index.ts";
+import { CannedServer, reply, runCtl } from "../testkit.ts";
+import { PATIENT, startFixture } from "../../../../test/lib/clients/fixture.ts";
+
+const ctlAt =
+  (endpoint: string) =>
+  async (line: string, stdin: string | Uint8Array = "") => {
+    const run = await runCtl([`--endpoints=${endpoint}`, ...PATIENT, ...line.split(" ")], {
+      stdin,
+    });
+    return { ...run, out: String(run.out) };
+  };
+
+const withCtl = async (t: TestContext) => ctlAt((await startFixture(t)).fixture.endpoint);
+
+const FILE = 'prefix: shop/\nmaxBytes: "64MiB"\nmaxKeys: 1\nmaxDelete: 0\nmode: enforce\n';
+
+test("a policy is set, listed, printed and deleted", async (t) => {
+  const ctl = await withCtl(t);
+  assert.match((await ctl("policy set shop - --dry-run", FILE)).out, /^Dry run/);
+  assert.equal((await ctl("policy get shop")).err, "Error: there is no policy shop\n");
+  const { out, err } = await ctl("policy set shop -", FILE);
+  assert.deepEqual(
+    [out, err],
+    ["Policy shop set at revision 2, and in force on 1 of 1 members\n", ""],
+  );
+  await ctl("put shop/a 1");
+  assert.match(
+    (await ctl("import - --prefix shop/", "b: 1")).err,
+    /nothing was imported: .* maxKeys/,
+  );
+  assert.match(
+    (await ctl("rollback shop/ --prefix --to 2 --yes")).err,
+    /nothing was rolled back: .* maxDelete/,
+  );
+  assert.match(
+    (await ctl("policy list")).out,
+    /\nshop +shop\/ +\d+ B of 64 MiB +1 of 1 +0 .* 2\n$/,
+  );
+  assert.equal(JSON.parse((await ctl("policy list -w json")).out).policies[0].keys, 1);
+  assert.match((await ctl("usage")).out, / 1 +shop\/\n.* 2 +\(total\)\n$/);
+  assert.equal((await ctl("policy get shop")).out, FILE);
+  assert.match((await ctl("policy delete shop")).out, /^Policy shop deleted/);
+  assert.equal((await ctl("policy delete shop")).status, 1);
+});
+
+test("what get prints sets the same policy again", async (t) => {
+  const ctl = await withCtl(t);
+  const schema = { title: "a: #\u009b\n", properties: { 8: { enum: [1.5, "1", null, {}, []] } } };
+  for (const prefix of ["", "007", "no", "a b\u001b[2J"]) {
+    const policy = { prefix, maxBytes: 1025, schema, mode: "warn" };
+    await ctl("policy set a -", JSON.stringify(policy));
+    const { out } = await ctl("policy get a");
+    assert.doesNotMatch(out.replaceAll("\n", ""), /\p{Cc}/u);
+    assert.equal((await ctl("policy set b -", out)).status, 0);
+    assert.deepEqual(JSON.parse((await ctl("policy get b -w json")).out), policy);
+  }
+});
+
+test("a file is read as people save it, or refused with the cause", async (t) => {
+  const ctl = await withCtl(t);
+  for (const file of [
+    `\uFEFF${FILE.replaceAll("\n", " \r\n")}`,
+    Buffer.from(`\uFEFF${FILE}`, "utf16le"),
+    `---\n# ours\n${FILE.replaceAll(": ", ":\t")}`,
+    `{${FILE.trim().replaceAll("\n", ", ")}}`,
+  ]) {
+    assert.equal((await ctl("policy set a -", file)).err, "");
+    assert.equal((await ctl("policy get a")).out, FILE);
+  }
+  for (const [file, cause] of [
+    ["# nothing", /is empty/],
+    [`${FILE}maxKeys: 2`, /line 6, column 1: "maxKeys" is set in line 3 already/],
+    ["prefix:\u00a0shop/", /no-break space/],
+    ["prefix: a\nschema:\n\ttype: object", /line 3.*Tabs/],
+    ["prefix:\nmaxKeys: 10,000", /prefix must be a text.*maxKeys must be a whole number/],
+    [`${FILE}---\n${FILE}`, /second document begins: the file may have only one/],
+  ] as const) {
+    assert.match((await ctl("policy set a -", file)).err, cause);
+  }
+});
+
+test("at a server without policies the keys serve, and the commands say so", async (t) => {
+  const header = { revision: 7, memberId: 1n };
+  const kvs = [
+    { key: textToBytes("quord-policies/a"), value: textToBytes('{"version":1,"prefix":"a/"}') },
+  ];
+  const server = await CannedServer.start({
+    [RPC.KV.Put.path]: reply(api.PutResponse, { header }),
+    [RPC.KV.Range.path]: reply(api.RangeResponse, { header, kvs }),
+    [RPC.Maintenance.Status.path]: reply(api.StatusResponse, { header }),
+  });
+  t.after(() => server.stop());
+  const ctl = ctlAt(server.endpoint);
+  const set = await ctl("policy set a -", "prefix: a/\nschema: {}");
+  assert.match(set.out + set.err, /0 of 1 members\n.*checks no schemas\n.*member 1 enforces no/);
+  const list = await ctl("policy list");
+  assert.match(list.out + list.err, /\na +a\/ +\? .*\nWarning: .* enforces no policies/);
+  assert.match((await ctl("usage")).err, /cannot count usage: it is etcd/);
+});
