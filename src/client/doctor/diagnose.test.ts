@@ -300,3 +300,48 @@ test("the series of a histogram add up, and a longer name is another metric", ()
   assert.deepEqual([reads, requests], [1_500_000, { bounds: [0.001], counts: [4], total: 6 }]);
   assert.throws(() => parseMetrics("<html>"), /not the page of a member/);
 });
+
+/** A member that enforces these policies, whose names are p0, p1 and so on. */
+function enforcing(...rows: [fields: object, status?: Partial<api.PolicyStatus>][]): ExaminedMember {
+  const unused = { modRevision: 2, problems: [], isCounted: true, keys: 0, storedBytes: 0 };
+  const policies = rows.map(([fields, status], index) => {
+    const policy = JSON.stringify({ version: 1, prefix: "a/", ...fields });
+    return Object.assign({ name: `p${index}`, policy, violations: 0 }, unused, status);
+  });
+  return { ...m1, enforcement: { kind: "enforces", policies } };
+}
+
+const ignoring = (one: ExaminedMember, stored = 0): ExaminedMember => ({
+  ...one,
+  enforcement: { kind: "ignores", stored },
+});
+
+// biome-ignore format: a table
+const POLICY_CASES: typeof CASES = [
+  ["a mixed cluster without policies", [enforcing(), ignoring(m2), m3], ""],
+  ["a mixed cluster with a policy", [enforcing([{}]), ignoring(m2), m3], "warning policy-member"],
+  ["only etcd, with a policy", [ignoring(m1, 1)], "warning policy-member"],
+  ["an unreadable policy", [enforcing([{}, { policy: "", problems: ["why"] }])], "warning policy-problem"],
+  ["room below a limit", [enforcing([{ maxKeys: 10 }, { keys: 7 }])], ""],
+  ["a near limit", [enforcing([{ maxBytes: 10 }, { storedBytes: 8 }])], "warning policy-limit"],
+  ["a limit that only warns", [enforcing([{ maxKeys: 1, mode: "warn" }, { keys: 7 }])], "note policy-limit"],
+  ["a closed prefix", [enforcing([{ maxKeys: 0 }, { keys: 3 }])], ""],
+  ["a limit too near the quota", [enforcing([{ maxBytes: 7e8 }])], "warning policy-quota"],
+  ["a sum too near the quota", [enforcing([{ maxBytes: 4e8 }], [{ prefix: "b/", maxBytes: 4e8 }])], "note policy-quota"],
+  ["a limit within another", [enforcing([{ maxBytes: 7e8 }], [{ prefix: "", maxBytes: 6e8 }])], ""],
+];
+
+test("policies have findings only where they fail or are about to", () => {
+  for (const [story, members, findings] of POLICY_CASES) assert.equal(brief(members), findings, story);
+});
+
+test("a filling store names its largest prefix once, or says why it cannot", () => {
+  const full = [member(1, { status: { dbSize: QUOTA, errors: ["memberID:1 alarm:NOSPACE"] } })];
+  const row = { prefix: Buffer.from("a\n/"), keys: 1, currentBytes: 1024, storedBytes: 3072 };
+  const [alarm, quota] = of(full, { largest: { row, totalBytes: 4096 } }).findings;
+  assert.match(alarm!.detail, /prefix is "a\\n\/", with 75% of the stored bytes: 3 KiB in 1 key/);
+  assert.doesNotMatch(quota!.detail, /prefix/);
+  assert.deepEqual(of(full, { largest: { reason: "why" } }).unchecked, [
+    { what: "The largest prefix", cause: "why" },
+  ]);
+});

@@ -3,6 +3,7 @@ import { certificates } from "./rules/certificates.ts";
 import { byLevel, type Finding, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
 import { absences, endpoints, lag, leader, learners, versions, voters } from "./rules/members.ts";
 import { origins } from "./rules/origins.ts";
+import { policies, uncheckedPolicies } from "./rules/policies.ts";
 import { isAbsent, presenceOf } from "./rules/presence.ts";
 import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.ts";
 import { waits } from "./rules/waits.ts";
@@ -28,6 +29,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   absences,
   endpoints,
   quota,
+  policies,
   compaction,
   disk,
   lag,
@@ -40,14 +42,14 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
 /** Applies all rules. This is a pure function: even the current time comes from the examination. */
 export function diagnose(examination: Examination): Diagnosis {
   const findings = RULES.flatMap((rule) => rule(examination)).sort(byLevel);
-  const unchecked = uncheckedOf(examination);
+  const unchecked = [...uncheckedOf(examination), ...uncheckedPolicies(examination)];
   const worst = findings[0]?.level ?? "note";
   const isSeen = examination.members.some(({ status }) => status !== undefined);
   if (!isSeen && worst !== "critical") return { verdict: "unknown", findings, unchecked };
   return { verdict: worst === "note" ? "healthy" : worst, findings, unchecked };
 }
 
-function uncheckedOf({ members, failedEndpoints }: Examination): Unchecked[] {
+function uncheckedOf({ members, failedEndpoints, largest }: Examination): Unchecked[] {
   const refusals = failedEndpoints.filter(({ error }) =>
     ["denied", "refused"].includes(error.kind),
   );
@@ -74,6 +76,9 @@ function uncheckedOf({ members, failedEndpoints }: Examination): Unchecked[] {
   if (peerUrls.some((url) => /^(https|unixs):/.test(url))) {
     const cause = "they are not shown on the client port; read the files of `--peer-cert-file`";
     unchecked.push({ what: "The certificates between members", cause });
+  }
+  if (largest !== undefined && "reason" in largest) {
+    unchecked.push({ what: "The largest prefix", cause: largest.reason });
   }
   return unchecked;
 }

@@ -1,6 +1,8 @@
 import { parseCertificate, pemBlocks } from "../../wire/x509/index.ts";
 import { type ClientTls, fetchPage } from "../core/index.ts";
+import { type Enforcement, enforcementOf, type Largest, largestPrefix } from "./contents.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
+import { isFilling } from "./rules/storage.ts";
 import { fetchSituation, type Situation } from "./situation.ts";
 import type { Connections, EndpointError, FailedEndpoint, Reading, Survey } from "./survey.ts";
 
@@ -25,6 +27,8 @@ export interface Examination {
   readonly failedEndpoints: readonly (FailedEndpoint & Situated)[];
   /** The certificates that this client presents: its own first, then those of the authorities. */
   readonly ownCertificates: readonly CertificateFacts[];
+  /** Only sought while the store is filling, and only if a member can count it. */
+  readonly largest?: Largest | undefined;
 }
 
 interface Situated {
@@ -36,6 +40,7 @@ interface Situated {
 export interface ExaminedMember extends Reading, Situated {
   readonly metrics?: Metrics;
   readonly metricsError?: string;
+  readonly enforcement?: Enforcement | undefined;
   /**
    * The ids of the members to which this one is connected. Undefined if it has not reported them.
    */
@@ -69,21 +74,26 @@ export interface ExamineOptions {
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
   const { readings, failedEndpoints: failed } = await survey.look();
   const situate = (each: Reading | FailedEndpoint) => situationAt(each, survey, options);
-  const [results, situations, failedEndpoints] = await Promise.all([
+  const [results, situations, enforcements, failedEndpoints] = await Promise.all([
     Promise.all(readings.map((each) => examineMember(each, survey, options))),
     Promise.all(readings.map(situate)),
+    Promise.all(readings.map((each) => enforcementOf(each, survey))),
     Promise.all(failed.map(async (each) => Object.assign(each, await situate(each)))),
   ]);
   const reported = results.flatMap(({ connections }) => connections);
   const members = results.map(({ member }, at) =>
     Object.assign(member, situations[at], {
+      enforcement: enforcements[at],
       peers: reported.find(({ memberId }) => memberId === member.id)?.peers,
     }),
   );
   const ownPem = options.metricsRefusal ? "" : (options.tls?.certificate ?? "");
   const own = pemBlocks(ownPem).filter(({ type }) => type === "CERTIFICATE");
   const ownCertificates = own.flatMap(({ der }) => factsOf(der));
-  return { nowMs: Date.now(), members, failedEndpoints, ownCertificates };
+  const nowMs = Date.now();
+  const counter = members.find(({ enforcement }) => enforcement?.kind === "enforces");
+  const largest = counter && isFilling(members) ? await largestPrefix(counter.endpoint, survey) : undefined;
+  return { nowMs, members, failedEndpoints, ownCertificates, largest };
 }
 
 /**

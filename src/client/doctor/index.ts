@@ -2,7 +2,8 @@
  * Looks at a cluster of quord or etcd from outside, for `quordctl top`, `quordctl doctor` and the
  * console. In reading order: `survey.ts` finds the members and asks each of them; `activity.ts`
  * joins their answers for `top`; `examine.ts` adds their connections, metrics, certificates and
- * waits; `diagnose.ts` turns that into findings, by the pure functions in `rules/`.
+ * waits, and by `contents.ts` their policies and the largest prefix; `diagnose.ts` turns that into
+ * findings, by the pure functions in `rules/`.
  */
 export {
   makeReport,
@@ -12,6 +13,7 @@ export {
   type SlowRow,
   type WatcherRow,
 } from "./activity.ts";
+export { enforcementOf } from "./contents.ts";
 export { type Diagnosis, diagnose } from "./diagnose.ts";
 export { type Examination, examine, type ExaminedMember } from "./examine.ts";
 export type { Finding, Unchecked } from "./rules/finding.ts";

@@ -1,5 +1,5 @@
 import { sleep } from "../../common/timers/index.ts";
-import { type api, CODE } from "../../wire/proto/index.ts";
+import { type api, CODE, type Init } from "../../wire/proto/index.ts";
 import {
   asStatusError,
   type Client,
@@ -158,6 +158,11 @@ export class Survey {
     const answer = await this.#call(endpoint, insight.peers).catch(asStatusError);
     if (answer instanceof StatusError) return undefined;
     return { memberId: answer.header?.memberId ?? 0n, peers: answer.connected };
+  }
+
+  /** Calls one member. Resolves with the error if the call fails. */
+  ask<Q, R>(endpoint: string, method: Unary<Q, R>, request: Init<Q>): Promise<R | StatusError> {
+    return this.#connections.call(endpoint, method, request, this.timeoutMs).catch(asStatusError);
   }
 
   get #hasList(): boolean {

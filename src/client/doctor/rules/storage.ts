@@ -1,6 +1,8 @@
 /** Findings on the database and the disk under it. */
-import { formatBytes } from "../../../common/base/index.ts";
+import { formatBytes, readableKey } from "../../../common/base/index.ts";
+import { formatSize } from "../../../wire/policy/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
+import type { Largest } from "../contents.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import type { Buckets } from "../metrics.ts";
 import { adviceFor } from "./advice.ts";
@@ -55,7 +57,7 @@ export function alarmsOf(members: readonly ExaminedMember[]): Alarm[] {
   });
 }
 
-export function alarms({ members }: Examination): Finding[] {
+export function alarms({ members, largest }: Examination): Finding[] {
   return [...Map.groupBy(alarmsOf(members), ({ type }) => type)].map(([type, raised]) => {
     const where = `The alarm ${type} is raised for ${raised.map(({ member }) => member).join(", ")}.`;
     if (type === "NOSPACE") {
@@ -63,7 +65,7 @@ export function alarms({ members }: Examination): Finding[] {
         check: "alarm",
         level: "critical",
         title: "The database is full: writes are refused",
-        detail: `${where} Keys can only be read and deleted.`,
+        detail: `${where} Keys can only be read and deleted.${sentenceOn(largest)}`,
         next: `${MAKE_SPACE} When the files have shrunk, run \`quordctl alarm disarm\`.`,
       };
     }
@@ -87,9 +89,30 @@ export function quotaOf({ status, metrics }: ExaminedMember): number | undefined
   return bytes > 0 ? bytes : undefined;
 }
 
-export function quota({ members }: Examination): Finding[] {
-  const shareOf = (member: ExaminedMember): number =>
-    (member.status?.dbSize ?? 0) / (quotaOf(member) ?? Infinity);
+const shareOf = (member: ExaminedMember): number =>
+  (member.status?.dbSize ?? 0) / (quotaOf(member) ?? Infinity);
+
+const hasNoSpace = (members: readonly ExaminedMember[]): boolean =>
+  alarmsOf(members).some(({ type }) => type === "NOSPACE");
+
+/** Whether `alarms` or `quota` has a finding that can name the largest prefix. */
+export const isFilling = (members: readonly ExaminedMember[]): boolean =>
+  hasNoSpace(members) || members.some((member) => shareOf(member) >= QUOTA_SHARE.warning);
+
+/** A prefix is shown up to this length. */
+const PREFIX_BYTES_MAX = 200;
+
+/** A sentence with a leading space, or nothing if the largest prefix is not known. */
+function sentenceOn(largest: Largest | undefined): string {
+  if (largest === undefined || "reason" in largest) return "";
+  const { prefix, keys, currentBytes, storedBytes } = largest.row;
+  const cut = prefix.length > PREFIX_BYTES_MAX ? "…" : "";
+  const name = readableKey(prefix.subarray(0, PREFIX_BYTES_MAX)) + cut;
+  const share = percentOf(storedBytes / largest.totalBytes);
+  return ` The largest prefix is ${name}, with ${share} of the stored bytes: ${formatSize(storedBytes)} in ${counted(keys, "key")}, of which ${formatSize(storedBytes - currentBytes)} are old values.`;
+}
+
+export function quota({ members, largest }: Examination): Finding[] {
   const full = members.filter((member) => shareOf(member) >= QUOTA_SHARE.warning);
   if (full.length === 0) return [];
   const worst = full.reduce((a, b) => (shareOf(b) > shareOf(a) ? b : a));
@@ -101,7 +124,7 @@ export function quota({ members }: Examination): Finding[] {
       check: "quota",
       level: shareOf(worst) >= QUOTA_SHARE.critical ? "critical" : "warning",
       title: `The database is at ${percentOf(shareOf(worst))} of its quota`,
-      detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.`,
+      detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.${hasNoSpace(members) ? "" : sentenceOn(largest)}`,
       next:
         free >= dbSize * FREE_SHARE
           ? `${formatBytes(free)} of the file are free: ${SHRINK}`

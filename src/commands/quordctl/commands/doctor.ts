@@ -15,8 +15,9 @@ export const doctor = define({
 Asks all members, of quord or etcd, and says what needs attention and what to do
 next: members that are down or behind, no leader, alarms, a quota nearly
 reached, no compaction, a slow disk, certificates that expire, an even number
-of voters, learners, mixed versions, and what members with a members file wait
-for. It changes nothing.
+of voters, learners, mixed versions, what members with a members file wait for,
+and policies that are broken, near a limit or not enforced. When the store
+fills, it names the largest prefix. It changes nothing.
 
 The exit status is 0 if all is well, 1 for warnings, 2 if something is critical,
 and 3 if the members refused to tell anything.`,
