@@ -150,7 +150,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     agent: { kind: "edge", imports: "*" },
     console: { kind: "edge", imports: "*", folders: "access api ." },
     "console-loader": { kind: "edge", imports: "base", types: "console" },
-    "console-ui": { kind: "edge", imports: "base key-files", types: "console" },
+    "console-ui": { kind: "edge", imports: "base key-files policy", types: "console" },
   },
   commands: {
     quord: { kind: "edge", imports: "*" },

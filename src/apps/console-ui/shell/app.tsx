@@ -56,6 +56,13 @@ const VIEWS: readonly View[] = [
     load: async () => (await import("../views/cluster/cluster.tsx")).ClusterView,
   },
   {
+    path: "/policies",
+    title: "Policies",
+    icon: "gauge",
+    group: "Operation",
+    load: async () => (await import("../views/policies/policies.tsx")).PoliciesView,
+  },
+  {
     path: "/users",
     title: "Users",
     icon: "user",

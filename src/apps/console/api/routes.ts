@@ -11,6 +11,7 @@ import {
   undrainInstance,
 } from "./coordination/services.ts";
 import { readPoint } from "./point.ts";
+import { getPolicies, getUsage, postCheck, postTrial } from "./policies.ts";
 import {
   countPrefix,
   deletePrefix,
@@ -50,6 +51,10 @@ export const ROUTES: Readonly<
   "GET /api/cluster/activity": { handler: getActivity, parameters: ["depth"] },
   "GET /api/cluster/space": { handler: getSpace, parameters: ["prefix", "from", "limit"] },
   "POST /api/cluster/snapshot": { handler: postSnapshot, parameters: [] },
+  "GET /api/policies": { handler: getPolicies, parameters: [] },
+  "POST /api/policies/try": { handler: postTrial, parameters: ["name"] },
+  "POST /api/policies/check": { handler: postCheck, parameters: ["key"], takesBytes: true },
+  "GET /api/usage": { handler: getUsage, parameters: ["prefix"] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
   "POST /api/rename": { handler: renameKey, parameters: ["key", "to", "seen"] },
   "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },

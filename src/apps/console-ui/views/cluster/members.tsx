@@ -7,7 +7,7 @@ import { type Column, Table } from "../../parts/table.tsx";
 import { Text } from "../../parts/text.tsx";
 import { formatSeconds } from "../../parts/time.tsx";
 import { formatShare } from "./format.ts";
-import { Meter } from "./meter.tsx";
+import { Meter } from "../../parts/meter.tsx";
 
 const ROLES = {
   leader: { tone: "accent", icon: "crown", title: "Leader" },

@@ -8,7 +8,7 @@ import { toast } from "../../parts/toast.tsx";
 import { Problem, request, saveFile, useAction } from "../../shell/api.ts";
 import { useSession } from "../../shell/session.ts";
 import { largestOf } from "./members.tsx";
-import { Meter } from "./meter.tsx";
+import { Meter } from "../../parts/meter.tsx";
 
 /**
  * A complete snapshot is a multiple of 512 bytes, followed by a SHA-256 of 32 bytes. So its length

@@ -17,7 +17,7 @@ import { href, navigate, useRoute } from "../../shell/router.ts";
 import { parentOf } from "../keys/paths.ts";
 import { formatShare } from "./format.ts";
 import { largestOf } from "./members.tsx";
-import { Meter } from "./meter.tsx";
+import { Meter } from "../../parts/meter.tsx";
 import { idOf, sumOf, type Tally, withStep } from "./tally.ts";
 
 /** A count pauses at these totals, until the user asks for the rest. */

@@ -1,4 +1,4 @@
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { anyTextToBytes } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
@@ -13,6 +13,7 @@ import { showKey, writeKey } from "./stored.ts";
 import { languageOf, syntaxProblem } from "./syntax.ts";
 import { ttlSecondsOf } from "./ttl.ts";
 import { toastWithUndo } from "./undo.ts";
+import { SchemaVerdict } from "./verdict.tsx";
 
 /** The dialog that creates a key. It never replaces a key that exists. */
 export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: () => void }) {
@@ -29,9 +30,10 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
     async () => text && syntaxProblem(text, language),
     [text, language],
   );
+  const value = useMemo(() => anyTextToBytes(text), [text]);
   const create = useAction(async () => {
     if (!isReady) return;
-    const revision = await writeKey(key, anyTextToBytes(text), 0, ttlSecondsOf(ttl));
+    const revision = await writeKey(key, value, 0, ttlSecondsOf(ttl));
     if (revision === undefined) return setTaken(name);
     toastWithUndo("Created the key", { key }, revision);
     setCreated(true);
@@ -71,6 +73,7 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
           This is not valid {language.toUpperCase()} yet: <Text value={mistake} />
         </Notice>
       )}
+      {target.isReady && text !== "" && <SchemaVerdict keyBytes={key} value={value} />}
       <Field
         label="TTL"
         hint="Optional. The key is deleted after this time: seconds, or a time such as 15m, 2h or 7d."

@@ -14,6 +14,7 @@ import { hasMergeMarks } from "./merge.ts";
 import { ConflictDialog, ReviewDialog } from "./save-dialogs.tsx";
 import { isOpaque, type Stored } from "./stored.ts";
 import { languageOf } from "./syntax.ts";
+import { SchemaVerdict } from "./verdict.tsx";
 
 export interface Edit {
   /** The stored value that the user has seen, and may therefore overwrite. */
@@ -45,6 +46,7 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
   const { base, draft } = edit;
   const hasChanges = useHasChanges(edit);
   const problem = useMemo(() => problemOf(draft), [draft]);
+  const typed = useMemo(() => (problem ? undefined : bytesOf(draft)), [draft]);
   const language = useMemo(
     () => languageOf(bytesToAnyText(keyBytes), bytesToAnyText(start.base.value)),
     [],
@@ -77,6 +79,7 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
           onSave={review}
         />
       </div>
+      {hasChanges && typed && <SchemaVerdict keyBytes={keyBytes} value={typed} />}
       <Actions {...{ problem, hasChanges, onDone }} onReview={review} />
       {step.kind === "review" && (
         <ReviewDialog

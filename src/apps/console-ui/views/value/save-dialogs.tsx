@@ -13,6 +13,7 @@ import { hasMergeMarks, merge } from "./merge.ts";
 import { isOpaque, readKey, type Stored, writeKey } from "./stored.ts";
 import { type Language, syntaxProblem } from "./syntax.ts";
 import { toastWithUndo } from "./undo.ts";
+import { SchemaVerdict } from "./verdict.tsx";
 
 /** A save is retried if the key was only put again with the same value, as by a heartbeat. */
 const ATTEMPTS_MAX = 3;
@@ -78,6 +79,7 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
       onSubmit={save.run}
     >
       <ProblemNotice problem={save.problem} />
+      {!save.problem && <SchemaVerdict keyBytes={key} value={mine} />}
       {hasMergeMarks(text) && (
         <Notice tone="warning">The value still has the marks of a merge.</Notice>
       )}

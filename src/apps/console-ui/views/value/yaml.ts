@@ -4,7 +4,7 @@ import { isScalar, parseAllDocuments, parseDocument, visit } from "yaml";
 /** The first syntax error in a YAML text, with its line number; undefined if there is none. */
 export function yamlProblem(text: string): string | undefined {
   const [error] = parseAllDocuments(text).flatMap(({ errors }) => errors);
-  return error?.message.split("\n")[0]!.replace(/:$/, "");
+  return error && firstLineOf(error);
 }
 
 /** Converts JSON to YAML. Keeps the order of fields, and the digits of long integers. */
@@ -22,3 +22,13 @@ export function jsonAsYaml(json: string): string {
   });
   return document.toString({ lineWidth: 0 });
 }
+
+/** Converts one document of YAML or JSON to JSON. Throws the first syntax error. */
+export function yamlAsJson(text: string): string {
+  const document = parseDocument(text, { merge: true });
+  const [error] = document.errors;
+  if (error !== undefined) throw new Error(firstLineOf(error));
+  return JSON.stringify(document.toJS() ?? {});
+}
+
+const firstLineOf = ({ message }: Error): string => message.split("\n")[0]!.replace(/:$/, "");

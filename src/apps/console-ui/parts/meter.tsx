@@ -1,4 +1,4 @@
-import type { Tone } from "../../parts/badge.tsx";
+import type { Tone } from "./badge.tsx";
 
 /** A bar that illustrates the number beside it. `share` is from 0 to 1. */
 export function Meter({ share, tone = "accent" }: { share: number; tone?: Tone }) {

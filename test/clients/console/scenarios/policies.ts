@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import type { Scenarios } from "../scenario.ts";
+
+const POLICY = `{ prefix: team/, maxBytes: 1KiB, maxKeys: 2, schema: { properties: { workers: { type: integer } } } }`;
+
+export const scenarios: Scenarios = {
+  "a policy is tried, shows its use, judges a value, and is deleted": async (scenario) => {
+    const { page, client, goto, kind } = scenario;
+    await goto("/policies");
+    if (kind === "etcd") return await page.getByText("etcd cannot answer").waitFor();
+    await client.put("team/workers", "eight");
+    await client.put("team/name", "blue");
+    const dialog = page.getByRole("dialog");
+    const press = (name: string) => page.getByRole("button", { name, exact: true }).last().click();
+    const type = (text: string) => page.getByRole("textbox", { name: "Value" }).fill(text);
+
+    await press("New policy");
+    await dialog.getByLabel("Name").fill("team");
+    await type("{ prefix: team/, maxKey: 2 }");
+    await press("Check");
+    await dialog.getByRole("alert").getByText("maxKey").waitFor();
+    await type(POLICY);
+    await press("Check");
+    await dialog.getByRole("row", { name: /team\/workers/ }).waitFor();
+    await scenario.screenshot("policy-trial");
+    await press("Save");
+    await page.getByRole("row", { name: /team .* of 1 KiB 2 of 2/ }).waitFor();
+    await scenario.expectAccessible();
+    await scenario.screenshot("policies");
+    await page.getByRole("tab", { name: "Stored bytes" }).click();
+    await page.getByRole("row", { name: /^team\/ 2 / }).waitFor();
+    await scenario.screenshot("policies-usage");
+
+    await goto("/keys?prefix=team/&key=team/workers");
+    await press("Edit");
+    await type("nine");
+    await page.getByText("will refuse this value").waitFor();
+    await scenario.screenshot("value-verdict");
+    await press("Review changes");
+    await press("Save");
+    await dialog.getByText("quord: policy team, schema").waitFor();
+    await press("Back");
+    await type("9");
+    await page.getByText("fits the schema").waitFor();
+    await press("Review changes");
+    await press("Save");
+    await page.getByText("Saved as revision").waitFor();
+
+    await goto("/policies");
+    await press("Delete team");
+    await press("Delete");
+    await page.getByText("No policies").waitFor();
+    assert.equal(await client.get("quord-policies/team"), undefined);
+    for (const key of ["team/workers", "team/name"]) await client.delete(key);
+  },
+};
