@@ -9,7 +9,14 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { say } from "../../lib/cluster/command.ts";
 import { Daemon, freshFile } from "../../lib/daemon.ts";
 import { Pki } from "../../lib/pki.ts";
-import { freePort, freePortPair, freshDir, run } from "../../lib/processes.ts";
+import {
+  freePort,
+  freePortPair,
+  freshDir,
+  type Member,
+  run,
+  startMember,
+} from "../../lib/processes.ts";
 import { needProgram } from "../../lib/system-programs.ts";
 import { eventually } from "../../lib/until.ts";
 
@@ -60,6 +67,7 @@ export async function checkQueries(): Promise<void> {
   const members = cluster.nodes.map(({ endpoint }) => endpoint);
   const [backup, prometheus] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const waiting = await startWaitingMember();
+  const limited = await startLimitedMember();
   const daemons = [
     waiting.daemon,
     new Daemon(serverProgram("quord"), [
@@ -68,7 +76,10 @@ export async function checkQueries(): Promise<void> {
       `--endpoints=${members}`,
       `--metrics-addr=${backup}`,
     ]),
-    startPrometheus(prometheus, { quord: [...members, waiting.address], "quord-backup": [backup] }),
+    startPrometheus(prometheus, {
+      quord: [...members, waiting.address, limited.endpoint],
+      "quord-backup": [backup],
+    }),
   ];
   const hasResult = (query: string): Promise<void> =>
     eventually(async () => assert.notEqual(await countResults(prometheus, query), 0, query));
@@ -87,14 +98,27 @@ export async function checkQueries(): Promise<void> {
       "QuordIsNearItsQuota",
       "QuordMemberWaits",
       "QuordCertificateExpires",
+      "QuordPrefixIsNearItsKeys",
     ]) {
       await hasResult(`ALERTS{alertname="${alert}"}`);
     }
     say(`Prometheus has all ${metrics.size} metrics, and results for ${QUERIES.length} queries`);
   } finally {
     await Promise.all(daemons.map((daemon) => daemon.stop("SIGKILL")));
-    await cluster.stop();
+    await Promise.all([cluster.stop(), limited.stop()]);
   }
+}
+
+/** Starts a member whose policy has refused a put. The full cluster cannot store a policy. */
+async function startLimitedMember(): Promise<Member> {
+  const member = await startMember("quord");
+  const put = (key: string, value: string) =>
+    run(ctlProgram("quord"), [`--endpoints=${member.endpoint}`, "put", key, value]);
+  const policy = { version: 1, prefix: "a/", maxBytes: 1e6, maxKeys: 1, audit: "writes" };
+  await put("quord-policies/a", JSON.stringify(policy));
+  let count = 0;
+  await eventually(async () => assert.match((await put(`a/${count++}`, "b")).stderr, /maxKeys/));
+  return member;
 }
 
 /** Starts an empty member whose only peer never comes. `address` serves its metrics. */
