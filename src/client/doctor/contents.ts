@@ -33,7 +33,11 @@ export async function enforcementOf(
     return list.header?.memberId === id ? { kind: "enforces", policies: list.policies } : undefined;
   }
   if (list.code !== CODE.unimplemented) return { kind: "unknown", reason: list.message };
-  const request = { ...prefixRange(textToBytes(POLICY_PREFIX)), countOnly: true, serializable: true };
+  const request = {
+    ...prefixRange(textToBytes(POLICY_PREFIX)),
+    countOnly: true,
+    serializable: true,
+  };
   const keys = await survey.ask(endpoint, kv.range, request);
   if (keys instanceof StatusError) return { kind: "ignores", stored: 0 };
   return keys.header.memberId === id ? { kind: "ignores", stored: keys.count } : undefined;
@@ -66,7 +70,8 @@ async function searchLargest(
   for (let step = 0; step < DESCENTS_MAX; step++) {
     if (row.storedBytes < totalBytes * SHARE.enter || row.prefix.at(-1) !== SLASH) break;
     const parts = await count(row.prefix);
-    const part: api.PrefixUsage | undefined = parts instanceof StatusError ? undefined : parts.rows[0];
+    const part: api.PrefixUsage | undefined =
+      parts instanceof StatusError ? undefined : parts.rows[0];
     if (part === undefined || part.prefix.length <= row.prefix.length) break;
     if (part.storedBytes < totalBytes * SHARE.name) break;
     row = part;

@@ -302,7 +302,9 @@ test("the series of a histogram add up, and a longer name is another metric", ()
 });
 
 /** A member that enforces these policies, whose names are p0, p1 and so on. */
-function enforcing(...rows: [fields: object, status?: Partial<api.PolicyStatus>][]): ExaminedMember {
+function enforcing(
+  ...rows: [fields: object, status?: Partial<api.PolicyStatus>][]
+): ExaminedMember {
   const unused = { modRevision: 2, problems: [], isCounted: true, keys: 0, storedBytes: 0 };
   const policies = rows.map(([fields, status], index) => {
     const policy = JSON.stringify({ version: 1, prefix: "a/", ...fields });
@@ -332,7 +334,8 @@ const POLICY_CASES: typeof CASES = [
 ];
 
 test("policies have findings only where they fail or are about to", () => {
-  for (const [story, members, findings] of POLICY_CASES) assert.equal(brief(members), findings, story);
+  for (const [story, members, findings] of POLICY_CASES)
+    assert.equal(brief(members), findings, story);
 });
 
 test("a filling store names its largest prefix once, or says why it cannot", () => {

@@ -92,7 +92,8 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
   const ownCertificates = own.flatMap(({ der }) => factsOf(der));
   const nowMs = Date.now();
   const counter = members.find(({ enforcement }) => enforcement?.kind === "enforces");
-  const largest = counter && isFilling(members) ? await largestPrefix(counter.endpoint, survey) : undefined;
+  const largest =
+    counter && isFilling(members) ? await largestPrefix(counter.endpoint, survey) : undefined;
   return { nowMs, members, failedEndpoints, ownCertificates, largest };
 }
 

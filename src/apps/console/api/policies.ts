@@ -3,7 +3,13 @@ import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import { policies, StatusError } from "../../../client/core/index.ts";
 import { enforcementOf } from "../../../client/doctor/index.ts";
 import { ifImplemented } from "../../../client/history/index.ts";
-import { type Caller, type ListedPolicy, listPolicies, tryPolicy, usageOf } from "../../../client/policies/index.ts";
+import {
+  type Caller,
+  type ListedPolicy,
+  listPolicies,
+  tryPolicy,
+  usageOf,
+} from "../../../client/policies/index.ts";
 import { keyJson, Problem } from "../../../server/http-api/index.ts";
 import { encodePolicy } from "../../../wire/policy/index.ts";
 import type { PolicyInfo, PolicyList, PolicyTrial, UsageInfo, Verdicts } from "./policies-types.ts";
@@ -25,7 +31,12 @@ export async function getPolicies(request: ApiRequest): Promise<PolicyList> {
 
 function infoOf(listed: ListedPolicy, violations: number | undefined): PolicyInfo {
   const { name, revision, policy, problems, use } = listed;
-  const info = { name, revision, problems, use: use && { ...use, violations: violations ?? use.violations } };
+  const info = {
+    name,
+    revision,
+    problems,
+    use: use && { ...use, violations: violations ?? use.violations },
+  };
   if (policy === undefined) return { ...info, rules: undefined };
   const { schema, ...rules } = policy;
   return { ...info, rules: { ...rules, hasSchema: schema !== undefined } };
@@ -66,7 +77,8 @@ async function membersOf({ principal: { survey } }: ApiRequest) {
 /** In a mixed cluster the person's client may be at etcd, so a member that enforces is preferred. */
 function callerAt(members: Awaited<ReturnType<typeof membersOf>>, request: ApiRequest): Caller {
   const enforcing = members.find(({ kind }) => kind === "enforces");
-  if (enforcing === undefined || members.every(({ kind }) => kind === "enforces")) return callerOf(request);
+  if (enforcing === undefined || members.every(({ kind }) => kind === "enforces"))
+    return callerOf(request);
   return {
     call: async (method, message) => {
       const answer = await request.principal.survey.ask(enforcing.endpoint, method, message);

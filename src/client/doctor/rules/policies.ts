@@ -3,7 +3,15 @@ import { formatBytes, readableKey, textToBytes } from "../../../common/base/inde
 import { formatSize, type Policy, readStoredPolicy } from "../../../wire/policy/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
-import { counted, type Finding, listOf, nameOf, namesOf, percentOf, type Unchecked } from "./finding.ts";
+import {
+  counted,
+  type Finding,
+  listOf,
+  nameOf,
+  namesOf,
+  percentOf,
+  type Unchecked,
+} from "./finding.ts";
 import { quotaOf } from "./storage.ts";
 
 const NEAR_SHARE = 0.8;
@@ -19,7 +27,12 @@ export function policies({ members }: Examination): Finding[] {
     const { policy } = readStoredPolicy(textToBytes(status.policy));
     return policy === undefined ? [] : [{ ...status, policy }];
   });
-  return [...unenforced(members), ...broken(members), ...nearLimits(known), ...tooWide(known, members)];
+  return [
+    ...unenforced(members),
+    ...broken(members),
+    ...nearLimits(known),
+    ...tooWide(known, members),
+  ];
 }
 
 export function uncheckedPolicies({ members }: Examination): Unchecked[] {
@@ -160,7 +173,9 @@ function outermostLimits(known: readonly Known[]): { name: string; maxBytes: num
     .flatMap(({ name, policy: { prefix, maxBytes, mode } }) =>
       maxBytes === undefined || mode === "warn" ? [] : { name, prefix, maxBytes },
     )
-    .sort((a, b) => (a.prefix === b.prefix ? a.maxBytes - b.maxBytes : a.prefix < b.prefix ? -1 : 1));
+    .sort((a, b) =>
+      a.prefix === b.prefix ? a.maxBytes - b.maxBytes : a.prefix < b.prefix ? -1 : 1,
+    );
   const outermost: typeof limits = [];
   for (const limit of limits) {
     const last = outermost.at(-1);

@@ -27,7 +27,8 @@ maxBytes: 64MiB # all stored revisions, not only the current values
 # audit: writes # or all
 # mode: warn # count and log, but refuse nothing
 `;
-const CHANGED = "Somebody has changed this policy meanwhile, so nothing was done. Close this, and look again.";
+const CHANGED =
+  "Somebody has changed this policy meanwhile, so nothing was done. Close this, and look again.";
 
 interface Props {
   /** Undefined for a new policy. */
@@ -66,7 +67,8 @@ function PolicyForm({ name: given, base, onClose }: Props & { base?: Stored }) {
     }
     const key = policyKey(name);
     const revision = await writeKey(key, textToBytes(trial.stored), base?.revision ?? 0);
-    if (revision === undefined) throw new Problem(412, base ? CHANGED : "A policy has this name already.");
+    if (revision === undefined)
+      throw new Problem(412, base ? CHANGED : "A policy has this name already.");
     toastWithUndo("Saved the policy", { key }, revision);
     onClose();
   });
@@ -81,7 +83,13 @@ function PolicyForm({ name: given, base, onClose }: Props & { base?: Stored }) {
     </>
   );
   return (
-    <Dialog isWide title={base ? "Edit the policy" : "New policy"} footer={footer} onClose={close} onSubmit={next.run}>
+    <Dialog
+      isWide
+      title={base ? "Edit the policy" : "New policy"}
+      footer={footer}
+      onClose={close}
+      onSubmit={next.run}
+    >
       <Field label="Name">
         <input
           autofocus={!base}
@@ -108,13 +116,18 @@ const BROKEN_COLUMNS: readonly Column<PolicyTrial["broken"][number]>[] = [
   { title: "Problem", cell: ({ problem }) => <Text value={problem} /> },
 ];
 
-function Trial({ trial: { skippedRules, broken, brokenCount, unchecked } }: { trial: PolicyTrial }) {
+function Trial({
+  trial: { skippedRules, broken, brokenCount, unchecked },
+}: {
+  trial: PolicyTrial;
+}) {
   return (
     <>
       {brokenCount === 0 && <Notice tone="success">The policy is valid.</Notice>}
       {skippedRules.length > 0 && (
         <Notice>
-          These rules concern several keys, and are not enforced: <Text value={skippedRules.join("; ")} />
+          These rules concern several keys, and are not enforced:{" "}
+          <Text value={skippedRules.join("; ")} />
         </Notice>
       )}
       {unchecked && (
@@ -125,17 +138,28 @@ function Trial({ trial: { skippedRules, broken, brokenCount, unchecked } }: { tr
       {brokenCount > 0 && (
         <>
           <Notice tone="warning">
-            {counted(brokenCount, "stored key breaks", "stored keys break")} the schema. Stored values
-            stay, and can be deleted, but each new one must fit.
+            {counted(brokenCount, "stored key breaks", "stored keys break")} the schema. Stored
+            values stay, and can be deleted, but each new one must fit.
           </Notice>
-          <Table label="Keys that break the schema" columns={BROKEN_COLUMNS} rows={broken} rowKey={(row) => keyOf(row).join()} />
+          <Table
+            label="Keys that break the schema"
+            columns={BROKEN_COLUMNS}
+            rows={broken}
+            rowKey={(row) => keyOf(row).join()}
+          />
         </>
       )}
     </>
   );
 }
 
-export function DeletePolicyDialog({ policy, onClose }: { policy: PolicyInfo; onClose: () => void }) {
+export function DeletePolicyDialog({
+  policy,
+  onClose,
+}: {
+  policy: PolicyInfo;
+  onClose: () => void;
+}) {
   const remove = useAction(async () => {
     const key = policyKey(policy.name);
     const revision = await deleteKey(key, policy.revision);
@@ -157,7 +181,8 @@ export function DeletePolicyDialog({ policy, onClose }: { policy: PolicyInfo; on
     <Dialog title="Delete this policy?" footer={footer} onClose={onClose} onSubmit={remove.run}>
       <ProblemNotice problem={remove.problem} />
       <p>
-        The limits, the schema and the audit of <Text class="mono" value={policy.name} /> end. The keys of its prefix stay.
+        The limits, the schema and the audit of <Text class="mono" value={policy.name} /> end. The
+        keys of its prefix stay.
       </p>
     </Dialog>
   );

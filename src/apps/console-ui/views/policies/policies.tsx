@@ -33,7 +33,8 @@ export function PoliciesView() {
   const load = usePoll((signal) => getJson<PolicyList>("/api/policies", {}, signal), [], POLL_MS);
   const [task, setTask] = useState<Task>();
   const { isReadOnly } = useSession();
-  const select = (id: string) => navigate(href("/policies", { tab: id === "usage" ? id : undefined }));
+  const select = (id: string) =>
+    navigate(href("/policies", { tab: id === "usage" ? id : undefined }));
   const close = () => {
     setTask(undefined);
     load.reload();
@@ -79,7 +80,14 @@ function List({ list: { policies, ignoring, isEnforced }, onTask }: ListProps) {
     );
   }
   const buttons: Column<PolicyInfo>[] = onTask
-    ? [{ title: "Actions", isTitleHidden: true, isRight: true, cell: (policy) => <Buttons {...{ policy, onTask }} /> }]
+    ? [
+        {
+          title: "Actions",
+          isTitleHidden: true,
+          isRight: true,
+          cell: (policy) => <Buttons {...{ policy, onTask }} />,
+        },
+      ]
     : [];
   return (
     <>
@@ -89,7 +97,12 @@ function List({ list: { policies, ignoring, isEnforced }, onTask }: ListProps) {
           versions of quord enforce none.
         </Notice>
       )}
-      <Table label="Policies" columns={[...COLUMNS, ...buttons]} rows={policies} rowKey={({ name }) => name} />
+      <Table
+        label="Policies"
+        columns={[...COLUMNS, ...buttons]}
+        rows={policies}
+        rowKey={({ name }) => name}
+      />
     </>
   );
 }
@@ -98,8 +111,20 @@ function Buttons({ policy, onTask }: { policy: PolicyInfo; onTask: (task: Task) 
   const { name } = policy;
   return (
     <span class="number">
-      <Button kind="quiet" isSmall icon="edit" label={`Edit ${name}`} onClick={() => onTask({ kind: "edit", name })} />
-      <Button kind="quiet" isSmall icon="trash" label={`Delete ${name}`} onClick={() => onTask({ kind: "delete", policy })} />
+      <Button
+        kind="quiet"
+        isSmall
+        icon="edit"
+        label={`Edit ${name}`}
+        onClick={() => onTask({ kind: "edit", name })}
+      />
+      <Button
+        kind="quiet"
+        isSmall
+        icon="trash"
+        label={`Delete ${name}`}
+        onClick={() => onTask({ kind: "delete", policy })}
+      />
     </span>
   );
 }
@@ -127,15 +152,24 @@ const COLUMNS: readonly Column<PolicyInfo>[] = [
     cell: ({ rules }) =>
       rules && (
         <a href={href("/policies", { tab: "usage", prefix: rules.prefix })}>
-          {rules.prefix === "" ? "All keys" : <Text class="mono" value={rules.prefix} charactersMax={200} />}
+          {rules.prefix === "" ? (
+            "All keys"
+          ) : (
+            <Text class="mono" value={rules.prefix} charactersMax={200} />
+          )}
         </a>
       ),
   },
   {
     title: "Stored bytes",
-    cell: ({ rules, use }) => <Use used={use?.storedBytes} max={rules?.maxBytes} format={formatSize} />,
+    cell: ({ rules, use }) => (
+      <Use used={use?.storedBytes} max={rules?.maxBytes} format={formatSize} />
+    ),
   },
-  { title: "Keys", cell: ({ rules, use }) => <Use used={use?.keys} max={rules?.maxKeys} format={formatNumber} /> },
+  {
+    title: "Keys",
+    cell: ({ rules, use }) => <Use used={use?.keys} max={rules?.maxKeys} format={formatNumber} />,
+  },
   {
     title: "Other rules",
     isOptional: true,
@@ -147,7 +181,12 @@ const COLUMNS: readonly Column<PolicyInfo>[] = [
       </span>
     ),
   },
-  { title: "Violations", isRight: true, isOptional: true, cell: ({ use }) => use && formatNumber(use.violations) },
+  {
+    title: "Violations",
+    isRight: true,
+    isOptional: true,
+    cell: ({ use }) => use && formatNumber(use.violations),
+  },
 ];
 
 interface UseProps {
@@ -157,7 +196,8 @@ interface UseProps {
 }
 
 function Use({ used, max, format }: UseProps) {
-  if (used === undefined) return <span class="muted">{max !== undefined && `at most ${format(max)}`}</span>;
+  if (used === undefined)
+    return <span class="muted">{max !== undefined && `at most ${format(max)}`}</span>;
   if (max === undefined) return <span class="number">{format(used)}</span>;
   const share = used >= max ? 1 : used / max;
   return (
@@ -165,7 +205,10 @@ function Use({ used, max, format }: UseProps) {
       <span class="number">
         {format(used)} <span class="muted">of {format(max)}</span>
       </span>
-      <Meter share={share} tone={share === 1 ? "danger" : share >= NEAR_SHARE ? "warning" : "accent"} />
+      <Meter
+        share={share}
+        tone={share === 1 ? "danger" : share >= NEAR_SHARE ? "warning" : "accent"}
+      />
     </>
   );
 }

@@ -15,6 +15,9 @@ import { parentOf, unlessEmpty } from "../keys/paths.ts";
 
 type Counted = NonNullable<UsageInfo["usage"]>;
 
+const NEEDS =
+  "permission to read all keys of the prefix. Above, you can type one that you may read";
+
 const usageAt = (prefix: Uint8Array): string =>
   href("/policies", { tab: "usage", prefix: unlessEmpty(prefix) });
 
@@ -32,19 +35,28 @@ export function Usage() {
   return (
     <>
       <form class="row" onSubmit={submit}>
-        {text !== "" && <LinkButton icon="arrow-left" label="One folder up" href={usageAt(parentOf(prefix))} />}
-        <input key={text} class="grow mono" aria-label="Prefix" placeholder="All keys, or type a prefix" defaultValue={text} />
+        {text !== "" && (
+          <LinkButton icon="arrow-left" label="One folder up" href={usageAt(parentOf(prefix))} />
+        )}
+        <input
+          key={text}
+          class="grow mono"
+          aria-label="Prefix"
+          placeholder="All keys, or type a prefix"
+          defaultValue={text}
+        />
         <Button type="submit" isBusy={load.isLoading}>
           Count
         </Button>
       </form>
-      <Loaded load={load} needs="permission to read all keys of the prefix. Above, you can type one that you may read">
+      <Loaded load={load} needs={NEEDS}>
         {({ usage }) =>
           usage ? (
             <Rows usage={usage} prefix={prefix} />
           ) : (
             <NotInEtcd>
-              It does not count old values. <a href={href("/cluster", { tab: "space" })}>Space</a> adds up the present ones.
+              It does not count old values. <a href={href("/cluster", { tab: "space" })}>Space</a>{" "}
+              adds up the present ones.
             </NotInEtcd>
           )
         }
@@ -59,7 +71,10 @@ function Rows({ usage: { rows, total }, prefix }: { usage: Counted; prefix: Uint
     const isFolder = bytesToAnyText(key).endsWith("/");
     const place = isFolder ? { prefix: key } : { key };
     return (
-      <a class="row-link" href={isFolder && key.length > prefix.length ? usageAt(key) : href("/keys", place)}>
+      <a
+        class="row-link"
+        href={isFolder && key.length > prefix.length ? usageAt(key) : href("/keys", place)}
+      >
         <Text class="mono" value={key} charactersMax={200} />
       </a>
     );
@@ -72,18 +87,38 @@ function Rows({ usage: { rows, total }, prefix }: { usage: Counted; prefix: Uint
   const columns: readonly Column<Counted["rows"][number]>[] = [
     { title: "Prefix", cell: (row) => name(keyOf(row)) },
     { title: "Keys", isRight: true, cell: (row) => formatNumber(row.keys) },
-    { title: "Current", isRight: true, isOptional: true, cell: (row) => <span class="number">{formatSize(row.currentBytes)}</span> },
-    { title: "Stored", isRight: true, cell: (row) => <span class="number">{formatSize(row.storedBytes)}</span> },
-    { title: "Share", isRight: true, isOptional: true, cell: (row) => share(row.storedBytes / total.storedBytes) },
+    {
+      title: "Current",
+      isRight: true,
+      isOptional: true,
+      cell: (row) => <span class="number">{formatSize(row.currentBytes)}</span>,
+    },
+    {
+      title: "Stored",
+      isRight: true,
+      cell: (row) => <span class="number">{formatSize(row.storedBytes)}</span>,
+    },
+    {
+      title: "Share",
+      isRight: true,
+      isOptional: true,
+      cell: (row) => share(row.storedBytes / total.storedBytes),
+    },
   ];
   return (
     <>
       <h2>
         {counted(total.keys, "key")}, {formatSize(total.storedBytes)} stored
       </h2>
-      <Table label="Stored bytes by prefix" columns={columns} rows={rows} rowKey={(row) => keyOf(row).join()} />
+      <Table
+        label="Stored bytes by prefix"
+        columns={columns}
+        rows={rows}
+        rowKey={(row) => keyOf(row).join()}
+      />
       <p class="muted">
-        Stored bytes include old values until a compaction, and are what maxBytes limits. The table has the 100 largest prefixes.
+        Stored bytes include old values until a compaction, and are what maxBytes limits. The table
+        has the 100 largest prefixes.
       </p>
     </>
   );

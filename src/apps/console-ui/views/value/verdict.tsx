@@ -11,13 +11,23 @@ const PAUSE_MS = 400;
  * What the schemas of the policies say of a value. It shows nothing without a schema, or if the
  * check fails: the member decides at the save, and the dialog then shows its refusal.
  */
-export function SchemaVerdict({ keyBytes: key, value }: { keyBytes: Uint8Array; value: Uint8Array }) {
+export function SchemaVerdict({
+  keyBytes: key,
+  value,
+}: {
+  keyBytes: Uint8Array;
+  value: Uint8Array;
+}) {
   const { server } = useSession();
   const { data } = useLoad(
     async (signal) => {
       if (server === "etcd") return undefined;
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-      return await send<Verdicts>("POST", "/api/policies/check", { params: { key }, body: value, signal });
+      return await send<Verdicts>("POST", "/api/policies/check", {
+        params: { key },
+        body: value,
+        signal,
+      });
     },
     [key.join(), value],
   );
@@ -31,7 +41,8 @@ export function SchemaVerdict({ keyBytes: key, value }: { keyBytes: Uint8Array; 
             </>
           ) : (
             <>
-              The policy <Text value={policy} /> {onlyWarns ? "warns of" : "will refuse"} this value: <Text value={problem} />
+              The policy <Text value={policy} /> {onlyWarns ? "warns of" : "will refuse"} this
+              value: <Text value={problem} />
             </>
           )}
         </Notice>
