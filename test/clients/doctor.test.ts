@@ -326,13 +326,13 @@ test("a near limit, a limit above the quota, and the prefix that fills the store
   const member = await startMember("quord", { flags: ["--quota-backend-bytes=2000000"] });
   t.after(() => member.kill());
   const put = writer(t, member);
-  const policy = { version: 1, prefix: "/registry/", maxBytes: 4e6, maxKeys: 1000 };
+  const policy = { version: 1, prefix: "/registry/", maxBytes: 1e9, maxKeys: 1000 };
   await ctl(member.endpoint, "put", "quord-policies/k8s", JSON.stringify(policy));
   await inWaves(800, 100, (at) => put(`/registry/pods/${at}`));
   await assert.rejects(async () => {
-    for (let at = 0; at < 100; at++) await put("/registry/leases/node", 100_000);
+    for (let at = 0; at < 1000; at++) await put("/registry/leases/node", 100_000);
   }, /database space exceeded/);
   const { brief, text } = await doctor(member.endpoint);
   assert.match(brief, /^critical alarm, .*warning policy-limit, warning policy-quota/);
-  assert.match(text, /largest prefix is \/registry\/leases\/, with 9\d% /);
+  assert.match(text, /largest prefix is \/registry\/leases\/node, with 9\d% /);
 });

@@ -12,7 +12,11 @@ export const scenarios: Scenarios = {
     await client.put("team/name", "blue");
     const dialog = page.getByRole("dialog");
     const press = (name: string) => page.getByRole("button", { name, exact: true }).last().click();
-    const type = (text: string) => page.getByRole("textbox", { name: "Value" }).fill(text);
+    const type = async (text: string) => {
+      await page.getByRole("textbox", { name: "Value" }).press("Control+a");
+      await page.keyboard.press("Backspace");
+      await page.keyboard.insertText(text);
+    };
 
     await press("New policy");
     await dialog.getByLabel("Name").fill("team");
@@ -45,6 +49,13 @@ export const scenarios: Scenarios = {
     await press("Review changes");
     await press("Save");
     await page.getByText("Saved as revision").waitFor();
+
+    const stranger = await scenario.newTab(
+      await scenario.fixture.consoleOf("carol", "--read-only"),
+    );
+    await stranger.goto("/policies");
+    await stranger.page.getByText("No policies that you may see").waitFor();
+    assert.equal(await stranger.page.getByRole("button", { name: "New policy" }).count(), 0);
 
     await goto("/policies");
     await press("Delete team");
