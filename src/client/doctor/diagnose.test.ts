@@ -330,7 +330,7 @@ const POLICY_CASES: typeof CASES = [
   ["a closed prefix", [enforcing([{ maxKeys: 0 }, { keys: 3 }])], ""],
   ["a limit too near the quota", [enforcing([{ maxBytes: 7e8 }])], "warning policy-quota"],
   ["a sum too near the quota", [enforcing([{ maxBytes: 4e8 }], [{ prefix: "b/", maxBytes: 4e8 }])], "note policy-quota"],
-  ["a limit within another", [enforcing([{ maxBytes: 7e8 }], [{ prefix: "", maxBytes: 6e8 }])], ""],
+  ["a limit within another", [enforcing([{ maxBytes: 7e8 }], [{ prefix: "", maxBytes: 5e8 }])], ""],
 ];
 
 test("policies have findings only where they fail or are about to", () => {

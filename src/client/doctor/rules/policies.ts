@@ -15,8 +15,11 @@ import {
 import { quotaOf } from "./storage.ts";
 
 const NEAR_SHARE = 0.8;
-/** With small values, the database file takes this many times the bytes that a policy counts. */
-const FILE_FACTOR = 1.6;
+/**
+ * The database file takes up to this many times the bytes that a policy counts, as with values just
+ * above half a page. Only pairs of a few bytes take more.
+ */
+const FILE_FACTOR = 2;
 /** A finding describes this many policies, and counts the others. */
 const NAMED_MAX = 5;
 
@@ -161,7 +164,7 @@ function tooWide(known: readonly Known[], members: readonly ExaminedMember[]): F
       check: "policy-quota",
       level: limits[0]!.maxBytes > safe ? "warning" : "note",
       title: "The policies' limits do not protect the quota",
-      detail: `By maxBytes, ${listOf(names)} may store ${formatSize(sum)}. The database file takes up to ${FILE_FACTOR} times the counted bytes, so it can reach its quota of ${formatBytes(quota)} first, and then the whole cluster refuses writes.`,
+      detail: `By maxBytes, ${listOf(names)} may store ${formatSize(sum)}. The database file can take ${FILE_FACTOR} times the counted bytes, so it can reach its quota of ${formatBytes(quota)} first, and then the whole cluster refuses writes.`,
       next: `Keep the sum of the limits below ${formatSize(safe)} with \`quordctl policy set\`, or raise \`--quota-backend-bytes\`.`,
     },
   ];
