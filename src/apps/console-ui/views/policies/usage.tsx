@@ -26,6 +26,7 @@ export function Usage() {
   const prefix = useRoute().bytes("prefix") ?? EMPTY_BYTES;
   const text = bytesToAnyText(prefix);
   const load = useLoad((signal) => getJson<UsageInfo>("/api/usage", { prefix }, signal), [text]);
+  const space = href("/cluster", { tab: "space" });
   const submit = (event: Event) => {
     event.preventDefault();
     const { value } = (event.currentTarget as HTMLFormElement).querySelector("input")!;
@@ -55,8 +56,7 @@ export function Usage() {
             <Rows usage={usage} prefix={prefix} />
           ) : (
             <NotInEtcd>
-              It does not count old values. <a href={href("/cluster", { tab: "space" })}>Space</a>{" "}
-              adds up the present ones.
+              It does not count old values. <a href={space}>Space</a> adds up the present ones.
             </NotInEtcd>
           )
         }
