@@ -27,6 +27,13 @@ test("a member and the tools do not load the library of regular expressions", ()
   assert.deepEqual(bundles.filter(has), ["re2js.cjs"]);
 });
 
+test("only the thread for schemas has their validator", () => {
+  const has = (name: string): boolean =>
+    readFileSync(join(import.meta.dirname, "../dist", name)).includes("must NOT have fewer than");
+  const bundles = ["schema-thread.cjs", "quord.main.cjs", "quordctl.main.cjs", "testing.cjs"];
+  assert.deepEqual(bundles.filter(has), ["schema-thread.cjs"]);
+});
+
 test("--version of each program names the commit of the build and the package's version", () => {
   const root = join(import.meta.dirname, "..");
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));

@@ -84,7 +84,7 @@ const withoutBackup: Plugin = {
   },
 };
 
-/** Only templates need re2js. In the server's bundle, every member would read it and keep its text. */
+/** re2js is for templates here. In the server's bundle, every member would read and keep it. */
 const RE2JS_LOADER = `
 const { getAsset, isSea } = require("node:sea");
 if (!isSea()) module.exports = require("./re2js.cjs");
@@ -113,6 +113,10 @@ const LICENSES = {
   liquidjs: "LICENSE",
   re2js: "LICENSE",
   aws4fetch: "LICENSE",
+  ajv: "LICENSE",
+  "fast-deep-equal": "LICENSE",
+  "fast-uri": "LICENSE",
+  "json-schema-traverse": "LICENSE",
 };
 
 /** What esbuild has read for each bundle. */
@@ -144,6 +148,10 @@ copyFileSync(`${root}src/server/process/notify-socket.sh`, `${root}dist/notify-s
 await bundleWith({
   entryPoints: ["src/server/credentials/bcrypt-thread.ts"],
   outfile: "dist/bcrypt-thread.cjs",
+});
+await bundleWith({
+  entryPoints: ["src/server/schemas/schema-thread.ts"],
+  outfile: "dist/schema-thread.cjs",
 });
 await bundleWith({ entryPoints: ["src/apps/console/index.ts"], outfile: "dist/console.cjs" });
 await bundleWith({ entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });

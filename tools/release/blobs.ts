@@ -29,7 +29,7 @@ const consoleFiles = (): string[] => [
   ...globSync("console/**/*.*", { cwd: join(import.meta.dirname, "../../dist") }),
 ];
 
-const ASSETS = ["quord.cjs", "quord.cache", "bcrypt-thread.cjs", "re2js.cjs"];
+const ASSETS = ["quord.cjs", "quord.cache", "bcrypt-thread.cjs", "schema-thread.cjs", "re2js.cjs"];
 const SERVER = {
   main: "server.cjs",
   execArgv: SERVER_FLAGS,
@@ -76,6 +76,7 @@ function writeScripts(): string {
     "quord.cjs": `(function(require,__filename,__dirname){\n${bundle}\n})`,
     "quord.cache": "",
     "bcrypt-thread.cjs": ownFile("../../dist/bcrypt-thread.cjs"),
+    "schema-thread.cjs": ownFile("../../dist/schema-thread.cjs"),
     "re2js.cjs": ownFile("../../dist/re2js.cjs"),
     "tools.cjs": ownFile("../../dist/snapshot/tools.cjs"),
     ...Object.fromEntries(consoleFiles().map((name) => [name, ownFile(`../../dist/${name}`)])),

@@ -1,0 +1,181 @@
+/**
+ * Reads a schema of draft 2020-12 into the form that the checks use: without annotations, and with
+ * each `$ref` resolved. What ajv would get wrong, ignore or fetch is refused here, by name.
+ */
+import { compilePattern } from "./patterns.ts";
+import { quoted } from "./texts.ts";
+
+export type Schema = boolean | Rules;
+
+/** The keywords that quord's own code reads. ajv reads the others. */
+export interface Rules {
+  $ref?: string;
+  type?: string | string[];
+  const?: unknown;
+  enum?: unknown[];
+  required?: string[];
+  properties?: Record<string, Schema>;
+  patternProperties?: Record<string, Schema>;
+  additionalProperties?: Schema;
+  propertyNames?: Schema;
+  dependentSchemas?: Record<string, Schema>;
+  allOf?: Schema[];
+  anyOf?: Schema[];
+  oneOf?: Schema[];
+  [keyword: string]: unknown;
+}
+
+const DRAFT = "https://json-schema.org/draft/2020-12/schema";
+const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/));
+
+/** Keywords that hold one schema, a list of schemas, and schemas by name. */
+const ONE = words("additionalProperties propertyNames items contains not if then else");
+const LIST = words("allOf anyOf oneOf prefixItems");
+const NAMED = words("properties patternProperties dependentSchemas $defs definitions");
+const ASSERTIONS = words(`$ref type const enum multipleOf minimum maximum exclusiveMinimum
+  exclusiveMaximum minLength maxLength pattern minItems maxItems uniqueItems minContains maxContains
+  minProperties maxProperties required dependentRequired`);
+const ANNOTATIONS = words(`title description $comment default examples deprecated readOnly writeOnly
+  format contentEncoding contentMediaType contentSchema`);
+const UNSUPPORTED = words(`$id $anchor $dynamicRef $dynamicAnchor $vocabulary unevaluatedItems
+  unevaluatedProperties`);
+
+export class Outline {
+  readonly root: Schema;
+  /** The schemas that a `$ref` leads to, by the name that replaces its pointer. */
+  readonly targets = new Map<string, Schema>();
+  /** The JSON pointer of each part. */
+  readonly pointers = new Map<Rules, string>();
+  /** All names that `properties` declare. */
+  readonly names = new Set<string>();
+  /** The pointers of the parts whose `format` is not backed by a `pattern`. */
+  readonly formats: string[] = [];
+  /** Why the schema cannot be used; empty if it can. */
+  readonly problems: string[] = [];
+  readonly #parts = new Map<string, Schema>();
+
+  /** `source` must fit the draft's meta-schema. */
+  constructor(source: Schema) {
+    this.root = this.#read(source, "#", { isCondition: false });
+    this.#resolve();
+    if (this.problems.length === 0) this.#refuseLoops();
+  }
+
+  /** The schemas that apply to the same value as `rules` does, or may. */
+  beside(rules: Rules): Schema[] {
+    const { $ref, allOf = [], anyOf = [], oneOf = [], dependentSchemas = {} } = rules;
+    const single = [this.targets.get($ref!), rules.not, rules.if, rules.then, rules.else];
+    const given = single.filter((each) => each !== undefined) as Schema[];
+    return [...given, ...allOf, ...anyOf, ...oneOf, ...Object.values(dependentSchemas)];
+  }
+
+  #read(source: Schema, pointer: string, within: { readonly isCondition: boolean }): Schema {
+    const part: Schema = typeof source === "boolean" ? source : {};
+    this.#parts.set(pointer, part);
+    if (typeof source === "boolean" || typeof part === "boolean") return part;
+    this.pointers.set(part, pointer);
+    for (const [keyword, value] of Object.entries(source)) {
+      const isCondition = within.isCondition || keyword === "if" || keyword === "not";
+      const read = (child: unknown, ...name: (string | number)[]): Schema =>
+        this.#read(child as Schema, pointerTo(pointer, keyword, ...name), { isCondition });
+      const refusal = refusalOf(keyword, value, pointer);
+      if (refusal !== undefined) this.#refuse(keyword, pointer, refusal);
+      else if (ONE.has(keyword)) part[keyword] = read(value);
+      else if (LIST.has(keyword)) part[keyword] = (value as []).map((each, at) => read(each, at));
+      else if (NAMED.has(keyword)) part[keyword] = mapValues(value as object, read);
+      else if (ASSERTIONS.has(keyword)) part[keyword] = value;
+    }
+    for (const name of Object.keys(source.properties ?? {})) this.names.add(name);
+    if ("format" in source && !("pattern" in source)) this.formats.push(pointer);
+    // zod lists a property with a default as required, although its program fills it in.
+    if (part.required !== undefined && !within.isCondition) {
+      part.required = part.required.filter((name) => !hasDefault(source.properties?.[name]));
+    }
+    return part;
+  }
+
+  #resolve(): void {
+    const names = new Map<Schema, string>();
+    for (const [rules, pointer] of this.pointers) {
+      if (rules.$ref === undefined) continue;
+      const target = this.#parts.get(decoded(rules.$ref));
+      if (target === undefined) {
+        const rule = 'must point to a part of this schema, as "#/$defs/name" does';
+        this.#refuse("$ref", pointer, rule);
+        continue;
+      }
+      rules.$ref = names.get(target) ?? `target${names.size}`;
+      names.set(target, rules.$ref);
+      this.targets.set(rules.$ref, target);
+    }
+  }
+
+  #refuseLoops(): void {
+    const states = new Map<Rules, "entered" | "left">();
+    const visit = (rules: Schema): void => {
+      if (typeof rules === "boolean" || states.get(rules) === "left") return;
+      if (states.has(rules)) {
+        return this.#refuse("$ref", this.pointers.get(rules)!, "leads back here without end");
+      }
+      states.set(rules, "entered");
+      this.beside(rules).forEach(visit);
+      states.set(rules, "left");
+    };
+    for (const target of this.targets.values()) visit(target);
+  }
+
+  #refuse(keyword: string, pointer: string, why: string): void {
+    this.problems.push(`the schema's keyword ${quoted(keyword)} at ${pointer} ${why}`);
+  }
+}
+
+/** Why a keyword is not accepted with this value; undefined if it is. */
+function refusalOf(keyword: string, value: unknown, pointer: string): string | undefined {
+  if (keyword === "$schema") {
+    return value === DRAFT || value === `${DRAFT}#` ? undefined : `must be ${DRAFT}`;
+  }
+  if (keyword === "$id" && pointer === "#") return undefined;
+  if (UNSUPPORTED.has(keyword)) return "is not supported";
+  if (keyword === "enum" && (value as []).length === 0) return "must have a value";
+  if (keyword === "pattern") return refusalOfPatterns([value as string]);
+  if (NAMED.has(keyword) || keyword === "dependentRequired") {
+    const names = Object.keys(value as object);
+    if (names.includes("__proto__")) return 'cannot have the name "__proto__"';
+    return keyword === "patternProperties" ? refusalOfPatterns(names) : undefined;
+  }
+  const isKnown = [ONE, LIST, ASSERTIONS, ANNOTATIONS].some((kind) => kind.has(keyword));
+  if (isKnown || keyword.startsWith("x-")) return undefined;
+  return 'is unknown; an annotation of your own must begin with "x-"';
+}
+
+function refusalOfPatterns(patterns: readonly string[]): string | undefined {
+  for (const pattern of patterns) {
+    try {
+      compilePattern(pattern);
+    } catch {
+      return `has ${quoted(pattern)}, which is no regular expression`;
+    }
+  }
+  return undefined;
+}
+
+function pointerTo(parent: string, ...names: (string | number)[]): string {
+  const escaped = names.map((name) => `${name}`.replaceAll("~", "~0").replaceAll("/", "~1"));
+  return [parent, ...escaped].join("/");
+}
+
+function decoded(reference: string): string {
+  try {
+    return decodeURIComponent(reference);
+  } catch {
+    return reference;
+  }
+}
+
+function hasDefault(schema: Schema | undefined): boolean {
+  return typeof schema === "object" && "default" in schema;
+}
+
+function mapValues(named: object, map: (value: unknown, name: string) => Schema): object {
+  return Object.fromEntries(Object.entries(named).map(([name, each]) => [name, map(each, name)]));
+}

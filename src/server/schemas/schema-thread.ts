@@ -1,0 +1,44 @@
+/** The thread that checks values for `validator.ts`. It answers each job with one message. */
+import { parentPort, workerData } from "node:worker_threads";
+import type { SchemaAnswer, SchemaJob } from "../api/index.ts";
+import { compile, type KeySchema } from "./key-schema.ts";
+import { STEP } from "./protocol.ts";
+
+/** After this time a job is answered as far as it has come, so that other policies get their turn. */
+const TURN_MS = 10;
+/** Compiled schemas are kept up to this many characters of JSON. The least recently used go first. */
+const KEPT_LENGTH_MAX = 2 * 1024 * 1024;
+/** Each schema counts this much longer than it is, for its instance of ajv. */
+const OVERHEAD_LENGTH = 4096;
+
+const step: Int32Array = workerData;
+const kept = new Map<string, KeySchema | string[]>();
+let keptLength = 0;
+
+function answer(job: SchemaJob): SchemaAnswer {
+  Atomics.store(step, 0, STEP.compiling);
+  const schema = compiled(job.schema);
+  if (Array.isArray(schema)) return { kind: "broken", problems: schema };
+  const problems: string[] = [];
+  const end = performance.now() + TURN_MS;
+  for (const { name, value } of job.entries) {
+    Atomics.store(step, 0, problems.length);
+    problems.push(schema.problemOf(name, value) ?? "");
+    if (performance.now() > end) break;
+  }
+  return { kind: "checked", problems, skipped: job.entries.length === 0 ? schema.skipped() : [] };
+}
+
+function compiled(json: string): KeySchema | string[] {
+  const schema = kept.get(json) ?? compile(JSON.parse(json));
+  if (!kept.delete(json)) keptLength += json.length + OVERHEAD_LENGTH;
+  kept.set(json, schema);
+  for (const oldest of kept.keys()) {
+    if (keptLength <= KEPT_LENGTH_MAX) break;
+    kept.delete(oldest);
+    keptLength -= oldest.length + OVERHEAD_LENGTH;
+  }
+  return schema;
+}
+
+parentPort!.on("message", (job: SchemaJob) => parentPort!.postMessage(answer(job), []));

@@ -1,0 +1,122 @@
+/** Checks whole values with ajv. It never changes a value, and never fetches a schema. */
+import { Ajv2020, type ErrorObject } from "ajv/dist/2020.js";
+import type { Outline, Schema } from "./outline.ts";
+import { compilePattern } from "./patterns.ts";
+import { allowedNames, alternatives, broken, listed } from "./texts.ts";
+
+const fitsDraft = new Ajv2020({ validateFormats: false, logger: false }).getSchema(
+  "https://json-schema.org/draft/2020-12/schema",
+)!;
+
+/** Where a schema breaks the draft's meta-schema; undefined if it does not. */
+export function draftProblem(schema: unknown): string | undefined {
+  if (fitsDraft(schema)) return undefined;
+  const error = fitsDraft.errors![0]!;
+  return `the schema at #${error.instancePath} ${demandOf(error)}`;
+}
+
+export class Values {
+  readonly #names: ReadonlySet<string>;
+  readonly #ajv = new Ajv2020({
+    // `draftProblem` and `Outline` have checked the schema.
+    meta: false,
+    validateSchema: false,
+    strict: false,
+    strictNumbers: true,
+    ownProperties: true,
+    inlineRefs: false,
+    verbose: true,
+    logger: false,
+    code: { optimize: false, regExp: Object.assign(compilePattern, { code: "compilePattern" }) },
+  });
+
+  /** Throws if ajv cannot compile the schema. */
+  constructor({ root, targets, names }: Outline) {
+    this.#names = names;
+    // Without the bookkeeping for keywords that are refused, `anyOf` ends at its first match.
+    Object.assign(this.#ajv.opts, { unevaluated: false, dynamicRef: false });
+    // ajv's own keywords deny that 0.07 is a multiple of 0.01, and compare all pairs of items.
+    this.#ajv.removeKeyword("multipleOf").removeKeyword("uniqueItems");
+    this.#ajv.addKeyword({ keyword: "multipleOf", type: "number", validate: divides });
+    this.#ajv.addKeyword({ keyword: "uniqueItems", type: "array", validate: hasUniqueItems });
+    for (const [name, target] of targets) this.#ajv.addSchema(target, name);
+    this.#ajv.compile(root);
+  }
+
+  /** The rule of this part of the schema that the value breaks; undefined if it fits. */
+  problemOf(part: Schema, value: unknown): string | undefined {
+    const validate = this.#ajv.compile(part);
+    if (validate(value)) return undefined;
+    const errors = validate.errors!;
+    // The errors refer to the value, which must not stay in memory with the compiled schema.
+    validate.errors = null;
+    const last = errors.at(-1)!;
+    const shown = fitsNoBranch(last) ? errors.filter((each) => !fitsNoBranch(each)) : [last];
+    const sentence = (error: ErrorObject): string =>
+      broken(error.keyword, `${this.#placeOf(error, value)} ${demandOf(error)}`.trimStart());
+    return alternatives(shown.slice(0, 20).map(sentence));
+  }
+
+  /** A name that the schema does not declare is a part of the value, so it is shown as `*`. */
+  #placeOf({ instancePath }: ErrorObject, value: unknown): string {
+    let place = "";
+    for (const escaped of instancePath.split("/").slice(1)) {
+      const name = escaped.replaceAll("~1", "/").replaceAll("~0", "~");
+      place += Array.isArray(value) || this.#names.has(name) ? `/${escaped}` : "/*";
+      value = (value as Record<string, unknown>)[name];
+    }
+    return place;
+  }
+}
+
+function fitsNoBranch({ keyword, params }: ErrorObject): boolean {
+  return keyword === "anyOf" || (keyword === "oneOf" && params.passingSchemas === null);
+}
+
+function demandOf({ keyword, message, params, schema, parentSchema }: ErrorObject): string {
+  switch (keyword) {
+    case "type":
+      return `must be ${[params.type].flat().join(" or ")}`;
+    case "enum":
+      return `must be one of ${listed(params.allowedValues)}`;
+    case "const":
+      return `must be ${listed([params.allowedValue])}`;
+    case "multipleOf":
+      return `must be a multiple of ${schema}`;
+    case "uniqueItems":
+      return "must not have equal items";
+    case "false schema":
+      return "is not allowed";
+    case "additionalProperties": {
+      const allowed = allowedNames(parentSchema?.properties, parentSchema?.patternProperties);
+      return `has an unknown property; ${allowed}`;
+    }
+    default:
+      return message!;
+  }
+}
+
+/** Divides the decimal numbers as they are written, and not their binary approximations. */
+function divides(divisor: number, value: number): boolean {
+  const [a, b] = [decimalOf(value), decimalOf(divisor)];
+  const least = Math.min(a.exponent, b.exponent);
+  const scaled = ({ digits, exponent }: typeof a) => digits * 10n ** BigInt(exponent - least);
+  return scaled(a) % scaled(b) === 0n;
+}
+
+function decimalOf(value: number): { digits: bigint; exponent: number } {
+  const [mantissa, exponent] = value.toExponential().split("e");
+  const [whole, fraction = ""] = mantissa!.split(".");
+  return { digits: BigInt(whole + fraction), exponent: Number(exponent) - fraction.length };
+}
+
+function hasUniqueItems(isDemanded: boolean, items: readonly unknown[]): boolean {
+  return !isDemanded || new Set(items.map(canonical)).size === items.length;
+}
+
+/** A text that is the same for equal values, whatever the order of their properties. */
+function canonical(value: unknown): string {
+  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (Array.isArray(value)) return `[${value.map(canonical)}]`;
+  return `{${Object.entries(value).map(canonical).sort()}}`;
+}
