@@ -12,6 +12,7 @@ import { gatherPendingWatchers, WatchService } from "./handlers/watch.ts";
 import { Activity } from "./insight/activity.ts";
 import { METHODS } from "./methods.ts";
 import type { PolicySet } from "./policies/policy-set.ts";
+import type { SchemaPort } from "./schemas/port.ts";
 import type { ClientRequests } from "./stats/client-requests.ts";
 
 export interface ApiServerOptions {
@@ -19,6 +20,8 @@ export interface ApiServerOptions {
   readonly limits: Limits;
   readonly memory: MemoryPort;
   readonly credentials: CredentialsPort;
+  /** Makes a validator for the schemas of policies. */
+  readonly newValidator: () => SchemaPort;
   readonly logger: BasicLogger;
   /** Formats a time, given in milliseconds since 1970, as RFC 3339 in UTC. */
   readonly timeText: (ms: number) => string;

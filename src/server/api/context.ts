@@ -14,6 +14,8 @@ import { LongChecks } from "./load/long-checks.ts";
 import { SharedWork } from "./load/shared-work.ts";
 import { PolicyGuard } from "./policies/guard.ts";
 import { PolicySet } from "./policies/policy-set.ts";
+import type { SchemaPort } from "./schemas/port.ts";
+import { SchemaChecks } from "./schemas/schema-checks.ts";
 import { notingResult, type TracedWaiter } from "./stats/spans.ts";
 import type { UnaryCall } from "./unary-call.ts";
 
@@ -54,6 +56,7 @@ export interface ContextOptions {
   readonly memory: MemoryPort;
   readonly logger: BasicLogger;
   readonly timeText: (ms: number) => string;
+  readonly newValidator: () => SchemaPort;
   /** Names of all gRPC services, for reflection. */
   readonly serviceNames: readonly string[];
 }
@@ -103,7 +106,7 @@ export class HandlerContext {
     this.health = new Health(options.logger);
     this.serviceNames = options.serviceNames;
     this.policies = new PolicySet(member);
-    this.guard = new PolicyGuard(this);
+    this.guard = new PolicyGuard(this, new SchemaChecks(this, options.newValidator));
   }
 
   /** Whether this member is a learner: it has no vote, and its store may be far behind. */

@@ -18,6 +18,7 @@ import { isSerializableRange, range } from "./handlers/range.ts";
 import { rangeStream } from "./handlers/range-stream.ts";
 import { serverReflectionInfo as reflection } from "./handlers/reflection.ts";
 import { rollback } from "./handlers/rollback.ts";
+import * as schemas from "./handlers/schemas.ts";
 import { txn } from "./handlers/txn.ts";
 import { watch } from "./handlers/watch.ts";
 import type { UnaryCall } from "./unary-call.ts";
@@ -174,6 +175,8 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/quordpb.Insight/Usage": unary("keys", insight.usage),
 
     "/quordpb.Policies/List": { ...unary("user", policies.list), learner: () => true },
+    "/quordpb.Policies/Check": unary("keys", schemas.check),
+    "/quordpb.Policies/Try": unary("keys", schemas.tryPolicy),
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

@@ -87,7 +87,8 @@ export class KeySchema {
   }
 
   #problemOf(segments: readonly string[], bytes: Uint8Array): string | undefined {
-    const follow = (atEnd: Walk["atEnd"]) => this.#follow(this.#outline.root, 0, { segments, atEnd });
+    const follow = (atEnd: Walk["atEnd"]) =>
+      this.#follow(this.#outline.root, 0, { segments, atEnd });
     if (bytes.length > VALUE_BYTES_MAX) {
       const problem = `a value of more than ${VALUE_BYTES_MAX} bytes cannot be checked`;
       return follow((part) => (Object.keys(part).length > 0 ? problem : undefined));
@@ -127,7 +128,8 @@ export class KeySchema {
 
   #refusalOfName(rules: Rules, name: string): string | undefined {
     const { properties, patternProperties, additionalProperties, propertyNames = true } = rules;
-    const problem = propertyNames === true ? undefined : this.#values.problemOf(propertyNames, name);
+    const problem =
+      propertyNames === true ? undefined : this.#values.problemOf(propertyNames, name);
     if (problem !== undefined) return `the name ${quoted(name)} ${problem}`;
     if (additionalProperties !== false || this.#declared(rules, name).length > 0) return undefined;
     const allowed = allowedNames(properties, patternProperties);
@@ -178,7 +180,8 @@ function refusalOfFolder(rules: Rules): string | undefined {
 
 /** The keyword that rules out all values of a type; undefined if none does. */
 function keywordAgainst(rules: Rules, type: "object" | "string"): string | undefined {
-  const isOfType = (value: unknown) => typeof value === type && value !== null && !Array.isArray(value);
+  const isOfType = (value: unknown) =>
+    typeof value === type && value !== null && !Array.isArray(value);
   if (rules.type !== undefined && ![rules.type].flat().includes(type)) return "type";
   if (rules.enum !== undefined && !rules.enum.some(isOfType)) return "enum";
   return "const" in rules && !isOfType(rules.const) ? "const" : undefined;

@@ -134,7 +134,11 @@ async function cpuMsOf(worker: Worker): Promise<number> {
 function tooCostly(step: number, limit: string): SchemaAnswer {
   if (step === STEP.waiting) return failed(`its thread needs more than ${limit}`);
   return step === STEP.compiling
-    ? { kind: "broken", problems: [`the schema needs more than ${limit} to compile`] }
+    ? {
+        kind: "broken",
+        problems: [`the schema needs more than ${limit} to compile`],
+        wasStopped: true,
+      }
     : { kind: "stopped", at: step, problem: `its check was stopped after ${limit}` };
 }
 

@@ -7,6 +7,7 @@ import { ApiServer, type CredentialsPort, type MemoryPort } from "../api/index.t
 import { type Config, FlagError, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import { type Booted, bootIn, type BootOptions } from "../data-dir/index.ts";
 import type { Host } from "../process/index.ts";
+import { Validator } from "../schemas/index.ts";
 
 export interface KvServerOptions
   extends Omit<BootOptions, "onRevision" | "onRestored" | "refusalOfRoot"> {
@@ -110,6 +111,7 @@ function newApi(member: Member, options: KvServerOptions, host: Host): ApiServer
     limits: { txnOpsMax, requestBytesMax, quotaBytes, stopsOnDefragment },
     memory,
     credentials,
+    newValidator: () => new Validator(),
     logger,
     random: () => host.random(FRACTIONS) / FRACTIONS,
     electionMs: config.electionMs,

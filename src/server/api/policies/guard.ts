@@ -13,6 +13,7 @@ import { type Failure, fail, type PutRequest, type RequestOp } from "../../../wi
 import type { Applied } from "../../../state/apply/index.ts";
 import type { Outcome } from "../../../consensus/member/index.ts";
 import type { HandlerContext } from "../context.ts";
+import type { SchemaChecks, SchemaStep } from "../schemas/schema-checks.ts";
 import type { TracedWaiter } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import { type Demand, DemandFinder, type Demands } from "./demands.ts";
@@ -42,12 +43,14 @@ export interface Write {
  * etcd would apply the entry that quord refuses, and the members would differ.
  */
 export class PolicyGuard {
+  readonly schemas: SchemaChecks;
   readonly #context: HandlerContext;
   /** Only meters for which writes wait have a queue. */
   readonly #queues = new Map<Meter, WaitingWrites>();
   readonly #loggedAt = new WeakMap<Meter, number>();
 
-  constructor(context: HandlerContext) {
+  constructor(context: HandlerContext, schemas: SchemaChecks) {
+    this.schemas = schemas;
     this.#context = context;
     context.policies.onCounted = (meter) => this.#queues.get(meter)?.wake();
   }
@@ -60,7 +63,7 @@ export class PolicyGuard {
 
   /** Proposes the write, now or later, or fails its call. */
   admit(write: Write): void {
-    this.#context.run(write.call, this.#examine(write, { hasWaited: false }), ignore);
+    this.#context.run(write.call, this.#examine(write, "new"), ignore);
   }
 
   /** Call it several times a second. */
@@ -73,7 +76,7 @@ export class PolicyGuard {
     }
   }
 
-  *#examine(write: Write, { hasWaited }: { hasWaited: boolean }): Slices<void> {
+  *#examine(write: Write, stage: "new" | "fits schemas" | "has waited"): Slices<void> {
     const { policies, state, authorizer } = this.#context;
     const finder = new DemandFinder(policies, state.store, authorizer.rightsOf(write.call.caller));
     const demands = yield* finder.of([write.operation]);
@@ -83,7 +86,22 @@ export class PolicyGuard {
       if (failure !== undefined) return write.call.fail(failure);
       yield;
     }
-    this.#decide(write, demands, hasWaited);
+    if (stage === "new" && finder.puts.length > 0) {
+      const steps = yield* this.schemas.stepsOf(finder.puts, write.call, write.bytes);
+      if (steps.length > 0) return this.#context.member.spawn(this.#checkSchemas(write, steps));
+    }
+    this.#decide(write, demands, stage === "has waited");
+  }
+
+  /** The limits come afterwards, and with the figures of that moment. */
+  async #checkSchemas(write: Write, steps: readonly SchemaStep[]): Promise<void> {
+    const { call, bytes } = write;
+    if (!this.#context.memory.admits(bytes)) return call.fail(fail("tooManyRequests"));
+    for (const step of steps) {
+      const failure = await step();
+      if (failure !== undefined) return call.fail(failure);
+    }
+    if (call.isOpen) this.#context.run(call, this.#examine(write, "fits schemas"), ignore);
   }
 
   #refusalOfPolicy({ key, value, ignoreValue }: PutRequest): Failure | undefined {
@@ -139,7 +157,7 @@ export class PolicyGuard {
       call: write.call,
       bytes: write.bytes,
       isBlocked: () => this.#isBlocked(enforced, demand),
-      resume: () => this.#examine(write, { hasWaited: true }),
+      resume: () => this.#examine(write, "has waited"),
     };
     if (!memory.admits(write.bytes) || !queue.add(waiting))
       write.call.fail(fail("tooManyRequests"));

@@ -55,6 +55,8 @@ export interface EnforcedPolicy {
 export class PolicySet {
   /** Called when a prefix has been counted. */
   onCounted: (meter: Meter) => void = () => {};
+  /** Called when a policy with a schema has been read. */
+  onSchema: (enforced: EnforcedPolicy) => void = () => {};
   readonly #member: Member;
   readonly #store: Store;
   /** By `bytesToKey` of the key. */
@@ -194,13 +196,15 @@ export class PolicySet {
     const badName = nameProblem(name);
     const { policy, problems } =
       badName === undefined ? readStoredPolicy(pair.value) : { problems: [badName] };
+    const enforced = policy && this.#enforce(name, policy, before?.enforced);
     this.#stored.set(id, {
       key: copyBytes(key),
       name,
       modRevision: pair.modRevision,
       problems: [...problems],
-      enforced: policy && this.#enforce(name, policy, before?.enforced),
+      enforced,
     });
+    if (enforced?.policy.schema !== undefined) this.onSchema(enforced);
   }
 
   #enforce(name: string, policy: Policy, before: EnforcedPolicy | undefined): EnforcedPolicy {

@@ -25,8 +25,8 @@ export type SchemaAnswer =
       /** The rules that no single key is checked against. Only a job without entries gets them. */
       readonly skipped: readonly string[];
     }
-  /** The schema cannot be used. */
-  | { readonly kind: "broken"; readonly problems: readonly string[] }
+  /** The schema cannot be used. With `wasStopped`, compiling it took too much time or memory. */
+  | { readonly kind: "broken"; readonly problems: readonly string[]; readonly wasStopped?: true }
   /** The check of the entry with the index `at` took too much time or memory. */
   | { readonly kind: "stopped"; readonly at: number; readonly problem: string }
   /** The validator has failed, through no fault of the job. */

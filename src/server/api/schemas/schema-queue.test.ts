@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fail } from "../../../wire/proto/index.ts";
+import type { SchemaAnswer } from "./port.ts";
+import { JOBS_MAX, SchemaQueue } from "./schema-queue.ts";
+
+const FITS: SchemaAnswer = { kind: "checked", problems: [], skipped: [] };
+
+/** A queue whose validators answer when the test says so. A job's schema is its owner's name. */
+function fixture() {
+  const running: { owner: string; resolve: (answer: SchemaAnswer) => void }[] = [];
+  const clock = { ms: 0 };
+  const queue = new SchemaQueue({ now: () => clock.ms, spawn: () => {} }, () => ({
+    run: ({ schema }) => new Promise((resolve) => running.push({ owner: schema, resolve })),
+  }));
+  const add = (owner: string) =>
+    queue.run({ owner, schema: owner, entries: [], bytes: 1, isWanted: () => true });
+  const answer = async (result = FITS): Promise<string> => {
+    const job = running.shift()!;
+    job.resolve(result);
+    await new Promise(setImmediate);
+    return job.owner;
+  };
+  return { running, clock, add, answer };
+}
+
+test("policies take turns, and each has its own bound", async () => {
+  const { add, answer, clock } = fixture();
+  const flood = Array.from({ length: JOBS_MAX + 2 }, () => add("flood"));
+  const refused = { kind: "failed", failure: fail("tooManyRequests") };
+  assert.deepEqual(await flood.at(-1), refused);
+  const other = add("other");
+  assert.deepEqual([await answer(), await answer()], ["flood", "flood"]);
+  clock.ms = 60_000;
+  await answer();
+  assert.deepEqual(await other, FITS);
+  assert.deepEqual(await flood.at(-2), refused);
+});
+
+test("nobody waits for a policy whose check was stopped before", async () => {
+  const { add, answer, running } = fixture();
+  for (const owner of ["costly", "costly", "costly"]) void add(owner);
+  await answer({ kind: "stopped", at: 0, problem: "" });
+  void add("other");
+  assert.deepEqual(
+    running.map(({ owner }) => owner),
+    ["costly", "other"],
+  );
+});

@@ -1,0 +1,190 @@
+import assert from "node:assert/strict";
+import { existsSync, globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { z } from "zod";
+import { textToBytes } from "../../common/base/index.ts";
+import { compile, type KeySchema } from "./key-schema.ts";
+
+const SUITE =
+  process.env.JSON_SCHEMA_SUITE ??
+  join(import.meta.dirname, "../../../../shared/testdata/json-schema");
+const noSuite = !existsSync(SUITE) && `the official test suite is not in ${SUITE}`;
+
+function compiled(source: unknown): KeySchema {
+  const schema = compile(JSON.parse(JSON.stringify(source)));
+  assert.ok(!Array.isArray(schema), String(schema));
+  return schema;
+}
+
+const problemOf = (schema: KeySchema, name: string, text: string): string =>
+  schema.problemOf(textToBytes(name), textToBytes(text)) ?? "";
+
+/** Every key from which `watchConfig` could make a part of the value. */
+function* keysOf(value: unknown, name = ""): Generator<[string, string]> {
+  yield [name, JSON.stringify(value)];
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return;
+  for (const [segment, child] of Object.entries(value)) {
+    if (segment !== "" && !segment.includes("/")) yield* keysOf(child, `${name}/${segment}`);
+  }
+}
+
+test("the official suite: right answers, or a refusal by name", { skip: noSuite }, (t) => {
+  const counts = { right: 0, asText: 0, refused: 0, keysOfValidObjects: 0 };
+  const refused = new Set<string>();
+  const wrong: string[] = [];
+  for (const file of globSync("*.json", { cwd: SUITE })) {
+    for (const group of JSON.parse(readFileSync(join(SUITE, file), "utf8"))) {
+      const schema = compile(group.schema);
+      if (Array.isArray(schema)) {
+        refused.add(/keyword "(.+?)"/.exec(schema[0]!)?.[1] ?? schema[0]!);
+        counts.refused += group.tests.length;
+        continue;
+      }
+      for (const { description, data, valid } of group.tests) {
+        const json = JSON.stringify(data);
+        const fits = (text: string) => problemOf(schema, "", text) === "";
+        if (fits(json) === valid) counts.right++;
+        // A value such as 1 is also the text "1", which may be what the schema wants.
+        else if (!valid && typeof data !== "string" && fits(JSON.stringify(json))) counts.asText++;
+        else wrong.push(`${file}: ${group.description}: ${description}`);
+        const asItem = compile({ items: group.schema });
+        // Inside an array, a value has only its reading as JSON.
+        if (!Array.isArray(asItem) && !JSON.stringify(group.schema).includes("$ref")) {
+          assert.equal(problemOf(asItem, "", `[${json}]`) === "", valid, description);
+        }
+        for (const [name, text] of valid ? keysOf(data) : []) {
+          assert.equal(problemOf(schema, name, text), "", `${description}: ${name}`);
+          counts.keysOfValidObjects++;
+        }
+      }
+    }
+  }
+  t.diagnostic(JSON.stringify({ ...counts, keywords: [...refused] }));
+  assert.deepEqual(wrong, []);
+  const named = /^(\$(id|anchor|ref|schema|dynamic\w+)|unevaluated\w+|enum|properties)$/;
+  assert.deepEqual(
+    [...refused].filter((keyword) => !named.test(keyword)),
+    [],
+  );
+  assert.ok(counts.right > 2 * counts.refused);
+});
+
+const Tree: z.ZodType = z.object({
+  size: z.int(),
+  children: z.record(
+    z.string(),
+    z.lazy(() => Tree),
+  ),
+});
+const Config = z.object({
+  workers: z.int().min(1),
+  zip: z.string().min(5),
+  price: z.number().multipleOf(0.01).optional(),
+  level: z.enum(["info", "1"]),
+  db: z.object({ host: z.hostname(), port: z.int().default(5432) }).nullable(),
+  flags: z.record(z.string().regex(/^[\w-.]+$/), z.boolean()),
+  store: z.discriminatedUnion("kind", [
+    z.object({ kind: z.literal("s3"), bucket: z.string() }),
+    z.object({ kind: z.literal("disk"), bytes: z.int() }),
+  ]),
+  owners: z.array(z.object({ id: z.string(), mail: z.email().optional() }).meta({ id: "Owner" })),
+  tree: Tree,
+});
+
+test("the JSON Schema of a zod schema accepts what the program accepts", () => {
+  const cases: [name: string, text: string, problem?: RegExp][] = [
+    ["workers", "8"],
+    ["/workers//", " 8\n"],
+    ["workers", "eight", /^must be integer \(type\)$/],
+    ["workers", "0", /^must be >= 1 \(minimum\)$/],
+    ["workers/a", "1", /not a folder \(type\)$/],
+    ["zip", "10115"],
+    ["zip", "101", /\(minLength\)$/],
+    ["price", "0.07"],
+    ["price", "0.075", /multiple of 0.01/],
+    ["level", "1"],
+    ["level", "loud", /one of "info", "1" \(enum\)/],
+    ["db", "null"],
+    ["db", '\uFEFF{"host":"a.example"}'],
+    ["db", '{"host":"a.example"', /must be object/],
+    ["db", '{"host":"a","port":"x"}', /^\/port must be integer \(type\), or must be null/],
+    ["db/host", "a b", /\(pattern\)$/],
+    ["db/port", "x", /^must be integer \(type\)$/],
+    ["flags/a.b", "true"],
+    ["flags/a b", "true", /^the name "a b" must match/],
+    ["store/kind", "disk"],
+    ["store/kind", "tape", /"s3" \(const\), or must be "disk"/],
+    ["store/bytes", "1"],
+    ["owners", '[{"id":12345678901234567890,"mail":"a@b.example"}]'],
+    ["owners", '[{"id":1}]', /^\/0\/id must be string/],
+    ["tree/children/a/children/b/size", "1"],
+    ["tree/children/a/children/b/size", "1.5", /must be integer/],
+  ];
+  for (const options of [{}, { io: "input" }, { reused: "ref" }] as const) {
+    const schema = compiled(z.toJSONSchema(Config, options));
+    for (const [name, text, problem = /^$/] of cases) {
+      assert.match(problemOf(schema, name, text), problem, `${name} = ${text}`);
+    }
+  }
+  const schema = compiled(z.toJSONSchema(Config));
+  assert.match(
+    problemOf(schema, "wrokers", "1"),
+    /"wrokers" is unknown; the schema allows "workers"/,
+  );
+  assert.deepEqual(schema.skipped().slice(0, 2), ["required at #", "oneOf at #/properties/store"]);
+});
+
+test("a value counts as text only where the schema asks for a string", () => {
+  assert.match(problemOf(compiled({ minimum: 1 }), "", "0"), /minimum/);
+  assert.equal(problemOf(compiled({ allOf: [{ minimum: 1 }, { type: "string" }] }), "", "0"), "");
+  assert.match(compiled({}).problemOf(textToBytes("a"), Uint8Array.of(0xff))!, /UTF-8/);
+});
+
+test("a problem repeats no part of the value, and is safe for a terminal", () => {
+  const inner = {
+    properties: { "a\x1b[2J": { pattern: "^\u202e$" } },
+    additionalProperties: false,
+  };
+  const schema = compiled({ additionalProperties: inner });
+  for (const value of [{ secret: { "a\x1b[2J": "secret" } }, { secret: { secret: 1 } }]) {
+    const problem = problemOf(schema, "", JSON.stringify(value));
+    assert.match(problem, /^\/\*[ -~]+$/);
+    assert.doesNotMatch(problem, /secret/);
+  }
+});
+
+test("a schema that cannot be used is refused with its keyword and place", () => {
+  const cases: [unknown, RegExp][] = [
+    [{ properties: { a: { minimun: 1 } } }, /"minimun" at #\/properties\/a is unknown/],
+    [{ type: "int" }, /at #\/type must be one of/],
+    [{ $ref: "other.json" }, /"\$ref" at # must point to a part of this schema/],
+    [{ allOf: [{ $ref: "#" }] }, /without end/],
+    [{ pattern: "(" }, /no regular expression/],
+    [{ $async: true }, /"\$async"/],
+    [{ $schema: "http://json-schema.org/draft-07/schema#" }, /must be https.*2020-12/],
+  ];
+  for (const [schema, problem] of cases) assert.match(String(compile(schema)), problem);
+});
+
+test("patterns mean what they mean in JavaScript, and nested repeats end", () => {
+  const patterns = String.raw`^\s$ ^\S+$ ^.$ ^[^]$ a$ ^\w\b (a)\1 ^\p{Lu} ^\u{1F600}$ ^(?!a) ^\cJ$ \/`;
+  const texts = ["a", "aa", "a\n", "\n", "\r", "\v", "\u00a0", "\u2028", "É", "😀", "/", ""];
+  for (const pattern of patterns.split(" ")) {
+    const schema = compiled({ pattern });
+    for (const text of texts) {
+      const fits = problemOf(schema, "", JSON.stringify(text)) === "";
+      assert.equal(fits, new RegExp(pattern, "u").test(text), `${pattern} ${JSON.stringify(text)}`);
+    }
+  }
+  assert.match(problemOf(compiled({ pattern: "^(a+)+$" }), "", `${"a".repeat(9999)}!`), /pattern/);
+});
+
+test("deep and large values get an answer", () => {
+  const nested = compiled({ items: { $ref: "#" }, additionalProperties: { $ref: "#" } });
+  assert.match(problemOf(nested, "", "[".repeat(99_999) + "]".repeat(99_999)), /too deeply/);
+  assert.match(problemOf(nested, "a/".repeat(99_999), "1"), /too deeply/);
+  assert.match(problemOf(nested, "a", "x".repeat(3_000_000)), /cannot be checked/);
+  const items = Array.from({ length: 20_000 }, (_, id) => ({ id }));
+  assert.equal(problemOf(compiled({ uniqueItems: true }), "", JSON.stringify(items)), "");
+});
