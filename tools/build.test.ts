@@ -29,7 +29,7 @@ test("a member and the tools do not load the library of regular expressions", ()
 
 test("only the thread for schemas has their validator", () => {
   const has = (name: string): boolean =>
-    readFileSync(join(import.meta.dirname, "../dist", name)).includes("must NOT have fewer than");
+    readFileSync(join(import.meta.dirname, "../dist", name)).includes("must NOT have additional");
   const bundles = ["schema-thread.cjs", "quord.main.cjs", "quordctl.main.cjs", "testing.cjs"];
   assert.deepEqual(bundles.filter(has), ["schema-thread.cjs"]);
 });

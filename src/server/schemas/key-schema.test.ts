@@ -6,9 +6,7 @@ import { z } from "zod";
 import { textToBytes } from "../../common/base/index.ts";
 import { compile, type KeySchema } from "./key-schema.ts";
 
-const SUITE =
-  process.env.JSON_SCHEMA_SUITE ??
-  join(import.meta.dirname, "../../../../shared/testdata/json-schema");
+const SUITE = join(import.meta.dirname, "../../../../shared/testdata/json-schema");
 const noSuite = !existsSync(SUITE) && `the official test suite is not in ${SUITE}`;
 
 function compiled(source: unknown): KeySchema {
@@ -102,9 +100,10 @@ test("the JSON Schema of a zod schema accepts what the program accepts", () => {
     ["zip", "10115"],
     ["zip", "101", /\(minLength\)$/],
     ["price", "0.07"],
+    ["price", "143.48"],
     ["price", "0.075", /multiple of 0.01/],
     ["level", "1"],
-    ["level", "loud", /one of "info", "1" \(enum\)/],
+    ["level", "loud", /one of "1", "info" \(enum\)/],
     ["db", "null"],
     ["db", '\uFEFF{"host":"a.example"}'],
     ["db", '{"host":"a.example"', /must be object/],
@@ -187,4 +186,14 @@ test("deep and large values get an answer", () => {
   assert.match(problemOf(nested, "a", "x".repeat(3_000_000)), /cannot be checked/);
   const items = Array.from({ length: 20_000 }, (_, id) => ({ id }));
   assert.equal(problemOf(compiled({ uniqueItems: true }), "", JSON.stringify(items)), "");
+});
+
+test("a schema with as many properties as a policy can hold compiles", () => {
+  const names = Array.from({ length: 2500 }, (_, at) => at.toString(36));
+  const properties = Object.fromEntries(names.map((name) => [name, { type: "integer" }]));
+  const schema = compiled({ properties, additionalProperties: false });
+  assert.equal(problemOf(schema, "", '{"zz":1}'), "");
+  assert.match(problemOf(schema, "", '{"zz":"a"}'), /^\/zz must be integer/);
+  assert.match(problemOf(schema, "", '{"zzzz":1}'), /unknown property/);
+  assert.match(problemOf(schema, "zz", "a"), /^must be integer/);
 });

@@ -17,8 +17,15 @@ const PROBLEMS_MAX = 5;
 const SKIPPED_MAX = 100;
 /** The keywords that are skipped in a folder. `if` stands for `then` and `else` as well. */
 const BETWEEN_KEYS = [
-  ...["required", "dependentRequired", "dependentSchemas", "minProperties", "maxProperties"],
-  ...["if", "not", "const", "enum"],
+  "required",
+  "dependentRequired",
+  "dependentSchemas",
+  "minProperties",
+  "maxProperties",
+  "if",
+  "not",
+  "const",
+  "enum",
 ];
 
 /** Returns the schema ready for checks, or else the reasons why it cannot be used. */

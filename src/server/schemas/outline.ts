@@ -26,6 +26,7 @@ export interface Rules {
 }
 
 const DRAFT = "https://json-schema.org/draft/2020-12/schema";
+const GROUP_PROPERTIES_MAX = 64;
 const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/));
 
 /** Keywords that hold one schema, a list of schemas, and schemas by name. */
@@ -91,6 +92,7 @@ export class Outline {
     if (part.required !== undefined && !within.isCondition) {
       part.required = part.required.filter((name) => !hasDefault(source.properties?.[name]));
     }
+    spreadProperties(part);
     return part;
   }
 
@@ -157,6 +159,20 @@ function refusalOfPatterns(patterns: readonly string[]): string | undefined {
     }
   }
   return undefined;
+}
+
+/**
+ * ajv nests the code of each property in that of the one before, and a few thousand overflow the
+ * stack. So their schemas move to groups under `allOf`. The names stay, for `additionalProperties`.
+ */
+function spreadProperties(rules: Rules): void {
+  const entries = Object.entries(rules.properties ?? {});
+  if (entries.length <= GROUP_PROPERTIES_MAX) return;
+  rules.properties = Object.fromEntries(entries.map(([name]) => [name, true]));
+  while (entries.length > 0) {
+    const properties = Object.fromEntries(entries.splice(0, GROUP_PROPERTIES_MAX));
+    (rules.allOf ??= []).push({ properties });
+  }
 }
 
 function pointerTo(parent: string, ...names: (string | number)[]): string {

@@ -1,6 +1,6 @@
 /**
- * A schema's patterns are JavaScript's. re2js matches them in linear time wherever it gives the same
- * answer. The rest, such as lookaheads, goes to V8, and only the limit on CPU time bounds it.
+ * A schema's patterns are JavaScript's. re2js matches them in linear time wherever it gives the
+ * same answer. The rest, such as lookaheads, goes to V8, where only the limit on CPU time holds.
  */
 import { RE2JS } from "re2js";
 

@@ -90,10 +90,7 @@ test("a policy that only warns counts, and Check gives its verdict", async () =>
   assert.equal(await write("warns/workers", "x"), "");
   await until(() => policy("warns").enforced!.violations.warn.schema === 1);
   const verdict = { policy: "warns", problem: "must be integer (type)", onlyWarns: true };
-  assert.deepEqual(
-    (await check("warns/workers", "x")).verdicts.map((one) => ({ ...one })),
-    [verdict],
-  );
+  assert.deepEqual((await check("warns/workers", "x")).verdicts, [verdict]);
 });
 
 test("a broken schema is refused; one that came through etcd is reported and ignored", async () => {

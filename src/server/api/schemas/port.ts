@@ -18,7 +18,7 @@ export type SchemaAnswer =
   | {
       readonly kind: "checked";
       /**
-       * The rule that each entry breaks, or "" if it fits. A job that takes long is answered for its
+       * The rule that each entry breaks, or "" if it fits. A long job is answered for its
        * first entries only, and at least for one.
        */
       readonly problems: readonly string[];

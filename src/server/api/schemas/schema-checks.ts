@@ -165,8 +165,8 @@ export class SchemaChecks {
 }
 
 /**
- * Whether a key with the prefix is a part of the object that `watchConfig` makes. A prefix that ends
- * in a letter or digit stands for a whole name: `shop` has `shop/a`, but not `shopping/a`.
+ * Whether a key with the prefix is a part of the object that `watchConfig` makes. A prefix that
+ * ends in a letter or digit is a whole name: `shop` has `shop/a`, but not `shopping/a`.
  */
 export function describes({ policy, prefix }: Scope, key: Uint8Array): boolean {
   if (isPolicyKey(key)) return false;
