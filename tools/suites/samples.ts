@@ -54,6 +54,7 @@ export const SAMPLES: readonly string[] = [
   "dns",
   "replace --quick",
   "rollback --quick",
+  "policies --quick",
 ];
 
 /** Most samples wait for servers much of the time, so more of them run than there are cores. */

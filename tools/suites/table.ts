@@ -82,6 +82,7 @@ export const SUITES: Groups = {
     ["stalls", "floods/stalls.ts", 2, "", "what one costly request costs others"],
     ["floods", "floods/main.ts", 10, "etcd", "what a flood costs another client"],
     ["storms", "storms/main.ts", 5, "etcd", "1,000 handshakes or log-ins at once"],
+    ["policies", "policies/main.ts", 2, "etcd, git, micromamba", "limits stop one writer only"],
   ]),
   "Do clients and proxies keep their promises?": table("test/clients", [
     ["client", "sdk/main.ts", 30, "etcd", "quord/client with failing clusters"],
@@ -139,6 +140,7 @@ export const BENCHMARKS: Groups = {
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
     ["times", "times.ts", 2, "git", "CPU time and bytes of stored times"],
     ["put-cpu", "put-cpu.ts", 3, "git", "a put on three members, beside an earlier quord"],
+    ["policies", "policies.ts", 3, "git", "a put under limits; a million keys are counted"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
     ["console", "console.ts", 3, "etcd, chromium", "the console with a million keys"],
   ]),

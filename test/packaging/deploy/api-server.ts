@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { needKubeApiServer } from "../../lib/conda.ts";
 import { Daemon, freshFile } from "../../lib/daemon.ts";
 import { Pki } from "../../lib/pki.ts";
-import { freePort, startMember } from "../../lib/processes.ts";
+import { freePort, type Member, startMember } from "../../lib/processes.ts";
 
 const PATIENCE_MS = 300_000;
 const STARTS_MAX = 3;
@@ -34,8 +34,11 @@ export class ApiServer {
     this.kubeconfig = freshFile("kubeconfig", JSON.stringify(config));
   }
 
-  /** Runs `use` with a fresh server, and stops the server afterwards. */
-  static async with(use: (server: ApiServer) => Promise<void>): Promise<void> {
+  /** Runs `use` with a fresh server and its store, and stops both afterwards. */
+  static async with(
+    use: (server: ApiServer, store: Member) => Promise<void>,
+    moreFlags: readonly string[] = [],
+  ): Promise<void> {
     const store = await startMember("quord");
     const port = await freePort();
     const server = new ApiServer(port);
@@ -48,9 +51,9 @@ export class ApiServer {
       --tls-cert-file=${certificate} --tls-private-key-file=${key} --client-ca-file=${ca}
       --service-account-key-file=${certificate} --service-account-signing-key-file=${key}
       --service-account-issuer=https://localhost`;
-    const daemon = await server.#start(flags.split(/\s+/));
+    const daemon = await server.#start([...flags.split(/\s+/), ...moreFlags]);
     try {
-      await use(server);
+      await use(server, store);
     } finally {
       await daemon.stop("SIGKILL");
       await store.kill();
