@@ -9,10 +9,9 @@ export interface Report {
   /** The end of the interval, by RFC 3339. */
   readonly time: string;
   readonly members: readonly MemberRow[];
-  /**
-   * `prefixes`, `watchers` and `slow_requests` are missing if no member has reported its activity.
-   */
+  /** This list and the following ones are missing if no member has reported its activity. */
   readonly prefixes?: readonly PrefixRow[];
+  readonly clients?: readonly ClientRow[];
   readonly watchers?: readonly WatcherRow[];
   readonly slow_requests?: readonly SlowRow[];
 }
@@ -46,6 +45,17 @@ export interface PrefixRow {
   readonly written_bytes_per_second: number;
 }
 
+/** An empty `host` stands for all clients that have no row of their own. */
+export interface ClientRow {
+  /** Empty for callers that are not logged in. */
+  readonly user: string;
+  readonly host: string;
+  readonly calls_per_second: number;
+  readonly refusals_per_second: number;
+  readonly request_bytes_per_second: number;
+  readonly response_bytes_per_second: number;
+}
+
 export interface WatcherRow {
   readonly prefix: string;
   readonly watchers: number;
@@ -69,6 +79,7 @@ export function makeReport(readings: readonly Reading[], time: Date): Report {
   return {
     ...report,
     prefixes: prefixRows(activities),
+    clients: clientRows(activities),
     watchers: watcherRows(activities),
     slow_requests: readings.flatMap(slowRows).sort((a, b) => a.age_ms - b.age_ms),
   };
@@ -116,6 +127,20 @@ function prefixRows(activities: readonly Activity[]): PrefixRow[] {
   });
   const weigh = (row: PrefixRow): number => row.reads_per_second + row.writes_per_second;
   return rows.sort((a, b) => weigh(b) - weigh(a));
+}
+
+function clientRows(activities: readonly Activity[]): ClientRow[] {
+  const all = activities.flatMap((of) => of.clients.map((row) => ({ row, of })));
+  return [...Map.groupBy(all, ({ row }) => `${row.host}\n${row.user}`).values()]
+    .map((rows) => ({
+      user: rows[0]!.row.user,
+      host: rows[0]!.row.host,
+      calls_per_second: sum(rows, ({ row, of }) => row.calls * perSecond(of)),
+      refusals_per_second: sum(rows, ({ row, of }) => row.refusals * perSecond(of)),
+      request_bytes_per_second: sum(rows, ({ row, of }) => row.requestBytes * perSecond(of)),
+      response_bytes_per_second: sum(rows, ({ row, of }) => row.responseBytes * perSecond(of)),
+    }))
+    .sort((a, b) => b.calls_per_second - a.calls_per_second);
 }
 
 function watcherRows(activities: readonly Activity[]): WatcherRow[] {

@@ -6,6 +6,7 @@
  * findings, by the pure functions in `rules/`.
  */
 export {
+  type ClientRow,
   makeReport,
   type MemberRow,
   type PrefixRow,

@@ -10,6 +10,7 @@ import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
 import { gatherPendingWatchers, WatchService } from "./handlers/watch.ts";
 import { Activity } from "./insight/activity.ts";
+import { ClientCounter } from "./insight/client-traffic.ts";
 import { METHODS } from "./methods.ts";
 import type { PolicySet } from "./policies/policy-set.ts";
 import type { SchemaPort } from "./schemas/port.ts";
@@ -91,7 +92,13 @@ export class ApiServer {
     this.policies = this.#context.policies;
     const dispatcher = new Dispatcher(this.#context);
     this.requests = dispatcher.requests;
-    this.serve = (call) => dispatcher.serve(call);
+    this.serve = (call) => {
+      // A stream may outlast the start of a recording, so it always has an observer.
+      if (activity.isRecording || METHODS.get(call.path)!.kind === "stream") {
+        call.observer = new ClientCounter(activity, authorizer, call.caller);
+      }
+      dispatcher.serve(call);
+    };
     const noticeTickMs = Math.min(TICK_MS, options.progressIntervalMs / TICKS_PER_NOTICE_MIN);
     member.every(noticeTickMs, () => watches.tick(member.now()));
     member.every(TICK_MS, () => activity.tick());

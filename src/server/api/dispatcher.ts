@@ -36,7 +36,7 @@ export class Dispatcher {
   readonly #onUnaryMessage = (request: Uint8Array, call: ServerCall) => {
     call.onMessage = call.onHalfClose = nothing;
     const method = call.context as UnaryMethod;
-    if (this.#refuses(method, call)) return;
+    if (this.#refuses(method, call, request)) return;
     const { member } = this.#context;
     const unary = method.isMeasured ? new RemoteCall(call, member) : new TimedCall(call, member);
     try {
@@ -68,11 +68,12 @@ export class Dispatcher {
   }
 
   /**
-   * Ends the call if its caller lacks the rights that the method needs. The check is made when the
-   * message arrives, not the headers: a client could otherwise delay its message until after it has
-   * lost its rights.
+   * Shows a request to the call's observer, and ends the call if its caller lacks the rights that
+   * the method needs. The check is made when the message arrives, not the headers: a client could
+   * otherwise delay its message until after it has lost its rights.
    */
-  #refuses({ needs }: Method, call: ServerCall): boolean {
+  #refuses({ needs }: Method, call: ServerCall, request: Uint8Array): boolean {
+    call.observer?.received(request);
     const refusal = this.#context.authorizer.refusal(call.caller, needs);
     if (refusal !== undefined) call.end(fail(refusal));
     return refusal !== undefined;
@@ -110,7 +111,7 @@ export class Dispatcher {
     call.onHalfClose = noRequest;
     call.onMessage = (request) => {
       call.onMessage = call.onHalfClose = nothing;
-      if (this.#refuses(method, call)) return;
+      if (this.#refuses(method, call, request)) return;
       try {
         method.handler(this.#context, request, call);
       } catch (error) {
@@ -124,7 +125,7 @@ export class Dispatcher {
     method.handler(this.#context, call);
     const { onMessage } = call;
     call.onMessage = (request) => {
-      if (this.#refuses(method, call)) return;
+      if (this.#refuses(method, call, request)) return;
       try {
         onMessage(request, call);
       } catch (error) {

@@ -19,6 +19,7 @@ export class FakeCall implements ServerCall {
   readonly caller: Caller;
   readonly deadlineMs = undefined;
   context: unknown = undefined;
+  observer: ServerCall["observer"];
   onMessage: ServerCall["onMessage"] = ignore;
   onHalfClose: ServerCall["onHalfClose"] = ignore;
   onClose: ServerCall["onClose"] = ignore;
@@ -57,6 +58,7 @@ export class FakeCall implements ServerCall {
     if (!this.isOpen) return false;
     const bytes = message instanceof Uint8Array ? copyBytes(message) : concatBytes(message);
     this.sent.push(bytes);
+    this.observer?.sent(message);
     this.bufferedBytes += bytes.length;
     return this.bufferedBytes < this.bytesMax;
   }
@@ -65,6 +67,7 @@ export class FakeCall implements ServerCall {
     if (!this.isOpen) return;
     this.ended = status;
     this.#over.resolve(status);
+    this.observer?.ended(status);
     this.onClose(status);
   }
 }

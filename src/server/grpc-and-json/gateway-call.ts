@@ -51,6 +51,7 @@ export class GatewayCall implements ServerCall {
   readonly deadlineMs: number | undefined;
   context: unknown;
   span: Span | undefined;
+  observer: ServerCall["observer"];
   onMessage: ServerCall["onMessage"] = () => {};
   onHalfClose: ServerCall["onHalfClose"] = () => {};
   onClose: ServerCall["onClose"] = () => {};
@@ -106,6 +107,7 @@ export class GatewayCall implements ServerCall {
   /** Sends the answer of a unary call. */
   reply(message: Message, ownership?: Ownership): void {
     if (!this.#isOpen) return;
+    this.observer?.sent(message);
     this.#close(OK);
     this.#stats?.sent(messageLength(message));
     const { response } = this.#route;
@@ -121,6 +123,7 @@ export class GatewayCall implements ServerCall {
   send(message: Message, ownership?: Ownership): boolean {
     if (!this.#isOpen) return false;
     this.#stats?.sent(messageLength(message));
+    this.observer?.sent(message);
     if (!this.#hasBegun) this.#reply.begin();
     this.#hasBegun = true;
     const { response } = this.#route;
@@ -172,6 +175,7 @@ export class GatewayCall implements ServerCall {
     this.#timer?.stop();
     this.#stats?.ended(status.code, this.#begunAt);
     this.span?.end(status);
+    this.observer?.ended(status);
     this.onClose(status);
   }
 }

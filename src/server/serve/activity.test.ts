@@ -68,6 +68,28 @@ test("a report has the reads, writes and events of its own time, and the watcher
   );
 });
 
+test("a report counts calls and refusals by client, and the bytes of an older stream", async () => {
+  const key = textToBytes("b");
+  server.begin("/etcdserverpb.Watch/Watch", [api.WatchRequest, { createRequest: { key } }]);
+  const call = record();
+  await server.put("b", 5000);
+  await server.put("");
+  time.skippedMs += MINUTE_MS;
+  await call.over;
+  const { clients } = decodeMessage(api.ActivityResponse, call.sent[0]!);
+  const kB = (bytes: number): number => Math.floor(bytes / 1000);
+  assert.deepEqual(
+    clients.map((row) => [
+      row.host,
+      row.calls,
+      row.refusals,
+      kB(row.requestBytes),
+      kB(row.responseBytes),
+    ]),
+    [["test", 2, 1, 5, 5]],
+  );
+});
+
 test("recordings are bounded in time and number, and do not hold up a stop", async () => {
   assert.equal(record(MINUTE_MS + 1).ended?.code, CODE.invalidArgument);
   const [first] = Array.from({ length: 8 }, () => record());

@@ -7,6 +7,15 @@ import type { GrpcStatus } from "./status.ts";
 /** An encoded message, whole or in consecutive parts. */
 export type Message = Uint8Array | readonly Uint8Array[];
 
+/** Sees the messages of a call and its end. Bytes are valid only during a method. */
+export interface CallObserver {
+  /** The application calls this before it serves a request. The transport calls the others. */
+  received(request: Uint8Array): void;
+  sent(message: Message): void;
+  /** Called once, after the last `sent`. */
+  ended(status: GrpcStatus): void;
+}
+
 /**
  * One call, as the application serves it. The application sets the callbacks in its `CallHandler`.
  * Callbacks for requests get the call as an argument, so that one function can serve all calls.
@@ -29,6 +38,8 @@ export interface ServerCall {
   context: unknown;
   /** The application sets this if it traces the call. The span ends with the call. */
   span?: Span | undefined;
+  /** The application sets this if it counts or audits the call. */
+  observer?: CallObserver | undefined;
 
   /**
    * Called with each request message. The bytes are valid during the callback. A long message has

@@ -1,7 +1,7 @@
 import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
 import { type Connection, EncodedField, type Ownership, type Stream } from "../http2/index.ts";
 import { fail } from "../proto/index.ts";
-import type { Message, ServerCall } from "./call.ts";
+import type { CallObserver, Message, ServerCall } from "./call.ts";
 import { type Caller, callerOf } from "./caller.ts";
 import { Expiring } from "./deadlines.ts";
 import { type StreamHandler, ignore } from "./stream-handler.ts";
@@ -73,6 +73,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   #open = true;
   context: unknown = undefined;
   span: Span | undefined = undefined;
+  observer: CallObserver | undefined = undefined;
   onMessage: (message: Uint8Array, call: ServerCall) => void = ignore;
   onHalfClose: (call: ServerCall) => void = ignore;
   onClose: (status: GrpcStatus) => void = ignore;
@@ -249,6 +250,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     if (!this.#headSent) this.#sendHead();
     const length = messageLength(message);
     this.#stats?.sent(length);
+    this.observer?.sent(message);
     if (this.#head.encoding !== "" && length > 0 && length <= GZIP_BYTES_MAX) {
       const whole = message instanceof Uint8Array ? message : concatBytes(message);
       const small = this.#connection.service.options.gzip.compress(whole);
@@ -280,6 +282,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     this.#open = false;
     this.#stats?.ended(status.code, this.#begunAt);
     this.span?.end(status);
+    this.observer?.ended(status);
     this.#connection.service.deadlines.remove(this);
     this.#connection.answers.forget(this);
     this.#reader?.stop();

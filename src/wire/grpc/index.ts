@@ -5,6 +5,7 @@
  */
 export type {
   CallHandler,
+  CallObserver,
   Message,
   PlainCall,
   PlainHandler,

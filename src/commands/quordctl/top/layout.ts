@@ -1,6 +1,7 @@
 import { formatBytes, formatDuration, readableText } from "../../../common/base/index.ts";
 import { columnsOf } from "../../../common/command-line/index.ts";
 import type {
+  ClientRow,
   MemberRow,
   PrefixRow,
   Report,
@@ -36,6 +37,14 @@ const PREFIXES: readonly Column<PrefixRow>[] = [
   ["BUSIEST PREFIXES", "left", (row) => row.prefix || "(others)"],
 ];
 
+const CLIENTS: readonly Column<ClientRow>[] = [
+  ["CALLS/S", "right", (row) => count(row.calls_per_second)],
+  ["REFUSED/S", "right", (row) => count(row.refusals_per_second)],
+  ["SENT/S", "right", (row) => size(row.request_bytes_per_second)],
+  ["RECEIVED/S", "right", (row) => size(row.response_bytes_per_second)],
+  ["BUSIEST CLIENTS", "left", (row) => clientOf(row)],
+];
+
 const WATCHERS: readonly Column<WatcherRow>[] = [
   ["WATCHERS", "right", (row) => count(row.watchers)],
   ["BEHIND", "right", (row) => count(row.behind)],
@@ -55,13 +64,18 @@ const SLOW: readonly Column<SlowRow>[] = [
  * `height` lines. All members and the first row of each list stay, even if they do not fit.
  */
 export function layOut(report: Report, height: number): Line[] {
-  const { members, prefixes, watchers = [], slow_requests = [] } = report;
+  const { members, prefixes, clients = [], watchers = [], slow_requests = [] } = report;
   const head = [
     ...table(MEMBERS, members),
     ...notes(members).map((note) => ({ text: readableText(note) })),
   ];
   if (prefixes === undefined) return head;
-  const lists = [table(PREFIXES, prefixes), table(WATCHERS, watchers), table(SLOW, slow_requests)];
+  const lists = [
+    table(PREFIXES, prefixes),
+    table(CLIENTS, clients),
+    table(WATCHERS, watchers),
+    table(SLOW, slow_requests),
+  ];
   for (
     let excess = head.length + lists.length + lists.flat().length - height;
     excess > 0;
@@ -99,6 +113,12 @@ function table<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): Line
 
 function nameOf({ name, id }: MemberRow): string {
   return name || id;
+}
+
+function clientOf({ user, host }: ClientRow): string {
+  if (host === "") return "(others)";
+  const place = host === "@" ? "unix socket" : host;
+  return user === "" ? place : `${user} at ${place}`;
 }
 
 function count(value: number | undefined): string {

@@ -46,6 +46,18 @@ test("reads and watchers of members add up, and a write counts once", () => {
   assert.deepEqual(watchers, [{ prefix: "a/", watchers: 4, behind: 2 }]);
 });
 
+test("a client of two members has one row, and its name cannot steer the terminal", () => {
+  const shop = { user: "shop\x1b", host: "10.0.0.7", calls: 20, refusals: 2, requestBytes: 100 };
+  const clients = [{ host: "10.0.0.7", calls: 4, responseBytes: 8 }, shop, { calls: 2 }];
+  const lines = screen(reading(1n, { clients }), reading(2n, { clients: [shop] }));
+  const first = lines.findIndex((line) => line.endsWith("BUSIEST CLIENTS")) + 1;
+  assert.deepEqual(lines.slice(first, first + 3), [
+    "     20          2   100 B         0 B  shop\\x1b at 10.0.0.7",
+    "      2          0     0 B         4 B  10.0.0.7",
+    "      1          0     0 B         0 B  (others)",
+  ]);
+});
+
 test("a long list leaves room on the screen for the others", () => {
   const traffic = Array.from({ length: 50 }, (_, i) => ({
     prefix: Buffer.from(`${i}/`),

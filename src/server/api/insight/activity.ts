@@ -3,6 +3,7 @@ import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { type api, type Failure, fail, type TxnRequest } from "../../../wire/proto/index.ts";
 import type { ChangeList, WatchHub } from "../../../storage/mvcc/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
+import { ClientTable, type ClientTables, type Counter } from "./client-traffic.ts";
 import { PrefixTable } from "./prefix-table.ts";
 
 /**
@@ -34,14 +35,15 @@ interface Recording extends api.ActivityRequest {
   readonly done: (report: ActivityReport) => void;
   readonly begun: Totals;
   readonly traffic: PrefixTable<keyof typeof NO_TRAFFIC>;
+  readonly clients: ClientTable;
   isReporting: boolean;
 }
 
 /**
- * Counts reads and writes by prefix while a caller waits for a report. Without a caller, nothing is
- * counted or kept.
+ * Counts reads and writes by prefix, and calls by client, while a caller waits for a report. Without
+ * a caller, nothing is counted or kept.
  */
-export class Activity {
+export class Activity implements ClientTables {
   readonly #member: Member;
   readonly #hub: WatchHub;
   readonly #countCalls: () => number;
@@ -63,8 +65,9 @@ export class Activity {
     this.#dropEnded();
     if (this.#recordings.length === RECORDINGS_MAX) return call.end(fail("tooManyRequests"));
     const traffic = new PrefixTable(request.depth, NO_TRAFFIC, (row) => row.reads + row.writes);
+    const clients = new ClientTable();
     const begun = this.#totals();
-    this.#recordings.push({ ...request, call, done, begun, traffic, isReporting: false });
+    this.#recordings.push({ ...request, call, done, begun, traffic, clients, isReporting: false });
   }
 
   /**
@@ -99,6 +102,10 @@ export class Activity {
     }
   }
 
+  countFor(client: string, counter: Counter, amount: number): void {
+    for (const { clients } of this.#recordings) clients.row(client)[counter] += amount;
+  }
+
   /** Makes the reports that are due. Call it several times a second. */
   tick(): void {
     if (!this.isRecording) return;
@@ -124,7 +131,7 @@ export class Activity {
     return { ms: this.#member.now(), calls: this.#countCalls(), events: this.#hub.counters.events };
   }
 
-  *#report({ depth, begun, traffic, done }: Recording): Slices<void> {
+  *#report({ depth, begun, traffic, clients, done }: Recording): Slices<void> {
     const watchers = yield* countWatchers(this.#hub, depth);
     const now = this.#totals();
     done({
@@ -133,6 +140,7 @@ export class Activity {
       events: now.events - begun.events,
       traffic: traffic.report(),
       watchers,
+      clients: clients.report(),
       slowRequests: this.#member.requestLog.slowRequests(),
     });
   }

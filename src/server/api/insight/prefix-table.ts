@@ -4,8 +4,8 @@ const SLASH = 0x2f;
 /** A prefix is taken from at most this many bytes at the start of a key. */
 const PREFIX_BYTES_MAX = 128;
 /**
- * When a table has this many rows, the less busy half of them is merged into one row for all other
- * prefixes, called "the rest".
+ * When a table has this many rows, the less busy half of them is merged into one row for all
+ * others, called "the rest".
  */
 const ROWS_MAX = 512;
 /** Rows of a report, not counting the row for the rest. */
@@ -29,45 +29,39 @@ export function prefixOf(key: Uint8Array, depth: number): Uint8Array {
 type Counters<Name extends string> = Record<Name, number>;
 
 /**
- * Counters for each prefix, in bounded memory. When a row is evicted, its counts move to the row
- * for all other prefixes ("the rest"). So the sums are exact, but the row of a prefix that was
- * evicted and came back shows too little.
+ * Counters for each label, in bounded memory. When a row is evicted, its counts move to the row for
+ * all other labels ("the rest"). So the sums are exact, but the row of a label that was evicted and
+ * came back shows too little.
  */
-export class PrefixTable<Name extends string> {
-  readonly #depth: number;
+export class BusiestRows<Name extends string> {
   readonly #zero: Counters<Name>;
   readonly #weigh: (row: Counters<Name>) => number;
   readonly #rest: Counters<Name>;
   #rows = new Map<string, Counters<Name>>();
 
-  constructor(depth: number, zero: Counters<Name>, weigh: (row: Counters<Name>) => number) {
-    this.#depth = depth;
+  constructor(zero: Counters<Name>, weigh: (row: Counters<Name>) => number) {
     this.#zero = zero;
     this.#weigh = weigh;
     this.#rest = { ...zero };
   }
 
-  /**
-   * The counters of a key's prefix. Increase them before the next call, which may evict the row.
-   */
-  rowOf(key: Uint8Array): Counters<Name> {
-    // An empty key means the lowest key. It counts as "\0", since the empty prefix names the rest.
-    const prefix = bytesToKey(prefixOf(key, this.#depth)) || "\0";
-    let row = this.#rows.get(prefix);
+  /** The counters of a label. Increase them before the next call, which may evict the row. */
+  row(label: string): Counters<Name> {
+    let row = this.#rows.get(label);
     if (row === undefined) {
       if (this.#rows.size === ROWS_MAX) this.#keepHeaviest(ROWS_MAX / 2);
       row = { ...this.#zero };
-      this.#rows.set(prefix, row);
+      this.#rows.set(label, row);
     }
     return row;
   }
 
-  /** The heaviest rows in descending order, then the rest under an empty prefix. */
-  report(): (Counters<Name> & { prefix: Uint8Array })[] {
+  /** The heaviest rows in descending order, then the rest under an empty label. */
+  heaviest(): [string, Counters<Name>][] {
     this.#keepHeaviest(REPORTED_ROWS);
     const rows = [...this.#rows];
     if (this.#weigh(this.#rest) > 0) rows.push(["", this.#rest]);
-    return rows.map(([prefix, row]) => Object.assign({ prefix: keyToBytes(prefix) }, row));
+    return rows;
   }
 
   #keepHeaviest(count: number): void {
@@ -76,5 +70,28 @@ export class PrefixTable<Name extends string> {
       for (const name in row) this.#rest[name] += row[name];
     }
     this.#rows = new Map(rows);
+  }
+}
+
+/** Counters for each prefix. */
+export class PrefixTable<Name extends string> extends BusiestRows<Name> {
+  readonly #depth: number;
+
+  constructor(depth: number, zero: Counters<Name>, weigh: (row: Counters<Name>) => number) {
+    super(zero, weigh);
+    this.#depth = depth;
+  }
+
+  /** The `row` of a key's prefix. */
+  rowOf(key: Uint8Array): Counters<Name> {
+    // An empty key means the lowest key. It counts as "\0", since the empty prefix names the rest.
+    return this.row(bytesToKey(prefixOf(key, this.#depth)) || "\0");
+  }
+
+  /** The heaviest rows in descending order, then the rest under an empty prefix. */
+  report(): (Counters<Name> & { prefix: Uint8Array })[] {
+    return this.heaviest().map(([prefix, row]) =>
+      Object.assign({ prefix: keyToBytes(prefix) }, row),
+    );
   }
 }

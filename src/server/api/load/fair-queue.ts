@@ -78,7 +78,7 @@ export class FairQueue {
 }
 
 /** The host in `1.2.3.4:5` or `[::1]:5`. An address without a port stays as it is. */
-function hostOf(address: string): string {
+export function hostOf(address: string): string {
   const [, v6, v4] = /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address) ?? [];
   return v6 ?? v4 ?? address;
 }

@@ -37,6 +37,7 @@ export class LocalCall implements ServerCall {
   bufferedBytes = 0;
   context: unknown;
   span: Span | undefined;
+  observer: ServerCall["observer"];
   onMessage: ServerCall["onMessage"] = ignore;
   onHalfClose: ServerCall["onHalfClose"] = ignore;
   onClose: ServerCall["onClose"] = ignore;
@@ -115,6 +116,7 @@ export class LocalCall implements ServerCall {
     if (!this.isOpen) return false;
     const length = messageLength(message);
     this.#stats?.sent(length);
+    this.observer?.sent(message);
     this.#unread.push(kept(message, ownership));
     this.bufferedBytes += length;
     this.#isFull ||= this.bufferedBytes >= UNREAD_BYTES_MAX;
@@ -128,6 +130,7 @@ export class LocalCall implements ServerCall {
     this.#requester.signal.removeEventListener("abort", this.cancel);
     this.#stats?.ended(status.code, this.#begunAt);
     this.span?.end(status);
+    this.observer?.ended(status);
     this.onClose(status);
     this.#wake();
   }
