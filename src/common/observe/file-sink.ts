@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { errnoText } from "../base/index.ts";
 import { timestamp } from "./log-line.ts";
 import type { Sink } from "./sinks.ts";
-import { PendingLines } from "./pending-lines.ts";
+import { countLines, NEWLINE, PendingLines } from "./pending-lines.ts";
 
 /** The file that the next lines go to. */
 export interface WriteTarget {
@@ -55,8 +55,6 @@ type Step =
   | { readonly kind: "preparing"; readonly lines: Buffer }
   | { readonly kind: "writing"; readonly fd: number; readonly sizeThen: number };
 
-const NEWLINE = 0x0a;
-
 /**
  * Writes the log to a file. The lines of one turn are written together by the thread pool, one call
  * at a time, because a disk may be slow or hang. If the disk is full, lines are lost and the
@@ -88,6 +86,15 @@ export class FileSink implements Sink {
 
   write(line: string): void {
     this.#waiting.add(line);
+    this.#writeSoon();
+  }
+
+  writeBatch(lines: readonly string[], done: (lost: number) => void): void {
+    this.#waiting.addBatch(lines, done);
+    this.#writeSoon();
+  }
+
+  #writeSoon(): void {
     if (this.#isBusy) return;
     this.#isBusy = true;
     setImmediate(() => void this.#writeAll());
@@ -137,6 +144,7 @@ export class FileSink implements Sink {
   async #writeAll(): Promise<void> {
     while (!this.#waiting.isEmpty) await this.#writeSome();
     this.#isBusy = false;
+    this.#waiting.settle();
     // Lines that could not be written are reported when writing works again.
     const lost = this.#refused === undefined ? this.#waiting.takeLost() : 0;
     if (lost > 0) this.onLost(lost);
@@ -173,7 +181,7 @@ export class FileSink implements Sink {
   }
 
   #refuse(error: Error, lines: Buffer): void {
-    const ends = lines.filter((byte) => byte === NEWLINE).length;
+    const ends = countLines(lines);
     const lost = this.#end === "torn" ? ends - 1 : ends;
     if (this.#end === "part") this.#end = "torn";
     if (this.#refused === undefined) {
@@ -182,6 +190,7 @@ export class FileSink implements Sink {
       this.#spare?.write(`${timestamp(Date.now())} write error: ${reason}\n`, "error");
     }
     this.#refused = (this.#refused ?? 0) + lost;
+    this.#waiting.failed(lost);
   }
 }
 

@@ -2,6 +2,7 @@
  * The logger and the page of metrics. Edge modules import them, and ported modules log through an
  * interface that they are given.
  */
+export { AuditLog, openAuditLog } from "./audit-log.ts";
 export { LoopMeter } from "./loop-meter.ts";
 export { type Family, formatNumber, type Labels, metricsPage, type Sample } from "./metrics.ts";
 export { at } from "./caller.ts";

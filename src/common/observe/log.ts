@@ -56,6 +56,11 @@ export class Logger {
     return new Logger({ ...this.#options, name }, this.#destination);
   }
 
+  /** The outputs, for lines that bypass the level, the format and the sampling. */
+  get sinks(): readonly Sink[] {
+    return this.#destination.sinks ?? this.#use([standardSink(2)]);
+  }
+
   debug(message: string, fields?: object): void {
     this.#write("debug", message, fields);
   }
@@ -102,7 +107,7 @@ export class Logger {
 
   #write(level: Written, message: string, fields: object = {}): void {
     const place = takePlace();
-    const { sampler, toLine, sinks } = this.#destination;
+    const { sampler, toLine } = this.#destination;
     if (!this.isOn(level) || !sampler.admits(level, message)) return;
     const hasStack = level === "error" || level === "fatal";
     const from = Logger.prototype[level];
@@ -115,6 +120,6 @@ export class Logger {
       stack: hasStack ? stackOf(fields, from) : undefined,
     };
     const line = toLine(entry);
-    for (const sink of sinks ?? this.#use([standardSink(2)])) sink.write(line, level);
+    for (const sink of this.sinks) sink.write(line, level);
   }
 }

@@ -87,6 +87,13 @@ class JournalSink implements Sink {
     this.#stderr.write(`<${PRIORITIES[level]}>${line}`, level);
   }
 
+  writeBatch(lines: readonly string[], done: (lost: number) => void): void {
+    this.#stderr.writeBatch!(
+      lines.map((line) => `<${PRIORITIES["info"]}>${line}`),
+      done,
+    );
+  }
+
   flush(): void {
     this.#stderr.flush();
   }

@@ -62,6 +62,7 @@ export class RotatingFile implements LogFile {
   }
 
   async makeSpace(lines: Buffer): Promise<WriteTarget> {
+    if (await this.#isMoved()) await this.#close();
     if (this.#fd === undefined) await this.#open(FIRST_MODE);
     // A line that is longer than the limit gets a file of its own.
     if (this.#bytes > 0 && this.#bytes + endOfLine(lines, 0) > this.#bytesMax) await this.#rotate();
@@ -88,6 +89,16 @@ export class RotatingFile implements LogFile {
       end = next;
     }
     return end;
+  }
+
+  /** Whether another program, such as logrotate, has renamed or removed the open file. */
+  async #isMoved(): Promise<boolean> {
+    if (this.#fd === undefined) return false;
+    const [own, named] = await Promise.all([
+      statOpenFile(this.#fd),
+      stat(this.path).catch(() => undefined),
+    ]);
+    return named?.ino !== own.ino || named.dev !== own.dev;
   }
 
   async #open(mode: number): Promise<void> {

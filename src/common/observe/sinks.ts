@@ -1,19 +1,25 @@
-import { constants, fstatSync, openSync, writeSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
 import { after, type Timer } from "../timers/index.ts";
 import { FileSink, PlainFile } from "./file-sink.ts";
-import { PendingLines } from "./pending-lines.ts";
+import { countLines, PendingLines } from "./pending-lines.ts";
 
 /** Writes log lines. No method throws, or waits for a reader or a disk. */
 export interface Sink {
   write(line: string, level: string): void;
+  /**
+   * Takes lines even if the buffer is full. `done` gets the number of lines that failed, when
+   * nothing waits any more. A sink that never makes a line wait does not need this method.
+   */
+  writeBatch?(lines: readonly string[], done: (lost: number) => void): void;
   /** Writes the lines that wait, as far as that is possible at once. */
   flush(): void;
   /** Called with the number of lost lines when the sink has capacity again. */
   onLost: (lines: number) => void;
 }
 
-const RETRY_MS = 50;
+/** The wait for a full stream: short while its reader reads, and doubled each time that it has not. */
+const RETRY_MS = { min: 1, max: 50 };
 
 /** Writes to a pipe, a socket or a terminal in non-blocking mode, as fast as its reader reads. */
 export class StreamSink implements Sink {
@@ -21,6 +27,7 @@ export class StreamSink implements Sink {
   readonly #fd: number;
   readonly #waiting = new PendingLines();
   #retry: Timer | undefined;
+  #retryMs = RETRY_MS.min;
 
   constructor(fd: number) {
     this.#fd = fd;
@@ -31,17 +38,31 @@ export class StreamSink implements Sink {
     if (this.#retry === undefined) this.flush();
   }
 
+  writeBatch(lines: readonly string[], done: (lost: number) => void): void {
+    this.#waiting.addBatch(lines, done);
+    if (this.#retry === undefined) this.flush();
+  }
+
+  /** Closes the descriptor. Nothing may be written afterwards. */
+  close(): void {
+    this.#retry?.stop();
+    closeSync(this.#fd);
+  }
+
   flush(): void {
     this.#retry?.stop();
     this.#retry = undefined;
     while (!this.#waiting.isEmpty) {
       const chunk = this.#waiting.take();
       const rest = this.#push(chunk);
+      const isRead = rest.length < chunk.length;
+      this.#retryMs = isRead ? RETRY_MS.min : Math.min(2 * this.#retryMs, RETRY_MS.max);
       if (rest.length === 0) continue;
       this.#waiting.putBack(rest);
-      this.#retry = after(RETRY_MS, () => this.flush()).unref();
+      this.#retry = after(this.#retryMs, () => this.flush()).unref();
       return;
     }
+    this.#waiting.settle();
     const lost = this.#waiting.takeLost();
     if (lost > 0) this.onLost(lost);
   }
@@ -55,6 +76,7 @@ export class StreamSink implements Sink {
       if ((error as NodeJS.ErrnoException).code === "EAGAIN") return chunk.subarray(at);
       // Any other error means that the log's reader is gone. The rest of the chunk is dropped, and
       // the process continues.
+      this.#waiting.failed(countLines(chunk.subarray(at)));
     }
     return chunk.subarray(chunk.length);
   }

@@ -1,10 +1,11 @@
-import type { CallHandler } from "../../wire/grpc/index.ts";
+import type { CallHandler, ServerCall } from "../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../wire/proto/index.ts";
 import { type ChangeList, WatchHub } from "../../storage/mvcc/index.ts";
 import type { BasicLogger, Member } from "../../consensus/member/index.ts";
 import { Authorizer } from "./access/authorizer.ts";
 import { Logins } from "./access/logins.ts";
 import type { CredentialsPort } from "./access/ports.ts";
+import { AuditedCall, Auditor, type AuditPort } from "./audit/auditor.ts";
 import { HandlerContext, type Limits, type MemoryPort } from "./context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
@@ -24,6 +25,7 @@ export interface ApiServerOptions {
   /** Makes a validator for the schemas of policies. */
   readonly newValidator: () => SchemaPort;
   readonly logger: BasicLogger;
+  readonly audit: AuditPort;
   /** Formats a time, given in milliseconds since 1970, as RFC 3339 in UTC. */
   readonly timeText: (ms: number) => string;
   /** A random number in [0, 1). */
@@ -59,7 +61,9 @@ export class ApiServer {
   readonly health: Health;
   readonly requests: ClientRequests;
   readonly policies: PolicySet;
+  readonly audit: AuditPort;
   readonly #context: HandlerContext;
+  readonly #auditor: Auditor;
 
   constructor(options: ApiServerOptions) {
     const { member, memory, credentials, logger, electionMs } = options;
@@ -88,15 +92,14 @@ export class ApiServer {
       activity,
       serviceNames: SERVICE_NAMES,
     });
+    this.audit = options.audit;
+    this.#auditor = new Auditor(this.#context, options.audit);
     this.health = this.#context.health;
     this.policies = this.#context.policies;
     const dispatcher = new Dispatcher(this.#context);
     this.requests = dispatcher.requests;
     this.serve = (call) => {
-      // A stream may outlast the start of a recording, so it always has an observer.
-      if (activity.isRecording || METHODS.get(call.path)!.kind === "stream") {
-        call.observer = new ClientCounter(activity, authorizer, call.caller);
-      }
+      this.#observe(call);
       dispatcher.serve(call);
     };
     const noticeTickMs = Math.min(TICK_MS, options.progressIntervalMs / TICKS_PER_NOTICE_MIN);
@@ -110,6 +113,18 @@ export class ApiServer {
     member.every(electionMs, () => dispatcher.diskDependent.prune());
     member.every(electionMs, () => dispatcher.lookForLeader());
     member.every(electionMs, () => member.state.auth.tokens.expire());
+  }
+
+  /** A stream always gets observers, since a recording or an audit may begin while it lasts. */
+  #observe(call: ServerCall): void {
+    const { activity, authorizer } = this.#context;
+    const { kind } = METHODS.get(call.path)!;
+    if (kind === "stream" || activity.isRecording) {
+      call.observer = new ClientCounter(activity, authorizer, call.caller);
+    }
+    if (kind === "stream" || this.#auditor.isOn) {
+      call.observer = new AuditedCall(this.#auditor, call, kind);
+    }
   }
 
   /**
@@ -128,12 +143,14 @@ export class ApiServer {
   publish(changes: ChangeList): void {
     this.hub.publish(changes);
     this.#context.activity.wrote(changes);
+    this.#auditor.changed(changes);
     this.policies.wrote(changes);
   }
 
   /** Call when a snapshot has replaced the store: the watches continue from its history. */
   restored(): void {
     this.hub.restored(this.#context.state.store);
+    this.#auditor.changed();
     this.policies.missed(0);
   }
 

@@ -2,6 +2,7 @@
  * The API of etcd. `methods.ts` lists all methods; `dispatcher.ts` takes a call to its handler;
  * `handlers/` has a file for each gRPC service; `access/` finds out which user calls;
  * `policies/` checks writes before the log, beginning in `guard.ts`;
+ * `audit/` makes the audit lines;
  * `insight/` keeps the counts and times that quordctl shows; `api-server.ts` puts the parts together.
  */
 export type {
@@ -11,6 +12,7 @@ export type {
   SimpleTokenPort,
   VerifiedToken,
 } from "./access/ports.ts";
+export type { AuditPort } from "./audit/auditor.ts";
 export { ApiServer } from "./api-server.ts";
 export type { MemoryPort } from "./context.ts";
 export type { SchemaAnswer, SchemaJob, SchemaPort } from "./schemas/port.ts";

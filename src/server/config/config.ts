@@ -9,6 +9,7 @@ import type { ParsedFlags, OnNote } from "./flags.ts";
 import { autoCompaction, intervals, peerTimes } from "./intervals.ts";
 import { localAddressIn } from "./local-address.ts";
 import { type MembersFileConfig, membersFileConfig } from "./members-file.ts";
+import { type AuditOutput, auditOutput } from "./log-options.ts";
 import { Settings } from "./settings.ts";
 
 /** Space for gRPC framing and metadata above the largest request (etcd: `grpcOverheadBytes`). */
@@ -92,6 +93,8 @@ export interface Config {
   readonly hasHttpApi: boolean;
   readonly hasPprof: boolean;
   readonly metrics: "basic" | "extensive";
+  /** Undefined if audit lines go to the outputs of the log. */
+  readonly auditLog: AuditOutput | undefined;
   /** Undefined while traces are off. */
   readonly tracing: TracingSettings | undefined;
   /** Origins whose pages may call the HTTP API; `*` or an empty list allows all. */
@@ -212,6 +215,7 @@ export function makeConfig(
     ...intervals(settings, onNote),
     ...autoCompaction(settings),
     ...services(settings),
+    auditLog: auditOutput(settings),
     tracing: tracing(settings),
     auth: auth(settings),
     featureGates,

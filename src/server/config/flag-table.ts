@@ -357,6 +357,11 @@ const LOG = {
     "default",
     "default, stderr, stdout, systemd/journal, or paths of files",
   ),
+  "audit-log": flag(
+    "string",
+    "",
+    "a file, a named pipe, stdout or stderr for audit lines; empty is the log (quord's own)",
+  ),
   "enable-log-rotation": flag("bool", false, "begin a new log file when one is full"),
   "log-rotation-config-json": flag(
     "string",

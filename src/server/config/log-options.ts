@@ -1,5 +1,11 @@
+import { resolve } from "node:path";
 import { quoteText } from "../../common/base/index.ts";
-import { LOG_LEVELS, type LogOptions, type LogLevel } from "../../common/observe/index.ts";
+import {
+  LOG_LEVELS,
+  type LogOptions,
+  type LogLevel,
+  type Rotation,
+} from "../../common/observe/index.ts";
 import { FlagError, type ParsedFlags } from "./flags.ts";
 import { parseRotation } from "./rotation-config.ts";
 import { Settings } from "./settings.ts";
@@ -15,12 +21,33 @@ export function logOptions(flags: ParsedFlags): LogOptions {
   if (outputs.length > 1 && outputs.includes("default")) {
     throw new FlagError('multi logoutput for "default" is not supported yet');
   }
-  const rotation = settings.isOn("enable-log-rotation")
-    ? rotationOf(outputs, settings.text("log-rotation-config-json"))
-    : undefined;
+  const rotation = settings.isOn("enable-log-rotation") ? rotationOf(outputs, settings) : undefined;
   checkJournal(outputs);
   const level = levelOf(settings.text("log-level"));
   return { level, format: formatOf(settings.text("log-format")), outputs, rotation };
+}
+
+export interface AuditOutput {
+  readonly path: string;
+  readonly rotation: Rotation | undefined;
+}
+
+/** Reads `--audit-log`. Throws FlagError. */
+export function auditOutput(settings: Settings): AuditOutput | undefined {
+  const path = settings.text("audit-log");
+  if (path === "") return undefined;
+  const outputs = settings.list("log-outputs").map((one) => (one === "default" ? "stderr" : one));
+  // Two writers of one output would tear each other's lines, and rename each other's file.
+  if (outputs.some((output) => resolve(output) === resolve(path))) {
+    throw new FlagError(
+      `--audit-log names ${quoteText(path)}, as --log-outputs does; without the flag, audit lines go there`,
+    );
+  }
+  const isRotated = settings.isOn("enable-log-rotation");
+  return {
+    path,
+    rotation: isRotated ? parseRotation(settings.text("log-rotation-config-json")) : undefined,
+  };
 }
 
 function checkLogger(name: string): void {
@@ -28,14 +55,15 @@ function checkLogger(name: string): void {
   throw new FlagError(`unknown logger option ${quoteText(name)}`);
 }
 
-function rotationOf(outputs: readonly string[], json: string) {
+function rotationOf(outputs: readonly string[], settings: Settings) {
   const files = outputs.filter((output) => !["default", "stderr", "stdout"].includes(output));
-  if (files.length > 1 || (files.length === 0 && outputs.length === 1)) {
+  const hasNoFile = files.length === 0 && outputs.length === 1 && settings.text("audit-log") === "";
+  if (files.length > 1 || hasNoFile) {
     throw new FlagError(
       "--log-outputs requires a single file path when --log-rotate-config-json is defined",
     );
   }
-  return parseRotation(json);
+  return parseRotation(settings.text("log-rotation-config-json"));
 }
 
 function checkJournal(outputs: readonly string[]): void {

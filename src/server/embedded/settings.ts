@@ -11,7 +11,7 @@ const PORT_MAX = 65_535;
 
 /** Flags that a test server sets itself, or that are about a process or its files. */
 const REFUSED_FLAGS =
-  /^(name|version|config-file|force-new-cluster|auto-tls|log-(outputs|format))$|-(dir|urls)$|^(initial-cluster|discovery|peer-|socket-|memory-)|tracing|log-rotation/;
+  /^(name|version|config-file|force-new-cluster|auto-tls|audit-log|log-(outputs|format))$|-(dir|urls)$|^(initial-cluster|discovery|peer-|socket-|memory-)|tracing|log-rotation/;
 
 /** The checked options of a cluster, and the settings of each member that follow from them. */
 export class Settings {

@@ -1,9 +1,9 @@
-import type { Logger } from "../../common/observe/index.ts";
+import { AuditLog, type Logger } from "../../common/observe/index.ts";
 import { fail } from "../../wire/proto/index.ts";
 import type { DataDir } from "../../storage/disk/index.ts";
 import type { ChangeList } from "../../storage/mvcc/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
-import { ApiServer, type CredentialsPort, type MemoryPort } from "../api/index.ts";
+import { ApiServer, type AuditPort, type CredentialsPort, type MemoryPort } from "../api/index.ts";
 import { type Config, FlagError, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import { type Booted, bootIn, type BootOptions } from "../data-dir/index.ts";
 import type { Host } from "../process/index.ts";
@@ -13,6 +13,8 @@ export interface KvServerOptions
   extends Omit<BootOptions, "onRevision" | "onRestored" | "refusalOfRoot"> {
   readonly memory: MemoryPort;
   readonly credentials: CredentialsPort;
+  /** Takes the audit lines; by default they go to the outputs of the logger. */
+  readonly audit?: AuditPort;
   /**
    * Size at which responses to watches with `fragment` are split; by default the largest message.
    */
@@ -113,6 +115,7 @@ function newApi(member: Member, options: KvServerOptions, host: Host): ApiServer
     credentials,
     newValidator: () => new Validator(),
     logger,
+    audit: options.audit ?? new AuditLog(logger.sinks),
     random: () => host.random(FRACTIONS) / FRACTIONS,
     electionMs: config.electionMs,
     progressIntervalMs: config.watchProgressMs,

@@ -15,6 +15,7 @@ import {
   withHeaderLog,
 } from "../monitoring/index.ts";
 import { cgroupLimitBytes, collectGarbage, machine, MemoryGauge } from "../process/index.ts";
+import { openAudit } from "./audit.ts";
 import { openCredentials } from "./credentials.ts";
 import type { DirectoryGuard } from "./directory-guard.ts";
 import { type Frontend, newFrontend } from "./frontend.ts";
@@ -71,6 +72,7 @@ export async function serve(
 ): Promise<Running> {
   const config = { ...settings, peerTls: tlsOf("peer", settings, logger) };
   const memory = newMemoryGauge(config, logger);
+  const audit = openAudit(config, logger);
   const links = new Links(config, logger, listing?.report);
   await links.listen();
   const tls = prepareClientTls(config, logger);
@@ -81,6 +83,7 @@ export async function serve(
   const server = await openServer(config, links.guard, {
     logger,
     memory,
+    audit: audit.log,
     credentials: openCredentials(config, logger),
     bootstrap:
       listing?.bootstrap ?? (() => bootstrap(config, logger, () => links.beginBootstrap())),
@@ -93,7 +96,7 @@ export async function serve(
     // With a members file, the process of a removed member goes on, and needs its ports.
     links.close();
     for (const port of openPorts.values()) port.close();
-    await tracer?.close();
+    await Promise.all([tracer?.close(), audit.close()]);
     throw error;
   });
   const { member, api } = server;
@@ -116,27 +119,28 @@ export async function serve(
   const { grpc, ports, loop } = frontend;
   await ports.listenForMetrics(config, listing?.metricsPorts);
   const unwatchFiles = watchOpenFiles(logger);
-  const endCalls = async () => {
-    loop.stop();
-    unwatchFiles();
-    ports.stop();
-    links.stop();
-    await grpc.drain(DRAIN_MS);
-    ports.close();
-  };
   return {
     ready: beReady(server, config, { ports, links, loop, logger, beforeReady }),
     removed: links.removed,
     isMemoryAmple: memory.isAmple,
     stop: async () => {
       logger.info("closing etcd server", nameFields(config));
-      await server.stop(endCalls);
+      unwatchFiles();
+      await server.stop(() => endCalls({ grpc, ports, loop }, links));
       links.close();
       await links.guard.saved();
-      await tracer?.close();
+      await Promise.all([tracer?.close(), audit.close()]);
       logger.info("closed etcd server", nameFields(config));
     },
   };
+}
+
+async function endCalls({ grpc, ports, loop }: Frontend, links: Links): Promise<void> {
+  loop.stop();
+  ports.stop();
+  links.stop();
+  await grpc.drain(DRAIN_MS);
+  ports.close();
 }
 
 async function openServer(

@@ -9,6 +9,7 @@ import {
   type Schema,
 } from "../../wire/proto/index.ts";
 import { nodeFileIo, prepareDataDir } from "../../storage/disk/index.ts";
+import type { AuditPort } from "../api/index.ts";
 import { FakeCall } from "../api/testkit.ts";
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
@@ -52,14 +53,19 @@ export class TestServer {
     this.memory = memory;
   }
 
-  static async start(dataDir: string, flags: readonly string[] = [], host = HOST) {
+  static async start(
+    dataDir: string,
+    flags: readonly string[] = [],
+    host = HOST,
+    audit?: AuditPort,
+  ) {
     const config = makeConfig(parseFlags([`--data-dir=${dataDir}`, ...flags], {}));
     const dir = await prepareDataDir({ dataDir, walDir: "", warn: () => {} });
     const onFatal = (error: unknown) => assert.fail(error as Error);
     const memory = new Memory();
     const credentials = openCredentials(config, QUIET);
     const options = { config, logger: QUIET, memory, credentials, flush: () => {}, onFatal };
-    const server = await KvServer.open(dir, options, host);
+    const server = await KvServer.open(dir, { ...options, ...(audit && { audit }) }, host);
     await server.start();
     return new TestServer(server, memory);
   }

@@ -40,8 +40,8 @@ interface Recording extends api.ActivityRequest {
 }
 
 /**
- * Counts reads and writes by prefix, and calls by client, while a caller waits for a report. Without
- * a caller, nothing is counted or kept.
+ * Counts reads and writes by prefix, and calls by client, while a caller waits for a report.
+ * Without a caller, nothing is counted or kept.
  */
 export class Activity implements ClientTables {
   readonly #member: Member;

@@ -5,7 +5,7 @@ import type { Sources } from "./metrics.ts";
 
 /** quord's own metrics. */
 export function quordFamilies(sources: Sources): Family[] {
-  const { member, grpc, loop, memory, situation, identities = [] } = sources;
+  const { member, grpc, loop, memory, audit, situation, identities = [] } = sources;
   const gauge = (name: string, help: string, value: () => number): Family => ({
     name,
     type: "gauge",
@@ -44,6 +44,12 @@ export function quordFamilies(sources: Sources): Family[] {
       type: "counter",
       help: "Times that the disk has stalled.",
       samples: () => [[{}, member.disk.stalls]],
+    },
+    {
+      name: "quord_audit_dropped_total",
+      type: "counter",
+      help: "Audit lines that were dropped because their output was stuck or failed.",
+      samples: () => [[{}, audit.dropped]],
     },
     waitingFamily(situation),
     {

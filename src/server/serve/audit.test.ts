@@ -1,0 +1,263 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, type TestContext, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { textToBytes as bytes } from "../../common/base/index.ts";
+import { openAuditLog } from "../../common/observe/index.ts";
+import { CANCELED, DEADLINE_EXCEEDED } from "../../wire/grpc/index.ts";
+import { refusal } from "../../wire/policy/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  fail,
+  type Init,
+  type Schema,
+} from "../../wire/proto/index.ts";
+import { outcomeOfEnd } from "../api/audit/outcome.ts";
+import { SUBJECTS } from "../api/audit/subjects.ts";
+import { type AuditPort, METHODS } from "../api/index.ts";
+import { FakeCall } from "../api/testkit.ts";
+import { HOST, TestServer } from "./testkit.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "quord-audit-"));
+// The timers of a server do not keep the process alive.
+const alive = setInterval(() => {}, 60_000);
+after(() => {
+  clearInterval(alive);
+  rmSync(folder, { recursive: true });
+});
+
+const SECRET = "hunter2";
+const value = bytes(SECRET);
+const SHOP = { key: bytes("shop/"), rangeEnd: bytes("shop0") };
+
+interface Line {
+  readonly method: string;
+  readonly result: string;
+  readonly ranges?: readonly { op: string; key: string }[];
+  readonly [field: string]: unknown;
+}
+
+async function start(t: TestContext, policies: Record<string, object>, port?: AuditPort) {
+  const lines: Line[] = [];
+  const write = (fields: object): void => {
+    assert.ok(!JSON.stringify(fields).includes(SECRET));
+    lines.push(JSON.parse(JSON.stringify(fields)));
+  };
+  const dir = mkdtempSync(join(folder, "data-"));
+  const server = await TestServer.start(
+    dir,
+    ["--bcrypt-cost=4"],
+    HOST,
+    port ?? { write, dropped: 0 },
+  );
+  t.after(() => server.stop());
+  const begin = <T>(name: string, schema: Schema<T>, request: Init<T>, token?: string) => {
+    const path = [...METHODS.keys()].find((one) => one.endsWith(`/${name}`) && SUBJECTS.has(one));
+    const call = new FakeCall(path ?? name, token === undefined ? {} : { token });
+    server.api.serve(call);
+    call.onMessage(encodeMessage(schema, request), call);
+    return call;
+  };
+  const put = (key: string, text = SECRET, lease = 0n) =>
+    begin("Put", api.PutRequest, { key: bytes(key), value: bytes(text), lease }).over;
+  const setPolicy = (name: string, policy: object) =>
+    put(`quord-policies/${name}`, JSON.stringify({ version: 1, ...policy }));
+  for (const [name, policy] of Object.entries(policies)) await setPolicy(name, policy);
+  lines.length = 0;
+  const brief = ({ method, ranges = [], result }: Line): string =>
+    [method.split("/").at(-1), ...ranges.map(({ op, key }) => `${op} ${key}`), result].join(", ");
+  return { server, lines, begin, put, setPolicy, taken: () => lines.splice(0).map(brief) };
+}
+
+test("every audited method exists", () => {
+  assert.deepEqual(
+    [...SUBJECTS.keys()].filter((path) => !METHODS.has(path)),
+    [],
+  );
+});
+
+test("`writes` gives a line to each kind of write under the prefix, and to nothing else", async (t) => {
+  const { lines, begin, put, taken } = await start(t, {
+    shop: { prefix: "shop/", audit: "writes" },
+    other: { prefix: "other/", maxKeys: 9 },
+  });
+  await put("shop/a");
+  assert.deepEqual(lines.splice(0), [
+    {
+      user: "",
+      address: "test",
+      method: "/etcdserverpb.KV/Put",
+      policies: ["shop"],
+      ranges: [{ op: "put", key: "shop/a" }],
+      request_bytes: 17,
+      response_bytes: 28,
+      result: "ok",
+      revision: 4,
+    },
+  ]);
+  await put("other/a");
+  await put("shop/refused", SECRET, 99n);
+  await begin("Range", api.RangeRequest, SHOP).over;
+  await begin("UserAdd", api.AuthUserAddRequest, { name: "u", password: SECRET }).over;
+  await begin("Txn", api.TxnRequest, { success: [{ requestRange: SHOP }] }).over;
+  assert.deepEqual(taken(), []);
+  const nested = { failure: [{ requestPut: { key: bytes("shop/b"), value } }] };
+  await begin("Txn", api.TxnRequest, { success: [{ requestTxn: nested }] }).over;
+  await begin("DeleteRange", api.DeleteRangeRequest, { key: bytes("s"), rangeEnd: bytes("t") })
+    .over;
+  assert.deepEqual([lines[0]!.succeeded, lines[1]!.deleted], [true, 1]);
+  await begin("Rollback", api.RollbackRequest, { ...SHOP, toRevision: 4, dryRun: true }).over;
+  await begin("Rollback", api.RollbackRequest, { ...SHOP, toRevision: 4 }).over;
+  for (const ID of [7n, 8n])
+    await begin("/etcdserverpb.Lease/LeaseGrant", api.LeaseGrantRequest, { ID, TTL: 600 }).over;
+  await begin("Lock", api.LockRequest, { name: bytes("shop/lock"), lease: 7n }).over;
+  await begin("Unlock", api.UnlockRequest, { key: bytes("shop/lock/7") }).over;
+  await begin("Campaign", api.CampaignRequest, { name: bytes("shop/e"), lease: 7n, value }).over;
+  for (const ID of [7n, 8n]) await begin("LeaseRevoke", api.LeaseRevokeRequest, { ID }).over;
+  assert.deepEqual(taken(), [
+    "Txn, put shop/b, ok",
+    "DeleteRange, delete s, ok",
+    "Rollback, write shop/, ok",
+    "Lock, put shop/lock/, ok",
+    "Unlock, delete shop/lock/7, ok",
+    "Campaign, put shop/e/, ok",
+    "LeaseRevoke, delete shop/e/7, ok",
+  ]);
+});
+
+test("`all` adds reads, history, refusals, and each watch, also on an older stream", async (t) => {
+  const { lines, begin, put, setPolicy, taken } = await start(t, {});
+  const stream = begin("Watch", api.WatchRequest, { createRequest: SHOP });
+  await setPolicy("shop", { prefix: "shop/", audit: "all", maxDelete: 0 });
+  for (const startRevision of [0, -1]) {
+    stream.onMessage(
+      encodeMessage(api.WatchRequest, { createRequest: { ...SHOP, startRevision } }),
+      stream,
+    );
+  }
+  await put("shop/a");
+  await begin("Range", api.RangeRequest, SHOP).over;
+  await begin("RangeStream", api.RangeRequest, SHOP).over;
+  await begin("Changes", api.ChangesRequest, SHOP).over;
+  await begin("DeleteRange", api.DeleteRangeRequest, SHOP).over;
+  stream.end(CANCELED);
+  assert.equal(lines.at(-1)!.error, "policy shop, maxDelete");
+  assert.deepEqual(taken(), [
+    "Watch, read shop/, ok",
+    "Watch, read shop/, refused",
+    "Put, put shop/a, ok",
+    "Range, read shop/, ok",
+    "RangeStream, read shop/, ok",
+    "Changes, read shop/, ok",
+    "DeleteRange, delete shop/, refused",
+  ]);
+});
+
+test("the empty prefix covers log-ins, users, members and snapshots, without their secrets", async (t) => {
+  const { lines, begin } = await start(t, { all: { prefix: "", audit: "all" } });
+  await begin("UserAdd", api.AuthUserAddRequest, { name: "root", password: SECRET }).over;
+  await begin("UserGrantRole", api.AuthUserGrantRoleRequest, { user: "root", role: "root" }).over;
+  await begin("AuthEnable", api.AuthEnableRequest, {}).over;
+  await begin("Authenticate", api.AuthenticateRequest, { name: SECRET, password: "root" }).over;
+  const login = begin("Authenticate", api.AuthenticateRequest, { name: "root", password: SECRET });
+  await login.over;
+  const { token } = decodeMessage(api.AuthenticateResponse, login.sent[0]!);
+  await begin("MemberAdd", api.MemberAddRequest, { peerURLs: [`http://u:${SECRET}@127.0.0.1:1`] })
+    .over;
+  await begin("Snapshot", api.SnapshotRequest, {}, token).over;
+  await begin("UserDelete", api.AuthUserDeleteRequest, { name: "u" }, SECRET).over;
+  await begin("AuthDisable", api.AuthDisableRequest, {}, token).over;
+  assert.ok(!JSON.stringify(lines).includes(token));
+  assert.deepEqual(
+    lines.map(({ method, user, target, result }) => [method.split("/")[2], user, target, result]),
+    [
+      ["UserAdd", "", { user: "root" }, "ok"],
+      ["UserGrantRole", "", { user: "root", role: "root" }, "ok"],
+      ["AuthEnable", "", undefined, "ok"],
+      ["Authenticate", "", undefined, "refused"],
+      ["Authenticate", "", { user: "root" }, "ok"],
+      ["MemberAdd", "", { peer_urls: "127.0.0.1:1" }, "refused"],
+      ["Snapshot", "root", undefined, "ok"],
+      ["UserDelete", "", { user: "u" }, "refused"],
+      ["AuthDisable", "root", undefined, "ok"],
+    ],
+  );
+});
+
+test("a change that ends an audit is audited, and nothing after it", async (t) => {
+  const audited = { prefix: "shop/", audit: "writes" };
+  const { begin, put, setPolicy, taken } = await start(t, { shop: audited });
+  await setPolicy("other", { prefix: "other/" });
+  await put("quord-policies/shop", SECRET);
+  await setPolicy("shop", { prefix: "shop/" });
+  await put("shop/a");
+  await setPolicy("shop", audited);
+  await begin("DeleteRange", api.DeleteRangeRequest, {
+    key: bytes("quord-policies/s"),
+    rangeEnd: bytes("r"),
+  }).over;
+  await put("shop/a");
+  assert.deepEqual(taken(), [
+    "Put, put quord-policies/shop, refused",
+    "Put, put quord-policies/shop, ok",
+    "DeleteRange, delete quord-policies/s, ok",
+  ]);
+});
+
+test("a write whose call ends before its answer has one line, with the result unknown", async (t) => {
+  const { begin, put, taken } = await start(t, { shop: { prefix: "shop/", audit: "writes" } });
+  const tooLarge = {
+    code: CODE.resourceExhausted,
+    message: "grpc: received message larger than max",
+  };
+  const ends = [CANCELED, DEADLINE_EXCEEDED, fail("timeout"), tooLarge];
+  for (const status of ends) begin("Put", api.PutRequest, { key: bytes("shop/a") }).end(status);
+  await put("elsewhere");
+  assert.deepEqual(
+    taken(),
+    ends.map(() => "Put, put shop/a, unknown"),
+  );
+});
+
+test("an error that may quote a value is not repeated", () => {
+  assert.deepEqual(outcomeOfEnd(refusal("shop", "schema", SECRET)), {
+    result: "refused",
+    error: "policy shop, schema",
+  });
+  assert.equal(outcomeOfEnd({ code: CODE.internal, message: SECRET }).error, "Internal");
+});
+
+test("the line of a big txn is bounded, and a write cannot hide in it", async (t) => {
+  const { lines, begin } = await start(t, { shop: { prefix: "shop/", audit: "all" } });
+  const long = { requestPut: { key: bytes(`shop/${"k".repeat(9000)}`) } };
+  for (const length of [100, 5000]) {
+    const reads = Array.from({ length }, () => ({ requestRange: SHOP }));
+    await begin("Txn", api.TxnRequest, { success: [...reads, long] }).over;
+  }
+  const [big, huge] = lines;
+  assert.deepEqual(
+    [big!.ranges!.length, big!.more_ranges, big!.ranges![0]!.key.length],
+    [16, 85, 257],
+  );
+  assert.deepEqual([huge!.too_many_keys, huge!.ranges![0]!.op], [true, "write"]);
+});
+
+test("45,000 quick calls give 45,000 lines", async (t) => {
+  const path = join(folder, "audit.log");
+  const log = openAuditLog(path, undefined);
+  const { server } = await start(t, { shop: { prefix: "shop/", audit: "all" } }, log);
+  for (let i = 0; i < 45_000; i++) {
+    const request = { key: bytes(`shop/${i}`), serializable: true };
+    server.begin("/etcdserverpb.KV/Range", [api.RangeRequest, request]);
+    if (i % 50 === 0) await nextTurn();
+  }
+  assert.deepEqual([await log.close(), log.dropped], [0, 0]);
+  const lines = readFileSync(path, "utf8").trimEnd().split("\n");
+  assert.equal(lines.length, 45_000);
+  assert.ok(lines.every((line, i) => line.includes(`"shop/${i}"`)));
+});
