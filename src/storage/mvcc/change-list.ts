@@ -1,5 +1,5 @@
 import { allocBytes, assert, spareMemory } from "../../common/base/index.ts";
-import { KeyValueReader } from "./records/key-value.ts";
+import { keyOfRecordAt } from "./records/key-value.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const ENTRY_WORDS = 4;
@@ -22,7 +22,6 @@ export class ChangeList {
   readonly #chunks: Uint8Array[] = [allocBytes(CHUNK_BYTES)];
   #chunk = 0;
   #used = 0;
-  readonly #reader = new KeyValueReader();
 
   get length(): number {
     return this.#length;
@@ -50,8 +49,7 @@ export class ChangeList {
 
   /** A view of the changed key. */
   key(i: number): Uint8Array {
-    this.#reader.read(this.keyValue(i));
-    return this.#reader.key;
+    return keyOfRecordAt(this.#chunks[this.#word(i, 0)]!, this.#word(i, 1));
   }
 
   /**

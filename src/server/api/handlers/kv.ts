@@ -20,8 +20,9 @@ export function put(context: HandlerContext, request: Uint8Array, call: UnaryCal
   const refusal = checkPut(decoded);
   if (refusal !== undefined) return call.fail(fail(refusal));
   call.span &&= call.span.child("put", { key: decoded.key });
-  if (context.guard.concerns(decoded.key)) return putUnderPolicies(context, request, call);
-  context.propose(REQUEST.put, request, call);
+  const waiter = context.guard.pass(decoded, call);
+  if (waiter === undefined) return putUnderPolicies(context, request, call);
+  context.propose(REQUEST.put, request, call, waiter);
   spareMemory.give(request);
 }
 

@@ -18,12 +18,15 @@ import type { TracedWaiter } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import { type Demand, DemandFinder, type Demands } from "./demands.ts";
 import { mustWait, needsRoom, type Violation, violationOf } from "./limits.ts";
-import type { Meter } from "./meter.ts";
+import type { Amount, Meter } from "./meter.ts";
 import type { EnforcedPolicy } from "./policy-set.ts";
 import { WaitingWrites } from "./waiting-writes.ts";
 
 /** The log has at most one line in this time for each policy. Its metric counts all violations. */
 const LOG_INTERVAL_MS = 10_000;
+
+/** The most bytes that a stored record has beside its key and its value. */
+const RECORD_OVERHEAD_MAX = 64;
 
 /** A request that writes, on its way to the log. */
 export interface Write {
@@ -55,10 +58,23 @@ export class PolicyGuard {
     context.policies.onCounted = (meter) => this.#queues.get(meter)?.wake();
   }
 
-  /** Whether a put of this key must go through `admit`. */
-  concerns(key: Uint8Array): boolean {
+  /**
+   * The waiter with which a put may be proposed at once; undefined if it must go through `admit`.
+   * A put passes here if it would fit even as a new key with the largest record. That takes no look
+   * at the index or at the caller's rights, which would cost a small put a third more CPU time.
+   */
+  pass({ key, value, ignoreValue }: PutRequest, call: UnaryCall): TracedWaiter | undefined {
     const { policies } = this.#context;
-    return isPolicyKey(key) || (policies.size > 0 && policies.covering(key).length > 0);
+    if (isPolicyKey(key)) return undefined;
+    if (policies.size === 0) return call;
+    const covering = policies.covering(key);
+    const most = { keys: 1, bytes: key.length + value.length + RECORD_OVERHEAD_MAX, deleted: 0 };
+    for (const enforced of covering) {
+      if (ignoreValue || !this.#passesAtOnce(enforced, most)) return undefined;
+    }
+    let waiter: TracedWaiter = call;
+    for (const { meter } of covering) waiter = new Reservation(waiter, meter, most, this.#queues);
+    return waiter;
   }
 
   /** Proposes the write, now or later, or fails its call. */
@@ -131,13 +147,23 @@ export class PolicyGuard {
       if (isBlocked || (isBehindOthers && needsRoom(policy, demand))) blocking = enforced;
     }
     if (blocking !== undefined) return this.#hold(write, blocking, demands.get(blocking)!);
+    let waiter = write.waiter ?? write.call;
     for (const [enforced, demand] of demands) {
       const { policy, meter } = enforced;
       const violation = policy.mode === "warn" && violationOf(policy, meter.used, demand);
       if (violation) this.note(enforced, violation, write.call);
+      waiter = new Reservation(waiter, meter, demand, this.#queues);
     }
-    const waiter = write.waiter ?? write.call;
-    write.propose(demands.size === 0 ? waiter : new Reservation(waiter, demands, this.#queues));
+    write.propose(waiter);
+  }
+
+  #passesAtOnce({ policy, meter }: EnforcedPolicy, demand: Demand): boolean {
+    return (
+      policy.schema === undefined &&
+      !this.#queues.has(meter) &&
+      violationOf(policy, meter.used, demand) === undefined &&
+      !mustWait(policy, meter, demand, this.#context.state.members.size)
+    );
   }
 
   /** Whether the answer depends on a count, or on proposals, that are under way. */
@@ -182,24 +208,29 @@ const NAME_BYTES_SHOWN = 128;
 
 function ignore(): void {}
 
-/** Holds room in the prefixes of a proposal until its result is known, and passes that on. */
+/** Holds room in one prefix until the result of a proposal is known, and passes that on. */
 class Reservation implements TracedWaiter {
   readonly span: Span | undefined;
   readonly isOwnRequest: true | undefined;
   readonly #waiter: TracedWaiter;
-  readonly #demands: Demands;
+  readonly #meter: Meter;
+  readonly #amount: Amount;
   readonly #queues: ReadonlyMap<Meter, WaitingWrites>;
 
-  constructor(waiter: TracedWaiter, demands: Demands, queues: ReadonlyMap<Meter, WaitingWrites>) {
+  constructor(
+    waiter: TracedWaiter,
+    meter: Meter,
+    amount: Amount,
+    queues: ReadonlyMap<Meter, WaitingWrites>,
+  ) {
     this.span = waiter.span;
     this.isOwnRequest = waiter.isOwnRequest;
     this.#waiter = waiter;
-    this.#demands = demands;
+    this.#meter = meter;
+    this.#amount = amount;
     this.#queues = queues;
-    for (const [{ meter }, { keys, bytes }] of demands) {
-      meter.reserved.keys += Math.max(0, keys);
-      meter.reserved.bytes += bytes;
-    }
+    meter.reserved.keys += Math.max(0, amount.keys);
+    meter.reserved.bytes += amount.bytes;
   }
 
   settle(applied: Applied): void {
@@ -217,10 +248,9 @@ class Reservation implements TracedWaiter {
   }
 
   #release(): void {
-    for (const [{ meter }, { keys, bytes }] of this.#demands) {
-      meter.reserved.keys -= Math.max(0, keys);
-      meter.reserved.bytes -= bytes;
-      this.#queues.get(meter)?.wake();
-    }
+    const { reserved } = this.#meter;
+    reserved.keys -= Math.max(0, this.#amount.keys);
+    reserved.bytes -= this.#amount.bytes;
+    this.#queues.get(this.#meter)?.wake();
   }
 }

@@ -66,6 +66,18 @@ export function writeBareKey(target: Uint8Array, key: Uint8Array): void {
   writeBytesField(target, 0, KEY_TAG, key);
 }
 
+/** A view of the key of a record that `writeKeyValue` or `writeBareKey` wrote at `start`. */
+export function keyOfRecordAt(bytes: Uint8Array, start: number): Uint8Array {
+  if (bytes[start] !== KEY_TAG) return EMPTY_BYTES;
+  let at = start + 1;
+  let length = 0;
+  for (let shift = 0; ; shift += 7) {
+    const byte = bytes[at++]!;
+    length |= (byte & 0x7f) << shift;
+    if (byte < 0x80) return bytes.subarray(at, at + length);
+  }
+}
+
 /** Key and value are views of `bytes`. Throws StoreError. */
 export function decodeKeyValue(bytes: Uint8Array): KeyValue {
   const reader = new KeyValueReader();
