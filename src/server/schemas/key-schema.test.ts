@@ -197,3 +197,32 @@ test("a schema with as many properties as a policy can hold compiles", () => {
   assert.match(problemOf(schema, "", '{"zzzz":1}'), /unknown property/);
   assert.match(problemOf(schema, "zz", "a"), /^must be integer/);
 });
+
+test("a default counts also behind a $ref, and beside null", () => {
+  const port = z.int().default(1);
+  const Ports = z.object({ a: port, b: port, c: z.int().default(2).nullable(), d: z.int() });
+  const schema = compiled(z.toJSONSchema(Ports, { reused: "ref" }));
+  assert.equal(problemOf(schema, "", '{"d":1}'), "");
+  assert.match(problemOf(schema, "", "{}"), /required property 'd'/);
+});
+
+test("const and enum compare objects whatever the names of their properties", () => {
+  for (const name of ["constructor", "valueOf", "toString"]) {
+    const value = { [name]: { a: 1, b: 2 } };
+    for (const schema of [compiled({ const: value }), compiled({ enum: [1, value] })]) {
+      assert.equal(problemOf(schema, "", `{"${name}":{"b":2,"a":1}}`), "");
+      assert.match(problemOf(schema, "", `{"${name}":{"a":1}}`), /^must be .*\((const|enum)\)$/);
+    }
+  }
+});
+
+test("a number that would lose digits is only text, as it is for watchConfig", () => {
+  const schema = compiled(z.toJSONSchema(z.object({ id: z.string(), size: z.number() })));
+  for (const long of ["12345678901234567891", "1e-999", "1e999"]) {
+    assert.match(problemOf(schema, "size", long), /must be number/, long);
+    assert.match(problemOf(schema, "", `{"id":"a","size":${long}}`), /must be number/, long);
+    assert.equal(problemOf(schema, "id", long), "", long);
+    assert.equal(problemOf(schema, "", `{"id":${long},"size":100000000000000000000}`), "", long);
+  }
+  assert.equal(problemOf(schema, "", '{"id":100000000000000000000,"size":1}'), "");
+});

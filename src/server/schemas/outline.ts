@@ -54,12 +54,20 @@ export class Outline {
   /** Why the schema cannot be used; empty if it can. */
   readonly problems: string[] = [];
   readonly #parts = new Map<string, Schema>();
+  /** The parts that have a `default`. */
+  readonly #defaulted = new Set<Rules>();
+  /** The `properties` of each part outside `if` and `not`. */
+  readonly #properties = new Map<Rules, Record<string, Schema>>();
 
   /** `source` must fit the draft's meta-schema. */
   constructor(source: Schema) {
     this.root = this.#read(source, "#", { isCondition: false });
     this.#resolve();
     if (this.problems.length === 0) this.#refuseLoops();
+    // zod lists a property with a default as required, although its program fills it in.
+    for (const [rules, properties] of this.#properties) {
+      rules.required &&= rules.required.filter((name) => !this.#hasDefault(properties[name]));
+    }
   }
 
   /** The schemas that apply to the same value as `rules` does, or may. */
@@ -88,12 +96,21 @@ export class Outline {
     }
     for (const name of Object.keys(source.properties ?? {})) this.names.add(name);
     if ("format" in source && !("pattern" in source)) this.formats.push(pointer);
-    // zod lists a property with a default as required, although its program fills it in.
-    if (part.required !== undefined && !within.isCondition) {
-      part.required = part.required.filter((name) => !hasDefault(source.properties?.[name]));
-    }
+    if ("default" in source) this.#defaulted.add(part);
+    if (part.properties && !within.isCondition) this.#properties.set(part, part.properties);
     spreadProperties(part);
     return part;
+  }
+
+  /** zod puts the default of a reused schema behind a `$ref`, and a nullable one's in `anyOf`. */
+  #hasDefault(part: Schema | undefined): boolean {
+    const parts = new Set([part]);
+    for (const rules of parts) {
+      if (typeof rules !== "object") continue;
+      if (this.#defaulted.has(rules)) return true;
+      for (const each of [this.targets.get(rules.$ref!), ...(rules.anyOf ?? [])]) parts.add(each);
+    }
+    return false;
   }
 
   #resolve(): void {
@@ -186,10 +203,6 @@ function decoded(reference: string): string {
   } catch {
     return reference;
   }
-}
-
-function hasDefault(schema: Schema | undefined): boolean {
-  return typeof schema === "object" && "default" in schema;
 }
 
 function mapValues(named: object, map: (value: unknown, name: string) => Schema): object {

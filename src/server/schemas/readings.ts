@@ -6,8 +6,8 @@ export interface Reading {
   readonly isFallback: boolean;
 }
 
-/** Only a text with a long number or a long exponent can have a number that loses digits. */
-const MAY_NOT_FIT = /\d{16}|\de[+-]?\d{3}/i;
+/** Only a text with a long integer or a long exponent can have a number that loses digits. */
+const MAY_NOT_FIT = /(?<![\d.])\d{16}|\de[+-]?\d{3}/i;
 
 /** The things that a text may mean, the most likely one first. */
 export function* readingsOf(text: string): Generator<Reading, void> {
@@ -18,16 +18,30 @@ export function* readingsOf(text: string): Generator<Reading, void> {
   } catch {
     return yield { value: text, isFallback: false };
   }
+  const mayNotFit = MAY_NOT_FIT.test(json);
+  if (mayNotFit) value = parseKeeping(json, keepsDigits);
   yield { value, isFallback: false };
   if (typeof value === "string") return;
-  if (typeof value === "object" && MAY_NOT_FIT.test(json)) {
-    yield { value: JSON.parse(json, longNumberAsText), isFallback: false };
+  if (typeof value === "object" && mayNotFit) {
+    yield { value: parseKeeping(json, fits), isFallback: false };
   }
   yield { value: text, isFallback: true };
 }
 
-function longNumberAsText(_: string, value: unknown, { source = "" } = {}): unknown {
-  if (typeof value !== "number") return value;
-  const fits = /^-?\d+$/.test(source) ? Number.isSafeInteger(value) : Number.isFinite(value);
-  return fits ? value : source;
+/** Parses JSON. A number that `isKept` denies becomes its text. */
+function parseKeeping(json: string, isKept: typeof fits): unknown {
+  return JSON.parse(json, (_, value: unknown, { source = "" } = {}) =>
+    typeof value !== "number" || isKept(value, source) ? value : source,
+  );
+}
+
+/** An integer must be a safe one. A fraction may be rounded, but not to infinity or to zero. */
+function fits(value: number, source: string): boolean {
+  if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
+  return value === 0 ? !/^[-0.]*[1-9]/.test(source) : Number.isFinite(value);
+}
+
+function keepsDigits(value: number, source: string): boolean {
+  if (fits(value, source) || String(value) === source) return true;
+  return Number.isFinite(value) && String(BigInt(value)) === source;
 }

@@ -4,7 +4,7 @@ import type { Outline, Schema } from "./outline.ts";
 import { compilePattern } from "./patterns.ts";
 import { allowedNames, alternatives, broken, listed } from "./texts.ts";
 
-const fitsDraft = new Ajv2020({ validateFormats: false, logger: false }).getSchema(
+const fitsDraft = new Ajv2020({ validateFormats: false, verbose: true, logger: false }).getSchema(
   "https://json-schema.org/draft/2020-12/schema",
 )!;
 
@@ -39,6 +39,10 @@ export class Values {
     this.#ajv.removeKeyword("multipleOf").removeKeyword("uniqueItems");
     this.#ajv.addKeyword({ keyword: "multipleOf", type: "number", validate: divides });
     this.#ajv.addKeyword({ keyword: "uniqueItems", type: "array", validate: hasUniqueItems });
+    // They also deny that two objects with a property `constructor` are equal.
+    this.#ajv.removeKeyword("const").removeKeyword("enum");
+    this.#ajv.addKeyword({ keyword: "const", before: "not", compile: (one) => isAmong([one]) });
+    this.#ajv.addKeyword({ keyword: "enum", before: "not", compile: isAmong });
     for (const [name, target] of targets) this.#ajv.addSchema(target, name);
     this.#ajv.compile(root);
   }
@@ -78,9 +82,9 @@ function demandOf({ keyword, message, params, schema, parentSchema }: ErrorObjec
     case "type":
       return `must be ${[params.type].flat().join(" or ")}`;
     case "enum":
-      return `must be one of ${listed(params.allowedValues)}`;
+      return `must be one of ${listed(schema as unknown[])}`;
     case "const":
-      return `must be ${listed([params.allowedValue])}`;
+      return `must be ${listed([schema])}`;
     case "multipleOf":
       return `must be a multiple of ${schema}`;
     case "uniqueItems":
@@ -114,9 +118,20 @@ function hasUniqueItems(isDemanded: boolean, items: readonly unknown[]): boolean
   return !isDemanded || new Set(items.map(canonical)).size === items.length;
 }
 
+function isAmong(allowed: readonly unknown[]): (value: unknown) => boolean {
+  const scalars = new Set(allowed);
+  const objects = new Set(allowed.filter(isObject).map(canonical));
+  return (value) =>
+    isObject(value) ? objects.size > 0 && objects.has(canonical(value)) : scalars.has(value);
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
 /** A text that is the same for equal values, whatever the order of their properties. */
 function canonical(value: unknown): string {
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (!isObject(value)) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(canonical)}]`;
   return `{${Object.entries(value).map(canonical).sort()}}`;
 }
