@@ -6,6 +6,8 @@ import { STEP } from "./protocol.ts";
 
 /** After this time a job is answered as far as it has come, so that other policies get their turn. */
 const TURN_MS = 10;
+/** A job whose checks need more CPU time than this is reported as slow. */
+const SLOW_MS = 100;
 /** Compiled schemas are kept up to this many characters of JSON. The least recently used go first. */
 const KEPT_LENGTH_MAX = 2 * 1024 * 1024;
 /** Each schema counts this much longer than it is, for its instance of ajv. */
@@ -21,12 +23,21 @@ function answer(job: SchemaJob): SchemaAnswer {
   if (Array.isArray(schema)) return { kind: "broken", problems: schema };
   const problems: string[] = [];
   const end = performance.now() + TURN_MS;
+  const before = cpuMs();
   for (const { name, value } of job.entries) {
     Atomics.store(step, 0, problems.length);
     problems.push(schema.problemOf(name, value) ?? "");
     if (performance.now() > end) break;
   }
-  return { kind: "checked", problems, skipped: job.entries.length === 0 ? schema.skipped() : [] };
+  const slow = cpuMs() - before > SLOW_MS && ({ wasSlow: true } as const);
+  const skipped = job.entries.length === 0 ? schema.skipped() : [];
+  return { kind: "checked", problems, skipped, ...slow };
+}
+
+/** Node.js 22.18 cannot measure one thread. There, the time of the whole process counts. */
+function cpuMs(): number {
+  const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
+  return (user + system) / 1000;
 }
 
 function compiled(json: string): KeySchema | string[] {

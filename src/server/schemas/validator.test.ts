@@ -35,3 +35,12 @@ test("a thread that gives no answer is ended", async () => {
   assert.deepEqual(await answer, { kind: "failed", reason: "its thread gave no answer for 20 ms" });
   await ended;
 });
+
+test("a check that is slow, but ends, is reported", async () => {
+  const validator = new Validator({ checkMs: Infinity, idleMs: 1 });
+  for (let length = 20; ; length++) {
+    const answer = await validator.run(job(`${"a".repeat(length)}!`));
+    assert.ok(answer.kind === "checked");
+    if (answer.wasSlow) break;
+  }
+});

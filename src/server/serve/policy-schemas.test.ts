@@ -114,6 +114,21 @@ test("a costly value is refused, while other writes go on", async () => {
   assert.equal(await write("shop/workers", "2"), "");
 });
 
+test("Try lets other work run between the batches of keys that it passes over", async (t) => {
+  const puts = Array.from({ length: 128 }, (_, i) => ({ requestPut: pair(`others/${i}`, "1") }));
+  assert.equal(await txn({ success: puts }), "");
+  const { store } = server.member.state;
+  const visitKeys = store.visitKeys.bind(store);
+  const steps: string[] = [];
+  t.mock.method(store, "visitKeys", (...args: Parameters<typeof visitKeys>) => {
+    steps.push("batch");
+    setImmediate(() => steps.push("turn"));
+    return visitKeys(...args);
+  });
+  assert.equal((await tryPolicy({ prefix: "other", schema })).unchecked, "");
+  assert.deepEqual(steps.slice(0, 5), ["batch", "turn", "batch", "turn", "batch"]);
+});
+
 test("Try lists the stored keys that break a schema, and only those the caller may read", async () => {
   const fields = { prefix: "shop/", schema: { ...schema, additionalProperties: { const: 0 } } };
   await write("shop/100", "1");

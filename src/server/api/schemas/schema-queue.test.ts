@@ -47,3 +47,14 @@ test("nobody waits for a policy whose check was stopped before", async () => {
     ["costly", "other"],
   );
 });
+
+test("nobody waits twice for a policy whose checks end just below the limit", async () => {
+  const { add, answer, running } = fixture();
+  for (const owner of ["slow", "slow", "slow"]) void add(owner);
+  await answer({ ...FITS, wasSlow: true });
+  void add("other");
+  assert.deepEqual(
+    running.map(({ owner }) => owner),
+    ["slow", "other"],
+  );
+});

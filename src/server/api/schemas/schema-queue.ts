@@ -7,7 +7,7 @@ import type { SchemaAnswer, SchemaJob, SchemaPort } from "./port.ts";
 export const JOBS_MAX = 1024;
 const BYTES_MAX = 16 * 1024 * 1024;
 const WAIT_MS_MAX = 10_000;
-/** After a job was stopped, its owner's jobs go to the second validator for this long. */
+/** After a job was slow or stopped, its owner's jobs go to the second validator for this long. */
 const COSTLY_MS = 10 * 60_000;
 
 export type Outcome =
@@ -35,8 +35,8 @@ interface Lane {
 }
 
 /**
- * Gives jobs to two validators. The owners are served round-robin. An owner whose job was stopped
- * moves to the second validator, so that it delays the others only that once.
+ * Gives jobs to two validators. The owners are served round-robin. An owner whose job was slow
+ * or stopped moves to the second validator, so that it delays the others only that once.
  */
 export class SchemaQueue {
   readonly #member: Pick<Member, "now" | "spawn">;
@@ -84,7 +84,7 @@ export class SchemaQueue {
     lane.isBusy = true;
     const answer = await lane.port.run(request);
     lane.isBusy = false;
-    if (answer.kind === "stopped" || (answer.kind === "broken" && answer.wasStopped)) {
+    if (wasCostly(answer)) {
       // Asking for each owner also forgets those whose time is over.
       for (const owner of this.#costlyUntil.keys()) this.#isCostly(owner);
       this.#costlyUntil.set(request.owner, this.#member.now() + COSTLY_MS);
@@ -101,6 +101,11 @@ export class SchemaQueue {
     this.#costlyUntil.delete(owner);
     return false;
   }
+}
+
+function wasCostly(answer: SchemaAnswer): boolean {
+  if (answer.kind === "checked") return answer.wasSlow === true;
+  return answer.kind === "stopped" || (answer.kind === "broken" && answer.wasStopped === true);
 }
 
 function failed(failure: Failure): Outcome {

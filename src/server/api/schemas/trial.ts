@@ -59,8 +59,11 @@ export class Trial {
       outcome.problems.forEach((problem, at) => this.#add(pairs[at]!, problem));
       pairs = pairs.slice(outcome.problems.length);
       this.#deadline = Math.min(this.#deadline, member.now() + DURATION_MS_MAX);
-      while (pairs.length === 0 && this.#next !== undefined && this.#hasTime())
+      while (pairs.length === 0 && this.#next !== undefined && this.#hasTime()) {
         pairs = await slicer.run(this.#readBatch(this.#next));
+        // A batch of deleted or hidden keys waits for nothing, and millions of them may follow.
+        if (pairs.length === 0) await member.nextTurn();
+      }
     } while (pairs.length > 0 && this.#hasTime());
     if (pairs.length === 0 && this.#next === undefined) return findings;
     return { ...findings, unchecked: `the check ended after ${DURATION_MS_MAX / 1000} seconds` };
