@@ -7,7 +7,6 @@
 import { isUtf8 } from "node:buffer";
 import { bytesToText } from "../../common/base/index.ts";
 import { Outline, type Rules, type Schema } from "./outline.ts";
-import { compilePattern, type Pattern } from "./patterns.ts";
 import { VALUE_BYTES_MAX } from "./protocol.ts";
 import { readingsOf } from "./readings.ts";
 import { allowedNames, alternatives, broken, printable, quoted } from "./texts.ts";
@@ -51,11 +50,10 @@ interface Walk {
 export class KeySchema {
   readonly #outline: Outline;
   readonly #values: Values;
-  readonly #patterns = new Map<string, Pattern>();
 
   constructor(outline: Outline) {
     this.#outline = outline;
-    this.#values = new Values(outline);
+    this.#values = Values.of(outline);
   }
 
   /** The rule that a key breaks; undefined if it fits. `name` is the key without the prefix. */
@@ -152,8 +150,8 @@ export class KeySchema {
   #declared({ properties = {}, patternProperties = {} }: Rules, name: string): Schema[] {
     const parts = Object.hasOwn(properties, name) ? [properties[name]!] : [];
     for (const [source, part] of Object.entries(patternProperties)) {
-      if (!this.#patterns.has(source)) this.#patterns.set(source, compilePattern(source));
-      if (this.#patterns.get(source)!.test(name)) parts.push(part);
+      const pattern = this.#outline.namePatterns.get(source)!;
+      if (this.#values.problemOf(pattern, name) === undefined) parts.push(part);
     }
     return parts;
   }

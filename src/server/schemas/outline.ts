@@ -2,7 +2,6 @@
  * Reads a schema of draft 2020-12 into the form that the checks use: without annotations, and with
  * each `$ref` resolved. What ajv would get wrong, ignore or fetch is refused here, by name.
  */
-import { compilePattern } from "./patterns.ts";
 import { quoted } from "./texts.ts";
 
 export type Schema = boolean | Rules;
@@ -49,6 +48,8 @@ export class Outline {
   readonly pointers = new Map<Rules, string>();
   /** All names that `properties` declare. */
   readonly names = new Set<string>();
+  /** For each pattern of `patternProperties`, the schema of the names that match it. */
+  readonly namePatterns = new Map<string, Rules>();
   /** The pointers of the parts whose `format` is not backed by a `pattern`. */
   readonly formats: string[] = [];
   /** Why the schema cannot be used; empty if it can. */
@@ -95,6 +96,9 @@ export class Outline {
       else if (ASSERTIONS.has(keyword)) part[keyword] = value;
     }
     for (const name of Object.keys(source.properties ?? {})) this.names.add(name);
+    for (const pattern of Object.keys(source.patternProperties ?? {})) {
+      this.namePatterns.set(pattern, { pattern });
+    }
     if ("format" in source && !("pattern" in source)) this.formats.push(pointer);
     if ("default" in source) this.#defaulted.add(part);
     if (part.properties && !within.isCondition) this.#properties.set(part, part.properties);
@@ -156,26 +160,13 @@ function refusalOf(keyword: string, value: unknown, pointer: string): string | u
   if (keyword === "$id" && pointer === "#") return undefined;
   if (UNSUPPORTED.has(keyword)) return "is not supported";
   if (keyword === "enum" && (value as []).length === 0) return "must have a value";
-  if (keyword === "pattern") return refusalOfPatterns([value as string]);
   if (NAMED.has(keyword) || keyword === "dependentRequired") {
-    const names = Object.keys(value as object);
-    if (names.includes("__proto__")) return 'cannot have the name "__proto__"';
-    return keyword === "patternProperties" ? refusalOfPatterns(names) : undefined;
+    const hasProto = Object.hasOwn(value as object, "__proto__");
+    return hasProto ? 'cannot have the name "__proto__"' : undefined;
   }
   const isKnown = [ONE, LIST, ASSERTIONS, ANNOTATIONS].some((kind) => kind.has(keyword));
   if (isKnown || keyword.startsWith("x-")) return undefined;
   return 'is unknown; an annotation of your own must begin with "x-"';
-}
-
-function refusalOfPatterns(patterns: readonly string[]): string | undefined {
-  for (const pattern of patterns) {
-    try {
-      compilePattern(pattern);
-    } catch {
-      return `has ${quoted(pattern)}, which is no regular expression`;
-    }
-  }
-  return undefined;
 }
 
 /**

@@ -5,8 +5,8 @@ import type { Worker } from "node:worker_threads";
 import { textToBytes } from "../../common/base/index.ts";
 import { Validator } from "./validator.ts";
 
-/** The lookahead sends this pattern to V8, where it takes exponential time. */
-const schema = JSON.stringify({ pattern: "^(?=a)(a+)+$" });
+/** This pattern takes exponential time. */
+const schema = JSON.stringify({ pattern: "^(a+)+$" });
 const COSTLY = `${"a".repeat(60)}!`;
 const job = (...texts: string[]) => ({
   schema,

@@ -1,7 +1,6 @@
 /** Checks whole values with ajv. It never changes a value, and never fetches a schema. */
 import { Ajv2020, type ErrorObject } from "ajv/dist/2020.js";
 import type { Outline, Schema } from "./outline.ts";
-import { compilePattern } from "./patterns.ts";
 import { allowedNames, alternatives, broken, listed } from "./texts.ts";
 
 const fitsDraft = new Ajv2020({ validateFormats: false, verbose: true, logger: false }).getSchema(
@@ -15,6 +14,9 @@ export function draftProblem(schema: unknown): string | undefined {
   return `the schema at #${error.instancePath} ${demandOf(error)}`;
 }
 
+/** What a pattern can only say with the flag `u`. */
+const NEEDS_UNICODE = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u;
+
 export class Values {
   readonly #names: ReadonlySet<string>;
   readonly #ajv = new Ajv2020({
@@ -27,12 +29,28 @@ export class Values {
     inlineRefs: false,
     verbose: true,
     logger: false,
-    code: { optimize: false, regExp: Object.assign(compilePattern, { code: "compilePattern" }) },
+    code: { optimize: false },
   });
 
   /** Throws if ajv cannot compile the schema. */
-  constructor({ root, targets, names }: Outline) {
+  static of(outline: Outline): Values {
+    try {
+      return new Values(outline, { unicodeRegExp: true });
+    } catch (error) {
+      // zod passes on patterns that were written without the flag `u`, such as `[\w-.]`.
+      const parts = [...outline.pointers.keys(), ...outline.namePatterns.values()];
+      const needsFlag = parts.some(({ pattern }) => NEEDS_UNICODE.test(String(pattern)));
+      if (!(error instanceof SyntaxError) || needsFlag) throw error;
+      return new Values(outline, { unicodeRegExp: false });
+    }
+  }
+
+  private constructor(
+    { root, targets, names, namePatterns }: Outline,
+    flags: { readonly unicodeRegExp: boolean },
+  ) {
     this.#names = names;
+    Object.assign(this.#ajv.opts, flags);
     // Without the bookkeeping for keywords that are refused, `anyOf` ends at its first match.
     Object.assign(this.#ajv.opts, { unevaluated: false, dynamicRef: false });
     // ajv's own keywords deny that 0.07 is a multiple of 0.01, and compare all pairs of items.
@@ -44,7 +62,7 @@ export class Values {
     this.#ajv.addKeyword({ keyword: "const", before: "not", compile: (one) => isAmong([one]) });
     this.#ajv.addKeyword({ keyword: "enum", before: "not", compile: isAmong });
     for (const [name, target] of targets) this.#ajv.addSchema(target, name);
-    this.#ajv.compile(root);
+    for (const part of [root, ...namePatterns.values()]) this.#ajv.compile(part);
   }
 
   /** The rule of this part of the schema that the value breaks; undefined if it fits. */
