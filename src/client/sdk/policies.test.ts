@@ -47,7 +47,7 @@ test("set waits for all members, and names the one that is down", async (t) => {
     (await client.policies.set("a", { prefix: "a/", maxKeys: 0 })).members.map((m) => m.state);
   assert.deepEqual(await states(), ["ready", "ready", "ready"]);
   const leader = await servers.leader();
-  await servers.members.find((member) => member !== leader)!.stop();
+  await servers.members.find((member) => member !== leader)!.kill();
   await client.get("a");
   assert.deepEqual((await states()).toSorted(), ["ready", "ready", "unknown"]);
 });

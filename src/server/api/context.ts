@@ -2,7 +2,7 @@ import { Arena, type SliceResult, type Slices, spareMemory } from "../../common/
 import type { Caller } from "../../wire/grpc/index.ts";
 import { encodeMessage, fail, type Init, type Schema } from "../../wire/proto/index.ts";
 import { PermissionCheck, Replies, type State } from "../../state/apply/index.ts";
-import type { BasicLogger, Member, Slicer } from "../../consensus/member/index.ts";
+import type { BasicLogger, Member } from "../../consensus/member/index.ts";
 import type { Authorizer } from "./access/authorizer.ts";
 import type { Logins } from "./access/logins.ts";
 import { RecipeCalls } from "./concurrency/recipe-calls.ts";
@@ -67,7 +67,6 @@ export class HandlerContext {
   readonly state: State;
   readonly authorizer: Authorizer;
   readonly logins: Logins;
-  readonly slicer: Slicer;
   readonly replies: Replies;
   readonly limits: Limits;
   readonly watches: WatchService;
@@ -95,7 +94,6 @@ export class HandlerContext {
     this.state = member.state;
     this.authorizer = options.authorizer;
     this.logins = options.logins;
-    this.slicer = member.slicer;
     this.replies = new Replies(member.ids);
     this.limits = options.limits;
     this.watches = options.watches;
@@ -200,7 +198,7 @@ export class HandlerContext {
     if (step.done === true) return done(step.value);
     const rest = whileOpen(call, slices, step);
     this.member.spawn(
-      this.slicer.run(rest).then((result) => {
+      this.member.slicer.run(rest).then((result) => {
         if (result !== undefined) done(result.value);
       }),
     );

@@ -30,13 +30,13 @@ const WATCH = "/etcdserverpb.Watch/Watch";
 const RANGE = "/etcdserverpb.KV/Range";
 const REFUSED = fail("notSupportedForLearner");
 
-test("a learner serves its status, activity and peers, serializable ranges and snapshots, and nothing else", () => {
+test("a learner serves its status, activity, peers and policies, serializable ranges and snapshots, and nothing else", () => {
   const { dispatcher } = dispatcherOf({ isLearner: true });
   for (const [path, { kind }] of METHODS) {
     const call = new FakeCall(path);
     dispatcher.serve(call);
     if (/\/(Snapshot|Activity)$/.test(path)) assert.equal(call.ended, undefined);
-    else if (path === RANGE || /(Maintenance\/Status|Peers)$/.test(path)) {
+    else if (path === RANGE || /(Maintenance\/Status|Peers|Policies\/List)$/.test(path)) {
       assert.equal(call.ended, undefined);
     } else assert.equal(call.ended, REFUSED, `${kind} ${path}`);
   }
@@ -93,6 +93,7 @@ test("unary calls, streams and the requests made for a lock all carry their call
     watches: { serve: keep },
     recipeCalls: new RecipeCalls(),
     memory: { hasHardLimit: false },
+    policies: { size: 0 },
   };
   const dispatcher = new Dispatcher(context as unknown as HandlerContext);
   const begin = (path: string, request: Uint8Array) => {

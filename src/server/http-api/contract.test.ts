@@ -5,5 +5,5 @@ import { describeContracts } from "./run-contracts.testkit.ts";
 
 const contracts = [...CONTRACTS, policiesContract];
 
-describeContracts("/v1/ on a member", startTestServer, { isMounted: false });
+describeContracts("/v1/ on a member", startTestServer, { isMounted: false, contracts });
 describeContracts("/v1/ in front of a client", startTestServer, { isMounted: true, contracts });

@@ -70,6 +70,11 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   Peers: [USER, {}],
   Usage: [KEYS, { prefix: bytes("own/") }],
   "Policies/List": [[EMPTY, BAD_TOKEN, OLD, OK, OK], {}],
+  "Policies/Check": [KEYS, { key }],
+  "Policies/Try": [
+    [EMPTY, BAD_TOKEN, OLD, DENIED, DENIED],
+    { name: "p", policy: bytes('{"version":1,"prefix":"own/"}') },
+  ],
   "Health/Check": [OPEN, {}],
   "Health/List": [OPEN, {}],
   "Health/Watch": [OPEN, {}],

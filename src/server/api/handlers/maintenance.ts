@@ -48,10 +48,10 @@ function statusErrors({ member, state }: HandlerContext): string[] {
 
 export function hashKv(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { revision } = decodeMessage(api.HashKVRequest, bytes);
-  const { member, slicer, state } = context;
+  const { member, state } = context;
   const work = async () => {
     const begun = member.now();
-    const result = await slicer.run(state.store.hashKv(revision));
+    const result = await member.slicer.run(state.store.hashKv(revision));
     member.metrics.hashRevision.observe((member.now() - begun) / 1000);
     return (each: UnaryCall) => {
       if (typeof result === "string") each.fail(fail(result));
@@ -64,11 +64,11 @@ export function hashKv(context: HandlerContext, bytes: Uint8Array, call: UnaryCa
 /** Hashes the whole page file. Two members can be compared while no client writes. */
 export function hash(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   decodeMessage(api.HashRequest, bytes);
-  const { member, slicer } = context;
+  const { member } = context;
   const work = async () => {
     await member.committed();
     const begun = member.now();
-    const value = await slicer.run(hashAll(member.db));
+    const value = await member.slicer.run(hashAll(member.db));
     member.metrics.hash.observe((member.now() - begun) / 1000);
     return (each: UnaryCall) =>
       context.reply(each, api.HashResponse, { header: context.header(), hash: value });

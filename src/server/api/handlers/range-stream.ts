@@ -109,7 +109,7 @@ class RangeSender {
       // A limit of 0 means all keys. They are read in chunks, too.
       const limit = total === 0 ? this.#keys : Math.min(this.#keys, total - this.#sent);
       const query = { ...this.#request, key, revision, limit, withoutCount: !countOnly };
-      const result = await this.#context.slicer.run(store.range(query));
+      const result = await this.#context.member.slicer.run(store.range(query));
       if (typeof result === "string") return this.#call.end(fail(result));
       activity.read(this.#request.key, result.kvs.byteLength, this.#sent === 0 ? 1 : 0);
       this.#sent += result.kvs.length;
@@ -133,7 +133,7 @@ class RangeSender {
   async #countFrom(key: Uint8Array, revision: number): Promise<number> {
     const { rangeEnd } = this.#request;
     const query = { key, rangeEnd, revision, countOnly: true };
-    const result = await this.#context.slicer.run(this.#context.state.store.range(query));
+    const result = await this.#context.member.slicer.run(this.#context.state.store.range(query));
     return typeof result === "string" ? 0 : result.count;
   }
 

@@ -82,9 +82,9 @@ class RangeRead {
   }
 
   #runRest(slices: Slices<RangeResult | RevisionRefusal>, step: SliceResult<never>) {
-    const { member, slicer, memory } = this.#context;
+    const { member, memory } = this.#context;
     const rest = shedding(slices, memory, this.#call);
-    member.spawn(slicer.resume(rest, step).then((result) => this.#done(result)));
+    member.spawn(member.slicer.resume(rest, step).then((result) => this.#done(result)));
   }
 
   #done(result: RangeResult | ErrorName): void {

@@ -40,7 +40,7 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
   // of the request wait in memory.
   const checking = context.longChecks.add(kept.length, async () => {
     if (!call.isOpen) return;
-    const decoded = await context.slicer.run(checked(context, kept, call));
+    const decoded = await context.member.slicer.run(checked(context, kept, call));
     if (call.isOpen) proceed(decoded);
   });
   if (checking === undefined) call.fail(fail("tooManyRequests"));
@@ -113,7 +113,7 @@ async function readTxn(
     const step = reading.next();
     const result = step.done
       ? step.value
-      : await context.slicer.resume(shedding(reading, context.memory, call), step);
+      : await context.member.slicer.resume(shedding(reading, context.memory, call), step);
     if (result === "again") continue;
     const ms = context.member.now() - begun;
     context.member.metrics.requests.observe(OPERATION.readonlyTxn, typeof result !== "string", ms);

@@ -41,7 +41,7 @@ export class Trial {
   }
 
   async run(name: string): Promise<Findings | Failure> {
-    const { member, slicer, guard } = this.#context;
+    const { member, guard } = this.#context;
     const findings = this.#findings;
     if (this.#scope.policy.schema === undefined) return findings;
     const asker = { owner: OWNERS.tried, bytes: BATCH.bytes, isWanted: () => this.#call.isOpen };
@@ -60,7 +60,7 @@ export class Trial {
       pairs = pairs.slice(outcome.problems.length);
       this.#deadline = Math.min(this.#deadline, member.now() + DURATION_MS_MAX);
       while (pairs.length === 0 && this.#next !== undefined && this.#hasTime()) {
-        pairs = await slicer.run(this.#readBatch(this.#next));
+        pairs = await member.slicer.run(this.#readBatch(this.#next));
         // A batch of deleted or hidden keys waits for nothing, and millions of them may follow.
         if (pairs.length === 0) await member.nextTurn();
       }

@@ -34,8 +34,8 @@ export function* measureUsage(
   const { keys, rows } = index;
   const walk = new KeyWalk(index, range);
   const budget = new SliceBudget();
-  // One key may have more revisions than fit into a slice. Rows and keys move between slices, so the next
-  // slice finds its place by the key and the revision of the last row that was counted.
+  // One key may have more revisions than fit into a slice. Rows and keys move between slices, so
+  // the next slice finds its place by the key and the revision of the last row that was counted.
   let last: { key: Uint8Array; main: number; sub: number } | undefined;
 
   /** Returns false if the slice has ended before the key's oldest row. */
