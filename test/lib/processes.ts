@@ -131,7 +131,7 @@ export async function freePort(): Promise<number> {
 /** A member of `quord dev` takes its port and the next one, so both have to be reserved. */
 export async function freePortPair(): Promise<number> {
   const port = await freePort();
-  return (await freePort()) === port + 1 ? port : freePortPair();
+  return (await reserve(port + 1)) && (await isFree(port + 1)) ? port : freePortPair();
 }
 
 const RESERVED_MAX = 100;
