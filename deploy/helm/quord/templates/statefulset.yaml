@@ -103,7 +103,7 @@ spec:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
             - { name: metrics, containerPort: 2381 }
-          # A large database has half an hour to open.
+          # A member answers /livez while its database opens. This covers a slow start of the process.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 2
