@@ -27,6 +27,7 @@ const LOADS: Readonly<Record<string, string>> = {
   "list-namespaces": "list each namespace",
   "list-500": "list all, in pages of 500",
   "list-10000": "list all, in pages of 10,000 or 64 MiB",
+  "list-json": "list each namespace, JSON",
   snapshot: "save a snapshot",
   hash: "HashKV",
   "put-large": "put 200 values of 1 MB",

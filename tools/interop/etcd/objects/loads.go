@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,6 +22,7 @@ var loads = map[string]func(){
 	"list-namespaces": listNamespaces,
 	"list-500":        func() { listAll(500) },
 	"list-10000":      func() { listAll(10_000) },
+	"list-json":       listJSON,
 	"snapshot":        snapshot,
 	"hash":            hash,
 	"put-large":       putLarge,
@@ -120,6 +123,23 @@ func listAll(limit int) {
 		page := must(client.Get(ctx, from, options...))
 		found += len(page.Kvs)
 		from, more = string(page.Kvs[len(page.Kvs)-1].Key)+"\x00", page.More
+	}
+	expect("objects", found, *count)
+}
+
+// listJSON counts the objects and does not decode them: Go's decoder is slower than either server.
+func listJSON() {
+	web := http.Client{Transport: &http.Transport{TLSClientConfig: secure}}
+	var body bytes.Buffer
+	found := 0
+	for n := range namespaces {
+		query := map[string][]byte{"key": []byte(namespace(n)), "range_end": []byte(clientv3.GetPrefixRangeEnd(namespace(n)))}
+		url := urls()[n%len(urls())] + "/v3/kv/range"
+		response := must(web.Post(url, "application/json", bytes.NewReader(must(json.Marshal(query)))))
+		body.Reset()
+		must(body.ReadFrom(response.Body))
+		must(0, response.Body.Close())
+		found += bytes.Count(body.Bytes(), []byte(`"value":`))
 	}
 	expect("objects", found, *count)
 }
