@@ -124,6 +124,7 @@ export const BENCHMARKS: Groups = {
     ["calm", "calm/main.ts", 20, "etcd", "a million keys, ten thousand watchers"],
     ["storage", "storage.ts", 5, "etcd", "a file that shrinks, big values, restarts"],
     ["snapshot", "snapshot.ts", 5, "etcd", "a gigabyte reaches an empty member"],
+    ["size", "size/main.ts", 20, "etcd", "a store of 2, 8 or 20 GB, as the disk allows"],
     ["memory", "memory.ts", 8, "etcd", "memory of an empty and a small store"],
     ["dns", "dns/main.ts", 4, "etcd, root, dnsperf, micromamba", "beside Consul and CoreDNS"],
     ["client", "client.ts", 3, "etcd", "CPU time of quord/client beside etcd3"],
