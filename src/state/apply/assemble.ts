@@ -51,8 +51,11 @@ export function assembleState(db: Db, settings: StateSettings): State {
 }
 
 /** Fills `state`, as `assembleState` has made it, with all that the page file `db` holds. */
-export function* readState(state: State, db: Db): Slices<void> {
-  yield* db.recoverFreePages();
+export function readState(state: State, db: Db): Slices<void> {
+  return db.recoverFreePages(readBuckets(state));
+}
+
+function* readBuckets(state: State): Slices<void> {
   yield* retry(() => state.members.restore());
   yield* state.auth.restore();
   yield* state.lessor.restore();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { concatBytes } from "../../common/base/index.ts";
+import { concatBytes, retry, type Slices } from "../../common/base/index.ts";
 import { BoltError, type Db, type Meta, NO_FREELIST, readMeta, writeMeta } from "./index.ts";
 import {
   BRANCH_PAGE,
@@ -158,6 +158,29 @@ test("a bucket within a bucket is refused, not overwritten", () => {
     () => finish(source, db.recoverFreePages()),
     /a bucket within bucket "key": only one level is supported/,
   );
+});
+
+function readingKeys(db: Db, look: (key: Uint8Array) => void): Slices<void> {
+  return retry(() => {
+    const cursor = db.bucket("key").cursor({ passing: true });
+    for (let found = cursor.first(); found; found = cursor.next()) look(cursor.key);
+  });
+}
+
+test("damage is named although a reader has seen the leaves first, or has failed on them", () => {
+  const faults: [(branch: Uint8Array, leaf: Uint8Array) => void, RegExp][] = [
+    [(_, leaf) => view(leaf).setUint32(16, 1, true), /a bucket within bucket "key"/],
+    [(branch) => branch.copyWithin(56, 40, 44), /is referred to twice/],
+  ];
+  for (const [spoil, problem] of faults) {
+    for (const look of [() => {}, () => assert.fail("the reader fails")]) {
+      const image = copyOfSound();
+      const branch = image.page(childPage(image.page(rootOfKey(image)), 0));
+      spoil(branch, image.page(childPage(branch, 1)));
+      const db = Object.assign(image, { readBriefly: image.read }).open();
+      assert.throws(() => finish(image, db.recoverFreePages(readingKeys(db, look))), problem);
+    }
+  }
 });
 
 /**

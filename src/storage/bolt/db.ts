@@ -2,6 +2,7 @@ import {
   allocBytes,
   assert,
   bytesToText,
+  type PageMiss,
   retry,
   SliceBudget,
   type Slices,
@@ -105,9 +106,16 @@ export class Db {
     return db;
   }
 
-  /** Finds the free pages of an opened file by walking its trees. Must run before the first commit. */
-  *recoverFreePages(): Slices<void> {
-    if (this.#freelist !== undefined) return;
+  /**
+   * Finds the free pages of an opened file by walking its trees. Must run before the first commit.
+   * `reading` runs first, and the walk skips the leaves that its passing cursors have read. So a
+   * start reads a large file once.
+   */
+  *recoverFreePages(reading: Iterable<PageMiss | undefined> = []): Slices<void> {
+    if (this.#freelist !== undefined) {
+      yield* reading;
+      return;
+    }
     const meta = this.#meta!;
     const walk = new Walk(this.#pager, {
       root: meta.root,
@@ -116,6 +124,16 @@ export class Db {
         throw problem;
       },
     });
+    this.#pager.onBriefRead = (page) => walk.noteLeaf(page);
+    try {
+      yield* reading;
+    } catch (error) {
+      // A damaged tree can mislead a reader in many ways. The walk names the cause.
+      yield* walk.run();
+      throw error;
+    } finally {
+      this.#pager.onBriefRead = undefined;
+    }
     yield* walk.run();
     if (meta.freelist !== NO_FREELIST) yield* this.#dropStoredFreelist(walk, meta.freelist);
     this.#begin(new Freelist(new FreePages(unused(walk.used, meta.sizeInPages))));

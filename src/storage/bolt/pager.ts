@@ -75,6 +75,8 @@ export class Pager {
    * of the earlier ones.
    */
   briefReads = 0;
+  /** Called with each result of `readBriefly`. */
+  onBriefRead: ((page: Uint8Array) => void) | undefined;
 
   /** The memory that `reserve` has taken in this transaction, and the chunk that it fills. */
   #borrowed: Uint8Array[] = [];
@@ -103,7 +105,9 @@ export class Pager {
     this.briefReads++;
     if (this.source.readBriefly === undefined) return this.read(id);
     this.checkReference(id);
-    return this.#checked(this.source.readBriefly(id), id);
+    const page = this.#checked(this.source.readBriefly(id), id);
+    this.onBriefRead?.(page);
+    return page;
   }
 
   #checked(page: Uint8Array | undefined, id: number): Uint8Array {

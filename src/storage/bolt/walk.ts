@@ -18,6 +18,7 @@ import {
   isLeafPage,
   PAGE_HEADER_BYTES,
   pageCount,
+  pageId,
   pageOverflow,
 } from "./page.ts";
 import { type Pager } from "./pager.ts";
@@ -44,6 +45,8 @@ export class Walk {
   readonly #checksKeys: boolean;
   readonly #report: (problem: BoltError) => void;
   readonly #budget = new SliceBudget();
+  /** The lengths in pages of the leaves that `noteLeaf` has seen, by their numbers; 0 for others. */
+  #leafPages: Uint32Array | undefined;
 
   /** `report` is called for each problem. When it throws, the walk ends. */
   constructor(
@@ -58,6 +61,14 @@ export class Walk {
     this.mark(0, 2);
   }
 
+  /** Notes a page that was read for another purpose. If it is a leaf, the walk need not read it. */
+  noteLeaf(page: Uint8Array): void {
+    if (!isLeafPage(page)) return;
+    for (let i = 0; i < pageCount(page); i++) if (elementFlags(page, i) === BUCKET_ELEMENT) return;
+    this.#leafPages ??= new Uint32Array(this.#pager.limit);
+    this.#leafPages[pageId(page)] = 1 + pageOverflow(page);
+  }
+
   run(): Slices<void> {
     return inSlices(() => this.#visitSome());
   }
@@ -69,10 +80,14 @@ export class Walk {
       if (visit === undefined) return true;
       let below: Visit[] = [];
       let cost = PAGE_COST;
+      const notedPages = visit.bucket === undefined ? 0 : (this.#leafPages?.[visit.page] ?? 0);
       try {
-        const page = this.#read(visit);
-        if (this.mark(visit.page, 1 + pageOverflow(page))) below = this.#visit(visit, page);
-        cost += pageCount(page) * ROW_COST;
+        if (notedPages > 0) this.mark(visit.page, notedPages);
+        else {
+          const page = this.#read(visit);
+          if (this.mark(visit.page, 1 + pageOverflow(page))) below = this.#visit(visit, page);
+          cost += pageCount(page) * ROW_COST;
+        }
       } catch (error) {
         if (!(error instanceof BoltError)) throw error;
         this.#report(error);

@@ -67,6 +67,10 @@ class Restore {
     const { index } = this.#state;
     const { key, main, sub } = record;
     if (main < 1) throw new StoreError("there is a record from before the first revision");
+    // Without this check, a cycle in a damaged tree would fill the memory with the same records.
+    if (main < this.newestMain) {
+      throw new StoreError(`a record of revision ${main} follows one of ${this.newestMain}`);
+    }
     this.newestMain = main;
     if (record.tombstone) {
       this.leases.delete(index.restoreTombstone(key, main, sub));
