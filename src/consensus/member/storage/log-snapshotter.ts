@@ -15,12 +15,6 @@ export type SnapshotData = (
   removedIds: readonly bigint[],
 ) => Uint8Array;
 
-/**
- * Bytes of entries kept for members that are receiving a snapshot. If there are more, those members
- * need another snapshot.
- */
-const HELD_BYTES_MAX = 256 * 1024 * 1024;
-
 export interface LogSnapshotterOptions {
   readonly state: State;
   readonly storage: MemoryStorage;
@@ -45,7 +39,7 @@ export interface LogSnapshotterOptions {
   /** Resolves when everything applied before the call is in the durable page file. */
   readonly committed: () => Promise<void>;
   readonly pages: Pick<PageCommitter, "durable">;
-  readonly sentSnapshots: Pick<SentSnapshots, "heldIndex">;
+  readonly sentSnapshots: Pick<SentSnapshots, "heldIndex" | "heldBytesMax">;
   readonly isStopped: () => boolean;
   readonly spawn: (work: Promise<unknown>) => void;
 }
@@ -157,7 +151,7 @@ export class LogSnapshotter {
     const { unsendableIndex = 0 } = this.#options;
     const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, unsendableIndex);
     const from = Math.min(snapshotIndex, wanted);
-    const held = sentSnapshots.heldIndex;
-    return this.#logged.bytesAfter(held) > HELD_BYTES_MAX ? from : Math.min(from, held);
+    const { heldIndex, heldBytesMax } = sentSnapshots;
+    return this.#logged.bytesAfter(heldIndex) > heldBytesMax ? from : Math.min(from, heldIndex);
   }
 }

@@ -114,6 +114,13 @@ test("entries after raft's snapshot are held while one is sent, and 30 s after i
   assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
 });
 
+test("more entries are held for a larger page file, which is longer on its way (etcd#4055)", (t) => {
+  const { snapshots, db } = sending();
+  assert.equal(snapshots.heldBytesMax, 256 * 2 ** 20);
+  t.mock.getter(db, "sizeInPages", () => 2 ** 34 / db.pageSize);
+  assert.equal(snapshots.heldBytesMax, 2 ** 30);
+});
+
 test("a member that is sent another snapshot soon is held for by that", async () => {
   const { snapshots, world, sleeping, send } = sending();
   await send(OTHER);

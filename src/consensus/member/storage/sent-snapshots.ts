@@ -11,6 +11,12 @@ import type { BasicLogger, NetworkPort, PageFilePort, TimePort } from "../ports.
  * `releaseDelayAfterSnapshot`).
  */
 const HELD_MS = 30_000;
+/**
+ * The entries that are kept may take this many bytes, or this share of the page file if that is
+ * more. A larger file is longer on its way, so with a fixed bound a steady load could keep a member
+ * from ever catching up.
+ */
+const HELD = { bytes: 256 * 1024 * 1024, share: 1 / 16 };
 
 export interface SentSnapshotsOptions {
   readonly db: Db;
@@ -52,6 +58,12 @@ export class SentSnapshots {
     let least = Number.POSITIVE_INFINITY;
     for (const { index } of this.#held.values()) least = Math.min(least, index);
     return least;
+  }
+
+  /** If the entries after `heldIndex` take more bytes, their receivers need another snapshot. */
+  get heldBytesMax(): number {
+    const { sizeInPages, pageSize } = this.#options.db;
+    return Math.max(HELD.bytes, sizeInPages * pageSize * HELD.share);
   }
 
   /**
