@@ -333,6 +333,22 @@ const values = fc.oneof(
   { weight: 1, arbitrary: fc.uint8Array({ maxLength: 20 }) },
 );
 
+test("a record whose revision is below that of the record before it is refused", () => {
+  const file = new TestFile({ prng: new Prng(1), missEvery: 0 });
+  const bucket = file.db.bucket("key");
+  const pair = { key: textToBytes("k"), value: EMPTY_BYTES, lease: 0n, version: 1 };
+  for (const main of [2, 3, 4]) {
+    bucket.put(
+      revisionKey(main, 0),
+      encodeKeyValue({ ...pair, createRevision: 2, modRevision: main }),
+    );
+  }
+  const cursor = bucket.cursor();
+  cursor.last();
+  cursor.key.set(revisionKey(2, 1));
+  assert.throws(() => file.openStore(), /a record of revision 2 follows one of 3/);
+});
+
 test("any bucket is restored, or refused as damaged", () => {
   const records = fc.array(fc.tuple(revisionKeys, values), { maxLength: 12 });
   const marks = fc.option(fc.oneof(revisionKeys, fc.uint8Array({ maxLength: 18 })));
