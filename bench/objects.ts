@@ -37,10 +37,19 @@ const LOADS: Readonly<Record<string, string>> = {
   renew: "30,000 renewals of leases at each member",
   "connect-grpc": "a new connection for each get, gRPC",
   "connect-json": "a new connection for each get, JSON",
+  burst: "list all three times, then update 20 %",
+  calm: "longest put in the 15 s after full lists and a burst",
   clear: "delete all, compact and defragment",
 };
-/** Loads that write what another load reads. */
-const NEEDS: Readonly<Record<string, string>> = { "catch-up": "update", "get-large": "put-large" };
+/** Loads that must run before another one. */
+const NEEDS: Readonly<Record<string, string>> = {
+  "catch-up": "update",
+  "get-large": "put-large",
+  calm: "burst",
+};
+
+/** The figure of `calm` is the time of one put, so it needs milliseconds. */
+const digitsOf = (load: string): number => (load === "calm" ? 3 : 2);
 
 interface Sample {
   readonly seconds: number;
@@ -88,7 +97,7 @@ async function round(kind: Kind): Promise<Round> {
     if (ran.code !== 0) throw new Error(`${kind}, ${load}: ${ran.stderr}\n${cluster.logs()}`);
     const sample = { seconds: Number(ran.stdout), cpuSeconds: cpu() - before };
     samples.set(load, sample);
-    const figures = `${sample.seconds.toFixed(2)} s, CPU ${sample.cpuSeconds.toFixed(2)} s`;
+    const figures = `${sample.seconds.toFixed(digitsOf(load))} s, CPU ${sample.cpuSeconds.toFixed(2)} s`;
     console.log(`${kind.padEnd(6)} ${load.padEnd(16)} ${figures}`);
   }
   const peakMib = Math.max(...cluster.nodes.map(({ pid }) => memoryMib(pid).peak));
@@ -102,7 +111,7 @@ function report(results: Readonly<Record<Kind, readonly Round[]>>): string {
     return `${ours.toFixed(digits)} / ${theirs.toFixed(digits)} | ${(ours / theirs).toFixed(2)}`;
   };
   const rows = loads.map((load) => {
-    const time = cells(({ samples }) => samples.get(load)!.seconds, 2);
+    const time = cells(({ samples }) => samples.get(load)!.seconds, digitsOf(load));
     const cpu = cells(({ samples }) => samples.get(load)!.cpuSeconds, 2);
     return `| ${LOADS[load]} | ${time} | ${cpu} |`;
   });

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -33,6 +34,8 @@ var loads = map[string]func(){
 	"connect-grpc":    connectGrpc,
 	"connect-json":    connectJSON,
 	"clear":           clearAll,
+	"burst":           burst,
+	"calm":            calm,
 }
 
 const (
@@ -171,6 +174,24 @@ func txns() {
 
 func putAlone() {
 	each(min(2000, *count), 1, func(i int) { must(client.Put(ctx, "/alone", value(i, *size))) })
+}
+
+// burst lists all objects three times, as API servers do when they start, and overwrites a fifth.
+func burst() {
+	for range 3 {
+		listAll(*count)
+	}
+	each(*count/5, writers(), func(i int) { must(client.Put(ctx, object(scattered(i)), value(i+2, *size))) })
+}
+
+// calm makes 200 puts a second for 15 s. Its figure is the longest time that one of them took.
+func calm() {
+	ticks := time.Tick(5 * time.Millisecond)
+	for end := time.Now().Add(15 * time.Second); time.Now().Before(end); <-ticks {
+		start := time.Now()
+		must(client.Put(ctx, "/calm", value(0, min(*size, 4096))))
+		longestWait = max(longestWait, time.Since(start))
+	}
 }
 
 // renew sends renewals on one stream to each member, with 100 of them unanswered at a time.

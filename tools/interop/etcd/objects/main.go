@@ -6,6 +6,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"flag"
@@ -41,6 +42,8 @@ var (
 	secure *tls.Config
 	client *clientv3.Client
 	noise  string
+	// A load that sets this has it printed in place of its duration.
+	longestWait time.Duration
 )
 
 func main() {
@@ -59,7 +62,7 @@ func main() {
 	revision()
 	start := time.Now()
 	load()
-	fmt.Println(time.Since(start).Seconds())
+	fmt.Println(cmp.Or(longestWait, time.Since(start)).Seconds())
 }
 
 func urls() []string { return strings.Split(*endpoints, ",") }
