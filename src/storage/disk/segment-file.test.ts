@@ -4,20 +4,21 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { type FileIo, nodeFileIo } from "./file-io.ts";
-import { SegmentFile } from "./segment-file.ts";
+import { SegmentFile, type SegmentPort } from "./segment-file.ts";
 
 const SMALL = new Uint8Array(300).fill(7);
 
 async function onSegment(
   io: FileIo,
   work: (segment: SegmentFile, path: string) => Promise<void>,
-  mayBlock = (): boolean => true,
+  port: Partial<SegmentPort> = {},
 ): Promise<void> {
   const parent = mkdtempSync(join(tmpdir(), "segment-"));
   const path = join(parent, "s.wal");
   const at = { path, position: 0, create: true, segmentBytes: 1 << 20 };
   const time = { now: () => performance.now(), sleep: async () => {} };
-  const segment = await SegmentFile.open({ io, time, warn: () => {}, mayBlock }, at);
+  const usual = { io, time, warn: () => {}, mayBlock: () => true };
+  const segment = await SegmentFile.open({ ...usual, ...port }, at);
   try {
     await work(segment, path);
   } finally {
@@ -50,21 +51,59 @@ test("a small write that fails names the file, the offset and the error", async 
   });
 });
 
-test("after a slow write none is waited for, for a while", async () => {
-  let waited = 0;
+/**
+ * Writes once in each millisecond of virtual time, up to `endMs`. A blocking write that begins at
+ * `nowMs` takes `delayMs(nowMs)`. Returns the length of each period in which writes ran in a thread.
+ */
+async function periodsInThread(
+  endMs: number,
+  delayMs: (nowMs: number) => number,
+): Promise<number[]> {
+  const periods: number[] = [];
+  let nowMs = 0;
+  let inThread = 0;
   const io: FileIo = {
     ...nodeFileIo,
-    writeSync: (fd, bytes, position) => {
-      waited++;
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
-      return nodeFileIo.writeSync!(fd, bytes, position);
+    write: async (_fd, bytes) => {
+      inThread++;
+      return bytes.length;
+    },
+    writeSync: (_fd, bytes) => {
+      if (inThread > 0) periods.push(inThread + 1);
+      inThread = 0;
+      nowMs += delayMs(nowMs);
+      return bytes.length;
     },
   };
-  await onSegment(io, async (segment, path) => {
-    for (let i = 0; i < 3; i++) await segment.write(SMALL);
-    assert.equal(waited, 1);
-    assert.equal(readFileSync(path).length, 3 * SMALL.length);
-  });
+  const write = async (segment: SegmentFile): Promise<void> => {
+    for (; nowMs < endMs; nowMs++) await segment.write(SMALL);
+  };
+  await onSegment(io, write, { time: { now: () => nowMs, sleep: async () => {} } });
+  return periods;
+}
+
+test("one slow write sends writes to a thread for the square of its delay, a second at most", async () => {
+  const periodsByDelay = { 3: [], 4: [16], 10: [100], 40: [1000], 60_000: [1000] };
+  for (const [delay, periods] of Object.entries(periodsByDelay)) {
+    const once = (nowMs: number): number => (nowMs === 5 ? Number(delay) : 0);
+    assert.deepEqual(await periodsInThread(Number(delay) + 2000, once), periods);
+  }
+});
+
+test("a disk that stays slow soon blocks the event loop only once a second", async () => {
+  assert.deepEqual(await periodsInThread(3500, () => 4), [16, 32, 64, 128, 256, 512, 1000, 1000]);
+  assert.deepEqual(await periodsInThread(3000, () => 10), [100, 200, 400, 800, 1000]);
+});
+
+test("fast writes between the slow ones do not shorten the periods", async () => {
+  let writes = 0;
+  const periods = await periodsInThread(2500, () => (++writes % 10 === 0 ? 4 : 0));
+  assert.deepEqual(periods, [16, 32, 64, 128, 256, 512, 1000]);
+});
+
+test("after a second of fast writes, a slow one counts as the first", async () => {
+  const periods = await periodsInThread(3500, (nowMs) => (nowMs < 800 || nowMs === 3000 ? 10 : 0));
+  assert.deepEqual(periods, [100, 200, 400, 800, 100]);
 });
 
 test("no write blocks the event loop if the owner of the log forbids it", async () => {
@@ -73,5 +112,5 @@ test("no write blocks the event loop if the owner of the log forbids it", async 
     await segment.write(SMALL);
     assert.deepEqual(new Uint8Array(readFileSync(path)), SMALL);
   };
-  await onSegment(io, write, () => false);
+  await onSegment(io, write, { mayBlock: () => false });
 });

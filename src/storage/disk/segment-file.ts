@@ -13,8 +13,8 @@ const FULL_DISK_PAUSE_MS = 1000;
  */
 const SMALL_BYTES = 8192;
 /**
- * After a blocking write that takes longer than `SLOW_WRITE_MS`, all writes run in a thread for
- * `SLOW_DISK_MS`.
+ * After a blocking write that takes longer than `SLOW_WRITE_MS`, all writes run in a thread for at
+ * most `SLOW_DISK_MS`: see `#avoidBlocking`.
  */
 const SLOW_WRITE_MS = 3;
 const SLOW_DISK_MS = 1000;
@@ -64,7 +64,9 @@ export class SegmentFile {
   #piece: Promise<void> | undefined;
   #isPausing = false;
   #failure: DiskError | undefined;
+  /** Writes run in a thread until `#slowUntilMs`, the end of a period of `#slowForMs`. */
   #slowUntilMs = 0;
+  #slowForMs = 0;
   readonly #io: FileIo;
   readonly #fd: number;
   /**
@@ -152,9 +154,21 @@ export class SegmentFile {
     } catch (cause) {
       throw new DiskError({ path: this.path, offset: position, doing: "write", cause });
     } finally {
-      const nowMs = this.#port.time.now();
-      if (nowMs - beganMs > SLOW_WRITE_MS) this.#slowUntilMs = nowMs + SLOW_DISK_MS;
+      const tookMs = this.#port.time.now() - beganMs;
+      if (tookMs > SLOW_WRITE_MS) this.#avoidBlocking({ beganMs, tookMs });
     }
+  }
+
+  /**
+   * Sends writes to a thread after a slow one. A fast disk also has a slow write now and then, so
+   * the period is only the square of the delay: 16 ms after 4 ms. It doubles while slow writes
+   * recur, so a disk that stays slow soon blocks the event loop only once in `SLOW_DISK_MS`.
+   */
+  #avoidBlocking({ beganMs, tookMs }: { beganMs: number; tookMs: number }): void {
+    const recurs = beganMs < this.#slowUntilMs + SLOW_DISK_MS;
+    const periodMs = Math.max(tookMs ** 2, recurs ? 2 * this.#slowForMs : 0);
+    this.#slowForMs = Math.min(SLOW_DISK_MS, periodMs);
+    this.#slowUntilMs = beganMs + tookMs + this.#slowForMs;
   }
 
   /** Keeps so many bytes after the records prepared, in the background. */
