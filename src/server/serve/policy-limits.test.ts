@@ -210,3 +210,24 @@ test("usage has a row for each folder, with its history, and the largest comes f
   assert.deepEqual(rows.map(inKib), expected);
   assert.deepEqual(inKib(total!), ["t/", 4, 4, 11]);
 });
+
+test("a key that several deletes of a txn name counts once", async (t) => {
+  const s = await start(t);
+  for (const key of ["shop/a", "shop/b"]) await s.write(key);
+  await s.setPolicy("shop", { prefix: "shop/", maxKeys: 2, maxDelete: 2 });
+  const [a, c, d] = [deleteOp("shop/a"), putOp("shop/c"), putOp("shop/d")];
+  assert.equal(await s.txn({ success: [a, a, c, d] }), "maxKeys");
+  const nested = [c, d].map((put) => ({ requestTxn: { success: [a, put] } }));
+  assert.equal(await s.txn({ success: nested, failure: [deleteOp("shop/b")] }), "maxKeys");
+  assert.equal(await s.txn({ success: [a, a, c], failure: [a, d] }), "ok");
+  const b = { requestDeleteRange: { key: bytes("shop/b") } };
+  assert.equal(await s.txn({ success: [b, deleteOp("shop/"), b] }), "ok");
+});
+
+test("txns at the same time cannot share the room of one deleted key", async (t) => {
+  const s = await start(t);
+  await s.setPolicy("shop", { prefix: "shop/", maxKeys: 1 });
+  await s.write("shop/old");
+  const move = (i: number) => s.txn({ success: [deleteOp("shop/old"), putOp(`shop/${i}`)] });
+  assert.deepEqual(await Promise.all([1, 2, 3].map(move)), ["ok", "maxKeys", "maxKeys"]);
+});

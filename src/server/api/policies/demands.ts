@@ -1,7 +1,15 @@
-import { compareBytes, deeper, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import {
+  compareBytes,
+  deeper,
+  EMPTY_BYTES,
+  keyAfter,
+  SliceBudget,
+  type Slices,
+  sortInSlices,
+} from "../../../common/base/index.ts";
 import { isPolicyKey } from "../../../wire/policy/index.ts";
 import {
-  type DeleteRangeRequest,
+  type KeyRange,
   type PutRequest,
   prefixRange,
   type RequestOp,
@@ -11,10 +19,14 @@ import type { Rights } from "../../../state/auth/index.ts";
 import type { Amount } from "./meter.ts";
 import type { EnforcedPolicy, PolicySet } from "./policy-set.ts";
 
-/** What a request would add to one prefix, and how many keys it would delete there. */
+/** The keys and bytes that a request would create in one prefix, and the keys it would delete. */
 export interface Demand extends Amount {
   deleted: number;
+  /** The created keys less the deleted ones, in the branch where that is the most. */
+  growth: number;
 }
+
+type Range = Required<KeyRange>;
 
 export type Demands = Map<EnforcedPolicy, Demand>;
 
@@ -34,6 +46,8 @@ export class DemandFinder {
   readonly #store: Store;
   readonly #rights: Rights;
   readonly #budget = new SliceBudget();
+  /** The deletes that count in one branch of the outermost txn, at all depths. */
+  readonly #deletes: Range[] = [];
 
   constructor(policies: PolicySet, store: Store, rights: Rights) {
     this.#policies = policies;
@@ -41,15 +55,30 @@ export class DemandFinder {
     this.#rights = rights;
   }
 
+  *of(request: RequestOp): Slices<Demands> {
+    if (request.kind !== "txn") return yield* this.#ofAll([request]);
+    const demands: Demands = new Map();
+    const success = yield* this.#ofBranch(request.txn.success);
+    addHigher(demands, success, yield* this.#ofBranch(request.txn.failure));
+    return demands;
+  }
+
+  *#ofBranch(operations: readonly RequestOp[]): Slices<Demands> {
+    this.#deletes.length = 0;
+    const demands = yield* this.#ofAll(operations);
+    if (this.#deletes.length > 1) yield* this.#correctOverlaps(demands);
+    return demands;
+  }
+
   /** The demands of operations that all run. Of a txn's branches, each figure takes the higher. */
-  *of(operations: readonly RequestOp[]): Slices<Demands> {
+  *#ofAll(operations: readonly RequestOp[]): Slices<Demands> {
     const demands: Demands = new Map();
     for (const op of operations) {
       if (op.kind === "put") this.#addPut(demands, op.put);
       else if (op.kind === "delete") yield* this.#addDelete(demands, op.delete);
       else if (op.kind === "txn") {
-        const success = yield* deeper(this.of(op.txn.success));
-        const failure = yield* deeper(this.of(op.txn.failure));
+        const success = yield* deeper(this.#ofAll(op.txn.success));
+        const failure = yield* deeper(this.#ofAll(op.txn.failure));
         addHigher(demands, success, failure);
         this.#budget.spend((success.size + failure.size) * POLICY_COST);
       }
@@ -70,30 +99,65 @@ export class DemandFinder {
     for (const policy of covering) {
       const demand = demandOf(demands, policy);
       demand.bytes += bytes;
-      if (creates) demand.keys++;
+      demand.keys += Number(creates);
+      demand.growth += Number(creates);
     }
     this.#budget.spend(covering.length * POLICY_COST);
   }
 
-  *#addDelete(demands: Demands, { key, rangeEnd }: DeleteRangeRequest): Slices<void> {
+  *#addDelete(demands: Demands, range: Range): Slices<void> {
+    const { key, rangeEnd } = range;
     if (rangeEnd.length === 0 && isPolicyKey(key)) return;
     if (this.#rights.refusalToWrite(key, rangeEnd) !== undefined) return;
+    if (this.#policies.overlapping(key, rangeEnd).length === 0) return;
+    this.#deletes.push(range);
+    yield* this.#countDeleted(demands, range);
+  }
+
+  *#countDeleted(demands: Demands, { key, rangeEnd }: Range): Slices<void> {
     for (const policy of this.#policies.overlapping(key, rangeEnd)) {
       const count = this.#store.count(...within(policy.prefix, key, rangeEnd));
       const demand = demandOf(demands, policy);
       demand.deleted += count;
-      demand.keys -= count;
+      demand.growth -= count;
       this.#budget.spend(POLICY_COST);
       if (this.#budget.isSpent()) yield;
     }
   }
+
+  /**
+   * A key that several deletes name is deleted once, and makes room for one key. Deletes in
+   * both branches of a nested txn count as overlapping too, which can only overstate `growth`.
+   */
+  *#correctOverlaps(demands: Demands): Slices<void> {
+    const named: Demands = new Map();
+    const distinct: Demands = new Map();
+    const sorted = yield* sortInSlices(this.#deletes, (a, b) => compareBytes(a.key, b.key));
+    /** Where the deletes so far end; undefined if one of them has no end. */
+    let reached: Uint8Array | undefined = EMPTY_BYTES;
+    for (const range of sorted) {
+      yield* this.#countDeleted(named, range);
+      const rangeEnd = range.rangeEnd.length === 0 ? keyAfter(range.key) : range.rangeEnd;
+      if (reached === undefined || (!isOpen(rangeEnd) && compareBytes(rangeEnd, reached) <= 0))
+        continue;
+      const key = compareBytes(range.key, reached) < 0 ? reached : range.key;
+      yield* this.#countDeleted(distinct, { key, rangeEnd });
+      reached = isOpen(rangeEnd) ? undefined : rangeEnd;
+    }
+    for (const [policy, demand] of demands) {
+      const { deleted } = demandOf(distinct, policy);
+      const repeated = demandOf(named, policy).deleted - deleted;
+      demand.deleted = Math.min(demand.deleted, deleted);
+      demand.growth = Math.min(demand.growth + repeated, demand.keys);
+    }
+  }
 }
 
-const NOTHING: Readonly<Demand> = { keys: 0, bytes: 0, deleted: 0 };
+const NOTHING: Readonly<Demand> = { keys: 0, bytes: 0, deleted: 0, growth: 0 };
 
 function demandOf(demands: Demands, policy: EnforcedPolicy): Demand {
   let demand = demands.get(policy);
-  if (demand === undefined) demands.set(policy, (demand = { keys: 0, bytes: 0, deleted: 0 }));
+  if (demand === undefined) demands.set(policy, (demand = { ...NOTHING }));
   return demand;
 }
 
@@ -104,6 +168,7 @@ function addHigher(demands: Demands, success: Demands, failure: Demands): void {
     demand.keys += Math.max(a.keys, b.keys);
     demand.bytes += Math.max(a.bytes, b.bytes);
     demand.deleted += Math.max(a.deleted, b.deleted);
+    demand.growth += Math.max(a.growth, b.growth);
   }
 }
 

@@ -68,7 +68,8 @@ export class PolicyGuard {
     if (isPolicyKey(key)) return undefined;
     if (policies.size === 0) return call;
     const covering = policies.covering(key);
-    const most = { keys: 1, bytes: key.length + value.length + RECORD_OVERHEAD_MAX, deleted: 0 };
+    const bytes = key.length + value.length + RECORD_OVERHEAD_MAX;
+    const most = { keys: 1, bytes, deleted: 0, growth: 1 };
     for (const enforced of covering) {
       if (ignoreValue || !this.#passesAtOnce(enforced, most)) return undefined;
     }
@@ -95,7 +96,7 @@ export class PolicyGuard {
   *#examine(write: Write, stage: "new" | "fits schemas" | "has waited"): Slices<void> {
     const { policies, state, authorizer } = this.#context;
     const finder = new DemandFinder(policies, state.store, authorizer.rightsOf(write.call.caller));
-    const demands = yield* finder.of([write.operation]);
+    const demands = yield* finder.of(write.operation);
     for (const put of finder.puts) {
       if (!isPolicyKey(put.key)) continue;
       const failure = this.#refusalOfPolicy(put);
@@ -229,7 +230,7 @@ class Reservation implements TracedWaiter {
     this.#meter = meter;
     this.#amount = amount;
     this.#queues = queues;
-    meter.reserved.keys += Math.max(0, amount.keys);
+    meter.reserved.keys += amount.keys;
     meter.reserved.bytes += amount.bytes;
   }
 
@@ -249,7 +250,7 @@ class Reservation implements TracedWaiter {
 
   #release(): void {
     const { reserved } = this.#meter;
-    reserved.keys -= Math.max(0, this.#amount.keys);
+    reserved.keys -= this.#amount.keys;
     reserved.bytes -= this.#amount.bytes;
     this.#queues.get(this.#meter)?.wake();
   }

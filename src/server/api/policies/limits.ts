@@ -20,7 +20,7 @@ export interface Violation {
 export function violationOf(
   { prefix, maxBytes = Infinity, maxKeys = Infinity, maxDelete = Infinity }: Policy,
   used: Amount | undefined,
-  { keys, bytes, deleted }: Demand,
+  { growth, bytes, deleted }: Demand,
 ): Violation | undefined {
   if (deleted > maxDelete) {
     const wayOut =
@@ -29,9 +29,9 @@ export function violationOf(
     return { rule: "maxDelete", detail: `${figure}, and may delete ${maxDelete}; ${wayOut}` };
   }
   if (used === undefined) return undefined;
-  if (keys > 0 && used.keys + keys > maxKeys) {
+  if (growth > 0 && used.keys + growth > maxKeys) {
     const figure = `${quoteText(prefix)} has ${used.keys} of ${keysText(maxKeys)}`;
-    const detail = `${figure}, and the request would add ${keys}; delete keys, or raise the limit`;
+    const detail = `${figure}, and the request would add ${growth}; delete keys, or raise the limit`;
     return { rule: "maxKeys", detail };
   }
   if (bytes > 0 && used.bytes + bytes > maxBytes) {
@@ -44,7 +44,10 @@ export function violationOf(
   return undefined;
 }
 
-/** Whether a request that keeps the limits must wait for the proposals that have `reserved`. */
+/**
+ * Whether a request that keeps the limits must wait for the proposals that have `reserved`. Its
+ * deletes do not count here, because those proposals may delete the same keys.
+ */
 export function mustWait(
   { maxBytes = Infinity, maxKeys = Infinity }: Policy,
   { used, reserved }: { readonly used: Amount | undefined; readonly reserved: Amount },
