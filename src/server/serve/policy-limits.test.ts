@@ -231,3 +231,11 @@ test("txns at the same time cannot share the room of one deleted key", async (t)
   const move = (i: number) => s.txn({ success: [deleteOp("shop/old"), putOp(`shop/${i}`)] });
   assert.deepEqual(await Promise.all([1, 2, 3].map(move)), ["ok", "maxKeys", "maxKeys"]);
 });
+
+test("a txn with thousands of keys takes its room before the prefix is counted again", async (t) => {
+  const s = await start(t, freshDir(), ["--max-txn-ops=3000"]);
+  await s.setPolicy("shop", { prefix: "shop/", maxKeys: 3000 });
+  const success = Array.from({ length: 3000 }, (_, i) => putOp(`shop/${i}`));
+  assert.equal(await s.txn({ success }), "ok");
+  assert.equal(await s.write("shop/more"), "maxKeys");
+});

@@ -235,6 +235,7 @@ class Reservation implements TracedWaiter {
   }
 
   settle(applied: Applied): void {
+    this.#meter.applied(this.#amount);
     this.#release();
     this.#waiter.settle(applied);
   }

@@ -23,6 +23,8 @@ export class Meter {
   #countedAt: number | undefined;
   /** The changes since the running count began. */
   #sinceCount: Amount | undefined;
+  /** The latest revision whose changes have not gone through `add`. */
+  #missedRevision = 0;
 
   constructor(store: Store, range: Required<KeyRange>) {
     this.#store = store;
@@ -41,6 +43,20 @@ export class Meter {
   /** Call when changes have not gone through `add`. */
   invalidate(): void {
     this.#countedAt = undefined;
+    this.#missedRevision = this.#store.currentRevision;
+  }
+
+  /**
+   * Call when a proposal of this member has been applied. If its changes have not gone through
+   * `add`, what it has reserved stands for them until the next count.
+   */
+  applied(reserved: Amount): void {
+    if (!this.needsCount || this.#missedRevision !== this.#store.currentRevision) return;
+    for (const amount of [this.used, this.#sinceCount]) {
+      if (amount === undefined) continue;
+      amount.keys += reserved.keys;
+      amount.bytes += reserved.bytes;
+    }
   }
 
   /** Adds the change `i`, whose key has the prefix. */
