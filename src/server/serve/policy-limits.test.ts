@@ -239,3 +239,14 @@ test("a txn with thousands of keys takes its room before the prefix is counted a
   assert.equal(await s.txn({ success }), "ok");
   assert.equal(await s.write("shop/more"), "maxKeys");
 });
+
+test("a write that waits for a count goes on when its policy is deleted", async (t) => {
+  const s = await start(t);
+  await s.setPolicy("shop", { prefix: "shop/", maxKeys: 0 });
+  // In a large store, the counts of other prefixes can take this long.
+  const { meter } = s.server.api.policies.list()[0]!.enforced!;
+  t.mock.getter(meter, "isStale", () => true);
+  const waiting = s.write("shop/a");
+  await s.server.delete("quord-policies/shop");
+  assert.equal(await waiting, "ok");
+});

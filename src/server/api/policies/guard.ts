@@ -5,6 +5,7 @@ import {
   isPolicyKey,
   nameProblem,
   POLICY_LIMITS,
+  policyKey,
   policyNameOf,
   readStoredPolicy,
   refusal,
@@ -180,10 +181,13 @@ export class PolicyGuard {
     if (enforced.meter.needsCount) policies.countStale();
     const queue = this.#queues.get(enforced.meter) ?? new WaitingWrites(member);
     this.#queues.set(enforced.meter, queue);
+    const key = policyKey(enforced.name);
     const waiting = {
       call: write.call,
       bytes: write.bytes,
-      isBlocked: () => this.#isBlocked(enforced, demand),
+      // After a change of the policy, its old meter may never be counted again.
+      isBlocked: () =>
+        policies.get(key)?.enforced === enforced && this.#isBlocked(enforced, demand),
       resume: () => this.#examine(write, "has waited"),
     };
     if (!memory.admits(write.bytes) || !queue.add(waiting))
