@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { bytesToText, concatBytes, SLICE, textToBytes } from "../../common/base/index.ts";
-import { policyKey, ruleOfRefusal } from "../../wire/policy/index.ts";
+import { POLICY_LIMITS, policyKey, ruleOfRefusal } from "../../wire/policy/index.ts";
 import { api, decodeMessage, type Init, prefixRange, type Schema } from "../../wire/proto/index.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
@@ -249,4 +249,13 @@ test("a write that waits for a count goes on when its policy is deleted", async 
   const waiting = s.write("shop/a");
   await s.server.delete("quord-policies/shop");
   assert.equal(await waiting, "ok");
+});
+
+test("a txn cannot store more policies than a member enforces", async (t) => {
+  const s = await start(t, freshDir(), ["--max-txn-ops=2000"]);
+  const value = bytes('{"version":1,"prefix":"a"}');
+  const success = Array.from({ length: POLICY_LIMITS.policies + 1 }, (_, i) => ({
+    requestPut: { key: policyKey(`p${i}`), value },
+  }));
+  assert.match(await s.txn({ success }), /a cluster may have 1000 policies/);
 });

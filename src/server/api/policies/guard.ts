@@ -1,4 +1,4 @@
-import type { Slices } from "../../../common/base/index.ts";
+import { bytesToKey, type Slices } from "../../../common/base/index.ts";
 import type { Span } from "../../../wire/grpc/index.ts";
 import {
   brokenPolicy,
@@ -98,9 +98,10 @@ export class PolicyGuard {
     const { policies, state, authorizer } = this.#context;
     const finder = new DemandFinder(policies, state.store, authorizer.rightsOf(write.call.caller));
     const demands = yield* finder.of(write.operation);
+    let added: Set<string> | undefined;
     for (const put of finder.puts) {
       if (!isPolicyKey(put.key)) continue;
-      const failure = this.#refusalOfPolicy(put);
+      const failure = this.#refusalOfPolicy(put, (added ??= new Set()));
       if (failure !== undefined) return write.call.fail(failure);
       yield;
     }
@@ -122,13 +123,18 @@ export class PolicyGuard {
     if (call.isOpen) this.#context.run(call, this.#examine(write, "fits schemas"), ignore);
   }
 
-  #refusalOfPolicy({ key, value, ignoreValue }: PutRequest): Failure | undefined {
+  /** `added` collects the keys of the request's new policies. */
+  #refusalOfPolicy(
+    { key, value, ignoreValue }: PutRequest,
+    added: Set<string>,
+  ): Failure | undefined {
     if (ignoreValue) return undefined;
     const { policies } = this.#context;
     const name = policyNameOf(key.subarray(0, NAME_BYTES_SHOWN));
     const badName = nameProblem(name);
     const problems = badName === undefined ? [...readStoredPolicy(value).problems] : [badName];
-    if (policies.size >= POLICY_LIMITS.policies && policies.get(key) === undefined) {
+    if (policies.get(key) === undefined) added.add(bytesToKey(key));
+    if (policies.size + added.size > POLICY_LIMITS.policies) {
       problems.push(`a cluster may have ${POLICY_LIMITS.policies} policies`);
     }
     return problems.length === 0 ? undefined : brokenPolicy(name, problems);

@@ -188,7 +188,7 @@ export class PolicySet {
     const before = this.#stored.get(id);
     const pair = record && decodeKeyValue(record);
     if (pair?.modRevision === before?.modRevision) return;
-    // Only etcd stores more policies than the limit. This member ignores the surplus.
+    // etcd, or writes at the same time, can store more policies than the limit. Those are ignored.
     if (before === undefined && this.size >= POLICY_LIMITS.policies) return;
     this.#index = undefined;
     if (pair === undefined) return void this.#stored.delete(id);
