@@ -261,3 +261,24 @@ test("45,000 quick calls give 45,000 lines", async (t) => {
   assert.equal(lines.length, 45_000);
   assert.ok(lines.every((line, i) => line.includes(`"shop/${i}"`)));
 });
+
+test("a write that is stored although the quota refuses it has a line", async (t) => {
+  const { server, put, taken } = await start(t, { shop: { prefix: "shop/", audit: "writes" } });
+  const writing = put("shop/a");
+  t.mock.method(server.member.state.quota, "hasSpace", () => false);
+  assert.deepEqual(await writing, fail("noSpace"));
+  assert.equal(server.member.state.store.count(SHOP.key, SHOP.rangeEnd), 1);
+  assert.deepEqual(taken(), ["Put, put shop/a, unknown"]);
+});
+
+test("a lock that fails after it has stored its key has a line", async (t) => {
+  const { server, begin, taken } = await start(t, { shop: { prefix: "shop/", audit: "writes" } });
+  const lock = () => begin("Lock", api.LockRequest, { name: bytes("shop/lock") }).over;
+  await lock();
+  // There is memory for the key, but not for the watch.
+  server.memory.bytes = 64 * 1024;
+  const before = server.member.state.store.currentRevision;
+  assert.equal((await lock()).message, fail("tooManyRequests").message);
+  assert.ok(server.member.state.store.currentRevision > before);
+  assert.deepEqual(taken(), ["Lock, put shop/lock/, ok", "Lock, put shop/lock/, refused"]);
+});

@@ -88,7 +88,7 @@ export class Auditor {
       request_bytes: request.length,
     };
     const isAll = [...policies].some(({ policy }) => policy.audit === "all");
-    return { fields, showsRefusals: isAll || changesAudit };
+    return { fields, showsRefusals: isAll || changesAudit || subject.writesEarly === true };
   }
 
   #auditing(): readonly StoredPolicy[] {

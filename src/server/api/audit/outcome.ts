@@ -17,7 +17,10 @@ import {
 import { whole } from "../unary-call.ts";
 
 export interface Outcome {
-  /** A write that was `refused` has changed nothing. One that is `unknown` may have been applied. */
+  /**
+   * A write that was `refused` has changed nothing, but a lock or a campaign may have stored its
+   * key before. One that is `unknown` may have been applied.
+   */
   readonly result: "ok" | "refused" | "unknown";
   readonly error?: string;
   readonly revision?: number;
@@ -69,6 +72,8 @@ export function outcomeOfEnd({ code, message }: Failure): Outcome {
     const isRefused = code === CODE.invalidArgument;
     return { result: isRefused ? "refused" : "unknown", error: codeName(code) };
   }
+  // The write that fills the quota is applied, and gets this error all the same.
+  if (known === fail("noSpace")) return { result: "unknown", error: message };
   const isRefused = !OPEN_CODES.has(known.code) || NEVER_PROPOSED.has(known);
   return { result: isRefused ? "refused" : "unknown", error: message };
 }

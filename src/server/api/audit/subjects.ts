@@ -32,6 +32,8 @@ export interface Subject {
   readonly accesses?: readonly Access[];
   /** More fields for the line. */
   readonly fields?: object;
+  /** The call takes several steps, and may be refused after one of them has written. */
+  readonly writesEarly?: true;
 }
 
 /** Throws ProtoError. Returns undefined for a request that is never audited. */
@@ -48,6 +50,10 @@ function access(op: Access["op"], { key, rangeEnd = EMPTY_BYTES }: KeyRange): Ac
 
 const keys = (op: Access["op"], range: KeyRange): Subject => ({ accesses: [access(op, range)] });
 const queue = (op: Access["op"], name: Uint8Array) => keys(op, prefixRange(prefixOf(name)));
+const enqueue = ({ name }: { name: Uint8Array }): Subject => ({
+  ...queue("put", name),
+  writesEarly: true,
+});
 const cut = (text: string): string => text.slice(0, TEXT_LENGTH_MAX);
 const range: SubjectReader = (bytes) => keys("read", decodeRangeRequest(new Reader(bytes)));
 const cluster: SubjectReader = () => ({});
@@ -189,9 +195,9 @@ export const SUBJECTS: ReadonlyMap<string, SubjectReader> = new Map(
       (request) => permission(request.role, request),
     ),
 
-    "/v3lockpb.Lock/Lock": of(api.LockRequest, ({ name }) => queue("put", name)),
+    "/v3lockpb.Lock/Lock": of(api.LockRequest, enqueue),
     "/v3lockpb.Lock/Unlock": of(api.UnlockRequest, (request) => keys("delete", request)),
-    "/v3electionpb.Election/Campaign": of(api.CampaignRequest, ({ name }) => queue("put", name)),
+    "/v3electionpb.Election/Campaign": of(api.CampaignRequest, enqueue),
     "/v3electionpb.Election/Proclaim": of(api.ProclaimRequest, ({ leader }) =>
       keys("put", leader ?? NO_KEY),
     ),
