@@ -282,3 +282,10 @@ test("a lock that fails after it has stored its key has a line", async (t) => {
   assert.ok(server.member.state.store.currentRevision > before);
   assert.deepEqual(taken(), ["Lock, put shop/lock/, ok", "Lock, put shop/lock/, refused"]);
 });
+
+test("the trial of a policy is a read of its prefix", async (t) => {
+  const { begin, taken } = await start(t, { shop: { prefix: "shop/", audit: "all" } });
+  const policy = bytes('{"version":1,"prefix":"shop/"}');
+  await begin("/quordpb.Policies/Try", api.PolicyTryRequest, { name: "p", policy }).over;
+  assert.deepEqual(taken(), ["Try, read shop/, ok"]);
+});

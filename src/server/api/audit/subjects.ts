@@ -1,5 +1,6 @@
 /** What a request of each audited method is about. No value, password or token is taken from it. */
-import { EMPTY_BYTES, keyToBytes, readableKey } from "../../../common/base/index.ts";
+import { EMPTY_BYTES, keyToBytes, readableKey, textToBytes } from "../../../common/base/index.ts";
+import { readStoredPolicy } from "../../../wire/policy/index.ts";
 import {
   api,
   decodeDeleteRangeRequest,
@@ -98,6 +99,12 @@ function leased(op: Access["op"], id: bigint, { lessor }: State): Subject {
       ? anyKey(op)
       : { accesses: [...held].map((key) => access(op, { key: keyToBytes(key) })) };
   return { ...subject, fields: { ...subject.fields, lease: id.toString(16) } };
+}
+
+/** A trial reads the stored keys of the policy's prefix. */
+function trial(request: api.PolicyTryRequest): Subject | undefined {
+  const { policy } = readStoredPolicy(request.policy);
+  return policy && keys("read", prefixRange(textToBytes(policy.prefix)));
 }
 
 /** A name that no user has may be a password that was typed into the wrong field. */
@@ -214,5 +221,6 @@ export const SUBJECTS: ReadonlyMap<string, SubjectReader> = new Map(
     "/quordpb.Insight/Usage": of(api.UsageRequest, ({ prefix }) =>
       keys("read", prefixRange(prefix)),
     ),
+    "/quordpb.Policies/Try": of(api.PolicyTryRequest, trial),
   }),
 );
