@@ -289,3 +289,17 @@ test("the trial of a policy is a read of its prefix", async (t) => {
   await begin("/quordpb.Policies/Try", api.PolicyTryRequest, { name: "p", policy }).over;
   assert.deepEqual(taken(), ["Try, read shop/, ok"]);
 });
+
+test("a list of URLs that is too long for a member is not decoded", async (t) => {
+  const { lines, begin } = await start(t, { all: { prefix: "", audit: "all" } });
+  const peerURLs = Array.from({ length: 100_000 }, () => "a");
+  await begin("MemberAdd", api.MemberAddRequest, { peerURLs }).over;
+  await begin("MemberUpdate", api.MemberUpdateRequest, { ID: 1n, peerURLs }).over;
+  assert.deepEqual(
+    lines.map(({ target, result }) => [target, result]),
+    [
+      [undefined, "refused"],
+      [undefined, "refused"],
+    ],
+  );
+});

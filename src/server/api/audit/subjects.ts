@@ -18,6 +18,7 @@ import {
 } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { prefixOf } from "../concurrency/queue.ts";
+import { URLS_BYTES_MAX } from "../handlers/cluster.ts";
 
 /** Looking at more keys of a lease would hold up the event loop. */
 const LEASE_KEYS_MAX = 1000;
@@ -68,6 +69,12 @@ function of<T>(
 
 function about<T>(schema: Schema<T>, read: (request: T) => object): SubjectReader {
   return of(schema, (request) => ({ fields: { target: read(request) } }));
+}
+
+/** As `about`. Anybody may send a million URLs, and decoding them would hold up the event loop. */
+function aboutUrls<T>(schema: Schema<T>, read: (request: T) => object): SubjectReader {
+  const reader = about(schema, read);
+  return (bytes, state) => (bytes.length > URLS_BYTES_MAX ? {} : reader(bytes, state));
 }
 
 function txn(bytes: Uint8Array): Subject {
@@ -151,9 +158,9 @@ export const SUBJECTS: ReadonlyMap<string, SubjectReader> = new Map(
       request.keys ? leased("read", request.ID, state) : undefined,
     ),
 
-    "/etcdserverpb.Cluster/MemberAdd": about(api.MemberAddRequest, urls),
+    "/etcdserverpb.Cluster/MemberAdd": aboutUrls(api.MemberAddRequest, urls),
     "/etcdserverpb.Cluster/MemberRemove": about(api.MemberRemoveRequest, member),
-    "/etcdserverpb.Cluster/MemberUpdate": about(api.MemberUpdateRequest, (request) => ({
+    "/etcdserverpb.Cluster/MemberUpdate": aboutUrls(api.MemberUpdateRequest, (request) => ({
       ...member(request),
       ...urls(request),
     })),

@@ -6,7 +6,7 @@ import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
 
 /** Longest request with the URLs of a member. Every member parses, stores and probes each URL. */
-const URLS_BYTES_MAX = 16 * 1024;
+export const URLS_BYTES_MAX = 16 * 1024;
 
 export function memberAdd(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   if (bytes.length > URLS_BYTES_MAX) return call.fail(fail("memberBadUrls"));
