@@ -5,6 +5,7 @@ import { setU64 } from "./meta.ts";
 import { Node } from "./node.ts";
 import { ELEMENT_BYTES, LEAF_PAGE, PAGE_HEADER_BYTES, pageCount, pageFlags, u64 } from "./page.ts";
 import { type Pager } from "./pager.ts";
+import { type PlaceListener } from "./places.ts";
 import { fillPage, type Spill } from "./spill.ts";
 import { Tree } from "./tree.ts";
 
@@ -30,6 +31,11 @@ function emptyBucket(): Uint8Array {
 export class Bucket {
   /** How far pages are filled when they are split. 0.9 suits keys that come in ascending order. */
   fillPercent = FILL_PERCENT;
+  /**
+   * Set by an owner that reads values by their places. A commit then reports each place that it
+   * makes, and packs large values into longer leaves, which are slow to read as a whole.
+   */
+  onPlace: PlaceListener | undefined;
   readonly name: Uint8Array;
   readonly tree: Tree;
   readonly #sequence: Uint8Array;
@@ -84,7 +90,8 @@ export class Bucket {
     const { root } = this.tree;
     assert(typeof root === "number" || root instanceof Node, "a changed bucket has an open root");
     if (root instanceof Node && this.#fitsInline(root)) return this.#storeInline(root, buckets);
-    const page = root instanceof Node ? yield* spill.tree(root, this.fillPercent) : root;
+    const page =
+      root instanceof Node ? yield* spill.tree(root, this.fillPercent, this.onPlace) : root;
     this.#storeHeader(page, buckets.reserve(this.name, BUCKET_HEADER_BYTES, { isBucket: true }));
     return page;
   }

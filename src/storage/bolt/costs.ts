@@ -2,3 +2,5 @@
 
 export const ROW_COST = 60;
 export const PAGE_COST = 2000;
+/** The cost of a call of a `PlaceListener`. */
+export const PLACE_COST = 2000;

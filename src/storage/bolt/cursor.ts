@@ -12,6 +12,7 @@ import {
   valueOf,
 } from "./node.ts";
 import { childIndex, isLeafPage, pageId } from "./page.ts";
+import { type FilePlace } from "./places.ts";
 import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
 
 /**
@@ -52,6 +53,12 @@ export class Cursor {
   /** View of the current value. */
   get value(): Uint8Array {
     return valueOf(this.#tree.pager, this.#leaf, this.#index);
+  }
+
+  /** The place of the current key, if it has one (`Places.of`) and its leaf is not changed. */
+  get place(): FilePlace | undefined {
+    const leaf = this.#leaf;
+    return leaf instanceof Node ? undefined : this.#tree.pager.places.of(leaf, this.#index);
   }
 
   first(): boolean {

@@ -13,4 +13,5 @@ export { MemoryFile } from "./memory-file.ts";
 export { type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
 export { isLeafPage, KEY_BYTES_MAX, pageOverflow } from "./page.ts";
 export { type PageSource } from "./pager.ts";
+export { type FilePlace } from "./places.ts";
 export { type PageWrite } from "./spill.ts";

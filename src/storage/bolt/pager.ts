@@ -11,6 +11,7 @@ import {
   pageId,
   pageOverflow,
 } from "./page.ts";
+import { Places } from "./places.ts";
 
 /** A cache over the file. */
 export interface PageSource {
@@ -28,6 +29,11 @@ export interface PageSource {
    * As `read`, but the result is valid only until the next call of `readFirst` or `readBriefly`.
    */
   readBriefly?(id: number): Uint8Array | undefined;
+  /**
+   * Bytes of a durable commit by their offset in the file, valid until the next call; undefined if
+   * they cannot be had at once.
+   */
+  readExactly?(offset: number, length: number): Uint8Array | undefined;
 }
 
 /** The size of the chunks in which memory for new keys and values is allocated. */
@@ -47,6 +53,7 @@ const SLAB_BYTES = 1024 * 1024;
 export class Pager {
   readonly source: PageSource;
   readonly pageSize: number;
+  readonly places: Places;
   /** Pages from this number on have no content yet. The file may be longer than that. */
   limit: number;
   /** Puts, deletes and new buckets since the last commit. */
@@ -89,6 +96,7 @@ export class Pager {
     this.source = options.source;
     this.pageSize = options.pageSize;
     this.limit = options.limit;
+    this.places = new Places(options.source, options.pageSize);
   }
 
   /**
@@ -164,6 +172,7 @@ export class Pager {
 
   free(page: number, count: number): void {
     this.#freed.push(page, count);
+    this.places.free(page);
   }
 
   /**
@@ -220,6 +229,7 @@ export class Pager {
   /** The file has the pages of the last commit, so their memory can be reused. */
   written(): void {
     this.pageMemory.end();
+    this.places.unwritten.clear();
     // A brief read may have returned one of those pages, so invalidate its result.
     this.briefReads++;
   }

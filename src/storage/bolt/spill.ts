@@ -1,17 +1,19 @@
 import { assert, type SliceBudget, type Slices } from "../../common/base/index.ts";
 import { type Freelist } from "./freelist.ts";
 import { setU64 } from "./meta.ts";
-import { type Node, nodeBytes } from "./node.ts";
+import { keyOf, type Node, nodeBytes, valueOf } from "./node.ts";
 import {
   BRANCH_PAGE,
   BUCKET_ELEMENT,
   ELEMENT_BYTES,
   LEAF_PAGE,
   PAGE_HEADER_BYTES,
+  pageCount,
 } from "./page.ts";
 import { type Pager } from "./pager.ts";
+import { LARGE_VALUE_BYTES, type PlaceListener } from "./places.ts";
 import { Rows } from "./rows.ts";
-import { PAGE_COST, ROW_COST } from "./costs.ts";
+import { PAGE_COST, PLACE_COST, ROW_COST } from "./costs.ts";
 
 /**
  * A page with its overflow, to be written. The bytes are valid until the commit is reported as
@@ -32,6 +34,11 @@ const ROWS_MIN = 2;
  * pages.
  */
 const LONG_VALUE_BYTES = 64 * 1024;
+/**
+ * A leaf with large values takes rows until at most this share of its pages is empty. Less than a
+ * page is ever empty, so eight pages are always enough.
+ */
+const EMPTY_SHARE_MAX = 1 / 8;
 
 /**
  * Turns changed trees into pages. The trees themselves do not change, so they can be read
@@ -44,6 +51,8 @@ export class Spill {
   readonly #pager: Pager;
   readonly #freelist: Freelist;
   readonly #budget: SliceBudget;
+  /** The listener of the tree that is being written. */
+  #onPlace: PlaceListener | undefined;
 
   constructor(pager: Pager, freelist: Freelist, budget: SliceBudget) {
     this.#pager = pager;
@@ -53,7 +62,8 @@ export class Spill {
   }
 
   /** Writes the changed nodes of a tree into pages. Returns the number of the new root page. */
-  *tree(root: Node, fillPercent: number): Slices<number> {
+  *tree(root: Node, fillPercent: number, onPlace?: PlaceListener): Slices<number> {
+    this.#onPlace = onPlace;
     const fillBytes = this.#pager.pageSize * Math.min(1, Math.max(FILL_MIN, fillPercent));
     let rows = yield* this.#node(root, fillBytes);
     while (rows.count > 1) rows = yield* this.#level(rows, false, fillBytes);
@@ -82,12 +92,14 @@ export class Spill {
   *#level(rows: Rows, isLeaf: boolean, fillBytes: number, home = 0): Slices<Rows> {
     const above = new Rows();
     const { pageSize } = this.#pager;
+    const packs = isLeaf && this.#onPlace !== undefined;
     let remaining = nodeBytes(rows, isLeaf, 0, rows.count);
     let from = 0;
     do {
       const isLast = rows.count - from <= 2 * ROWS_MIN || remaining < pageSize;
       const usual = isLast ? rows.count : cutAt(rows, isLeaf, from, fillBytes);
-      const to = isLeaf ? beforeLongValue(rows, from, usual) : usual;
+      const full = packs ? fullLeafEnd(rows, from, usual, pageSize) : usual;
+      const to = isLeaf ? beforeLongValue(rows, from, full) : usual;
       const bytes = to === rows.count ? remaining : nodeBytes(rows, isLeaf, from, to);
       const page = this.#place(Math.ceil(bytes / pageSize), from === 0 ? home : 0);
       this.#write(page, { rows, isLeaf, from, to }, Math.ceil(bytes / pageSize));
@@ -117,6 +129,17 @@ export class Spill {
     const bytes = this.#pager.pageMemory.alloc(pages * this.#pager.pageSize);
     fillPage(bytes, { id: page, overflow: pages - 1 }, part, this.#pager.sources);
     this.pages.push({ page, bytes });
+    this.#pager.places.unwritten.add(page);
+    if (part.isLeaf && this.#onPlace !== undefined) this.#report(bytes, this.#onPlace);
+  }
+
+  #report(leaf: Uint8Array, onPlace: PlaceListener): void {
+    for (let i = 0; i < pageCount(leaf); i++) {
+      const place = this.#pager.places.of(leaf, i);
+      if (place === undefined) continue;
+      onPlace(keyOf(this.#pager, leaf, i), valueOf(this.#pager, leaf, i), place);
+      this.#budget.spend(PLACE_COST);
+    }
   }
 }
 
@@ -134,6 +157,24 @@ function cutAt(rows: Rows, isLeaf: boolean, from: number, fillBytes: number): nu
     bytes += size;
   }
   return end - 1;
+}
+
+/**
+ * Where a leaf ends that has a large value within its first page: at the first row that leaves its
+ * pages nearly full. Any other leaf ends at `usual`. bbolt would give two values of 4 KiB three
+ * pages.
+ */
+function fullLeafEnd(rows: Rows, from: number, usual: number, pageSize: number): number {
+  let bytes = PAGE_HEADER_BYTES;
+  let hasLarge = false;
+  for (let row = from; row < rows.count; row++) {
+    const isFull = bytes >= (1 - EMPTY_SHARE_MAX) * pageSize * Math.ceil(bytes / pageSize);
+    if (isFull) return hasLarge ? row : usual;
+    hasLarge ||= rows.valueBytes(row) >= LARGE_VALUE_BYTES;
+    bytes += ELEMENT_BYTES + rows.keyBytes(row) + rows.valueBytes(row);
+    if (!hasLarge && bytes > pageSize) return usual;
+  }
+  return hasLarge ? rows.count : usual;
 }
 
 /**

@@ -12,6 +12,8 @@ import { ReadAhead } from "./read-ahead.ts";
 
 /** The size of the table `#seen`. Pages that hash to the same slot displace each other. */
 const SEEN_PAGES = 65_536;
+/** Copying a longer gap between two values costs more than a read of its own. */
+const VALUE_GAP_BYTES = 4096;
 
 /** The file to read. Path and sizes may change. */
 export interface ReadableFile {
@@ -40,6 +42,8 @@ export class PageReader implements PageSource {
    * A second read-ahead buffer for `read`, which must not invalidate the results of brief reads.
    */
   readonly #aheadOfCache = new ReadAhead((bytes, offset) => this.#readNow(bytes, offset));
+  /** A third one for `readExactly`, which reads ahead only among neighbours. */
+  readonly #aheadOfValues = new ReadAhead((bytes, at) => this.#readNow(bytes, at), VALUE_GAP_BYTES);
   /** Pages that were read briefly once. A page that is read again is put into the cache. */
   readonly #seen = new Uint32Array(SEEN_PAGES);
 
@@ -87,6 +91,12 @@ export class PageReader implements PageSource {
     if (this.#seen[seen] === id) return this.#keepBriefly(id, page);
     this.#seen[seen] = id;
     return page;
+  }
+
+  readExactly(offset: number, length: number): Uint8Array | undefined {
+    const { sizeBytes } = this.#file;
+    if (!this.#isSynchronous || offset + length > sizeBytes) return undefined;
+    return this.#aheadOfValues.read(offset, length, sizeBytes);
   }
 
   /**
@@ -150,6 +160,7 @@ export class PageReader implements PageSource {
   #forget(): void {
     this.#ahead.forget();
     this.#aheadOfCache.forget();
+    this.#aheadOfValues.forget();
   }
 
   /**

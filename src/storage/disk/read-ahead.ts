@@ -2,10 +2,7 @@ import { allocBytes, EMPTY_BYTES, viewBytes } from "../../common/base/index.ts";
 
 /** The most bytes read ahead at once. Larger reads are hardly faster, and waste more if unused. */
 const AHEAD_BYTES = 256 * 1024;
-/**
- * A read counts as sequential if it goes forward, and begins at most this far after the end of the
- * last one.
- */
+/** The default of `nearBytes`. */
 const NEAR_BYTES = 64 * 1024;
 /**
  * A buffer that has grown beyond this size is replaced at the next read from the file. Usual values
@@ -20,6 +17,7 @@ const KEPT_BYTES_MAX = 2 * 1024 * 1024;
  */
 export class ReadAhead {
   readonly #read: (bytes: Uint8Array, offset: number) => void;
+  readonly #nearBytes: number;
   #memory: Uint8Array = EMPTY_BYTES;
   /** The part of the file that is in memory. */
   #start = 0;
@@ -31,9 +29,13 @@ export class ReadAhead {
   /** How many bytes the next read fetches ahead if it is sequential. */
   #aheadBytes = 0;
 
-  /** `read` fills bytes from an offset of the file on. */
-  constructor(read: (bytes: Uint8Array, offset: number) => void) {
+  /**
+   * `read` fills bytes from an offset of the file on. A read counts as sequential if it goes
+   * forward, and begins at most `nearBytes` after the end of the last one.
+   */
+  constructor(read: (bytes: Uint8Array, offset: number) => void, nearBytes = NEAR_BYTES) {
     this.#read = read;
+    this.#nearBytes = nearBytes;
   }
 
   /**
@@ -42,7 +44,7 @@ export class ReadAhead {
    */
   read(offset: number, length: number, fileBytes: number): Uint8Array {
     const step = offset - this.#lastOffset;
-    if (step !== 0) this.#isSequential = step > 0 && step <= this.#lastLength + NEAR_BYTES;
+    if (step !== 0) this.#isSequential = step > 0 && step <= this.#lastLength + this.#nearBytes;
     if (offset < this.#start || offset + length > this.#end) {
       this.#fill(offset, Math.max(length, Math.min(this.#guess(), fileBytes - offset)));
     }
@@ -63,7 +65,7 @@ export class ReadAhead {
   #guess(): number {
     const doubled = Math.min(AHEAD_BYTES, this.#aheadBytes * 2 + 4096);
     this.#aheadBytes = this.#isSequential ? doubled : 0;
-    const likely = this.#lastLength <= NEAR_BYTES ? this.#lastLength : 0;
+    const likely = this.#lastLength <= this.#nearBytes ? this.#lastLength : 0;
     return Math.max(this.#aheadBytes, likely);
   }
 

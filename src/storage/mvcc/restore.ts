@@ -85,6 +85,7 @@ class Restore {
     if (version < 1) throw new StoreError(`the record of revision ${main}.${sub} has no version`);
     const recordBytes = record.keyValue.length;
     const slot = index.restorePut(key, { main, sub, createRevision, version, recordBytes });
+    index.rows.setPlace(index.keys.newest(slot), record.place);
     if (lease !== 0n) this.leases.set(slot, lease);
     else if (this.leases.size > 0) this.leases.delete(slot);
   }

@@ -1,9 +1,11 @@
 import { Arena } from "../../common/base/index.ts";
-import { type Bucket, Lookup } from "../bolt/index.ts";
+import { type Bucket, type FilePlace, Lookup } from "../bolt/index.ts";
 import { StoreCounters } from "./counters.ts";
 import { KeyIndex } from "./key-index/key-index.ts";
+import { NO_ROW } from "./key-index/row-slab.ts";
 import { StoreError } from "./records/errors.ts";
-import { REVISION_BYTES, writeRevision } from "./records/revision.ts";
+import { KeyValueReader } from "./records/key-value.ts";
+import { REVISION_BYTES, readMain, readSub, writeRevision } from "./records/revision.ts";
 
 /** Why a read or a compaction at a revision is refused: names of errors in `proto`. */
 export type RevisionRefusal = "compacted" | "futureRev";
@@ -37,10 +39,12 @@ export class StoreState {
   readonly #pins: Pin[] = [];
   readonly #key = new Uint8Array(REVISION_BYTES);
   readonly #lookup: Lookup;
+  readonly #pair = new KeyValueReader();
 
   constructor(buckets: { key: Bucket; meta: Bucket }) {
     this.records = buckets.key;
     this.records.fillPercent = RECORDS_FILL_PERCENT;
+    this.records.onPlace = (key, record, place) => this.#notePlace(key, record, place);
     this.meta = buckets.meta;
     this.#lookup = new Lookup(this.records.tree);
   }
@@ -54,7 +58,25 @@ export class StoreState {
 
   /** The encoded pair of a row that is not a tombstone: a view until the next read or write. */
   record(row: number): Uint8Array {
-    return this.#lookup.get(this.#keyOf(row)) ?? this.#missing(row);
+    const { rows } = this.index;
+    const key = this.#keyOf(row);
+    const place = rows.place(row);
+    const placed = place && this.records.tree.pager.places.read(place, key, rows.recordBytes(row));
+    return placed ?? this.#lookup.get(key) ?? this.#missing(row);
+  }
+
+  /** Gives a record's row its new place. A record that a compaction is about to remove has no row. */
+  #notePlace(key: Uint8Array, record: Uint8Array, place: FilePlace): void {
+    const { rows } = this.index;
+    try {
+      this.#pair.read(record);
+    } catch (error) {
+      // A damaged record must not fail the commit that only moves it.
+      if (error instanceof StoreError) return;
+      throw error;
+    }
+    const row = this.index.rowOf(this.#pair.key, readMain(key), readSub(key));
+    if (row !== NO_ROW && rows.recordBytes(row) === record.length) rows.setPlace(row, place);
   }
 
   #keyOf(row: number): Uint8Array {

@@ -48,6 +48,7 @@ function* copyChain({ keys, rows }: KeyIndex, slot: number): Generator<void> {
     while (pending.length > 0) {
       lastCopied = pending.pop()!;
       newest = rows.add(rows.content(lastCopied), newest, oldest);
+      rows.setPlace(newest, rows.place(lastCopied));
       if (oldest === NO_ROW) oldest = newest;
       yield;
     }

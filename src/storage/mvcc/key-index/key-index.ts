@@ -74,6 +74,14 @@ export class KeyIndex {
     return row;
   }
 
+  /** The row of `key` with exactly this revision, or NO_ROW. */
+  rowOf(key: Uint8Array, main: number, sub: number): number {
+    const slot = this.find(key);
+    const row = slot === NO_SLOT ? NO_ROW : this.rowBefore(slot, main, sub + 1);
+    const isSame = row !== NO_ROW && this.rows.main(row) === main && this.rows.sub(row) === sub;
+    return isSame ? row : NO_ROW;
+  }
+
   /** The newest row of a key, or NO_ROW when the key is deleted or unknown. */
   liveRow(slot: number): number {
     if (slot === NO_SLOT) return NO_ROW;

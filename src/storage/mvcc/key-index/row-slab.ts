@@ -1,8 +1,11 @@
+import type { FilePlace } from "../../bolt/index.ts";
+
 const CHUNK_SHIFT = 15;
 const CHUNK_ROWS = 1 << CHUNK_SHIFT;
 const CHUNK_MASK = CHUNK_ROWS - 1;
 const ROW_BYTES = 40;
 const LENGTH_BYTES = 4;
+const PLACE_WORDS = 3;
 const FLOATS = ROW_BYTES / 8;
 const WORDS = ROW_BYTES / 4;
 
@@ -47,7 +50,9 @@ export interface Row {
  *   16  f64  version              32  i32  depth: one more than that of the previous row
  *                                 36  i32  jump: the row of depth `depth & (depth - 1)`, or NO_ROW
  *
- * A separate array has the length of each record, u32.
+ * A separate array has the length of each record, u32. Another has its place in the page file:
+ * page, generation and start, u32 each, where page 0 means none. A chunk gets that array with its
+ * first place, so a store of small values has none.
  *
  * A jump skips as many rows as the lowest set bit of the depth says, so a search over n rows takes
  * about log(n) squared steps. Compaction may have freed the row that a jump leads to: before a
@@ -57,6 +62,7 @@ export class RowSlab {
   readonly #floats: Float64Array[] = [];
   readonly #words: Int32Array[] = [];
   readonly #lengths: Uint32Array[] = [];
+  readonly #places: (Uint32Array | undefined)[] = [];
   /** Numbers of the chunks from which rows are allocated, and of those that were given back. */
   #current: number[] = [];
   readonly #released: number[] = [];
@@ -68,7 +74,9 @@ export class RowSlab {
   #next = 0;
 
   get byteLength(): number {
-    return (this.#floats.length - this.#released.length) * CHUNK_ROWS * (ROW_BYTES + LENGTH_BYTES);
+    const chunks = this.#floats.length - this.#released.length;
+    const placeBytes = this.#places.reduce((sum, places) => sum + (places?.byteLength ?? 0), 0);
+    return chunks * CHUNK_ROWS * (ROW_BYTES + LENGTH_BYTES) + placeBytes;
   }
 
   /** Whether so few rows are in use that `packRows` should run. */
@@ -106,6 +114,7 @@ export class RowSlab {
     floats[at * FLOATS + VERSION] = content.version;
     words[at * WORDS + SUB] = content.sub;
     this.#lengths[row >>> CHUNK_SHIFT]![at] = content.recordBytes;
+    this.setPlace(row, undefined);
     words[at * WORDS + PREVIOUS] = newest;
     const depth = newest === NO_ROW ? 0 : (this.#depth(newest) + 1) | 0;
     words[at * WORDS + DEPTH] = depth;
@@ -151,6 +160,24 @@ export class RowSlab {
 
   recordBytes(row: number): number {
     return this.#lengths[row >>> CHUNK_SHIFT]![row & CHUNK_MASK]!;
+  }
+
+  /** Where the row's record was last seen. It may have moved since. */
+  place(row: number): FilePlace | undefined {
+    const places = this.#places[row >>> CHUNK_SHIFT];
+    const at = (row & CHUNK_MASK) * PLACE_WORDS;
+    if (places === undefined || places[at] === 0) return undefined;
+    return { page: places[at]!, generation: places[at + 1]!, start: places[at + 2]! };
+  }
+
+  setPlace(row: number, place: FilePlace | undefined): void {
+    const chunk = row >>> CHUNK_SHIFT;
+    if (place === undefined && this.#places[chunk] === undefined) return;
+    const places = (this.#places[chunk] ??= new Uint32Array(CHUNK_ROWS * PLACE_WORDS));
+    const at = (row & CHUNK_MASK) * PLACE_WORDS;
+    places[at] = place?.page ?? 0;
+    places[at + 1] = place?.generation ?? 0;
+    places[at + 2] = place?.start ?? 0;
   }
 
   previous(row: number): number {
@@ -224,5 +251,6 @@ export class RowSlab {
     this.#floats[chunk] = new Float64Array(memory);
     this.#words[chunk] = new Int32Array(memory);
     this.#lengths[chunk] = new Uint32Array(rows);
+    this.#places[chunk] = undefined;
   }
 }

@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
-import type { Cursor } from "../../bolt/index.ts";
+import type { Cursor, FilePlace } from "../../bolt/index.ts";
 import { KeyValueReader } from "./key-value.ts";
 import {
   checkRevision,
@@ -88,6 +88,11 @@ export class RecordScan {
   /** The record (of a tombstone: only its key). */
   get keyValue(): Uint8Array {
     return this.#record;
+  }
+
+  /** Where the record lies in the page file, if it can be read by its place. */
+  get place(): FilePlace | undefined {
+    return this.#cursor.place;
   }
 
   /** The client's key. */
