@@ -122,6 +122,20 @@ test("what is deleted at the end of the file is dropped without moving anything"
   store.verify();
 });
 
+test("what is freed during a pass of little gain is given back by the next one", () => {
+  const store = filled(200, 70_000);
+  const before = store.db.sizeInPages;
+  store.deleteAll((number) => number < 26);
+  store.commit();
+  // The pass takes its goal now, as it does after the first batch of a compaction.
+  finish(store.source, store.db.shrink(0));
+  store.deleteAll((number) => number % 20 !== 0);
+  store.commit();
+  store.shrink();
+  assert.ok(store.db.sizeInPages < before / 5, `${store.db.sizeInPages} of ${before} pages`);
+  store.verify();
+});
+
 test("a small file, and one with little to give back, are left alone", () => {
   const small = filled(500, 500);
   small.deleteMost();

@@ -57,6 +57,8 @@ export class Shrinker {
   #from: Uint8Array = EMPTY_BYTES;
   /** The target size of the file: the pass moves the pages at or beyond this page number. */
   #goal = 0;
+  /** How many pages were free when the goal was set. */
+  #freeAtStart = 0;
   /** How many pages the current pass has moved, and how many the open transaction has moved. */
   #moved = 0;
   #movedNow = 0;
@@ -153,6 +155,7 @@ export class Shrinker {
     const used = size - free;
     const slack = this.#passesLeft > 0 ? 0 : used * SLACK_SHARE;
     this.#goal = Math.ceil(used + slack) + SLACK_PAGES;
+    this.#freeAtStart = free;
     this.#trees = [...trees];
     this.#from = EMPTY_BYTES;
     this.#moved = 0;
@@ -168,7 +171,9 @@ export class Shrinker {
   #end(): void {
     const { size, free } = this.#sizes();
     const gainedLittle = this.#moved < (size * SLACK_SHARE) / 4;
-    this.#freePagesMin = gainedLittle ? free + size * SLACK_SHARE : 0;
+    // The pass has not tried to fill the pages that were freed after it began.
+    const tried = Math.min(free, this.#freeAtStart);
+    this.#freePagesMin = gainedLittle ? tried + size * SLACK_SHARE : 0;
     if (this.#passesLeft === 0) return;
     this.#passesLeft = this.#moved === 0 ? 0 : this.#passesLeft - 1;
     this.#trimsAll = this.#freelist.tail(this.#pager.limit) > 0;
