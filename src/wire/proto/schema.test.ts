@@ -27,6 +27,7 @@ import * as mvccpb from "../../../test/lib/gen/mvccpb/kv_pb.ts";
 import * as backup from "../../../test/lib/gen/quordpb/backup_pb.ts";
 import * as history from "../../../test/lib/gen/quordpb/history_pb.ts";
 import * as insight from "../../../test/lib/gen/quordpb/insight_pb.ts";
+import * as policies from "../../../test/lib/gen/quordpb/policies_pb.ts";
 import * as election from "../../../test/lib/gen/v3electionpb/election_pb.ts";
 import * as leasepb from "../../../test/lib/gen/leasepb/lease_pb.ts";
 import * as lock from "../../../test/lib/gen/v3lockpb/lock_pb.ts";
@@ -46,7 +47,7 @@ import type { FieldInfo, Kind } from "./schema.ts";
 const FILES = [
   [authpb, auth, cluster, header, internal, kv, lease, maintenance, watch].flatMap(filesOf),
   [health, reflection, membership, mvccpb, election, leasepb, lock].flatMap(filesOf),
-  [backup, history, insight].flatMap(filesOf),
+  [backup, history, insight, policies].flatMap(filesOf),
 ].flat();
 
 function filesOf(module: object): DescFile[] {
