@@ -8,6 +8,8 @@
  * The count is 100,000, or as many objects as make 400 MB. A run of all loads writes its section of
  * docs/reference/benchmarks-objects.md. --quick is one round that writes nothing.
  */
+import { statSync } from "node:fs";
+import { join } from "node:path";
 import { type Kind, needPeer } from "../test/lib/binaries.ts";
 import { Cluster } from "../test/lib/cluster/cluster.ts";
 import { readArguments } from "../test/lib/cluster/command.ts";
@@ -60,6 +62,8 @@ interface Sample {
 interface Round {
   readonly samples: ReadonlyMap<string, Sample>;
   readonly peakMib: number;
+  /** The length of the longest page file, once the objects are created. */
+  readonly fileMib: number;
 }
 
 const given = readArguments(["size", "count", "members", "tls", "rounds", "only"]);
@@ -91,6 +95,7 @@ async function round(kind: Kind): Promise<Round> {
   const flags = [`--endpoints=${urls.join(",")}`, `--size=${size}`, `--count=${count}`];
   flags.push(...(pki?.clientFlags("client") ?? []));
   const samples = new Map<string, Sample>();
+  let fileMib = 0;
   for (const load of loads) {
     const before = cpu();
     const ran = await run(needPeer("objects"), [...flags, load], { timeoutMs: 1_800_000 });
@@ -99,10 +104,15 @@ async function round(kind: Kind): Promise<Round> {
     samples.set(load, sample);
     const figures = `${sample.seconds.toFixed(digitsOf(load))} s, CPU ${sample.cpuSeconds.toFixed(2)} s`;
     console.log(`${kind.padEnd(6)} ${load.padEnd(16)} ${figures}`);
+    if (load === "create") fileMib = Math.max(...cluster.nodes.map(({ dir }) => pageFileMib(dir)));
   }
   const peakMib = Math.max(...cluster.nodes.map(({ pid }) => memoryMib(pid).peak));
   await cluster.stop();
-  return { samples, peakMib };
+  return { samples, peakMib, fileMib };
+}
+
+function pageFileMib(dataDir: string): number {
+  return statSync(join(dataDir, "member/snap/db")).size / 2 ** 20;
 }
 
 function report(results: Readonly<Record<Kind, readonly Round[]>>): string {
@@ -120,6 +130,7 @@ function report(results: Readonly<Record<Kind, readonly Round[]>>): string {
     "| --- | --- | --- | --- | --- |",
     ...rows,
     `| peak memory of a member, MiB | ${cells(({ peakMib }) => peakMib, 0)} | | |`,
+    `| page file after the creation, MiB | ${cells(({ fileMib }) => fileMib, 0)} | | |`,
   ].join("\n");
 }
 
