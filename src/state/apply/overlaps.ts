@@ -15,6 +15,8 @@ import type {
 } from "../../wire/proto/index.ts";
 
 const WRITE_NANOSECONDS = 1000;
+/** Both branches of this length can be checked within one slice. */
+const UNSLICED_OPS_MAX = 500;
 
 interface Branch {
   readonly ops: readonly RequestOp[];
@@ -29,7 +31,7 @@ type Fork = readonly [smaller: Branch, larger: Branch];
 const NO_OPS: Branch = { ops: [], nested: [], size: 0 };
 
 export function* hasOverlaps(request: TxnRequest): Slices<boolean> {
-  if (isSingle(request.success) && isSingle(request.failure)) return false;
+  if (isPlainlyDisjoint(request.success) && isPlainlyDisjoint(request.failure)) return false;
   const budget = new SliceBudget();
   const keys: string[] = [];
   const fork = yield* forkOf(request, keys, budget);
@@ -38,7 +40,23 @@ export function* hasOverlaps(request: TxnRequest): Slices<boolean> {
   return yield* new Writes(sorted, budget).clashIn(fork);
 }
 
-const isSingle = (ops: readonly RequestOp[]) => ops.length <= 1 && ops[0]?.kind !== "txn";
+/**
+ * Recognises the usual branches, which need no sorting: a single operation other than a txn, or a
+ * short list of ranges and of puts with different keys.
+ */
+function isPlainlyDisjoint(ops: readonly RequestOp[]): boolean {
+  if (ops.length <= 1) return ops[0]?.kind !== "txn";
+  if (ops.length > UNSLICED_OPS_MAX) return false;
+  const keys = new Set<string>();
+  for (const op of ops) {
+    if (op.kind === "range") continue;
+    if (op.kind !== "put") return false;
+    const key = bytesToKey(op.put.key);
+    if (keys.has(key)) return false;
+    keys.add(key);
+  }
+  return true;
+}
 
 /** Measures the branches of a txn, and appends the keys of its puts to `keys`. */
 function* forkOf(
