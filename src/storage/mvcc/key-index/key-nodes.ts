@@ -211,13 +211,15 @@ export class KeyNodes {
     return order < 0 ? 0 : count;
   }
 
-  /** The first entry not below `key`, from `index` on, among entries with the same digest. */
+  /** The first entry not below `key`, from `index` on, where no digest is below `digest`. */
   #pastTies(node: number, key: Uint8Array, search: Search, index: number, digest: number): number {
-    let end = index;
-    while (end < this.count(node) && this.get(node, end, DIGEST) === digest) end++;
+    let end = this.count(node);
     while (index < end) {
       const middle = (index + end) >>> 1;
-      const order = this.#table.compare(key, this.slot(node, middle), this.#prefix(node));
+      const isTie = this.get(node, middle, DIGEST) === digest;
+      const order = isTie
+        ? this.#table.compare(key, this.slot(node, middle), this.#prefix(node))
+        : -1;
       if (order > 0) {
         index = middle + 1;
       } else {
