@@ -9,19 +9,24 @@ import type { FieldInfo, Init, Schema } from "./schema.ts";
 type UntypedMessage = Record<string, unknown>;
 
 export function messageToJson<T>(schema: Schema<T>, message: Init<T>): string {
-  return JSON.stringify(jsonObject(schema, message as UntypedMessage));
+  return objectText(schema, message as UntypedMessage);
 }
 
-function jsonObject(schema: Schema<unknown>, message: UntypedMessage): UntypedMessage {
-  const object: UntypedMessage = {};
+/**
+ * The text is joined here, because `JSON.stringify` would search all base64 for characters to
+ * escape. That takes several times as long as the encoding.
+ */
+function objectText(schema: Schema<unknown>, message: UntypedMessage): string {
+  let text = "";
   for (const field of schema.fields) {
     const value = message[field.name];
     if (isUnset(field, value)) continue;
-    object[field.protoName] = field.repeated
-      ? (value as unknown[]).map((item) => jsonValue(field, item))
-      : jsonValue(field, value);
+    const json = field.repeated
+      ? `[${(value as unknown[]).map((item) => valueText(field, item)).join(",")}]`
+      : valueText(field, value);
+    text += `${text === "" ? "" : ","}"${field.protoName}":${json}`;
   }
-  return object;
+  return `{${text}}`;
 }
 
 export function isUnset(field: FieldInfo, value: unknown): boolean {
@@ -31,21 +36,21 @@ export function isUnset(field: FieldInfo, value: unknown): boolean {
   return value instanceof Uint8Array ? value.length === 0 : !value;
 }
 
-function jsonValue(field: FieldInfo, value: unknown): unknown {
+function valueText(field: FieldInfo, value: unknown): string {
   switch (field.kind) {
     case "message":
-      return jsonObject(field.of!(), value as UntypedMessage);
+      return objectText(field.of!(), value as UntypedMessage);
     case "bytes":
-      return bytesToBase64(value as Uint8Array);
+      return `"${bytesToBase64(value as Uint8Array)}"`;
     case "int64":
     case "uint64":
     case "id":
     case "signedId":
-      return String(value);
+      return `"${value as number | bigint}"`;
     case "enum":
-      return enumName(field, value as number) ?? value;
+      return JSON.stringify(enumName(field, value as number) ?? value);
     default:
-      return value;
+      return JSON.stringify(value);
   }
 }
 
