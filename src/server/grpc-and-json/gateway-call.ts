@@ -1,4 +1,4 @@
-import { copyBytes } from "../../common/base/index.ts";
+import { copyBytes, spareMemory } from "../../common/base/index.ts";
 import { after, type Timer } from "../../common/timers/index.ts";
 import {
   type Caller,
@@ -116,7 +116,7 @@ export class GatewayCall implements ServerCall {
       return;
     }
     this.#reply.begin();
-    this.#writer.write(jsonParts(response, kept(message, ownership)));
+    this.#writer.write(this.#laterParts(message, ownership));
     this.#end();
   }
 
@@ -129,7 +129,7 @@ export class GatewayCall implements ServerCall {
     const { response } = this.#route;
     if (this.#writer.isIdle && message instanceof Uint8Array && message.length <= AT_ONCE_BYTES) {
       this.#reply.exchange.write(`{"result":${whole(jsonParts(response, message))}}\n`);
-    } else this.#writer.write(line(jsonParts(response, kept(message, ownership))));
+    } else this.#writer.write(line(this.#laterParts(message, ownership)));
     return this.#writer.hasCapacity;
   }
 
@@ -148,6 +148,12 @@ export class GatewayCall implements ServerCall {
     }
     if (status.code !== Code.ok) this.#writer.write([errorLine(status)].values());
     this.#end();
+  }
+
+  /** The JSON of a message, in parts that may be made after the sender has returned. */
+  #laterParts(message: Message, ownership: Ownership | undefined): Generator<string, void> {
+    const parts = jsonParts(this.#route.response, kept(message, ownership));
+    return ownership === "recycled" ? recycling(parts, message) : parts;
   }
 
   #end(): void {
@@ -184,6 +190,12 @@ function* line(parts: Generator<string, void>): Generator<string, void> {
   yield '{"result":';
   yield* parts;
   yield "}\n";
+}
+
+/** Yields the parts, and then gives the buffers of their message to `spareMemory`. */
+function* recycling(parts: Generator<string, void>, message: Message): Generator<string, void> {
+  yield* parts;
+  for (const bytes of message instanceof Uint8Array ? [message] : message) spareMemory.give(bytes);
 }
 
 function whole(parts: Iterable<string>): string {
