@@ -249,3 +249,23 @@ test("output is written until the socket has enough, and buffers written through
   assert.ok(written > 400_000);
   socket.destroy();
 });
+
+test("a socket that has to drain gets no output but the last of its connection", async () => {
+  const socket = await dial(await listen({ onHttp2: () => {} }));
+  socket.cork();
+  const outputs = (closeReason?: object) => {
+    const left = [1, 2, 3].map(() => new Uint8Array(600_000));
+    return {
+      closeReason,
+      get hasOutput(): boolean {
+        return left.length > 0;
+      },
+      takeOutput: (): Uint8Array => left.pop()!,
+      reuseOutput: (): void => {},
+    };
+  };
+  assert.equal(writeOutput(socket, outputs()), 600_000);
+  assert.equal(writeOutput(socket, outputs()), 0);
+  assert.equal(writeOutput(socket, outputs({ text: "drained" })), 1_800_000);
+  socket.destroy();
+});
