@@ -1,8 +1,9 @@
 /** When the files of TLS stop working. */
-import { type Certificate, parseCertificate, pemBlocks, type Pool } from "../x509/index.ts";
+import { type Certificate, type Pool, usableAuthorities } from "../x509/index.ts";
 
+/** A member starts if its own certificate can be parsed, so the others that cannot are left out. */
 export function chainOf(pem: string): Certificate[] {
-  return pemBlocks(pem).map(({ der }) => parseCertificate(der));
+  return usableAuthorities(pem);
 }
 
 /** A chain ends with the first of its certificates. In milliseconds since 1970. */

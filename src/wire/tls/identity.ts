@@ -108,7 +108,7 @@ export class TlsIdentity {
     );
     const all = chains.map(({ file, chain }): [string, number] => [file, chainExpiryMs(chain)]);
     const pool = this.#authorities?.current();
-    if (pool === undefined) return all;
+    if (pool === undefined || pool.certificates.length === 0) return all;
     const ms = authoritiesExpiryMs(pool, chains[0]?.chain ?? []);
     return [...all, [this.settings.trustedCaFile, ms]];
   }
