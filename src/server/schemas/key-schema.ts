@@ -10,7 +10,7 @@ import { Outline, type Rules, type Schema } from "./outline.ts";
 import { VALUE_BYTES_MAX } from "./protocol.ts";
 import { readingsOf } from "./readings.ts";
 import { allowedNames, alternatives, broken, printable, quoted } from "./texts.ts";
-import { draftProblem, Values } from "./values.ts";
+import { type Compiling, draftProblem, Values } from "./values.ts";
 
 const PROBLEMS_MAX = 5;
 const SKIPPED_MAX = 100;
@@ -28,12 +28,15 @@ const BETWEEN_KEYS = [
 ];
 
 /** Returns the schema ready for checks, or else the reasons why it cannot be used. */
-export function compile(source: unknown): KeySchema | string[] {
+export function compile(
+  source: unknown,
+  compiling: Compiling = (work) => work(),
+): KeySchema | string[] {
   try {
     const problem = draftProblem(source);
     if (problem !== undefined) return [printable(problem)];
     const outline = new Outline(source as Schema);
-    if (outline.problems.length === 0) return new KeySchema(outline);
+    if (outline.problems.length === 0) return new KeySchema(outline, compiling);
     return outline.problems.slice(0, PROBLEMS_MAX).map(printable);
   } catch (error) {
     return [printable(`the schema does not compile: ${(error as Error).message}`)];
@@ -51,9 +54,9 @@ export class KeySchema {
   readonly #outline: Outline;
   readonly #values: Values;
 
-  constructor(outline: Outline) {
+  constructor(outline: Outline, compiling: Compiling) {
     this.#outline = outline;
-    this.#values = Values.of(outline);
+    this.#values = Values.of(outline, compiling);
   }
 
   /** The rule that a key breaks; undefined if it fits. `name` is the key without the prefix. */

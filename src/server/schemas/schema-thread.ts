@@ -40,8 +40,18 @@ function cpuMs(): number {
   return (user + system) / 1000;
 }
 
+/** A part compiles faster than the whole schema, which had a limit, and no value is to blame. */
+function withoutLimit<T>(work: () => T): T {
+  const before = Atomics.exchange(step, 0, STEP.waiting);
+  try {
+    return work();
+  } finally {
+    Atomics.store(step, 0, before);
+  }
+}
+
 function compiled(json: string): KeySchema | string[] {
-  const schema = kept.get(json) ?? compile(JSON.parse(json));
+  const schema = kept.get(json) ?? compile(JSON.parse(json), withoutLimit);
   if (!kept.delete(json)) keptLength += json.length + OVERHEAD_LENGTH;
   kept.set(json, schema);
   for (const oldest of kept.keys()) {

@@ -44,3 +44,14 @@ test("a check that is slow, but ends, is reported", async () => {
     if (answer.wasSlow) break;
   }
 });
+
+test("the time for compiling a part of the schema does not count against a value", async () => {
+  const validator = new Validator({ compileMs: Infinity, answerMs: 300_000, idleMs: 1 });
+  const names = Array.from({ length: 1500 }, (_, at) => [`p${at}`, { enum: [at], minimum: 1 }]);
+  const db = { properties: Object.fromEntries(names) };
+  const answer = await validator.run({
+    schema: JSON.stringify({ properties: { db } }),
+    entries: [{ name: textToBytes("db"), value: textToBytes("{}") }],
+  });
+  assert.deepEqual(answer.kind === "checked" ? answer.problems : answer, [""]);
+});

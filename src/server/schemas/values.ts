@@ -1,5 +1,5 @@
 /** Checks whole values with ajv. It never changes a value, and never fetches a schema. */
-import { Ajv2020, type ErrorObject } from "ajv/dist/2020.js";
+import { Ajv2020, type ErrorObject, type ValidateFunction } from "ajv/dist/2020.js";
 import type { Outline, Schema } from "./outline.ts";
 import { allowedNames, alternatives, broken, listed } from "./texts.ts";
 
@@ -17,7 +17,12 @@ export function draftProblem(schema: unknown): string | undefined {
 /** What a pattern can only say with the flag `u`. */
 const NEEDS_UNICODE = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u;
 
+/** Runs the compilation of a part of a schema, which happens at the first value that needs it. */
+export type Compiling = <T>(work: () => T) => T;
+
 export class Values {
+  readonly #compiling: Compiling;
+  readonly #compiled = new Map<Schema, ValidateFunction>();
   readonly #names: ReadonlySet<string>;
   readonly #ajv = new Ajv2020({
     // `draftProblem` and `Outline` have checked the schema.
@@ -33,23 +38,25 @@ export class Values {
   });
 
   /** Throws if ajv cannot compile the schema. */
-  static of(outline: Outline): Values {
+  static of(outline: Outline, compiling: Compiling): Values {
     try {
-      return new Values(outline, { unicodeRegExp: true });
+      return new Values(outline, compiling, { unicodeRegExp: true });
     } catch (error) {
       // zod passes on patterns that were written without the flag `u`, such as `[\w-.]`.
       const parts = [...outline.pointers.keys(), ...outline.namePatterns.values()];
       const needsFlag = parts.some(({ pattern }) => NEEDS_UNICODE.test(String(pattern)));
       if (!(error instanceof SyntaxError) || needsFlag) throw error;
-      return new Values(outline, { unicodeRegExp: false });
+      return new Values(outline, compiling, { unicodeRegExp: false });
     }
   }
 
   private constructor(
     { root, targets, names, namePatterns }: Outline,
+    compiling: Compiling,
     flags: { readonly unicodeRegExp: boolean },
   ) {
     this.#names = names;
+    this.#compiling = compiling;
     Object.assign(this.#ajv.opts, flags);
     // Without the bookkeeping for keywords that are refused, `anyOf` ends at its first match.
     Object.assign(this.#ajv.opts, { unevaluated: false, dynamicRef: false });
@@ -67,7 +74,8 @@ export class Values {
 
   /** The rule of this part of the schema that the value breaks; undefined if it fits. */
   problemOf(part: Schema, value: unknown): string | undefined {
-    const validate = this.#ajv.compile(part);
+    const validate = this.#compiled.get(part) ?? this.#compiling(() => this.#ajv.compile(part));
+    this.#compiled.set(part, validate);
     if (validate(value)) return undefined;
     const errors = validate.errors!;
     // The errors refer to the value, which must not stay in memory with the compiled schema.
