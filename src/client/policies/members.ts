@@ -17,6 +17,8 @@ import type { Caller } from "./policies.ts";
 const PAUSE_MS = { first: 10, max: 250 };
 /** The time for one answer, so that a member which hangs does not use up the whole wait. */
 const ANSWER_MS = 2000;
+/** A load balancer may give a call to any member, so it gets this many to reach the right one. */
+const ATTEMPTS_MAX = 20;
 
 /** What `setPolicy` or `deletePolicy` has written. A deletion has no `policy`. */
 export interface PolicyChange {
@@ -74,9 +76,15 @@ export async function awaitMembers(
     const member = name || id.toString(16);
     // A user who may not read a member's status may still list its policies.
     if (error !== undefined && error.kind !== "denied") return silent(member, error);
-    const call: Caller["call"] = (method, request) =>
-      connections.call(endpoint, method, request, timeoutMs);
-    return { member, ...(await awaitMember({ call }, change, deadline)) };
+    const list = async (): Promise<api.PolicyListResponse> => {
+      for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
+        const answer = await connections.call(endpoint, policies.list, {}, timeoutMs);
+        if (answer.header?.memberId === id) return answer;
+        if (deadline.expired) break;
+      }
+      throw new StatusError(CODE.unavailable, `another member answers at ${endpoint}`);
+    };
+    return { member, ...(await poll(list, change, deadline)) };
   };
   const ended = AbortSignal.any(signal === undefined ? [client.closed] : [client.closed, signal]);
   ended.addEventListener("abort", close);
@@ -92,13 +100,21 @@ export async function awaitMembers(
 }
 
 /** Like `awaitMembers`, for the one member that answers `caller`. */
-export async function awaitMember(
+export function awaitMember(
   caller: Caller,
   change: PolicyChange,
   deadline: Deadline,
 ): Promise<Verdict> {
+  return poll(() => caller.call(policies.list, {}), change, deadline);
+}
+
+async function poll(
+  list: () => Promise<api.PolicyListResponse>,
+  change: PolicyChange,
+  deadline: Deadline,
+): Promise<Verdict> {
   for (let pauseMs = PAUSE_MS.first; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS.max)) {
-    const verdict = verdictOf(await caller.call(policies.list, {}).catch(asStatusError), change);
+    const verdict = verdictOf(await list().catch(asStatusError), change);
     if (verdict.state !== "pending" || deadline.expired) return verdict;
     await sleep(pauseMs);
   }

@@ -101,3 +101,17 @@ test("at a server without policies the keys serve, and the commands say so", asy
   assert.match(list.out + list.err, /\na +a\/ +\? .*\nWarning: .* enforces no policies/);
   assert.match((await ctl("usage")).err, /cannot count usage: it is etcd/);
 });
+
+test("behind a load balancer, one member's answer does not count for another", async (t) => {
+  const header = { revision: 7, memberId: 1n };
+  const server = await CannedServer.start({
+    [RPC.KV.Put.path]: reply(api.PutResponse, { header }),
+    [RPC.Maintenance.Status.path]: reply(api.StatusResponse, { header }),
+    [RPC.Policies.List.path]: reply(api.PolicyListResponse, {
+      header: { ...header, memberId: 2n },
+    }),
+  });
+  t.after(() => server.stop());
+  const { out, err } = await ctlAt(server.endpoint)("policy set a -", "prefix: a/");
+  assert.match(out + err, /0 of 1 members\n.*member 1 did not answer: another member answers/);
+});
