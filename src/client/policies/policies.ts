@@ -91,7 +91,7 @@ export async function setPolicy(
 export async function getPolicy(caller: Caller, name: string): Promise<StoredPolicy | undefined> {
   checkName(name);
   const { kvs } = await caller.call(kv.range, { key: policyKey(name) });
-  return kvs[0] && storedPolicyOf(kvs[0]);
+  return kvs[0] ? storedPolicyOf(kvs[0]) : confirmAbsence(caller);
 }
 
 /** Resolves with undefined if there was no such policy. */
@@ -101,7 +101,12 @@ export async function deletePolicy(
 ): Promise<{ name: string; revision: number } | undefined> {
   checkName(name);
   const { header, deleted } = await caller.call(kv.deleteRange, { key: policyKey(name) });
-  return deleted === 0 ? undefined : { name, revision: header.revision };
+  return deleted === 0 ? confirmAbsence(caller) : { name, revision: header.revision };
+}
+
+/** A proxy with a namespace never finds the key of a policy, but it refuses this call. */
+async function confirmAbsence(caller: Caller): Promise<undefined> {
+  await ifImplemented(caller.call(policies.list, {}));
 }
 
 /**

@@ -176,6 +176,8 @@ test("a policy holds in a namespace, whose prefix no answer shows", async (t) =>
   for (const call of [
     () => client.usage(),
     () => policies.list(),
+    () => policies.get("kept"),
+    () => policies.delete("kept"),
     () => policies.set("a", { prefix: "" }),
   ])
     await assert.rejects(call, /this proxy has a namespace/);
