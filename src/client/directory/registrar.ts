@@ -326,7 +326,8 @@ const isFull = (error: unknown): error is StatusError =>
 
 /** Whether a policy has refused a write for lack of room. Deletes and renewals may still work. */
 const isPrefixFull = (error: unknown): boolean =>
-  error instanceof StatusError && ruleOfRefusal(error.message)?.rule === "maxBytes";
+  error instanceof StatusError &&
+  ["maxBytes", "maxKeys"].includes(ruleOfRefusal(error.message)?.rule ?? "");
 
 /** Whether the same call may succeed in a moment. */
 const isTransient = (error: StatusError): boolean =>

@@ -52,14 +52,19 @@ test("set waits for all members, and names the one that is down", async (t) => {
   assert.deepEqual((await states()).toSorted(), ["ready", "ready", "unknown"]);
 });
 
-test("in a full prefix, a failing instance still leaves its service", async (t) => {
-  const { fixture } = await startFixture(t);
-  const offer = { service: "api", address: "a:1" };
-  const owner = fixture.owner([offer]);
-  await owner.flush();
-  await fixture.client.policies.set("shop", { prefix: "services", maxBytes: 1 });
-  owner.set({ ...offer, health: "failing" });
-  await assert.rejects(owner.flush(), /policy shop, maxBytes/);
-  assert.deepEqual(await fixture.keys(), []);
-  assert.equal((await fixture.client.policies.list())[0]!.use!.violations, 1);
-});
+for (const [rule, policy] of [
+  ["maxBytes", { prefix: "services", maxBytes: 1 }],
+  ["maxKeys", { prefix: "services-down/", maxKeys: 0 }],
+] as const) {
+  test(`at ${rule}, a failing instance still leaves its service`, async (t) => {
+    const { fixture } = await startFixture(t);
+    const offer = { service: "api", address: "a:1" };
+    const owner = fixture.owner([offer]);
+    await owner.flush();
+    await fixture.client.policies.set("shop", policy);
+    owner.set({ ...offer, health: "failing" });
+    await assert.rejects(owner.flush(), new RegExp(`policy shop, ${rule}`));
+    assert.deepEqual(await fixture.keys(), []);
+    assert.equal((await fixture.client.policies.list())[0]!.use!.violations, 1);
+  });
+}
