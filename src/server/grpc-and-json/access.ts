@@ -110,6 +110,18 @@ function asBrowsersSend(origin: string): string {
   return /^https?:/i.test(origin) ? (URL.parse(origin)?.origin ?? origin) : origin;
 }
 
+/** The fields that let a page of this origin call `/v1/`, and read the answer. */
+export function apiCorsFields(origin: string): Fields {
+  return {
+    "Access-Control-Allow-Origin": origin,
+    "Access-Control-Allow-Methods": "GET, HEAD, PUT, POST, DELETE",
+    "Access-Control-Allow-Headers":
+      "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID",
+    "Access-Control-Expose-Headers": "ETag, Retry-After, Quord-Revision, Quord-Warning",
+    "Access-Control-Max-Age": "600",
+  };
+}
+
 function fieldsFor(origin: string): Fields {
   return {
     "Access-Control-Allow-Methods": METHODS,

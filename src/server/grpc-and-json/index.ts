@@ -1,5 +1,5 @@
 /** Takes the requests of clients off their connections: gRPC, JSON, WebSockets and plain pages. */
-export { Access, hasKnownHost, isFromPage } from "./access.ts";
+export { Access, apiCorsFields, hasKnownHost, isFromPage } from "./access.ts";
 export { TOO_MANY_BODIES } from "./body.ts";
 export {
   type Exchange,

@@ -1,5 +1,10 @@
 import { keyToBytes } from "../../common/base/index.ts";
-import { type Fields, isFromPage, type RequestHead } from "../grpc-and-json/index.ts";
+import {
+  apiCorsFields,
+  type Fields,
+  isFromPage,
+  type RequestHead,
+} from "../grpc-and-json/index.ts";
 import { Problem, shown } from "./calls/problem.ts";
 
 /** Which requests of browsers are served. */
@@ -20,20 +25,9 @@ export function admit(head: RequestHead, sites: Sites): Fields | undefined {
     throw new Problem(421, `the host ${host} is not allowed, as a guard against DNS rebinding`);
   }
   const origin = head.field("origin");
-  if (origin !== undefined && sites.namesOrigin(origin)) return corsFields(origin);
+  if (origin !== undefined && sites.namesOrigin(origin)) return apiCorsFields(origin);
   if (!isFromPage(head)) return undefined;
   throw new Problem(403, "a web page may call only if the setting cors names its origin");
-}
-
-function corsFields(origin: string): Fields {
-  return {
-    "Access-Control-Allow-Origin": origin,
-    "Access-Control-Allow-Methods": "GET, HEAD, PUT, POST, DELETE",
-    "Access-Control-Allow-Headers":
-      "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID",
-    "Access-Control-Expose-Headers": "ETag, Retry-After, Quord-Revision, Quord-Warning",
-    "Access-Control-Max-Age": "600",
-  };
 }
 
 /** Fields by which a reverse proxy says that it passes on the request of another client. */

@@ -2,6 +2,8 @@
 import { type Family, metricsPage } from "../../common/observe/index.ts";
 import { CODE } from "../../wire/proto/index.ts";
 import {
+  type Access,
+  apiCorsFields,
   errorPage,
   type Mount,
   type Page,
@@ -46,19 +48,22 @@ const UNAVAILABLE: PageMaker = {
 };
 
 /** `/v1/` in a process that serves no clients. A 404 would say that a key does not exist. */
-export const STANDBY_API: Mount = {
-  bodyBytesMax: 0,
-  serve(exchange) {
-    const problem = JSON.stringify({ title: "Service Unavailable", status: 503, detail: AWAY });
-    // An `EventSource` never reconnects after a status other than 200.
+export function standbyApi(access: Access): Mount {
+  const problem = JSON.stringify({ title: "Service Unavailable", status: 503, detail: AWAY });
+  const serve: Mount["serve"] = (exchange) => {
+    const origin = exchange.field("origin");
+    const cors = origin !== undefined && access.namesOrigin(origin) ? apiCorsFields(origin) : {};
+    if (exchange.method === "OPTIONS") return exchange.respond(200, cors, "");
+    // An `EventSource` never reconnects after a status other than 200, or one without CORS fields.
     if (exchange.method === "GET" && exchange.field("accept") === "text/event-stream") {
-      const fields = { "Content-Type": "text/event-stream" };
+      const fields = { ...cors, "Content-Type": "text/event-stream" };
       return exchange.respond(200, fields, `event: problem\ndata: ${problem}\n\n`);
     }
-    const fields = { "Content-Type": "application/problem+json", ...RETRY_FIELDS };
+    const fields = { ...cors, "Content-Type": "application/problem+json", ...RETRY_FIELDS };
     exchange.respond(503, fields, `${problem}\n`);
-  },
-};
+  };
+  return { bodyBytesMax: 0, serve };
+}
 
 /** The pages of a process that serves no clients: it is live, and not ready. */
 export function standbyPages(situation: () => Situation): Pages {

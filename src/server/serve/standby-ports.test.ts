@@ -56,6 +56,19 @@ test("an EventSource gets a status after which it connects again", async (t) => 
   assert.match(await response.text(), /^event: problem\ndata: \{.*"status":503.*\}\n\n$/);
 });
 
+test("a page whose origin --cors names may read that answer, and no other page", async (t) => {
+  const url = await starting(t, "http", "--cors=https://shop.example:443");
+  const ask = async (method: string, origin: string) => {
+    const headers = { accept: "text/event-stream", origin };
+    const response = await fetch(`${url}/v1/watch/a`, { method, headers });
+    return [response.status, response.headers.get("access-control-allow-origin")];
+  };
+  const shop = "https://shop.example";
+  assert.deepEqual(await ask("GET", shop), [200, shop]);
+  assert.deepEqual(await ask("OPTIONS", shop), [200, shop]);
+  assert.equal((await ask("GET", "https://other.example"))[1], null);
+});
+
 test("over TLS, a client of gRPC does not take the wait for a fault of its settings", async (t) => {
   const pki = new Pki();
   pki.issue("server");

@@ -3,7 +3,7 @@ import type { Acceptor, Secure } from "../../wire/sockets/index.ts";
 import type { Config } from "../config/index.ts";
 import { Access, Web } from "../grpc-and-json/index.ts";
 import type { Situation } from "../members-file/index.ts";
-import { STANDBY_API, standbyPages } from "../monitoring/index.ts";
+import { standbyApi, standbyPages } from "../monitoring/index.ts";
 import { addressIn, openPort, type PortsByAddress, securityOf } from "./client-ports.ts";
 import { prepareClientTls } from "./client-tls.ts";
 import { newHttp1Listener } from "./http1-port.ts";
@@ -60,7 +60,7 @@ export class StandbyPorts {
     const pages = standbyPages(situation);
     const web = new Web({
       pages,
-      httpApi: STANDBY_API,
+      httpApi: standbyApi(access),
       admits: (head) => access.admits(head),
       onError,
     });
