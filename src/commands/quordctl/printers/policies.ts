@@ -44,7 +44,7 @@ export function warningsOf({ trial, members = [] }: Outcome): string[] {
 }
 
 function* trialWarnings({ skippedRules, broken, brokenCount, unchecked }: Trial) {
-  for (const rule of skippedRules) yield `a rule about several keys is not enforced: ${rule}`;
+  for (const rule of skippedRules) yield `a rule of the schema is not enforced: ${rule}`;
   for (const { key, problem } of broken) yield `${readableKey(key)} breaks the schema: ${problem}`;
   if (brokenCount > broken.length)
     yield `${brokenCount - broken.length} more keys break the schema`;

@@ -126,8 +126,7 @@ function Trial({
       {brokenCount === 0 && <Notice tone="success">The policy is valid.</Notice>}
       {skippedRules.length > 0 && (
         <Notice>
-          These rules concern several keys, and are not enforced:{" "}
-          <Text value={skippedRules.join("; ")} />
+          These rules of the schema are not enforced: <Text value={skippedRules.join("; ")} />
         </Notice>
       )}
       {unchecked && (
