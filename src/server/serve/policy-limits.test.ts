@@ -259,3 +259,12 @@ test("a txn cannot store more policies than a member enforces", async (t) => {
   }));
   assert.match(await s.txn({ success }), /a cluster may have 1000 policies/);
 });
+
+test("a put that keeps the value counts with the value that is under way", async (t) => {
+  const s = await start(t);
+  await s.setPolicy("shop", { prefix: "shop/", maxBytes: "1MiB" });
+  await s.write("shop/a");
+  const keep = () => s.put({ key: bytes("shop/a"), ignoreValue: true });
+  const verdicts = await Promise.all([s.write("shop/a", 400 * KIB), keep(), keep(), keep()]);
+  assert.deepEqual(verdicts, ["ok", "ok", "maxBytes", "maxBytes"]);
+});

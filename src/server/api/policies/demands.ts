@@ -24,6 +24,8 @@ export interface Demand extends Amount {
   deleted: number;
   /** The created keys less the deleted ones, in the branch where that is the most. */
   growth: number;
+  /** Whether a put keeps a stored value, so that `bytes` depends on the writes before it. */
+  keepsValue?: boolean;
 }
 
 type Range = Required<KeyRange>;
@@ -101,6 +103,7 @@ export class DemandFinder {
       demand.bytes += bytes;
       demand.keys += Number(creates);
       demand.growth += Number(creates);
+      demand.keepsValue ||= put.ignoreValue;
     }
     this.#budget.spend(covering.length * POLICY_COST);
   }
@@ -169,6 +172,7 @@ function addHigher(demands: Demands, success: Demands, failure: Demands): void {
     demand.bytes += Math.max(a.bytes, b.bytes);
     demand.deleted += Math.max(a.deleted, b.deleted);
     demand.growth += Math.max(a.growth, b.growth);
+    demand.keepsValue ||= a.keepsValue === true || b.keepsValue === true;
   }
 }
 

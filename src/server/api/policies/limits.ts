@@ -55,6 +55,8 @@ export function mustWait(
   members: number,
 ): boolean {
   if (used === undefined) return false;
+  // A proposal under way may replace the kept value with a larger one.
+  if (demand.keepsValue && maxBytes !== Infinity && reserved.bytes > 0) return true;
   const share = members === 1 ? 1 : SHARE_UNDER_WAY / members;
   return (
     exceeds(demand.keys, reserved.keys, share * (maxKeys - used.keys)) ||
