@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Kind, ROOT } from "../../test/lib/binaries.ts";
 import { readArguments, say, skip } from "../../test/lib/cluster/command.ts";
+import { cpuSeconds } from "../../test/lib/cpu.ts";
 import { quantile } from "../../test/lib/figures.ts";
 import { type Memory, memoryMib, resetPeak } from "../../test/lib/memory.ts";
 import { dropDir, freshDir } from "../../test/lib/processes.ts";
@@ -34,6 +35,8 @@ const WRITER = { prefix: "/steady/", valueBytes: 256, keys: 100, perSecond: 100 
 
 interface Sample {
   readonly seconds: number;
+  /** CPU time and memory are those of the first member. */
+  readonly cpuSeconds: number;
   /** Undefined if the member was down. */
   readonly longestPutMs: number | undefined;
   /** Undefined with one voter, which has no elections. */
@@ -94,19 +97,22 @@ async function timed(step: Step, store: Store): Promise<number> {
 
 async function measure(step: Step, store: Store): Promise<Sample> {
   await step.prepare?.(store);
-  const peakMib = () => memoryMib(store.member.pid).peak;
+  const used = (cpuBefore: number) => ({
+    cpuSeconds: cpuSeconds(store.member.pid) - cpuBefore,
+    peakMib: memoryMib(store.member.pid).peak,
+  });
   if (step.isOffline) {
     const seconds = await timed(step, store);
-    return { seconds, longestPutMs: undefined, elections: undefined, peakMib: peakMib() };
+    return { seconds, longestPutMs: undefined, elections: undefined, ...used(0) };
   }
   resetPeak(store.member.pid);
   const term = async (): Promise<number> => Number((await store.status()).raftTerm);
-  const termBefore = await term();
+  const [termBefore, cpuBefore] = [await term(), cpuSeconds(store.member.pid)];
   const writer = await startPuts({ endpoint: store.endpoint, ...WRITER });
   const seconds = await timed(step, store);
   const longestPutMs = quantile((await writer.stop()).latenciesMs, 1);
   const elections = store.second && (await term()) - termBefore;
-  return { seconds, longestPutMs, elections, peakMib: peakMib() };
+  return { seconds, longestPutMs, elections, ...used(cpuBefore) };
 }
 
 const whole = (value: number | undefined): string =>
@@ -114,6 +120,7 @@ const whole = (value: number | undefined): string =>
 
 const COLUMNS: Readonly<Record<string, (sample: Sample) => string>> = {
   seconds: ({ seconds }) => seconds.toFixed(1),
+  "CPU seconds": (sample) => sample.cpuSeconds.toFixed(1),
   "longest put, ms": ({ longestPutMs }) => whole(longestPutMs),
   elections: ({ elections }) => whole(elections),
   "peak memory, MiB": ({ peakMib }) => whole(peakMib),
