@@ -1,10 +1,12 @@
 /**
- * What the limits of policies cost: the CPU time of a put, beside the last quord without policies,
- * and the turns of the event loop while a million keys are counted. The members run at once and get
- * the same puts in short alternating rounds, so other work on the machine affects all alike.
+ * What policies cost: the CPU time of a put, beside the last quord without policies, and the turns
+ * of the event loop while a million keys are counted. The members of a set run at once and get the
+ * same puts in short alternating rounds, so other work on the machine affects all alike. Two equal
+ * members differ by several percent, so the figures are medians of several sets.
  *
  *   npm run bench -- policies [--sets 5] [--keys 1000000]
  */
+import assert from "node:assert/strict";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { cpuSeconds } from "../test/lib/cpu.ts";
@@ -12,8 +14,9 @@ import { earlierQuord } from "../test/lib/earlier-quord.ts";
 import { median } from "../test/lib/figures.ts";
 import { Insight } from "../test/lib/gen/quordpb/insight_pb.ts";
 import { Client } from "../test/lib/grpc.ts";
+import { metric } from "../test/lib/cluster/metrics.ts";
 import { setPolicy } from "../test/lib/cluster/policies.ts";
-import { type Member, startMember } from "../test/lib/processes.ts";
+import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
 import { loopFigures, spread } from "./calm/loop.ts";
 import { fill, shuffled } from "./lib/data.ts";
 import { clientOf, putSmall, WARM_UP_PUTS } from "./lib/in-turn.ts";
@@ -21,8 +24,9 @@ import { table } from "./lib/report.ts";
 import { CORES } from "./lib/sections.ts";
 import { Wire } from "./lib/wire.ts";
 
-const EARLIER = "76b50b36";
+const EARLIER = "ba19e3f6";
 const POLICIES = 100;
+const DROPPED_LINES = "quord_audit_dropped_total";
 const LIMITS = { maxBytes: "1GiB", maxKeys: 10_000_000, maxDelete: 10 };
 const LOADS = [
   { atOnce: 200, puts: 100_000 },
@@ -34,20 +38,22 @@ const { values } = parseArgs({
 });
 const [sets, keys] = [Number(values.sets), Number(values.keys)];
 
+/** Each member is compared with the one before it. */
 const CONTENDERS: Readonly<Record<string, () => Promise<Member>>> = {
   [`quord ${EARLIER}`]: () =>
     startMember("quord", { program: join(earlierQuord(EARLIER), "quord") }),
   "no policy": () => startMember("quord"),
-  [`${POLICIES} policies`]: startWithPolicies,
+  [`${POLICIES} policies of limits`]: () => startWithPolicies(LIMITS),
+  "the same with `audit: writes`": () => startWithPolicies({ ...LIMITS, audit: "writes" }),
 };
 
 /** One of the policies covers the puts, and the prefixes of the others lie on both sides of it. */
-async function startWithPolicies(): Promise<Member> {
-  const member = await startMember("quord");
+async function startWithPolicies(fields: object): Promise<Member> {
+  const member = await startMember("quord", { flags: [`--audit-log=${freshDir()}/audit.log`] });
   const client = new Client(member.endpoint);
   for (let at = 0; at < POLICIES; at++) {
     const prefix = at === 0 ? "key/" : `${at % 2 === 0 ? "app" : "team"}-${at}/`;
-    await setPolicy(client, `p${at}`, { prefix, ...LIMITS });
+    await setPolicy(client, `p${at}`, { prefix, ...fields });
   }
   client.close();
   return member;
@@ -66,6 +72,8 @@ async function measureSet(names: readonly string[]): Promise<Map<string, number>
     const micros = members.map(({ pid }, at) => ((cpuSeconds(pid) - begun[at]!) * 1e6) / puts);
     results.push(new Map(names.map((name, at) => [name, micros[at]!])));
   }
+  // A member that drops lines would seem cheaper than it is.
+  for (const { endpoint } of members) assert.ok(!(await metric(endpoint, DROPPED_LINES)));
   for (const client of clients) client.close();
   for (const member of members) await member.kill();
   return results;
@@ -79,8 +87,9 @@ async function putTable(): Promise<string> {
   }
   const cell = (name: string, load: number): string => {
     const of = (who: string): number[] => results.map((set) => set[load]!.get(who)!);
-    const [micros, base] = [of(name), of(names[0]!)];
+    const micros = of(name);
     if (name === names[0]) return median(micros).toFixed(1);
+    const base = of(names[names.indexOf(name) - 1]!);
     const more = micros.map((one, set) => 100 * (one / base[set]! - 1));
     const range = `${Math.min(...more).toFixed(1)} to ${Math.max(...more).toFixed(1)}`;
     return `${median(micros).toFixed(1)}; ${median(more).toFixed(1)} % more (${range})`;
