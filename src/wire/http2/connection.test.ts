@@ -109,6 +109,15 @@ test("many replies ask for one flush", () => {
   assert.equal(server.flushes, before + 2);
 });
 
+test("a connection that closes asks for a flush, also when the last one took no output", () => {
+  const server = Subject.server();
+  server.onHead = (stream) => server.connection.sendHead(stream, STATUS, true);
+  server.feed(headers(1, REQUEST, LAST));
+  const before = server.flushes;
+  server.connection.close(ErrorCode.enhanceYourCalm, "output is not read");
+  assert.equal(server.flushes, before + 1);
+});
+
 test("a recurring header is sent in full once and then as one byte", () => {
   const server = Subject.server();
   const fields = [

@@ -356,6 +356,8 @@ export class Connection<Owner> {
     if (this.closeReason !== undefined) return;
     this.closeReason = reason;
     for (const stream of this.#streams.snapshot()) this.#dropStream(stream, reason.code);
+    // An earlier flush may have found the socket full, and the peer may never read again.
+    this.#flushAsked = false;
     this.#askFlush();
   }
 
