@@ -357,8 +357,7 @@ export class Connection<Owner> {
     this.closeReason = reason;
     for (const stream of this.#streams.snapshot()) this.#dropStream(stream, reason.code);
     // An earlier flush may have found the socket full, and the peer may never read again.
-    this.#flushAsked = false;
-    this.#askFlush();
+    this.#handler.wantsFlush();
   }
 
   #dropStream(stream: Stream<Owner>, code: number): void {
@@ -370,9 +369,8 @@ export class Connection<Owner> {
   // --- Writing -----------------------------------------------------------------------------------
 
   #flushSoon(): void {
-    if (this.#out.length > OUTPUT_BYTES_MAX && this.closeReason === undefined) {
-      this.close(ErrorCode.enhanceYourCalm, "output is not read");
-    }
+    const isOverfull = this.#out.length > OUTPUT_BYTES_MAX;
+    if (isOverfull && this.isOpen) this.close(ErrorCode.enhanceYourCalm, "output is not read");
     if (this.#out.length > 0) this.#askFlush();
   }
 
