@@ -55,6 +55,15 @@ assert call("list_services").services[0].passing == 2
 assert [each.address for each in call("find_service", "api", tag="v2").instances] == ["10.0.0.7:8080"]
 call("deregister", "api", "[::1]:80")
 
+policy = models.Policy(prefix="team/", max_keys=1)
+assert call("put_policy", "team", body=policy).member.state == "ready"
+assert call("get_policy", "team").max_keys == 1
+call("put_key", "team/a", body=value(b"1"))
+assert call("put_key", "team/b", body=value(b"1"), status=507).policy == "team"
+assert call("list_policies").policies[0].use.keys == 1
+assert call("show_usage", prefix="team/").total.keys == 1
+assert call("delete_policy", "team").deleted == 1
+
 paths = call("describe")["paths"].values()
 described = [each for path in paths for each in path.values() if "operationId" in each]
 assert len(called) == len(described), called
