@@ -143,14 +143,12 @@ export class ApiServer {
   publish(changes: ChangeList): void {
     this.hub.publish(changes);
     this.#context.activity.wrote(changes);
-    this.#auditor.changed(changes);
     this.policies.wrote(changes);
   }
 
   /** Call when a snapshot has replaced the store: the watches continue from its history. */
   restored(): void {
     this.hub.restored(this.#context.state.store);
-    this.#auditor.changed();
     this.policies.missed(0);
   }
 

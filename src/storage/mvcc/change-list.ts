@@ -61,6 +61,11 @@ export class ChangeList {
     return this.#chunks[this.#word(i, 0)]!.subarray(start, start + this.#word(i, 2));
   }
 
+  /** The length of `keyValue(i)`. */
+  recordBytes(i: number): number {
+    return this.#word(i, 2);
+  }
+
   isDelete(i: number): boolean {
     return (this.#word(i, 3) & DELETE) !== 0;
   }

@@ -54,6 +54,23 @@ export class Slicer {
   }
 
   /**
+   * Runs long work that is in no hurry, with one slice in a turn. `run` fills each turn, and a
+   * request that arrives meanwhile waits for the end of that turn.
+   */
+  async runInBackground<T>(slices: Slices<T>): Promise<T> {
+    const job = this.#scheduler.begin();
+    try {
+      for (let step = slices.next(); ; step = slices.next()) {
+        if (step.done) return step.value;
+        if (step.value !== undefined) await this.#pageFile.load(step.value.page);
+        await job.next();
+      }
+    } finally {
+      job.end();
+    }
+  }
+
+  /**
    * Pauses between two slices of background work: loads the missing page, or waits for the next
    * turn even if this one is not spent. That keeps the turns short for the requests that are being
    * served.

@@ -9,10 +9,9 @@ import {
 } from "../../../wire/grpc/index.ts";
 import { isPolicyKey } from "../../../wire/policy/index.ts";
 import { FROM_KEY, ProtoError } from "../../../wire/proto/index.ts";
-import type { ChangeList } from "../../../storage/mvcc/index.ts";
 import type { HandlerContext } from "../context.ts";
 import type { Method } from "../methods.ts";
-import type { EnforcedPolicy, StoredPolicy } from "../policies/policy-set.ts";
+import type { EnforcedPolicy } from "../policies/policy-set.ts";
 import { type Outcome, outcomeOfEnd, outcomeOfReply, outcomeOfWatch } from "./outcome.ts";
 import { type Access, anyKey, SUBJECTS, type Subject, shown } from "./subjects.ts";
 
@@ -20,8 +19,6 @@ import { type Access, anyKey, SUBJECTS, type Subject, shown } from "./subjects.t
 const LISTED_MAX = 16;
 /** Comparing more pairs of a range and a policy would hold up the event loop. */
 const PAIRS_MAX = 10_000;
-/** A revision with more changes is not searched for changes of policies. */
-const CHANGES_MAX = 2048;
 const USER_LENGTH_MAX = 256;
 
 /** Takes the fields of audit lines. It never waits or throws. */
@@ -41,8 +38,6 @@ interface Draft {
 export class Auditor {
   readonly log: AuditPort;
   readonly #context: HandlerContext;
-  /** The policies with `audit`; undefined after a change of policies. */
-  #cached: readonly StoredPolicy[] | undefined;
 
   constructor(context: HandlerContext, log: AuditPort) {
     this.#context = context;
@@ -50,13 +45,7 @@ export class Auditor {
   }
 
   get isOn(): boolean {
-    return this.#context.policies.size > 0 && this.#auditing().length > 0;
-  }
-
-  /** Call with each revision, and without changes when a snapshot has replaced the store. */
-  changed(changes?: ChangeList): void {
-    if (this.#cached === undefined) return;
-    if (changes === undefined || mayChangePolicies(changes)) this.#cached = undefined;
+    return this.#context.policies.auditing.length > 0;
   }
 
   /** The line for a request; undefined if no policy asks for one. */
@@ -91,15 +80,6 @@ export class Auditor {
     return { fields, showsRefusals: isAll || changesAudit || subject.writesEarly === true };
   }
 
-  #auditing(): readonly StoredPolicy[] {
-    if (this.#cached !== undefined) return this.#cached;
-    const { policies, revision } = this.#context;
-    const auditing = policies.list().filter(({ enforced }) => enforced?.policy.audit !== undefined);
-    // While the policies are being read, they change without a new revision.
-    if (policies.revision === revision) this.#cached = auditing;
-    return auditing;
-  }
-
   #subjectOf(path: string, request: Uint8Array): Subject | undefined {
     try {
       const subject = SUBJECTS.get(path)?.(request, this.#context.state);
@@ -128,18 +108,12 @@ export class Auditor {
       return enforced?.policy.audit === undefined ? [] : [enforced];
     }
     const isOpen = equalBytes(rangeEnd, FROM_KEY);
-    return this.#auditing()
+    return this.#context.policies.auditing
       .filter(
         (one) => compareBytes(key, one.key) <= 0 && (isOpen || compareBytes(one.key, rangeEnd) < 0),
       )
       .map(({ enforced }) => enforced!);
   }
-}
-
-function mayChangePolicies(changes: ChangeList): boolean {
-  if (changes.length > CHANGES_MAX) return true;
-  for (let i = 0; i < changes.length; i++) if (isPolicyKey(changes.key(i))) return true;
-  return false;
 }
 
 /** Writes come first, so that reads cannot push them off the list. */

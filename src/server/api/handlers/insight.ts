@@ -9,7 +9,7 @@ import {
 } from "../../../wire/proto/index.ts";
 import { revisionAges as agesAt } from "../../../state/times/index.ts";
 import type { HandlerContext } from "../context.ts";
-import { usageByPrefix } from "../insight/usage.ts";
+import { type UsageReport, usageByPrefix } from "../insight/usage.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
 const DURATION_MS_DEFAULT = 1000;
@@ -53,8 +53,9 @@ export function usage(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
     const denial = context.authorizer.refusalToRead(call.caller, prefixRange(prefix));
     if (denial !== undefined) return call.fail(fail(denial));
     const header = context.header();
-    context.run(call, usageByPrefix(context.state.store, prefix, depth || 1), (report) => {
+    const reply = (report: UsageReport): void =>
       context.reply(call, api.UsageResponse, { header, ...report });
-    });
+    const counting = usageByPrefix(context.state.store, prefix, depth || 1);
+    context.run(call, counting, reply, "runInBackground");
   });
 }

@@ -97,7 +97,7 @@ export class Activity implements ClientTables {
         const count = Math.min(stride, changes.length - i);
         const row = traffic.rowOf(changes.key(i));
         row.writes += count;
-        row.writtenBytes += count * changes.keyValue(i).length;
+        row.writtenBytes += count * changes.recordBytes(i);
       }
     }
   }

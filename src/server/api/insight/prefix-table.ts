@@ -16,14 +16,19 @@ const REPORTED_ROWS = 100;
  * 2. The last segment is a name and no part of a prefix, unless the key has no other segment.
  */
 export function prefixOf(key: Uint8Array, depth: number): Uint8Array {
-  const length = Math.min(key.length, PREFIX_BYTES_MAX);
+  return key.subarray(0, prefixEnd(key, 0, depth));
+}
+
+/** Where the `prefixOf` of the key's bytes from `start` on ends. It makes no view. */
+export function prefixEnd(key: Uint8Array, start: number, depth: number): number {
+  const length = Math.min(key.length, start + PREFIX_BYTES_MAX);
   let end = length;
-  for (let at = 1, segments = 0; at < length && segments < depth; at++) {
+  for (let at = start + 1, segments = 0; at < length && segments < depth; at++) {
     if (key[at] !== SLASH) continue;
     end = at + 1;
     segments++;
   }
-  return key.subarray(0, end);
+  return end;
 }
 
 type Counters<Name extends string> = Record<Name, number>;

@@ -1,7 +1,7 @@
-import { copyBytes, equalBytes, Heap, type Slices } from "../../../common/base/index.ts";
+import { compareRegions, copyBytes, Heap, type Slices } from "../../../common/base/index.ts";
 import { type api, prefixRange } from "../../../wire/proto/index.ts";
 import type { Store, Usage } from "../../../storage/mvcc/index.ts";
-import { prefixOf } from "./prefix-table.ts";
+import { prefixEnd } from "./prefix-table.ts";
 
 /** Rows of a report. */
 const ROWS_MAX = 100;
@@ -31,7 +31,7 @@ export function* usageByPrefix(
     if (largest.size > ROWS_MAX) largest.pop();
   };
   const rowOf = (key: Uint8Array): Usage => {
-    const length = prefix.length + prefixOf(key.subarray(prefix.length), depth).length;
+    const length = prefixEnd(key, prefix.length, depth);
     while (open.length > 0 && !holds(open.at(-1)!, key, length)) close();
     if (open.at(-1)?.prefix.length !== length)
       open.push(rowFor(copyBytes(key.subarray(0, length))));
@@ -50,5 +50,6 @@ function rowFor(prefix: Uint8Array): api.PrefixUsage {
 
 /** Whether the row's prefix begins the first `length` bytes of the key. */
 function holds({ prefix }: api.PrefixUsage, key: Uint8Array, length: number): boolean {
-  return prefix.length <= length && equalBytes(prefix, key.subarray(0, prefix.length));
+  const end = prefix.length;
+  return end <= length && compareRegions(prefix, 0, end, key, 0, end) === 0;
 }

@@ -25,7 +25,7 @@ export interface Demand extends Amount {
   /** The created keys less the deleted ones, in the branch where that is the most. */
   growth: number;
   /** Whether a put keeps a stored value, so that `bytes` depends on the writes before it. */
-  keepsValue?: boolean;
+  keepsValue: boolean;
 }
 
 type Range = Required<KeyRange>;
@@ -156,7 +156,7 @@ export class DemandFinder {
   }
 }
 
-const NOTHING: Readonly<Demand> = { keys: 0, bytes: 0, deleted: 0, growth: 0 };
+const NOTHING: Readonly<Demand> = { keys: 0, bytes: 0, deleted: 0, growth: 0, keepsValue: false };
 
 function demandOf(demands: Demands, policy: EnforcedPolicy): Demand {
   let demand = demands.get(policy);
@@ -172,7 +172,7 @@ function addHigher(demands: Demands, success: Demands, failure: Demands): void {
     demand.bytes += Math.max(a.bytes, b.bytes);
     demand.deleted += Math.max(a.deleted, b.deleted);
     demand.growth += Math.max(a.growth, b.growth);
-    demand.keepsValue ||= a.keepsValue === true || b.keepsValue === true;
+    demand.keepsValue ||= a.keepsValue || b.keepsValue;
   }
 }
 

@@ -70,7 +70,7 @@ export class PolicyGuard {
     if (policies.size === 0) return call;
     const covering = policies.covering(key);
     const bytes = key.length + value.length + RECORD_OVERHEAD_MAX;
-    const most = { keys: 1, bytes, deleted: 0, growth: 1 };
+    const most = { keys: 1, bytes, deleted: 0, growth: 1, keepsValue: false };
     for (const enforced of covering) {
       if (ignoreValue || !this.#passesAtOnce(enforced, most)) return undefined;
     }

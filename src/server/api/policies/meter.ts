@@ -79,6 +79,6 @@ export class Meter {
 
 function addChange(amount: Amount, changes: ChangeList, i: number): void {
   if (changes.isDelete(i)) amount.keys--;
-  else amount.bytes += changes.keyValue(i).length;
+  else amount.bytes += changes.recordBytes(i);
   if (changes.isCreate(i)) amount.keys++;
 }

@@ -61,8 +61,9 @@ export class PolicySet {
   readonly #store: Store;
   /** By `bytesToKey` of the key. */
   readonly #stored = new Map<string, StoredPolicy>();
-  /** Made when it is needed, so that reading many policies makes it once. */
+  /** These two are made when they are needed, so that reading many policies makes them once. */
   #index: PrefixIndex<EnforcedPolicy> | undefined;
+  #auditing: readonly StoredPolicy[] | undefined;
   /** Set while changes of policies after this revision may be unknown. */
   #readUpTo: number | undefined = 0;
   #needsRead = true;
@@ -86,6 +87,12 @@ export class PolicySet {
   /** Ascending by name. */
   list(): StoredPolicy[] {
     return [...this.#stored.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** The policies with `audit`, ascending by name. */
+  get auditing(): readonly StoredPolicy[] {
+    this.#auditing ??= this.list().filter(({ enforced }) => enforced?.policy.audit !== undefined);
+    return this.#auditing;
   }
 
   get(key: Uint8Array): StoredPolicy | undefined {
@@ -137,7 +144,10 @@ export class PolicySet {
   countStale(): void {
     if (this.#isCounting || this.#nextToCount() === undefined) return;
     this.#isCounting = true;
-    this.#member.runSoon(() => this.#countAll());
+    const { slicer } = this.#member;
+    this.#member.spawn(
+      this.#member.nextTurn().then(() => slicer.runInBackground(this.#countAll())),
+    );
   }
 
   #prefixes(): PrefixIndex<EnforcedPolicy> {
@@ -190,7 +200,7 @@ export class PolicySet {
     if (pair?.modRevision === before?.modRevision) return;
     // etcd, or writes at the same time, can store more policies than the limit. Those are ignored.
     if (before === undefined && this.size >= POLICY_LIMITS.policies) return;
-    this.#index = undefined;
+    this.#index = this.#auditing = undefined;
     if (pair === undefined) return void this.#stored.delete(id);
     const name = policyNameOf(key);
     const badName = nameProblem(name);

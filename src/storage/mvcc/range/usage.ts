@@ -11,6 +11,9 @@ import { type KeyRange, KeyWalk } from "../key-index/key-walk.ts";
 import { NO_ROW } from "../key-index/row-slab.ts";
 import type { StoreState } from "../store-state.ts";
 
+/** Nanoseconds for one key. Its bytes and its newest row are seldom in the processor's cache. */
+const MEASURE_COST = 1500;
+
 /** What keys take of the store. Bytes are those of the records of puts, each with its key. */
 export interface Usage {
   /** Keys that exist. */
@@ -63,7 +66,7 @@ export function* measureUsage(
 
   yield* inSlices(() => {
     for (; walk.slot !== NO_SLOT; walk.advance()) {
-      budget.spend(2 * KEY_COST);
+      budget.spend(MEASURE_COST);
       // A compaction leaves a key without rows in the tree until it forgets the key.
       if (!budget.isSpent() && (!index.hasRows(walk.slot) || measureKey(walk.slot))) continue;
       walk.park();

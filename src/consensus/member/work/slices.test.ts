@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { PageMiss, type Slices } from "../../../common/base/index.ts";
+import type { TimePort } from "../ports.ts";
+import { Slicer } from "./slices.ts";
+
+/** Runs four slices in turns that are never spent, and returns what happened in order. */
+async function eventsOf(pace: "run" | "runInBackground"): Promise<string> {
+  const events: string[] = [];
+  const time = { turnIsSpent: () => false, nextTurn: async () => void events.push("turn") };
+  const pageFile = { load: async (page: number) => void events.push(`load-${page}`) };
+  function* work(): Slices<string> {
+    for (const miss of [undefined, new PageMiss(7), undefined]) {
+      events.push("slice");
+      yield miss;
+    }
+    return "end";
+  }
+  events.push(await Slicer.shared({ time: time as unknown as TimePort, pageFile })[pace](work()));
+  return events.join(" ");
+}
+
+test("work goes on while the turn has time left", async () => {
+  assert.equal(await eventsOf("run"), "slice slice load-7 slice end");
+});
+
+test("work in the background takes one slice in a turn, also after a load", async () => {
+  assert.equal(await eventsOf("runInBackground"), "slice turn slice load-7 turn slice turn end");
+});
