@@ -24,13 +24,18 @@ export function reply<T>(schema: Schema<T>, ...messages: readonly Init<T>[]): Ca
 export class CannedServer {
   /** Requests with their paths, in order. */
   readonly requests: { readonly path: string; readonly bytes: Uint8Array }[] = [];
+  /** The header `grpc-timeout` of the latest call. */
+  timeout = "";
   readonly #server: Http2Server;
   readonly #answers: Readonly<Record<string, Canned>>;
 
   private constructor(answers: Readonly<Record<string, Canned>>) {
     this.#answers = answers;
     this.#server = createServer();
-    this.#server.on("stream", (stream, headers) => this.#serve(stream, String(headers[":path"])));
+    this.#server.on("stream", (stream, headers) => {
+      this.timeout = String(headers["grpc-timeout"]);
+      this.#serve(stream, String(headers[":path"]));
+    });
   }
 
   static async start(answers: Readonly<Record<string, Canned>>): Promise<CannedServer> {

@@ -6,17 +6,19 @@ import type { Caller } from "../../../client/policies/index.ts";
 import type { Ctl } from "../ctl.ts";
 
 /**
- * Connects, and runs work in which each call has `--command-timeout`. `formats` are the output
- * formats besides simple and JSON. Throws `Exit`.
+ * Connects, and runs work in which each call has `--command-timeout`, or `defaultMs` if that flag
+ * is not given. `formats` are the output formats besides simple and JSON. Throws `Exit`.
  */
 export async function withCaller<T>(
   ctl: Ctl,
   work: (caller: Caller, client: Client) => Promise<T>,
   formats: readonly Format[] = [],
+  defaultMs: number = ctl.flags["command-timeout"],
 ): Promise<T> {
   ctl.requireFormat("simple", "json", ...formats);
   const client = await ctl.connect(undefined, { isQuiet: true });
-  const contextOf = () => ({ deadline: Deadline.in(ctl.flags["command-timeout"]) });
+  const callMs = ctl.given("command-timeout") ? ctl.flags["command-timeout"] : defaultMs;
+  const contextOf = () => ({ deadline: Deadline.in(callMs) });
   try {
     return await work(sourceOf(client, contextOf), client);
   } catch (error) {

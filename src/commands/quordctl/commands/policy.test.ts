@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { textToBytes } from "../../../common/base/index.ts";
+import { TIMEOUT_UNIT_MS } from "../../../wire/grpc/index.ts";
 import { api, RPC } from "../../../wire/proto/index.ts";
 import { CannedServer, reply, runCtl } from "../testkit.ts";
 import { PATIENT, startFixture } from "../../../../test/lib/clients/fixture.ts";
@@ -45,6 +46,17 @@ test("a policy is set, listed, printed and deleted", async (t) => {
   assert.equal((await ctl("policy get shop")).out, FILE);
   assert.match((await ctl("policy delete shop")).out, /^Policy shop deleted/);
   assert.equal((await ctl("policy delete shop")).status, 1);
+});
+
+test("usage may count for minutes, unless --command-timeout says otherwise", async (t) => {
+  const server = await CannedServer.start({});
+  t.after(() => server.stop());
+  const allowedMs = async (...flags: string[]): Promise<number> => {
+    await runCtl([`--endpoints=${server.endpoint}`, "usage", ...flags]);
+    return Number.parseInt(server.timeout, 10) * TIMEOUT_UNIT_MS[server.timeout.at(-1)!]!;
+  };
+  assert.ok((await allowedMs()) > 60_000);
+  assert.ok((await allowedMs("--command-timeout=30s")) <= 30_000);
 });
 
 test("what get prints sets the same policy again", async (t) => {

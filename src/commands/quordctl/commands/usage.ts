@@ -4,6 +4,9 @@ import { badArgs, define } from "../define.ts";
 import { usageView } from "../printers/policies.ts";
 import { withCaller } from "./policy-calls.ts";
 
+/** A million keys take seconds to count, and much longer on a busy member. */
+const COUNT_MS = 5 * 60_000;
+
 export const usage = define({
   use: "usage [options] [prefix]",
   long: `
@@ -19,6 +22,7 @@ quordctl usage /registry/ --depth 2`,
     if (depth < 1 || depth > USAGE_DEPTH_MAX)
       badArgs(`--depth must be from 1 to ${USAGE_DEPTH_MAX}`);
     const request = { prefix: argBytes(args[0] ?? ""), depth };
-    ctl.show(usageView(await withCaller(ctl, (caller) => usageOf(caller, request), ["table"])));
+    const counted = await withCaller(ctl, (at) => usageOf(at, request), ["table"], COUNT_MS);
+    ctl.show(usageView(counted));
   },
 });
