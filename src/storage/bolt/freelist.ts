@@ -187,12 +187,15 @@ function lowestRun(word: number, length: number): number {
 /**
  * Decides when pages become free. Pages that transaction T replaced are still needed by pins of
  * earlier commits, and by a file that falls back to T - 1 after a crash. So they wait until T is
- * durable and those pins are released.
+ * durable and those pins are released. Pages that were written after the newest pin was taken wait
+ * for no pin: otherwise a slow snapshot would make the file grow with each commit.
  */
 export class Freelist {
   readonly #free: FreePages;
   readonly #waiting: { txid: number; runs: readonly number[] }[] = [];
   readonly #pins: number[] = [];
+  /** While pins are held: the first pages of the runs that were written since the newest one. */
+  readonly #unpinned = new Set<number>();
   /** Runs that are reserved for moved pages, as a map from the first page to the length. */
   readonly #reserved = new Map<number, number>();
   #durable = 0;
@@ -252,17 +255,38 @@ export class Freelist {
     this.#waiting.push({ txid, runs });
   }
 
+  /** The commit that is being made writes a run that begins at this page. */
+  written(first: number): void {
+    if (this.#pins.length > 0) this.#unpinned.add(first);
+  }
+
   durable(txid: number): void {
     this.#durable = txid;
+    // Not before now: until here, a new pin could still need what this transaction replaced.
+    if (this.#unpinned.size > 0 && this.#waiting.at(-1)?.txid === txid) this.#freeUnpinned();
     this.#settle();
   }
 
+  /** Frees what the newest transaction has replaced, except the runs that a pin may read. */
+  #freeUnpinned(): void {
+    const { txid, runs } = this.#waiting.pop()!;
+    const pinned: number[] = [];
+    for (let i = 0; i < runs.length; i += 2) {
+      if (this.#unpinned.delete(runs[i]!)) this.#free.add(runs[i]!, runs[i + 1]!);
+      else pinned.push(runs[i]!, runs[i + 1]!);
+    }
+    if (pinned.length > 0) this.wait(txid, pinned);
+  }
+
+  /** `txid` must be the newest durable transaction. */
   pin(txid: number): void {
     this.#pins.push(txid);
+    this.#unpinned.clear();
   }
 
   unpin(txid: number): void {
     this.#pins.splice(this.#pins.indexOf(txid), 1);
+    if (this.#pins.length === 0) this.#unpinned.clear();
     this.#settle();
   }
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../common/base/index.ts";
 import { type Commit, type Db, MemoryFile, type PageSource } from "./index.ts";
-import { FlakySource, finish, retryingMisses } from "./testkit.ts";
+import { FlakySource, finish, pagesInUse, retryingMisses } from "./testkit.ts";
 
 const PAGES_MAX = 64;
 
@@ -191,6 +191,52 @@ test("the file shrinks under writes too, and then is not moved about for ever", 
   assert.ok(store.db.sizeInPages < before / 2);
   store.verify();
 });
+
+test("a pin that is held for long does not make the file grow with each commit", () => {
+  const store = filled(1000, 500);
+  const pin = store.db.pin();
+  for (let i = 0; i < 500; i++) {
+    store.put(i % 3, 500 + i);
+    store.commit();
+  }
+  const grown = store.db.sizeInPages - pin.sizeInPages;
+  assert.ok(grown < 20, `${grown} pages more`);
+  store.verify();
+});
+
+test("no commit writes a page of any pin, also of one taken while a commit was on its way", () => {
+  const store = filled(300, 500);
+  const random = new Prng(5);
+  const pins: { uses: (page: number) => boolean; release: () => void }[] = [];
+  const turnPins = () => {
+    if (pins.length > 0 && random.oneIn(8)) pins.splice(random.below(pins.length), 1)[0]!.release();
+    if (pins.length === 3 || !random.oneIn(8)) return;
+    const { meta, release } = store.db.pin();
+    pins.push({ uses: pagesInUse(store.file, meta), release });
+  };
+  for (let i = 0; i < 1000; i++) {
+    store.put(random.below(40), random.below(9000));
+    turnPins();
+    const commit = finish(store.source, store.db.commit(), turnPins)!;
+    turnPins();
+    for (const { page, bytes } of commit.pages) {
+      for (let at = page; at < page + bytes.length / 4096; at++) {
+        assert.ok(!pins.some(({ uses }) => uses(at)), `commit ${i} writes the pinned page ${at}`);
+      }
+    }
+    store.file.write(commit);
+    store.db.committed(commit.txid);
+  }
+  for (const { release } of pins) release();
+  assert.equal(store.db.freePages, reopenedFreePages(store), "no page is lost");
+  store.verify();
+});
+
+function reopenedFreePages({ file }: Store): number {
+  const db = file.open();
+  finish(file, db.recoverFreePages());
+  return db.freePages;
+}
 
 test("a pinned commit keeps its pages, and its place in the file, until it is released", () => {
   const store = filled(10_000, 500);

@@ -129,6 +129,7 @@ export class Spill {
     const bytes = this.#pager.pageMemory.alloc(pages * this.#pager.pageSize);
     fillPage(bytes, { id: page, overflow: pages - 1 }, part, this.#pager.sources);
     this.pages.push({ page, bytes });
+    this.#freelist.written(page);
     this.#pager.places.unwritten.add(page);
     if (part.isLeaf && this.#onPlace !== undefined) this.#report(bytes, this.#onPlace);
   }
