@@ -48,7 +48,7 @@ export interface ServerCall {
   onMessage: (message: Uint8Array, call: ServerCall) => void;
   /** The client has sent all its messages. */
   onHalfClose: (call: ServerCall) => void;
-  /** Called once when the call has ended in any way, also from within `reply` and `end`. */
+  /** Called once when the call has ended in any way, also within `reply`, `send` and `end`. */
   onClose: (status: GrpcStatus) => void;
   /** Called when there is capacity again after `send` has returned false. */
   onDrain: (call: ServerCall) => void;

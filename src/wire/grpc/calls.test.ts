@@ -115,6 +115,25 @@ test("a unary call is answered", () => {
   assert.equal(pair.server.openCalls, 0);
 });
 
+for (const how of ["reply", "send"] as const) {
+  test(`${how} refuses a message of 2 GiB, and one whose length does not fit its prefix`, () => {
+    const part = new Uint8Array(2 ** 20);
+    for (const length of [2 ** 31, 2 ** 32]) {
+      const parts = Array.from({ length: length / part.length }, () => part);
+      const pair = new Pair((call) => {
+        call.onMessage = () => void call[how](parts, "owned");
+      });
+      const { call, log } = pair.call("/kv.KV/Range");
+      call.sendLast(text("all"));
+      pair.run();
+      const message = `grpc: trying to send message larger than max (${length} vs. 2147483647)`;
+      assert.deepEqual(log.status, { code: 8, message });
+      assert.deepEqual(log.messages, []);
+      assert.equal(pair.server.openCalls, 0);
+    }
+  });
+}
+
 test("both sides of a stream may send at will, in pieces of any size", () => {
   const plan = fc.array(fc.string({ maxLength: 300 }), { maxLength: 20 });
   fc.assert(

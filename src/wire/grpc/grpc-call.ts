@@ -26,6 +26,8 @@ const GZIP_BYTES_MAX = 1024 * 1024;
  * this is ended with ResourceExhausted. Ordinary clients stay far below it.
  */
 const PARTIAL_BYTES_MAX = 64 * 1024 * 1024;
+/** The longest message that is sent, as in etcd. From 4 GiB on, its length would be sent wrong. */
+const SENT_BYTES_MAX = 2 ** 31 - 1;
 
 const STATUS_200 = new EncodedField(":status", "200");
 const GRPC_STATUS_OK = new EncodedField("grpc-status", "0", { recurring: true });
@@ -127,15 +129,13 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   }
 
   reply(message: Message, ownership: Ownership = "copy"): void {
-    if (!this.#open) return;
-    this.#sendMessage(message, ownership);
+    if (!this.#open || !this.#sendMessage(message, ownership)) return;
     this.#finish(OK);
     this.#http.sendTrailers(this.#stream, OK_TRAILERS);
   }
 
   send(message: Message, ownership: Ownership = "copy"): boolean {
-    if (!this.#open) return false;
-    this.#sendMessage(message, ownership);
+    if (!this.#open || !this.#sendMessage(message, ownership)) return false;
     return this.#http.canSend(this.#stream);
   }
 
@@ -246,9 +246,15 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     return { code: Code.resourceExhausted, message };
   }
 
-  #sendMessage(message: Message, ownership: Ownership): void {
-    if (!this.#headSent) this.#sendHead();
+  /** Returns false if the message is too long. The call has ended then. */
+  #sendMessage(message: Message, ownership: Ownership): boolean {
     const length = messageLength(message);
+    if (length > SENT_BYTES_MAX) {
+      const text = `grpc: trying to send message larger than max (${length} vs. ${SENT_BYTES_MAX})`;
+      this.end({ code: Code.resourceExhausted, message: text });
+      return false;
+    }
+    if (!this.#headSent) this.#sendHead();
     this.#stats?.sent(length);
     this.observer?.sent(message);
     if (this.#head.encoding !== "" && length > 0 && length <= GZIP_BYTES_MAX) {
@@ -264,6 +270,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
         if (part.length > 0) this.#http.sendData(this.#stream, EMPTY_BYTES, part, ownership);
       }
     }
+    return true;
   }
 
   #sendHead(): void {
