@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { z } from "zod";
 import { textToBytes } from "../../common/base/index.ts";
 import { compile, type KeySchema } from "./key-schema.ts";
@@ -226,4 +228,18 @@ test("a number that would lose digits is only text, as it is for watchConfig", (
     assert.equal(problemOf(schema, "", `{"id":${long},"size":100000000000000000000}`), "", long);
   }
   assert.equal(problemOf(schema, "", '{"id":100000000000000000000,"size":1}'), "");
+});
+
+test("a value that breaks a rule behind a $ref does not stay in memory", () => {
+  setFlagsFromString("--expose-gc");
+  const heapBytes = (): number => {
+    runInNewContext("gc")();
+    return process.memoryUsage().heapUsed;
+  };
+  const $defs = { b: { type: "object" } };
+  const schema = compiled({ properties: { a: { $ref: "#/$defs/b" } }, $defs });
+  const before = heapBytes();
+  assert.match(problemOf(schema, "", `{"a":[${"{},".repeat(300_000)}{}]}`), /must be object/);
+  assert.ok(heapBytes() - before < 5e6);
+  assert.equal(problemOf(schema, "a", "{}"), "");
 });

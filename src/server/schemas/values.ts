@@ -23,6 +23,8 @@ export type Compiling = <T>(work: () => T) => T;
 export class Values {
   readonly #compiling: Compiling;
   readonly #compiled = new Map<Schema, ValidateFunction>();
+  /** The functions that a `$ref` calls. */
+  readonly #referred: readonly ValidateFunction[];
   readonly #names: ReadonlySet<string>;
   readonly #ajv = new Ajv2020({
     // `draftProblem` and `Outline` have checked the schema.
@@ -70,16 +72,23 @@ export class Values {
     this.#ajv.addKeyword({ keyword: "enum", before: "not", compile: isAmong });
     for (const [name, target] of targets) this.#ajv.addSchema(target, name);
     for (const part of [root, ...namePatterns.values()]) this.#ajv.compile(part);
+    this.#referred = Array.from(targets.values(), (target) => this.#ajv.compile(target));
   }
 
   /** The rule of this part of the schema that the value breaks; undefined if it fits. */
   problemOf(part: Schema, value: unknown): string | undefined {
     const validate = this.#compiled.get(part) ?? this.#compiling(() => this.#ajv.compile(part));
     this.#compiled.set(part, validate);
-    if (validate(value)) return undefined;
-    const errors = validate.errors!;
-    // The errors refer to the value, which must not stay in memory with the compiled schema.
-    validate.errors = null;
+    try {
+      return validate(value) ? undefined : this.#sentenceOf(validate.errors!, value);
+    } finally {
+      // The errors refer to the value, which must not stay in memory with the compiled schema.
+      validate.errors = null;
+      for (const each of this.#referred) each.errors = null;
+    }
+  }
+
+  #sentenceOf(errors: readonly ErrorObject[], value: unknown): string {
     const last = errors.at(-1)!;
     const shown = fitsNoBranch(last) ? errors.filter((each) => !fitsNoBranch(each)) : [last];
     const sentence = (error: ErrorObject): string =>
