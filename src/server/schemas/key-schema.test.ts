@@ -243,3 +243,29 @@ test("a value that breaks a rule behind a $ref does not stay in memory", () => {
   assert.ok(heapBytes() - before < 5e6);
   assert.equal(problemOf(schema, "a", "{}"), "");
 });
+
+test("a pattern that only a key reaches is compiled with the schema", () => {
+  const beside = (pattern: string) => ({ anyOf: [{ properties: { a: { pattern } } }, {}] });
+  assert.equal(problemOf(compiled(beside("^[\\w-.]+$")), "a", "x"), "");
+  for (const pattern of ["(", "a".repeat(40_000)]) {
+    assert.match(String(compile(beside(pattern))), /Invalid regular expression/);
+  }
+});
+
+test("a short array keeps the rules contains and uniqueItems", () => {
+  const contains = { const: 1 };
+  const prefixItems = [true, true, { type: "integer" }];
+  for (const [schema, text] of [
+    [{ items: { contains } }, "[[1],[]]"],
+    [{ prefixItems, contains }, "[2]"],
+    [{ prefixItems, uniqueItems: true }, "[1,1]"],
+  ] as const) {
+    assert.notEqual(problemOf(compiled(schema), "", text), "", text);
+  }
+});
+
+test("an empty name cannot be required, since ajv would not miss it", () => {
+  for (const schema of [{ required: ["a", ""] }, { dependentRequired: { a: [""] } }]) {
+    assert.match(String(compile(schema)), /cannot require an empty name/);
+  }
+});

@@ -50,6 +50,8 @@ export class Outline {
   readonly names = new Set<string>();
   /** For each pattern of `patternProperties`, the schema of the names that match it. */
   readonly namePatterns = new Map<string, Rules>();
+  /** The patterns of names and of values. */
+  readonly patterns = new Set<string>();
   /** The pointers of the parts whose `format` is not backed by a `pattern`. */
   readonly formats: string[] = [];
   /** Why the schema cannot be used; empty if it can. */
@@ -98,11 +100,14 @@ export class Outline {
     for (const name of Object.keys(source.properties ?? {})) this.names.add(name);
     for (const pattern of Object.keys(source.patternProperties ?? {})) {
       this.namePatterns.set(pattern, { pattern });
+      this.patterns.add(pattern);
     }
+    if (typeof source.pattern === "string") this.patterns.add(source.pattern);
     if ("format" in source && !("pattern" in source)) this.formats.push(pointer);
     if ("default" in source) this.#defaulted.add(part);
     if (part.properties && !within.isCondition) this.#properties.set(part, part.properties);
     spreadProperties(part);
+    guardShortArrays(part);
     return part;
   }
 
@@ -160,6 +165,10 @@ function refusalOf(keyword: string, value: unknown, pointer: string): string | u
   if (keyword === "$id" && pointer === "#") return undefined;
   if (UNSUPPORTED.has(keyword)) return "is not supported";
   if (keyword === "enum" && (value as []).length === 0) return "must have a value";
+  if (keyword === "required" || keyword === "dependentRequired") {
+    const required = Object.values(value as object).flat();
+    if (required.includes("")) return "cannot require an empty name";
+  }
   if (NAMED.has(keyword) || keyword === "dependentRequired") {
     const hasProto = Object.hasOwn(value as object, "__proto__");
     return hasProto ? 'cannot have the name "__proto__"' : undefined;
@@ -181,6 +190,19 @@ function spreadProperties(rules: Rules): void {
     const properties = Object.fromEntries(entries.splice(0, GROUP_PROPERTIES_MAX));
     (rules.allOf ??= []).push({ properties });
   }
+}
+
+/**
+ * ajv lets an empty array pass `contains` after another array has passed it, and skips `contains`
+ * and `uniqueItems` for an array that is shorter than `prefixItems`.
+ */
+function guardShortArrays(rules: Rules): void {
+  if (rules.contains !== undefined && rules.minContains !== 0) rules.minItems ||= 1;
+  if (rules.prefixItems === undefined) return;
+  const { prefixItems, items = true } = rules;
+  (rules.allOf ??= []).push({ prefixItems, items });
+  delete rules.prefixItems;
+  delete rules.items;
 }
 
 function pointerTo(parent: string, ...names: (string | number)[]): string {

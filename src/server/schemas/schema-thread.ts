@@ -8,10 +8,13 @@ import { STEP } from "./protocol.ts";
 const TURN_MS = 10;
 /** A job whose checks need more CPU time than this is reported as slow. */
 const SLOW_MS = 100;
-/** Compiled schemas are kept up to this many characters of JSON. The least recently used go first. */
-const KEPT_LENGTH_MAX = 2 * 1024 * 1024;
+/**
+ * Compiled schemas are kept up to this many characters of JSON, each of which may take 200 bytes of
+ * the heap. The least recently used go first.
+ */
+const KEPT_LENGTH_MAX = 512 * 1024;
 /** Each schema counts this much longer than it is, for its instance of ajv. */
-const OVERHEAD_LENGTH = 4096;
+const OVERHEAD_LENGTH = 1024;
 
 const step: Int32Array = workerData;
 const kept = new Map<string, KeySchema | string[]>();

@@ -22,6 +22,7 @@ export type Compiling = <T>(work: () => T) => T;
 
 export class Values {
   readonly #compiling: Compiling;
+  /** ajv has a cache too, but does not tell whether a part has yet to be compiled. */
   readonly #compiled = new Map<Schema, ValidateFunction>();
   /** The functions that a `$ref` calls. */
   readonly #referred: readonly ValidateFunction[];
@@ -45,15 +46,14 @@ export class Values {
       return new Values(outline, compiling, { unicodeRegExp: true });
     } catch (error) {
       // zod passes on patterns that were written without the flag `u`, such as `[\w-.]`.
-      const parts = [...outline.pointers.keys(), ...outline.namePatterns.values()];
-      const needsFlag = parts.some(({ pattern }) => NEEDS_UNICODE.test(String(pattern)));
+      const needsFlag = [...outline.patterns].some((pattern) => NEEDS_UNICODE.test(pattern));
       if (!(error instanceof SyntaxError) || needsFlag) throw error;
       return new Values(outline, compiling, { unicodeRegExp: false });
     }
   }
 
   private constructor(
-    { root, targets, names, namePatterns }: Outline,
+    { root, targets, names, patterns }: Outline,
     compiling: Compiling,
     flags: { readonly unicodeRegExp: boolean },
   ) {
@@ -70,8 +70,10 @@ export class Values {
     this.#ajv.removeKeyword("const").removeKeyword("enum");
     this.#ajv.addKeyword({ keyword: "const", before: "not", compile: (one) => isAmong([one]) });
     this.#ajv.addKeyword({ keyword: "enum", before: "not", compile: isAmong });
+    // ajv skips some branches, and V8 finds that a pattern is too large only at its first match.
+    for (const pattern of patterns) this.#ajv.compile({ pattern })("");
     for (const [name, target] of targets) this.#ajv.addSchema(target, name);
-    for (const part of [root, ...namePatterns.values()]) this.#ajv.compile(part);
+    this.#ajv.compile(root);
     this.#referred = Array.from(targets.values(), (target) => this.#ajv.compile(target));
   }
 
