@@ -4,7 +4,7 @@
  * same puts in short alternating rounds, so other work on the machine affects all alike. Two equal
  * members differ by several percent, so the figures are medians of several sets.
  *
- *   npm run bench -- policies [--sets 5] [--keys 1000000]
+ *   npm run bench -- policies [--sets 5] [--keys 1000000] [--audit no]
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -34,15 +34,20 @@ const LOADS = [
 ] as const;
 
 const { values } = parseArgs({
-  options: { sets: { type: "string", default: "5" }, keys: { type: "string", default: "1000000" } },
+  options: {
+    sets: { type: "string", default: "5" },
+    keys: { type: "string", default: "1000000" },
+    audit: { type: "string", default: "yes" },
+  },
 });
 const [sets, keys] = [Number(values.sets), Number(values.keys)];
 
-/** Each member is compared with the one before it. */
+/** Each member is compared with the one before it. Two are equal, which shows the noise. */
 const CONTENDERS: Readonly<Record<string, () => Promise<Member>>> = {
   [`quord ${EARLIER}`]: () =>
     startMember("quord", { program: join(earlierQuord(EARLIER), "quord") }),
   "no policy": () => startMember("quord"),
+  "no policy, once more": () => startMember("quord"),
   [`${POLICIES} policies of limits`]: () => startWithPolicies(LIMITS),
   "the same with `audit: writes`": () => startWithPolicies({ ...LIMITS, audit: "writes" }),
 };
@@ -80,7 +85,7 @@ async function measureSet(names: readonly string[]): Promise<Map<string, number>
 }
 
 async function putTable(): Promise<string> {
-  const names = Object.keys(CONTENDERS);
+  const names = Object.keys(CONTENDERS).slice(0, values.audit === "no" ? -1 : undefined);
   const results: Map<string, number>[][] = [];
   for (let set = 0; set < sets; set++) {
     results.push(await measureSet(names.map((_, at) => names[(set + at) % names.length]!)));
@@ -111,20 +116,22 @@ async function countTable(): Promise<string> {
     "`Insight/Usage`": () => usage(1),
     "`Insight/Usage`, at the depth of the keys": () => usage(4),
   };
-  // The first request for the metrics is a long turn by itself.
+  // V8 compiles the code of the first policy and of the first metrics, whatever the store holds.
+  await setPolicy(client, "empty", { prefix: "/empty/", ...LIMITS });
   await loopFigures(member);
   const rows: string[][] = [];
   for (const [name, count] of Object.entries(counts)) {
     const [before, begun] = [await loopFigures(member), cpuSeconds(member.pid)];
     await count();
     const ms = (cpuSeconds(member.pid) - begun) * 1000;
-    const { count: turns, worstMs } = spread(before.turns, (await loopFigures(member)).turns);
-    rows.push([name, ms.toFixed(0), `${turns}`, `${worstMs}`]);
+    const turns = spread(before.turns, (await loopFigures(member)).turns);
+    rows.push([name, ms.toFixed(0), ...[turns.count, turns.p99Ms, turns.worstMs].map(String)]);
   }
   wire.close();
   client.close();
   await member.kill();
-  return table([`${keys} keys are counted for`, "CPU ms", "turns", "no turn is above, ms"], rows);
+  const bounds = ["99 % are not above, ms", "none is above, ms"];
+  return table([`${keys} keys are counted for`, "CPU ms", "turns", ...bounds], rows);
 }
 
 console.log(CORES);
