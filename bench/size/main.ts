@@ -65,15 +65,16 @@ function kindsAt(gb: number): Kind[] {
 
 const keptFolder = (kind: Kind, gb: number) => keep && join(keep, `${kind}-${gb}`);
 
-/** The free disk that a size needs: for the directories that are not filled yet, and one copy. */
+/** The free disk that a size needs: for the directories that are not filled yet, and copies. */
 function neededGb(gb: number): number {
   const kinds = kindsAt(gb);
   const unfilled = kinds.filter((kind) => !keep || !Store.isFilled(keptFolder(kind, gb)!));
   const sizes = (some: Kind[]): number[] => some.map((kind) => gb * DISK_PER_GB[kind]);
   const largest = Math.max(...sizes(kinds));
   const directories = keep ? sizes(unfilled).reduce((sum, size) => sum + size, 0) : largest;
-  const makesCopy = steps.includes("catch-up") || steps.includes("backup");
-  return directories + (makesCopy ? largest : 0) + (given.isQuick ? 1 : LEFT_FREE_GB);
+  // A backup has a temporary copy beside its compressed one.
+  const copies = steps.includes("backup") ? 1.5 : Number(steps.includes("catch-up"));
+  return directories + copies * largest + (given.isQuick ? 1 : LEFT_FREE_GB);
 }
 
 function chooseSize(): number {

@@ -9,6 +9,11 @@ import type { SnapshotFile } from "./steps/events.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const CACHE_BYTES = 1024 * 1024;
+/**
+ * The file is synced in steps of this size. The system would write gigabytes of it at once, and the
+ * log of a member on the same disk would wait behind them.
+ */
+const SYNC_BYTES = 4 * 1024 * 1024;
 
 /**
  * Stores the pieces of a snapshot in a temporary file, and checks them against the SHA-256 in the
@@ -42,11 +47,16 @@ async function store(pieces: AsyncIterable<Uint8Array>, file: FileHandle): Promi
   const hash = createHash("sha256");
   let timeMs = 0;
   let last = EMPTY_BYTES;
+  let unsynced = 0;
   async function* hashed(): AsyncIterable<Uint8Array> {
     for await (const piece of pieces) {
       timeMs ||= Date.now();
       hash.update(last);
       yield (last = piece);
+      unsynced += piece.length;
+      if (unsynced < SYNC_BYTES) continue;
+      await file.datasync();
+      unsynced = 0;
     }
   }
   await writeFile(file, hashed());
