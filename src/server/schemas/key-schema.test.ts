@@ -247,7 +247,7 @@ test("a value that breaks a rule behind a $ref does not stay in memory", () => {
 test("a pattern that only a key reaches is compiled with the schema", () => {
   const beside = (pattern: string) => ({ anyOf: [{ properties: { a: { pattern } } }, {}] });
   assert.equal(problemOf(compiled(beside("^[\\w-.]+$")), "a", "x"), "");
-  for (const pattern of ["(", "a".repeat(40_000)]) {
+  for (const pattern of ["(", "a".repeat(40_000), `\u0101${"a".repeat(40_000)}`]) {
     assert.match(String(compile(beside(pattern))), /Invalid regular expression/);
   }
 });

@@ -70,8 +70,12 @@ export class Values {
     this.#ajv.removeKeyword("const").removeKeyword("enum");
     this.#ajv.addKeyword({ keyword: "const", before: "not", compile: (one) => isAmong([one]) });
     this.#ajv.addKeyword({ keyword: "enum", before: "not", compile: isAmong });
-    // ajv skips some branches, and V8 finds that a pattern is too large only at its first match.
-    for (const pattern of patterns) this.#ajv.compile({ pattern })("");
+    // ajv skips some branches, and V8 finds that a pattern is too large only at its first match,
+    // and apart for texts of one and of two bytes a character.
+    for (const pattern of patterns) {
+      const validate = this.#ajv.compile({ pattern });
+      for (const text of ["", "\u0100"]) validate(text);
+    }
     for (const [name, target] of targets) this.#ajv.addSchema(target, name);
     this.#ajv.compile(root);
     this.#referred = Array.from(targets.values(), (target) => this.#ajv.compile(target));
