@@ -2,11 +2,13 @@ import { compareBytes } from "../../../common/base/index.ts";
 
 const NONE: readonly never[] = [];
 
-/** Finds the items whose prefixes match a key or a range, by binary search. It never changes. */
+/** Finds the items whose prefixes match a key or a range, by binary search. */
 export class PrefixIndex<T extends { readonly prefix: Uint8Array }> {
   readonly #sorted: readonly T[];
   /** For each item: the earlier items whose prefixes begin its own, and then the item. */
   readonly #chains: (readonly T[])[] = [];
+  /** The last result of `#countUpTo`. A put is looked up twice, and often follows a similar one. */
+  #lastCount = 0;
 
   constructor(items: readonly T[]) {
     this.#sorted = items.toSorted((a, b) => compareBytes(a.prefix, b.prefix));
@@ -35,14 +37,22 @@ export class PrefixIndex<T extends { readonly prefix: Uint8Array }> {
 
   /** How many prefixes are not after the key. */
   #countUpTo(key: Uint8Array): number {
+    const last = this.#lastCount;
+    if (!this.#isAfter(last - 1, key) && this.#isAfter(last, key)) return last;
     let low = 0;
     let high = this.#sorted.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (compareBytes(this.#sorted[middle]!.prefix, key) <= 0) low = middle + 1;
-      else high = middle;
+      if (this.#isAfter(middle, key)) high = middle;
+      else low = middle + 1;
     }
-    return low;
+    return (this.#lastCount = low);
+  }
+
+  /** Whether the prefix at this position is after the key. All past the last one are. */
+  #isAfter(at: number, key: Uint8Array): boolean {
+    if (at < 0) return false;
+    return at >= this.#sorted.length || compareBytes(this.#sorted[at]!.prefix, key) > 0;
   }
 }
 
