@@ -27,3 +27,16 @@ test("work goes on while the turn has time left", async () => {
 test("work in the background takes one slice in a turn, also after a load", async () => {
   assert.equal(await eventsOf("runInBackground"), "slice turn slice load-7 turn slice turn end");
 });
+
+test("long work does not queue behind work in the background", async () => {
+  const time = { turnIsSpent: () => true, nextTurn: async () => {} } as unknown as TimePort;
+  const slicer = Slicer.shared({ time, pageFile: { load: async () => {} } });
+  const ended: string[] = [];
+  function* work(name: string, slices: number): Slices<void> {
+    while (slices-- > 0) yield;
+    ended.push(name);
+  }
+  const background = Array.from({ length: 4 }, () => slicer.runInBackground(work("usage", 500)));
+  await Promise.all([...background, slicer.run(work("range", 50))]);
+  assert.equal(ended[0], "range");
+});

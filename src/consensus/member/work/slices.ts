@@ -15,11 +15,14 @@ export class Slicer {
   readonly #time: TimePort;
   readonly #pageFile: Pick<PageFilePort, "load">;
   readonly #scheduler: { begin(): Job };
+  /** Jobs in the background last for many turns, so other jobs must not queue behind them. */
+  readonly #background: SharedScheduler;
 
   private constructor({ time, pageFile }: SlicerPorts, scheduler: { begin(): Job }) {
     this.#time = time;
     this.#pageFile = pageFile;
     this.#scheduler = scheduler;
+    this.#background = new SharedScheduler(time);
   }
 
   /** For work that must not wait for the work of requests. */
@@ -58,7 +61,7 @@ export class Slicer {
    * request that arrives meanwhile waits for the end of that turn.
    */
   async runInBackground<T>(slices: Slices<T>): Promise<T> {
-    const job = this.#scheduler.begin();
+    const job = this.#background.begin();
     try {
       for (let step = slices.next(); ; step = slices.next()) {
         if (step.done) return step.value;

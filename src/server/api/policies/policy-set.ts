@@ -144,10 +144,13 @@ export class PolicySet {
   countStale(): void {
     if (this.#isCounting || this.#nextToCount() === undefined) return;
     this.#isCounting = true;
-    const { slicer } = this.#member;
-    this.#member.spawn(
-      this.#member.nextTurn().then(() => slicer.runInBackground(this.#countAll())),
-    );
+    this.#member.spawn(this.#countInTurns());
+  }
+
+  /** Takes one slice in every turn, and queues behind no other work: writes may wait for it. */
+  async #countInTurns(): Promise<void> {
+    await this.#member.nextTurn();
+    for (const miss of this.#countAll()) await this.#member.slicer.giveWay(miss);
   }
 
   #prefixes(): PrefixIndex<EnforcedPolicy> {
