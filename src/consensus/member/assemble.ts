@@ -250,6 +250,7 @@ function newStorageParts(base: Base, { applier }: WriteParts): StorageParts {
   const compactor = new Compactor({
     ...base,
     store: state.store,
+    pages,
     slicer,
     wake: () => applier.wake(),
     onDone: (result, tookMs) => storageLogger.compacted(result, tookMs),

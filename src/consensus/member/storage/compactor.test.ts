@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { textToBytes } from "../../../common/base/index.ts";
-import { Db } from "../../../storage/bolt/index.ts";
+import { type Commit, Db } from "../../../storage/bolt/index.ts";
 import { Store } from "../../../storage/mvcc/index.ts";
+import type { State } from "../../../state/apply/index.ts";
 import { Compactor } from "./compactor.ts";
+import { PageCommitter } from "./page-committer.ts";
 import { MemberMetrics } from "../checks/metrics.ts";
 import type { PageFilePort, TimePort } from "../ports.ts";
 import { Slicer } from "../work/slices.ts";
@@ -42,9 +44,15 @@ function newStore(): Store {
   return new Store({ key: db.bucket("key"), meta: db.bucket("meta") });
 }
 
-function newCompactor(store: Store, time: TimePort, wake = () => {}): Compactor {
+function newCompactor(
+  store: Store,
+  time: TimePort,
+  wake = () => {},
+  pages: Pick<PageCommitter, "compact"> = { compact: (slice) => ({ step: slice() }) },
+): Compactor {
   return new Compactor({
     store,
+    pages,
     slicer: Slicer.alone({ time, pageFile: {} as PageFilePort }),
     time,
     compactionPauseMs: 10,
@@ -153,4 +161,52 @@ test("a compaction that goes on for long takes no more time than it must", async
     rests.add(time.now() - before);
   }
   assert.deepEqual(rests, new Set([0, 10]));
+});
+
+test("a compaction waits for a slow disk, so that its commits stay small", async () => {
+  const file = new Map<number, Uint8Array>();
+  const db = Db.create({ pageSize: 4096, source: { read: (page) => file.get(page) } });
+  const store = new Store({ key: db.bucket("key"), meta: db.bucket("meta") });
+  const time = new Turns();
+  const commitBytes: number[] = [];
+  let endWrite: (() => void) | undefined;
+  const write = ({ pages }: Commit): Promise<void> => {
+    for (const { page, bytes } of pages) file.set(page, Uint8Array.from(bytes));
+    commitBytes.push(pages.reduce((sum, { bytes }) => sum + bytes.length, 0));
+    return new Promise((resolve) => (endWrite = resolve));
+  };
+  const pageFile = { write, shrink: async () => false } as unknown as PageFilePort;
+  const members = { allKnown: () => [], removedIds: () => [] };
+  const pages = new PageCommitter({
+    db,
+    state: { members, beforeCommit: () => {} } as unknown as State,
+    pageFile,
+    slicer: Slicer.alone({ time, pageFile }),
+    batchOperationsMax: 10_000,
+    metrics: new MemberMetrics(),
+    time,
+    stopProcess: (error) => assert.ifError(error),
+  });
+  // Every fourth record is overwritten, so the compaction changes each leaf.
+  for (let i = 0; i < 12_000; i++) {
+    const txn = store.begin();
+    txn.put(textToBytes(i % 4 === 0 ? "hot" : `key ${i}`), new Uint8Array(4096), 0n);
+    txn.end();
+  }
+  await pages.maybeCommit(() => {});
+  endWrite!();
+  await pages.written();
+  commitBytes.length = 0;
+
+  const compactor = newCompactor(store, time, () => {}, pages);
+  store.compact(store.currentRevision);
+  while (store.compactionsPending > 0) {
+    await pages.maybeCommit(() => {});
+    if (compactor.isDue) await compactor.step(() => {});
+    await new Promise(setImmediate);
+    // The disk is so slow that a write ends only when the compaction waits for it.
+    if (!compactor.isDue) endWrite!();
+  }
+  assert.ok(commitBytes.length >= 3, `${commitBytes}`);
+  assert.ok(Math.max(...commitBytes) < 16 * 2 ** 20, `${commitBytes}`);
 });

@@ -3,6 +3,7 @@ import type { CompactionResult, Store } from "../../../storage/mvcc/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { TimePort } from "../ports.ts";
 import type { Slicer } from "../work/slices.ts";
+import type { PageCommitter } from "./page-committer.ts";
 
 type Job = ReturnType<Store["runCompaction"]>;
 
@@ -20,6 +21,7 @@ const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
  */
 export class Compactor {
   readonly #store: Store;
+  readonly #pages: Pick<PageCommitter, "compact">;
   readonly #slicer: Slicer;
   readonly #time: TimePort;
   readonly #pauseMs: number;
@@ -41,6 +43,7 @@ export class Compactor {
 
   constructor(options: {
     store: Store;
+    pages: Pick<PageCommitter, "compact">;
     slicer: Slicer;
     time: TimePort;
     compactionPauseMs: number;
@@ -49,6 +52,7 @@ export class Compactor {
     onDone: (result: CompactionResult, tookMs: number) => void;
   }) {
     this.#store = options.store;
+    this.#pages = options.pages;
     this.#slicer = options.slicer;
     this.#time = options.time;
     this.#pauseMs = options.compactionPauseMs;
@@ -86,7 +90,8 @@ export class Compactor {
       this.#revision = this.#store.currentRevision;
       this.#job = this.#store.runCompaction();
     }
-    const step = this.#job.next();
+    const job = this.#job;
+    const { step, write } = this.#pages.compact(() => job.next());
     const stepMs = this.#time.now() - begun;
     this.#workMs += stepMs;
     this.#metrics.storage.compactionStepMs.observe(stepMs);
@@ -100,8 +105,9 @@ export class Compactor {
     const miss = step.value instanceof PageMiss ? step.value : undefined;
     const mayTakeLong = miss === undefined && this.#mayTakeLong();
     const pauseMs = step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0;
-    if (pauseMs > 0) this.#rest(pauseMs);
-    else if (mayTakeLong) this.#rest(CALM.slicePauseMs);
+    if (pauseMs > 0) this.#rest(this.#time.sleep(pauseMs));
+    else if (write !== undefined) this.#rest(write);
+    else if (mayTakeLong) this.#rest(this.#time.sleep(CALM.slicePauseMs));
     else await this.#slicer.giveWay(miss, pausing);
   }
 
@@ -126,11 +132,11 @@ export class Compactor {
     this.#onDone(result, now - this.#begunAt);
   }
 
-  #rest(pauseMs: number): void {
+  #rest(pause: Promise<void>): void {
     // A flag marks the pause. A timer may fire a little early, so a comparison with the clock could
     // find the pause unfinished.
     this.#isResting = true;
-    void this.#time.sleep(pauseMs).then(() => {
+    void pause.then(() => {
       this.#isResting = false;
       this.#wake();
     });

@@ -11,6 +11,11 @@ import type { Slicer } from "../work/slices.ts";
  * them needs the same amount of memory again.
  */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
+/**
+ * A compaction's changes are committed early once they have this size and this share of all
+ * pending ones. So it keeps up with clients that write much, and makes small commits otherwise.
+ */
+const COMPACTED = { bytes: 4 * 1024 * 1024, share: 7 / 8 };
 /** Pages that each commit moves away from the end of the file, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, defragmenting: 256 };
 
@@ -51,6 +56,8 @@ export class PageCommitter {
   readonly #state: State;
   #writing: Promise<void> | undefined;
   #due = false;
+  /** The part of the pending bytes that a compaction has caused. */
+  #compactedBytes = 0;
   /** Whether the file is still much longer than the database. Each commit cuts a part off. */
   isCutDue = false;
   /** How long the latest commit took to write. */
@@ -120,6 +127,22 @@ export class PageCommitter {
     await this.#begin(pausing);
   }
 
+  /**
+   * Runs a slice of a compaction. If it returns a `write`, the compaction must pause until that has
+   * ended. A compaction changes pages faster than a disk writes them, so without the pause all
+   * entries would soon wait in `maybeCommit`, and the log behind a large sync.
+   */
+  compact<T>(slice: () => T): { readonly step: T; readonly write?: Promise<void> | undefined } {
+    const before = this.#db.pendingBytes;
+    const step = slice();
+    const { pendingBytes } = this.#db;
+    this.#compactedBytes += pendingBytes - before;
+    const allowed = Math.max(COMPACTED.bytes, COMPACTED.share * pendingBytes);
+    if (this.#compactedBytes < allowed) return { step };
+    this.#due = true;
+    return { step, write: this.#writing };
+  }
+
   /** The pending changes as a share of a usual commit. */
   get #pending(): number {
     const { pendingOperations, pendingBytes } = this.#db;
@@ -142,6 +165,7 @@ export class PageCommitter {
   async #begin(pausing: () => void): Promise<void> {
     assert(this.#writing === undefined, "one commit at a time");
     this.#due = false;
+    this.#compactedBytes = 0;
     await this.#options.slicer.retry(() => this.#state.beforeCommit());
     const slices = this.#commit();
     await this.#options.slicer.resume(slices, slices.next(), pausing);
