@@ -66,11 +66,13 @@ export function* measureUsage(
 
   yield* inSlices(() => {
     for (; walk.slot !== NO_SLOT; walk.advance()) {
-      budget.spend(MEASURE_COST);
       // A compaction leaves a key without rows in the tree until it forgets the key.
-      if (!budget.isSpent() && (!index.hasRows(walk.slot) || measureKey(walk.slot))) continue;
-      walk.park();
-      return false;
+      if (budget.isSpent() || (index.hasRows(walk.slot) && !measureKey(walk.slot))) {
+        walk.park();
+        return false;
+      }
+      // The cost comes after the work, so that even the shortest slice makes progress.
+      budget.spend(MEASURE_COST);
     }
     return true;
   });
