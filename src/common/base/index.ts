@@ -46,6 +46,7 @@ export {
   runeBytes,
 } from "./quote.ts";
 export {
+  chargeBlocked,
   inSlices,
   PageMiss,
   pageMissed,

@@ -35,19 +35,35 @@ export class PageMiss extends Error {
 /** How much work a slice does. Simulations shorten it, so that more can happen between slices. */
 export const SLICE = { nanoseconds: 1_000_000 };
 
+/** Nanoseconds for which this thread has waited for the disk so far. */
+let blockedNanoseconds = 0;
+
+/**
+ * Charges the running slice for a wait for the disk. A read that misses the system's cache takes
+ * a hundred times its usual cost, so a slice of such reads would delay everybody.
+ */
+export function chargeBlocked(nanoseconds: number): void {
+  blockedNanoseconds += nanoseconds;
+}
+
 /** Counts the work of a slice by what its steps usually cost: pure modules have no clock. */
 export class SliceBudget {
   #left = SLICE.nanoseconds;
+  /** `blockedNanoseconds` at the first step of the slice. Earlier waits are those of other work. */
+  #blockedBefore: number | undefined;
 
   /** Charges the slice for work that takes about this many nanoseconds. */
   spend(nanoseconds: number): void {
+    this.#blockedBefore ??= blockedNanoseconds;
     this.#left -= nanoseconds;
   }
 
   /** Whether the slice should end. If so, the budget of the next slice begins. */
   isSpent(): boolean {
-    if (this.#left > 0) return false;
+    const blocked = blockedNanoseconds - (this.#blockedBefore ?? blockedNanoseconds);
+    if (this.#left > blocked) return false;
     this.#left = SLICE.nanoseconds;
+    this.#blockedBefore = undefined;
     return true;
   }
 }

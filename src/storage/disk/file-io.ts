@@ -1,6 +1,6 @@
 import fs from "node:fs";
 import { join } from "node:path";
-import { errnoText } from "../../common/base/index.ts";
+import { chargeBlocked, errnoText } from "../../common/base/index.ts";
 
 /**
  * All file calls of durable code, in one object, so that a test can make any of them fail. Errors
@@ -34,13 +34,22 @@ export interface FileIo {
   readdir(path: string): Promise<string[]>;
 }
 
+/** A read that the system's cache serves seldom takes longer. The costs of slices include such reads. */
+const CACHED_READ_MS = 0.05;
+
 /** Node's file system. */
 export const nodeFileIo: FileIo = {
   open: (path, flags, mode) => call((done) => fs.open(path, flags, mode, done)),
   close: (fd) => call((done) => fs.close(fd, done)),
   read: (fd, bytes, position) =>
     call((done) => fs.read(fd, bytes, 0, bytes.length, position, done)),
-  readSync: (fd, bytes, position) => fs.readSync(fd, bytes, 0, bytes.length, position),
+  readSync: (fd, bytes, position) => {
+    const begunMs = performance.now();
+    const count = fs.readSync(fd, bytes, 0, bytes.length, position);
+    const tookMs = performance.now() - begunMs;
+    if (tookMs > CACHED_READ_MS) chargeBlocked(tookMs * 1e6);
+    return count;
+  },
   write: (fd, bytes, position) =>
     call((done) => fs.write(fd, bytes, 0, bytes.length, position, done)),
   writeSync: (fd, bytes, position) => fs.writeSync(fd, bytes, 0, bytes.length, position),
