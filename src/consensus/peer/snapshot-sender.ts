@@ -1,5 +1,5 @@
 import type { Agent, ClientRequest } from "node:http";
-import { formatBytes } from "../../common/base/index.ts";
+import { type Deferred, deferred, formatBytes } from "../../common/base/index.ts";
 import { after } from "../../common/timers/index.ts";
 import { type Message, Writer } from "../../wire/proto/index.ts";
 import type { SnapshotImage } from "../member/index.ts";
@@ -92,27 +92,27 @@ async function upload(
   m: Message,
   image: SnapshotImage,
 ): Promise<void> {
-  // An early answer is a refusal, so the rest of the file need not be sent.
-  let isAnswered = false;
-  const answered = answer.then(
-    () => (isAnswered = true),
-    () => (isAnswered = true),
-  );
-  const closed = new Promise<void>((resolve) => {
-    request.once("close", resolve);
-  });
   // Two buffers alternate: while one is sent, the next part is read into the other.
   const pieces = [new Uint8Array(PIECE_BYTES), new Uint8Array(PIECE_BYTES)];
-  const left: Promise<unknown>[] = [];
+  const writes: Deferred<void>[] = [];
+  // An early answer is a refusal, or the end of the connection, so the rest need not be sent. A
+  // race with `answer` for each piece would leave a callback on it, and all would run in one turn.
+  let isAnswered = false;
+  const end = (): void => {
+    isAnswered = true;
+    for (const write of writes) write.resolve();
+  };
+  answer.then(end, end);
   const head = new Writer(4096);
   writeFramedMessage(head, m);
   request.write(head.copy());
   for (let offset = 0; offset < image.sizeBytes && !isAnswered; offset += PIECE_BYTES) {
     const which = (offset / PIECE_BYTES) % 2;
-    await Promise.race([left[which], closed, answered]);
+    await writes[which]?.promise;
     const piece = pieces[which]!.subarray(0, image.sizeBytes - offset);
     await image.read(offset, piece);
-    left[which] = written(request, piece);
+    const write = (writes[which] = deferred<void>());
+    request.write(piece, () => write.resolve());
     await new Promise(setImmediate);
   }
   if (!isAnswered) request.end();
@@ -130,12 +130,5 @@ function replyTo(request: ClientRequest): Promise<Reply> {
         else resolve(reply);
       });
     });
-  });
-}
-
-/** Writes a part. Resolves when its buffer can be reused. */
-function written(request: ClientRequest, bytes: Uint8Array): Promise<void> {
-  return new Promise((resolve) => {
-    request.write(bytes, () => resolve());
   });
 }

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { after, test, type TestContext } from "node:test";
+import { promiseHooks } from "node:v8";
 import { until } from "../../../test/lib/until.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
@@ -468,6 +469,16 @@ test("a page file arrives whole after its message", async () => {
   assert.equal(await sendSnapshot(a, b, sink, file), true);
   assert.ok(Buffer.concat(parts).equals(file));
   assert.deepEqual([...b.transport.metrics.snapshotsReceived], [["a", 1]]);
+});
+
+test("the end of a snapshot runs no callback for each of its pieces", async () => {
+  const [a, b] = await pair();
+  const pieces = 200;
+  let [callbacks, stop]: [number, Function] = [0, () => {}];
+  const sink = sinkOf([], async () => void (stop = promiseHooks.onBefore(() => callbacks++)));
+  assert.equal(await sendSnapshot(a, b, sink, Buffer.alloc(pieces * 256 * 1024)), true);
+  stop();
+  assert.ok(callbacks > 0 && callbacks < pieces, `${callbacks} callbacks`);
 });
 
 test("a snapshot that is refused, or cannot be kept, is reported as failed", async () => {
