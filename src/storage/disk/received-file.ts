@@ -8,7 +8,7 @@ import { type FileIo, orDiskError, renameFile, writeFully } from "./file-io.ts";
  * The file is synced after this many bytes, so that the final sync is short and other files do not
  * wait long for theirs. The next bytes are written meanwhile.
  */
-const SYNC_BYTES = 16 * 1024 * 1024;
+const SYNC_BYTES = 4 * 1024 * 1024;
 /**
  * Bytes are written in blocks of this size. A socket delivers 64 KiB at a time, too little to be
  * worth a call to the thread pool.

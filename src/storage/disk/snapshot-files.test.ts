@@ -96,7 +96,7 @@ test("a sync that fails beside the writes fails the database, though the next on
   t.mock.method(files, "sync", () => Promise.reject(systemError("EIO", "fsync", "file")), {
     times: 1,
   });
-  await file.write(new Uint8Array(16 * 1024 * 1024));
+  await file.write(new Uint8Array(4 * 1024 * 1024));
   await assert.rejects(file.finish(9), DiskError);
   assert.deepEqual(await files.readdir("/snap"), []);
 });
