@@ -28,6 +28,8 @@ export interface MemberConfig {
    */
   readonly snapshotBytes: number;
   readonly snapshotCatchUpBytes: number;
+  /** A further bound on the entries that are kept for members which receive a snapshot. */
+  readonly heldEntriesBytesMax?: number;
   /**
    * How much history automatic compaction keeps: the retention is in milliseconds in mode
    * `periodic`, and in revisions in mode `revision`. A retention of 0 turns it off.

@@ -77,6 +77,8 @@ export interface Config {
   readonly memoryLimitBytes: number;
   /** Factor for the bytes of log entries kept in memory: below 1 where there is little memory. */
   readonly memoryScale?: number;
+  /** The memory for entries that members need after a snapshot. Without it, there is no limit. */
+  readonly heldEntriesBytesMax?: number;
   readonly bootstrapDefragThresholdMb: number;
   readonly keepAlive: { minMs: number; intervalMs: number; timeoutMs: number };
   readonly watchProgressMs: number;

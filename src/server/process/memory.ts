@@ -39,6 +39,8 @@ const REPORT_MS = 10_000;
 const CACHE_SHARE = 1 / 32;
 /** Spare buffers of this size are enough for the log entries, changes and pages of one commit. */
 const SPARE_BYTES_MAX = 128 * 1024 * 1024;
+/** Share of the limit for log entries that are kept for members which receive a snapshot. */
+const HELD_ENTRIES_SHARE = 1 / 4;
 /** With less memory than this, fewer entries of the log are kept in memory. */
 const AMPLE_BYTES = 1024 * 1024 * 1024;
 
@@ -89,11 +91,12 @@ export class MemoryGauge implements MemoryPort {
     this.#onScarce = options.onScarce ?? (() => {});
   }
 
-  /** The page cache that fits the limit, and the factor for the log entries kept in memory. */
+  /** The page cache that fits the limit, and the bounds of the log entries kept in memory. */
   fit({ pageCacheBytes }: { readonly pageCacheBytes: number }) {
     return {
       pageCacheBytes: Math.min(pageCacheBytes, Math.floor(this.limitBytes * CACHE_SHARE)),
       memoryScale: Math.min(1, this.limitBytes / AMPLE_BYTES),
+      heldEntriesBytesMax: this.limitBytes * HELD_ENTRIES_SHARE,
     };
   }
 

@@ -20,7 +20,7 @@ const member = (id: bigint) => ({
   isLearner: id === LEARNER,
 });
 
-function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER]) {
+function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesBytesMax?: number) {
   const file = new MemoryFile();
   const db = file.open();
   db.bucket("key").put(Uint8Array.of(1), Uint8Array.of(2));
@@ -53,6 +53,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER]) {
     time: { sleep: () => new Promise<void>((wake) => sleeping.push(wake)) } as unknown as TimePort,
     logger: { info: () => {}, warn: () => {} },
     snapshotData: (members, version) => Uint8Array.of(members.length, version.length),
+    heldEntriesBytesMax,
     committed: async () => {},
     durable: () => world.position,
     isStopped: () => world.isStopped,
@@ -119,6 +120,12 @@ test("more entries are held for a larger page file, which is longer on its way (
   assert.equal(snapshots.heldBytesMax, 256 * 2 ** 20);
   t.mock.getter(db, "sizeInPages", () => 2 ** 34 / db.pageSize);
   assert.equal(snapshots.heldBytesMax, 2 ** 30);
+});
+
+test("held entries take no more than the memory limit leaves for them, however large the file", (t) => {
+  const { snapshots, db } = sending([SELF, OTHER], 2 ** 26);
+  t.mock.getter(db, "sizeInPages", () => 2 ** 34 / db.pageSize);
+  assert.equal(snapshots.heldBytesMax, 2 ** 26);
 });
 
 test("a member that is sent another snapshot soon is held for by that", async () => {

@@ -25,6 +25,8 @@ export interface SentSnapshotsOptions {
   readonly time: TimePort;
   readonly logger: BasicLogger;
   readonly snapshotData: SnapshotData;
+  /** What the memory limit leaves for the entries that are kept. It goes before `HELD`. */
+  readonly heldEntriesBytesMax?: number | undefined;
   /** Resolves when everything applied before the call is in the durable page file. */
   readonly committed: () => Promise<void>;
   /** What the durable page file contains. */
@@ -62,8 +64,9 @@ export class SentSnapshots {
 
   /** If the entries after `heldIndex` take more bytes, their receivers need another snapshot. */
   get heldBytesMax(): number {
-    const { sizeInPages, pageSize } = this.#options.db;
-    return Math.max(HELD.bytes, sizeInPages * pageSize * HELD.share);
+    const { db, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
+    const wanted = Math.max(HELD.bytes, db.sizeInPages * db.pageSize * HELD.share);
+    return Math.min(wanted, heldEntriesBytesMax);
   }
 
   /**
