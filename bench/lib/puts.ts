@@ -25,6 +25,8 @@ interface Job {
 export interface Puts {
   /** Milliseconds of each put, in the order in which they were sent. */
   readonly latenciesMs: readonly number[];
+  /** When each put was sent, in milliseconds of Unix time. */
+  readonly sentAtMs: readonly number[];
 }
 
 /** A running series of puts. */
@@ -66,8 +68,10 @@ async function work(job: Job): Promise<void> {
   for (let i = 0; i < WARM_UP; i++) await wire.unary(PUT, putRequest(UNWATCHED, value));
   parentPort!.postMessage("begun", []);
   const latenciesMs: number[] = [];
+  const sentAtMs: number[] = [];
   const put = async (i: number) => {
     const sentAt = performance.now();
+    sentAtMs[i] = performance.timeOrigin + sentAt;
     await wire.unary(PUT, putRequest(key(i), value));
     latenciesMs[i] = performance.now() - sentAt;
   };
@@ -82,7 +86,7 @@ async function work(job: Job): Promise<void> {
     }
   }
   await Promise.all(underWay);
-  parentPort!.postMessage({ latenciesMs } satisfies Puts, []);
+  parentPort!.postMessage({ latenciesMs, sentAtMs } satisfies Puts, []);
   parentPort!.close();
   wire.close();
 }

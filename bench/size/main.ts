@@ -1,6 +1,7 @@
 /**
  * Measures a large store of objects of 4 KiB: at 2 GB, at 8 GB beside etcd, or at 20 GB, which are
- * five million objects. `steps.ts` has the steps. A writer sends 100 puts a second during each.
+ * five million objects. `steps.ts` has the steps. A writer sends 100 puts a second during each,
+ * and `disk-probe.ts` measures the disk meanwhile.
  *
  *   npm run bench -- size [--gb 20] [--kinds quord,etcd] [--only REGEXP] [--keep FOLDER] [--quick]
  *
@@ -17,9 +18,10 @@ import { cpuSeconds } from "../../test/lib/cpu.ts";
 import { quantile } from "../../test/lib/figures.ts";
 import { type Memory, memoryMib, resetPeak } from "../../test/lib/memory.ts";
 import { dropDir, freshDir } from "../../test/lib/processes.ts";
-import { startPuts } from "../lib/puts.ts";
+import { type Puts, startPuts } from "../lib/puts.ts";
 import { table } from "../lib/report.ts";
 import { writeSection } from "../lib/sections.ts";
+import { beyondDisk, startDiskProbe, type Write } from "./disk-probe.ts";
 import { backupOf, type Step, STEPS } from "./steps.ts";
 import { Store } from "./store.ts";
 
@@ -33,14 +35,27 @@ const DISK_PER_GB: Readonly<Record<Kind, number>> = { quord: 1.3, etcd: 1.7 };
 const LEFT_FREE_GB = 10;
 const WRITER = { prefix: "/steady/", valueBytes: 256, keys: 100, perSecond: 100 };
 
+/** A write that is faster than this is no delay of the disk. */
+const SLOW_WRITE_MS = 10;
+
+/** Milliseconds. */
+interface Waits {
+  /** 99.9 % of the puts took no longer. */
+  readonly mostPuts: number;
+  readonly longestPut: number;
+  /** The longest synced write of another program on the same disk. */
+  readonly longestWrite: number;
+  readonly longestBeyondDisk: number;
+}
+
 interface Sample {
   readonly seconds: number;
   /** CPU time and memory are those of the first member. */
   readonly cpuSeconds: number;
   /** Undefined if the member was down. */
-  readonly longestPutMs: number | undefined;
+  readonly waits?: Waits;
   /** Undefined with one voter, which has no elections. */
-  readonly elections: number | undefined;
+  readonly elections?: number | undefined;
   readonly peakMib: number;
 }
 
@@ -103,17 +118,28 @@ async function measure(step: Step, store: Store): Promise<Sample> {
     peakMib: memoryMib(store.member.pid).peak,
   });
   if (step.isOffline) {
-    const seconds = await timed(step, store);
-    return { seconds, longestPutMs: undefined, elections: undefined, ...used(0) };
+    return { seconds: await timed(step, store), ...used(0) };
   }
   resetPeak(store.member.pid);
   const term = async (): Promise<number> => Number((await store.status()).raftTerm);
   const [termBefore, cpuBefore] = [await term(), cpuSeconds(store.member.pid)];
+  const probe = await startDiskProbe(store.folder);
   const writer = await startPuts({ endpoint: store.endpoint, ...WRITER });
   const seconds = await timed(step, store);
-  const longestPutMs = quantile((await writer.stop()).latenciesMs, 1);
+  const waits = waitsOf(...(await Promise.all([writer.stop(), probe.stop()])));
   const elections = store.second && (await term()) - termBefore;
-  return { seconds, longestPutMs, elections, ...used(cpuBefore) };
+  return { seconds, waits, elections, ...used(cpuBefore) };
+}
+
+function waitsOf({ latenciesMs, sentAtMs }: Puts, writes: readonly Write[]): Waits {
+  const slow = writes.filter(({ ms }) => ms > SLOW_WRITE_MS);
+  const beyond = latenciesMs.map((ms, i) => beyondDisk({ atMs: sentAtMs[i]!, ms }, slow));
+  return {
+    mostPuts: quantile(latenciesMs, 0.999),
+    longestPut: quantile(latenciesMs, 1),
+    longestWrite: writes.reduce((most, { ms }) => Math.max(most, ms), 0),
+    longestBeyondDisk: quantile(beyond, 1),
+  };
 }
 
 const whole = (value: number | undefined): string =>
@@ -122,7 +148,10 @@ const whole = (value: number | undefined): string =>
 const COLUMNS: Readonly<Record<string, (sample: Sample) => string>> = {
   seconds: ({ seconds }) => seconds.toFixed(1),
   "CPU seconds": (sample) => sample.cpuSeconds.toFixed(1),
-  "longest put, ms": ({ longestPutMs }) => whole(longestPutMs),
+  "99.9 % of puts, ms": ({ waits }) => whole(waits?.mostPuts),
+  "longest put, ms": ({ waits }) => whole(waits?.longestPut),
+  "longest bare write, ms": ({ waits }) => whole(waits?.longestWrite),
+  "longest put beyond the disk, ms": ({ waits }) => whole(waits?.longestBeyondDisk),
   elections: ({ elections }) => whole(elections),
   "peak memory, MiB": ({ peakMib }) => whole(peakMib),
 };

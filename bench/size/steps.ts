@@ -3,14 +3,14 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { kv } from "../../src/client/core/index.ts";
-import { bytesToText, keyAfter } from "../../src/common/base/index.ts";
+import { bytesToText, EMPTY_BYTES, keyAfter } from "../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage } from "../../src/wire/proto/index.ts";
 import { Caller } from "../../test/clients/console/caller.ts";
 import { ConsoleProcess } from "../../test/clients/console/process.ts";
 import { ctlProgram, serverProgram, utlProgram } from "../../test/lib/binaries.ts";
 import { metric } from "../../test/lib/cluster/metrics.ts";
 import { run } from "../../test/lib/processes.ts";
-import { RANGE, shuffled, WATCH } from "../lib/data.ts";
+import { RANGE, shuffled, SNAPSHOT, WATCH } from "../lib/data.ts";
 import { Wire } from "../lib/wire.ts";
 import { ALL_OBJECTS, keyOf, namespace, NAMESPACES } from "./objects.ts";
 import { STEP_MS_MAX, type Store } from "./store.ts";
@@ -31,7 +31,7 @@ const LISTED = 100_000;
 const UPDATED = 50_000;
 const PAGE = 500;
 
-/** In the order in which they run. The second member votes from `catch-up` until `backup`. */
+/** In the order in which they run. The second member votes from `catch-up` until `snapshot`. */
 export const STEPS: Readonly<Record<string, Step>> = {
   start: {
     title: "start after `kill -9`, to the first answer",
@@ -46,7 +46,12 @@ export const STEPS: Readonly<Record<string, Step>> = {
   console: { title: "the console, 9 requests", run: consoleRequests, isQuordOnly: true },
   usage: { title: "`quordctl usage`", run: usage, isQuordOnly: true },
   compaction: { title: "compaction", prepare: update, run: compaction },
-  backup: { title: "backup", prepare: (store) => store.removeSecond(), run: backup },
+  snapshot: {
+    title: "a snapshot that is not stored on this disk",
+    prepare: (store) => store.removeSecond(),
+    run: snapshot,
+  },
+  backup: { title: "backup to this disk", prepare: (store) => store.removeSecond(), run: backup },
   restore: {
     title: "restore, and the start after it",
     prepare: lose,
@@ -162,6 +167,14 @@ async function compaction(store: Store): Promise<void> {
   for (const end = performance.now() + STEP_MS_MAX; (await finished()) < goal; await sleep(500)) {
     if (performance.now() > end) throw new Error("the compaction does not end");
   }
+}
+
+/** This is all that a member does for a backup which another machine makes. */
+async function snapshot(store: Store): Promise<void> {
+  const wire = await Wire.connect(store.endpoint);
+  const { code } = await wire.stream(SNAPSHOT, () => {}, { last: EMPTY_BYTES }).ended;
+  expect("the status of the snapshot", code, 0);
+  wire.close();
 }
 
 export const backupOf = ({ folder }: Store): string => join(folder, "backup");

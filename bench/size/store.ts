@@ -116,8 +116,10 @@ export class Store {
     const options = { name: "second", dir: join(dir, "data"), ports, flags };
     const member = await spawnMember(this.kind, options);
     this.second = { member, id, dir };
-    const revision = await this.revision();
-    await until(async () => (await revisionOf(member)) >= revision, STEP_MS_MAX);
+    // The learner also needs the writes that came during its snapshot. As the second of two voters
+    // it would hold up all puts until it has them.
+    const hasAll = async () => (await this.revision()) <= (await revisionOf(member));
+    await until(hasAll, STEP_MS_MAX);
     await eventually(() => this.client.call(cluster.memberPromote, { ID: id }));
     await answering(member);
   }
