@@ -49,7 +49,7 @@ export function chargeBlocked(nanoseconds: number): void {
 /** Counts the work of a slice by what its steps usually cost: pure modules have no clock. */
 export class SliceBudget {
   #left = SLICE.nanoseconds;
-  /** `blockedNanoseconds` at the first step of the slice. Earlier waits are those of other work. */
+  /** `blockedNanoseconds` at the first step since the budget was spent, to leave out other work. */
   #blockedBefore: number | undefined;
 
   /** Charges the slice for work that takes about this many nanoseconds. */

@@ -1,4 +1,4 @@
-import { pageMissed } from "../../../common/base/index.ts";
+import { pageMissed, SliceBudget } from "../../../common/base/index.ts";
 import { WatchEvent } from "./events.ts";
 import type { Changes, History } from "./history.ts";
 import type { WatcherGroup, WatcherIndex } from "./watcher-index.ts";
@@ -6,7 +6,8 @@ import type { WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 /** The events of a revision, for each group that watches a changed key. */
 export interface GatheredEvents {
   readonly events: ReadonlyMap<WatcherGroup, readonly WatchEvent[]>;
-  /** Whether a previous pair was not in memory. Then its watchers must read it from the history. */
+  /** Whether a previous pair was not in memory, or was not read because the disk had taken a slice's
+   * time already. Then its watchers must read it from the history. */
   readonly missed: boolean;
 }
 
@@ -16,13 +17,17 @@ export function gatherEvents(
   history: History,
 ): GatheredEvents {
   const events = new Map<WatcherGroup, WatchEvent[]>();
+  const budget = new SliceBudget();
   let missed = false;
   for (let i = 0; i < changes.length; i++) {
     const groups = watchers.match(changes.key(i));
     if (groups.length === 0) continue;
     const event = eventOf(changes, i);
-    if (!changes.isCreate(i) && groups.some((group) => group.wantingPrevious > 0)) {
-      missed = !addPrevious(event, changes.key(i), history) || missed;
+    if (!missed && !changes.isCreate(i) && groups.some((group) => group.wantingPrevious > 0)) {
+      missed = budget.isSpent();
+      // Only waits for the disk count, because the caller bounds the number of changes.
+      budget.spend(0);
+      missed ||= !addPrevious(event, changes.key(i), history);
     }
     for (const group of groups) {
       const found = events.get(group);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { textToBytes } from "../../../common/base/index.ts";
+import { chargeBlocked, textToBytes } from "../../../common/base/index.ts";
 import { WatchHub } from "./hub.ts";
 import { WatcherIndex } from "./watcher-index.ts";
 import type { WatchRefusal, WatchSink, WatchStream } from "./stream.ts";
@@ -411,6 +411,27 @@ test("watchers that start far in the past wait for each other, and share their p
   fixture.hub.pendingWatchers.admit();
   assert.deepEqual(fixture.settle(), ["0 @1501: 2 put a=", "2 @1501: 3 put b="]);
   assert.equal(scan.mock.callCount(), 1);
+});
+
+test("previous pairs that a slow disk must give are read in slices, and all arrive", (t) => {
+  const fixture = new Fixture();
+  const keys = Array.from({ length: 400 }, (_, i) => `k${i}`);
+  for (const put of keys) fixture.apply({ put, value: "v" });
+  fixture.watch({ key: "k", end: "l", prevKv: true });
+  const { store } = fixture;
+  const previousOf = store.previousOf.bind(store);
+  t.mock.method(store, "previousOf", (key: Uint8Array, revision: number) => {
+    chargeBlocked(250_000);
+    return previousOf(key, revision);
+  });
+  fixture.apply(...keys.map((key) => ({ delete: key })));
+  const lookups = [store.lookups];
+  for (const _ of fixture.hub.catchUp()) lookups.push(store.lookups);
+  lookups.push(store.lookups);
+  const most = Math.max(...lookups.map((count, i) => count - (lookups[i - 1] ?? 0)));
+  assert.ok(most <= 5, `${most} reads in one slice`);
+  const deletes = keys.map((key) => `402 delete ${key} (${key}=v)`);
+  assert.deepEqual(fixture.sink.take(), [`0 @402: ${deletes.join(", ")}`]);
 });
 
 test("long previous pairs of deletes do not make a response larger than its bound", () => {
