@@ -5,6 +5,7 @@ import { type Commit, Db } from "../../../storage/bolt/index.ts";
 import { Store } from "../../../storage/mvcc/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { Compactor } from "./compactor.ts";
+import { Maintenance, type MaintenanceOptions } from "./maintenance.ts";
 import { PageCommitter } from "./page-committer.ts";
 import { MemberMetrics } from "../checks/metrics.ts";
 import type { PageFilePort, TimePort } from "../ports.ts";
@@ -163,23 +164,26 @@ test("a compaction that goes on for long takes no more time than it must", async
   assert.deepEqual(rests, new Set([0, 10]));
 });
 
-test("a compaction waits for a slow disk, so that its commits stay small", async () => {
+/** A store with a page committer, whose writes end only when the test says so. */
+function onSlowDisk(compactionBatch = 1000) {
   const file = new Map<number, Uint8Array>();
   const db = Db.create({ pageSize: 4096, source: { read: (page) => file.get(page) } });
-  const store = new Store({ key: db.bucket("key"), meta: db.bucket("meta") });
+  const buckets = { key: db.bucket("key"), meta: db.bucket("meta") };
+  const store = new Store({ ...buckets, compactionBatch });
   const time = new Turns();
-  const commitBytes: number[] = [];
-  let endWrite: (() => void) | undefined;
+  const disk = { commitBytes: [] as number[], endWrite: (): void => {} };
   const write = ({ pages }: Commit): Promise<void> => {
     for (const { page, bytes } of pages) file.set(page, Uint8Array.from(bytes));
-    commitBytes.push(pages.reduce((sum, { bytes }) => sum + bytes.length, 0));
-    return new Promise((resolve) => (endWrite = resolve));
+    disk.commitBytes.push(pages.reduce((sum, { bytes }) => sum + bytes.length, 0));
+    return new Promise((resolve) => (disk.endWrite = resolve));
   };
   const pageFile = { write, shrink: async () => false } as unknown as PageFilePort;
   const members = { allKnown: () => [], removedIds: () => [] };
+  const applied = { appliedIndex: 1, storedIndex: 1, times: {} };
+  const state = { ...applied, members, beforeCommit: () => {} } as unknown as State;
   const pages = new PageCommitter({
     db,
-    state: { members, beforeCommit: () => {} } as unknown as State,
+    state,
     pageFile,
     slicer: Slicer.alone({ time, pageFile }),
     batchOperationsMax: 10_000,
@@ -187,26 +191,74 @@ test("a compaction waits for a slow disk, so that its commits stay small", async
     time,
     stopProcess: (error) => assert.ifError(error),
   });
-  // Every fourth record is overwritten, so the compaction changes each leaf.
-  for (let i = 0; i < 12_000; i++) {
-    const txn = store.begin();
-    txn.put(textToBytes(i % 4 === 0 ? "hot" : `key ${i}`), new Uint8Array(4096), 0n);
-    txn.end();
-  }
-  await pages.maybeCommit(() => {});
-  endWrite!();
-  await pages.written();
-  commitBytes.length = 0;
+  const beginCommit = (): Promise<void> => (pages.requestCommit(), pages.maybeCommit(() => {}));
+  return {
+    db,
+    store,
+    state,
+    pages,
+    disk,
+    beginCommit,
+    compactor: newCompactor(store, time, () => {}, pages),
+  };
+}
 
-  const compactor = newCompactor(store, time, () => {}, pages);
+const turn = (): Promise<void> => new Promise(setImmediate);
+
+for (const batchRecords of [1000, 20]) {
+  test(`a compaction in batches of ${batchRecords} waits for a slow disk, so that its commits stay small`, async () => {
+    const { store, pages, disk, compactor, beginCommit } = onSlowDisk(batchRecords);
+    // Every fourth record is overwritten, so the compaction changes each leaf.
+    for (let i = 0; i < 12_000; i++) {
+      const txn = store.begin();
+      txn.put(textToBytes(i % 4 === 0 ? "hot" : `key ${i}`), new Uint8Array(4096), 0n);
+      txn.end();
+    }
+    await beginCommit();
+    disk.endWrite();
+    await pages.written();
+    disk.commitBytes.length = 0;
+
+    store.compact(store.currentRevision);
+    while (store.compactionsPending > 0) {
+      await pages.maybeCommit(() => {});
+      if (compactor.isDue) await compactor.step(() => {});
+      await turn();
+      // The disk is so slow that a write ends only when the compaction waits for it.
+      if (!compactor.isDue) disk.endWrite();
+    }
+    assert.ok(disk.commitBytes.length >= 3, `${disk.commitBytes}`);
+    assert.ok(Math.max(...disk.commitBytes) < 16 * 2 ** 20, `${disk.commitBytes}`);
+  });
+}
+
+test("beside clients that write much, a compaction adds at most 32 MiB to a commit", async () => {
+  const { db, pages, beginCommit } = onSlowDisk();
+  let count = 0;
+  const putMib = (): void => db.bucket("key").put(Uint8Array.of(count++), new Uint8Array(2 ** 20));
+  putMib();
+  await beginCommit();
+  let slices = 1;
+  for (; slices < 50 && pages.compact(putMib).write === undefined; slices++) putMib();
+  assert.ok(slices > 16 && slices <= 32, `${slices} slices`);
+});
+
+test("a physical compaction is answered only when its last removals are on the disk", async () => {
+  const { store, state, pages, disk, compactor, beginCommit } = onSlowDisk();
+  for (let i = 0; i < 3; i++) put(store, "key");
   store.compact(store.currentRevision);
-  while (store.compactionsPending > 0) {
-    await pages.maybeCommit(() => {});
-    if (compactor.isDue) await compactor.step(() => {});
-    await new Promise(setImmediate);
-    // The disk is so slow that a write ends only when the compaction waits for it.
-    if (!compactor.isDue) endWrite!();
-  }
-  assert.ok(commitBytes.length >= 3, `${commitBytes}`);
-  assert.ok(Math.max(...commitBytes) < 16 * 2 ** 20, `${commitBytes}`);
+  await beginCommit();
+  disk.endWrite();
+  await pages.written();
+  const idle = { applier: { wake: () => {} }, time: { sleep: turn }, isStopped: () => false };
+  const options = { ...idle, state, pages, compactor } as unknown as MaintenanceOptions;
+  let isAnswered = false;
+  const answer = new Maintenance(options).compacted(store.currentRevision);
+  void answer.then(() => (isAnswered = true));
+  while (compactor.isDue) await compactor.step(() => {});
+  await beginCommit();
+  await turn();
+  assert.equal(isAnswered, false);
+  disk.endWrite();
+  await answer;
 });

@@ -105,7 +105,7 @@ export class Compactor {
     const miss = step.value instanceof PageMiss ? step.value : undefined;
     const mayTakeLong = miss === undefined && this.#mayTakeLong();
     const pauseMs = step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0;
-    if (pauseMs > 0) this.#rest(this.#time.sleep(pauseMs));
+    if (pauseMs > 0) this.#rest(this.#time.sleep(pauseMs).then(() => write));
     else if (write !== undefined) this.#rest(write);
     else if (mayTakeLong) this.#rest(this.#time.sleep(CALM.slicePauseMs));
     else await this.#slicer.giveWay(miss, pausing);

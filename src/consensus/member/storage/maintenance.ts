@@ -12,7 +12,10 @@ export interface MaintenanceOptions {
   readonly state: State;
   readonly db: Db;
   readonly pageFile: PageFilePort;
-  readonly pages: Pick<PageCommitter, "durable" | "isCutDue" | "requestCommit" | "written">;
+  readonly pages: Pick<
+    PageCommitter,
+    "compactionOperations" | "durable" | "isCutDue" | "requestCommit" | "written"
+  >;
   readonly compactor: Pick<Compactor, "finished">;
   readonly applier: Pick<Applier, "wake">;
   readonly storageLogger: StorageLogger;
@@ -53,8 +56,10 @@ export class Maintenance {
 
   /** Resolves when all records that the compaction removes are gone from the durable page file. */
   async compacted(revision: number): Promise<void> {
-    await this.#options.compactor.finished(revision);
-    await this.committed();
+    const { compactor, pages } = this.#options;
+    await compactor.finished(revision);
+    const operations = pages.compactionOperations;
+    await this.#commitUntil(() => pages.durable.compactionOperations >= operations);
   }
 
   /** Gives free pages of the file back to the file system, until moving pages gains no more. */

@@ -14,6 +14,7 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
  * A compaction's changes are committed early once they have this size and this share of all
  * pending ones. So it keeps up with clients that write much, and makes small commits otherwise.
+ * Beside any load, it adds `PENDING_BYTES_MAX` to a commit at most.
  */
 const COMPACTED = { bytes: 4 * 1024 * 1024, share: 7 / 8 };
 /** Pages that each commit moves away from the end of the file, so that the file can shrink. */
@@ -33,6 +34,8 @@ export interface Position {
   readonly removedIds: readonly bigint[];
   /** The version of the cluster; empty before the first leader has set it. */
   readonly version: string;
+  /** See `PageCommitter.compactionOperations`. */
+  readonly compactionOperations: number;
 }
 
 export interface PageCommitterOptions {
@@ -58,6 +61,8 @@ export class PageCommitter {
   #due = false;
   /** The part of the pending bytes that a compaction has caused. */
   #compactedBytes = 0;
+  /** The puts and deletes of all compactions so far. They belong to no entry of the log. */
+  compactionOperations = 0;
   /** Whether the file is still much longer than the database. Each commit cuts a part off. */
   isCutDue = false;
   /** How long the latest commit took to write. */
@@ -90,6 +95,7 @@ export class PageCommitter {
       members: members.allKnown(),
       removedIds: members.removedIds(),
       version: members.version,
+      compactionOperations: this.compactionOperations,
     };
   }
 
@@ -133,12 +139,13 @@ export class PageCommitter {
    * entries would soon wait in `maybeCommit`, and the log behind a large sync.
    */
   compact<T>(slice: () => T): { readonly step: T; readonly write?: Promise<void> | undefined } {
-    const before = this.#db.pendingBytes;
+    const { pendingBytes: bytesBefore, pendingOperations: operationsBefore } = this.#db;
     const step = slice();
-    const { pendingBytes } = this.#db;
-    this.#compactedBytes += pendingBytes - before;
+    const { pendingBytes, pendingOperations } = this.#db;
+    this.#compactedBytes += pendingBytes - bytesBefore;
+    this.compactionOperations += pendingOperations - operationsBefore;
     const allowed = Math.max(COMPACTED.bytes, COMPACTED.share * pendingBytes);
-    if (this.#compactedBytes < allowed) return { step };
+    if (this.#compactedBytes < Math.min(allowed, PENDING_BYTES_MAX)) return { step };
     this.#due = true;
     return { step, write: this.#writing };
   }
