@@ -40,7 +40,7 @@ const CACHE_SHARE = 1 / 32;
 /** Spare buffers of this size are enough for the log entries, changes and pages of one commit. */
 const SPARE_BYTES_MAX = 128 * 1024 * 1024;
 /** Share of the limit for log entries that are kept for members which receive a snapshot. */
-const HELD_ENTRIES_SHARE = 1 / 4;
+const HELD_ENTRIES_SHARE = 1 / 2;
 /** With less memory than this, fewer entries of the log are kept in memory. */
 const AMPLE_BYTES = 1024 * 1024 * 1024;
 

@@ -39,7 +39,7 @@ export interface LogSnapshotterOptions {
   /** Resolves when everything applied before the call is in the durable page file. */
   readonly committed: () => Promise<void>;
   readonly pages: Pick<PageCommitter, "durable">;
-  readonly sentSnapshots: Pick<SentSnapshots, "heldIndex" | "heldBytesMax">;
+  readonly sentSnapshots: Pick<SentSnapshots, "heldIndex" | "releaseLargeHolds">;
   readonly isStopped: () => boolean;
   readonly spawn: (work: Promise<unknown>) => void;
 }
@@ -151,7 +151,7 @@ export class LogSnapshotter {
     const { unsendableIndex = 0 } = this.#options;
     const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, unsendableIndex);
     const from = Math.min(snapshotIndex, wanted);
-    const { heldIndex, heldBytesMax } = sentSnapshots;
-    return this.#logged.bytesAfter(heldIndex) > heldBytesMax ? from : Math.min(from, heldIndex);
+    sentSnapshots.releaseLargeHolds(this.#logged);
+    return Math.min(from, sentSnapshots.heldIndex);
   }
 }

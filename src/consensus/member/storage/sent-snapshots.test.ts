@@ -30,6 +30,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
   const sent: { message: Message; image: SnapshotImage }[] = [];
   const failed: bigint[] = [];
   const sleeping: (() => void)[] = [];
+  const warnings: unknown[] = [];
   let opened = 0;
   const position: Position = {
     index: 40,
@@ -37,6 +38,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     members: ids.map(member),
     removedIds: [],
     version: "3.7.0",
+    compactionOperations: 0,
   };
   const world = { isStopped: false, position };
   const snapshots = new SentSnapshots({
@@ -51,7 +53,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
       sendSnapshot: (message: Message, image: SnapshotImage) => sent.push({ message, image }),
     } as unknown as NetworkPort,
     time: { sleep: () => new Promise<void>((wake) => sleeping.push(wake)) } as unknown as TimePort,
-    logger: { info: () => {}, warn: () => {} },
+    logger: { info: () => {}, warn: (_, fields) => void warnings.push(fields) },
     snapshotData: (members, version) => Uint8Array.of(members.length, version.length),
     heldEntriesBytesMax,
     committed: async () => {},
@@ -66,7 +68,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     snapshots.send(message({ type: MESSAGE_TYPE.snap, to, from: SELF, term: 9, snapshot }));
     await turn();
   };
-  return { snapshots, db, sent, failed, sleeping, world, send, opened: () => opened };
+  return { snapshots, db, sent, failed, sleeping, warnings, world, send, opened: () => opened };
 }
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
@@ -115,17 +117,35 @@ test("entries after raft's snapshot are held while one is sent, and 30 s after i
   assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
 });
 
-test("more entries are held for a larger page file, which is longer on its way (etcd#4055)", (t) => {
-  const { snapshots, db } = sending();
-  assert.equal(snapshots.heldBytesMax, 256 * 2 ** 20);
-  t.mock.getter(db, "sizeInPages", () => 2 ** 34 / db.pageSize);
-  assert.equal(snapshots.heldBytesMax, 2 ** 30);
-});
+for (const [what, fileBytes, memoryBytes, bound] of [
+  ["256 MiB of entries are held for a small page file", 2 ** 20, undefined, 2 ** 28],
+  [
+    "more is held for a larger file, which is longer on its way (etcd#4055)",
+    2 ** 34,
+    2 ** 31,
+    2 ** 30,
+  ],
+  ["no more is held than the memory limit leaves", 2 ** 34, 2 ** 26, 2 ** 26],
+] as const) {
+  test(what, async (t) => {
+    const { snapshots, db, send, warnings } = sending([SELF, OTHER], memoryBytes);
+    await send(OTHER);
+    t.mock.getter(db, "sizeInPages", () => fileBytes / db.pageSize);
+    snapshots.releaseLargeHolds({ bytesAfter: () => bound });
+    assert.deepEqual([snapshots.heldIndex, warnings], [30, []]);
+    snapshots.releaseLargeHolds({ bytesAfter: () => bound + 1 });
+    assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
+    assert.partialDeepStrictEqual(warnings, [{ "remote-peer-id": "2", "max-held-bytes": bound }]);
+  });
+}
 
-test("held entries take no more than the memory limit leaves for them, however large the file", (t) => {
-  const { snapshots, db } = sending([SELF, OTHER], 2 ** 26);
-  t.mock.getter(db, "sizeInPages", () => 2 ** 34 / db.pageSize);
-  assert.equal(snapshots.heldBytesMax, 2 ** 26);
+test("a receiver that needs too many entries does not cost a later one its entries", async () => {
+  const { snapshots, world, send } = sending();
+  await send(OTHER);
+  world.position = { ...world.position, index: 70 };
+  await send(LEARNER);
+  snapshots.releaseLargeHolds({ bytesAfter: (index) => (index < 60 ? 2 ** 30 : 1) });
+  assert.equal(snapshots.heldIndex, 60);
 });
 
 test("a member that is sent another snapshot soon is held for by that", async () => {

@@ -1,7 +1,8 @@
 import type { Message } from "../../../wire/proto/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
-import { confStateOf } from "../../../state/cluster/index.ts";
+import { confStateOf, idToHex } from "../../../state/cluster/index.ts";
 import { PinnedImage } from "./image.ts";
+import type { LogSize } from "./log-size.ts";
 import type { SnapshotData } from "./log-snapshotter.ts";
 import type { Position } from "./page-committer.ts";
 import type { BasicLogger, NetworkPort, PageFilePort, TimePort } from "../ports.ts";
@@ -62,11 +63,23 @@ export class SentSnapshots {
     return least;
   }
 
-  /** If the entries after `heldIndex` take more bytes, their receivers need another snapshot. */
-  get heldBytesMax(): number {
-    const { db, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
+  /**
+   * Stops keeping entries for each member that needs too many. Its index must not stay: it would
+   * hide that a later snapshot to another member needs few, and neither would ever catch up.
+   */
+  releaseLargeHolds(log: Pick<LogSize, "bytesAfter">): void {
+    const { db, logger, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     const wanted = Math.max(HELD.bytes, db.sizeInPages * db.pageSize * HELD.share);
-    return Math.min(wanted, heldEntriesBytesMax);
+    const bytesMax = Math.min(wanted, heldEntriesBytesMax);
+    for (const [to, { index }] of this.#held) {
+      if (log.bytesAfter(index) <= bytesMax) continue;
+      this.#held.delete(to);
+      logger.warn("too many writes since a snapshot was sent; its receiver may need another", {
+        "remote-peer-id": idToHex(to),
+        "max-held-bytes": bytesMax,
+        "bound-by-memory-limit": bytesMax < wanted,
+      });
+    }
   }
 
   /**
