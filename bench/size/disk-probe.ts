@@ -1,6 +1,7 @@
 /**
- * Appends small synced records to a file of its own, as a log does, in a thread of its own. No put
- * can be faster than such a write, so these writes tell the disk's delays from the member's.
+ * Makes small synced writes to a file of its own, as a log does, in a thread of its own. No put can
+ * be faster than such a write. A slow one shows that the disk held up a put, but not why: the
+ * member's own reads and writes may have kept the disk busy.
  */
 import { once } from "node:events";
 import { closeSync, constants, openSync, rmSync, writeSync } from "node:fs";
@@ -17,6 +18,7 @@ export interface Write {
 const FILE_BYTES = 1024 * 1024;
 const RECORD_BYTES = 512;
 const PAUSE_MS = 20;
+const CALM = { forMs: 3000, writeMs: 50, triesMax: 30 };
 
 /** Begins the writes in `folder`. `stop` resolves with all of them. */
 export async function startDiskProbe(folder: string): Promise<{ stop(): Promise<Write[]> }> {
@@ -28,6 +30,15 @@ export async function startDiskProbe(folder: string): Promise<{ stop(): Promise<
       return (await once(worker, "message"))[0] as Write[];
     },
   };
+}
+
+/** Waits until no write has been slow for a while. Deleting a large file keeps some disks busy. */
+export async function untilDiskIsCalm(folder: string): Promise<void> {
+  for (let tries = 0; tries < CALM.triesMax; tries++) {
+    const probe = await startDiskProbe(folder);
+    await sleep(CALM.forMs);
+    if ((await probe.stop()).every(({ ms }) => ms < CALM.writeMs)) return;
+  }
 }
 
 /** The milliseconds of a put, less those for which one of `writes` waited for the disk too. */

@@ -21,7 +21,7 @@ import { dropDir, freshDir } from "../../test/lib/processes.ts";
 import { type Puts, startPuts } from "../lib/puts.ts";
 import { table } from "../lib/report.ts";
 import { writeSection } from "../lib/sections.ts";
-import { beyondDisk, startDiskProbe, type Write } from "./disk-probe.ts";
+import { beyondDisk, startDiskProbe, untilDiskIsCalm, type Write } from "./disk-probe.ts";
 import { backupOf, type Step, STEPS } from "./steps.ts";
 import { Store } from "./store.ts";
 
@@ -120,6 +120,7 @@ async function measure(step: Step, store: Store): Promise<Sample> {
   if (step.isOffline) {
     return { seconds: await timed(step, store), ...used(0) };
   }
+  if (!given.isQuick) await untilDiskIsCalm(store.folder);
   resetPeak(store.member.pid);
   const term = async (): Promise<number> => Number((await store.status()).raftTerm);
   const [termBefore, cpuBefore] = [await term(), cpuSeconds(store.member.pid)];

@@ -172,8 +172,11 @@ async function compaction(store: Store): Promise<void> {
 /** This is all that a member does for a backup which another machine makes. */
 async function snapshot(store: Store): Promise<void> {
   const wire = await Wire.connect(store.endpoint);
-  const { code } = await wire.stream(SNAPSHOT, () => {}, { last: EMPTY_BYTES }).ended;
+  let missing = Number((await store.status()).dbSizeInUse);
+  const count = ({ length }: Uint8Array): void => void (missing = Math.max(0, missing - length));
+  const { code } = await wire.stream(SNAPSHOT, count, { last: EMPTY_BYTES }).ended;
   expect("the status of the snapshot", code, 0);
+  expect("missing bytes", missing, 0);
   wire.close();
 }
 
