@@ -6,8 +6,10 @@ import type { WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 /** The events of a revision, for each group that watches a changed key. */
 export interface GatheredEvents {
   readonly events: ReadonlyMap<WatcherGroup, readonly WatchEvent[]>;
-  /** Whether a previous pair was not in memory, or was not read because the disk had taken a slice's
-   * time already. Then its watchers must read it from the history. */
+  /**
+   * Whether a previous pair was not in memory, or was not read because the disk had taken a slice's
+   * time already. Then its watchers must read it from the history.
+   */
   readonly missed: boolean;
 }
 
