@@ -34,7 +34,10 @@ export interface FileIo {
   readdir(path: string): Promise<string[]>;
 }
 
-/** A read that the system's cache serves seldom takes longer. The costs of slices include such reads. */
+/**
+ * A read that takes longer than this has probably waited for the disk. Faster reads are not
+ * charged, because the usual costs of a slice's steps include them.
+ */
 const CACHED_READ_MS = 0.05;
 
 /** Node's file system. */

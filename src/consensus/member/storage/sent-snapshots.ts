@@ -26,7 +26,7 @@ export interface SentSnapshotsOptions {
   readonly time: TimePort;
   readonly logger: BasicLogger;
   readonly snapshotData: SnapshotData;
-  /** What the memory limit leaves for the entries that are kept. It goes before `HELD`. */
+  /** What the memory limit leaves for the entries that are kept, even if `HELD` allows more. */
   readonly heldEntriesBytesMax?: number | undefined;
   /** Resolves when everything applied before the call is in the durable page file. */
   readonly committed: () => Promise<void>;

@@ -27,7 +27,8 @@ export function gatherEvents(
     const event = eventOf(changes, i);
     if (!missed && !changes.isCreate(i) && groups.some((group) => group.wantingPrevious > 0)) {
       missed = budget.isSpent();
-      // Only waits for the disk count, because the caller bounds the number of changes.
+      // The step itself costs nothing here, because the caller bounds the number of changes. From
+      // this call on, the budget counts the time for which reads wait for the disk.
       budget.spend(0);
       missed ||= !addPrevious(event, changes.key(i), history);
     }
