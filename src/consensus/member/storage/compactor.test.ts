@@ -232,16 +232,24 @@ for (const batchRecords of [1000, 20]) {
   });
 }
 
-test("beside clients that write much, a compaction adds at most 32 MiB to a commit", async () => {
-  const { db, pages, beginCommit } = onSlowDisk();
-  let count = 0;
-  const putMib = (): void => db.bucket("key").put(Uint8Array.of(count++), new Uint8Array(2 ** 20));
-  putMib();
-  await beginCommit();
-  let slices = 1;
-  for (; slices < 50 && pages.compact(putMib).write === undefined; slices++) putMib();
-  assert.ok(slices > 16 && slices <= 32, `${slices} slices`);
-});
+for (const [what, clientsMib, compactionMib] of [
+  ["4 MiB while clients write nothing", 0, 4],
+  ["seven times what clients have written", 2, 14],
+  ["32 MiB beside clients that write much", 10, 32],
+  ["more than clients write, however much that is", 40, 80],
+] as const) {
+  test(`a compaction's part of a commit is ${what}`, async () => {
+    const { db, pages, beginCommit } = onSlowDisk();
+    let count = 0;
+    const putMib = () => db.bucket("key").put(Uint8Array.of(count++), new Uint8Array(2 ** 20));
+    db.bucket("meta").put(Uint8Array.of(1), Uint8Array.of(1));
+    await beginCommit();
+    for (let i = 0; i < clientsMib; i++) putMib();
+    let slices = 1;
+    while (slices < 100 && pages.compact(putMib).write === undefined) slices++;
+    assert.ok(Math.abs(slices - compactionMib) <= 1, `${slices} slices`);
+  });
+}
 
 test("a physical compaction is answered only when its last removals are on the disk", async () => {
   const { store, state, pages, disk, compactor, beginCommit } = onSlowDisk();

@@ -11,12 +11,8 @@ import type { Slicer } from "../work/slices.ts";
  * them needs the same amount of memory again.
  */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
-/**
- * A compaction's changes are committed early once they have this size and this share of all
- * pending ones. So it keeps up with clients that write much, and makes small commits otherwise.
- * Beside any load, it adds `PENDING_BYTES_MAX` to a commit at most.
- */
-const COMPACTED = { bytes: 4 * 1024 * 1024, share: 7 / 8 };
+/** See `compactionAllowance`. */
+const COMPACTED = { bytes: 4 * 1024 * 1024, usualFactor: 7, leastFactor: 2 };
 /** Pages that each commit moves away from the end of the file, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, defragmenting: 256 };
 
@@ -47,6 +43,17 @@ export interface PageCommitterOptions {
   readonly metrics: MemberMetrics;
   readonly time: Pick<TimePort, "now">;
   readonly stopProcess: (error: unknown) => void;
+}
+
+/**
+ * The bytes that a compaction may add to a commit in which clients have changed `clientBytes`.
+ * Removing one record changes its whole leaf, so a compaction usually needs a multiple of them. The
+ * multiple is lower for large commits, which delay the log. It stays above 1, so that the file does
+ * not grow without end.
+ */
+function compactionAllowance(clientBytes: number): number {
+  const usual = Math.min(COMPACTED.usualFactor * clientBytes, PENDING_BYTES_MAX);
+  return Math.max(COMPACTED.bytes, usual, COMPACTED.leastFactor * clientBytes);
 }
 
 /**
@@ -144,8 +151,8 @@ export class PageCommitter {
     const { pendingBytes, pendingOperations } = this.#db;
     this.#compactedBytes += pendingBytes - bytesBefore;
     this.compactionOperations += pendingOperations - operationsBefore;
-    const allowed = Math.max(COMPACTED.bytes, COMPACTED.share * pendingBytes);
-    if (this.#compactedBytes < Math.min(allowed, PENDING_BYTES_MAX)) return { step };
+    const allowed = compactionAllowance(pendingBytes - this.#compactedBytes);
+    if (this.#compactedBytes < allowed) return { step };
     this.#due = true;
     return { step, write: this.#writing };
   }
