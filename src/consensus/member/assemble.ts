@@ -258,9 +258,11 @@ function newStorageParts(base: Base, { applier }: WriteParts): StorageParts {
   const sentSnapshots = new SentSnapshots({
     ...base,
     durable: () => pages.durable,
+    matchOf: (to) => node.status().progress.get(to)?.match ?? 0,
     failed: (to) => node.reportSnapshot(to, "failed"),
+    released: () => logSnapshotter.dropEntries(),
   });
-  const logSnapshotter = new LogSnapshotter({ ...base, pages, sentSnapshots });
+  const logSnapshotter: LogSnapshotter = new LogSnapshotter({ ...base, pages, sentSnapshots });
   return {
     pages,
     compactor,

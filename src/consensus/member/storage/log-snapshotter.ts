@@ -97,6 +97,18 @@ export class LogSnapshotter {
     spawn(this.#saving);
   }
 
+  /**
+   * Removes old entries from memory. Call it also when a receiver of a snapshot no longer needs
+   * them: they may fill so much memory that writes are refused, and then no further record is made.
+   */
+  dropEntries(): void {
+    const { storage, logger } = this.#options;
+    const from = this.#catchUpFrom(this.#snapshotIndex);
+    storage.compact(Math.max(1, from));
+    logger.debug("compacted Raft logs", { "compact-index": Math.max(1, from) });
+    this.#logged.release(from);
+  }
+
   /** Resolves when no snapshot record is being written. */
   async settled(): Promise<void> {
     await this.#saving;
@@ -132,11 +144,8 @@ export class LogSnapshotter {
     await log.saveSnapshot({ ...snapshot.meta, index, term }, data);
     metrics.storage.snapshotSave.observe((time.now() - begun) / 1000);
     await log.release(index);
-    const from = this.#catchUpFrom(index);
-    storage.compact(Math.max(1, from));
-    logger.debug("compacted Raft logs", { "compact-index": Math.max(1, from) });
     this.#snapshotIndex = index;
-    this.#logged.release(from);
+    this.dropEntries();
     this.#saving = undefined;
     logger.info("saved snapshot to disk", { "snapshot-index": index });
   }

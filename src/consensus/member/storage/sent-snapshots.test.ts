@@ -3,7 +3,9 @@ import { test } from "node:test";
 import { toEnd } from "../../../common/base/testkit.ts";
 import { type ConfState, MESSAGE_TYPE, type Message } from "../../../wire/proto/index.ts";
 import { MemoryFile } from "../../../storage/bolt/index.ts";
-import { EMPTY_CONF_STATE, message } from "../../raft/index.ts";
+import { EMPTY_CONF_STATE, MemoryStorage, message } from "../../raft/index.ts";
+import { LogSize } from "./log-size.ts";
+import { LogSnapshotter, type LogSnapshotterOptions } from "./log-snapshotter.ts";
 import type { Position } from "./page-committer.ts";
 import type { NetworkPort, PageFilePort, SnapshotImage, TimePort } from "../ports.ts";
 import { SentSnapshots } from "./sent-snapshots.ts";
@@ -40,7 +42,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     version: "3.7.0",
     compactionOperations: 0,
   };
-  const world = { isStopped: false, position };
+  const world = { isStopped: false, position, match: 0, released: (): void => {} };
   const snapshots = new SentSnapshots({
     db,
     pageFile: {
@@ -59,7 +61,9 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     committed: async () => {},
     durable: () => world.position,
     isStopped: () => world.isStopped,
+    matchOf: () => world.match,
     failed: (to) => failed.push(to),
+    released: () => world.released(),
     spawn: (work) => void work.catch((error: unknown) => assert.fail(error as Error)),
   });
   const send = async (to: bigint) => {
@@ -147,6 +151,41 @@ test("a receiver that needs too many entries does not cost a later one its entri
   snapshots.releaseLargeHolds({ bytesAfter: (index) => (index < 60 ? 2 ** 30 : 1) });
   assert.equal(snapshots.heldIndex, 60);
 });
+
+test("no entries are held that a receiver has got, so many writes cause no warning then", async () => {
+  const { snapshots, world, send, warnings } = sending();
+  await send(OTHER);
+  snapshots.sent(OTHER, true);
+  world.match = 90;
+  snapshots.releaseLargeHolds({ bytesAfter: (index) => (index < 90 ? 2 ** 30 : 1) });
+  assert.deepEqual([snapshots.heldIndex, warnings], [90, []]);
+});
+
+// A leader whose memory is full of them refuses writes, so no later snapshot record would come.
+for (const isOk of [true, false]) {
+  test(`held entries leave the memory without further writes, after a ${isOk ? "success" : "failure"}`, async () => {
+    const { snapshots, world, sleeping, send } = sending();
+    const storage = new MemoryStorage();
+    const data = new Uint8Array(0);
+    for (let index = 1; index <= 100; index++) storage.append([{ term: 1, index, type: 0, data }]);
+    const snapshotter = new LogSnapshotter({
+      storage,
+      sentSnapshots: snapshots,
+      logSize: new LogSize(),
+      logger: { debug: () => {} },
+      snapshotIndex: 90,
+      snapshotCatchUpEntries: 5,
+    } as unknown as LogSnapshotterOptions);
+    world.released = () => snapshotter.dropEntries();
+    await send(OTHER);
+    snapshotter.dropEntries();
+    assert.equal(storage.firstIndex, 31);
+    snapshots.sent(OTHER, isOk);
+    sleeping.shift()?.();
+    await turn();
+    assert.equal(storage.firstIndex, 86);
+  });
+}
 
 test("a member that is sent another snapshot soon is held for by that", async () => {
   const { snapshots, world, sleeping, send } = sending();

@@ -33,8 +33,12 @@ export interface SentSnapshotsOptions {
   /** What the durable page file contains. */
   readonly durable: () => Position;
   readonly isStopped: () => boolean;
+  /** The last entry that a member is known to have; 0 if this member does not lead. */
+  readonly matchOf: (to: bigint) => number;
   /** Tells raft that the snapshot could not be sent. Raft tries again. */
   readonly failed: (to: bigint) => void;
+  /** Called when `heldIndex` may have grown because a sending is over. */
+  readonly released: () => void;
   readonly spawn: (work: Promise<unknown>) => void;
 }
 
@@ -58,9 +62,11 @@ export class SentSnapshots {
 
   /** Entries after this index will be needed by receivers of snapshots; infinite without any. */
   get heldIndex(): number {
-    let least = Number.POSITIVE_INFINITY;
-    for (const { index } of this.#held.values()) least = Math.min(least, index);
-    return least;
+    return Math.min(...[...this.#held.keys()].map((to) => this.#heldIndexOf(to)));
+  }
+
+  #heldIndexOf(to: bigint): number {
+    return Math.max(this.#held.get(to)!.index, this.#options.matchOf(to));
   }
 
   /**
@@ -71,8 +77,8 @@ export class SentSnapshots {
     const { db, logger, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     const wanted = Math.max(HELD.bytes, db.sizeInPages * db.pageSize * HELD.share);
     const bytesMax = Math.min(wanted, heldEntriesBytesMax);
-    for (const [to, { index }] of this.#held) {
-      if (log.bytesAfter(index) <= bytesMax) continue;
+    for (const to of this.#held.keys()) {
+      if (log.bytesAfter(this.#heldIndexOf(to)) <= bytesMax) continue;
       this.#held.delete(to);
       logger.warn("too many writes since a snapshot was sent; its receiver may need another", {
         "remote-peer-id": idToHex(to),
@@ -125,6 +131,8 @@ export class SentSnapshots {
   }
 
   #release(to: bigint, sending: Sending): void {
-    if (this.#held.get(to) === sending) this.#held.delete(to);
+    if (this.#held.get(to) !== sending) return;
+    this.#held.delete(to);
+    this.#options.released();
   }
 }
