@@ -32,13 +32,17 @@ export async function startDiskProbe(folder: string): Promise<{ stop(): Promise<
   };
 }
 
-/** Waits until no write has been slow for a while. Deleting a large file keeps some disks busy. */
-export async function untilDiskIsCalm(folder: string): Promise<void> {
+/**
+ * Waits until no write has been slow for a while, since deleting a large file keeps some disks
+ * busy. Resolves with false if that has not happened after 90 s.
+ */
+export async function untilDiskIsCalm(folder: string): Promise<boolean> {
   for (let tries = 0; tries < CALM.triesMax; tries++) {
     const probe = await startDiskProbe(folder);
     await sleep(CALM.forMs);
-    if ((await probe.stop()).every(({ ms }) => ms < CALM.writeMs)) return;
+    if ((await probe.stop()).every(({ ms }) => ms < CALM.writeMs)) return true;
   }
+  return false;
 }
 
 /** The milliseconds of a put, less those for which one of `writes` waited for the disk too. */

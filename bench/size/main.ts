@@ -113,6 +113,9 @@ async function timed(step: Step, store: Store): Promise<number> {
 
 async function measure(step: Step, store: Store): Promise<Sample> {
   await step.prepare?.(store);
+  if (!given.isQuick && !(await untilDiskIsCalm(store.folder))) {
+    say("the disk is still busy, so the next step may be slower than usual");
+  }
   const used = (cpuBefore: number) => ({
     cpuSeconds: cpuSeconds(store.member.pid) - cpuBefore,
     peakMib: memoryMib(store.member.pid).peak,
@@ -120,7 +123,6 @@ async function measure(step: Step, store: Store): Promise<Sample> {
   if (step.isOffline) {
     return { seconds: await timed(step, store), ...used(0) };
   }
-  if (!given.isQuick) await untilDiskIsCalm(store.folder);
   resetPeak(store.member.pid);
   const term = async (): Promise<number> => Number((await store.status()).raftTerm);
   const [termBefore, cpuBefore] = [await term(), cpuSeconds(store.member.pid)];

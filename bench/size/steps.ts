@@ -45,7 +45,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
   history: { title: "`quordctl history`, 4 times", run: history, isQuordOnly: true },
   console: { title: "the console, 9 requests", run: consoleRequests, isQuordOnly: true },
   usage: { title: "`quordctl usage`", run: usage, isQuordOnly: true },
-  compaction: { title: "compaction", prepare: update, run: compaction },
+  compaction: { title: "compaction", prepare: beforeCompaction, run: compaction },
   snapshot: {
     title: "a snapshot that is not stored on this disk",
     prepare: (store) => store.removeSecond(),
@@ -154,17 +154,25 @@ async function usage(store: Store): Promise<void> {
   if (!table.includes("namespace-")) throw new Error(`usage names no namespace:\n${table}`);
 }
 
+/** The finished compactions of each member. */
+function compactionCounts({ member, second }: Store): Promise<number[]> {
+  const name = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
+  const members = [member, second?.member ?? []].flat();
+  return Promise.all(members.map(({ endpoint }) => metric(endpoint, name)));
+}
+
+/** The first scrape builds a member's tables of metrics, which is no cost of a compaction. */
+async function beforeCompaction(store: Store): Promise<void> {
+  await compactionCounts(store);
+  await update(store);
+}
+
 /** As with Kubernetes, no client waits for the compaction. It ends when all members are done. */
 async function compaction(store: Store): Promise<void> {
-  const members = [store.member, store.second?.member ?? []].flat();
-  const finished = async (): Promise<number> => {
-    const name = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
-    const counts = await Promise.all(members.map(({ endpoint }) => metric(endpoint, name)));
-    return counts.reduce((sum, count) => sum + count);
-  };
-  const goal = (await finished()) + members.length;
+  const before = await compactionCounts(store);
+  const isDone = async () => (await compactionCounts(store)).every((n, i) => n > before[i]!);
   await store.client.call(kv.compact, { revision: await store.revision() });
-  for (const end = performance.now() + STEP_MS_MAX; (await finished()) < goal; await sleep(500)) {
+  for (const end = performance.now() + STEP_MS_MAX; !(await isDone()); await sleep(500)) {
     if (performance.now() > end) throw new Error("the compaction does not end");
   }
 }
