@@ -3,6 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { EMPTY_CONF_STATE, type Entry } from "../../wire/proto/index.ts";
 import { segmentName, segmentsOf, WalError } from "../wal/index.ts";
 import { DiskError, type FileIo, nodeFileIo } from "./file-io.ts";
@@ -430,11 +431,15 @@ test("a disk too full to prepare space is reported, and the log is written on", 
 
 test("space ahead of the records is prepared and does not disturb them", async () => {
   const directory = newDirectory();
-  const wal = await createWal({ directory }, metadata);
+  // Without pauses, zeros are written between the records however fast the disk is.
+  const time = { now: () => 0, sleep: () => setImmediate() };
+  const wal = await createWal({ directory, time }, metadata);
   const path = join(directory, FIRST);
-  let index = 0;
-  while (statSync(path).size < 3_000_000) await save(wal, entry(++index, 5000));
+  const entries = Array.from({ length: 600 }, (_, i) => entry(i + 1, 5000));
+  for (const each of entries) await save(wal, each);
+  const preparedTo = bytesWritten(directory) + 4_000_000;
+  while (statSync(path).size < preparedTo) await setImmediate();
   await wal.close();
-  assert.equal((await reopened({ directory })).entries.length, index);
-  assert.ok(statSync(path).size > bytesWritten(directory));
+  assert.deepEqual((await reopened({ directory })).entries, entries);
+  assert.ok(statSync(path).size >= preparedTo, "opening the log keeps the prepared space");
 });
