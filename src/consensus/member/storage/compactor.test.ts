@@ -234,19 +234,27 @@ for (const batchRecords of [1000, 20]) {
 
 for (const [what, clientsMib, compactionMib] of [
   ["4 MiB while clients write nothing", 0, 4],
-  ["seven times what clients have written", 2, 14],
-  ["32 MiB beside clients that write much", 10, 32],
-  ["more than clients write, however much that is", 40, 80],
+  ["seven times what clients write", 2, 14],
+  ["half of the bytes at which entries wait, at most", 45, 64],
 ] as const) {
-  test(`a compaction's part of a commit is ${what}`, async () => {
-    const { db, pages, beginCommit } = onSlowDisk();
+  test(`a compaction's part of each commit is ${what}`, async () => {
+    const { db, pages, disk, beginCommit } = onSlowDisk();
     let count = 0;
     const putMib = () => db.bucket("key").put(Uint8Array.of(count++), new Uint8Array(2 ** 20));
     db.bucket("meta").put(Uint8Array.of(1), Uint8Array.of(1));
     await beginCommit();
-    for (let i = 0; i < clientsMib; i++) putMib();
-    let slices = 1;
-    while (slices < 100 && pages.compact(putMib).write === undefined) slices++;
+    // The compaction is faster than the clients, so it pauses before they have written anything.
+    const fillCommit = async (): Promise<number> => {
+      let slices = 1;
+      while (slices < 100 && pages.compact(putMib).write === undefined) slices++;
+      for (let i = 0; i < clientsMib; i++) putMib();
+      disk.endWrite();
+      await pages.written();
+      await beginCommit();
+      return slices;
+    };
+    await fillCommit();
+    const slices = await fillCommit();
     assert.ok(Math.abs(slices - compactionMib) <= 1, `${slices} slices`);
   });
 }

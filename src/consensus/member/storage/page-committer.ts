@@ -11,8 +11,13 @@ import type { Slicer } from "../work/slices.ts";
  * them needs the same amount of memory again.
  */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
-/** See `compactionAllowance`. */
-const COMPACTED = { bytes: 4 * 1024 * 1024, usualFactor: 7, leastFactor: 2 };
+/**
+ * A commit is due when a compaction has changed `bytes`. While the previous commit is being
+ * written, the compaction may go on up to `factor` times what clients changed in that commit,
+ * because removing one record changes its whole leaf. `bytesMax` is half of the bytes at which
+ * entries wait in `maybeCommit`, which leaves the other half to clients.
+ */
+const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, bytesMax: 2 * PENDING_BYTES_MAX };
 /** Pages that each commit moves away from the end of the file, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, defragmenting: 256 };
 
@@ -46,17 +51,6 @@ export interface PageCommitterOptions {
 }
 
 /**
- * The bytes that a compaction may add to a commit in which clients have changed `clientBytes`.
- * Removing one record changes its whole leaf, so a compaction usually needs a multiple of them. The
- * multiple is lower for large commits, which delay the log. It stays above 1, so that the file does
- * not grow without end.
- */
-function compactionAllowance(clientBytes: number): number {
-  const usual = Math.min(COMPACTED.usualFactor * clientBytes, PENDING_BYTES_MAX);
-  return Math.max(COMPACTED.bytes, usual, COMPACTED.leastFactor * clientBytes);
-}
-
-/**
  * Commits the page file at intervals. The changes of many entries gather in memory, and one commit
  * writes them. No request waits for it, since the log has the entries.
  */
@@ -68,6 +62,8 @@ export class PageCommitter {
   #due = false;
   /** The part of the pending bytes that a compaction has caused. */
   #compactedBytes = 0;
+  /** The bytes that clients changed in the latest commit. */
+  #clientBytes = 0;
   /** The puts and deletes of all compactions so far. They belong to no entry of the log. */
   compactionOperations = 0;
   /** Whether the file is still much longer than the database. Each commit cuts a part off. */
@@ -151,10 +147,10 @@ export class PageCommitter {
     const { pendingBytes, pendingOperations } = this.#db;
     this.#compactedBytes += pendingBytes - bytesBefore;
     this.compactionOperations += pendingOperations - operationsBefore;
-    const allowed = compactionAllowance(pendingBytes - this.#compactedBytes);
-    if (this.#compactedBytes < allowed) return { step };
+    if (this.#compactedBytes < COMPACTED.bytes) return { step };
     this.#due = true;
-    return { step, write: this.#writing };
+    const allowed = Math.min(COMPACTED.factor * this.#clientBytes, COMPACTED.bytesMax);
+    return this.#compactedBytes < allowed ? { step } : { step, write: this.#writing };
   }
 
   /** The pending changes as a share of a usual commit. */
@@ -179,6 +175,7 @@ export class PageCommitter {
   async #begin(pausing: () => void): Promise<void> {
     assert(this.#writing === undefined, "one commit at a time");
     this.#due = false;
+    this.#clientBytes = this.#db.pendingBytes - this.#compactedBytes;
     this.#compactedBytes = 0;
     await this.#options.slicer.retry(() => this.#state.beforeCommit());
     const slices = this.#commit();
