@@ -53,6 +53,8 @@ export class LogSnapshotter {
   readonly #options: LogSnapshotterOptions;
   readonly #logged: LogSize;
   #snapshotIndex: number;
+  /** Entries up to this index stay in memory only if a receiver of a snapshot needs them. */
+  #catchUpIndex = 0;
   #saving: Promise<void> | undefined;
 
   constructor(options: LogSnapshotterOptions) {
@@ -98,12 +100,13 @@ export class LogSnapshotter {
   }
 
   /**
-   * Removes old entries from memory. Call it also when a receiver of a snapshot no longer needs
-   * them: they may fill so much memory that writes are refused, and then no further record is made.
+   * Removes the entries from memory that no member needs any more. Call this also when `heldIndex`
+   * has grown: held entries may fill so much memory that writes are refused, and then no further
+   * snapshot record is made.
    */
   dropEntries(): void {
-    const { storage, logger } = this.#options;
-    const from = this.#catchUpFrom(this.#snapshotIndex);
+    const { storage, logger, sentSnapshots } = this.#options;
+    const from = Math.min(this.#catchUpIndex, sentSnapshots.heldIndex);
     storage.compact(Math.max(1, from));
     logger.debug("compacted Raft logs", { "compact-index": Math.max(1, from) });
     this.#logged.release(from);
@@ -145,22 +148,19 @@ export class LogSnapshotter {
     metrics.storage.snapshotSave.observe((time.now() - begun) / 1000);
     await log.release(index);
     this.#snapshotIndex = index;
+    this.#catchUpIndex = this.#catchUpFrom(index);
+    this.#options.sentSnapshots.releaseLargeHolds(this.#logged);
     this.dropEntries();
     this.#saving = undefined;
     logger.info("saved snapshot to disk", { "snapshot-index": index });
   }
 
-  /**
-   * The index up to which entries are removed from memory after a snapshot record. Later ones stay
-   * for followers that lag, and for members that are receiving a snapshot.
-   */
+  /** The index after which entries stay in memory at a snapshot record, for followers that lag. */
   #catchUpFrom(snapshotIndex: number): number {
-    const { snapshotCatchUpEntries, snapshotCatchUpBytes, sentSnapshots } = this.#options;
+    const { snapshotCatchUpEntries, snapshotCatchUpBytes } = this.#options;
     const within = this.#logged.indexWithin(snapshotCatchUpBytes);
     const { unsendableIndex = 0 } = this.#options;
     const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, unsendableIndex);
-    const from = Math.min(snapshotIndex, wanted);
-    sentSnapshots.releaseLargeHolds(this.#logged);
-    return Math.min(from, sentSnapshots.heldIndex);
+    return Math.min(snapshotIndex, wanted);
   }
 }

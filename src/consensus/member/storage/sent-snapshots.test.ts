@@ -4,6 +4,7 @@ import { toEnd } from "../../../common/base/testkit.ts";
 import { type ConfState, MESSAGE_TYPE, type Message } from "../../../wire/proto/index.ts";
 import { MemoryFile } from "../../../storage/bolt/index.ts";
 import { EMPTY_CONF_STATE, MemoryStorage, message } from "../../raft/index.ts";
+import { MemberMetrics } from "../checks/metrics.ts";
 import { LogSize } from "./log-size.ts";
 import { LogSnapshotter, type LogSnapshotterOptions } from "./log-snapshotter.ts";
 import type { Position } from "./page-committer.ts";
@@ -31,7 +32,17 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
   db.committed(commit.txid);
   const sent: { message: Message; image: SnapshotImage }[] = [];
   const failed: bigint[] = [];
-  const sleeping: (() => void)[] = [];
+  const sleeping: { untilMs: number; wake: () => void }[] = [];
+  let nowMs = 0;
+  const sleep = (ms: number): Promise<void> =>
+    new Promise((wake) => sleeping.push({ untilMs: nowMs + ms, wake }));
+  const pass = async (seconds: number): Promise<void> => {
+    for (let i = 0; i < seconds; i++) {
+      nowMs += 1000;
+      for (const { untilMs, wake } of sleeping) if (untilMs <= nowMs) wake();
+      await turn();
+    }
+  };
   const warnings: unknown[] = [];
   let opened = 0;
   const position: Position = {
@@ -54,7 +65,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     network: {
       sendSnapshot: (message: Message, image: SnapshotImage) => sent.push({ message, image }),
     } as unknown as NetworkPort,
-    time: { sleep: () => new Promise<void>((wake) => sleeping.push(wake)) } as unknown as TimePort,
+    time: { sleep } as unknown as TimePort,
     logger: { info: () => {}, warn: (_, fields) => void warnings.push(fields) },
     snapshotData: (members, version) => Uint8Array.of(members.length, version.length),
     heldEntriesBytesMax,
@@ -72,7 +83,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     snapshots.send(message({ type: MESSAGE_TYPE.snap, to, from: SELF, term: 9, snapshot }));
     await turn();
   };
-  return { snapshots, db, sent, failed, sleeping, warnings, world, send, opened: () => opened };
+  return { snapshots, db, sent, failed, pass, warnings, world, send, opened: () => opened };
 }
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
@@ -106,16 +117,16 @@ test("an image keeps its pages until it is closed", async () => {
 });
 
 test("entries after raft's snapshot are held while one is sent, and 30 s after it went through", async () => {
-  const { snapshots, world, sleeping, send } = sending();
+  const { snapshots, world, pass, send } = sending();
   assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
   await send(OTHER);
   world.position = { ...world.position, index: 70 };
   await send(LEARNER);
   assert.equal(snapshots.heldIndex, 30);
   snapshots.sent(OTHER, true);
+  await pass(29);
   assert.equal(snapshots.heldIndex, 30);
-  sleeping.shift()!();
-  await turn();
+  await pass(1);
   assert.equal(snapshots.heldIndex, 60);
   snapshots.sent(LEARNER, false);
   assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
@@ -152,49 +163,103 @@ test("a receiver that needs too many entries does not cost a later one its entri
   assert.equal(snapshots.heldIndex, 60);
 });
 
-test("no entries are held that a receiver has got, so many writes cause no warning then", async () => {
-  const { snapshots, world, send, warnings } = sending();
+test("entries are held for as long as a receiver makes progress, and until it has caught up", async () => {
+  const { snapshots, world, pass, send } = sending();
   await send(OTHER);
   snapshots.sent(OTHER, true);
-  world.match = 90;
-  snapshots.releaseLargeHolds({ bytesAfter: (index) => (index < 90 ? 2 ** 30 : 1) });
-  assert.deepEqual([snapshots.heldIndex, warnings], [90, []]);
+  world.position = { ...world.position, index: 100 };
+  for (const match of [40, 60, 80]) {
+    world.match = match;
+    await pass(25);
+    assert.equal(snapshots.heldIndex, match);
+  }
+  world.match = 100;
+  await pass(1);
+  assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
 });
 
-// A leader whose memory is full of them refuses writes, so no later snapshot record would come.
-for (const isOk of [true, false]) {
-  test(`held entries leave the memory without further writes, after a ${isOk ? "success" : "failure"}`, async () => {
-    const { snapshots, world, sleeping, send } = sending();
-    const storage = new MemoryStorage();
-    const data = new Uint8Array(0);
-    for (let index = 1; index <= 100; index++) storage.append([{ term: 1, index, type: 0, data }]);
-    const snapshotter = new LogSnapshotter({
-      storage,
-      sentSnapshots: snapshots,
-      logSize: new LogSize(),
-      logger: { debug: () => {} },
-      snapshotIndex: 90,
-      snapshotCatchUpEntries: 5,
-    } as unknown as LogSnapshotterOptions);
-    world.released = () => snapshotter.dropEntries();
-    await send(OTHER);
-    snapshotter.dropEntries();
-    assert.equal(storage.firstIndex, 31);
-    snapshots.sent(OTHER, isOk);
-    sleeping.shift()?.();
-    await turn();
-    assert.equal(storage.firstIndex, 86);
-  });
+test("a leader that steps down does not hold entries again that the receiver has", async () => {
+  const { snapshots, world, pass, send } = sending();
+  await send(OTHER);
+  snapshots.sent(OTHER, true);
+  world.position = { ...world.position, index: 100 };
+  world.match = 90;
+  await pass(1);
+  world.match = 0;
+  await pass(29);
+  assert.equal(snapshots.heldIndex, 90);
+  await pass(1);
+  assert.equal(snapshots.heldIndex, Number.POSITIVE_INFINITY);
+});
+
+/** A log in memory that got a snapshot record at entry 100 while a snapshot was being sent. */
+async function recordWhileSending() {
+  const fixture = sending();
+  const { snapshots, world, send } = fixture;
+  const [storage, logSize] = [new MemoryStorage(), new LogSize()];
+  const data = new Uint8Array(2 ** 20);
+  const appendUpTo = (last: number): void => {
+    for (let index = storage.lastIndex + 1; index <= last; index++) {
+      storage.append([{ term: 1, index, type: 0, data }]);
+      logSize.add([{ term: 1, index, type: 0, data }]);
+    }
+  };
+  const members = { allKnown: () => [], removedIds: () => [] };
+  const snapshotter = new LogSnapshotter({
+    storage,
+    logSize,
+    sentSnapshots: snapshots,
+    state: { appliedIndex: 100, appliedTerm: 1, wantsSnapshot: true, members },
+    pages: { durable: { index: 100 } },
+    log: { saveSnapshot: async () => {}, release: async () => {} },
+    logger: { debug: () => {}, info: () => {} },
+    time: { now: () => 0 },
+    metrics: new MemberMetrics(),
+    memberId: SELF,
+    snapshotIndex: 30,
+    snapshotCatchUpEntries: 5000,
+    snapshotCatchUpBytes: 16 * 2 ** 20,
+    snapshotData: () => data,
+    committed: async () => {},
+    isStopped: () => false,
+    spawn: () => {},
+  } as unknown as LogSnapshotterOptions);
+  world.released = () => snapshotter.dropEntries();
+  await send(OTHER);
+  appendUpTo(100);
+  world.position = { ...world.position, index: 100 };
+  snapshotter.maybeSave();
+  await snapshotter.settled();
+  assert.equal(storage.firstIndex, 31);
+  return { ...fixture, storage, appendUpTo };
 }
 
+// A leader whose memory is full of them refuses writes, so no later snapshot record would come.
+test("held entries leave the memory as the receiver gets them, without further writes", async () => {
+  const { snapshots, world, pass, storage } = await recordWhileSending();
+  snapshots.sent(OTHER, true);
+  world.match = 50;
+  await pass(1);
+  assert.equal(storage.firstIndex, 51);
+  world.match = 100;
+  await pass(1);
+  assert.equal(storage.firstIndex, 85);
+});
+
+test("held entries leave the memory after a failure, but not those for followers that lag", async () => {
+  const { snapshots, storage, appendUpTo } = await recordWhileSending();
+  appendUpTo(150);
+  snapshots.sent(OTHER, false);
+  assert.equal(storage.firstIndex, 85);
+});
+
 test("a member that is sent another snapshot soon is held for by that", async () => {
-  const { snapshots, world, sleeping, send } = sending();
+  const { snapshots, world, pass, send } = sending();
   await send(OTHER);
   snapshots.sent(OTHER, true);
   world.position = { ...world.position, index: 70 };
   await send(OTHER);
-  sleeping.shift()!();
-  await turn();
+  await pass(30);
   assert.equal(snapshots.heldIndex, 60);
 });
 

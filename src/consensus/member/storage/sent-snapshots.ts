@@ -8,10 +8,10 @@ import type { Position } from "./page-committer.ts";
 import type { BasicLogger, NetworkPort, PageFilePort, TimePort } from "../ports.ts";
 
 /**
- * How long entries are kept for a member after it has received its snapshot (etcd:
- * `releaseDelayAfterSnapshot`).
+ * How long entries are kept for a member that has received its snapshot and makes no progress
+ * (etcd: `releaseDelayAfterSnapshot`), and how often its progress is checked.
  */
-const HELD_MS = 30_000;
+const STALLED = { ms: 30_000, checkMs: 1000 };
 /**
  * The entries that are kept may take this many bytes, or this share of the page file if that is
  * more. A larger file is longer on its way, so with a fixed bound a steady load could keep a member
@@ -37,14 +37,15 @@ export interface SentSnapshotsOptions {
   readonly matchOf: (to: bigint) => number;
   /** Tells raft that the snapshot could not be sent. Raft tries again. */
   readonly failed: (to: bigint) => void;
-  /** Called when `heldIndex` may have grown because a sending is over. */
+  /** Called when `heldIndex` may have grown. */
   readonly released: () => void;
   readonly spawn: (work: Promise<unknown>) => void;
 }
 
-/** A snapshot that is being sent, or was a moment ago. */
+/** A snapshot that is being sent, or whose receiver has yet to catch up. */
 interface Sending {
-  readonly index: number;
+  /** The receiver needs the entries after this index. It never decreases. */
+  index: number;
 }
 
 /**
@@ -62,11 +63,7 @@ export class SentSnapshots {
 
   /** Entries after this index will be needed by receivers of snapshots; infinite without any. */
   get heldIndex(): number {
-    return Math.min(...[...this.#held.keys()].map((to) => this.#heldIndexOf(to)));
-  }
-
-  #heldIndexOf(to: bigint): number {
-    return Math.max(this.#held.get(to)!.index, this.#options.matchOf(to));
+    return Math.min(...[...this.#held.values()].map(({ index }) => index));
   }
 
   /**
@@ -77,8 +74,8 @@ export class SentSnapshots {
     const { db, logger, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     const wanted = Math.max(HELD.bytes, db.sizeInPages * db.pageSize * HELD.share);
     const bytesMax = Math.min(wanted, heldEntriesBytesMax);
-    for (const to of this.#held.keys()) {
-      if (log.bytesAfter(this.#heldIndexOf(to)) <= bytesMax) continue;
+    for (const [to, { index }] of this.#held) {
+      if (log.bytesAfter(index) <= bytesMax) continue;
       this.#held.delete(to);
       logger.warn("too many writes since a snapshot was sent; its receiver may need another", {
         "remote-peer-id": idToHex(to),
@@ -119,15 +116,27 @@ export class SentSnapshots {
     network.sendSnapshot({ ...message, snapshot: { meta, data } }, image);
   }
 
-  /**
-   * Called when sending has ended. The entries that were kept for the member are released:
-   * `HELD_MS` after a success, and at once after a failure.
-   */
+  /** Called when sending has ended. After a failure, no entries are kept for the member. */
   sent(to: bigint, isOk: boolean): void {
     const sending = this.#held.get(to);
     if (sending === undefined) return;
-    if (isOk) void this.#options.time.sleep(HELD_MS).then(() => this.#release(to, sending));
+    if (isOk) void this.#followReceiver(to, sending);
     else this.#release(to, sending);
+  }
+
+  /** Releases entries as the receiver gets them, and the rest when it has caught up or stalls. */
+  async #followReceiver(to: bigint, sending: Sending): Promise<void> {
+    const { time, matchOf, durable, released, isStopped } = this.#options;
+    let stalledMs = 0;
+    while (stalledMs < STALLED.ms && sending.index < durable().index) {
+      await time.sleep(STALLED.checkMs);
+      if (this.#held.get(to) !== sending || isStopped()) return;
+      const match = matchOf(to);
+      stalledMs = match > sending.index ? 0 : stalledMs + STALLED.checkMs;
+      sending.index = Math.max(sending.index, match);
+      released();
+    }
+    this.#release(to, sending);
   }
 
   #release(to: bigint, sending: Sending): void {
