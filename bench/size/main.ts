@@ -3,10 +3,12 @@
  * five million objects. `steps.ts` has the steps. A writer sends 100 puts a second during each,
  * and `disk-probe.ts` measures the disk meanwhile.
  *
- *   npm run bench -- size [--gb 20] [--kinds quord,etcd] [--only REGEXP] [--keep FOLDER] [--quick]
+ *   npm run bench -- size [--gb 20] [--kinds quord,etcd] [--only REGEXP] [--quick]
+ *                         [--keep FOLDER | --wal-dir FOLDER]
  *
  * Without --gb, it takes the largest size for which the disk has space. --keep leaves the filled
- * directories in a folder, and later runs use them again. A run of all steps writes its section of
+ * directories in a folder, and later runs use them again. --wal-dir puts the logs into a folder,
+ * which should be on another disk. Without it, a run of all steps writes its section of
  * docs/guides/sizing.md. --quick takes 4,000 objects and writes nothing.
  */
 import { mkdirSync, rmSync, statfsSync } from "node:fs";
@@ -43,7 +45,7 @@ interface Waits {
   /** 99.9 % of the puts took no longer. */
   readonly mostPuts: number;
   readonly longestPut: number;
-  /** The longest synced write of another program on the same disk. */
+  /** The longest synced write of another program on the disk of the log. */
   readonly longestWrite: number;
   readonly longestBeyondDisk: number;
 }
@@ -66,8 +68,9 @@ interface Result {
   readonly samples: ReadonlyMap<string, Sample>;
 }
 
-const given = readArguments(["gb", "kinds", "only", "keep"]);
-const keep = given.text("keep");
+const given = readArguments(["gb", "kinds", "only", "keep", "wal-dir"]);
+const [keep, walDir] = [given.text("keep"), given.text("wal-dir")];
+if (keep !== undefined && walDir !== undefined) throw new Error("--keep cannot keep a --wal-dir");
 if (keep !== undefined) mkdirSync(keep, { recursive: true });
 const isChosen = (name: string): boolean => new RegExp(given.text("only") ?? "").test(name);
 const steps = Object.keys(STEPS).filter(
@@ -126,7 +129,7 @@ async function measure(step: Step, store: Store): Promise<Sample> {
   resetPeak(store.member.pid);
   const term = async (): Promise<number> => Number((await store.status()).raftTerm);
   const [termBefore, cpuBefore] = [await term(), cpuSeconds(store.member.pid)];
-  const probe = await startDiskProbe(store.folder);
+  const probe = await startDiskProbe(store.logFolder ?? store.folder);
   const writer = await startPuts({ endpoint: store.endpoint, ...WRITER });
   const seconds = await timed(step, store);
   const waits = waitsOf(...(await Promise.all([writer.stop(), probe.stop()])));
@@ -161,7 +164,8 @@ const COLUMNS: Readonly<Record<string, (sample: Sample) => string>> = {
 
 async function measureAll(kind: Kind, gb: number): Promise<Result> {
   const folder = keptFolder(kind, gb) ?? freshDir();
-  const store = await Store.open(kind, Math.round(gb * OBJECTS_PER_GB), folder);
+  const folders = { data: folder, log: walDir === undefined ? undefined : freshDir(walDir) };
+  const store = await Store.open(kind, Math.round(gb * OBJECTS_PER_GB), folders);
   const dropBackup = () => rmSync(backupOf(store), { recursive: true, force: true });
   dropBackup();
   const fileGb = Number((await store.status()).dbSize) / 1e9;
@@ -206,7 +210,8 @@ const results: Result[] = [];
 for (const kind of kinds) results.push(await measureAll(kind, gb));
 const text = report(kinds, results);
 console.log(`\n${text}`);
-if (!given.isQuick && SIZES_GB.includes(gb) && !given.text("only") && !given.text("kinds")) {
+const isUsual = ["only", "kinds", "wal-dir"].every((flag) => !given.text(flag));
+if (!given.isQuick && SIZES_GB.includes(gb) && isUsual) {
   const body = `${whole(gb * OBJECTS_PER_GB)} objects. Written by \`npm run bench -- size --gb ${gb}\`.`;
   writeSection(`Measured at ${gb} GB`, `${body}\n\n${text}`, join(ROOT, "docs/guides/sizing.md"));
 }
