@@ -259,6 +259,19 @@ for (const [what, clientsMib, compactionMib] of [
   });
 }
 
+test("a compaction of small records pauses before entries have to wait for the disk", async () => {
+  const { db, pages, beginCommit } = onSlowDisk();
+  const bucket = db.bucket("key");
+  let count = 0;
+  const put100 = (): void => {
+    for (let i = 0; i < 100; i++) bucket.put(textToBytes(`${count++}`), new Uint8Array(150));
+  };
+  bucket.put(Uint8Array.of(0), new Uint8Array(2 * 2 ** 20));
+  await beginCommit();
+  while (count < 100_000 && pages.compact(put100).write === undefined);
+  assert.ok(count < 40_000, `${count} operations`);
+});
+
 test("a physical compaction is answered only when its last removals are on the disk", async () => {
   const { store, state, pages, disk, compactor, beginCommit } = onSlowDisk();
   for (let i = 0; i < 3; i++) put(store, "key");

@@ -14,10 +14,10 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
  * A commit is due when a compaction has changed `bytes`. While the previous commit is being
  * written, the compaction may go on up to `factor` times what clients changed in that commit,
- * because removing one record changes its whole leaf. `bytesMax` is half of the bytes at which
- * entries wait in `maybeCommit`, which leaves the other half to clients.
+ * because removing one record changes its whole leaf. But it pauses once the pending changes are
+ * `pendingMax` times a usual commit, which is half of the size at which entries wait.
  */
-const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, bytesMax: 2 * PENDING_BYTES_MAX };
+const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
 /** Pages that each commit moves away from the end of the file, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, defragmenting: 256 };
 
@@ -149,8 +149,9 @@ export class PageCommitter {
     this.compactionOperations += pendingOperations - operationsBefore;
     if (this.#compactedBytes < COMPACTED.bytes) return { step };
     this.#due = true;
-    const allowed = Math.min(COMPACTED.factor * this.#clientBytes, COMPACTED.bytesMax);
-    return this.#compactedBytes < allowed ? { step } : { step, write: this.#writing };
+    const isInShare = this.#compactedBytes < COMPACTED.factor * this.#clientBytes;
+    if (isInShare && this.#pending < COMPACTED.pendingMax) return { step };
+    return { step, write: this.#writing };
   }
 
   /** The pending changes as a share of a usual commit. */
