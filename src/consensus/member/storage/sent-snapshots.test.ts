@@ -53,9 +53,11 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     version: "3.7.0",
     compactionOperations: 0,
   };
+  const state = { appliedIndex: 100 };
   const world = { isStopped: false, position, match: 0, released: (): void => {} };
   const snapshots = new SentSnapshots({
     db,
+    state,
     pageFile: {
       open: () => {
         opened++;
@@ -163,11 +165,20 @@ test("a receiver that needs too many entries does not cost a later one its entri
   assert.equal(snapshots.heldIndex, 60);
 });
 
+test("entries that a receiver has just got do not count towards the bound", async () => {
+  const { snapshots, world, send, warnings } = sending();
+  await send(OTHER);
+  snapshots.sent(OTHER, true);
+  world.match = 90;
+  snapshots.releaseLargeHolds({ bytesAfter: (index) => (index < 90 ? 2 ** 30 : 1) });
+  assert.deepEqual([snapshots.heldIndex, warnings], [30, []]);
+});
+
 test("entries are held for as long as a receiver makes progress, and until it has caught up", async () => {
   const { snapshots, world, pass, send } = sending();
   await send(OTHER);
   snapshots.sent(OTHER, true);
-  world.position = { ...world.position, index: 100 };
+  // The page file stays at entry 40, as on a slow disk.
   for (const match of [40, 60, 80]) {
     world.match = match;
     await pass(25);
@@ -182,7 +193,6 @@ test("a leader that steps down does not hold entries again that the receiver has
   const { snapshots, world, pass, send } = sending();
   await send(OTHER);
   snapshots.sent(OTHER, true);
-  world.position = { ...world.position, index: 100 };
   world.match = 90;
   await pass(1);
   world.match = 0;
@@ -227,7 +237,6 @@ async function recordWhileSending() {
   world.released = () => snapshotter.dropEntries();
   await send(OTHER);
   appendUpTo(100);
-  world.position = { ...world.position, index: 100 };
   snapshotter.maybeSave();
   await snapshotter.settled();
   assert.equal(storage.firstIndex, 31);

@@ -1,5 +1,6 @@
 import type { Message } from "../../../wire/proto/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
+import type { State } from "../../../state/apply/index.ts";
 import { confStateOf, idToHex } from "../../../state/cluster/index.ts";
 import { PinnedImage } from "./image.ts";
 import type { LogSize } from "./log-size.ts";
@@ -21,6 +22,7 @@ const HELD = { bytes: 256 * 1024 * 1024, share: 1 / 16 };
 
 export interface SentSnapshotsOptions {
   readonly db: Db;
+  readonly state: Pick<State, "appliedIndex">;
   readonly pageFile: PageFilePort;
   readonly network: NetworkPort;
   readonly time: TimePort;
@@ -71,11 +73,11 @@ export class SentSnapshots {
    * hide that a later snapshot to another member needs few, and neither would ever catch up.
    */
   releaseLargeHolds(log: Pick<LogSize, "bytesAfter">): void {
-    const { db, logger, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
+    const { db, logger, matchOf, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     const wanted = Math.max(HELD.bytes, db.sizeInPages * db.pageSize * HELD.share);
     const bytesMax = Math.min(wanted, heldEntriesBytesMax);
     for (const [to, { index }] of this.#held) {
-      if (log.bytesAfter(index) <= bytesMax) continue;
+      if (log.bytesAfter(Math.max(index, matchOf(to))) <= bytesMax) continue;
       this.#held.delete(to);
       logger.warn("too many writes since a snapshot was sent; its receiver may need another", {
         "remote-peer-id": idToHex(to),
@@ -124,11 +126,14 @@ export class SentSnapshots {
     else this.#release(to, sending);
   }
 
-  /** Releases entries as the receiver gets them, and the rest when it has caught up or stalls. */
+  /**
+   * Releases entries as the receiver gets them, and the rest when it stalls or has all that are
+   * applied. No snapshot record lies beyond those, so the receiver then loses none that it needs.
+   */
   async #followReceiver(to: bigint, sending: Sending): Promise<void> {
-    const { time, matchOf, durable, released, isStopped } = this.#options;
+    const { time, matchOf, state, released, isStopped } = this.#options;
     let stalledMs = 0;
-    while (stalledMs < STALLED.ms && sending.index < durable().index) {
+    while (stalledMs < STALLED.ms && sending.index < state.appliedIndex) {
       await time.sleep(STALLED.checkMs);
       if (this.#held.get(to) !== sending || isStopped()) return;
       const match = matchOf(to);
