@@ -429,7 +429,7 @@ test("a disk too full to prepare space is reported, and the log is written on", 
   assert.equal((await reopened({ directory })).entries.length, 2);
 });
 
-test("space ahead of the records is prepared and does not disturb them", async () => {
+test("space ahead of the records is prepared and does not disturb them", async (t) => {
   const directory = newDirectory();
   // Without pauses, zeros are written between the records however fast the disk is.
   const time = { now: () => 0, sleep: () => setImmediate() };
@@ -438,7 +438,7 @@ test("space ahead of the records is prepared and does not disturb them", async (
   const entries = Array.from({ length: 600 }, (_, i) => entry(i + 1, 5000));
   for (const each of entries) await save(wal, each);
   const preparedTo = bytesWritten(directory) + 4_000_000;
-  while (statSync(path).size < preparedTo) await setImmediate();
+  while (statSync(path).size < preparedTo) await setImmediate(undefined, { signal: t.signal });
   await wal.close();
   assert.deepEqual((await reopened({ directory })).entries, entries);
   assert.ok(statSync(path).size >= preparedTo, "opening the log keeps the prepared space");
