@@ -71,7 +71,7 @@ interface Result {
 const given = readArguments(["gb", "kinds", "only", "keep", "wal-dir"]);
 const [keep, walDir] = [given.text("keep"), given.text("wal-dir")];
 if (keep !== undefined && walDir !== undefined) throw new Error("--keep cannot keep a --wal-dir");
-if (keep !== undefined) mkdirSync(keep, { recursive: true });
+for (const folder of [keep, walDir]) if (folder) mkdirSync(folder, { recursive: true });
 const isChosen = (name: string): boolean => new RegExp(given.text("only") ?? "").test(name);
 const steps = Object.keys(STEPS).filter(
   (name) => isChosen(name) || (name === "backup" && isChosen("restore")),
@@ -185,6 +185,7 @@ async function measureAll(kind: Kind, gb: number): Promise<Result> {
   await store.close();
   dropBackup();
   if (keep === undefined) dropDir(folder);
+  if (folders.log !== undefined) dropDir(folders.log);
   return { fileGb, memory, samples };
 }
 
