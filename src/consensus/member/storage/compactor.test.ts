@@ -164,6 +164,23 @@ test("a compaction that goes on for long takes no more time than it must", async
   assert.deepEqual(rests, new Set([0, 10]));
 });
 
+for (const [sliceMs, pauseMs] of [
+  [2, 0],
+  [40, 40],
+  [60_000, 100],
+] as const) {
+  test(`a slice that has held the event loop for ${sliceMs} ms is followed by a pause of ${pauseMs} ms`, async () => {
+    const store = newStore();
+    for (let i = 0; i < FEW_KEYS; i++) put(store, `key ${i}`);
+    const time = new Turns();
+    const pages = { compact: <T>(slice: () => T) => (void time.sleep(sliceMs), { step: slice() }) };
+    const compactor = newCompactor(store, time, () => {}, pages);
+    store.compact(FEW_KEYS);
+    await compactor.step(() => {});
+    assert.equal(time.now() - sliceMs, pauseMs);
+  });
+}
+
 /** A store with a page committer, whose writes end only when the test says so. */
 function onSlowDisk(compactionBatch = 1000) {
   const file = new Map<number, Uint8Array>();

@@ -14,6 +14,11 @@ type Job = ReturnType<Store["runCompaction"]>;
  * due.
  */
 const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
+/**
+ * A slice that takes longer than `ms`, as when it waits for a busy disk, is followed by an equally
+ * long pause. A write needs several turns, and would otherwise wait for such a slice in each.
+ */
+const SLOW_SLICE = { ms: 10, pauseMsMax: 100 };
 
 /**
  * Decides when the work of the store's compactions is done: a batch of records, a pause, the next
@@ -104,7 +109,10 @@ export class Compactor {
     if (step.value === "indexed") this.#metrics.storage.indexCompactionMs.observe(this.#workMs);
     const miss = step.value instanceof PageMiss ? step.value : undefined;
     const mayTakeLong = miss === undefined && this.#mayTakeLong();
-    const pauseMs = step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0;
+    const pauseMs = Math.max(
+      step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0,
+      stepMs > SLOW_SLICE.ms ? Math.min(stepMs, SLOW_SLICE.pauseMsMax) : 0,
+    );
     if (pauseMs > 0) this.#rest(this.#time.sleep(pauseMs).then(() => write));
     else if (write !== undefined) this.#rest(write);
     else if (mayTakeLong) this.#rest(this.#time.sleep(CALM.slicePauseMs));
