@@ -22,6 +22,9 @@ const BATCH_RECORDS_DEFAULT = 1000;
 /** How many hashes of compactions are remembered. Those of the highest revisions stay. */
 const HASHES_MAX = 10;
 
+/** The cost of cutting a key's rows. In a large index, they are seldom in the processor's cache. */
+const CUT_COST = 3 * KEY_COST;
+
 const NONE: ReadonlySet<string> = new Set();
 
 export const SCHEDULED = textToBytes("scheduledCompactRev");
@@ -206,7 +209,7 @@ class IndexCompaction {
         this.#walk.park();
         return false;
       }
-      this.#budget.spend(KEY_COST);
+      this.#budget.spend(CUT_COST);
       const kept = index.cut(this.#walk.slot, this.#revision);
       if (kept !== "nothing") this.keptRecords++;
       if (kept === "put") this.liveRows++;
