@@ -165,13 +165,12 @@ test("a receiver that needs too many entries does not cost a later one its entri
   assert.equal(snapshots.heldIndex, 60);
 });
 
-test("entries that a receiver has just got do not count towards the bound", async () => {
+test("entries that a receiver has are neither counted nor held, even if its transfer hangs", async () => {
   const { snapshots, world, send, warnings } = sending();
   await send(OTHER);
-  snapshots.sent(OTHER, true);
   world.match = 90;
   snapshots.releaseLargeHolds({ bytesAfter: (index) => (index < 90 ? 2 ** 30 : 1) });
-  assert.deepEqual([snapshots.heldIndex, warnings], [30, []]);
+  assert.deepEqual([snapshots.heldIndex, warnings], [90, []]);
 });
 
 test("entries are held for as long as a receiver makes progress, and until it has caught up", async () => {

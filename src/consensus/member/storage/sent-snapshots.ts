@@ -73,11 +73,12 @@ export class SentSnapshots {
    * hide that a later snapshot to another member needs few, and neither would ever catch up.
    */
   releaseLargeHolds(log: Pick<LogSize, "bytesAfter">): void {
-    const { db, logger, matchOf, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
+    const { db, logger, heldEntriesBytesMax = Number.POSITIVE_INFINITY } = this.#options;
     const wanted = Math.max(HELD.bytes, db.sizeInPages * db.pageSize * HELD.share);
     const bytesMax = Math.min(wanted, heldEntriesBytesMax);
-    for (const [to, { index }] of this.#held) {
-      if (log.bytesAfter(Math.max(index, matchOf(to))) <= bytesMax) continue;
+    for (const [to, sending] of this.#held) {
+      this.#advance(to, sending);
+      if (log.bytesAfter(sending.index) <= bytesMax) continue;
       this.#held.delete(to);
       logger.warn("too many writes since a snapshot was sent; its receiver may need another", {
         "remote-peer-id": idToHex(to),
@@ -131,17 +132,21 @@ export class SentSnapshots {
    * applied. No snapshot record lies beyond those, so the receiver then loses none that it needs.
    */
   async #followReceiver(to: bigint, sending: Sending): Promise<void> {
-    const { time, matchOf, state, released, isStopped } = this.#options;
+    const { time, state, released, isStopped } = this.#options;
     let stalledMs = 0;
     while (stalledMs < STALLED.ms && sending.index < state.appliedIndex) {
+      const before = sending.index;
       await time.sleep(STALLED.checkMs);
       if (this.#held.get(to) !== sending || isStopped()) return;
-      const match = matchOf(to);
-      stalledMs = match > sending.index ? 0 : stalledMs + STALLED.checkMs;
-      sending.index = Math.max(sending.index, match);
+      this.#advance(to, sending);
+      stalledMs = sending.index > before ? 0 : stalledMs + STALLED.checkMs;
       released();
     }
     this.#release(to, sending);
+  }
+
+  #advance(to: bigint, sending: Sending): void {
+    sending.index = Math.max(sending.index, this.#options.matchOf(to));
   }
 
   #release(to: bigint, sending: Sending): void {
