@@ -10,8 +10,8 @@ type Job = ReturnType<Store["runCompaction"]>;
 /**
  * Compaction slows down while clients write, unless a client waits for it. Pauses between batches
  * are then `pauses` times as long, and each slice is followed by a pause, so that a request waits
- * for one slice at most. After `maxMs` compaction runs at full speed, to end before the next one is
- * due.
+ * for one slice at most. After `maxMs` these pauses end, so that compaction is finished before the
+ * next one is due.
  */
 const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
 /**

@@ -12,9 +12,9 @@ import type { Slicer } from "../work/slices.ts";
  */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /**
- * A commit is due when a compaction has changed `bytes`. While the previous commit is being
- * written, the compaction may go on up to `factor` times what clients changed in that commit,
- * because removing one record changes its whole leaf. But it pauses once the pending changes are
+ * A compaction may always add `bytes` to a commit, which is then due. While the previous commit is
+ * being written, it may go on up to `factor` times what clients changed in that commit, because
+ * removing one record changes its whole leaf. That extension ends when the pending changes are
  * `pendingMax` times a usual commit, which is half of the size at which entries wait.
  */
 const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
