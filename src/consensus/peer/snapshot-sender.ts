@@ -1,6 +1,6 @@
 import type { Agent, ClientRequest } from "node:http";
 import { type Deferred, deferred, formatBytes } from "../../common/base/index.ts";
-import { after } from "../../common/timers/index.ts";
+import { after, type Timer } from "../../common/timers/index.ts";
 import { type Message, Writer } from "../../wire/proto/index.ts";
 import type { SnapshotImage } from "../member/index.ts";
 import { begin, readReply, type Reply } from "./http/call.ts";
@@ -13,6 +13,11 @@ import { checkPosted } from "./post.ts";
 const PIECE_BYTES = 256 * 1024;
 /** The limit for reading the answer (etcd: `snapResponseReadTimeout`). */
 const REPLY_TIMEOUT_MS = 5000;
+/**
+ * A transfer fails when a piece takes this many write timeouts, which is a minute by default. The
+ * answer may take longer, because the receiver reads the whole file first.
+ */
+const STALLED = { writeTimeouts: 12, readBytesPerMs: 1000 };
 const REPLY_BYTES_MAX = 64 * 1024;
 
 /** Sends snapshots to a peer: a message, then the page file. */
@@ -77,10 +82,18 @@ export class SnapshotSender {
       signal: this.#stop.signal,
     });
     const answer = replyTo(request);
+    const pieceMs = STALLED.writeTimeouts * this.#local.writeTimeoutMs;
+    let timer: Timer | undefined;
+    const allow = (ms: number): void => {
+      timer?.stop();
+      timer = after(ms, () => request.destroy(new Error("i/o timeout")));
+    };
     try {
-      await upload(request, answer, m, image);
+      await upload(request, answer, { m, image, onPiece: () => allow(pieceMs) });
+      allow(pieceMs + image.sizeBytes / STALLED.readBytesPerMs);
       return checkPosted(this.#local, this.#remote, await answer);
     } finally {
+      timer?.stop();
       if (!request.writableEnded) request.destroy();
     }
   }
@@ -89,8 +102,7 @@ export class SnapshotSender {
 async function upload(
   request: ClientRequest,
   answer: Promise<Reply>,
-  m: Message,
-  image: SnapshotImage,
+  { m, image, onPiece }: { m: Message; image: SnapshotImage; onPiece: () => void },
 ): Promise<void> {
   // Two buffers alternate: while one is sent, the next part is read into the other.
   const pieces = [new Uint8Array(PIECE_BYTES), new Uint8Array(PIECE_BYTES)];
@@ -107,6 +119,7 @@ async function upload(
   writeFramedMessage(head, m);
   request.write(head.copy());
   for (let offset = 0; offset < image.sizeBytes && !isAnswered; offset += PIECE_BYTES) {
+    onPiece();
     const which = (offset / PIECE_BYTES) % 2;
     await writes[which]?.promise;
     const piece = pieces[which]!.subarray(0, image.sizeBytes - offset);

@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { after, test, type TestContext } from "node:test";
 import { promiseHooks } from "node:v8";
 import { until } from "../../../test/lib/until.ts";
+import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
 import type { SnapshotSink } from "../member/index.ts";
@@ -65,8 +66,8 @@ async function runAlone(t: TestContext): Promise<void> {
   useVirtualTime(t);
 }
 
-async function pair(): Promise<[Node, Node]> {
-  const a = await start(0xan);
+async function pair(timesOfFirst: Partial<TransportOptions> = {}): Promise<[Node, Node]> {
+  const a = await start(0xan, CLUSTER, timesOfFirst);
   const b = await start(0xbn);
   a.transport.setPeer(b.id, [b.url]);
   b.transport.setPeer(a.id, [a.url]);
@@ -501,6 +502,29 @@ test("a snapshot that is refused, or cannot be kept, is reported as failed", asy
   };
   a.transport.sendSnapshot(missing, image);
   assert.ok(isClosed, "nobody knows the target");
+});
+
+// Raft sends nothing else to the receiver until it learns how the snapshot has ended.
+for (const [what, step, fileBytes] of [
+  ["stops reading", "write", 64 * 2 ** 20],
+  ["never answers", "finish", 1000],
+] as const) {
+  test(`a snapshot fails if its receiver ${what}`, async (t) => {
+    await runAlone(t);
+    const [a, b] = await pair({ writeTimeoutMs: 200 });
+    const hang = Promise.withResolvers<void>();
+    t.after(() => hang.resolve());
+    const sink = { ...sinkOf([], async () => {}), [step]: () => hang.promise };
+    assert.equal(await sendSnapshot(a, b, sink, Buffer.alloc(fileBytes)), false);
+    assert.match(a.logger.kept.join("\n"), /failed to send database snapshot.*i\/o timeout/);
+  });
+}
+
+test("the receiver of a large snapshot may take longer to read it than for one piece", async (t) => {
+  await runAlone(t);
+  const [a, b] = await pair({ writeTimeoutMs: 200 });
+  const sink = sinkOf([], () => sleep(8000));
+  assert.equal(await sendSnapshot(a, b, sink, Buffer.alloc(16 * 2 ** 20)), true);
 });
 
 test("members ask each other over HTTP", async () => {
