@@ -187,7 +187,7 @@ export interface NetworkPort {
   send(messages: readonly Message[]): void;
   /**
    * Sends a `snap` message and its page file, and closes the image. Then calls
-   * `PeerInbox.reportSnapshot` once.
+   * `PeerInbox.reportSnapshot` once, unless a later snapshot to the same member has replaced it.
    */
   sendSnapshot(message: Message, image: SnapshotImage): void;
   /** Adds a peer, or changes its URLs. */

@@ -26,6 +26,8 @@ export class SnapshotSender {
   readonly #remote: Remote;
   readonly #agent: () => Agent;
   readonly #stop = new AbortController();
+  /** Ends the latest transfer. */
+  #latest: AbortController | undefined;
 
   constructor(local: Local, remote: Remote, agent: () => Agent) {
     this.#local = local;
@@ -33,7 +35,10 @@ export class SnapshotSender {
     this.#agent = agent;
   }
 
-  /** Sends a snapshot. Reports the result to the inbox once, and closes the image. */
+  /**
+   * Sends a snapshot, closes the image, and reports the result to the inbox once. An earlier
+   * transfer is ended without a report, because raft would take its result for that of this one.
+   */
   async send(m: Message, image: SnapshotImage): Promise<void> {
     const { logger, metrics, inbox } = this.#local;
     const { id, urls } = this.#remote;
@@ -47,9 +52,13 @@ export class SnapshotSender {
     metrics.snapshotsSending.add(id);
     const begun = performance.now();
     const url = urls.pick();
-    const failure = await this.#post(url, m, image).catch(reasonOf);
+    this.#latest?.abort();
+    const transfer = (this.#latest = new AbortController());
+    const signal = AbortSignal.any([this.#stop.signal, transfer.signal]);
+    const failure = await this.#post({ url, signal }, m, image).catch(reasonOf);
     image.close();
     metrics.snapshotsSending.add(id, -1);
+    if (transfer !== this.#latest) return;
     if (failure === undefined) {
       inbox.reportSnapshot(id, true);
       logger.info("sent database snapshot", facts);
@@ -70,7 +79,11 @@ export class SnapshotSender {
     this.#stop.abort();
   }
 
-  async #post(url: string, m: Message, image: SnapshotImage): Promise<string | undefined> {
+  async #post(
+    { url, signal }: { url: string; signal: AbortSignal },
+    m: Message,
+    image: SnapshotImage,
+  ): Promise<string | undefined> {
     const request = begin({
       url,
       method: "POST",
@@ -79,7 +92,7 @@ export class SnapshotSender {
       agent: this.#agent(),
       identity: this.#local.identity,
       dialTimeoutMs: this.#local.dialTimeoutMs,
-      signal: this.#stop.signal,
+      signal,
     });
     const answer = replyTo(request);
     const pieceMs = STALLED.writeTimeouts * this.#local.writeTimeoutMs;

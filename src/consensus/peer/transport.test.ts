@@ -66,9 +66,9 @@ async function runAlone(t: TestContext): Promise<void> {
   useVirtualTime(t);
 }
 
-async function pair(timesOfFirst: Partial<TransportOptions> = {}): Promise<[Node, Node]> {
-  const a = await start(0xan, CLUSTER, timesOfFirst);
-  const b = await start(0xbn);
+async function pair(times: Partial<TransportOptions> = {}): Promise<[Node, Node]> {
+  const a = await start(0xan, CLUSTER, times);
+  const b = await start(0xbn, CLUSTER, times);
   a.transport.setPeer(b.id, [b.url]);
   b.transport.setPeer(a.id, [a.url]);
   return [a, b];
@@ -522,9 +522,24 @@ for (const [what, step, fileBytes] of [
 
 test("the receiver of a large snapshot may take longer to read it than for one piece", async (t) => {
   await runAlone(t);
-  const [a, b] = await pair({ writeTimeoutMs: 200 });
-  const sink = sinkOf([], () => sleep(8000));
+  const [a, b] = await pair({ writeTimeoutMs: 1000, readTimeoutMs: 60_000 });
+  const sink = sinkOf([], () => sleep(20_000));
   assert.equal(await sendSnapshot(a, b, sink, Buffer.alloc(16 * 2 ** 20)), true);
+});
+
+// Raft would take the failure of the older one for that of the newer one, and begin a third.
+test("a snapshot ends an older one to the same member, whose result is not reported", async (t) => {
+  const [a, b] = await pair();
+  const [arrived, hang] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  t.after(() => hang.resolve());
+  b.inbox.sink = sinkOf([], () => (arrived.resolve(), hang.promise));
+  let isClosed = false;
+  const image = { sizeBytes: 1, read: async () => {}, close: () => (isClosed = true) };
+  a.transport.sendSnapshot(snapshotFor(a, b), image);
+  await arrived.promise;
+  const sink = sinkOf([], async () => {});
+  await sendSnapshot(a, b, sink, Buffer.alloc(1));
+  assert.deepEqual([isClosed, a.inbox.snapshots], [true, [true]]);
 });
 
 test("members ask each other over HTTP", async () => {
