@@ -1,11 +1,12 @@
 import type { Agent, ClientRequest } from "node:http";
 import { type Deferred, deferred, formatBytes } from "../../common/base/index.ts";
-import { after, type Timer } from "../../common/timers/index.ts";
+import { after } from "../../common/timers/index.ts";
 import { type Message, Writer } from "../../wire/proto/index.ts";
 import type { SnapshotImage } from "../member/index.ts";
 import { begin, readReply, type Reply } from "./http/call.ts";
 import { writeFramedMessage } from "./encoders.ts";
 import { identityFields } from "./identity.ts";
+import { IdleTimer } from "./idle-timer.ts";
 import { hex, type Local, reasonOf, type Remote } from "./local.ts";
 import { checkPosted } from "./post.ts";
 
@@ -96,17 +97,15 @@ export class SnapshotSender {
     });
     const answer = replyTo(request);
     const pieceMs = STALLED.writeTimeouts * this.#local.writeTimeoutMs;
-    let timer: Timer | undefined;
-    const allow = (ms: number): void => {
-      timer?.stop();
-      timer = after(ms, () => request.destroy(new Error("i/o timeout")));
-    };
+    const giveUp = (): void => void request.destroy(new Error("i/o timeout"));
+    let idle = new IdleTimer(pieceMs, giveUp);
     try {
-      await upload(request, answer, { m, image, onPiece: () => allow(pieceMs) });
-      allow(pieceMs + image.sizeBytes / STALLED.readBytesPerMs);
+      await upload(request, answer, { m, image, onPiece: () => idle.heard() });
+      idle.stop();
+      idle = new IdleTimer(pieceMs + image.sizeBytes / STALLED.readBytesPerMs, giveUp);
       return checkPosted(this.#local, this.#remote, await answer);
     } finally {
-      timer?.stop();
+      idle.stop();
       if (!request.writableEnded) request.destroy();
     }
   }
