@@ -125,10 +125,24 @@ test("tidy finds a folder with more than 25 source files", () => {
   try {
     mkdirSync(join(copy, "test"));
     for (let i = 0; i < 26; i++) writeFileSync(join(copy, "test", `${i}.ts`), "");
-    assert.deepEqual(tidy(copy), ["test: 26 source files side by side"]);
+    assert.match(tidy(copy, {}).join(), /^test: 26 source files side by side; .* list "test" in/);
+    assert.deepEqual(tidy(copy, { test: "One file per case." }), []);
   } finally {
     rmSync(copy, { recursive: true });
   }
+});
+
+test("an exception covers only its subject, and must be needed and have a reason", (t) => {
+  const copy = mkdtempSync(join(tmpdir(), "tidy-"));
+  t.after(() => rmSync(copy, { recursive: true }));
+  mkdirSync(join(copy, "test"));
+  const body = `{\n${"  h();\n".repeat(80)}}\n`;
+  writeFileSync(join(copy, "test/a.ts"), `function f() ${body}function g<T>(\n  x: T,\n) ${body}`);
+  const both = { "test/a.ts#f": "One switch.", "test/a.ts#g": "One table." };
+  assert.deepEqual(tidy(copy, both), []);
+  assert.match(tidy(copy, { "test/a.ts#f": "One switch." }).join(), /^test\/a.ts:85: function of/);
+  assert.match(tidy(copy, { ...both, "test/a.ts#g": "" }).join(), /#g" has no reason$/);
+  assert.match(tidy(copy, { ...both, test: "It was full." }).join(), /"test" needs no exception$/);
 });
 
 test("the table of modules names only modules that stand earlier", () => {

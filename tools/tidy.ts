@@ -3,15 +3,17 @@
  * `npm run check` and of the tests.
  */
 import { join } from "node:path";
-import { checkEntryPoint, fullFolders } from "./tidy/folders.ts";
+import { checkEntryPoint } from "./tidy/entry-points.ts";
 import { checkImports } from "./tidy/imports.ts";
 import { checkLines } from "./tidy/lines.ts";
+import { SIZE_EXCEPTIONS, type SizeExceptions } from "./tidy/size-exceptions.ts";
+import { checkSizes } from "./tidy/sizes.ts";
 import { readSources } from "./tidy/sources.ts";
 import { unusedFiles, unusedNames } from "./tidy/unused.ts";
 import { checkWords } from "./tidy/words.ts";
 
 /** All problems of a checkout, each as "file:line: problem". */
-export function tidy(root: string): string[] {
+export function tidy(root: string, exceptions: SizeExceptions = SIZE_EXCEPTIONS): string[] {
   const sources = readSources(root);
   return [
     ...sources.flatMap((source) => [
@@ -20,7 +22,7 @@ export function tidy(root: string): string[] {
       ...checkWords(source),
       ...checkLines(source),
     ]),
-    ...fullFolders(sources),
+    ...checkSizes(sources, exceptions),
     ...unusedFiles(sources),
     ...unusedNames(sources),
   ];

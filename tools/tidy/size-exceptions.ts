@@ -1,0 +1,11 @@
+/**
+ * Functions, classes and folders that may exceed their size limit. Split what has two jobs. What
+ * has one job gets a row here, and is not packed to fit.
+ */
+
+/** Reasons by subject. A subject is a folder, or `FILE#NAME` for a function, method or class. */
+export type SizeExceptions = Readonly<Record<string, string>>;
+
+export const SIZE_EXCEPTIONS: SizeExceptions = {
+  "src/commands/quordctl/commands": "Each command has a file, which a reader finds by its name.",
+};
