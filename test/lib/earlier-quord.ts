@@ -1,33 +1,53 @@
 /** An earlier version of quord, built from the history of this checkout. */
 import { execFileSync } from "node:child_process";
-import { symlinkSync } from "node:fs";
-import { join } from "node:path";
-import { EXIT_SKIPPED, ROOT } from "./binaries.ts";
+import { existsSync, mkdirSync, realpathSync, renameSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { interopBin, ROOT } from "./binaries.ts";
+import { skip } from "./cluster/command.ts";
 import { freshDir } from "./processes.ts";
 
-const built = new Map<string, string>();
-
 /**
- * The folder with the three programs of a commit, which is removed when this process ends. In a
- * checkout without that commit, the command prints "skipped" and ends.
+ * The folder with the three programs of a commit, which is given by its hash. The first use builds
+ * them into the interop cache. If the checkout lacks the commit, the command prints "skipped" and
+ * ends.
  */
 export function earlierQuord(commit: string): string {
-  if (!built.has(commit)) built.set(commit, build(commit));
-  return built.get(commit)!;
+  const root = join(interopBin(), "..", "releases", commit);
+  if (!existsSync(root)) build(commit, root);
+  return join(root, "bin");
 }
 
-function build(commit: string): string {
-  const folder = freshDir();
-  const run = (cwd: string, program: string, ...words: string[]) =>
-    execFileSync(program, words, { cwd, stdio: "pipe", timeout: 600_000 });
+function build(commit: string, root: string): void {
+  mkdirSync(dirname(root), { recursive: true });
+  const folder = freshDir(dirname(root));
+  const archive = join(freshDir(), "sources.tar");
   try {
-    run(ROOT, "git", "archive", `--output=${folder}/sources.tar`, commit);
+    runIn(ROOT, "git", "archive", `--output=${archive}`, commit);
   } catch {
-    console.log(`skipped: this checkout does not have the commit ${commit}`);
-    process.exit(EXIT_SKIPPED);
+    skip(`this checkout does not have the commit ${commit}`);
   }
-  run(folder, "tar", "-xf", "sources.tar");
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"));
-  run(folder, process.execPath, "tools/build.ts");
-  return join(folder, "bin");
+  runIn(folder, "tar", "-xf", archive);
+  // With today's libraries in place of the commit's own, a comparison would miss their changes.
+  runIn(folder, "npm", "ci", "--prefer-offline", "--no-audit");
+  keepOnlyNode(folder);
+  try {
+    renameSync(folder, root);
+  } catch (error) {
+    // Another check may have built the same commit meanwhile.
+    if (!existsSync(root)) throw error;
+  }
+}
+
+/** The bundles contain their libraries, so the programs need nothing else from `node_modules`. */
+function keepOnlyNode(folder: string): void {
+  const node = join(folder, "node_modules/.bin/node");
+  const kept = join(folder, "node");
+  renameSync(realpathSync(node), kept);
+  rmSync(join(folder, "node_modules"), { recursive: true });
+  mkdirSync(dirname(node), { recursive: true });
+  renameSync(kept, node);
+}
+
+function runIn(cwd: string, program: string, ...args: readonly string[]): void {
+  execFileSync(program, args, { cwd, stdio: "pipe", timeout: 600_000 });
 }
