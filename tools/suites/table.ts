@@ -56,6 +56,9 @@ export const SUITES: Groups = {
     ["common", "etcd-suites/common.ts", 30, "etcd", "etcd's own suite `common`"],
     ["e2e", "etcd-suites/e2e.ts", 60, "etcd", "etcd's own suite `e2e`"],
   ]),
+  "Does quord do what its releases did?": table("test/compatibility", [
+    ["releases", "releases/main.ts", 6, "git", "programs and stored files of each release"],
+  ]),
   "Is anything lost when things fail?": table("test/reliability", [
     ["sim", "sim/cluster/main.ts", 7, "", "simulated clusters, from a seed"],
     ["sim-member", "sim/member/main.ts", 3, "", "a simulated member on a failing disk"],

@@ -1,0 +1,80 @@
+/**
+ * Checks the two promises of a release: programs that were written for it keep working, and what it
+ * stored opens whole. Each part runs on every release that has its feature, and on today's build.
+ *
+ *   npm run suite -- releases [--quick] [--seed N] [--part NAME,...]
+ *                             [--release COMMIT,...] [--as COMMIT]
+ *
+ * `--quick` takes only the last release, and fewer inputs. `--as` puts a release in the place of
+ * today's build, which shows what that release broke.
+ */
+import { parseArgs } from "node:util";
+import { runCommand, say } from "../../lib/cluster/command.ts";
+import { type Difference, differencesOf, unaccepted, unusedRows } from "./compare.ts";
+import type { Options, Part } from "./part.ts";
+import { PARTS } from "./parts.ts";
+import { buildOf, isSince, RELEASES } from "./releases.ts";
+
+const { values } = parseArgs({
+  options: {
+    quick: { type: "boolean", default: false },
+    seed: { type: "string", default: String(Date.now() % 1_000_000) },
+    part: { type: "string" },
+    release: { type: "string" },
+    as: { type: "string" },
+  },
+});
+const options: Options = { isQuick: values.quick, seed: Number(values.seed) };
+const parts = chosen(values.part, PARTS, ({ name }) => name) ?? PARTS;
+const releases = chosen(values.release, RELEASES, String) ?? RELEASES.slice(values.quick ? -1 : 0);
+const after = buildOf(chosen(values.as, RELEASES, String)?.[0] ?? "today");
+const isFullRun = !values.quick && values.release === undefined && values.as === undefined;
+
+await runCommand("releases", async () => {
+  say(`seed ${options.seed}`);
+  const problems: string[] = [];
+  for (const part of parts) {
+    const found = await problemsOf(part).catch((error: Error) => [error.stack]);
+    problems.push(...found.map((problem) => `${part.name}: ${problem}`));
+  }
+  return problems;
+});
+
+async function problemsOf(part: Part): Promise<string[]> {
+  const differences: Difference[] = [];
+  for (const release of releases) {
+    if (!isSince(release, part.since) || !isSince(after.name, release)) continue;
+    const results = await part.run({ before: buildOf(release), after }, options);
+    if (results.before.size === 0) throw new Error(`${release} gave no results`);
+    const found = differencesOf(release, results);
+    say(`${part.name}, ${release}: ${results.before.size} results, ${found.length} differ`);
+    differences.push(...found);
+  }
+  const unused = isFullRun ? unusedRows(differences, part.accepted) : [];
+  return [
+    ...unaccepted(differences, part.accepted).map(describe),
+    ...unused.map((row) => `no difference matches the row ${row.name}: ${row.reason}`),
+  ];
+}
+
+function describe(difference: Difference): string {
+  return [
+    difference.name,
+    `  ${difference.release.padEnd(8)} ${JSON.stringify(difference.before)}`,
+    `  ${after.name.padEnd(8)} ${JSON.stringify(difference.after)}`,
+  ].join("\n");
+}
+
+/** The items that a flag names, with commas between them. Throws if a name is unknown. */
+function chosen<T>(
+  flag: string | undefined,
+  items: readonly T[],
+  nameOf: (item: T) => string,
+): T[] | undefined {
+  return flag?.split(",").map((name) => {
+    const found = items.find((item) => nameOf(item) === name);
+    if (found === undefined)
+      throw new Error(`"${name}" is none of ${items.map(nameOf).join(", ")}`);
+    return found;
+  });
+}
