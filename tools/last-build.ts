@@ -7,7 +7,7 @@ import { TEST_FILE } from "./test-files.ts";
 
 const DIGEST_FILE = "dist/sources.sha256";
 const INPUTS = ["{src,tools}/**/*.*", "bin/quord", "package*.json", "tsconfig.json"];
-const CHECKING_TOOLS = /^tools\/(interop|runtime|suites|tests|tidy)\//;
+const CHECKING_TOOLS = /^tools\/(interop|mutants|runtime|suites|tests|tidy)\//;
 
 const isNeverRead = (path: string): boolean => TEST_FILE.test(path) || CHECKING_TOOLS.test(path);
 

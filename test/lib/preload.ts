@@ -9,7 +9,7 @@ fc.configureGlobal({ seed: Number(process.env["QUORD_SEED"] ?? 1) });
 // A file that hangs must fail. Node's `--test-timeout` would leave the loop of a test running.
 // Suites that load this file have longer limits of their own.
 const FILE_MINUTES_MAX = 10;
-if (process.env["npm_lifecycle_event"] === "test" && "NODE_TEST_CONTEXT" in process.env) {
+if (process.env["npm_lifecycle_event"]?.startsWith("test") && "NODE_TEST_CONTEXT" in process.env) {
   setTimeout(() => {
     console.error(`${process.argv[1]} has not ended within ${FILE_MINUTES_MAX} minutes`);
     process.kill(process.pid, "SIGKILL");

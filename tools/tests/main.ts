@@ -1,7 +1,8 @@
 /**
- * `npm test`: builds dist/ if it is stale, and runs tests with node:test.
+ * `npm test`: runs tests with node:test. Before integration tests, it builds dist/ if it is stale.
  *
  *   npm test                                all tests
+ *   npm test -- --tier unit|integration     only one tier; see tiers.ts
  *   npm test -- PATH...                     these files, and the tests in these folders
  *   npm test -- --changed [--since COMMIT]  the tests that changes since HEAD or COMMIT reach
  *   npm test -- --name PATTERN              only tests whose names match
@@ -18,7 +19,8 @@ import { buildIfStale } from "../last-build.ts";
 import { readSources } from "../tidy/sources.ts";
 import { ENGINE_FLAGS } from "./engine-flags.ts";
 import { groupTests } from "./groups.ts";
-import { allTests, changedFiles, testsReachedBy, testsUnder } from "./select.ts";
+import { allTests, changedFiles, testsReachedBy, filesUnder } from "./select.ts";
+import { tierOf, TIERS } from "./tiers.ts";
 
 /** Many tests wait for other processes or for the disk, so one process per core would idle. */
 const PROCESSES = 2 * availableParallelism();
@@ -26,6 +28,7 @@ const PROCESSES = 2 * availableParallelism();
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
   options: {
+    tier: { type: "string", multiple: true, default: [...TIERS] },
     changed: { type: "boolean", default: false },
     since: { type: "string", default: "HEAD" },
     name: { type: "string", multiple: true, default: [] },
@@ -33,8 +36,9 @@ const { values: flags, positionals } = parseArgs({
   },
 });
 
+const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
 const files = chosenTests();
-buildIfStale(ROOT);
+if (files.some((file) => tierOf(file, read) === "integration")) buildIfStale(ROOT);
 const scripts = mkdtempSync(join(tmpdir(), "quord-tests-"));
 process.on("exit", () => rmSync(scripts, { recursive: true }));
 const stop = new AbortController();
@@ -43,7 +47,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abor
 // The run has failed unless its closing summary says otherwise.
 process.exitCode = 1;
 run({
-  files: groupTests(files, (file) => readFileSync(join(ROOT, file), "utf8")).map(scriptOf),
+  files: groupTests(files, read).map(scriptOf),
   cwd: ROOT,
   concurrency: PROCESSES,
   signal: stop.signal,
@@ -60,24 +64,38 @@ run({
   .pipe(process.stdout);
 
 function chosenTests(): string[] {
+  const isInTier = (file: string): boolean => flags.tier.includes(tierOf(file, read));
+  const all = allTests(ROOT).filter(isInTier);
+  if (all.length === 0) refuse(`The tiers are ${TIERS.join(" and ")}.`);
   const tests = flags.changed
-    ? testsReachedBy(changedFiles(ROOT, flags.since), readSources(ROOT))
-    : allTests(ROOT);
+    ? testsReachedBy(changedFiles(ROOT, flags.since), readSources(ROOT)).filter(isInTier)
+    : all;
   if (positionals.length === 0) return tests;
   const paths = positionals.map((path) =>
     relative(ROOT, resolve(process.env["INIT_CWD"] ?? "", path)),
   );
-  const empty = paths.find((path) => testsUnder([path], allTests(ROOT)).length === 0);
-  if (empty === undefined) return testsUnder(paths, tests);
-  console.error(`There are no tests in ${empty}.`);
+  const empty = paths.find((path) => filesUnder([path], all).length === 0);
+  if (empty !== undefined) refuse(`There are no ${flags.tier.join(" or ")} tests in ${empty}.`);
+  return filesUnder(paths, tests);
+}
+
+function refuse(problem: string): never {
+  console.error(problem);
   process.exit(2);
 }
 
 /** node:test starts one process for each file, so a group needs a script that loads its files. */
 function scriptOf(group: readonly string[]): string {
-  if (group.length === 1) return group[0]!;
+  const isUnit = tierOf(group[0]!, read) === "unit";
+  if (group.length === 1 && !isUnit) return group[0]!;
   const script = join(scripts, `${group[0]!.replaceAll("/", "-")}-and-others.mjs`);
   const runner = JSON.stringify(import.meta.resolve("./shared-process.ts"));
-  writeFileSync(script, `await (await import(${runner})).runFiles(${JSON.stringify(group)});\n`);
+  const guard = isUnit
+    ? `import ${JSON.stringify(import.meta.resolve("./no-programs.ts"))};\n`
+    : "";
+  writeFileSync(
+    script,
+    `${guard}await (await import(${runner})).runFiles(${JSON.stringify(group)});\n`,
+  );
   return script;
 }

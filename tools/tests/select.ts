@@ -11,9 +11,9 @@ export function allTests(root: string): string[] {
   return globSync("{src,test,tools,bench}/**/*.test.ts", { cwd: root }).sort();
 }
 
-/** The tests that are one of the paths, or lie in one of them. */
-export function testsUnder(paths: readonly string[], tests: readonly string[]): string[] {
-  return tests.filter((test) => paths.some((path) => `${test}/`.startsWith(`${path}/`)));
+/** The files that are one of the paths, or lie in one of them. */
+export function filesUnder(paths: readonly string[], files: readonly string[]): string[] {
+  return files.filter((file) => paths.some((path) => `${file}/`.startsWith(`${path}/`)));
 }
 
 /** The files that differ from a commit, and those that git does not know yet. */

@@ -6,7 +6,8 @@ import { test } from "node:test";
 import { freshDir } from "../../test/lib/processes.ts";
 import type { Source } from "../tidy/sources.ts";
 import { groupTests } from "./groups.ts";
-import { testsReachedBy, testsUnder } from "./select.ts";
+import { testsReachedBy, filesUnder } from "./select.ts";
+import { tierOf } from "./tiers.ts";
 
 function source(path: string, targets: readonly string[], text = ""): Source {
   const imports = targets.map((target) => ({ target, isTypeOnly: false, line: 1 }));
@@ -30,8 +31,8 @@ test("a change reaches the tests that import it, and those that run its build", 
 
 test("a path chooses the tests in its folder, and not those of a longer name", () => {
   const tests = ["src/a/b.test.ts", "src/ab/c.test.ts"];
-  assert.deepEqual(testsUnder(["src/a"], tests), [tests[0]]);
-  assert.deepEqual(testsUnder([tests[1]!], tests), [tests[1]]);
+  assert.deepEqual(filesUnder(["src/a"], tests), [tests[0]]);
+  assert.deepEqual(filesUnder([tests[1]!], tests), [tests[1]]);
 });
 
 test("the files of a module share a process, unless they ask for their own", () => {
@@ -40,6 +41,24 @@ test("the files of a module share a process, unless they ask for their own", () 
   const [d, e, f] = ["test/d.test.ts", "test/e.test.ts", "test/lib/f.test.ts"];
   const groups = groupTests([a!, b!, c!, d, e, f, "tools/g.test.ts"], read);
   assert.deepEqual(groups, [[d, e], [f], [a, c], [b], ["tools/g.test.ts"]]);
+});
+
+test("the tests of the core are unit tests, unless they say otherwise", () => {
+  for (const [file, text, tier] of [
+    ["src/storage/mvcc/a.test.ts", "", "unit"],
+    ["src/server/api/handlers/a.test.ts", "", "unit"],
+    ["src/consensus/peer/a.test.ts", "", "unit"],
+    ["test/reliability/sim/a.test.ts", "", "unit"],
+    ["src/storage/mvcc/a.test.ts", "// Integration test: it runs tar.\n", "integration"],
+    ["src/server/serve/a.test.ts", "", "integration"],
+    ["test/clients/a.test.ts", "", "integration"],
+  ] as const) {
+    assert.equal(
+      tierOf(file, () => text),
+      tier,
+      file,
+    );
+  }
 });
 
 /** Runs one file for each text in a shared process. */
@@ -78,4 +97,14 @@ test("a file that fails, cannot be loaded or ends the process fails the run by i
     assert.equal(status, 1, text);
     assert.match(output, /(✖|during) \S*file0\.mjs/);
   }
+});
+
+test("a unit test that starts a program fails, also if it catches the error", () => {
+  const { status, output } = runShared(
+    `import ${JSON.stringify(import.meta.resolve("./no-programs.ts"))};
+     import { spawnSync } from "node:child_process";
+     test("a", () => { try { spawnSync("true"); } catch {} });`,
+  );
+  assert.equal(status, 1);
+  assert.match(output, /file0\.mjs is a unit test, and may not start true/);
 });

@@ -1,3 +1,4 @@
+// Integration test: it starts a Node.js without WebAssembly.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";

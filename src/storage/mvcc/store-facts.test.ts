@@ -1,3 +1,4 @@
+// Integration test: it unpacks etcd's data directory with tar.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
