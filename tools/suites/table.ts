@@ -79,6 +79,9 @@ export const SUITES: Groups = {
     ["backup", "backup/main.ts", 5, "etcd", "100 restores from a backup through kills"],
     ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],
   ]),
+  "Do the tests notice bugs?": table("tools", [
+    ["mutants", "mutants/main.ts", 15, "", "random small bugs against the unit tests"],
+  ]),
   "Can a stranger get in, or hold others up?": table("test/security", [
     ["guide", "users/guide.ts", 1, "root", "the commands of the guide to security"],
     ["fuzz", "fuzz/main.ts", 2, "", "parsers, with inputs at their limits"],
