@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { bytesToText, concatBytes, textToBytes } from "../../common/base/index.ts";
+import { bytesToText, concatBytes, textToBytes } from "../../../common/base/index.ts";
 import {
   api,
   decodeMessage,
@@ -13,9 +13,9 @@ import {
   type Schema,
   STAMP_BYTES,
   writeStamp,
-} from "../../wire/proto/index.ts";
-import { FakeCall } from "../api/testkit.ts";
-import { HOST, TestServer } from "./testkit.ts";
+} from "../../../wire/proto/index.ts";
+import { FakeCall } from "../testkit.ts";
+import { HOST, TestServer } from "../../serve/testkit.ts";
 
 const BEGIN_MS = Date.UTC(2026, 2, 1, 10);
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };

@@ -1,10 +1,10 @@
 /** Values that nobody has defined, in requests and in flags. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { freshDir } from "../../../test/lib/processes.ts";
-import { textToBytes } from "../../common/base/index.ts";
-import { api, type Init, type Schema } from "../../wire/proto/index.ts";
-import { HOST, TestServer } from "./testkit.ts";
+import { freshDir } from "../../../../test/lib/processes.ts";
+import { textToBytes } from "../../../common/base/index.ts";
+import { api, type Init, type Schema } from "../../../wire/proto/index.ts";
+import { HOST, TestServer } from "../../serve/testkit.ts";
 
 const key = textToBytes("a");
 

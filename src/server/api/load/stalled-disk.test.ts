@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { freshDir } from "../../../test/lib/processes.ts";
-import { until } from "../../../test/lib/until.ts";
-import { api, encodeMessage, fail } from "../../wire/proto/index.ts";
-import type { FileIo } from "../../storage/disk/index.ts";
-import { FakeCall } from "../api/testkit.ts";
-import { LoopTime } from "../process/time.ts";
-import { HOST, TestServer } from "./testkit.ts";
+import { freshDir } from "../../../../test/lib/processes.ts";
+import { until } from "../../../../test/lib/until.ts";
+import { api, encodeMessage, fail } from "../../../wire/proto/index.ts";
+import type { FileIo } from "../../../storage/disk/index.ts";
+import { FakeCall } from "../testkit.ts";
+import { LoopTime } from "../../process/time.ts";
+import { HOST, TestServer } from "../../serve/testkit.ts";
 
 const GO = { "user-agent": "grpc-go/1.80.0", "client-api-version": "3.7" };
 

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, type TestContext, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { textToBytes as bytes } from "../../common/base/index.ts";
-import { openAuditLog } from "../../common/observe/index.ts";
-import { CANCELED, DEADLINE_EXCEEDED } from "../../wire/grpc/index.ts";
-import { refusal } from "../../wire/policy/index.ts";
+import { textToBytes as bytes } from "../../../common/base/index.ts";
+import { openAuditLog } from "../../../common/observe/index.ts";
+import { CANCELED, DEADLINE_EXCEEDED } from "../../../wire/grpc/index.ts";
+import { refusal } from "../../../wire/policy/index.ts";
 import {
   api,
   CODE,
@@ -16,12 +16,12 @@ import {
   fail,
   type Init,
   type Schema,
-} from "../../wire/proto/index.ts";
-import { outcomeOfEnd } from "../api/audit/outcome.ts";
-import { SUBJECTS } from "../api/audit/subjects.ts";
-import { type AuditPort, METHODS } from "../api/index.ts";
-import { FakeCall } from "../api/testkit.ts";
-import { HOST, TestServer } from "./testkit.ts";
+} from "../../../wire/proto/index.ts";
+import { outcomeOfEnd } from "./outcome.ts";
+import { SUBJECTS } from "./subjects.ts";
+import { type AuditPort, METHODS } from "../index.ts";
+import { FakeCall } from "../testkit.ts";
+import { HOST, TestServer } from "../../serve/testkit.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "quord-audit-"));
 // The timers of a server do not keep the process alive.

@@ -7,9 +7,9 @@ import { after, before, mock, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
 import { textToBytes } from "../../common/base/index.ts";
 import { api, encodeMessage, fail } from "../../wire/proto/index.ts";
-import { METHODS } from "../api/index.ts";
-import { FakeCall } from "../api/testkit.ts";
-import { TestServer } from "./testkit.ts";
+import { METHODS } from "./index.ts";
+import { FakeCall } from "./testkit.ts";
+import { TestServer } from "../serve/testkit.ts";
 
 const SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot";
 const keys = { key: textToBytes("k"), rangeEnd: textToBytes("l") };

@@ -1,8 +1,8 @@
 // Needs its own process: it counts the threads that the process starts.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { bytesToText, concatBytes, textToBytes as bytes } from "../../common/base/index.ts";
-import { policyKey } from "../../wire/policy/index.ts";
+import { bytesToText, concatBytes, textToBytes as bytes } from "../../../common/base/index.ts";
+import { policyKey } from "../../../wire/policy/index.ts";
 import {
   api,
   decodeMessage,
@@ -11,11 +11,11 @@ import {
   prefixRange,
   REQUEST,
   type Schema,
-} from "../../wire/proto/index.ts";
-import { freshDir } from "../../../test/lib/processes.ts";
-import { until } from "../../../test/lib/until.ts";
-import { FakeCall } from "../api/testkit.ts";
-import { TestServer } from "./testkit.ts";
+} from "../../../wire/proto/index.ts";
+import { freshDir } from "../../../../test/lib/processes.ts";
+import { until } from "../../../../test/lib/until.ts";
+import { FakeCall } from "../testkit.ts";
+import { TestServer } from "../../serve/testkit.ts";
 
 let threads = 0;
 process.on("worker", () => threads++);

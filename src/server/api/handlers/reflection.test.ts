@@ -4,7 +4,7 @@ import { after, before, test } from "node:test";
 import { createFileRegistry, create, type DescFile, fromBinary } from "@bufbuild/protobuf";
 import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { freshDir } from "../../../test/lib/processes.ts";
+import { freshDir } from "../../../../test/lib/processes.ts";
 import {
   api,
   CODE,
@@ -12,9 +12,9 @@ import {
   encodeMessage,
   FILE_DESCRIPTORS,
   type Init,
-} from "../../wire/proto/index.ts";
-import { FakeCall } from "../api/testkit.ts";
-import { TestServer } from "./testkit.ts";
+} from "../../../wire/proto/index.ts";
+import { FakeCall } from "../testkit.ts";
+import { TestServer } from "../../serve/testkit.ts";
 
 let server: TestServer;
 before(async () => void (server = await TestServer.start(freshDir())));

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { bytesToText, textToBytes } from "../../common/base/index.ts";
-import { api, CODE, decodeMessage, fail } from "../../wire/proto/index.ts";
-import type { FakeCall } from "../api/testkit.ts";
-import { LoopTime } from "../process/time.ts";
-import { HOST, TestServer } from "./testkit.ts";
+import { bytesToText, textToBytes } from "../../../common/base/index.ts";
+import { api, CODE, decodeMessage, fail } from "../../../wire/proto/index.ts";
+import type { FakeCall } from "../testkit.ts";
+import { LoopTime } from "../../process/time.ts";
+import { HOST, TestServer } from "../../serve/testkit.ts";
 
 /** A clock that a test moves on, so that a recording ends when the test is ready. */
 class SkippingTime extends LoopTime {

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { textToBytes } from "../../common/base/index.ts";
-import { api, decodeMessage } from "../../wire/proto/index.ts";
-import { LoopTime } from "../process/time.ts";
-import { HOST, TestServer } from "./testkit.ts";
+import { textToBytes } from "../../../common/base/index.ts";
+import { api, decodeMessage } from "../../../wire/proto/index.ts";
+import { LoopTime } from "../../process/time.ts";
+import { HOST, TestServer } from "../../serve/testkit.ts";
 
 const { ACTIVATE, DEACTIVATE, GET } = api.ALARM_ACTION;
 const { NONE, NOSPACE, CORRUPT } = api.ALARM_TYPE;

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { until } from "../../../test/lib/until.ts";
-import { api, CODE, decodeMessage, unpackEntries } from "../../wire/proto/index.ts";
-import { HOST, TestServer } from "./testkit.ts";
+import { until } from "../../../../test/lib/until.ts";
+import { api, CODE, decodeMessage, unpackEntries } from "../../../wire/proto/index.ts";
+import { HOST, TestServer } from "../../serve/testkit.ts";
 
 async function start(
   t: TestContext,
