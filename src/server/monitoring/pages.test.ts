@@ -56,7 +56,7 @@ async function page(from: number): Promise<void> {
   const bytes = encodeMessage(api.RangeRequest, request);
   const reply = await channel.unary(kv.range.path, bytes, { metadata: {} });
   const { kvs, count, more } = decodeMessage(api.RangeResponse, reply);
-  assert.deepEqual({ length: kvs.length, count, more }, { length: PAGE, count: KEYS - from, more });
+  assert.deepEqual([kvs.length, count, more], [PAGE, KEYS - from, from + PAGE < KEYS]);
   for (const [i, pair] of kvs.entries()) {
     assert.equal(bytesToText(pair.key), bytesToText(keyOf(from + i)));
     assert.equal(Buffer.compare(pair.value, valueOf(from + i)), 0, `the value of key ${from + i}`);
