@@ -109,7 +109,7 @@ async function failuresOf(samples: readonly string[]): Promise<string[]> {
 
 /**
  * Prints the sample's output in one piece, and resolves with its last lines if it failed. A sample
- * that lacks its tools is skipped, and passes.
+ * that lacks its tools is skipped. That is no failure here, but `skips.ts` makes it one in CI.
  */
 async function failureOf(sample: string): Promise<string | undefined> {
   const [name = "", ...args] = sample.split(" ");

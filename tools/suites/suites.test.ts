@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { SAMPLES } from "./samples.ts";
+import { skipsIn } from "./skips.ts";
 import { BENCHMARKS, findSuite, SUITES } from "./table.ts";
 
 const ALL = [SUITES, BENCHMARKS].flatMap((groups) => Object.values(groups).flat());
@@ -33,10 +34,10 @@ test("without a name the command lists what there is, and a wrong name is an err
   assert.equal(run(["suite", "samples", "orakel"]).status, 1);
 });
 
-test("a suite's exit status is the command's, and a skipped sample passes", () => {
+test("a suite's exit status is the command's, and a skipped sample is reported", () => {
   const env = { ...process.env, QUORD_INTEROP_BIN: join(ROOT, "absent") };
   assert.equal(run(["suite", "stories"], env).status, 77);
   const { status, stdout } = run(["suite", "samples", "stories"], env);
   assert.equal(status, 0);
-  assert.match(stdout, /^== stories: skipped/);
+  assert.match(skipsIn(stdout)[0]!, /^== stories: skipped/);
 });

@@ -10,6 +10,7 @@
  */
 import { globSync } from "node:fs";
 import { join } from "node:path";
+import { skipsIn } from "../../../tools/suites/skips.ts";
 import { ROOT } from "../../lib/binaries.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { run } from "../../lib/processes.ts";
@@ -52,6 +53,7 @@ async function problemsOf(program: string, i: number): Promise<string[]> {
   const report = Buffer.from(stdout, "latin1").toString();
   for (const [, line] of report.matchAll(/^ℹ ((?:pass|fail|TTL|\d).*)/gm))
     say(`${program}: ${line}`);
+  for (const line of skipsIn(report)) say(`skipped: ${program}: ${line}`);
   return code === 0
     ? []
     : [`${program}, seed ${args.seed}: ${report.split("failing tests:").at(-1)}`];

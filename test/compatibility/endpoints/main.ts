@@ -170,7 +170,7 @@ function pool(members: readonly Member[]): void {
   try {
     execFileSync("python3", ["-c", "import urllib3"], { stdio: "ignore" });
   } catch {
-    console.log("no python3 with urllib3 here: its pool was not tried");
+    console.log("skipped: the pool of urllib3 needs python3 with that package");
     return;
   }
   const [a, b] = members.map((member) => String(talk(member)));

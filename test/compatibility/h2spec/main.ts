@@ -11,7 +11,7 @@ const PASSED_MIN = 140;
 
 const h2spec = peer("h2spec");
 if (h2spec === undefined) {
-  process.stdout.write("h2spec: skipped, not found; run: npm run interop\n");
+  process.stdout.write("skipped: h2spec not found; run: npm run interop\n");
   process.exit(EXIT_SKIPPED);
 }
 const member = await startMember("quord", { dir: freshDir() });

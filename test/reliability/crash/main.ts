@@ -158,10 +158,10 @@ async function main(): Promise<number> {
       return 1;
     }
   }
-  const etcd =
-    peer("etcd") === undefined
-      ? "comparison with etcd skipped: etcd not found; run: npm run interop"
-      : `${totals.comparedWithEtcd} times equal to etcd`;
+  for (const program of ["etcd", "bbolt"].filter((name) => peer(name) === undefined)) {
+    console.log(`skipped: the checks by ${program}, which was not found; run: npm run interop`);
+  }
+  const etcd = `${totals.comparedWithEtcd} times equal to etcd`;
   console.log(
     `crash: ${rounds} kills, ${totals.acknowledged} acknowledged writes all there, ` +
       `${totals.unknown} unknown at most once, ${etcd} (seed ${values.seed})`,

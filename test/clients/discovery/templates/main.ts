@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { skipsIn } from "../../../../tools/suites/skips.ts";
 import { type Kind, peer, ROOT } from "../../../lib/binaries.ts";
 import { runCommand, say, skip } from "../../../lib/cluster/command.ts";
 import { freshDir, run } from "../../../lib/processes.ts";
@@ -91,5 +92,7 @@ async function runTestsOnEtcd(): Promise<void> {
   const args = ["--test", join(import.meta.dirname, "templates.test.ts")];
   const { code, stdout } = await run(process.execPath, args, { timeoutMs: 300_000 });
   assert.equal(code, 0, stdout);
+  const report = Buffer.from(stdout, "latin1").toString();
+  for (const line of skipsIn(report)) say(`skipped: etcd: ${line}`);
   say("the tests pass on etcd");
 }
