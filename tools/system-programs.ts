@@ -1,6 +1,6 @@
 /**
  * `node tools/system-programs.ts`: installs the programs of `test/lib/system-programs.ts` that are
- * missing. It needs root and apt, and changes the machine, so no script but `.ci/run` calls it.
+ * missing. It needs root and apt, and changes the machine, so only CI calls it.
  */
 import { execFileSync } from "node:child_process";
 import { EXIT_SKIPPED } from "../test/lib/binaries.ts";

@@ -20,13 +20,8 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          # Some checks build earlier releases from the history.
+          fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: tools/interop/etcd/go.mod
-          cache-dependency-path: tools/interop/*/go.sum
-      - name: Let root use git in the checkout, which belongs to the runner's user
-        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - name: Install the programs that set up network namespaces
-        run: apt-get update && apt-get install --yes --no-install-recommends iproute2
+      - uses: ./.github/actions/machine
       - run: .ci/run

@@ -12,11 +12,15 @@ export const SYSTEM_PROGRAMS = {
   dnsperf: "dnsperf",
   "docker-compose": "docker-compose",
   haproxy: "haproxy",
+  ip: "iproute2",
+  javac: "default-jdk-headless",
+  nft: "nftables",
   nginx: "nginx-light",
   prometheus: "prometheus",
   promtool: "prometheus",
   python3: "python3",
   strace: "strace",
+  tc: "iproute2",
 } as const;
 
 export type SystemProgram = keyof typeof SYSTEM_PROGRAMS;

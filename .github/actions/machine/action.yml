@@ -1,0 +1,21 @@
+name: Machine
+description: Adds to the image node:24-bookworm what the checks need and do not install themselves.
+
+runs:
+  using: composite
+  steps:
+    - name: Let root use git in the checkout, which belongs to the runner's user
+      shell: bash
+      # A clone of the checkout is checked by the path of its .git, so one path is not enough.
+      run: git config --system --add safe.directory '*'
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: tools/interop/etcd/go.mod
+        cache-dependency-path: tools/interop/*/go.sum
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        micromamba-version: 2.9.0-0
+        init-shell: none
+    - name: Install Python's pip and urllib3
+      shell: bash
+      run: apt-get update && apt-get install --yes --no-install-recommends python3-pip python3-urllib3

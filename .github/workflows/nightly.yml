@@ -1,0 +1,52 @@
+# The long checks that .ci/run has no sample of, and the planted bugs, each on a machine of its own.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    # Only with an explicit bash does a failure within a pipeline fail the step.
+    shell: bash
+
+jobs:
+  list:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    container: node:24-bookworm
+    outputs:
+      runs: ${{ steps.list.outputs.runs }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        run: node tools/suites/nightly.ts | sed 's/^/runs=/' >> "$GITHUB_OUTPUT"
+
+  suite:
+    name: ${{ matrix.run }}
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        run: ${{ fromJSON(needs.list.outputs.runs) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/machine
+      - run: npm ci
+      - run: npm run interop
+      - run: node tools/system-programs.ts
+      - run: npm run suite -- ${{ matrix.run }} 2>&1 | node tools/suites/skips.ts

@@ -1,0 +1,27 @@
+/**
+ * `node tools/suites/nightly.ts`: prints the jobs of `.github/workflows/nightly.yml` as a JSON
+ * array. It needs no `npm ci`.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../test/lib/binaries.ts";
+import { SAMPLES } from "./samples.ts";
+import { type Suite, SUITES } from "./table.ts";
+
+/** The arguments of `npm run suite` for each suite without a sample, and for each `--planted`. */
+export function nightlyRuns(): string[] {
+  const suites = Object.values(SUITES).flat();
+  const sampled = new Set(SAMPLES.map((sample) => sample.split(" ")[0]));
+  return [
+    ...suites.map(({ name }) => name).filter((name) => !sampled.has(name)),
+    ...suites.filter(hasPlantedBugs).map(({ name }) => `${name} --planted`),
+  ];
+}
+
+/** The first comment of a suite's file names its arguments. */
+function hasPlantedBugs({ file }: Suite): boolean {
+  const [usage = ""] = readFileSync(join(ROOT, file), "utf8").split("*/");
+  return usage.includes("--planted");
+}
+
+if (import.meta.main) console.log(JSON.stringify(nightlyRuns()));
