@@ -26,7 +26,7 @@ export interface StoredClaim extends Claim {
 export class ClaimFile {
   readonly #directory: string;
 
-  /** `walDir` must exist. */
+  /** `walDir` must exist before the first write. */
   constructor(walDir: string) {
     this.#directory = walDir;
   }

@@ -1,11 +1,13 @@
 /**
  * Follows the members file: reads it, asks the peers, and carries out the steps that
- * `state/member-list` decides. `standby.ts` runs while the process is not a member, and
- * `reconciler.ts` while it is one. `serve/listed.ts` joins both to the ports and the server.
+ * `state/member-list` decides. `lifecycle.ts` runs `standby.ts` while the process is not a member,
+ * and `reconciler.ts` while it is one. These three reach the disk, the sockets and the server only
+ * through `ports.ts`, so the simulation runs them, too. `serve/listed.ts` assembles a real process.
  */
-export { ClaimFile } from "./claim-file.ts";
+export { backupCheck } from "./backup-check.ts";
+export { diskOf } from "./disk.ts";
+export { followList } from "./lifecycle.ts";
 export { ListFile, readList } from "./list-file.ts";
 export { askPeer, Observer, type Situation } from "./observer.ts";
 export { withLine } from "./own-urls.ts";
-export { Reconciler } from "./reconciler.ts";
-export { awaitCluster, awaitRelisting } from "./standby.ts";
+export type { HostPort, Started } from "./ports.ts";

@@ -1,5 +1,4 @@
 import { backoffMs } from "../../common/base/index.ts";
-import type { Logger } from "../../common/observe/index.ts";
 import {
   type Answer,
   type Answers,
@@ -15,9 +14,10 @@ import { fetchReport } from "../../consensus/peer/index.ts";
 import { routeTo } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
 import type { ListFile } from "./list-file.ts";
+import type { LoggerPort } from "./ports.ts";
 
 /** A round of questions ends after this time, and whoever has not answered counts as silent. */
-const ANSWER_MS = 3000;
+export const ANSWER_MS = 3000;
 /** The pauses between rounds. They grow while the member waits for the same thing. */
 const PAUSES = { firstMs: 100, maxMs: 1000 };
 /** Elections and starts take a moment, so only a longer wait is logged. */
@@ -49,7 +49,7 @@ export interface ObserverOptions {
   readonly file: Pick<ListFile, "list" | "problem">;
   readonly ask: (url: string) => Promise<Answer>;
   readonly time: Pick<TimePort, "now" | "sleep">;
-  readonly logger: Logger;
+  readonly logger: LoggerPort;
 }
 
 /** Asks the peers in rounds, and keeps what this process says about itself, in all its states. */

@@ -1,4 +1,3 @@
-import type { Logger } from "../../common/observe/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import {
   type ClusterState,
@@ -9,22 +8,23 @@ import {
   type Wait,
   waits,
 } from "../../state/member-list/index.ts";
-import { isRefused, type Member } from "../../consensus/member/index.ts";
+import { isRefused } from "../../consensus/member/index.ts";
 import type { Observer } from "./observer.ts";
+import type { LoggerPort, MemberPort } from "./ports.ts";
 
 /** A learner is promoted after it has kept up with the log for this time. */
 const CAUGHT_UP_MS = 1000;
-/** A learner that has been inactive for this time gives its place to the next one. */
-const GONE_MS = 60_000;
 
 export interface ReconcilerOptions {
-  readonly member: Member;
+  readonly member: MemberPort;
   readonly observer: Observer;
-  readonly logger: Logger;
+  readonly logger: LoggerPort;
   /** What the member shows while it waits for nothing else. */
   readonly lastingWait: Wait | undefined;
   /** Called when a peer reports that the cluster has removed this member. */
   readonly onRemoved: () => void;
+  /** A learner that has been inactive for this time gives up its place. By default a minute. */
+  readonly goneMs?: number | undefined;
 }
 
 /** The loop of a running member. While the cluster is what the list says, it calls no peer. */
@@ -61,7 +61,7 @@ export class Reconciler {
     const own = before.members.find(({ id }) => id === before.id)?.peerUrls ?? [];
     const answers = await observer.ask(urlsToAsk(list, before.members), own);
     // A linearizable read proves that the leader has a quorum, and knows all committed changes.
-    const isConfirmed = member.leadership.isOwn && (await member.caughtUp()) === undefined;
+    const isConfirmed = leads(member) && (await member.caughtUp()) === undefined;
     if (member.isStopped) return undefined;
     // The answers took time, so the state may have changed.
     const state = this.#state();
@@ -89,7 +89,7 @@ export class Reconciler {
   }
 
   #state(): ClusterState {
-    const { member } = this.#options;
+    const { member, goneMs = 60_000 } = this.#options;
     const { progress } = member.raftStatus();
     const connected = new Set([member.ids.memberId, ...member.membership.connectedPeers()]);
     const lasts = (since: number | undefined, ms: number): boolean =>
@@ -98,7 +98,7 @@ export class Reconciler {
       ...factsOf(member),
       // A member whose URL no longer leads to it has no stream, but still dials this one and votes.
       isActive: (other) => connected.has(other) || progress.get(other)?.recentActive === true,
-      isGone: (other) => lasts(this.#inactiveSince.get(other), GONE_MS),
+      isGone: (other) => lasts(this.#inactiveSince.get(other), goneMs),
       isCaughtUp: (other) => lasts(this.#caughtUpSince.get(other), CAUGHT_UP_MS),
     };
   }
@@ -110,7 +110,7 @@ export class Reconciler {
   #timeLearners({ members, isActive }: ClusterState): void {
     const { member } = this.#options;
     const { commit, progress } = member.raftStatus();
-    const learners = member.leadership.isOwn ? members.filter(({ isLearner }) => isLearner) : [];
+    const learners = leads(member) ? members.filter(({ isLearner }) => isLearner) : [];
     const since = (known: ReadonlyMap<bigint, number>, holds: (id: bigint) => boolean) =>
       new Map(
         learners.flatMap(({ id }) => (holds(id) ? [[id, known.get(id) ?? member.now()]] : [])),
@@ -122,7 +122,9 @@ export class Reconciler {
   }
 }
 
+const leads = ({ leader, ids }: MemberPort): boolean => leader === ids.memberId;
+
 /** What both a member's report and its decisions need. */
-function factsOf({ ids: { memberId: id, clusterId }, leader, state: { members } }: Member) {
+function factsOf({ ids: { memberId: id, clusterId }, leader, state: { members } }: MemberPort) {
   return { id, clusterId, leader, members: members.list(), removedIds: members.removedIds() };
 }

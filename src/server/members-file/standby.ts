@@ -1,10 +1,4 @@
-/** The loops of a process that is not a member. Both end early once `signal` aborts. */
-import { randomBytes } from "node:crypto";
-import { stat } from "node:fs/promises";
-import { systemErrorText } from "../../common/base/index.ts";
-import type { Logger } from "../../common/observe/index.ts";
-import type { Archive } from "../../storage/archive/index.ts";
-import { type DataDir, nodeFileIo, renameFile } from "../../storage/disk/index.ts";
+/** The loops of a process that is not a member. They end early once `signal` aborts. */
 import { type ClusterMember, idToHex } from "../../state/cluster/index.ts";
 import { clusterId } from "../../state/member-ids/index.ts";
 import {
@@ -12,31 +6,27 @@ import {
   decideRemoved,
   lineOf,
   type Survey,
-  type Wait,
   waits,
 } from "../../state/member-list/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
-import type { Config } from "../config/index.ts";
-import { ClaimFile, type StoredClaim } from "./claim-file.ts";
+import type { StoredClaim } from "./claim-file.ts";
 import type { Observer } from "./observer.ts";
+import type { Ids, LoopOptions } from "./ports.ts";
 
-export interface StandbyOptions {
-  readonly observer: Observer;
-  readonly config: Config;
-  readonly dir: DataDir;
-  readonly logger: Logger;
-  readonly signal: AbortSignal;
+/** Without a line, and without flags for its URLs, the process does not know where to listen. */
+export async function awaitLine({ observer, signal }: LoopOptions): Promise<void> {
+  const { name } = observer;
+  while (lineOf(observer.list, name) === undefined && !signal.aborted)
+    await observer.pause(waits.notListed(name));
 }
 
 /** Waits as an empty process until the claim file names the cluster with which it can start. */
-export async function awaitCluster(options: StandbyOptions): Promise<void> {
-  const { observer, config, dir, logger, signal } = options;
-  const { expectedClusterId, backupDestination } = config.membersFile!;
-  const witness = { expectedClusterId, isExisting: config.initialClusterState === "existing" };
-  const backupObstacle = backupCheck(backupDestination);
-  const file = new ClaimFile(dir.wal);
-  const store = (next: StoredClaim): Promise<StoredClaim> => file.write(next).then(() => next);
-  const stored = await file.read();
+export async function awaitCluster(options: LoopOptions): Promise<void> {
+  const { observer, witness, drawId, backupObstacle, logger, signal } = options;
+  const { claims } = options.disk;
+  const newClaim = (): StoredClaim => ({ id: drawId(), founders: [] });
+  const store = (next: StoredClaim): Promise<StoredClaim> => claims.write(next).then(() => next);
+  const stored = await claims.read();
   // There is no log. So an id that has run has lost its votes, and must never be used again.
   let claim = stored === undefined || stored.isUsed ? await store(newClaim()) : stored;
   observer.presence = () => ({ state: "empty", id: claim.id, founders: claim.founders });
@@ -52,14 +42,10 @@ export async function awaitCluster(options: StandbyOptions): Promise<void> {
       const start = startOf(claim, step.kind === "join" ? step : undefined);
       const what = start.isFounder ? "founding" : "joining";
       logger.info(`${what} a cluster by the members file`, fieldsOf(start.ids));
-      return file.write({ ...claim, start });
+      return claims.write({ ...claim, start });
     }
     await observer.pause(wait);
   }
-}
-
-function newClaim(): StoredClaim {
-  return { id: randomBytes(8).readBigUInt64BE() || 1n, founders: [] };
 }
 
 /**
@@ -77,47 +63,22 @@ function startOf(
   return { ids, members: cluster.members, isFounder, hasServed: false };
 }
 
-/**
- * Returns a function that says why the destination of backups forbids a new cluster: it has one, or
- * it cannot be read. All calls share one archive, which bounds its connections and hanging calls.
- */
-function backupCheck(destination: string): () => Promise<Wait | undefined> {
-  let archive: Archive | undefined;
-  return async () => {
-    if (destination === "") return undefined;
-    const { hasBackups, openArchive } = await import("../../storage/archive/index.ts");
-    try {
-      const env = { ...process.env, QUORD_BACKUP_KEY_FILE: undefined };
-      archive ??= openArchive(destination, { flags: {}, env });
-      if (await hasBackups(archive)) return waits.backupExists(archive.store.url);
-      // A store lists a missing folder as empty, but its share may just not be mounted.
-      if (archive.store.url.startsWith("/")) await stat(archive.store.url);
-      return undefined;
-    } catch (error) {
-      return waits.backupUnknown(systemErrorText(error as Error));
-    }
-  };
-}
-
 /** Waits as a removed member until it is listed again, and then renames the folder of its data. */
 export async function awaitRelisting(
-  ids: Bootstrap["ids"],
-  { observer, config, dir, logger, signal }: StandbyOptions,
+  ids: Ids,
+  { observer, disk, logger, signal }: LoopOptions,
 ): Promise<void> {
   observer.presence = () => ({ state: "removed", id: ids.memberId, clusterId: ids.clusterId });
   logger.warn("this member was removed from its cluster, and stays idle", fieldsOf(ids));
   while (!signal.aborted) {
     const wait = decideRemoved(await survey(observer), ids.clusterId);
     // Two directories cannot be renamed in one step, and a crash would leave half a member.
-    if (wait !== undefined || config.walDir !== "") {
+    if (wait !== undefined || disk.isLogSeparate) {
       await observer.pause(wait ?? waits.separateLog());
       continue;
     }
-    const to = `member.removed-${idToHex(ids.memberId)}`;
-    await renameFile(nodeFileIo, { directory: dir.path, from: "member", to });
-    logger.warn("this member is listed again; its old data can be deleted", {
-      path: `${dir.path}/${to}`,
-    });
+    const path = await disk.putAside(ids.memberId);
+    logger.warn("this member is listed again; its old data can be deleted", { path });
     return;
   }
 }
@@ -130,7 +91,7 @@ async function survey(observer: Observer): Promise<Survey> {
   return { name, list, answers: own === undefined ? new Map() : await observer.ask(urls, [own]) };
 }
 
-const fieldsOf = (ids: Bootstrap["ids"]): object => ({
+const fieldsOf = (ids: Ids): object => ({
   "local-member-id": idToHex(ids.memberId),
   "cluster-id": idToHex(ids.clusterId),
 });

@@ -1,6 +1,6 @@
 /** What goes wrong in a run, and what the operator does. */
+import { ANSWER_MS } from "../../../../src/server/members-file/observer.ts";
 import { type Line, type MemberList, parseList } from "../../../../src/state/member-list/index.ts";
-import { ANSWER_MS } from "./loops.ts";
 import { Pod, type Site } from "./pod.ts";
 
 /** Most faults end within this time. */
@@ -80,6 +80,8 @@ const editing =
 const unusedName = ({ world, pods }: Site): string | undefined =>
   world.pick(NAMES.filter((name) => !pods.some((pod) => pod.name === name)));
 
+const hasRun = ({ disk }: Pod): boolean => disk.log !== undefined && disk.claim?.isUsed === true;
+
 const copiedClaims = new WeakSet<object>();
 
 /** Each fault gets a pod, which it may ignore. */
@@ -152,7 +154,7 @@ export const FAULTS = {
     world.after(someMs(site), () => (pod.list = site.list));
   },
   resize: editing(({ site }) => {
-    const count = site.world.pick([1, 3, 3, 5].filter((one) => one !== site.list.length))!;
+    const count = site.world.pick([1, 2, 3, 3, 4, 5].filter((one) => one !== site.list.length))!;
     const names = new Set([...site.list.map(({ name }) => name), ...NAMES]);
     publish(
       site,
@@ -192,9 +194,8 @@ export const FAULTS = {
     if (name !== undefined) site.judge.doubted.add(pod.name);
     publish(site, name === undefined ? lines : [...lines, { name, url }]);
   }),
-  /** A member with data starts again, without the file if it had it and with it otherwise. */
-  "toggle-file": (pod) =>
-    restart(pod, () => (pod.getsFile = !pod.getsFile || pod.disk.log === undefined)),
+  /** A member that has run starts again, without the file if it had it and with it otherwise. */
+  "toggle-file": (pod) => restart(pod, () => (pod.getsFile = !pod.getsFile || !hasRun(pod))),
 } as const satisfies Record<string, (pod: Pod) => unknown>;
 
 export type Fault = keyof typeof FAULTS;

@@ -1,8 +1,8 @@
 /**
- * The decisions of `--members-file` (`state/member-list`) over the real raft and the real rules for
- * changes of the members. `loops.ts` models the loops around them, `faults.ts` has the faults, and
- * `judge.ts` the invariants. A seed is 40 simulated seconds of faults under writes. Then the faults
- * end, and the voters have to become the list.
+ * The loops and decisions of `--members-file` (`server/members-file`, `state/member-list`) over the
+ * real raft and the real rules for changes of the members. `process.ts` gives the loops their ports,
+ * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
+ * under writes. Then the faults end, and the voters have to become the list.
  *
  *   npm run suite -- sim-members [--seeds 5000] [--from 1] [--faults wipe,twin]
  *   npm run suite -- sim-members --seed 7                 one seed again, with its log

@@ -1,4 +1,4 @@
-/** Safeguards of `state/member-list`, taken out of the sources as they are loaded. See `../planted/`. */
+/** Safeguards of the members file, taken out of the sources as they are loaded. See `../planted/`. */
 import { type Plant, plant } from "../planted/plant.ts";
 import type { Fault } from "./faults.ts";
 
@@ -10,6 +10,7 @@ export interface MembersFilePlant extends Plant {
 const REPORT = "state/member-list/report.ts";
 const STANDBY = "state/member-list/standby.ts";
 const RECONCILE = "state/member-list/reconcile.ts";
+const RECONCILER = "server/members-file/reconciler.ts";
 
 const under = (faults: readonly Fault[], ...plants: Plant[]): MembersFilePlant[] =>
   plants.map(({ name, what, edits }) => ({ name, what, edits, faults }));
@@ -101,6 +102,40 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       RECONCILE,
       "if (!staying.every(confirms) || !isMajority(voters, confirms))",
       "if (false)",
+    ),
+    plant(
+      "members-half-is-majority",
+      "one of two voters, or two of four, count as a majority",
+      RECONCILE,
+      ".length > all.length",
+      ".length >= all.length",
+    ),
+  ),
+  ...under(
+    ["resize", "partition", "crash"],
+    plant(
+      "members-lead-unconfirmed",
+      "a leader changes the members without a read that proves its quorum",
+      RECONCILER,
+      "(await member.caughtUp())",
+      "undefined",
+    ),
+  ),
+  ...under(
+    ["lose-log", "crash-at-writes"],
+    plant(
+      "members-used-id-kept",
+      "a process that has lost its log keeps the id with which it has voted",
+      "server/members-file/standby.ts",
+      " || stored.isUsed",
+      "",
+    ),
+    plant(
+      "members-use-not-stored",
+      "a member runs without noting in its claim that the id is used",
+      "server/members-file/lifecycle.ts",
+      "isUsed: true",
+      "isUsed: false",
     ),
   ),
   ...under(

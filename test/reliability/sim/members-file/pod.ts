@@ -1,14 +1,9 @@
 /** The machines of a run, and the names by which they find each other. */
 import type { StoredClaim } from "../../../../src/server/members-file/claim-file.ts";
-import type {
-  Line,
-  MemberList,
-  Presence,
-  Witness,
-} from "../../../../src/state/member-list/index.ts";
+import type { Line, MemberList, Witness } from "../../../../src/state/member-list/index.ts";
 import type { World } from "../backup/world.ts";
 import type { Judge } from "./judge.ts";
-import { runProcess } from "./loops.ts";
+import { Process } from "./process.ts";
 import type { Log, Replica } from "./replica.ts";
 
 export interface Site {
@@ -44,47 +39,39 @@ export class Pod {
   readonly staleNames = new Map<string, Pod | undefined>();
   /** Set while the operator keeps it stopped. */
   isHeld = false;
-  presence: (() => Presence) | undefined;
+  process: Process | undefined;
   replica: Replica | undefined;
   /** What its process has decided last, for the log of a run. */
   lastNote = "";
-  #process: Generator<number> | undefined;
 
   constructor(site: Site, { name, url }: Line) {
     [this.site, this.name, this.url, this.list] = [site, name, url, site.list];
   }
 
   get isRunning(): boolean {
-    return this.#process !== undefined;
+    return this.process !== undefined;
   }
 
   /** Starts a process after `ms`, unless one runs by then, or the pod is held or gone. */
   startIn(ms: number): void {
     const { world } = this.site;
     world.after(ms, () => {
-      if (this.isRunning || this.isHeld || !this.site.pods.includes(this)) return;
-      const process = runProcess(this);
-      const resume = (): void => {
-        if (this.#process !== process) return;
-        const { done, value } = process.next();
-        if (!done) world.after(value, resume);
-      };
-      this.#process = process;
+      if (this.isRunning || this.isHeld || !this.site.pods.includes(this)) return undefined;
       this.note("starts");
-      resume();
+      this.process = new Process(this);
+      return this.process.start();
     });
   }
 
   kill(end: Replica["end"] = "closed"): void {
     if (this.isRunning) this.note(`is killed (${end})`);
-    this.#process = undefined;
+    this.process = undefined;
     this.endMember(end);
   }
 
   endMember(end: Replica["end"]): void {
     if (this.replica !== undefined) this.replica.end = end;
     this.replica = undefined;
-    this.presence = undefined;
   }
 
   /** The running pod that this one reaches under a URL. */

@@ -41,8 +41,8 @@ export class Replica {
   listed: readonly ClusterMember[] = [];
   leader = 0n;
   appliedIndex = 0;
-  /** The last confirmed read, with the value of `heard` at that moment. */
-  confirmed: { readonly index: number; readonly heard: readonly bigint[] } | undefined;
+  /** The index of the last read; undefined until a quorum has confirmed it. */
+  readIndex: number | undefined;
   /** The id of the last change of the members that was applied. */
   lastChangeId = 0n;
   isRemoved = false;
@@ -53,6 +53,7 @@ export class Replica {
   readonly #readers = new Map<bigint, Replica>();
   /** The URLs of senders that this member's list does not have yet. */
   readonly #strangers = new Map<bigint, string>();
+  readonly #awaited = new Map<() => boolean, () => void>();
   #reads = 0;
 
   /** `start` is set if the log has no committed entry. */
@@ -87,9 +88,9 @@ export class Replica {
     return this.members.get(this.id)?.clientUrls.length === 1;
   }
 
-  /** The members that have lately answered this one as their leader. */
-  get heard(): bigint[] {
-    return [...this.node.status().progress].flatMap(([id, one]) => (one.recentActive ? [id] : []));
+  /** Calls `notify` once, at the first tick at which `holds` is true. */
+  when(holds: () => boolean, notify: () => void): void {
+    this.#awaited.set(holds, notify);
   }
 
   /** Applies the log, and then ticks until the member ends. */
@@ -104,6 +105,11 @@ export class Replica {
     this.node.tick();
     if (!this.isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
     this.work();
+    for (const [holds, notify] of this.#awaited) {
+      if (!holds()) continue;
+      this.#awaited.delete(holds);
+      notify();
+    }
     this.pod.site.world.after(TICK_MS, () => this.#tick());
   }
 
@@ -112,9 +118,9 @@ export class Replica {
     this.work();
   }
 
-  /** Begins a linearizable read, which sets `confirmed` if a quorum confirms it. */
+  /** Begins a linearizable read, which sets `readIndex` if a quorum confirms it. */
   read(): void {
-    this.confirmed = undefined;
+    this.readIndex = undefined;
     this.node.readIndex(textToBytes(`${++this.#reads}`));
     this.work();
   }
@@ -130,8 +136,7 @@ export class Replica {
       for (const m of ready.messagesAfterAppend) this.#send(m);
       for (const entry of ready.committed) this.#apply(entry);
       for (const { index, context } of ready.readStates)
-        if (bytesToText(context) === `${this.#reads}`)
-          this.confirmed = { index, heard: this.heard };
+        if (bytesToText(context) === `${this.#reads}`) this.readIndex = index;
       this.leader = ready.softState?.lead ?? this.leader;
       if (ready.softState?.role === "leader") this.pod.site.judge.leads(this);
       node.advance();

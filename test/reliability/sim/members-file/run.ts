@@ -29,7 +29,7 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
     world,
     judge: new Judge(world, () => site.pods),
     pods: [],
-    list: firstLines(world.pick([1, 3, 3, 3, 5])!),
+    list: firstLines(world.pick([1, 2, 3, 3, 3, 4, 5])!),
     witness: {},
     crashesAtWrites: false,
     namesFlap: false,

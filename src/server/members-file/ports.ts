@@ -1,0 +1,81 @@
+/** What the loops need from their process. `serve/listed-host.ts` and the simulation provide it. */
+import type { Logger } from "../../common/observe/index.ts";
+import type { Members } from "../../state/cluster/index.ts";
+import type { Wait, Witness } from "../../state/member-list/index.ts";
+import type { Member } from "../../consensus/member/index.ts";
+import type { Bootstrap } from "../bootstrap/index.ts";
+import type { ClaimFile } from "./claim-file.ts";
+import type { Observer } from "./observer.ts";
+
+export type Ids = Bootstrap["ids"];
+export type LoggerPort = Pick<Logger, "info" | "warn">;
+
+export interface LoopOptions {
+  readonly host: HostPort;
+  readonly disk: DiskPort;
+  readonly observer: Observer;
+  readonly logger: LoggerPort;
+  readonly witness: Witness;
+  /** Returns a random member id, which is never 0. */
+  readonly drawId: () => bigint;
+  /** Says why the destination of backups forbids a new cluster; undefined if it does not. */
+  readonly backupObstacle: () => Promise<Wait | undefined>;
+  /** Aborts when the process stops. */
+  readonly signal: AbortSignal;
+  /** See `ReconcilerOptions`. */
+  readonly goneMs?: number;
+}
+
+/** The data directory. */
+export interface DiskPort {
+  readonly claims: Pick<ClaimFile, "read" | "write">;
+  /** Whether the log has a directory of its own, as with `--wal-dir`. */
+  readonly isLogSeparate: boolean;
+  /** Creates missing directories. Rejects if there is a member's data, but no log. */
+  prepare(): Promise<{ readonly isEmpty: boolean }>;
+  /** Renames the folder of the member's data and claim in one step. Resolves to its new path. */
+  putAside(memberId: bigint): Promise<string>;
+}
+
+/** The sockets and the server. */
+export interface HostPort {
+  /** Takes the URLs from the line that the process has now, or had last. */
+  configure(): { readonly hasPeerUrl: boolean };
+  /** Opens the ports for clients and for metrics at these URLs, unless they are open. */
+  openPorts(): Promise<void>;
+  /** Gives peers only the report of this process until `wait` has ended. */
+  standBy(wait: () => Promise<void>): Promise<void>;
+  /**
+   * Serves the data directory. `start` is needed if the log has no entries. `opened` is awaited
+   * when the log exists, before the member sends or receives a message.
+   */
+  startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started>;
+}
+
+export type Started =
+  /** The data is that of a member which its cluster has removed. */
+  | { readonly kind: "removed"; readonly ids: Ids }
+  | {
+      readonly kind: "running";
+      readonly member: MemberPort;
+      readonly hasClientPort: boolean;
+      /** Resolves when clients are served, or when the member stops before that. */
+      readonly ready: Promise<void>;
+      /** Resolves when the member has learned that its cluster has removed it. */
+      readonly removed: Promise<void>;
+      stop(): Promise<void>;
+    };
+
+/** The part of a running member that the reconciler uses. */
+export interface MemberPort
+  extends Pick<Member, "ids" | "leader" | "isStopped" | "now" | "caughtUp" | "moveLeader"> {
+  readonly state: { readonly members: Pick<Members, "list" | "removedIds"> };
+  readonly membership: Pick<Member["membership"], "connectedPeers" | "propose">;
+  raftStatus(): {
+    readonly commit: number;
+    readonly progress: ReadonlyMap<
+      bigint,
+      { readonly match: number; readonly recentActive: boolean }
+    >;
+  };
+}

@@ -1,0 +1,162 @@
+import type { Logger } from "../../common/observe/index.ts";
+import { dataDirPaths } from "../../storage/disk/index.ts";
+import { idToHex } from "../../state/cluster/index.ts";
+import { lineOf, reportToJson } from "../../state/member-list/index.ts";
+import type { Member } from "../../consensus/member/index.ts";
+import { askVersions, type Bootstrap, checkVersions } from "../bootstrap/index.ts";
+import { type Config, startError, withCerts } from "../config/index.ts";
+import { RemovedError } from "../data-dir/index.ts";
+import {
+  askPeer,
+  type HostPort,
+  type ListFile,
+  Observer,
+  type Started,
+  withLine,
+} from "../members-file/index.ts";
+import { loopTime, stopInTime } from "../process/index.ts";
+import { tlsOf } from "./auto-tls.ts";
+import { Links } from "./links.ts";
+import { type Listing, type Running, serve } from "./serve.ts";
+import { StandbyPorts } from "./standby-ports.ts";
+
+export interface ListedOptions {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly onFatal: (error: unknown) => void;
+  /** Called with the settings before each start of the member. */
+  readonly beforeStart: (config: Config) => void;
+  /** Called each time that the member begins to serve clients. */
+  readonly onReady: (running: Running) => void;
+}
+
+/**
+ * The sockets and the server of a process with a members file. Each state of the process opens and
+ * closes its own peer ports, and all share the ports for clients and for metrics.
+ */
+export class ListedHost implements HostPort {
+  readonly observer: Observer;
+  readonly #options: ListedOptions;
+  readonly #clients: StandbyPorts;
+  readonly #metrics: StandbyPorts;
+  /** The URL of the last line that the process had. A member whose line is gone keeps its ports. */
+  #url: string | undefined;
+  /** The settings with that URL. `configure` sets them and `#ask` before any other call. */
+  #config!: Config;
+  #ask!: ReturnType<typeof askPeer>;
+  #running: Running | undefined;
+  /** The stop of the member that ran last. */
+  #stopped: Promise<void> = Promise.resolve();
+
+  constructor(options: ListedOptions, file: ListFile, signal: AbortSignal) {
+    const { config, logger, onFatal } = options;
+    this.#options = options;
+    this.observer = new Observer({
+      name: config.name,
+      file,
+      ask: (url) => this.#ask(url),
+      time: loopTime,
+      logger,
+    });
+    const standby = { situation: () => this.observer.situation, logger, onError: onFatal, signal };
+    this.#clients = new StandbyPorts("clients", standby);
+    this.#metrics = new StandbyPorts("metrics", standby);
+  }
+
+  configure(): { readonly hasPeerUrl: boolean } {
+    const { config, logger } = this.#options;
+    this.#url = lineOf(this.observer.list, config.name)?.url ?? this.#url;
+    const own = withCerts(withLine(config, this.#url), ({ message, fields }) =>
+      logger.warn(message, fields),
+    );
+    const autoTls = { ...own.autoTls, peer: false };
+    this.#config = { ...own, autoTls, peerTls: tlsOf("peer", own, logger) };
+    this.#ask = askPeer(this.#config);
+    return { hasPeerUrl: own.listenPeerUrls.length > 0 };
+  }
+
+  async openPorts(): Promise<void> {
+    await this.#clients.open(this.#config);
+    await this.#metrics.open(this.#config);
+  }
+
+  async standBy(wait: () => Promise<void>): Promise<void> {
+    const links = new Links(this.#config, this.#options.logger, reportOf(this.observer));
+    await links.listen();
+    links.standBy();
+    await wait();
+    links.close();
+  }
+
+  async startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started> {
+    const { logger, onFatal, beforeStart, onReady } = this.#options;
+    const config = this.#config;
+    let member!: Member;
+    const listing: Listing = {
+      clientPorts: this.#clients.lent,
+      metricsPorts: this.#metrics.lent,
+      report: reportOf(this.observer),
+      situation: () => this.observer.situation,
+      bootstrap: async () => {
+        const { wal } = dataDirPaths(config);
+        if (start === undefined)
+          throw startError(`the log in ${wal} has no entries; move the member's data away`);
+        await refuseLowHold(start, config);
+        return start;
+      },
+      opened: async (booted) => {
+        member = booted;
+        refuseOtherCluster(member.ids, config);
+        await opened();
+      },
+    };
+    beforeStart(config);
+    const running = await serve(config, logger, onFatal, undefined, listing).catch((error) => {
+      if (error instanceof RemovedError) return error;
+      throw error;
+    });
+    if (running instanceof RemovedError) return { kind: "removed", ids: running.ids };
+    this.#running = running;
+    return {
+      kind: "running",
+      member,
+      hasClientPort: config.listenClientUrls.length > 0,
+      ready: running.ready.then(() => (member.isStopped ? undefined : onReady(running))),
+      removed: running.removed,
+      stop: () => stopInTime(() => this.stopMember(), onFatal),
+    };
+  }
+
+  /** Stops the member, if one runs. */
+  stopMember(): Promise<void> {
+    this.#stopped = this.#running?.stop() ?? this.#stopped;
+    this.#running = undefined;
+    return this.#stopped;
+  }
+}
+
+function reportOf(observer: Observer): Listing["report"] {
+  return () => {
+    const { report } = observer;
+    return report && reportToJson(report);
+  };
+}
+
+function refuseOtherCluster({ clusterId }: Member["ids"], { membersFile, dataDir }: Config): void {
+  const expected = membersFile?.expectedClusterId ?? clusterId;
+  if (expected === clusterId) return;
+  throw startError(
+    `${dataDir} has data of cluster ${idToHex(clusterId)}, but --expected-cluster-id is ` +
+      `${idToHex(expected)}; after a restore, give the flag the new id`,
+  );
+}
+
+/** A member whose `--max-cluster-version` is too low would join, and then refuse its next start. */
+async function refuseLowHold(
+  { ids, members, isFounder }: Bootstrap,
+  config: Config,
+): Promise<void> {
+  if (isFounder || config.maxClusterVersion === "") return;
+  const others = members.filter(({ id }) => id !== ids.memberId);
+  checkVersions(await askVersions(others, config), config);
+}

@@ -1,0 +1,52 @@
+import type { MemberPort } from "../../../../src/server/members-file/ports.ts";
+import { idToHex, writeChange } from "../../../../src/state/cluster/index.ts";
+import { type Failure, fail } from "../../../../src/wire/proto/index.ts";
+import type { Replica } from "./replica.ts";
+
+const REQUEST_MS = 7000;
+/** A result comes up to this much after raft has it, as when a member is still applying entries. */
+const POLL_MS = 50;
+
+/** A replica as the reconciler sees it. The judge checks each change that is proposed. */
+export function memberPort(replica: Replica, sleep: (ms: number) => Promise<void>): MemberPort {
+  const { pod, node, members } = replica;
+  const { world, judge } = pod.site;
+  /** Fails if the request times out, or if the member loses the lead before. */
+  const until = async (holds: () => boolean): Promise<Failure | undefined> => {
+    replica.work();
+    for (let ms = 0; ms < REQUEST_MS && replica.isLeader && !holds(); ms += POLL_MS)
+      await sleep(POLL_MS);
+    return holds() ? undefined : fail("timeout");
+  };
+  return {
+    ids: replica.log,
+    get leader() {
+      return replica.leader;
+    },
+    get isStopped() {
+      return replica.end !== undefined;
+    },
+    state: { members },
+    now: () => world.nowMs,
+    raftStatus: () => node.status(),
+    caughtUp: () => {
+      replica.read();
+      return until(() => replica.appliedIndex >= (replica.readIndex ?? Infinity));
+    },
+    moveLeader: (to) => {
+      pod.note(`gives the lead to ${idToHex(to)}`);
+      node.transferLeader(to);
+      return until(() => replica.leader === to);
+    },
+    membership: {
+      connectedPeers: () => [...replica.streams.keys()],
+      propose: async (change) => {
+        pod.note(`proposes to ${change.kind} ${idToHex(change.id)}`);
+        judge.proposes(replica, change);
+        const id = judge.drawId();
+        node.proposeConfChange({ ...writeChange(change), id });
+        return (await until(() => replica.lastChangeId === id)) ?? replica.listed;
+      },
+    },
+  };
+}

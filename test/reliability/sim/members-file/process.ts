@@ -1,0 +1,219 @@
+/** A process on a pod: the loops of `server/members-file`, with simulated ports. */
+import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
+import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
+import type { StoredClaim } from "../../../../src/server/members-file/claim-file.ts";
+import { followList } from "../../../../src/server/members-file/index.ts";
+import { ANSWER_MS, Observer } from "../../../../src/server/members-file/observer.ts";
+import type {
+  DiskPort,
+  HostPort,
+  LoggerPort,
+  Started,
+} from "../../../../src/server/members-file/ports.ts";
+import { idToHex } from "../../../../src/state/cluster/index.ts";
+import type { Answer, MemberList, Witness } from "../../../../src/state/member-list/index.ts";
+import { allSettled } from "../event-queue.ts";
+import { memberPort } from "./member-port.ts";
+import type { Pod } from "./pod.ts";
+import { Replica } from "./replica.ts";
+
+/** Shorter than in production, so that it passes within a run. */
+const GONE_MS = 10_000;
+/** A pause of the loops takes up to this much longer, so that their rounds come in any order. */
+const LATE_MS_MAX = 200;
+const STOP_MS_MAX = 1000;
+
+const SILENCE: Answer = { state: "silent", reason: "-" };
+const NO_LOGGER: LoggerPort = { info: () => {}, warn: () => {} };
+
+export class Process {
+  readonly #pod: Pod;
+  readonly #witness: Witness;
+  readonly #observer: Observer;
+  /** The list with which the last round of questions began. */
+  #askedList: MemberList = [];
+  #isStandingBy = false;
+
+  constructor(pod: Pod) {
+    this.#pod = pod;
+    this.#witness = pod.site.witness;
+    this.#observer = this.#newObserver();
+  }
+
+  /** Starts the process. An error in it ends the run. */
+  start(): Promise<void> {
+    const { getsFile, site } = this.#pod;
+    const running = getsFile ? this.#followList() : this.#serveWithoutFile();
+    running.catch((error: unknown) => site.world.after(0, () => Promise.reject(error)));
+    return allSettled();
+  }
+
+  #followList(): Promise<void> {
+    return followList({
+      host: this.#host(),
+      disk: this.#disk(),
+      observer: this.#observer,
+      logger: NO_LOGGER,
+      witness: this.#witness,
+      drawId: () => this.#pod.site.judge.drawId(),
+      backupObstacle: async () => undefined,
+      signal: new AbortController().signal,
+      goneMs: GONE_MS,
+    });
+  }
+
+  async #serveWithoutFile(): Promise<void> {
+    const started = await this.#startMember(this.#pod.disk.claim?.start, async () => {});
+    if (started.kind === "running") await started.removed.then(started.stop);
+  }
+
+  /** Every wait of the process ends through this one, which never ends after a kill. */
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#wakeIn(ms, resolve));
+  }
+
+  /** The time stands still until the process waits again. */
+  #wakeIn(ms: number, resolve: () => void): void {
+    this.#pod.site.world.after(ms, () => {
+      if (this.#pod.process === this) resolve();
+      return allSettled();
+    });
+  }
+
+  // ---- questions
+
+  #newObserver(): Observer {
+    const pod = this.#pod;
+    const { world, judge } = pod.site;
+    const sleep = (ms: number): Promise<void> => {
+      pod.note(`waits: ${observer.situation.waiting?.text ?? "for nothing"}`);
+      return this.#sleep(ms + world.between(0, LATE_MS_MAX));
+    };
+    const observer = new Observer({
+      name: pod.name,
+      file: {
+        get list() {
+          return pod.list;
+        },
+        problem: undefined,
+      },
+      ask: (url) => this.#ask(url),
+      time: { now: () => world.nowMs, sleep },
+      logger: NO_LOGGER,
+    });
+    // The judge must know of each round, also of one in which the process asks only itself.
+    const askAll = observer.ask.bind(observer);
+    observer.ask = (urls, ownUrls) => {
+      this.#askedList = pod.list;
+      if (pod.replica !== undefined) judge.beginsRound(pod.replica);
+      return askAll(urls, ownUrls);
+    };
+    return observer;
+  }
+
+  /** Each answer of a round is given at a moment of its own. */
+  async #ask(url: string): Promise<Answer> {
+    const { site, askMsMax } = this.#pod;
+    const ms = site.world.between(1, askMsMax);
+    await this.#sleep(ms);
+    const other = this.#pod.dial(url)?.process;
+    if (other !== undefined) return other.#answer();
+    if (site.world.random.oneIn(3)) await this.#sleep(ANSWER_MS - ms);
+    return SILENCE;
+  }
+
+  #answer(): Answer {
+    const isListening = this.#isStandingBy || this.#pod.replica !== undefined;
+    return (isListening && this.#observer.report) || SILENCE;
+  }
+
+  // ---- the disk
+
+  #disk(): DiskPort {
+    const pod = this.#pod;
+    return {
+      claims: { read: async () => pod.disk.claim, write: (claim) => this.#storeClaim(claim) },
+      isLogSeparate: false,
+      prepare: async () => ({ isEmpty: pod.disk.log === undefined }),
+      putAside: async (memberId) => {
+        pod.site.judge.putsAside(pod, pod.disk.log!);
+        await this.#store({});
+        return idToHex(memberId);
+      },
+    };
+  }
+
+  async #storeClaim(claim: StoredClaim): Promise<void> {
+    const pod = this.#pod;
+    const { id, founders, start } = claim;
+    const hasWitness = Object.keys(this.#witness).length > 0;
+    if (start === undefined && founders.length > 0)
+      pod.site.judge.promises(pod, { id, hasWitness });
+    if (start?.isFounder) pod.site.judge.founds(start, this.#askedList);
+    await this.#store({ ...pod.disk, claim });
+    const promised = founders.map((founder) => idToHex(founder.id));
+    pod.note(`has stored the id ${idToHex(id)} and the founders [${promised}]`);
+  }
+
+  /** Changes the disk in one step. */
+  async #store(disk: Pod["disk"]): Promise<void> {
+    await this.#mayCrash();
+    this.#pod.disk = disk;
+    await this.#mayCrash();
+  }
+
+  #mayCrash(): Promise<void> {
+    const pod = this.#pod;
+    const { world, crashesAtWrites } = pod.site;
+    if (crashesAtWrites && world.random.oneIn(12)) {
+      pod.kill();
+      pod.startIn(world.between(1, 3000));
+    }
+    return this.#sleep(world.between(1, world.random.oneIn(10) ? pod.askMsMax : 10));
+  }
+
+  // ---- the server
+
+  /** A pod listens at its URL whatever its list says, as with flags for the URLs. */
+  #host(): HostPort {
+    return {
+      configure: () => ({ hasPeerUrl: true }),
+      openPorts: async () => {},
+      standBy: async (wait) => {
+        this.#isStandingBy = true;
+        await wait();
+        this.#isStandingBy = false;
+      },
+      startMember: (start, opened) => this.#startMember(start, opened),
+    };
+  }
+
+  async #startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started> {
+    const pod = this.#pod;
+    const log = pod.disk.log ?? { ...start!.ids, storage: new MemoryStorage() };
+    if (pod.disk.log === undefined) await this.#store({ ...pod.disk, log });
+    await opened();
+    const isEmpty = (log.storage.initialState().hardState?.commit ?? 0) === 0;
+    const replica = new Replica(pod, log, isEmpty ? start : undefined);
+    pod.replica = replica;
+    pod.site.judge.starts(replica);
+    replica.run();
+    if (replica.members.isRemoved(replica.id)) {
+      pod.endMember("closed");
+      return { kind: "removed", ids: log };
+    }
+    const when = (holds: () => boolean): Promise<void> =>
+      new Promise((resolve) => replica.when(holds, () => this.#wakeIn(0, resolve)));
+    return {
+      kind: "running",
+      member: memberPort(replica, (ms) => this.#sleep(ms)),
+      hasClientPort: true,
+      ready: when(() => replica.isPublished),
+      removed: when(() => replica.isRemoved),
+      stop: async () => {
+        await this.#sleep(pod.site.world.between(1, STOP_MS_MAX));
+        pod.endMember("closed");
+      },
+    };
+  }
+}
