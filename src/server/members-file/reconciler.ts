@@ -1,6 +1,7 @@
 import { idToHex } from "../../state/cluster/index.ts";
 import {
   type ClusterState,
+  isMajority,
   isSettled,
   type MemberStep,
   reconcile,
@@ -61,7 +62,8 @@ export class Reconciler {
     const own = before.members.find(({ id }) => id === before.id)?.peerUrls ?? [];
     const answers = await observer.ask(urlsToAsk(list, before.members), own);
     // A linearizable read proves that the leader has a quorum, and knows all committed changes.
-    const isConfirmed = leads(member) && (await member.caughtUp()) === undefined;
+    const isConfirmed =
+      leads(member) && (await member.caughtUp()) === undefined && hasHeardQuorum(member);
     if (member.isStopped) return undefined;
     // The answers took time, so the state may have changed.
     const state = this.#state();
@@ -123,6 +125,16 @@ export class Reconciler {
 }
 
 const leads = ({ leader, ids }: MemberPort): boolean => leader === ids.memberId;
+
+/**
+ * Raft forgets who has answered once in each election timeout. If that happens during a read, a
+ * voter that has confirmed the read can seem inactive, although the quorum depends on it.
+ */
+function hasHeardQuorum(member: MemberPort): boolean {
+  const { progress } = member.raftStatus();
+  const voters = member.state.members.list().filter(({ isLearner }) => !isLearner);
+  return isMajority(voters, ({ id }) => progress.get(id)?.recentActive === true);
+}
 
 /** What both a member's report and its decisions need. */
 function factsOf({ ids: { memberId: id, clusterId }, leader, state: { members } }: MemberPort) {

@@ -9,6 +9,7 @@
 export { type Line, lineOf, type MemberList, parseList } from "./list.ts";
 export {
   type ClusterState,
+  isMajority,
   isSettled,
   type MemberStep,
   reconcile,

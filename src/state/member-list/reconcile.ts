@@ -252,7 +252,7 @@ function listOf(member: ClusterMember, { answers, cluster }: Round): MemberList 
 const namesOf = (members: readonly ClusterMember[]): string[] =>
   members.map(({ name, peerUrls }) => name || peerUrls.join());
 
-function isMajority<T>(all: readonly T[], holds: (one: T) => boolean): boolean {
+export function isMajority<T>(all: readonly T[], holds: (one: T) => boolean): boolean {
   return 2 * all.filter(holds).length > all.length;
 }
 

@@ -1,6 +1,6 @@
 /**
  * The loops and decisions of `--members-file` (`server/members-file`, `state/member-list`) over the
- * real raft and the real rules for changes of the members. `process.ts` gives the loops their ports,
+ * real raft and the real rules for changes of the members. `process.ts` has the ports of the loops,
  * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
  * under writes. Then the faults end, and the voters have to become the list.
  *

@@ -1,0 +1,141 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { fail, type Failure } from "../../wire/proto/index.ts";
+import type { ClusterMember } from "../../state/cluster/index.ts";
+import type { Report } from "../../state/member-list/index.ts";
+import {
+  answersOf,
+  CLUSTER_ID,
+  empty,
+  idOf,
+  listOf,
+  memberOf,
+  membersOf,
+  serving,
+} from "../../state/member-list/testkit.ts";
+import { Observer } from "./observer.ts";
+import type { MemberPort } from "./ports.ts";
+import { Reconciler } from "./reconciler.ts";
+
+const ROUND_MS = 500;
+
+/** The leader a, which records what the reconciler does. A letter is a member. */
+class Leader implements MemberPort {
+  readonly ids = { memberId: idOf("a"), clusterId: CLUSTER_ID };
+  leader = idOf("a");
+  isStopped = false;
+  members: ClusterMember[] = membersOf("abc");
+  /** The peers that have a stream, and the members that have lately answered raft. */
+  connected = "b";
+  heard = "ab";
+  /** How much of the 10 committed entries each peer has. */
+  match = 10;
+  caughtUp = async (): Promise<Failure | undefined> => undefined;
+  readonly state = { members: { list: () => this.members, removedIds: () => [] } };
+  readonly membership: MemberPort["membership"] = {
+    connectedPeers: () => [...this.connected].map(idOf),
+    propose: async (change) => {
+      const isLearner = change.kind === "add" && change.member.isLearner;
+      this.#step = `${change.kind}${isLearner ? " learner" : ""} ${nameOf(change.id)}`;
+      return this.members;
+    },
+  };
+  #nowMs = 0;
+  #step: string | undefined;
+
+  now(): number {
+    return this.#nowMs;
+  }
+
+  raftStatus(): ReturnType<MemberPort["raftStatus"]> {
+    const progress = this.members.map(
+      ({ id, name }) =>
+        [id, { match: this.match, recentActive: this.heard.includes(name) }] as const,
+    );
+    return { commit: 10, progress: new Map(progress) };
+  }
+
+  async moveLeader(to: bigint): Promise<undefined> {
+    this.#step = `transfer ${nameOf(to)}`;
+  }
+
+  /** Runs a reconciler. Resolves to the step of each round, or the reason for which it waited. */
+  async run(list: string, reports: readonly Report[], rounds = 1): Promise<string[]> {
+    const steps: string[] = [];
+    const logger = { info: () => {}, warn: () => {} };
+    const sleep = async (): Promise<void> => {
+      steps.push(this.#step ?? observer.situation.waiting?.reason ?? "settled");
+      this.#step = undefined;
+      this.#nowMs += ROUND_MS;
+      this.isStopped = steps.length === rounds;
+    };
+    const observer = new Observer({
+      name: "a",
+      file: { list: listOf(list), problem: undefined },
+      ask: async (url) => answersOf(...reports).get(url) ?? { state: "silent", reason: "-" },
+      time: { now: () => this.#nowMs, sleep },
+      logger,
+    });
+    const onRemoved = (): void => {
+      this.#step = "leave";
+    };
+    await new Reconciler({
+      member: this,
+      observer,
+      logger,
+      lastingWait: undefined,
+      onRemoved,
+    }).run();
+    return steps;
+  }
+}
+
+const nameOf = (id: bigint): string => String.fromCharCode(Number(id));
+const leaderWith = (fields: Partial<Leader>): Leader => Object.assign(new Leader(), fields);
+
+const LOST_DISK = [serving("b", "abc"), empty("c", "abc", { id: idOf("C") })];
+
+test("a leader changes the members only after a linearizable read", async () => {
+  assert.deepEqual(await new Leader().run("abc", LOST_DISK), ["remove c"]);
+  const cutOff = leaderWith({ caughtUp: async () => fail("timeout") });
+  assert.deepEqual(await cutOff.run("abc", LOST_DISK), ["no-quorum"]);
+});
+
+test("a leader decides by the members that it has after the read", async () => {
+  const leader = new Leader();
+  leader.caughtUp = async () => {
+    leader.members = membersOf("ab");
+    return undefined;
+  };
+  assert.deepEqual(await leader.run("abc", LOST_DISK), ["add learner C"]);
+});
+
+test("a voter without a stream is not removed while it answers raft", async () => {
+  assert.deepEqual(await leaderWith({ heard: "ac" }).run("abc", LOST_DISK), ["settled"]);
+});
+
+test("a leader changes nothing when raft has forgotten who confirmed its read", async () => {
+  // b may be dead with its stream still open, and c may have confirmed the read.
+  assert.deepEqual(await leaderWith({ heard: "a" }).run("abc", LOST_DISK), ["no-quorum"]);
+});
+
+const WITH_LEARNER = [memberOf("a"), memberOf("b", { isLearner: true })];
+
+test("a learner is promoted when it has had all committed entries for a second", async () => {
+  const run = (match: number): Promise<string[]> =>
+    leaderWith({ members: WITH_LEARNER, match }).run("ab", [serving("b", "ab")], 4);
+  assert.deepEqual(await run(10), ["catching-up", "catching-up", "catching-up", "promote b"]);
+  assert.equal((await run(9)).at(-1), "catching-up");
+});
+
+test("an inactive learner gives up its place after a minute", async () => {
+  const leader = leaderWith({ members: WITH_LEARNER, connected: "", heard: "a" });
+  const steps = await leader.run("abc", [empty("c", "abc")], 130);
+  assert.equal(steps.indexOf("remove b") * ROUND_MS, 60_000);
+});
+
+test("an unlisted leader hands over, and a member leaves when a peer has removed it", async () => {
+  assert.deepEqual(await new Leader().run("bc", [serving("b", "bc")]), ["transfer b"]);
+  const reports = [serving("b", "bc", { removedIds: [idOf("a")] })];
+  assert.deepEqual(await leaderWith({ leader: 0n }).run("bc", reports), ["leave"]);
+});
