@@ -55,3 +55,12 @@ test("alarms are kept as etcd keeps them, and found again", () => {
   again.apply({ action: DEACTIVATE, memberID: 0x8e9e05c52164694dn, alarm: NOSPACE });
   assert.deepEqual(alarmsIn(db).list(), []);
 });
+
+test("a restore that is repeated, as after a PageMiss, leaves an alarm that can be cleared", () => {
+  const db = newDb();
+  alarmsIn(db).apply({ action: ACTIVATE, memberID: 7n, alarm: NOSPACE });
+  const alarms = alarmsIn(db);
+  alarms.restore();
+  alarms.apply({ action: DEACTIVATE, memberID: 7n, alarm: NOSPACE });
+  assert.deepEqual(alarms.list(), []);
+});

@@ -21,10 +21,12 @@ export class Alarms {
   }
 
   restore(): void {
+    const raised: api.AlarmMember[] = [];
     const cursor = this.#bucket.cursor();
     for (let found = cursor.first(); found; found = cursor.next()) {
-      this.#raised.push(decodeMessage(api.AlarmMember, copyBytes(cursor.key)));
+      raised.push(decodeMessage(api.AlarmMember, copyBytes(cursor.key)));
     }
+    this.#raised = raised;
     this.#changed();
   }
 
