@@ -20,7 +20,7 @@ import {
   promotionToJson,
 } from "../cluster/index.ts";
 import { member } from "../cluster/testkit.ts";
-import { Audit } from "./audit.ts";
+import { Audit, isOfOlderRelease } from "./audit.ts";
 import { Bench } from "./testkit.ts";
 
 type Logged = Pick<Entry, "type" | "data">;
@@ -186,4 +186,39 @@ test("a name that is not UTF-8 is no reason to refuse a log", () => {
   const { authUserAdd, authUserChangePassword, authUserDelete } = REQUEST;
   const log = [authUserAdd, authUserChangePassword, authUserDelete].map((f) => request(f, name));
   assert.equal(audited(new Bench(), log, 0).unsendableIndex, 0);
+});
+
+test("a page file is audited if the cluster's version or its own is below 3.7", () => {
+  for (const [cluster, storage, expected] of [
+    ["3.7.0", "3.7.0", false],
+    ["3.6.0", "3.7.0", true],
+    ["3.7.0", "3.6.0", true],
+  ] as const) {
+    const { members } = new Bench().state;
+    members.setVersion(cluster, { store: true });
+    members.setStorageVersion(storage);
+    assert.equal(isOfOlderRelease(members), expected);
+  }
+});
+
+test("a snapshot with keys of the v2 API is refused", () => {
+  const meta = { index: 1, term: 1, confState: confStateOf([]) };
+  const data = textToBytes('{"Root":{"Children":{"1":{"Children":{"config":{}}}}}}');
+  assert.throws(
+    () => new Audit(new Bench().state, { meta, data }, { learnersMax: 1 }),
+    /such as .config/,
+  );
+});
+
+test("a correction has the names that the log has published, and replaces the stored members", () => {
+  const bench = benchWith([member(9n)]);
+  const named = encodeMessage(api.ClusterMemberAttrSetRequest, {
+    memberID: 1n,
+    memberAttributes: { name: "n" },
+  });
+  const log = [add(member(1n)), request(REQUEST.clusterMemberAttrSet, named)];
+  bench.state.correct(audited(bench, log).correction);
+  assert.deepEqual(bench.state.members.list(), [member(1n, { name: "n" })]);
+  bench.state.beforeCommit();
+  assert.ok(bench.db.bucket("meta").get(textToBytes("confState")));
 });

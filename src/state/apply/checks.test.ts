@@ -135,6 +135,21 @@ const cases: { what: string; request: TxnRequest; answer: string | undefined }[]
     request: txn([del("a", "\0"), { kind: "put", put: { ...putOf("b"), ignoreValue: true } }]),
     answer: "duplicateKey",
   },
+  {
+    what: 'a put that keeps the old lease under a delete up to "\\0"',
+    request: txn([del("a", "\0"), { kind: "put", put: { ...putOf("b"), ignoreLease: true } }]),
+    answer: "duplicateKey",
+  },
+  {
+    what: "the same put twice around a range",
+    request: txn([put("a"), range("a"), put("a")]),
+    answer: "duplicateKey",
+  },
+  {
+    what: "a second compare without a key",
+    request: txn([], [], [compare("k"), compare("")]),
+    answer: "emptyKey",
+  },
   { what: "overlapping deletes", request: txn([del("a", "c"), del("b")]), answer: undefined },
   {
     what: "one put in both branches of a nested txn",
@@ -210,3 +225,19 @@ const single: { what: string; answer: string | undefined; refusal: string | unde
 for (const { what, answer, refusal } of single) {
   test(`${what}: ${answer ?? "accepted"}`, () => assert.equal(refusal, answer));
 }
+
+test("sort options are accepted up to the last one that etcd has", () => {
+  assert.equal(checkRange({ ...rangeOf("k"), sortOrder: 2, sortTarget: 4 }), undefined);
+  assert.equal(checkRange({ ...rangeOf("k"), sortTarget: -1 }), "invalidSortOption");
+});
+
+test("a put may bring the value or the lease that it does not keep", () => {
+  assert.equal(checkPut({ ...putOf("k"), ignoreLease: true, value: textToBytes("v") }), undefined);
+  assert.equal(checkPut({ ...putOf("k"), ignoreValue: true, lease: 1n }), undefined);
+});
+
+test("a nested txn may have as many operations as the longest list above it leaves", () => {
+  const withNested = (count: number): TxnRequest => txn(many(100), [nested(many(count))]);
+  assert.equal(toEnd(checkTxn(withNested(28), 128)), undefined);
+  assert.equal(toEnd(checkTxn(withNested(29), 128)), "tooManyOps");
+});

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keyToBytes, textToBytes } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
-import { api, REQUEST } from "../../wire/proto/index.ts";
+import { api, decodeTxnRequest, encodeMessage, Reader, REQUEST } from "../../wire/proto/index.ts";
 import { Lessor } from "../lease/index.ts";
-import { Quota, QUOTA_BYTES_DEFAULT } from "./index.ts";
+import { costOfTxn, Quota, QUOTA_BYTES_DEFAULT } from "./index.ts";
 import { Bench } from "./testkit.ts";
 
 const { NOSPACE, CORRUPT } = api.ALARM_TYPE;
@@ -107,5 +107,31 @@ for (const { version, left } of [
     const restarted = new Lessor({ bucket: bench.db.bucket("lease"), ttlSecondsMin: 2 });
     toEnd(restarted.restore());
     assert.equal(restarted.get(1n)?.remainingSeconds, left);
+  });
+}
+
+test("a txn costs what its dearer branch puts: each key and value, and 256 bytes", () => {
+  const [short, long] = [putOp("a"), putOp("abc")];
+  for (const [txn, cost] of [
+    [{ success: [deleteOp("a")] }, 0],
+    [{ success: [short, long] }, 518],
+    [{ success: [short], failure: [long] }, 260],
+    [{ success: [long], failure: [short] }, 260],
+    [{ failure: [short, { requestTxn: { success: [short], failure: [long] } }] }, 518],
+  ] as const) {
+    const request = toEnd(decodeTxnRequest(new Reader(encodeMessage(api.TxnRequest, txn))));
+    assert.equal(toEnd(costOfTxn(request)), cost);
+  }
+});
+
+for (const [what, cost, apply] of [
+  ["a put", 258, (bench: Bench) => bench.put("a")],
+  ["a txn", 258, (bench: Bench) => bench.txn(putOp("a"))],
+  ["a lease", 64, (bench: Bench) => bench.grant(1n)],
+] as const) {
+  test(`${what} fits while more than its ${cost} bytes are left`, () => {
+    const { usedBytes } = new Bench().state.quota;
+    assert.equal(apply(new Bench(usedBytes + cost)), "noSpace");
+    assert.equal(apply(new Bench(usedBytes + cost + 1)), "done");
   });
 }

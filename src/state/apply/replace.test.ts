@@ -9,7 +9,8 @@ import {
   WatchHub,
   type WatchSink,
 } from "../../storage/mvcc/index.ts";
-import { Bench } from "./testkit.ts";
+import { member } from "../cluster/testkit.ts";
+import { Bench, ENABLE_AUTH, keys } from "./testkit.ts";
 
 const EVERYTHING = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
@@ -171,4 +172,43 @@ test("watches that were behind what the new state has compacted are ended, and n
   assert.deepEqual(sink.told.get(0n), ["compacted 3200"]);
   assert.deepEqual(sink.told.get(1n), ["compacted 3200"]);
   assert.deepEqual(sink.told.get(2n), upTo(3400, end));
+});
+
+test("a snapshot brings users, members and times, and later entries go into its page file", () => {
+  const [late, source] = [new Bench(), new Bench()];
+  late.timeMs = 1;
+  late.put("a");
+  late.state.members.expect([member(9n)]);
+  [source.term, source.timeMs] = [3, 5];
+  source.state.members.setRoster({ members: [member(1n)], removedIds: [2n] });
+  source.setUp(
+    ...ENABLE_AUTH,
+    { put: keys("a") },
+    { clusterVersionSet: { ver: "3.7.0" } },
+    { downgradeInfoSet: { enabled: true, ver: "3.6.0" } },
+  );
+  const contentOf = (bench: Bench): unknown[] => {
+    const { auth, members, times } = bench.state;
+    return [
+      summary(bench),
+      [auth.isEnabled, auth.revision, auth.users.names(), auth.roles.names()],
+      [members.list(), members.removedIds(), members.storageVersion, members.downgrade],
+      [times.of(2), times.of(3)],
+    ];
+  };
+  becomeCopy(late, source);
+  assert.deepEqual(contentOf(late), contentOf(source));
+
+  late.setUp(
+    { put: keys("b") },
+    { authRoleAdd: { name: "ops" } },
+    { clusterVersionSet: { ver: "3.6.0" } },
+  );
+  late.grant(1n);
+  late.alarm(api.ALARM_ACTION.ACTIVATE, api.ALARM_TYPE.NOSPACE);
+  late.state.beforeCommit();
+  const restarted = source.restart();
+  restarted.appliedIndex = restarted.storedIndex;
+  assert.deepEqual(contentOf(source), contentOf(late));
+  assert.equal(restarted.times.of(3)?.timeMs, 1);
 });

@@ -197,3 +197,29 @@ test("the names of many skipped keys are encoded in slices", () => {
   assert.equal(encoding.next().done, false);
   assert.equal(decodeMessage(api.RollbackResponse, toEnd(encoding)).skipped.length, 2000);
 });
+
+test("the outcome counts the writes, and says whether a lease takes part", () => {
+  for (const [change, expected] of [
+    [() => {}, [1, 1, 1, false]],
+    [(shop: Shop) => shop.deleteRange("a/held"), [2, 1, 1, true]],
+    [(shop: Shop) => shop.put("a/same", 7n), [1, 2, 1, true]],
+  ] as const) {
+    const { shop, to } = mistaken();
+    change(shop);
+    const plan = shop.plan(to);
+    toEnd(plan.prepare());
+    const outcome = decodeMessage(api.RollbackResponse, toEnd(plan.encodeOutcome()));
+    assert.deepEqual(
+      [outcome.created, outcome.updated, outcome.deleted, outcome.hasLease],
+      expected,
+    );
+  }
+});
+
+test("a plan that is not strict ignores what has changed after the revision seen", () => {
+  const { shop, to, seen } = mistaken();
+  shop.put("a/later");
+  const plan = new RollbackPlan(shop.state, { ...RANGE, to, seen, isStrict: false });
+  assert.equal(toEnd(plan.prepare()), undefined);
+  assert.equal(plan.writes.length, 3);
+});

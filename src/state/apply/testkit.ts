@@ -1,4 +1,5 @@
 /** For tests: a state in memory, and ways to have it apply entries. */
+import assert from "node:assert/strict";
 import { Arena, textToBytes } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
 import {
@@ -9,40 +10,66 @@ import {
   type Identity,
   type Init,
   REQUEST,
+  requestIn,
   type Schema,
+  withStamp,
 } from "../../wire/proto/index.ts";
-import { Db } from "../../storage/bolt/index.ts";
-import { type ChangeList, Store } from "../../storage/mvcc/index.ts";
-import { AuthStore } from "../auth/index.ts";
-import { Members } from "../cluster/index.ts";
-import { Lessor } from "../lease/index.ts";
-import { type Applied, State } from "./index.ts";
+import type { ChangeList } from "../../storage/mvcc/index.ts";
+import { newDb } from "../cluster/testkit.ts";
+import type { StateSettings } from "./assemble.ts";
+import { type Applied, assembleState, readState, type State } from "./index.ts";
+
+export const SETTINGS: StateSettings = {
+  logger: { info: () => {} },
+  ids: { clusterId: 1n, memberId: 2n },
+  clock: () => 0,
+  onRevision: () => {},
+  quotaBytes: 0,
+  persistCheckpoints: false,
+  learnersMax: 1,
+  ttlSecondsMin: 2,
+  tokenTtlMs: 1000,
+  compactionBatch: 0,
+};
+
+type Request = Init<api.InternalRaftRequest>;
 
 /** A state, and methods that apply entries to it. */
 export class Bench {
-  readonly state: State;
-  readonly db = Db.create({ pageSize: 4096, source: { read: () => undefined } });
+  state!: State;
+  readonly db = newDb();
+  /** The term and the time of the next entries. With the time 0, they have none. */
+  term = 1;
+  timeMs = 0;
   readonly #arena = new Arena();
 
   constructor(quotaBytes = 0, onRevision: (changes: ChangeList) => void = () => {}) {
-    const { db } = this;
-    const lessor = new Lessor({ bucket: db.bucket("lease"), ttlSecondsMin: 2 });
-    this.state = new State({
-      db,
-      store: new Store({ key: db.bucket("key"), meta: db.bucket("meta") }),
-      lessor,
-      auth: new AuthStore(db, { tokenTtlMs: 1000, clock: () => 0 }),
-      logger: { info: () => {} },
-      members: new Members({ db }),
-      ids: { clusterId: 1n, memberId: 2n },
-      clock: () => 0,
-      onRevision,
-      quotaBytes,
-      persistCheckpoints: false,
-      learnersMax: 1,
-    });
-    toEnd(this.state.store.restore(() => {}));
-    this.state.restore();
+    this.#open({ quotaBytes, onRevision });
+  }
+
+  #open(settings: Partial<StateSettings>): void {
+    this.state = assembleState(this.db, { ...SETTINGS, ...settings });
+    toEnd(readState(this.state, this.db));
+  }
+
+  /** Reads the state from the page file again. The next entry has the index 1, as in a replay. */
+  restart(settings: Partial<StateSettings> = {}): State {
+    this.state.beforeCommit();
+    this.#open(settings);
+    return this.state;
+  }
+
+  /** Applies a request such as `{ put: { key } }`. A user is of the present auth revision. */
+  send(request: Request, user?: string): Applied {
+    const { field, body } = requestIn(entryData(request))!;
+    const identity =
+      user === undefined ? undefined : { user, authRevision: this.state.auth.revision };
+    return this.applyEncoded(field, body.rest(), identity);
+  }
+
+  /** Applies requests of root, none of which may fail. */
+  setUp(...requests: readonly Request[]): void {
+    for (const request of requests) assert.equal(this.send(request, "root").error, undefined);
   }
 
   apply<T>(field: number, schema: Schema<T>, request: Init<T>): Applied {
@@ -53,7 +80,16 @@ export class Bench {
     const index = this.state.appliedIndex + 1;
     const id = { member: 2, sequence: index };
     const data = encodeInternalRequest(this.#arena, field, request, id, identity);
-    const entry = { type: ENTRY_TYPE.normal, term: 1, index, data };
+    return this.applyData(this.timeMs === 0 ? data : withStamp(this.#arena, data, this.timeMs));
+  }
+
+  applyData(data: Uint8Array): Applied {
+    const entry = {
+      type: ENTRY_TYPE.normal,
+      term: this.term,
+      index: this.state.appliedIndex + 1,
+      data,
+    };
     const applied = this.state.apply(entry, { has: () => true });
     return "next" in applied ? toEnd(applied) : applied;
   }
@@ -90,4 +126,21 @@ export class Bench {
   }
 }
 
-const outcome = ({ error }: Applied): string => error ?? "done";
+/** The data of a log entry with this request. */
+export function entryData(request: Request): Uint8Array {
+  return encodeMessage(api.InternalRaftRequest, { header: { ID: 1n }, ...request });
+}
+
+export const ENABLE_AUTH: readonly Request[] = [
+  { authUserAdd: { name: "root" } },
+  { authUserGrantRole: { user: "root", role: "root" } },
+  { authEnable: {} },
+];
+
+/** The range of a text such as "a", or "a-c" for the keys from a up to c. */
+export function keys(text: string): { key: Uint8Array; rangeEnd: Uint8Array } {
+  const [key = "", rangeEnd = ""] = text.split("-");
+  return { key: textToBytes(key), rangeEnd: textToBytes(rangeEnd) };
+}
+
+export const outcome = ({ error }: Applied): string => error ?? "done";

@@ -28,3 +28,25 @@ test("endless log-ins of a user end only tokens of that user that are not in use
     ["other", "u", undefined],
   );
 });
+
+test("a text that is not a token names no entry", () => {
+  const tokens = new SimpleTokens({ tokenTtlMs: 5000, clock: () => 0 });
+  for (const text of ["", "abc", ".7", "abc.", "1a.7", "abc.7x"])
+    assert.equal(tokens.entryOf(text), 0, text);
+});
+
+test("one call frees at most 2000 expired tokens, and the others can still be revoked", () => {
+  let now = 0;
+  const tokens = new SimpleTokens({ tokenTtlMs: 5000, clock: () => now });
+  const all = Array.from({ length: 2001 }, (_, i) => tokens.assign("u", "a", i + 1));
+  now = 5001;
+  tokens.expire();
+  // With the clock set back, only the tokens that were freed are invalid.
+  now = 0;
+  assert.deepEqual(
+    all.filter((token) => tokens.use(token)),
+    ["a.2000"],
+  );
+  tokens.revoke(() => true);
+  assert.equal(tokens.use("a.2000"), undefined);
+});

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { CONF_CHANGE_TYPE, type ConfChange } from "../../wire/proto/index.ts";
+import { textOfVoid, writeChange } from "./changes.ts";
 import {
   carryOut,
   idToHex,
@@ -132,5 +133,43 @@ test("a new member keeps the members that it learned of at its start until the l
   assert.deepEqual(
     members.list().map(({ id }) => idToHex(id)),
     ["2"],
+  );
+});
+
+test("a change is written with the type and the context that etcd gives it", () => {
+  const learner = member(4n, { isLearner: true });
+  for (const one of [
+    adding(member(1n)),
+    adding(learner),
+    promoting(4n),
+    removing(1n),
+    updating(1n, "u"),
+  ])
+    assert.deepEqual({ ...writeChange(readChange(one)), id: 1n }, one);
+});
+
+test("a change of an unknown type, or with a wrong context, is not read", () => {
+  assert.throws(() => readChange(conf(9, 1n)), /unknown type 9/);
+  for (const type of [addNode, updateNode]) {
+    assert.throws(() => readChange(conf(type, 1n, memberToJson(member(2n)))), /two members/);
+    for (const context of ["null", "1"])
+      assert.throws(() => readChange(conf(type, 1n, context)), SyntaxError);
+  }
+});
+
+test("the log can add a member that is expected, and no removed id at any URL", () => {
+  const bench = new Bench();
+  bench.members.expect([member(1n)]);
+  assert.equal(bench.take(adding(member(1n))), "done");
+  assert.equal(bench.take(removing(1n), adding(member(1n, { peerUrls: ["u"] }))), "memberNotFound");
+  assert.equal(bench.take(adding({ ...member(1n), id: 2n })), "done", "its URL is free again");
+  assert.equal(textOfVoid("memberNotFound", { isRemoved: true }), "membership: ID removed");
+  assert.equal(textOfVoid("memberNotFound", { isRemoved: false }), "membership: ID not found");
+});
+
+test("any one of a member's URLs is taken", () => {
+  assert.equal(
+    new Bench().take(...three(), updating(1n, "u", "v"), updating(2n, "v")),
+    "peerUrlExist",
   );
 });

@@ -12,6 +12,7 @@ import {
   unmatchedText,
   urlsMapText,
 } from "./index.ts";
+import { localNameProblem } from "./new-cluster.ts";
 import { member } from "./testkit.ts";
 
 const hashing = {
@@ -93,4 +94,20 @@ test("the size of a cluster to be is a positive number", () => {
   assert.equal(parseSize("3"), 3);
   assert.equal(parseSize("+3"), 3);
   for (const text of ["0", "-1", "3x", "", "3.0", " 3"]) assert.equal(parseSize(text), undefined);
+});
+
+test("the first members are voters, and must include this one", () => {
+  const names = parseUrlsMap("a= http://m1:2380,");
+  const founding = newCluster(names, "7", { ...hashing, memberId: (_, token) => BigInt(token) });
+  assert.deepEqual(founding, { clusterId: 7n, members: [{ ...member(1n), id: 7n, name: "a" }] });
+  assert.equal(localNameProblem(names, "a"), undefined);
+  assert.match(localNameProblem(names, "b")!, /local name "b"/);
+});
+
+test("a name or a URL may be missing, and the URLs of a name are sorted", () => {
+  assert.deepEqual(Object.fromEntries(parseUrlsMap("a,=u,b=w,b=v=1")), {
+    a: [""],
+    "": ["u"],
+    b: ["v=1", "w"],
+  });
 });

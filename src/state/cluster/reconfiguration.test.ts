@@ -8,6 +8,7 @@ import {
   refusalToRemove,
   type ClusterView,
 } from "./index.ts";
+import { areQuorumWithout, countConnected, votersAfter } from "./reconfiguration.ts";
 import { member } from "./testkit.ts";
 
 /**
@@ -75,6 +76,11 @@ test("a voter is removed when those left are a quorum of themselves", () => {
     ["ssd", 2n, "unhealthy"],
     ["ssf", 3n, "unhealthy"],
     ["ssn", 2n, "memberNotEnoughStarted"],
+    ["sssd", 2n, undefined],
+    ["ssdd", 2n, "unhealthy"],
+    ["ssssd", 2n, undefined],
+    ["sssdd", 2n, "unhealthy"],
+    ["ssdl", 2n, "unhealthy"],
     ["snl", 3n, undefined],
     ["sss", 9n, undefined],
     ["s", 9n, undefined],
@@ -101,4 +107,29 @@ test("a learner is promoted by the leader when it has nine tenths of the log", (
   assert.equal(of(3n), "learnerNotReady");
   assert.equal(of(4n), "memberNotFound");
   assert.equal(refusalOfLearner(undefined, { learner: 2n, leader: 1n }), "notLeader");
+});
+
+test("a quorum is more than half of the voters after the change, and learners do not count", () => {
+  for (const [letters, afterAdding, afterRemoving, canSpareOne] of [
+    ["sl", 2, 1, false],
+    ["ssl", 2, 1, false],
+    ["sssl", 3, 2, true],
+    ["ssssl", 3, 2, true],
+    ["sssssl", 4, 3, true],
+  ] as const) {
+    const view = standing(letters);
+    const started = letters.length - 1;
+    assert.deepEqual(votersAfter(view, "add"), { started, quorum: afterAdding });
+    assert.deepEqual(votersAfter(view, "promote"), { started: started + 1, quorum: afterAdding });
+    assert.deepEqual(votersAfter(view, { remove: 1n }), {
+      started: started - 1,
+      quorum: afterRemoving,
+    });
+    assert.equal(areQuorumWithout(view.members, 1n), canSpareOne, letters);
+  }
+});
+
+test("a member counts itself as connected, although it has no link to itself", () => {
+  assert.equal(countConnected(standing("dsd")), 2);
+  assert.equal(refusalToRemove(standing("dsd"), 1n), "unhealthy");
 });

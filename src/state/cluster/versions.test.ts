@@ -14,6 +14,7 @@ import {
   versionForEntry,
 } from "./index.ts";
 import { newDb } from "./testkit.ts";
+import { stepsUp } from "./versions.ts";
 
 function decide(cluster: string, servers: (string | undefined)[], downgrade?: string): string {
   const decision = decideClusterVersion({ cluster, servers, downgrade });
@@ -128,4 +129,14 @@ test("what only newer versions can read keeps the storage from going down", () =
   assert.equal(entry(probe("3.1.0")), 3006);
   assert.equal(entry(Uint8Array.of(255)), undefined);
   assert.equal(versionForEntry({ type: ENTRY_TYPE.confChange, data: probe("3.7.0") }), undefined);
+});
+
+test("the steps of an upgrade are the minor versions after the first one", () => {
+  assert.deepEqual(stepsUp("3.5.9", "3.7.1"), ["3.6.0", "3.7.0"]);
+  for (const from of ["3.7.0", "3.10.0", ""]) assert.deepEqual(stepsUp(from, "3.7.0"), [], from);
+});
+
+test("3.5 is the oldest version of a cluster, and of a page file", () => {
+  assert.equal(decide("", ["3.7.3", "3.5.0"]), "3.5.0");
+  assert.equal(refusalOfStorageVersion("3.3.0"), 'version "3.4.0" is not supported');
 });

@@ -228,3 +228,83 @@ test("a checkpoint that is not persisted is forgotten with the process", () => {
   toEnd(again.restore());
   assert.equal(again.get(1n)?.remainingSeconds, 0);
 });
+
+test("checkpoints come in batches, and none for a lease that is gone or has expired", () => {
+  const lessor = checkpointing();
+  for (const id of [1n, 2n, 3n, 4n]) granted(lessor, id, 401);
+  granted(lessor, 5n, 400);
+  toEnd(lessor.remove(1n));
+  assert.equal(lessor.takeCheckpoints(400_000, 2).length, 2);
+  assert.equal(lessor.takeCheckpoints(400_000, 9).length, 1);
+});
+
+test("a follower makes no checkpoints, and a new primary begins them again", () => {
+  const lessor = checkpointing();
+  granted(lessor, 1n, 1000);
+  lessor.demote();
+  assert.deepEqual(lessor.takeCheckpoints(300_000, 9), []);
+  toEnd(lessor.promote(300_000, 0));
+  assert.deepEqual(lessor.takeCheckpoints(600_000, 9), [{ ID: 1n, remainingTTL: 700 }]);
+});
+
+// --- time and counts -----------------------------------------------------------------------------
+
+for (const pauseMs of [0, 60_000]) {
+  test(`after a pause of ${pauseMs} ms, each lease expires exactly at the end of its TTL`, () => {
+    const lessor = newLessor();
+    lessor.clock.allow(0, 0);
+    lessor.clock.allow(pauseMs, 1e9);
+    const start = pauseMs + 500;
+    const inherited = granted(lessor, 1n, 10);
+    toEnd(lessor.promote(start, 0));
+    const leases = [inherited, granted(lessor, 2n, 10, start), granted(lessor, 3n, 10, start)];
+    lessor.renew(leases[2]!, start);
+    for (const [ms, secondsLeft, isExpired] of [
+      [1, 9, false],
+      [9999, 0, false],
+      [10_000, 0, true],
+    ] as const) {
+      const now = start + ms;
+      for (const lease of leases)
+        assert.deepEqual(
+          [lessor.remainingSeconds(lease, now), lessor.isExpired(lease, now)],
+          [secondsLeft, isExpired],
+        );
+      assert.equal(lessor.hasDue(now), isExpired);
+      assert.equal(lessor.takeExpired(now, 9, 1000).length, isExpired ? 3 : 0);
+    }
+  });
+}
+
+test("on a former primary, a lease has its whole TTL and is never due", () => {
+  const lessor = checkpointing();
+  const lease = granted(lessor, 1n, 10);
+  lessor.demote();
+  assert.deepEqual(
+    [lessor.remainingSeconds(lease, 1e6), lessor.isExpired(lease, 1e6), lessor.hasDue(1e6)],
+    [10, false, false],
+  );
+  assert.throws(() => lessor.renew(lease, 0), /only the primary/);
+});
+
+test("leases are listed by their remaining time, and counted for the metrics", () => {
+  const lessor = checkpointing();
+  const leases = [20, 30, 10, 1].map((ttl) => granted(lessor, BigInt(ttl), ttl));
+  lessor.renew(leases[0]!, 15_000);
+  toEnd(lessor.remove(1n));
+  assert.deepEqual(toEnd(lessor.ids()), [10n, 30n, 20n]);
+  assert.deepEqual(
+    [lessor.granted, lessor.renewed, lessor.revoked, lessor.ttls.sum],
+    [4, 1, 1, 62],
+  );
+});
+
+test("a lease is stored in etcd's bytes, and a start raises its TTL to the minimum", () => {
+  const db = Db.create({ pageSize: 4096, source: { read: () => undefined } });
+  const bucket = db.bucket("lease");
+  granted(newLessor(db), 5n, 3);
+  assert.deepEqual([...bucket.get(Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 5))!], [8, 5, 16, 3]);
+  const slower = new Lessor({ bucket, ttlSecondsMin: 8 });
+  toEnd(slower.restore());
+  assert.equal(slower.get(5n)?.ttlSeconds, 8);
+});

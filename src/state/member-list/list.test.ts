@@ -51,3 +51,10 @@ test("any text gives a problem, or a list that peers read back the same", () => 
   };
   fc.assert(fc.property(fc.array(line, { maxLength: 3 }), holds), { numRuns: 500 });
 });
+
+test("a list has up to 50 members, whose ports leave the one below for clients", () => {
+  const most = Array.from({ length: 50 }, (_, at) => `m${at}=http://m${at}:2380`).join();
+  assert.equal(parseList(most).length, 50);
+  const isValid = (port: number): boolean => typeof parseList(`a=http://a:${port}`) !== "string";
+  assert.deepEqual([1, 2, 65_535, 65_536].filter(isValid), [2, 65_535]);
+});

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterMember } from "../cluster/index.ts";
-import { reconcile } from "./reconcile.ts";
+import { type ClusterState, reconcile, urlsToAsk } from "./reconcile.ts";
 import type { Report } from "./report.ts";
 import {
   answersOf,
@@ -22,15 +22,17 @@ interface Story {
   /** Active members that are not named here answer as members with the same list. */
   readonly reports?: readonly Report[];
   readonly leader?: string;
+  /** By default nobody is gone or removed, and each active learner has caught up. */
+  readonly more?: Partial<ClusterState>;
 }
 
 /** The next step of a, such as "remove c", or the reason for which it waits. */
-function stepOfA({ list, members, active, reports = [], leader = "a" }: Story): string {
+function stepOfA({ list, members, active, reports = [], leader = "a", more }: Story): string {
   const isActive = (id: bigint): boolean => [...active].map(idOf).includes(id);
   const ids = { id: idOf("a"), clusterId: CLUSTER_ID, leader: idOf(leader), removedIds: [] };
   const cluster = { ...ids, members, isActive, isGone: () => false, isCaughtUp: isActive };
   const answers = answersOf(...[...active].map((name) => serving(name, list)), ...reports);
-  const step = reconcile(listOf(list), cluster, answers);
+  const step = reconcile(listOf(list), { ...cluster, ...more }, answers);
   const nameOf = (id: bigint): string => String.fromCharCode(Number(id));
   if (step.kind === "change") return `${step.change.kind} ${nameOf(step.change.id)}`;
   if (step.kind === "transfer") return `transfer ${nameOf(step.to)}`;
@@ -111,4 +113,101 @@ test("a follower changes nothing, and two clusters stop the leader", () => {
   const reports = leading({ removedIds: [idOf("a")] });
   assert.equal(stepOfA({ ...story, leader: "b", reports }), "leave");
   assert.equal(stepOfA({ ...story, reports: leading({ clusterId: 2n }) }), "two-clusters");
+});
+
+for (const [voters, tooFew, enough] of [
+  ["ab", "a", "ab"],
+  ["abc", "a", "ab"],
+  ["abcd", "ab", "abc"],
+  ["abcde", "ab", "abc"],
+] as const) {
+  test(`of ${voters.length} voters, a change needs ${enough.length} active ones, and no learner counts`, () => {
+    const story = { list: `${voters}x`, members: [...membersOf(voters), learner("x")] };
+    assert.equal(stepOfA({ ...story, active: `${tooFew}x` }), "no-quorum");
+    assert.equal(stepOfA({ ...story, active: `${enough}x` }), "promote x");
+  });
+
+  test(`of ${voters.length} voters, a removal needs ${enough.length} that have the list`, () => {
+    const stepIfReadBy = (readers: string): string => {
+      const reports = [...voters].map((name) =>
+        serving(name, readers.includes(name) ? "a" : voters),
+      );
+      return stepOfA({ list: "a", members: membersOf(voters), active: voters, reports });
+    };
+    assert.equal(stepIfReadBy(tooFew), "lists-differ");
+    assert.match(stepIfReadBy(enough), /^remove [b-e]/);
+  });
+}
+
+const JOINING = { list: "ab", members: [memberOf("a"), learner("b")], active: "a" };
+const QUEUED = { ...JOINING, list: "abc", reports: [empty("c", "abc")] };
+const LEAVING = { list: "a", members: membersOf("ab"), active: "ab" };
+const GONE = { isGone: () => true };
+
+const STORIES: readonly (readonly [claim: string, story: Story, step: string])[] = [
+  [
+    "a learner that lags is not promoted",
+    { ...JOINING, active: "ab", more: { isCaughtUp: () => false } },
+    "catching-up",
+  ],
+  ["a learner that has yet to start stays", { ...JOINING, reports: [empty("b", "ab")] }, "member"],
+  ["a second learner waits for the first", QUEUED, "member"],
+  ["a learner that is gone gives way", { ...QUEUED, more: GONE }, "remove b"],
+  ["a learner that is gone stays while nobody waits", { ...JOINING, more: GONE }, "member"],
+  ["an unlisted learner that is gone leaves", { ...JOINING, list: "a", more: GONE }, "remove b"],
+  ["an unlisted learner with a file leaves", { ...JOINING, list: "a", active: "ab" }, "remove b"],
+  [
+    "a removed id is never added again",
+    { ...QUEUED, members: membersOf("a"), more: { removedIds: [idOf("c")] } },
+    "member",
+  ],
+  [
+    "a learner does not get the lead",
+    { ...JOINING, list: "b", active: "ab", more: { isCaughtUp: () => false } },
+    "catching-up",
+  ],
+  [
+    "another id does not confirm a list",
+    { ...LEAVING, reports: [serving("b", "a", { id: 7n })] },
+    "lists-differ",
+  ],
+  [
+    "another cluster does not confirm a list",
+    { ...LEAVING, reports: [serving("b", "a", { clusterId: 2n })] },
+    "lists-differ",
+  ],
+  [
+    "an inactive voter does not get the lead",
+    { list: "bc", members: ABC, active: "ac", reports: [serving("b", "bc")] },
+    "transfer c",
+  ],
+  [
+    "without a leader nothing is settled",
+    { ...LEAVING, list: "ab", more: { leader: 0n } },
+    "no-quorum",
+  ],
+  [
+    "a follower misses no inactive member",
+    { list: "abc", members: ABC, active: "a", leader: "b" },
+    "settled",
+  ],
+  [
+    "a follower notices that the leader has another list",
+    { ...LEAVING, list: "b", leader: "b", reports: [serving("b", "ab", { leader: idOf("b") })] },
+    "lists-differ",
+  ],
+];
+
+for (const [claim, story, step] of STORIES) test(claim, () => assert.equal(stepOfA(story), step));
+
+test("a lost member is recognized by its URL, or else by its name", () => {
+  const reports = [empty("c", "abc", { id: 7n })];
+  for (const differing of [{ name: "x" }, { peerUrls: [urlOf("x")] }]) {
+    const members = [...membersOf("ab"), memberOf("c", differing)];
+    assert.equal(stepOfA({ list: "abc", members, active: "ab", reports }), "remove c");
+  }
+});
+
+test("each line and each member is asked once", () => {
+  assert.deepEqual(urlsToAsk(listOf("ab"), membersOf("bc")), [..."abc"].map(urlOf));
 });

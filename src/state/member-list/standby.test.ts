@@ -76,3 +76,19 @@ test("a removed member gives up its data only if it and the leader of its cluste
   assert.equal(reasonOf("abc", serving("a", "abc", { clusterId: 2n })), "two-clusters");
   assert.equal(reasonOf("abc", serving("a", "abc")), undefined);
 });
+
+test("a process waits without its line, for a silent leader, and while two others share an id", () => {
+  const unlisted = { name: "c", list: listOf("a"), answers: answersOf(empty("a", "a")) };
+  const step = decideEmpty(unlisted, { id: idOf("c"), founders: [] }, {});
+  assert.equal(step.kind === "wait" && step.wait.reason, "not-listed");
+  assert.equal(stepOfC([serving("b", "abc")]), "silent-leader");
+  assert.equal(stepOfC([empty("a", "abc"), empty("b", "abc", { id: idOf("a") })]), "founders");
+});
+
+test("one report that names the id among others decides, although another member lags", () => {
+  const lagging = serving("b", "abc", { members: membersOf("ab"), leader: 0n });
+  const stepWith = (known: object): string =>
+    stepOfC([serving("a", "abc", known), lagging], {}, { expectedClusterId: CLUSTER_ID });
+  assert.equal(stepWith({ members: membersOf("abc") }), "join");
+  assert.equal(stepWith({ removedIds: [7n, idOf("c")] }), "redraw");
+});

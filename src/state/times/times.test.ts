@@ -6,7 +6,7 @@ import type { Store } from "../../storage/mvcc/index.ts";
 import { TestFile } from "../../storage/mvcc/testkit.ts";
 import { type Moment, type Origin, revisionAges, revisionAt, revisionSince } from "./index.ts";
 import { readRow, RowWriter, rowKey } from "./row.ts";
-import { Times, TIMES_BUCKET } from "./times.ts";
+import { storeOrigin, Times, TIMES_BUCKET } from "./times.ts";
 
 const BEGIN_MS = 1_700_000_000_000;
 const AUTHORS = ["", "ann", "b\udcffb"];
@@ -240,4 +240,71 @@ test("a row has the documented bytes, and no bytes make its decoder throw", () =
   const fits = (bytes: Uint8Array) =>
     (readRow(rowKey(1), Uint8Array.of(1, ...bytes))?.last ?? 0) <= bytes.length;
   fc.assert(fc.property(fc.uint8Array(), fits));
+});
+
+test("a search by time is exact at the ends of the history, and where the clock went back", () => {
+  const found = (revision: number, timeMs: number, clockWentBack = false): Moment => ({
+    kind: "found",
+    revision,
+    timeMs,
+    clockWentBack,
+  });
+  // The times are those of the revisions from 2 on, and 0 is an unknown one.
+  for (const [timesMs, compacted, asked, moment, since] of [
+    [[], 0, 10, found(1, 0), 1],
+    [[10], 0, 9, { kind: "before", oldest: 2 }, 1],
+    [[10], 0, 10, found(2, 10), 1],
+    [[10], 0, 11, found(2, 10), 3],
+    [[10, 20, 20], 0, 20, found(4, 20), 3],
+    [[10, 20], 3, 19, { kind: "before", oldest: 3 }, 3],
+    [[10, 20], 3, 20, found(3, 20), 3],
+    [[11, 10], 0, 10, found(3, 10, true), 1],
+    [[11, 10], 3, 10, found(3, 10), 1],
+    [[10, 0, 0], 0, 11, { kind: "hole", first: 3, last: 4 }, 3],
+    [[0, 10], 0, 9, { kind: "hole", first: 2, last: 2 }, 1],
+  ] as const) {
+    const fixture = new Fixture();
+    for (const timeMs of timesMs) fixture.put("k", timeMs);
+    if (compacted > 0) fixture.compact(compacted);
+    const told = [fixture.at(asked), fixture.file.run(revisionSince(fixture.times, asked))];
+    assert.deepEqual(told, [moment, since], `${asked} in [${timesMs}]`);
+  }
+});
+
+test("steps of every encoded length, forward and back, are read exactly", () => {
+  const prng = new Prng(1);
+  const { times } = new Fixture();
+  let timeMs = BEGIN_MS;
+  for (let revision = 2; revision < 600; revision++) {
+    timeMs += prng.oneIn(8) ? [-1, -32, 32, 4095, 4096, -4096][prng.below(6)]! : prng.below(32);
+    const origin = { timeMs, author: prng.oneIn(30) ? "ann" : "", cause: 1 };
+    times.add(revision, origin);
+    assert.deepEqual(times.of(revision), origin);
+  }
+});
+
+test("an offline tool stores an origin only if its time is valid", () => {
+  for (const [timeMs, isStored] of [
+    [0, false],
+    [1, true],
+    [2 ** 49 - 1, true],
+    [2 ** 49, false],
+  ] as const) {
+    const fixture = new Fixture();
+    fixture.put("k", 0);
+    storeOrigin(fixture.file.db, 2, { timeMs, author: "", cause: 1 });
+    assert.equal(fixture.bucket.get(rowKey(2)) !== undefined, isStored);
+    fixture.restart();
+    assert.equal(fixture.of(2)?.timeMs, isStored ? timeMs : undefined);
+  }
+});
+
+test("a span joins ages that differ by at most 100 ms, or by 2 %", () => {
+  const fixture = new Fixture();
+  for (const age of [10_201, 10_200, 10_000, 101, 100, 0]) fixture.put("k", BEGIN_MS - age);
+  const spans = fixture.file.run(revisionAges(fixture.times, fixture.store, BEGIN_MS));
+  assert.deepEqual(
+    spans.map(({ lastRevision }) => lastRevision),
+    [1, 2, 4, 5, 7],
+  );
 });
