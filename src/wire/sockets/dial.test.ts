@@ -101,3 +101,19 @@ test("a connection is open when it is handed out", async () => {
     message: "dial tcp: address 99999: invalid port",
   });
 });
+
+test("a connect that throws, as Deno's does without a permission, fails only its address", async () => {
+  const network = new FakeNetwork("::1", "127.0.0.1");
+  const options: DialOptions = {
+    ...network.options,
+    connect(where) {
+      if ("path" in where || where.host === "::1") throw new Error("not permitted");
+      return network.options.connect!(where);
+    },
+  };
+  const socket = dial(HOST, options);
+  assert.equal(await network.next(), "127.0.0.1");
+  network.sockets.get("127.0.0.1")!.emit("connect");
+  assert.equal(await socket, network.sockets.get("127.0.0.1"));
+  await assert.rejects(dial({ path: "member.sock" }, options), /not permitted/);
+});

@@ -123,9 +123,20 @@ class Race {
     const place = this.#isOver ? undefined : this.#left.shift();
     if (place === undefined) return;
     if (this.#left.length > 0) this.#step = after(STEP_MS, () => this.#next());
-    const socket = this.#connect(place);
+    try {
+      this.#run(this.#connect(place));
+    } catch (error) {
+      // Deno throws at once if the program lacks the permission for an address.
+      this.#fail(error as Error);
+    }
+  }
+
+  #run(socket: Socket): void {
     this.#runners.add(socket);
-    const fail = (error: Error): void => this.#fail(socket, error);
+    const fail = (error: Error): void => {
+      this.#runners.delete(socket);
+      this.#fail(error);
+    };
     socket.once("error", fail);
     socket.once("connect", () => {
       socket.off("error", fail);
@@ -135,8 +146,7 @@ class Race {
     });
   }
 
-  #fail(socket: Socket, error: Error): void {
-    this.#runners.delete(socket);
+  #fail(error: Error): void {
     this.#problem ??= error;
     this.#next();
     if (this.#runners.size === 0) this.end(this.#problem);
