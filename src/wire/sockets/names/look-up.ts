@@ -10,6 +10,12 @@ import { type Machine, thisMachine } from "./machine.ts";
 import { addressesInHosts, namesInHosts, sourcesFor } from "./sources.ts";
 
 /**
+ * Without `--allow-sys`, Deno refuses to tell the machine's name and interfaces, or prompts for them
+ * at a terminal. So under Deno, its own resolver looks names up.
+ */
+const IS_DENO: boolean = "deno" in process.versions;
+
+/**
  * Returns all addresses of a host, in the order to try them. Rejects with the error of Node's
  * `lookup`, or with the reason of `signal`, after which nothing waits for the answer.
  */
@@ -92,7 +98,7 @@ async function addressesOf(
   isSearched: (domain: string) => boolean = () => true,
 ): Promise<readonly LookupAddress[]> {
   try {
-    if (!isOrdinary(host)) return await fromSystem(host);
+    if (IS_DENO || !isOrdinary(host)) return await fromSystem(host);
     const machine = await thisMachine();
     const domains = machine.resolvConf.domains.filter(isSearched);
     return await fromSources(host, { ...machine, resolvConf: { ...machine.resolvConf, domains } });
@@ -162,6 +168,7 @@ function inOrder(addresses: readonly string[]): LookupAddress[] {
 }
 
 function canReach(ipv6: string): boolean {
+  if (IS_DENO) return false;
   const scopeOf = (address: string): string | undefined => /^(::1$|fe8|f[cd])/.exec(address)?.[0];
   try {
     const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
