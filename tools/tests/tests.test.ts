@@ -48,7 +48,7 @@ test("the tests of the core are unit tests, unless they say otherwise", () => {
     ["src/storage/mvcc/a.test.ts", "", "unit"],
     ["src/server/api/handlers/a.test.ts", "", "unit"],
     ["src/consensus/peer/a.test.ts", "", "unit"],
-    ["test/reliability/sim/a.test.ts", "", "unit"],
+    ["test/reliability/sim/cluster/a.test.ts", "", "unit"],
     ["src/storage/mvcc/a.test.ts", "// Integration test: it runs tar.\n", "integration"],
     ["src/server/serve/a.test.ts", "", "integration"],
     ["test/clients/a.test.ts", "", "integration"],

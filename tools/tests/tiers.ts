@@ -10,7 +10,9 @@ const CORE: readonly string[] = [
   ...MODULES.filter(({ kind }) => kind !== "edge").map(({ path }) => path),
   "src/state",
   "src/consensus",
-  "test/reliability/sim",
+  "test/reliability/sim/cluster",
+  "test/reliability/sim/member",
+  "test/reliability/sim/members-file",
   "test/compatibility/story",
 ];
 

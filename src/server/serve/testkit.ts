@@ -22,7 +22,7 @@ export const HOST: Host = { ...machine(), io: nodeFileIo, lock: async () => {} }
 const QUIET = new Logger({ level: "fatal" });
 
 /** Bytes that a request may need at most. */
-class Memory {
+export class Memory {
   bytes = Number.POSITIVE_INFINITY;
   readonly hasHardLimit = true;
 
