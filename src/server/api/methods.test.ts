@@ -3,12 +3,22 @@ import { test } from "node:test";
 import { textToBytes as bytes } from "../../common/base/index.ts";
 import { api, CODE, type ErrorName, fail, MESSAGE_TYPE, RPC } from "../../wire/proto/index.ts";
 import type { Method } from "../../../test/reliability/sim/scripted/call.ts";
-import { GUEST, OWNER, READER, ROOT, story, storyOfThree } from "../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  GUEST,
+  OWNER,
+  READER,
+  ROOT,
+  story,
+  storyOfThree,
+} from "../../../test/reliability/sim/scripted/cluster.ts";
 import type { Who } from "../../../test/reliability/sim/scripted/server.ts";
 import { METHODS } from "./methods.ts";
 
-const ALL = Object.values(RPC).flatMap((service) => Object.values(service) as Method<object, object>[]);
-const methodOf = (name: string): Method<object, object> => ALL.find(({ path }) => new RegExp(`[./]${name}$`).test(path))!;
+const ALL = Object.values(RPC).flatMap(
+  (service) => Object.values(service) as Method<object, object>[],
+);
+const methodOf = (name: string): Method<object, object> =>
+  ALL.find(({ path }) => new RegExp(`[./]${name}$`).test(path))!;
 
 const key = bytes("own/1");
 const name = bytes("own/lock");
@@ -19,28 +29,83 @@ const [EMPTY, BAD, DENIED, OK] = ["userEmpty", "invalidAuthToken", "permissionDe
 
 /** What each of `CALLERS` gets, and the requests for which that holds. */
 const ACCESS: Record<string, [answers: string[], requests: Record<string, object>]> = {
-  anybody: [[OK, OK, OK, OK, OK, OK], { Authenticate: {}, "Health/Check": {}, "Health/List": {}, "Health/Watch": {} }],
+  anybody: [
+    [OK, OK, OK, OK, OK, OK],
+    { Authenticate: {}, "Health/Check": {}, "Health/List": {}, "Health/Watch": {} },
+  ],
   "anybody without a bad token": [[OK, BAD, OK, OK, OK, OK], { AuthStatus: {}, Txn: {} }],
-  "any user": [[EMPTY, BAD, OK, OK, OK, OK], { LeaseGrant: { TTL: 60 }, LeaseTimeToLive: { ID: 1n }, LeaseKeepAlive: { ID: 9n }, LeaseRevoke: { ID: 9n }, MemberList: {}, Status: {}, Alarm: {}, RevisionAt: {}, Times: {}, RevisionAges: {}, Peers: {}, "Policies/List": {} }],
-  "a reader of the keys": [[EMPTY, BAD, DENIED, OK, OK, OK], { Range: { key }, RangeStream: { key }, Txn: { failure: [{ requestRange: { key } }] }, "Watch/Watch": { createRequest: { key } }, Changes: { key }, Rollback: { key, toRevision: 1, dryRun: true }, Usage: { prefix: key }, Leader: { name }, LeaseTimeToLive: { ID: 1n, keys: true }, LeaseLeases: {} }],
-  "a writer of the keys": [[EMPTY, BAD, DENIED, DENIED, OK, OK], { Put: { key }, DeleteRange: { key }, Txn: { failure: [{ requestPut: { key } }] }, Rollback: { key: bytes("own/2"), toRevision: 1 }, LeaseKeepAlive: { ID: 1n }, Lock: { name }, Unlock: { key }, Campaign: { name }, Proclaim: { leader: candidate }, Resign: { leader: candidate }, "Policies/Check": { key }, LeaseRevoke: { ID: 1n } }],
-  "the user in question": [[EMPTY, BAD, DENIED, DENIED, OK, OK], { UserGet: { name: "owner" }, RoleGet: { role: "owner" } }],
-  root: [[EMPTY, BAD, DENIED, DENIED, DENIED, OK], {
-    Range: { key, rangeEnd: bytes("own1") },
-    RangeStream: { key, rangeEnd: bytes("own1") },
-    Changes: { key, rangeEnd: bytes("own1") },
-    Rollback: { key, rangeEnd: bytes("own1"), toRevision: 1, dryRun: true },
-    "Watch/Watch": { createRequest: { key, rangeEnd: bytes("own1") } },
-    Usage: { prefix: bytes("own") },
-    Alarm: { action: api.ALARM_ACTION.DEACTIVATE },
-    Try: { name: "p" },
-    ...withoutFields("Compact Hash HashKV Snapshot Defragment MoveLeader Downgrade"),
-    ...withoutFields("Entries Activity MemberAdd MemberRemove MemberUpdate MemberPromote"),
-    UserAdd: { name: "new" },
-    ...withoutFields("UserList UserDelete UserChangePassword UserGrantRole UserRevokeRole"),
-    ...withoutFields("RoleAdd RoleList RoleDelete RoleGrantPermission RoleRevokePermission"),
-    ...withoutFields("AuthEnable AuthDisable"),
-  }],
+  "any user": [
+    [EMPTY, BAD, OK, OK, OK, OK],
+    {
+      LeaseGrant: { TTL: 60 },
+      LeaseTimeToLive: { ID: 1n },
+      LeaseKeepAlive: { ID: 9n },
+      LeaseRevoke: { ID: 9n },
+      MemberList: {},
+      Status: {},
+      Alarm: {},
+      RevisionAt: {},
+      Times: {},
+      RevisionAges: {},
+      Peers: {},
+      "Policies/List": {},
+    },
+  ],
+  "a reader of the keys": [
+    [EMPTY, BAD, DENIED, OK, OK, OK],
+    {
+      Range: { key },
+      RangeStream: { key },
+      Txn: { failure: [{ requestRange: { key } }] },
+      "Watch/Watch": { createRequest: { key } },
+      Changes: { key },
+      Rollback: { key, toRevision: 1, dryRun: true },
+      Usage: { prefix: key },
+      Leader: { name },
+      LeaseTimeToLive: { ID: 1n, keys: true },
+      LeaseLeases: {},
+    },
+  ],
+  "a writer of the keys": [
+    [EMPTY, BAD, DENIED, DENIED, OK, OK],
+    {
+      Put: { key },
+      DeleteRange: { key },
+      Txn: { failure: [{ requestPut: { key } }] },
+      Rollback: { key: bytes("own/2"), toRevision: 1 },
+      LeaseKeepAlive: { ID: 1n },
+      Lock: { name },
+      Unlock: { key },
+      Campaign: { name },
+      Proclaim: { leader: candidate },
+      Resign: { leader: candidate },
+      "Policies/Check": { key },
+      LeaseRevoke: { ID: 1n },
+    },
+  ],
+  "the user in question": [
+    [EMPTY, BAD, DENIED, DENIED, OK, OK],
+    { UserGet: { name: "owner" }, RoleGet: { role: "owner" } },
+  ],
+  root: [
+    [EMPTY, BAD, DENIED, DENIED, DENIED, OK],
+    {
+      Range: { key, rangeEnd: bytes("own1") },
+      RangeStream: { key, rangeEnd: bytes("own1") },
+      Changes: { key, rangeEnd: bytes("own1") },
+      Rollback: { key, rangeEnd: bytes("own1"), toRevision: 1, dryRun: true },
+      "Watch/Watch": { createRequest: { key, rangeEnd: bytes("own1") } },
+      Usage: { prefix: bytes("own") },
+      Alarm: { action: api.ALARM_ACTION.DEACTIVATE },
+      Try: { name: "p" },
+      ...withoutFields("Compact Hash HashKV Snapshot Defragment MoveLeader Downgrade"),
+      ...withoutFields("Entries Activity MemberAdd MemberRemove MemberUpdate MemberPromote"),
+      UserAdd: { name: "new" },
+      ...withoutFields("UserList UserDelete UserChangePassword UserGrantRole UserRevokeRole"),
+      ...withoutFields("RoleAdd RoleList RoleDelete RoleGrantPermission RoleRevokePermission"),
+      ...withoutFields("AuthEnable AuthDisable"),
+    },
+  ],
 };
 
 function withoutFields(names: string): Record<string, object> {
@@ -48,10 +113,18 @@ function withoutFields(names: string): Record<string, object> {
 }
 
 test("the table of access has every method that can refuse a caller", () => {
-  const listed = Object.values(ACCESS).flatMap(([, requests]) => Object.keys(requests).map((one) => methodOf(one).path));
-  const missing = [...METHODS].filter(([path, { needs }]) => needs !== "nothing" && !listed.includes(path));
+  const paths = Object.values(ACCESS).flatMap(([, requests]) =>
+    Object.keys(requests).map((one) => methodOf(one).path),
+  );
+  const listed = new Set(paths);
+  const missing = [...METHODS].filter(
+    ([path, { needs }]) => needs !== "nothing" && !listed.has(path),
+  );
   // Observe ends without an error, which election.test.ts shows.
-  assert.deepEqual(missing.map(([path]) => path), [RPC.Election.Observe.path]);
+  assert.deepEqual(
+    missing.map(([path]) => path),
+    [RPC.Election.Observe.path],
+  );
 });
 
 for (const [who, [expected, requests]] of Object.entries(ACCESS)) {
@@ -67,7 +140,9 @@ for (const [who, [expected, requests]] of Object.entries(ACCESS)) {
         await sleep(10);
         const [first] = call.answers as Partial<api.WatchResponse>[];
         const text = first?.cancelReason ?? call.ended?.message ?? "";
-        answers.push([EMPTY, BAD, DENIED].find((one) => text.endsWith(fail(one as ErrorName).message)) ?? OK);
+        answers.push(
+          [EMPTY, BAD, DENIED].find((one) => text.endsWith(fail(one as ErrorName).message)) ?? OK,
+        );
         call.cancel();
       }
       assert.deepEqual({ method, answers }, { method, answers: expected });
@@ -96,23 +171,38 @@ const READS: readonly [method: string, request: object, waits: boolean][] = [
   ["Try", { name: "p", policy: bytes('{"version":1,"prefix":"a"}') }, true],
 ];
 
-storyOfThree("a member that lags answers no linearizable read", async ({ leader, follower, sleep }) => {
-  follower.drops = ({ type }) => type === MESSAGE_TYPE.app;
-  await leader.put("own/1");
-  const calls = READS.map(([method, request]) => follower.open(methodOf(method), request));
-  await sleep(300);
-  assert.deepEqual(calls.map(({ isOpen }, i) => READS[i]!.with(2, isOpen)), READS);
-  follower.drops = () => false;
-  await sleep(500);
-  assert.deepEqual(calls.filter(({ isOpen }) => isOpen), []);
-});
+storyOfThree(
+  "a member that lags answers no linearizable read",
+  async ({ leader, follower, sleep }) => {
+    follower.drops = ({ type }) => type === MESSAGE_TYPE.app;
+    await leader.put("own/1");
+    const calls = READS.map(([method, request]) => follower.open(methodOf(method), request));
+    await sleep(300);
+    assert.deepEqual(
+      calls.map(({ isOpen }, i) => READS[i]!.with(2, isOpen)),
+      READS,
+    );
+    follower.drops = () => false;
+    await sleep(500);
+    assert.deepEqual(
+      calls.filter(({ isOpen }) => isOpen),
+      [],
+    );
+  },
+);
 
-storyOfThree("a leader that is cut off fails each linearizable read", async ({ leader, isolate }) => {
-  isolate(leader);
-  const reads = [...READS, ["LeaseTimeToLive", {}, true] as const];
-  const outcomes = reads.map(([method, request]) => leader.outcome(methodOf(method), request));
-  assert.deepEqual(await Promise.all(outcomes), reads.map(([, , waits]) => (waits ? "timeout" : "ok")));
-});
+storyOfThree(
+  "a leader that is cut off fails each linearizable read",
+  async ({ leader, isolate }) => {
+    isolate(leader);
+    const reads = [...READS, ["LeaseTimeToLive", {}, true] as const];
+    const outcomes = reads.map(([method, request]) => leader.outcome(methodOf(method), request));
+    assert.deepEqual(
+      await Promise.all(outcomes),
+      reads.map(([, , waits]) => (waits ? "timeout" : "ok")),
+    );
+  },
+);
 
 story("a malformed request ends only its call", async ({ leader }) => {
   const unread = /\/(Peers|RevisionAges)$|Policies\/List$/;
@@ -138,9 +228,12 @@ story("a unary call takes exactly one request", async ({ leader }) => {
   }
 });
 
-storyOfThree("a stream that needs a leader ends without one", async ({ follower, isolate, sleep }) => {
-  const watch = follower.open(RPC.Watch.Watch, {}, { metadata: { hasleader: "true" } });
-  isolate(follower);
-  await sleep(6000);
-  assert.equal(watch.outcome, "noLeader");
-});
+storyOfThree(
+  "a stream that needs a leader ends without one",
+  async ({ follower, isolate, sleep }) => {
+    const watch = follower.open(RPC.Watch.Watch, {}, { metadata: { hasleader: "true" } });
+    isolate(follower);
+    await sleep(6000);
+    assert.equal(watch.outcome, "noLeader");
+  },
+);

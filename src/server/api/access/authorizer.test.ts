@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { fail, MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
-import { GUEST, ROOT, story, storyOfThree, storyWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  GUEST,
+  ROOT,
+  story,
+  storyOfThree,
+  storyWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 import type { SignedTokenPort } from "./ports.ts";
 
@@ -13,84 +19,121 @@ async function logIn(server: Server, name: string): Promise<Who> {
   return { token };
 }
 
-story("a token counts before a certificate, and only while authentication is on", async ({ leader, enableAuth }) => {
-  assert.equal(await leader.outcome(KV.Put, { key }, { token: "unknown.1" }), "ok");
-  await enableAuth();
-  const guest = await logIn(leader, "guest");
-  assert.equal(await leader.outcome(KV.Put, { key }, { ...ROOT, ...guest }), "permissionDenied");
-  assert.equal(await leader.outcome(KV.Put, { key }, { ...ROOT, token: "unknown.1" }), "invalidAuthToken");
-  assert.equal(leader.logged("invalid auth token").length, 1);
-});
+story(
+  "a token counts before a certificate, and only while authentication is on",
+  async ({ leader, enableAuth }) => {
+    assert.equal(await leader.outcome(KV.Put, { key }, { token: "unknown.1" }), "ok");
+    await enableAuth();
+    const guest = await logIn(leader, "guest");
+    assert.equal(await leader.outcome(KV.Put, { key }, { ...ROOT, ...guest }), "permissionDenied");
+    assert.equal(
+      await leader.outcome(KV.Put, { key }, { ...ROOT, token: "unknown.1" }),
+      "invalidAuthToken",
+    );
+    assert.equal(leader.logged("invalid auth token").length, 1);
+  },
+);
 
-storyWith({ flags: ["--auth-token-ttl=3"] })("a simple token expires unless it is used", async ({ leader, enableAuth, sleep }) => {
-  await enableAuth();
-  const owner = await logIn(leader, "owner");
-  for (const [idleMs, outcome] of [[2000, "ok"], [2000, "ok"], [5000, "invalidAuthToken"]] as const) {
-    await sleep(idleMs);
-    assert.equal(await leader.outcome(KV.Range, { key }, owner), outcome);
-  }
-});
+storyWith({ flags: ["--auth-token-ttl=3"] })(
+  "a simple token expires unless it is used",
+  async ({ leader, enableAuth, sleep }) => {
+    await enableAuth();
+    const owner = await logIn(leader, "owner");
+    for (const [idleMs, outcome] of [
+      [2000, "ok"],
+      [2000, "ok"],
+      [5000, "invalidAuthToken"],
+    ] as const) {
+      await sleep(idleMs);
+      assert.equal(await leader.outcome(KV.Range, { key }, owner), outcome);
+    }
+  },
+);
 
-story("rights are checked when the request arrives, not its headers", async ({ leader, enableAuth }) => {
-  await enableAuth();
-  await leader.call(Auth.UserGrantRole, { user: "guest", role: "root" }, ROOT);
-  const late = leader.open(RPC.Maintenance.HashKV, undefined, GUEST);
-  const running = [leader.open(RPC.Insight.Activity, {}, GUEST), leader.open(RPC.Backup.Entries, {}, GUEST)];
-  await leader.call(Auth.UserRevokeRole, { name: "guest", role: "root" }, ROOT);
-  late.write({});
-  for (const call of [late, ...running]) assert.equal(await call.over, fail("permissionDenied"));
-});
+story(
+  "rights are checked when the request arrives, not its headers",
+  async ({ leader, enableAuth }) => {
+    await enableAuth();
+    await leader.call(Auth.UserGrantRole, { user: "guest", role: "root" }, ROOT);
+    const late = leader.open(RPC.Maintenance.HashKV, undefined, GUEST);
+    const running = [
+      leader.open(RPC.Insight.Activity, {}, GUEST),
+      leader.open(RPC.Backup.Entries, {}, GUEST),
+    ];
+    await leader.call(Auth.UserRevokeRole, { name: "guest", role: "root" }, ROOT);
+    late.write({});
+    for (const call of [late, ...running]) assert.equal(await call.over, fail("permissionDenied"));
+  },
+);
 
 /** Tokens that are their identity as JSON. The real signatures need threads, and so real time. */
 const SIGNED: SignedTokenPort = {
   kind: "signed",
   sign: async (identity) => JSON.stringify(identity),
-  verify: async (token) => (token.startsWith("{") ? { identity: JSON.parse(token), isValid: () => true } : undefined),
+  verify: async (token) =>
+    token.startsWith("{") ? { identity: JSON.parse(token), isValid: () => true } : undefined,
 };
 
 for (const [kind, setup] of Object.entries({ simple: {}, signed: { tokens: SIGNED } })) {
-  storyWith({ size: 3, ...setup })(`a member that lags waits for a new role or ${kind} token`, async ({ leader, follower, enableAuth, sleep }) => {
-    await enableAuth();
-    follower.drops = ({ type }) => type === MESSAGE_TYPE.app;
-    await leader.call(Auth.UserGrantRole, { user: "guest", role: "root" }, ROOT);
-    const guest = await logIn(leader, "guest");
-    const calls = [follower.open(RPC.Maintenance.HashKV, {}, GUEST), follower.open(KV.Range, { key, serializable: true }, guest)];
-    await sleep(200);
-    follower.drops = () => false;
-    await sleep(500);
-    assert.deepEqual(calls.map(({ outcome }) => outcome), ["ok", "ok"]);
-  });
+  storyWith({ size: 3, ...setup })(
+    `a member that lags waits for a new role or ${kind} token`,
+    async ({ leader, follower, enableAuth, sleep }) => {
+      await enableAuth();
+      follower.drops = ({ type }) => type === MESSAGE_TYPE.app;
+      await leader.call(Auth.UserGrantRole, { user: "guest", role: "root" }, ROOT);
+      const guest = await logIn(leader, "guest");
+      const calls = [
+        follower.open(RPC.Maintenance.HashKV, {}, GUEST),
+        follower.open(KV.Range, { key, serializable: true }, guest),
+      ];
+      await sleep(200);
+      follower.drops = () => false;
+      await sleep(500);
+      assert.deepEqual(
+        calls.map(({ outcome }) => outcome),
+        ["ok", "ok"],
+      );
+    },
+  );
 }
 
-storyOfThree("without a leader, a member decides by its own state", async ({ leader, follower, enableAuth, isolate, sleep }) => {
-  await enableAuth();
-  isolate(follower);
-  const owner = await logIn(leader, "owner");
-  await sleep(3000);
-  const call = follower.open(RPC.Maintenance.HashKV, {}, GUEST);
-  await sleep(10);
-  assert.equal(call.outcome, "permissionDenied");
-  assert.equal(await follower.outcome(KV.Range, { key, serializable: true }, owner), "timeout");
-});
+storyOfThree(
+  "without a leader, a member decides by its own state",
+  async ({ leader, follower, enableAuth, isolate, sleep }) => {
+    await enableAuth();
+    isolate(follower);
+    const owner = await logIn(leader, "owner");
+    await sleep(3000);
+    const call = follower.open(RPC.Maintenance.HashKV, {}, GUEST);
+    await sleep(10);
+    assert.equal(call.outcome, "permissionDenied");
+    assert.equal(await follower.outcome(KV.Range, { key, serializable: true }, owner), "timeout");
+  },
+);
 
-storyWith({ tokens: SIGNED })("a signed token holds only at its revision of the users", async ({ leader, enableAuth }) => {
-  await enableAuth();
-  const { authRevision } = await leader.call(Auth.AuthStatus, {});
-  const at = (revision: number): Who => ({ token: JSON.stringify({ user: "owner", authRevision: revision }) });
-  for (const [who, expected] of [
-    [await logIn(leader, "owner"), "ok"],
-    [at(authRevision - 1), "authOldRevision"],
-    [at(authRevision + 1), "authOldRevision"],
-    [{ token: "unsigned" }, "invalidAuthToken"],
-    [{}, "userEmpty"],
-  ] as const) {
-    const outcomes = await Promise.all([
-      leader.outcome(KV.Range, { key }, who),
-      leader.outcome(KV.Txn, { compare: [{ key }] }, who),
-      leader.outcome(RPC.History.Rollback, { key, toRevision: 1 }, who),
-      leader.outcome(RPC.Policies.List, {}, who),
-      leader.outcome(RPC.Policies.Check, { key }, who),
-    ]);
-    assert.deepEqual(outcomes, Array(5).fill(expected));
-  }
-});
+storyWith({ tokens: SIGNED })(
+  "a signed token holds only at its revision of the users",
+  async ({ leader, enableAuth }) => {
+    await enableAuth();
+    const { authRevision } = await leader.call(Auth.AuthStatus, {});
+    const at = (revision: number): Who => ({
+      token: JSON.stringify({ user: "owner", authRevision: revision }),
+    });
+    for (const [who, expected] of [
+      [await logIn(leader, "owner"), "ok"],
+      [at(authRevision - 1), "authOldRevision"],
+      [at(authRevision + 1), "authOldRevision"],
+      [{ token: "unsigned" }, "invalidAuthToken"],
+      [{}, "userEmpty"],
+    ] as const) {
+      const outcomes = await Promise.all([
+        leader.outcome(KV.Range, { key }, who),
+        leader.outcome(KV.Txn, { compare: [{ key }] }, who),
+        leader.outcome(RPC.History.Rollback, { key, toRevision: 1 }, who),
+        leader.outcome(RPC.Policies.List, {}, who),
+        leader.outcome(RPC.Policies.Check, { key }, who),
+      ]);
+      assert.deepEqual(outcomes, Array(5).fill(expected));
+    }
+  },
+);

@@ -16,7 +16,10 @@ function fixture() {
       return { identity: { user, authRevision: 1 }, isValid: () => !expired.has(user) };
     },
   };
-  const tokens = new VerifiedTokens(port, new FairQueue({ spawn: () => {}, nextTurn: async () => {} }));
+  const tokens = new VerifiedTokens(
+    port,
+    new FairQueue({ spawn: () => {}, nextTurn: async () => {} }),
+  );
   const call = new FakeCall("");
   return { tokens, checked, expired, verify: (token: string) => tokens.verify(token, call) };
 }

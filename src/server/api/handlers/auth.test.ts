@@ -12,7 +12,10 @@ story("each change of users and roles shows in the next read", async ({ leader, 
   await enableAuth();
   const ask: Server["call"] = (method, request) => leader.call(method, request, ROOT);
   const after = await ask(Auth.AuthStatus, {});
-  assert.deepEqual([before.enabled, after.enabled, after.authRevision - before.authRevision], [false, true, 14]);
+  assert.deepEqual(
+    [before.enabled, after.enabled, after.authRevision - before.authRevision],
+    [false, true, 14],
+  );
   assert.deepEqual((await ask(Auth.UserGet, { name: "owner" })).roles, ["owner"]);
   assert.equal((await ask(Auth.RoleGet, { role: "owner" })).perm.length, 1);
 
@@ -33,5 +36,8 @@ story("each change of users and roles shows in the next read", async ({ leader, 
 
 story("the name of a user has a limit", async ({ leader }) => {
   const add = (length: number) => leader.outcome(Auth.UserAdd, { name: "n".repeat(length) });
-  assert.deepEqual([await add(NAME_BYTES_MAX), await add(NAME_BYTES_MAX + 1)], ["ok", "nameTooLong"]);
+  assert.deepEqual(
+    [await add(NAME_BYTES_MAX), await add(NAME_BYTES_MAX + 1)],
+    ["ok", "nameTooLong"],
+  );
 });

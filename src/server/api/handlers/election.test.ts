@@ -5,48 +5,71 @@ import { GUEST, story } from "../../../../test/reliability/sim/scripted/cluster.
 
 const { Campaign, Leader, Observe, Proclaim, Resign } = RPC.Election;
 const name = bytes("e");
-const valuesOf = (answers: readonly api.LeaderResponse[]): string[] => answers.map(({ kv }) => bytesToText(kv!.value));
+const valuesOf = (answers: readonly api.LeaderResponse[]): string[] =>
+  answers.map(({ kv }) => bytesToText(kv!.value));
 
-story("the first candidate leads until it resigns, and observers see each value once", async ({ leader: server, sleep }) => {
-  const [observer, slow] = [server.open(Observe, { name }), server.open(Observe, { name })];
-  slow.bytesMax = 0;
-  const { leader } = await server.call(Campaign, { name, value: bytes("first") });
-  const [gone, next] = ["gone", "next"].map((value) => server.open(Campaign, { name, value: bytes(value) }));
-  await sleep(10);
-  gone!.cancel();
-  await server.call(Proclaim, { leader, value: bytes("proclaimed") });
-  for (let i = 0; i < 2; i++) {
-    const again = await server.call(Campaign, { name, lease: leader!.lease, value: bytes("again") });
-    assert.deepEqual(again.leader, leader);
-  }
-  const current = await server.call(Leader, { name });
-  assert.deepEqual([valuesOf([current]), current.kv!.lease, next!.outcome], [["again"], leader!.lease, "open"]);
-  await server.call(Resign, { leader });
-  await next!.over;
-  assert.ok(slow.answers.length <= 2);
-  slow.drain();
-  await sleep(200);
-  for (const { answers } of [observer, slow]) assert.deepEqual(valuesOf(answers), ["first", "proclaimed", "again", "next"]);
-});
+story(
+  "the first candidate leads until it resigns, and observers see each value once",
+  async ({ leader: server, sleep }) => {
+    const [observer, slow] = [server.open(Observe, { name }), server.open(Observe, { name })];
+    slow.bytesMax = 0;
+    const { leader } = await server.call(Campaign, { name, value: bytes("first") });
+    const [gone, next] = ["gone", "next"].map((value) =>
+      server.open(Campaign, { name, value: bytes(value) }),
+    );
+    await sleep(10);
+    gone!.cancel();
+    await server.call(Proclaim, { leader, value: bytes("proclaimed") });
+    for (let i = 0; i < 2; i++) {
+      const again = await server.call(Campaign, {
+        name,
+        lease: leader!.lease,
+        value: bytes("again"),
+      });
+      assert.deepEqual(again.leader, leader);
+    }
+    const current = await server.call(Leader, { name });
+    assert.deepEqual(
+      [valuesOf([current]), current.kv!.lease, next!.outcome],
+      [["again"], leader!.lease, "open"],
+    );
+    await server.call(Resign, { leader });
+    await next!.over;
+    assert.ok(slow.answers.length <= 2);
+    slow.drain();
+    await sleep(200);
+    for (const { answers } of [observer, slow])
+      assert.deepEqual(valuesOf(answers), ["first", "proclaimed", "again", "next"]);
+  },
+);
 
-story("the key of an earlier campaign neither proclaims nor resigns", async ({ leader: server, sleep }) => {
-  const { leader } = await server.call(Campaign, { name });
-  await server.call(Resign, { leader });
-  const observer = server.open(Observe, { name });
-  assert.equal(await server.outcome(Leader, { name }), "election: no leader");
-  await server.call(Campaign, { name, lease: leader!.lease, value: bytes("new") });
-  assert.equal(await server.outcome(Proclaim, { leader }), "election: not leader");
-  await server.call(Resign, { leader });
-  await sleep(200);
-  assert.deepEqual(valuesOf([await server.call(Leader, { name }), ...observer.answers]), ["new", "new"]);
-  assert.equal(await server.outcome(Proclaim, {}), '"leader" field must be provided');
-  assert.equal(await server.outcome(Resign, {}), '"leader" field must be provided');
-});
+story(
+  "the key of an earlier campaign neither proclaims nor resigns",
+  async ({ leader: server, sleep }) => {
+    const { leader } = await server.call(Campaign, { name });
+    await server.call(Resign, { leader });
+    const observer = server.open(Observe, { name });
+    assert.equal(await server.outcome(Leader, { name }), "election: no leader");
+    await server.call(Campaign, { name, lease: leader!.lease, value: bytes("new") });
+    assert.equal(await server.outcome(Proclaim, { leader }), "election: not leader");
+    await server.call(Resign, { leader });
+    await sleep(200);
+    assert.deepEqual(valuesOf([await server.call(Leader, { name }), ...observer.answers]), [
+      "new",
+      "new",
+    ]);
+    assert.equal(await server.outcome(Proclaim, {}), '"leader" field must be provided');
+    assert.equal(await server.outcome(Resign, {}), '"leader" field must be provided');
+  },
+);
 
-story("an observer without the right to read gets an empty stream", async ({ leader, enableAuth }) => {
-  await leader.call(Campaign, { name });
-  await enableAuth();
-  const call = leader.open(Observe, { name }, GUEST);
-  await call.over;
-  assert.deepEqual([call.outcome, call.answers], ["ok", []]);
-});
+story(
+  "an observer without the right to read gets an empty stream",
+  async ({ leader, enableAuth }) => {
+    await leader.call(Campaign, { name });
+    await enableAuth();
+    const call = leader.open(Observe, { name }, GUEST);
+    await call.over;
+    assert.deepEqual([call.outcome, call.answers], ["ok", []]);
+  },
+);

@@ -16,7 +16,10 @@ story("a member serves unless it has stopped or its disk is stalled", async ({ l
     [() => health.followDisk(undefined), SERVING],
   ] as const) {
     change();
-    assert.deepEqual([await leader.call(Check, {}), watch.answers.at(-1)], [{ status }, { status }]);
+    assert.deepEqual(
+      [await leader.call(Check, {}), watch.answers.at(-1)],
+      [{ status }, { status }],
+    );
     assert.deepEqual((await leader.call(List, {})).statuses, [{ key: "", value: { status } }]);
   }
   assert.equal(watch.answers.length, 5);

@@ -15,63 +15,83 @@ type Row = readonly [method: keyof typeof KV, request: object, outcome: string];
 
 async function assertOutcomes(server: Server, rows: readonly Row[]): Promise<void> {
   for (const [i, [name, request, outcome]] of rows.entries()) {
-    assert.equal(await server.outcome(KV[name] as Method<object, object>, request), outcome, `row ${i}: ${name}`);
+    assert.equal(
+      await server.outcome(KV[name] as Method<object, object>, request),
+      outcome,
+      `row ${i}: ${name}`,
+    );
   }
 }
 
 for (const hasShortSlices of [false, true]) {
-  const limited = storyWith({ hasShortSlices, flags: ["--max-txn-ops=3", "--max-request-bytes=1000"] });
-  limited(`bad requests and reads stay out of the log${hasShortSlices ? ", in slices" : ""}`, async ({ leader }) => {
-    const index = leader.member.committedIndex;
-    await assertOutcomes(leader, [
-      ["Put", {}, "emptyKey"],
-      ["Put", { ...putOf(1), ignoreValue: true }, "valueProvided"],
-      ["Put", { key, lease: 1n, ignoreLease: true }, "leaseProvided"],
-      ["Put", putOf(1000), "requestTooLarge"],
-      ["DeleteRange", {}, "emptyKey"],
-      ["Range", {}, "emptyKey"],
-      ["Range", { key, sortOrder: 9 }, "invalidSortOption"],
-      ["Range", { key, revision: 2 }, "futureRev"],
-      ["Txn", { success: reads(3), failure: reads(3) }, "ok"],
-      ["Txn", { success: reads(4) }, "tooManyOps"],
-      ["Txn", { failure: reads(4) }, "tooManyOps"],
-      ["Txn", { success: [{ requestPut: { key } }, { requestPut: { key } }] }, "duplicateKey"],
-      ["Txn", { success: [{ requestPut: putOf(1000) }] }, "requestTooLarge"],
-      ["Txn", { success: [{ requestRange: { key, revision: 2 } }] }, "futureRev"],
-    ]);
-    assert.equal(leader.member.committedIndex, index);
-    await assertOutcomes(leader, [["Put", putOf(950), "ok"]]);
+  const limited = storyWith({
+    hasShortSlices,
+    flags: ["--max-txn-ops=3", "--max-request-bytes=1000"],
   });
+  limited(
+    `bad requests and reads stay out of the log${hasShortSlices ? ", in slices" : ""}`,
+    async ({ leader }) => {
+      const index = leader.member.committedIndex;
+      await assertOutcomes(leader, [
+        ["Put", {}, "emptyKey"],
+        ["Put", { ...putOf(1), ignoreValue: true }, "valueProvided"],
+        ["Put", { key, lease: 1n, ignoreLease: true }, "leaseProvided"],
+        ["Put", putOf(1000), "requestTooLarge"],
+        ["DeleteRange", {}, "emptyKey"],
+        ["Range", {}, "emptyKey"],
+        ["Range", { key, sortOrder: 9 }, "invalidSortOption"],
+        ["Range", { key, revision: 2 }, "futureRev"],
+        ["Txn", { success: reads(3), failure: reads(3) }, "ok"],
+        ["Txn", { success: reads(4) }, "tooManyOps"],
+        ["Txn", { failure: reads(4) }, "tooManyOps"],
+        ["Txn", { success: [{ requestPut: { key } }, { requestPut: { key } }] }, "duplicateKey"],
+        ["Txn", { success: [{ requestPut: putOf(1000) }] }, "requestTooLarge"],
+        ["Txn", { success: [{ requestRange: { key, revision: 2 } }] }, "futureRev"],
+      ]);
+      assert.equal(leader.member.committedIndex, index);
+      await assertOutcomes(leader, [["Put", putOf(950), "ok"]]);
+    },
+  );
 }
 
-story("without memory, only small reads and requests that free some are served", async ({ leader }) => {
-  await leader.put("k");
-  await leader.call(RPC.Lease.LeaseGrant, { ID: 1n, TTL: 60 });
-  leader.memory.bytes = 0;
-  await assertOutcomes(leader, [
-    ["Put", { key }, "tooManyRequests"],
-    ["Txn", { success: [{ requestPut: { key } }] }, "tooManyRequests"],
-    ["Range", ALL, "tooManyRequests"],
-    ["Range", { ...ALL, countOnly: true }, "ok"],
-    ["Range", { key }, "ok"],
-    ["DeleteRange", ALL, "ok"],
-    ["Compact", { revision: 2 }, "ok"],
-  ]);
-  assert.equal(await leader.outcome(RPC.Lease.LeaseGrant, { TTL: 60 }), "tooManyRequests");
-  assert.equal(await leader.outcome(RPC.Lease.LeaseRevoke, { ID: 1n }), "ok");
-  assert.equal(await leader.outcome(RPC.History.Changes, { key }), "tooManyRequests");
-  assert.equal(await leader.outcome(RPC.Policies.Check, { key }), "tooManyRequests");
-  const watch = leader.open(RPC.Watch.Watch, { createRequest: { key } });
-  assert.match(watch.answers[0]!.cancelReason, /too many requests/);
-});
+story(
+  "without memory, only small reads and requests that free some are served",
+  async ({ leader }) => {
+    await leader.put("k");
+    await leader.call(RPC.Lease.LeaseGrant, { ID: 1n, TTL: 60 });
+    leader.memory.bytes = 0;
+    await assertOutcomes(leader, [
+      ["Put", { key }, "tooManyRequests"],
+      ["Txn", { success: [{ requestPut: { key } }] }, "tooManyRequests"],
+      ["Range", ALL, "tooManyRequests"],
+      ["Range", { ...ALL, countOnly: true }, "ok"],
+      ["Range", { key }, "ok"],
+      ["DeleteRange", ALL, "ok"],
+      ["Compact", { revision: 2 }, "ok"],
+    ]);
+    assert.equal(await leader.outcome(RPC.Lease.LeaseGrant, { TTL: 60 }), "tooManyRequests");
+    assert.equal(await leader.outcome(RPC.Lease.LeaseRevoke, { ID: 1n }), "ok");
+    assert.equal(await leader.outcome(RPC.History.Changes, { key }), "tooManyRequests");
+    assert.equal(await leader.outcome(RPC.Policies.Check, { key }), "tooManyRequests");
+    const watch = leader.open(RPC.Watch.Watch, { createRequest: { key } });
+    assert.match(watch.answers[0]!.cancelReason, /too many requests/);
+  },
+);
 
-for (const [method, request] of [[KV.Put, { key }], [KV.Txn, { success: [{ requestPut: { key } }] }], [RPC.Lease.LeaseGrant, { TTL: 60 }]] as [Method<object, object>, object][]) {
-  storyWith({ flags: ["--quota-backend-bytes=1"] })(`${method.path} above the quota only raises the alarm`, async ({ leader }) => {
-    assert.equal(await leader.outcome(method, request), "noSpace");
-    assert.ok(leader.member.state.alarms.hasNoSpace);
-    assert.deepEqual(await leader.list(), []);
-    assert.deepEqual((await leader.call(RPC.Lease.LeaseLeases, {})).leases, []);
-  });
+for (const [method, request] of [
+  [KV.Put, { key }],
+  [KV.Txn, { success: [{ requestPut: { key } }] }],
+  [RPC.Lease.LeaseGrant, { TTL: 60 }],
+] as [Method<object, object>, object][]) {
+  storyWith({ flags: ["--quota-backend-bytes=1"] })(
+    `${method.path} above the quota only raises the alarm`,
+    async ({ leader }) => {
+      assert.equal(await leader.outcome(method, request), "noSpace");
+      assert.ok(leader.member.state.alarms.hasNoSpace);
+      assert.deepEqual(await leader.list(), []);
+      assert.deepEqual((await leader.call(RPC.Lease.LeaseLeases, {})).leases, []);
+    },
+  );
 }
 
 story("a physical compaction is answered when its records are gone", async ({ leader }) => {
@@ -91,15 +111,21 @@ story("a physical compaction is answered when its records are gone", async ({ le
   ]);
 });
 
-storyWith({ hasShortSlices: true })("a txn that reads in slices sees one revision, also through a compaction", async ({ leader, sleep }) => {
-  await leader.put("k", "old");
-  const txns = [];
-  for (let i = 0; i < 10; i++) {
-    txns.push(leader.call(KV.Txn, { success: reads(40) }));
-    await leader.call(KV.Compact, { revision: await leader.put("k", `${i}`) });
-    await sleep(1);
-  }
-  for (const { header, responses } of await Promise.all(txns)) {
-    assert.deepEqual(responses.map(({ responseRange }) => responseRange!.kvs[0]!.modRevision), Array(40).fill(header!.revision));
-  }
-});
+storyWith({ hasShortSlices: true })(
+  "a txn that reads in slices sees one revision, also through a compaction",
+  async ({ leader, sleep }) => {
+    await leader.put("k", "old");
+    const txns = [];
+    for (let i = 0; i < 10; i++) {
+      txns.push(leader.call(KV.Txn, { success: reads(40) }));
+      await leader.call(KV.Compact, { revision: await leader.put("k", `${i}`) });
+      await sleep(1);
+    }
+    for (const { header, responses } of await Promise.all(txns)) {
+      assert.deepEqual(
+        responses.map(({ responseRange }) => responseRange!.kvs[0]!.modRevision),
+        Array(40).fill(header!.revision),
+      );
+    }
+  },
+);

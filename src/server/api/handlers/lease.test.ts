@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts";
 import { RPC } from "../../../wire/proto/index.ts";
-import { OWNER, storyOfThree, storyWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  OWNER,
+  storyOfThree,
+  storyWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 
 const { LeaseGrant, LeaseKeepAlive, LeaseLeases, LeaseRevoke, LeaseTimeToLive } = RPC.Lease;
@@ -15,73 +19,117 @@ async function renew(server: Server, ids: readonly bigint[], who?: Who): Promise
   return [...call.answers.map(({ ID, TTL }) => `${ID}:${TTL}`), call.outcome];
 }
 
-storyOfThree("a lease gets the id that was asked for, or a new positive one", async ({ leader, servers }) => {
-  assert.equal((await leader.call(LeaseGrant, { ID: -5n, TTL: 60 })).ID, -5n);
-  assert.equal(await leader.outcome(LeaseGrant, { ID: -5n, TTL: 60 }), "leaseExist");
-  const granted = await Promise.all(servers.map((server) => server.call(LeaseGrant, { TTL: 60 })));
-  assert.ok(granted.every(({ ID, TTL }) => ID > 0n && TTL === 60));
-  await leader.call(LeaseRevoke, { ID: -5n });
-  const { leases } = await leader.call(LeaseLeases, {});
-  assert.deepEqual(leases.map(({ ID }) => ID).sort(), granted.map(({ ID }) => ID).sort());
-});
+storyOfThree(
+  "a lease gets the id that was asked for, or a new positive one",
+  async ({ leader, servers }) => {
+    assert.equal((await leader.call(LeaseGrant, { ID: -5n, TTL: 60 })).ID, -5n);
+    assert.equal(await leader.outcome(LeaseGrant, { ID: -5n, TTL: 60 }), "leaseExist");
+    const granted = await Promise.all(
+      servers.map((server) => server.call(LeaseGrant, { TTL: 60 })),
+    );
+    assert.ok(granted.every(({ ID, TTL }) => ID > 0n && TTL === 60));
+    await leader.call(LeaseRevoke, { ID: -5n });
+    const { leases } = await leader.call(LeaseLeases, {});
+    assert.deepEqual(leases.map(({ ID }) => ID).sort(), granted.map(({ ID }) => ID).sort());
+  },
+);
 
 for (const role of ["leader", "follower"] as const) {
-  storyOfThree(`a ${role} tells the time that is left, until the lease ends`, async ({ [role]: server, sleep }) => {
-    const look = async (keys: boolean) => {
-      const found = await server.call(LeaseTimeToLive, { ID: 1n, keys });
-      return [found.TTL, found.grantedTTL, ...found.keys.map((key) => bytesToText(key))];
-    };
-    await server.call(LeaseGrant, { ID: 1n, TTL: 5 });
-    await server.put("a", "", 1n);
-    await sleep(2500);
-    assert.deepEqual([await look(true), await look(false)], [[2, 5, "a"], [2, 5]]);
-    await renew(server, [1n]);
-    await sleep(4900);
-    assert.deepEqual(await look(true), [0, 5, "a"]);
-    await sleep(101);
-    assert.deepEqual(await look(true), [-1, 0]);
-    assert.deepEqual(await renew(server, [1n]), ["1:0", "ok"]);
-    assert.deepEqual([await look(true), await server.list()], [[-1, 0], []]);
-  });
+  storyOfThree(
+    `a ${role} tells the time that is left, until the lease ends`,
+    async ({ [role]: server, sleep }) => {
+      const look = async (keys: boolean) => {
+        const found = await server.call(LeaseTimeToLive, { ID: 1n, keys });
+        return [found.TTL, found.grantedTTL, ...found.keys.map((key) => bytesToText(key))];
+      };
+      await server.call(LeaseGrant, { ID: 1n, TTL: 5 });
+      await server.put("a", "", 1n);
+      await sleep(2500);
+      assert.deepEqual(
+        [await look(true), await look(false)],
+        [
+          [2, 5, "a"],
+          [2, 5],
+        ],
+      );
+      await renew(server, [1n]);
+      await sleep(4900);
+      assert.deepEqual(await look(true), [0, 5, "a"]);
+      await sleep(101);
+      assert.deepEqual(await look(true), [-1, 0]);
+      assert.deepEqual(await renew(server, [1n]), ["1:0", "ok"]);
+      assert.deepEqual([await look(true), await server.list()], [[-1, 0], []]);
+    },
+  );
 
-  storyOfThree(`a ${role} renews in order, up to a lease that is not the caller's`, async ({ [role]: server, enableAuth }) => {
-    for (const id of [1, 2, 3]) await server.call(LeaseGrant, { ID: BigInt(id), TTL: 10 * id });
-    await server.put("other", "", 3n);
-    assert.deepEqual(await renew(server, []), ["ok"]);
-    assert.deepEqual(await renew(server, [2n, 9n, 1n, 3n]), ["2:20", "9:0", "1:10", "3:30", "ok"]);
-    await enableAuth();
-    assert.deepEqual(await renew(server, [1n, 9n, 3n, 2n], OWNER), ["1:10", "9:0", "permissionDenied"]);
-    assert.deepEqual(await renew(server, [1n]), ["userEmpty"]);
-  });
+  storyOfThree(
+    `a ${role} renews in order, up to a lease that is not the caller's`,
+    async ({ [role]: server, enableAuth }) => {
+      for (const id of [1, 2, 3]) await server.call(LeaseGrant, { ID: BigInt(id), TTL: 10 * id });
+      await server.put("other", "", 3n);
+      assert.deepEqual(await renew(server, []), ["ok"]);
+      assert.deepEqual(await renew(server, [2n, 9n, 1n, 3n]), [
+        "2:20",
+        "9:0",
+        "1:10",
+        "3:30",
+        "ok",
+      ]);
+      await enableAuth();
+      assert.deepEqual(await renew(server, [1n, 9n, 3n, 2n], OWNER), [
+        "1:10",
+        "9:0",
+        "permissionDenied",
+      ]);
+      assert.deepEqual(await renew(server, [1n]), ["userEmpty"]);
+    },
+  );
 
-  storyOfThree(`a ${role} that is cut off renews nothing`, async ({ [role]: server, isolate, sleep }) => {
-    await server.call(LeaseGrant, { ID: 1n, TTL: 60 });
-    isolate(server);
-    await sleep(300);
-    const outcomes = await Promise.all([renew(server, [1n]), server.outcome(LeaseTimeToLive, { ID: 1n })]);
-    assert.match(outcomes.join(), /^noLeader,(noLeader|timeout)$/);
-  });
+  storyOfThree(
+    `a ${role} that is cut off renews nothing`,
+    async ({ [role]: server, isolate, sleep }) => {
+      await server.call(LeaseGrant, { ID: 1n, TTL: 60 });
+      isolate(server);
+      await sleep(300);
+      const outcomes = await Promise.all([
+        renew(server, [1n]),
+        server.outcome(LeaseTimeToLive, { ID: 1n }),
+      ]);
+      assert.match(outcomes.join(), /^noLeader,(noLeader|timeout)$/);
+    },
+  );
 }
 
-storyOfThree("a stream renews through a change of the leader, and the lease ends without it", async ({ leader, follower, sleep }) => {
-  await leader.call(LeaseGrant, { ID: 1n, TTL: 3 });
-  await leader.put("a", "", 1n);
-  const call = leader.open(LeaseKeepAlive);
-  await leader.call(RPC.Maintenance.MoveLeader, { targetID: follower.id });
-  for (let i = 0; i < 3; i++) {
-    call.write({ ID: 1n });
+storyOfThree(
+  "a stream renews through a change of the leader, and the lease ends without it",
+  async ({ leader, follower, sleep }) => {
+    await leader.call(LeaseGrant, { ID: 1n, TTL: 3 });
+    await leader.put("a", "", 1n);
+    const call = leader.open(LeaseKeepAlive);
+    await leader.call(RPC.Maintenance.MoveLeader, { targetID: follower.id });
+    for (let i = 0; i < 3; i++) {
+      call.write({ ID: 1n });
+      await sleep(2000);
+    }
+    assert.deepEqual(
+      [call.answers.map(({ TTL }) => TTL), await leader.list()],
+      [[3, 3, 3], ["a="]],
+    );
+    assert.equal(leader.member.state.lessor.isPrimary, false);
     await sleep(2000);
-  }
-  assert.deepEqual([call.answers.map(({ TTL }) => TTL), await leader.list()], [[3, 3, 3], ["a="]]);
-  assert.equal(leader.member.state.lessor.isPrimary, false);
-  await sleep(2000);
-  assert.deepEqual(await leader.list(), []);
-});
+    assert.deepEqual(await leader.list(), []);
+  },
+);
 
-storyWith({ flags: ["--max-txn-ops=3000"] })("a list of keys that takes several slices has each once", async ({ leader }) => {
-  await leader.call(LeaseGrant, { ID: 1n, TTL: 60 });
-  const names = Array.from({ length: 2001 }, (_, i) => `${1000 + i}`);
-  await leader.call(RPC.KV.Txn, { success: names.map((name) => ({ requestPut: { key: bytes(name), lease: 1n } })) });
-  const { keys } = await leader.call(LeaseTimeToLive, { ID: 1n, keys: true });
-  assert.deepEqual(keys.map((key) => bytesToText(key)).sort(), names);
-});
+storyWith({ flags: ["--max-txn-ops=3000"] })(
+  "a list of keys that takes several slices has each once",
+  async ({ leader }) => {
+    await leader.call(LeaseGrant, { ID: 1n, TTL: 60 });
+    const names = Array.from({ length: 2001 }, (_, i) => `${1000 + i}`);
+    await leader.call(RPC.KV.Txn, {
+      success: names.map((name) => ({ requestPut: { key: bytes(name), lease: 1n } })),
+    });
+    const { keys } = await leader.call(LeaseTimeToLive, { ID: 1n, keys: true });
+    assert.deepEqual(keys.map((key) => bytesToText(key)).sort(), names);
+  },
+);

@@ -38,29 +38,38 @@ story("a caller whose lease has ended does not get the lock", async ({ leader, s
   await leader.call(RPC.Lease.LeaseRevoke, { ID: 1n });
   await leader.call(Unlock, { key });
   assert.equal(await late, "mutex: session is expired");
-  assert.deepEqual(await leader.open(Lock, { name, lease: 1n }).over, { ...fail("leaseNotFound"), code: CODE.unknown });
+  assert.deepEqual(await leader.open(Lock, { name, lease: 1n }).over, {
+    ...fail("leaseNotFound"),
+    code: CODE.unknown,
+  });
 });
 
-story("only a user gets a lease for a lock, and it lasts a minute", async ({ leader, enableAuth }) => {
-  await enableAuth();
-  assert.equal(await leader.outcome(Lock, { name }), "userEmpty");
-  await leader.call(Lock, { name }, ROOT);
-  const { leases } = await leader.call(RPC.Lease.LeaseLeases, {}, ROOT);
-  assert.equal(leases.length, 1);
-  assert.equal((await leader.call(RPC.Lease.LeaseTimeToLive, leases[0]!, ROOT)).grantedTTL, 60);
-});
+story(
+  "only a user gets a lease for a lock, and it lasts a minute",
+  async ({ leader, enableAuth }) => {
+    await enableAuth();
+    assert.equal(await leader.outcome(Lock, { name }), "userEmpty");
+    await leader.call(Lock, { name }, ROOT);
+    const { leases } = await leader.call(RPC.Lease.LeaseLeases, {}, ROOT);
+    assert.equal(leases.length, 1);
+    assert.equal((await leader.call(RPC.Lease.LeaseTimeToLive, leases[0]!, ROOT)).grantedTTL, 60);
+  },
+);
 
 for (const method of [Lock, RPC.Election.Campaign] as Method<object, object>[]) {
-  story(`${method.path} leaves no key of a caller that has left without a lease`, async ({ leader, sleep }) => {
-    leader.diskMs = () => 2;
-    for (let ms = 0; ms < 10; ms++) {
-      const call = leader.open(method, { name: bytes(`${ms}`) });
-      await sleep(ms);
-      call.cancel();
-      await sleep(50);
-      assert.equal((await leader.list(`${ms}/`)).length, call.answers.length);
-    }
-  });
+  story(
+    `${method.path} leaves no key of a caller that has left without a lease`,
+    async ({ leader, sleep }) => {
+      leader.diskMs = () => 2;
+      for (let ms = 0; ms < 10; ms++) {
+        const call = leader.open(method, { name: bytes(`${ms}`) });
+        await sleep(ms);
+        call.cancel();
+        await sleep(50);
+        assert.equal((await leader.list(`${ms}/`)).length, call.answers.length);
+      }
+    },
+  );
 }
 
 story("a stop ends the calls that wait", async ({ leader, sleep }) => {

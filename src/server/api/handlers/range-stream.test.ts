@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { api, prefixRange, RPC } from "../../../wire/proto/index.ts";
-import { READER, ROOT, story, storyWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  READER,
+  ROOT,
+  story,
+  storyWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 
 const { RangeStream } = RPC.KV;
@@ -13,30 +18,49 @@ async function fill(server: Server): Promise<void> {
 }
 
 /** The messages of a stream, joined as protobuf merges them. */
-function joined(answers: readonly api.RangeStreamResponse[]): api.RangeResponse {
+function joined(answers: readonly api.RangeStreamResponse[]): Pick<api.RangeResponse, "kvs"> {
   const parts = answers.map(({ rangeResponse }) => rangeResponse!);
   return { ...parts.at(-1)!, kvs: parts.flatMap(({ kvs }) => kvs) };
 }
 
-storyWith({ flags: ["--max-request-bytes=200"] })("a stream adds up to the answer of Range", async ({ leader }) => {
-  await fill(leader);
-  const limits = [0, 1, 9, 10, 11, 30, 74, 75, 76].map((limit) => ({ limit }));
-  for (const options of [...limits, { revision: 1 }, { revision: 40, limit: 15 }, { countOnly: true }, { keysOnly: true }, { sortOrder: ASCEND }]) {
-    const call = leader.open(RangeStream, { ...OWN, ...options });
-    await call.over;
-    assert.deepEqual(joined(call.answers), await leader.call(RPC.KV.Range, { ...OWN, ...options }));
-  }
-});
+storyWith({ flags: ["--max-request-bytes=200"] })(
+  "a stream adds up to the answer of Range",
+  async ({ leader }) => {
+    await fill(leader);
+    const limits = [0, 1, 9, 10, 11, 30, 74, 75, 76].map((limit) => ({ limit }));
+    for (const options of [
+      ...limits,
+      { revision: 1 },
+      { revision: 40, limit: 15 },
+      { countOnly: true },
+      { keysOnly: true },
+      { sortOrder: ASCEND },
+    ]) {
+      const call = leader.open(RangeStream, { ...OWN, ...options });
+      await call.over;
+      assert.deepEqual(
+        joined(call.answers),
+        await leader.call(RPC.KV.Range, { ...OWN, ...options }),
+      );
+    }
+  },
+);
 
 story("the chunks double while the client keeps up", async ({ leader, sleep }) => {
   await fill(leader);
-  for (const [pauseMs, sizes] of [[100, [10, 20, 40, 5]], [600, [10, 10, 20, 35]]] as const) {
+  for (const [pauseMs, sizes] of [
+    [100, [10, 20, 40, 5]],
+    [600, [10, 10, 20, 35]],
+  ] as const) {
     const call = leader.open(RangeStream, OWN);
     call.bytesMax = 0;
     await sleep(pauseMs);
     call.drain();
     await call.over;
-    assert.deepEqual(call.answers.map(({ rangeResponse }) => rangeResponse!.kvs.length), sizes);
+    assert.deepEqual(
+      call.answers.map(({ rangeResponse }) => rangeResponse!.kvs.length),
+      sizes,
+    );
   }
 });
 
@@ -57,8 +81,18 @@ story("what a stream cannot do is refused", async ({ leader }) => {
 
 const MEANWHILE: readonly [string, (server: Server) => Promise<unknown>, string, number][] = [
   ["a new key", (server) => server.put("own/99"), "ok", 75],
-  ["a compaction", async (server) => server.call(RPC.KV.Compact, { revision: await server.put("a") }, ROOT), "compacted", 10],
-  ["a change of roles", (server) => server.call(RPC.Auth.RoleDelete, { role: "reader" }, ROOT), "authOldRevision", 10],
+  [
+    "a compaction",
+    async (server) => server.call(RPC.KV.Compact, { revision: await server.put("a") }, ROOT),
+    "compacted",
+    10,
+  ],
+  [
+    "a change of roles",
+    (server) => server.call(RPC.Auth.RoleDelete, { role: "reader" }, ROOT),
+    "authOldRevision",
+    10,
+  ],
 ];
 
 for (const [what, happen, outcome, keys] of MEANWHILE) {

@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { bytesToText, concatBytes, SLICE, textToBytes } from "../../../common/base/index.ts";
 import { POLICY_LIMITS, policyKey, ruleOfRefusal } from "../../../wire/policy/index.ts";
-import { api, decodeMessage, type Init, prefixRange, type Schema } from "../../../wire/proto/index.ts";
+import {
+  api,
+  decodeMessage,
+  type Init,
+  prefixRange,
+  type Schema,
+} from "../../../wire/proto/index.ts";
 import { freshDir } from "../../../../test/lib/processes.ts";
 import { until } from "../../../../test/lib/until.ts";
 import { TestServer } from "../../serve/testkit.ts";

@@ -1,5 +1,12 @@
 import { ruleOfRefusal } from "../../../../src/wire/policy/index.ts";
-import { decodeMessage, encodeMessage, errorNames, fail, type Init, type Schema } from "../../../../src/wire/proto/index.ts";
+import {
+  decodeMessage,
+  encodeMessage,
+  errorNames,
+  fail,
+  type Init,
+  type Schema,
+} from "../../../../src/wire/proto/index.ts";
 import { FakeCall } from "../../../../src/server/api/testkit.ts";
 
 /** A row of `RPC`. */

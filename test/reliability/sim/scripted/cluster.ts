@@ -41,27 +41,27 @@ export function story(claim: string, tell: (cluster: Cluster) => Promise<void>):
 
 /** Makes a `story` for another setup. */
 export function storyWith(setup: Setup): typeof story {
- return (claim, tell) => void test(claim, () => run(setup, tell));
+  return (claim, tell) => void test(claim, () => run(setup, tell));
 }
 
 /** A `story` with three members. */
 export const storyOfThree = storyWith({ size: 3 });
 
 async function run(setup: Setup, tell: (cluster: Cluster) => Promise<void>): Promise<void> {
-    const { nanoseconds } = SLICE;
-    SLICE.nanoseconds = setup.hasShortSlices ? 1 : 1_000_000;
-    const cluster = new Cluster(setup);
-    const told = cluster.start().then(() => tell(cluster));
-    let isOver = false;
-    const end = (): boolean => (isOver = true);
-    told.then(end, end);
-    try {
-      await cluster.clock.runUntil(() => isOver || cluster.clock.now > STORY_MS_MAX);
-    } finally {
-      SLICE.nanoseconds = nanoseconds;
-    }
-    assert.ok(isOver, "the story waits forever");
-    await told;
+  const { nanoseconds } = SLICE;
+  SLICE.nanoseconds = setup.hasShortSlices ? 1 : 1_000_000;
+  const cluster = new Cluster(setup);
+  const told = cluster.start().then(() => tell(cluster));
+  let isOver = false;
+  const end = (): boolean => (isOver = true);
+  told.then(end, end);
+  try {
+    await cluster.clock.runUntil(() => isOver || cluster.clock.now > STORY_MS_MAX);
+  } finally {
+    SLICE.nanoseconds = nanoseconds;
+  }
+  assert.ok(isOver, "the story waits forever");
+  await told;
 }
 
 export class Cluster {

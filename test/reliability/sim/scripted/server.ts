@@ -106,7 +106,9 @@ export class Server implements Peer {
 
   /** Reads as root, and resolves to `key=value` for each key. */
   async list(prefix = ""): Promise<string[]> {
-    const { kvs } = await this.call(RPC.KV.Range, prefixRange(textToBytes(prefix)), { commonName: "root" });
+    const { kvs } = await this.call(RPC.KV.Range, prefixRange(textToBytes(prefix)), {
+      commonName: "root",
+    });
     return kvs.map(({ key, value }) => `${bytesToText(key)}=${bytesToText(value)}`);
   }
 
@@ -155,11 +157,18 @@ export class Server implements Peer {
     ];
     const config = makeConfig(parseFlags(flags, {}));
     const { passwords, tokens } = simulatedCredentials(this.#random, sleep);
-    const sink = { write: (line: string) => this.#log.push(line), flush: () => {}, onLost: () => {} };
+    const sink = {
+      write: (line: string) => this.#log.push(line),
+      flush: () => {},
+      onLost: () => {},
+    };
     return {
       config,
       logger: new Logger({ level: "info", sinks: [sink] }),
-      audit: { write: (line) => this.auditLines.push(JSON.parse(JSON.stringify(line))), dropped: 0 },
+      audit: {
+        write: (line) => this.auditLines.push(JSON.parse(JSON.stringify(line))),
+        dropped: 0,
+      },
       memory: this.memory,
       credentials: { passwords, tokens: setup.tokens ?? tokens },
       bootstrap: async () => foundByConfig(config),
@@ -180,6 +189,9 @@ export class Server implements Peer {
     const ignore = (): void => {};
     const peerOn = (name: string): Peer | undefined => servers.find((one) => one.name === name);
     const times = { now, localNow: now, after, afterAnyway: after };
-    return new PeerLinks({ ...times, network, name: this.name, peerOn, say: ignore, sent: ignore, removed: ignore }, inbox);
+    return new PeerLinks(
+      { ...times, network, name: this.name, peerOn, say: ignore, sent: ignore, removed: ignore },
+      inbox,
+    );
   }
 }

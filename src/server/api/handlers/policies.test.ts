@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { textToBytes as bytes } from "../../../common/base/index.ts";
+import { policyKey } from "../../../wire/policy/index.ts";
+import { RPC } from "../../../wire/proto/index.ts";
+import {
+  GUEST,
+  READER,
+  ROOT,
+  story,
+  storyWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
+
+const { List } = RPC.Policies;
+const putOf = (key: string, length = 0) => ({ key: bytes(key), value: new Uint8Array(length) });
+
+story(
+  "a user sees the policies of the prefixes that it may read in full",
+  async ({ leader, setPolicy, enableAuth }) => {
+    for (const [name, prefix] of Object.entries({ wide: "own", own: "own/", other: "other/" }))
+      await setPolicy(name, { prefix, maxKeys: 1 });
+    await enableAuth();
+    await leader.call(
+      RPC.Auth.RoleGrantPermission,
+      { name: "guest", perm: { key: policyKey("other") } },
+      ROOT,
+    );
+    for (const [who, names] of [
+      [ROOT, "other,own,wide"],
+      [READER, "own"],
+      [GUEST, "other"],
+    ] as const) {
+      assert.equal(
+        (await leader.call(List, {}, who)).policies.map(({ name }) => name).join(),
+        names,
+      );
+    }
+  },
+);
+
+story(
+  "all violations are counted, and one in ten seconds is logged",
+  async ({ leader, setPolicy, sleep }) => {
+    await leader.put("a/1");
+    for (const [pauseMs, mode, outcome] of [
+      [0, "enforce", "maxKeys"],
+      [9000, "enforce", "maxKeys"],
+      [1000, "warn", "ok"],
+    ] as const) {
+      await sleep(pauseMs);
+      await setPolicy("p", { prefix: "a/", maxKeys: 1, mode });
+      assert.equal(await leader.outcome(RPC.KV.Put, putOf("a/2")), outcome);
+    }
+    assert.deepEqual(
+      leader.logged("a request breaks a policy").map(({ mode }) => mode),
+      ["enforce", "warn"],
+    );
+    const { header, policies } = await leader.call(List, {});
+    assert.partialDeepStrictEqual(policies, [
+      { modRevision: 5, isCounted: true, keys: 2, violations: 3 },
+    ]);
+    assert.deepEqual([header!.revision, JSON.parse(policies[0]!.policy).mode], [6, "warn"]);
+    await setPolicy("p", { prefix: "b/", maxKeys: 1 });
+    assert.partialDeepStrictEqual((await leader.call(List, {})).policies, [
+      { keys: 0, violations: 0 },
+    ]);
+  },
+);
+
+storyWith({ flags: ["--max-request-bytes=300"] })(
+  "maxBytes counts the whole record, and a failed put frees its room",
+  async ({ leader, setPolicy }) => {
+    await leader.call(RPC.KV.Put, putOf("a/1", 200));
+    const { storedBytes } = (await leader.call(RPC.Insight.Usage, { prefix: bytes("a/") })).total!;
+    await setPolicy("p", { prefix: "a/", maxBytes: 3 * storedBytes, maxKeys: 3 });
+    for (const [key, length, outcome] of [
+      ["a/2", 300, "requestTooLarge"],
+      ["a/2", 200, "ok"],
+      ["a/3", 201, "maxBytes"],
+      ["a/3", 200, "ok"],
+    ] as const) {
+      assert.equal(await leader.outcome(RPC.KV.Put, putOf(key, length)), outcome);
+    }
+    assert.equal((await leader.call(List, {})).policies[0]!.storedBytes, 3 * storedBytes);
+  },
+);

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { textToBytes as bytes } from "../../../common/base/index.ts";
+import { api, fail, RPC } from "../../../wire/proto/index.ts";
+import { storyOfThree } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { FakeCall } from "../testkit.ts";
+import { failureFor } from "./stalled-disk.ts";
+
+storyOfThree(
+  "a member whose disk hangs ends its calls, and says which may have written",
+  async ({ leader, follower, sleep }) => {
+    const key = bytes("a");
+    await leader.call(RPC.Lock.Lock, { name: key });
+    const lasting = () => [
+      follower.open(RPC.Watch.Watch, { createRequest: { key } }),
+      follower.open(RPC.Lock.Lock, { name: key }),
+    ];
+    const before = lasting();
+    await sleep(1500);
+    follower.diskMs = () => 25_000;
+    for (let i = 0; i < 20; i++) await Promise.all([leader.put("a"), sleep(1000)]);
+    assert.deepEqual(
+      before.map(({ outcome }) => outcome),
+      ["diskStalled", "timeout"],
+    );
+    const later = [
+      ...lasting(),
+      follower.open(RPC.KV.Put, { key }),
+      follower.open(RPC.KV.Range, { key }),
+      follower.open(RPC.Cluster.MemberUpdate, {}),
+      follower.open(RPC.Maintenance.Defragment, {}),
+    ];
+    await sleep(1);
+    assert.deepEqual(
+      later.map(({ outcome }) => outcome),
+      Array(6).fill("diskStalled"),
+    );
+    assert.equal(follower.api.health.status, api.SERVING_STATUS.NOT_SERVING);
+    assert.equal((await follower.call(RPC.Maintenance.Status, {})).errors.length, 1);
+    follower.diskMs = () => 0.1;
+    await sleep(30_000);
+    await follower.put("a");
+    assert.equal(follower.api.health.status, api.SERVING_STATUS.SERVING);
+  },
+);
+
+test("only a refused write of etcd's Go client gets the error that makes it try again", () => {
+  const go = { "user-agent": "grpc-go/1.70", "client-api-version": "3.6" };
+  for (const [method, metadata, error, isReworded] of [
+    ["Put", go, "diskStalled", true],
+    ["Txn", go, "diskStalled", true],
+    ["Put", go, "timeout", false],
+    ["Range", go, "diskStalled", false],
+    ["Put", { "user-agent": "grpc-go/1.70" }, "diskStalled", false],
+    ["Put", { ...go, "user-agent": "grpc-java" }, "diskStalled", false],
+  ] as const) {
+    const { message } = failureFor(new FakeCall(RPC.KV[method].path, metadata), fail(error));
+    assert.equal(message, isReworded ? "there is no connection available" : fail(error).message);
+  }
+});
