@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ReadState } from "../../raft/index.ts";
+import { MESSAGE_TYPE } from "../../../wire/proto/index.ts";
+import { message, type ReadState } from "../../raft/index.ts";
 import { MemberMetrics } from "../checks/metrics.ts";
 import { LinearizableReads, type LinearizableReadsOptions } from "./linearizable-reads.ts";
 
@@ -40,7 +41,7 @@ function world() {
     reads.tick();
   };
   const answered = (context: Uint8Array) => reads.confirm([{ context, index: 5 } as ReadState]);
-  return { reads, told, asked, is, read, passed, answered };
+  return { options, reads, told, asked, is, read, passed, answered };
 }
 
 test("the log says when a read index is asked for again, and when nobody waits any more", () => {
@@ -87,4 +88,26 @@ test("a leader's first commit has the question asked again; the answer to the fi
     "warn ignored out-of-date read index response; local node read indexes queueing up and " +
       'waiting to be in sync with leader {"received-request-id":18446744073709551615}',
   ]);
+});
+
+test("a new leader answers no read before it has applied an entry of its term (thesis §6.4)", () => {
+  const { options, reads, asked, read, passed } = world();
+  options.leadership.isEstablished = false;
+  read();
+  passed(500);
+  assert.equal(reads.answer(message({ type: MESSAGE_TYPE.readIndex, from: 2n, to: 1n })), false);
+  assert.equal(asked.length, 0);
+  options.leadership.isEstablished = true;
+  reads.termBegan();
+  assert.equal(asked.length, 1);
+});
+
+test("a read that arrives while raft is being asked gets its own question right afterwards", () => {
+  const { options, asked, read, answered } = world();
+  Object.assign(options.leadership, { isOwn: false, isEstablished: false });
+  read();
+  read();
+  assert.equal(asked.length, 1);
+  answered(asked[0]!);
+  assert.equal(asked.length, 2);
 });
