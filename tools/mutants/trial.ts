@@ -22,6 +22,8 @@ function plant({ file, offset, find, replace }: Mutant): void {
   });
 }
 
+// Below another test runner, this variable would replace the reporter.
+delete process.env["NODE_TEST_CONTEXT"];
 const [mutant, ...files] = process.argv.slice(2);
 if (mutant !== "null") plant(JSON.parse(mutant!));
 await import("../../test/lib/preload.ts");
