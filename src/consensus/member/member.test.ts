@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { deferred, textToBytes as bytes } from "../../common/base/index.ts";
 import { api, encodeMessage, REQUEST, RPC } from "../../wire/proto/index.ts";
-import { storyOfThree, storyWith } from "../../../test/reliability/sim/scripted/cluster.ts";
+import { clusterTest, testWith } from "../../../test/reliability/sim/scripted/cluster.ts";
 
 const { KV } = RPC;
 const key = bytes("a");
@@ -12,7 +12,7 @@ for (const [size, majority] of [
   [4, 3],
   [5, 3],
 ] as const) {
-  storyWith({ size })(
+  testWith({ size })(
     `${majority} of ${size} members write and read, and fewer do not`,
     async ({ leader, followers, isolate }) => {
       const outcomes = () =>
@@ -26,7 +26,7 @@ for (const [size, majority] of [
   );
 }
 
-storyOfThree(
+clusterTest(
   "without a leader, requests end after five seconds and two election timeouts",
   async ({ follower, isolate, sleep }) => {
     isolate(follower);
@@ -48,7 +48,7 @@ storyOfThree(
   },
 );
 
-storyOfThree(
+clusterTest(
   "a leader that is gone is replaced at once, and what was sent to it ends",
   async ({ leader, followers, follower, isolate, sleep }) => {
     await sleep(500);
@@ -64,7 +64,7 @@ storyOfThree(
   },
 );
 
-storyOfThree(
+clusterTest(
   "a leader that stops hands over, and writes during the transfer succeed",
   async ({ leader, follower }) => {
     const moved = leader.member.moveLeader(follower.id);
@@ -75,7 +75,7 @@ storyOfThree(
   },
 );
 
-storyOfThree(
+clusterTest(
   "a stop ends what waits, refuses what follows, and stores what was applied",
   async ({ follower, isolate, network, sleep }) => {
     await follower.put("kept");
@@ -100,7 +100,7 @@ storyOfThree(
   },
 );
 
-storyWith({ size: 3, flags: ["--snapshot-count=5", "--snapshot-catchup-entries=1"] })(
+testWith({ size: 3, flags: ["--snapshot-count=5", "--snapshot-catchup-entries=1"] })(
   "after a snapshot, watches, policies and peers are up to date",
   async ({ leader, follower, isolate, network, setPolicy, join, sleep }) => {
     await setPolicy("old", { prefix: "a", maxKeys: 1 });
@@ -123,7 +123,7 @@ storyWith({ size: 3, flags: ["--snapshot-count=5", "--snapshot-catchup-entries=1
   },
 );
 
-storyWith({ flags: ["--quota-backend-bytes=500000"] })(
+testWith({ flags: ["--quota-backend-bytes=500000"] })(
   "a write that finds the quota spent when it is applied raises the alarm",
   async ({ leader }) => {
     const request = encodeMessage(api.PutRequest, { key, value: new Uint8Array(600_000) });
@@ -134,5 +134,41 @@ storyWith({ flags: ["--quota-backend-bytes=500000"] })(
       fail: reject,
     });
     assert.deepEqual(await promise, ["noSpace", true]);
+  },
+);
+
+for (const isPriority of [false, true]) {
+  testWith({ flags: [`--feature-gates=PriorityRequest=${isPriority}`] })(
+    `requests are refused above 5,000 unapplied entries${isPriority ? ", and revokes above 10,000" : ""}`,
+    async ({ leader }) => {
+      const { state, committedIndex } = leader.member;
+      const applied = state.appliedIndex;
+      for (const [gap, takesPut, takesRevoke] of [
+        [5000, true, true],
+        [5001, false, isPriority],
+        [10_000, false, isPriority],
+        [10_001, false, false],
+      ] as const) {
+        state.appliedIndex = committedIndex - gap;
+        const calls = [leader.open(KV.Put, { key }), leader.open(RPC.Lease.LeaseRevoke, {})];
+        assert.deepEqual(
+          calls.map(({ isOpen }) => isOpen),
+          [takesPut, takesRevoke],
+        );
+      }
+      state.appliedIndex = applied;
+    },
+  );
+}
+
+clusterTest(
+  "a member that starts without a quorum serves as soon as there is one",
+  async ({ follower, isolate, network, sleep }) => {
+    await follower.stop();
+    isolate(follower);
+    const started = follower.start().then(() => "serves");
+    assert.equal(await Promise.race([started, sleep(8000)]), undefined);
+    network.mendAll();
+    assert.equal(await Promise.race([started, sleep(1000)]), "serves");
   },
 );

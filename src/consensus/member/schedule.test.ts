@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { RPC } from "../../wire/proto/index.ts";
-import { storyWith } from "../../../test/reliability/sim/scripted/cluster.ts";
+import { testWith } from "../../../test/reliability/sim/scripted/cluster.ts";
 
-storyWith({ size: 3, flags: ["--auto-compaction-retention=2s"] })(
+testWith({ size: 3, flags: ["--auto-compaction-retention=2s"] })(
   "the leader alone compacts the old history",
   async ({ leader, follower, sleep }) => {
     await leader.put("a");
@@ -23,7 +23,7 @@ for (const [flags, isChecked] of [
   [["--compact-hash-check-time=1s", "--feature-gates=CompactHashCheck=true"], true],
   [["--compact-hash-check-time=1s"], false],
 ] as const) {
-  storyWith({ size: 3, flags })(
+  testWith({ size: 3, flags })(
     `with ${flags.join(" ")}, a wrong hash raises ${isChecked ? "an" : "no"} alarm`,
     async ({ leader, follower, sleep }) => {
       const hashKv = follower.inbox.hashKv.bind(follower.inbox);
@@ -40,7 +40,7 @@ for (const [flags, isChecked] of [
   );
 }
 
-storyWith({ flags: ["--backend-batch-interval=10s", "--backend-batch-limit=50"] })(
+testWith({ flags: ["--backend-batch-interval=10s", "--backend-batch-limit=50"] })(
   "the page file is committed after its interval or its number of changes",
   async ({ leader, sleep }) => {
     const { db } = leader.member;

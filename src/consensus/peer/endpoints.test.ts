@@ -233,3 +233,25 @@ test("a process without a report says why", async (t) => {
     assert.deepEqual(await fetchReport((await fixture(t, { report })).route), reply);
   }
 });
+
+test("without a stream, 4 messages are posted at a time, 64 wait, and more are dropped", async (t) => {
+  const { inbox, url } = await fixture(t);
+  const own = new FakeInbox({ memberId: 0xbn, clusterId: 0xc1n });
+  const sender = new Transport(transportOptions([]), own);
+  t.after(() => sender.stop());
+  sender.setPeer(0xan, [url]);
+  const beat = messageOf({ type: MESSAGE_TYPE.heartbeat, from: 0xbn, to: 0xan, term: 1 });
+  sender.send(Array<Message>(69).fill(beat));
+  assert.deepEqual(own.unreachable, [0xan]);
+  await inbox.has(68);
+});
+
+test("an answer above its limit counts as no answer", async (t) => {
+  for (const [length, kind] of [
+    [2 ** 20, "value"],
+    [2 ** 20 + 1, "unreached"],
+  ] as const) {
+    const { route } = await fixture(t, { report: () => "x".repeat(length) });
+    assert.equal((await fetchReport(route)).kind, kind);
+  }
+});

@@ -4,7 +4,7 @@ import { Writable } from "node:stream";
 import { test } from "node:test";
 import { MESSAGE_TYPE } from "../../wire/proto/index.ts";
 import { MessageEncoder } from "./encoders.ts";
-import { StreamWriter } from "./stream-writer.ts";
+import { STREAM_MESSAGES_MAX, StreamWriter } from "./stream-writer.ts";
 import { messageOf } from "./testkit.ts";
 
 /** A writer whose socket ends a write only at `finish`. A socket with TLS also ends it later. */
@@ -23,7 +23,14 @@ function slowStream() {
     writer.write(messageOf({ type: MESSAGE_TYPE.heartbeat, term: 1 + chunks.length }));
     writer.flush();
   };
-  return { chunks, send, tick: () => writer.tick(0), finish: () => pending.shift()!() };
+  return {
+    writer,
+    pending,
+    chunks,
+    send,
+    tick: () => writer.tick(0),
+    finish: () => pending.shift()!(),
+  };
 }
 
 for (const next of ["send", "tick"] as const) {
@@ -42,4 +49,24 @@ test("the buffer is reused if the write has ended before the next message", () =
   finish();
   send();
   assert.equal(chunks[1]!.buffer, chunks[0]!.buffer);
+});
+
+test("a bounded number of messages wait for a full socket, and follow when it drains", () => {
+  const { writer, pending, chunks, finish } = slowStream();
+  const data = new Uint8Array(600_000);
+  writer.write(
+    messageOf({ type: MESSAGE_TYPE.app, entries: [{ type: 0, term: 1, index: 1, data }] }),
+  );
+  writer.flush();
+  assert.ok(writer.hasMessages);
+  const beat = messageOf({ type: MESSAGE_TYPE.heartbeat });
+  const taken = Array.from({ length: STREAM_MESSAGES_MAX + 1 }, () => writer.write(beat));
+  assert.equal(taken.indexOf(false), STREAM_MESSAGES_MAX);
+  while (pending.length > 0) finish();
+  assert.ok(
+    !writer.hasMessages && Buffer.concat(chunks).length > data.length + 8 * STREAM_MESSAGES_MAX,
+  );
+  assert.ok(writer.write(beat) && writer.hasMessages);
+  writer.close();
+  assert.ok(!writer.hasMessages && !writer.write(beat));
 });

@@ -8,8 +8,8 @@ import {
   OWNER,
   READER,
   ROOT,
-  story,
-  storyOfThree,
+  serverTest,
+  clusterTest,
 } from "../../../test/reliability/sim/scripted/cluster.ts";
 import type { Who } from "../../../test/reliability/sim/scripted/server.ts";
 import { METHODS } from "./methods.ts";
@@ -128,7 +128,7 @@ test("the table of access has every method that can refuse a caller", () => {
 });
 
 for (const [who, [expected, requests]] of Object.entries(ACCESS)) {
-  story(`the requests that are open to ${who}`, async ({ leader, enableAuth, sleep }) => {
+  serverTest(`the requests that are open to ${who}`, async ({ leader, enableAuth, sleep }) => {
     await leader.call(RPC.Lease.LeaseGrant, { ID: 1n, TTL: 600 });
     await leader.put("own/leased", "", 1n);
     await leader.put("own/2");
@@ -171,7 +171,7 @@ const READS: readonly [method: string, request: object, waits: boolean][] = [
   ["Try", { name: "p", policy: bytes('{"version":1,"prefix":"a"}') }, true],
 ];
 
-storyOfThree(
+clusterTest(
   "a member that lags answers no linearizable read",
   async ({ leader, follower, sleep }) => {
     follower.drops = ({ type }) => type === MESSAGE_TYPE.app;
@@ -191,7 +191,7 @@ storyOfThree(
   },
 );
 
-storyOfThree(
+clusterTest(
   "a leader that is cut off fails each linearizable read",
   async ({ leader, isolate }) => {
     isolate(leader);
@@ -204,7 +204,7 @@ storyOfThree(
   },
 );
 
-story("a malformed request ends only its call", async ({ leader }) => {
+serverTest("a malformed request ends only its call", async ({ leader }) => {
   const unread = /\/(Peers|RevisionAges)$|Policies\/List$/;
   for (const method of ALL.filter(({ path }) => METHODS.has(path) && !unread.test(path))) {
     const call = leader.open(method);
@@ -215,7 +215,7 @@ story("a malformed request ends only its call", async ({ leader }) => {
   await leader.put("a");
 });
 
-story("a unary call takes exactly one request", async ({ leader }) => {
+serverTest("a unary call takes exactly one request", async ({ leader }) => {
   for (const method of [methodOf("Put"), methodOf("Lock")]) {
     const empty = leader.open(method);
     empty.onHalfClose(empty);
@@ -228,7 +228,7 @@ story("a unary call takes exactly one request", async ({ leader }) => {
   }
 });
 
-storyOfThree(
+clusterTest(
   "a stream that needs a leader ends without one",
   async ({ follower, isolate, sleep }) => {
     const watch = follower.open(RPC.Watch.Watch, {}, { metadata: { hasleader: "true" } });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../common/base/index.ts";
 import { RPC } from "../../wire/proto/index.ts";
 import type { Method } from "../../../test/reliability/sim/scripted/call.ts";
-import { storyOfThree } from "../../../test/reliability/sim/scripted/cluster.ts";
+import { clusterTest } from "../../../test/reliability/sim/scripted/cluster.ts";
 
 const { KV } = RPC;
 const key = bytes("k");
@@ -19,7 +19,7 @@ const SLOW: readonly [method: object, request: object, counts: number[], trace?:
   [RPC.Lease.LeaseRevoke, { ID: 1n }, [-1, -1]],
 ];
 
-storyOfThree(
+clusterTest(
   "a slow call is logged once, with its time and counts, and a quick one never",
   async ({ leader, network, sleep }) => {
     await sleep(1000);

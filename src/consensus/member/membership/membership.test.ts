@@ -25,6 +25,7 @@ interface World {
   /** The warnings and errors that were logged. */
   readonly lines: (readonly [level: string, message: string, fields: object])[];
   leader: bigint;
+  commit: number;
   answer: PeerReply<string>;
   readonly reached: Map<bigint, number>;
   readonly matches: Map<bigint, number>;
@@ -41,6 +42,7 @@ function world({ checksReconfiguration = true, isStarted = true } = {}): World {
     lines: [] as World["lines"],
     asked: [] as bigint[],
     leader: 1n,
+    commit: 5,
     answer: { kind: "unreached", reason: "gone" } as PeerReply<string>,
     reached: new Map([2n, 3n, 4n].map((id) => [id, 0])),
     matches: new Map([1n, 2n, 3n, 4n].map((id) => [id, 1000])),
@@ -60,7 +62,7 @@ function world({ checksReconfiguration = true, isStarted = true } = {}): World {
     state: { appliedIndex: 5, members: { list: () => members } },
     node: {
       status: () => ({
-        commit: 5,
+        commit: made.commit,
         softState: { role: made.leader === 1n ? "leader" : "follower" },
         progress: new Map([...made.matches].map(([id, match]) => [id, { match }])),
       }),
@@ -215,4 +217,30 @@ test("a follower asks the leader to promote, until that has decided", async () =
   const answer = await made.membership.answerPromotion(4n);
   assert.deepEqual(answer, { kind: "refused", failure: fail("notLeader") });
   assert.deepEqual(made.changes, []);
+});
+
+test("a promotion that an earlier attempt may have made has an unknown result", async () => {
+  const made = world();
+  made.leader = 2n;
+  const get = () => ({
+    kind: "refused",
+    failure: fail(made.asked.length === 1 ? "notLeader" : "memberNotLearner"),
+  });
+  Object.defineProperty(made, "answer", { get });
+  assert.equal(await made.membership.promote(4n), fail("timeoutDueToLeaderFail"));
+  assert.equal(await made.membership.promote(4n), fail("memberNotLearner"));
+});
+
+test("a leader that has not applied its log promotes nobody", async () => {
+  const made = world();
+  made.commit++;
+  assert.deepEqual(
+    [await made.membership.promote(4n), made.changes],
+    [fail("timeoutWaitAppliedIndex"), []],
+  );
+});
+
+test("without the strict check, a learner is promoted among members that have not started", async () => {
+  const { membership } = world({ checksReconfiguration: false, isStarted: false });
+  assert.ok(!isRefused(await membership.promote(4n)));
 });

@@ -89,3 +89,14 @@ test("other members share the batch of the leader, and get the index when it is 
   reads.failAll(fail("stopped"));
   assert.deepEqual(heard, [7]);
 });
+
+test("a batch takes 100,000 reads, and 1,000 requests of other members", () => {
+  const queue = new ReadQueue();
+  const waiter = recorder();
+  let answered = 0;
+  const refusals = Array.from({ length: 100_001 }, () => queue.add(waiter));
+  for (let i = 0; i <= 1000; i++) queue.addOther(() => answered++);
+  queue.begin(1n, 0);
+  queue.confirm(1n, 5);
+  assert.deepEqual([refusals.indexOf(fail("tooManyRequests")), answered], [100_000, 1000]);
+});

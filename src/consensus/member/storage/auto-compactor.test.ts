@@ -130,3 +130,15 @@ test("the log says what etcd's says", async () => {
       '"retry-interval":"300000ms","error":"etcdserver: request timed out"}',
   ]);
 });
+
+test("by revision: a follower compacts nothing, and a leader nothing twice", async () => {
+  for (const [leads, revision, compactions] of [
+    [false, 11, 0],
+    [true, 10, 0],
+    [true, 11, 1],
+  ] as const) {
+    const play = Object.assign(new Play(), { leads, revision });
+    await play.run({ mode: "revision", retention: 10 }, 3, 0);
+    assert.equal(play.compacted.length, compactions);
+  }
+});

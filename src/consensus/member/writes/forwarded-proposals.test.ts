@@ -91,3 +91,27 @@ test("data without a header gets no stamp", () => {
   const v2 = Uint8Array.of(0x12, 3, 80, 85, 84);
   for (const data of [EMPTY_BYTES, Uint8Array.of(255), v2]) assert.equal(proposed(data), data);
 });
+
+test("1,000 proposals or 16 MiB wait, and none until its client may have given up", () => {
+  for (const [size, count] of [
+    [0, 1000],
+    [2 ** 22 - 96, 4],
+  ] as const) {
+    const { forwarded, forward, is, terms } = newLeader();
+    const data = new Uint8Array(size);
+    const afterFloods = (...pausesMs: number[]): number => {
+      is.isBlocking = true;
+      for (const ms of pausesMs) {
+        for (let i = 0; i <= count; i++) forward(5, data);
+        is.now += ms;
+      }
+      is.isBlocking = false;
+      forwarded.retry();
+      return terms().length;
+    };
+    assert.deepEqual(
+      [afterFloods(6000), afterFloods(6001), afterFloods(6001, 0)],
+      [count, 0, count],
+    );
+  }
+});

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Entry, MESSAGE_TYPE, type Message } from "../../../wire/proto/index.ts";
 import { message } from "../../raft/index.ts";
-import { mergeMessages } from "./merge-messages.ts";
+import { AckFilter, mergeMessages } from "./merge-messages.ts";
 
 const { app, appResp, heartbeat, heartbeatResp, prop, voteResp } = MESSAGE_TYPE;
 
@@ -94,4 +94,28 @@ test("everything else is sent, in order", () => {
     message({ type: voteResp, to: 2n, term: 1 }),
   ];
   assert.deepEqual(mergeMessages(all), all);
+});
+
+test("an empty append stays if the next one begins elsewhere", () => {
+  assert.deepEqual(describe(mergeMessages([append({ index: 10 }), append({ index: 7 })])), [
+    "10+0/0",
+    "7+0/0",
+  ]);
+});
+
+test("only an equal acknowledgement within 50 ms is left out", () => {
+  for (const [ms, later, isSent] of [
+    [49, [{}], false],
+    [50, [{}], true],
+    [0, [{ to: 3n }], true],
+    [0, [{ term: 2 }], true],
+    [0, [{ index: 1 }], true],
+    [0, [{ reject: true }, {}], true],
+  ] as const) {
+    let now = 100;
+    const filter = new AckFilter(() => now);
+    assert.ok(filter.shouldSend(answer({})));
+    now += ms;
+    for (const fields of later) assert.equal(filter.shouldSend(answer(fields)), isSent);
+  }
 });

@@ -181,3 +181,17 @@ test("an entry gets the time of its proposal, which does not count towards its l
   assert.equal(addTo(newProposals(bytes)), undefined);
   assert.equal(addTo(newProposals(bytes - 1)), fail("requestTooLarge"));
 });
+
+test("nothing is added while more than 128 MiB wait to be proposed", () => {
+  const proposals = newProposals(Infinity);
+  const add = (request: Uint8Array) => proposals.add(REQUEST.put, request, recorder(), 0);
+  const half = new Uint8Array(2 ** 26);
+  assert.deepEqual(
+    [add(half), add(half), add(EMPTY_BYTES)],
+    [undefined, undefined, fail("tooManyRequests")],
+  );
+  take(proposals);
+  assert.equal(add(half), undefined);
+  proposals.expire(TIMEOUT_MS);
+  assert.equal(add(EMPTY_BYTES), undefined);
+});

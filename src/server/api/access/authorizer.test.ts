@@ -4,9 +4,9 @@ import { fail, MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
 import {
   GUEST,
   ROOT,
-  story,
-  storyOfThree,
-  storyWith,
+  serverTest,
+  clusterTest,
+  testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 import type { SignedTokenPort } from "./ports.ts";
@@ -19,7 +19,7 @@ async function logIn(server: Server, name: string): Promise<Who> {
   return { token };
 }
 
-story(
+serverTest(
   "a token counts before a certificate, and only while authentication is on",
   async ({ leader, enableAuth }) => {
     assert.equal(await leader.outcome(KV.Put, { key }, { token: "unknown.1" }), "ok");
@@ -34,7 +34,7 @@ story(
   },
 );
 
-storyWith({ flags: ["--auth-token-ttl=3"] })(
+testWith({ flags: ["--auth-token-ttl=3"] })(
   "a simple token expires unless it is used",
   async ({ leader, enableAuth, sleep }) => {
     await enableAuth();
@@ -50,7 +50,7 @@ storyWith({ flags: ["--auth-token-ttl=3"] })(
   },
 );
 
-story(
+serverTest(
   "rights are checked when the request arrives, not its headers",
   async ({ leader, enableAuth }) => {
     await enableAuth();
@@ -75,7 +75,7 @@ const SIGNED: SignedTokenPort = {
 };
 
 for (const [kind, setup] of Object.entries({ simple: {}, signed: { tokens: SIGNED } })) {
-  storyWith({ size: 3, ...setup })(
+  testWith({ size: 3, ...setup })(
     `a member that lags waits for a new role or ${kind} token`,
     async ({ leader, follower, enableAuth, sleep }) => {
       await enableAuth();
@@ -97,7 +97,7 @@ for (const [kind, setup] of Object.entries({ simple: {}, signed: { tokens: SIGNE
   );
 }
 
-storyOfThree(
+clusterTest(
   "without a leader, a member decides by its own state",
   async ({ leader, follower, enableAuth, isolate, sleep }) => {
     await enableAuth();
@@ -111,7 +111,7 @@ storyOfThree(
   },
 );
 
-storyWith({ tokens: SIGNED })(
+testWith({ tokens: SIGNED })(
   "a signed token holds only at its revision of the users",
   async ({ leader, enableAuth }) => {
     await enableAuth();

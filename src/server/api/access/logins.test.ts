@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { RPC } from "../../../wire/proto/index.ts";
-import { ROOT, story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { ROOT, serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 const { Auth } = RPC;
 
-story(
+serverTest(
   "a log-in needs authentication, a user with a password, and that password",
   async ({ leader, enableAuth }) => {
     const longest = "x".repeat(72);
@@ -27,13 +27,13 @@ story(
   },
 );
 
-story("a password has at most 72 bytes", async ({ leader }) => {
+serverTest("a password has at most 72 bytes", async ({ leader }) => {
   for (const password of ["x".repeat(73), "é".repeat(37)]) {
     assert.equal(await leader.outcome(Auth.UserAdd, { name: "a", password }), "passwordTooLong");
   }
 });
 
-story(
+serverTest(
   "a log-in fails if the password changes while it is checked",
   async ({ leader, enableAuth }) => {
     await enableAuth();

@@ -3,7 +3,7 @@ import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts
 import { policyKey } from "../../../wire/policy/index.ts";
 import { encodeMessage, RPC } from "../../../wire/proto/index.ts";
 import type { Method } from "../../../../test/reliability/sim/scripted/call.ts";
-import { story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import { SUBJECTS } from "./subjects.ts";
 
 const { Auth, Cluster, Election, History, KV, Lease, Lock, Maintenance } = RPC;
@@ -63,7 +63,7 @@ const TABLE: readonly [method: object, request: object, subject: string | object
   ],
 ];
 
-story("each audited request names what it touches", async ({ leader }) => {
+serverTest("each audited request names what it touches", async ({ leader }) => {
   await leader.call(Lease.LeaseGrant, { ID: 1n, TTL: 60 });
   await leader.put("leased", "", 1n);
   for (const [method, request, expected] of TABLE) {
@@ -77,7 +77,7 @@ story("each audited request names what it touches", async ({ leader }) => {
   }
 });
 
-story(
+serverTest(
   "a range is audited exactly if it holds the key of an auditing policy",
   async ({ leader, setPolicy }) => {
     await setPolicy("b", { prefix: "a/", audit: "writes" });
@@ -91,6 +91,35 @@ story(
       await leader.call(KV.Range, keys);
       await leader.call(KV.Txn, { failure: [{ requestDeleteRange: keys }] });
       assert.equal(leader.auditLines.splice(0).length, lines);
+    }
+  },
+);
+
+serverTest("the line of a txn says which branch has run", async ({ leader, setPolicy }) => {
+  await setPolicy("p", { prefix: "k", audit: "writes" });
+  const put = [{ requestPut: { key } }];
+  for (let i = 0; i < 2; i++)
+    await leader.call(KV.Txn, { compare: [{ key }], success: put, failure: put });
+  assert.deepEqual(
+    leader.auditLines.map(({ succeeded }) => succeeded),
+    [true, false],
+  );
+});
+
+serverTest(
+  "a lease with over 1,000 keys is audited as if it had any key",
+  async ({ leader, setPolicy }) => {
+    await setPolicy("p", { prefix: "k", audit: "all" });
+    await leader.call(Lease.LeaseGrant, { ID: 1n, TTL: 60 });
+    for (const [added, lines] of [
+      [1000, 0],
+      [1, 1],
+    ] as const) {
+      await Promise.all(
+        Array.from({ length: added }, (_, i) => leader.put(`${added}/${i}`, "", 1n)),
+      );
+      await leader.call(Lease.LeaseTimeToLive, { ID: 1n, keys: true });
+      assert.equal(leader.auditLines.length, lines);
     }
   },
 );

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { fail, RPC } from "../../../wire/proto/index.ts";
-import { story, storyOfThree } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest, clusterTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { URLS_BYTES_MAX } from "./cluster.ts";
 
@@ -10,7 +10,7 @@ const { MemberAdd, MemberList, MemberPromote, MemberRemove, MemberUpdate } = RPC
 const SETTLE_MS = 5100;
 const peerURLs = ["http://new:2380"];
 
-story("a learner is added with sorted URLs, updated and removed", async ({ leader }) => {
+serverTest("a learner is added with sorted URLs, updated and removed", async ({ leader }) => {
   const added = await leader.call(MemberAdd, {
     peerURLs: ["http://b:1", " http://a:1"],
     isLearner: true,
@@ -46,23 +46,26 @@ story("a learner is added with sorted URLs, updated and removed", async ({ leade
   assert.ok(leader.inbox.isRemoved(ID));
 });
 
-story("URLs that are missing, malformed, too long or in use are refused", async ({ leader }) => {
-  const tooLong = Array<string>(URLS_BYTES_MAX / 8).fill("http://a:1");
-  for (const [urls, outcome] of [
-    [[], "memberBadUrls"],
-    [["http://a:1", "b"], "memberBadUrls"],
-    [tooLong, "memberBadUrls"],
-    [["http://s1:2380"], "peerUrlExist"],
-  ] as const) {
-    assert.equal(await leader.outcome(MemberAdd, { peerURLs: urls }), outcome);
-  }
-  assert.equal(
-    await leader.outcome(MemberUpdate, { ID: leader.id, peerURLs: tooLong }),
-    "memberBadUrls",
-  );
-});
+serverTest(
+  "URLs that are missing, malformed, too long or in use are refused",
+  async ({ leader }) => {
+    const tooLong = Array<string>(URLS_BYTES_MAX / 8).fill("http://a:1");
+    for (const [urls, outcome] of [
+      [[], "memberBadUrls"],
+      [["http://a:1", "b"], "memberBadUrls"],
+      [tooLong, "memberBadUrls"],
+      [["http://s1:2380"], "peerUrlExist"],
+    ] as const) {
+      assert.equal(await leader.outcome(MemberAdd, { peerURLs: urls }), outcome);
+    }
+    assert.equal(
+      await leader.outcome(MemberUpdate, { ID: leader.id, peerURLs: tooLong }),
+      "memberBadUrls",
+    );
+  },
+);
 
-storyOfThree(
+clusterTest(
   "a change that could cost the quorum is refused",
   async ({ leader, followers, isolate, sleep }) => {
     const [lost, healthy] = followers as [Server, Server];
@@ -75,7 +78,7 @@ storyOfThree(
   },
 );
 
-storyOfThree(
+clusterTest(
   "a learner serves clients once root has promoted it, through any member",
   async ({ leader, follower, join, enableAuth, sleep }) => {
     await sleep(SETTLE_MS);
@@ -104,7 +107,7 @@ storyOfThree(
   },
 );
 
-storyOfThree(
+clusterTest(
   "a leader that is removed stops, and the others go on",
   async ({ leader, follower, servers, sleep }) => {
     await sleep(SETTLE_MS);

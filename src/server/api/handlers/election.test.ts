@@ -1,14 +1,19 @@
 import assert from "node:assert/strict";
 import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts";
 import { api, RPC } from "../../../wire/proto/index.ts";
-import { GUEST, story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  GUEST,
+  READER,
+  ROOT,
+  serverTest,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 const { Campaign, Leader, Observe, Proclaim, Resign } = RPC.Election;
 const name = bytes("e");
 const valuesOf = (answers: readonly api.LeaderResponse[]): string[] =>
   answers.map(({ kv }) => bytesToText(kv!.value));
 
-story(
+serverTest(
   "the first candidate leads until it resigns, and observers see each value once",
   async ({ leader: server, sleep }) => {
     const [observer, slow] = [server.open(Observe, { name }), server.open(Observe, { name })];
@@ -43,7 +48,7 @@ story(
   },
 );
 
-story(
+serverTest(
   "the key of an earlier campaign neither proclaims nor resigns",
   async ({ leader: server, sleep }) => {
     const { leader } = await server.call(Campaign, { name });
@@ -63,7 +68,7 @@ story(
   },
 );
 
-story(
+serverTest(
   "an observer without the right to read gets an empty stream",
   async ({ leader, enableAuth }) => {
     await leader.call(Campaign, { name });
@@ -71,5 +76,22 @@ story(
     const call = leader.open(Observe, { name }, GUEST);
     await call.over;
     assert.deepEqual([call.outcome, call.answers], ["ok", []]);
+  },
+);
+
+serverTest(
+  "an observer that has lost its right learns of no later value",
+  async ({ leader: server, enableAuth, sleep }) => {
+    await enableAuth();
+    const own = { name: bytes("own/e") };
+    const observer = server.open(Observe, own, READER);
+    await sleep(10);
+    await server.call(RPC.Auth.RoleDelete, { role: "reader" }, ROOT);
+    const { leader } = await server.call(Campaign, own, ROOT);
+    await server.call(Proclaim, { leader, value: bytes("later") }, ROOT);
+    assert.deepEqual(
+      [observer.outcome, valuesOf(observer.answers).includes("later")],
+      ["ok", false],
+    );
   },
 );

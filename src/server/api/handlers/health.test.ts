@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { api, fail, RPC } from "../../../wire/proto/index.ts";
-import { story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 const { Check, List, Watch } = RPC.Health;
 const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = api.SERVING_STATUS;
 
-story("a member serves unless it has stopped or its disk is stalled", async ({ leader }) => {
+serverTest("a member serves unless it has stopped or its disk is stalled", async ({ leader }) => {
   const { health } = leader.api;
   const watch = leader.open(Watch, {});
   for (const [change, status] of [
@@ -25,7 +25,7 @@ story("a member serves unless it has stopped or its disk is stalled", async ({ l
   assert.equal(watch.answers.length, 5);
 });
 
-story("only the empty name is a service", async ({ leader }) => {
+serverTest("only the empty name is a service", async ({ leader }) => {
   assert.equal(await leader.outcome(Check, { service: "kv" }), "unknown service");
   assert.deepEqual(leader.open(Watch, { service: "kv" }).answers, [{ status: SERVICE_UNKNOWN }]);
 });

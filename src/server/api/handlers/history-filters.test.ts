@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { api, prefixRange, RPC } from "../../../wire/proto/index.ts";
-import { story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 const { Changes, RevisionAt, Times } = RPC.History;
 const ALL = prefixRange(bytes(""));
 
-story("each filter of changes includes its bound", async ({ leader, sleep }) => {
+serverTest("each filter of changes includes its bound", async ({ leader, sleep }) => {
   for (const commonName of ["a", "b", "a", "b"]) {
     await leader.call(RPC.KV.Put, { key: bytes("k"), value: bytes("v") }, { commonName });
     await sleep(100);
@@ -40,7 +40,7 @@ story("each filter of changes includes its bound", async ({ leader, sleep }) => 
   assert.equal((await leader.call(RPC.Insight.RevisionAges, {})).spans.at(-1)!.lastRevision, 5);
 });
 
-story("a request for times may name exactly the limit of revisions", async ({ leader }) => {
+serverTest("a request for times may name exactly the limit of revisions", async ({ leader }) => {
   const revisions = Array<number>(api.HISTORY_LIMITS.revisions).fill(2 ** 50);
   assert.deepEqual(
     (await leader.call(Times, { revisions })).timesMs,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { prefixRange, RPC } from "../../../wire/proto/index.ts";
 import type { Method } from "../../../../test/reliability/sim/scripted/call.ts";
-import { story, storyWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 
 const { KV } = RPC;
@@ -24,7 +24,7 @@ async function assertOutcomes(server: Server, rows: readonly Row[]): Promise<voi
 }
 
 for (const hasShortSlices of [false, true]) {
-  const limited = storyWith({
+  const limited = testWith({
     hasShortSlices,
     flags: ["--max-txn-ops=3", "--max-request-bytes=1000"],
   });
@@ -54,7 +54,7 @@ for (const hasShortSlices of [false, true]) {
   );
 }
 
-story(
+serverTest(
   "without memory, only small reads and requests that free some are served",
   async ({ leader }) => {
     await leader.put("k");
@@ -83,7 +83,7 @@ for (const [method, request] of [
   [KV.Txn, { success: [{ requestPut: { key } }] }],
   [RPC.Lease.LeaseGrant, { TTL: 60 }],
 ] as [Method<object, object>, object][]) {
-  storyWith({ flags: ["--quota-backend-bytes=1"] })(
+  testWith({ flags: ["--quota-backend-bytes=1"] })(
     `${method.path} above the quota only raises the alarm`,
     async ({ leader }) => {
       assert.equal(await leader.outcome(method, request), "noSpace");
@@ -94,7 +94,7 @@ for (const [method, request] of [
   );
 }
 
-story("a physical compaction is answered when its records are gone", async ({ leader }) => {
+serverTest("a physical compaction is answered when its records are gone", async ({ leader }) => {
   for (const value of "abc") await leader.put("k", value);
   leader.diskMs = () => 20;
   const physical = leader.open(KV.Compact, { revision: 4, physical: true });
@@ -111,7 +111,7 @@ story("a physical compaction is answered when its records are gone", async ({ le
   ]);
 });
 
-storyWith({ hasShortSlices: true })(
+testWith({ hasShortSlices: true })(
   "a txn that reads in slices sees one revision, also through a compaction",
   async ({ leader, sleep }) => {
     await leader.put("k", "old");

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts";
-import { RPC } from "../../../wire/proto/index.ts";
+import { type ErrorName, fail, RPC } from "../../../wire/proto/index.ts";
 import {
   OWNER,
-  storyOfThree,
-  storyWith,
+  serverTest,
+  clusterTest,
+  testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 
@@ -19,7 +20,7 @@ async function renew(server: Server, ids: readonly bigint[], who?: Who): Promise
   return [...call.answers.map(({ ID, TTL }) => `${ID}:${TTL}`), call.outcome];
 }
 
-storyOfThree(
+clusterTest(
   "a lease gets the id that was asked for, or a new positive one",
   async ({ leader, servers }) => {
     assert.equal((await leader.call(LeaseGrant, { ID: -5n, TTL: 60 })).ID, -5n);
@@ -35,7 +36,7 @@ storyOfThree(
 );
 
 for (const role of ["leader", "follower"] as const) {
-  storyOfThree(
+  clusterTest(
     `a ${role} tells the time that is left, until the lease ends`,
     async ({ [role]: server, sleep }) => {
       const look = async (keys: boolean) => {
@@ -62,7 +63,7 @@ for (const role of ["leader", "follower"] as const) {
     },
   );
 
-  storyOfThree(
+  clusterTest(
     `a ${role} renews in order, up to a lease that is not the caller's`,
     async ({ [role]: server, enableAuth }) => {
       for (const id of [1, 2, 3]) await server.call(LeaseGrant, { ID: BigInt(id), TTL: 10 * id });
@@ -85,7 +86,7 @@ for (const role of ["leader", "follower"] as const) {
     },
   );
 
-  storyOfThree(
+  clusterTest(
     `a ${role} that is cut off renews nothing`,
     async ({ [role]: server, isolate, sleep }) => {
       await server.call(LeaseGrant, { ID: 1n, TTL: 60 });
@@ -100,7 +101,7 @@ for (const role of ["leader", "follower"] as const) {
   );
 }
 
-storyOfThree(
+clusterTest(
   "a stream renews through a change of the leader, and the lease ends without it",
   async ({ leader, follower, sleep }) => {
     await leader.call(LeaseGrant, { ID: 1n, TTL: 3 });
@@ -121,7 +122,7 @@ storyOfThree(
   },
 );
 
-storyWith({ flags: ["--max-txn-ops=3000"] })(
+testWith({ flags: ["--max-txn-ops=3000"] })(
   "a list of keys that takes several slices has each once",
   async ({ leader }) => {
     await leader.call(LeaseGrant, { ID: 1n, TTL: 60 });
@@ -131,5 +132,56 @@ storyWith({ flags: ["--max-txn-ops=3000"] })(
     });
     const { keys } = await leader.call(LeaseTimeToLive, { ID: 1n, keys: true });
     assert.deepEqual(keys.map((key) => bytesToText(key)).sort(), names);
+  },
+);
+
+serverTest("a stream with more than 200,000 waiting renewals is ended", async ({ leader }) => {
+  const call = leader.open(LeaseKeepAlive);
+  const request = new Uint8Array(0);
+  for (let i = 0; i < 200_000; i++) call.onMessage(request, call);
+  assert.equal(call.outcome, "open");
+  call.onMessage(request, call);
+  assert.equal(call.outcome, "tooManyRequests");
+});
+
+testWith({ hasShortSlices: true })(
+  "a check of rights that takes several slices is not skipped",
+  async ({ leader, enableAuth }) => {
+    await leader.call(LeaseGrant, { ID: 1n, TTL: 60 });
+    await Promise.all(Array.from({ length: 100 }, (_, i) => leader.put(`own/${i}`, "", 1n)));
+    await leader.put("z", "", 1n);
+    await enableAuth();
+    assert.deepEqual(await renew(leader, [1n], OWNER), ["permissionDenied"]);
+  },
+);
+
+testWith({ flags: ["--feature-gates=LeaseCheckpoint=true,LeaseCheckpointPersist=true"] })(
+  "a restart keeps the time of a checkpoint, unless the lease was renewed since",
+  async ({ leader, sleep }) => {
+    for (const ID of [1n, 2n]) await leader.call(LeaseGrant, { ID, TTL: 600 });
+    await sleep(302_000);
+    assert.deepEqual(await renew(leader, [2n]), ["2:600", "ok"]);
+    await leader.stop();
+    await leader.start();
+    const leases = await Promise.all([1n, 2n].map((ID) => leader.call(LeaseTimeToLive, { ID })));
+    assert.deepEqual(
+      leases.map(({ TTL }) => Math.round(TTL / 60)),
+      [5, 10],
+    );
+  },
+);
+
+clusterTest(
+  "only a leader with a quorum answers its peers about leases",
+  async ({ leader, follower, isolate }) => {
+    await leader.call(LeaseGrant, { ID: 1n, TTL: 60 });
+    const ask = ({ inbox }: Server, lease: bigint) =>
+      Promise.all([inbox.renewLease(lease), inbox.timeToLive({ lease, keys: false })]);
+    const refused = (name: ErrorName) =>
+      Array.from({ length: 2 }, () => ({ kind: "refused", failure: fail(name) }));
+    assert.deepEqual(await ask(leader, 9n), refused("leaseNotFound"));
+    assert.deepEqual(await ask(follower, 1n), refused("notPrimaryLessor"));
+    isolate(leader);
+    assert.deepEqual(await ask(leader, 1n), refused("notPrimaryLessor"));
   },
 );

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts";
 import { CODE, fail, RPC } from "../../../wire/proto/index.ts";
 import type { Method } from "../../../../test/reliability/sim/scripted/call.ts";
-import { ROOT, story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { ROOT, serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 
 const { Lock, Unlock } = RPC.Lock;
@@ -12,25 +12,28 @@ async function grant(server: Server, ...ids: bigint[]): Promise<void> {
   for (const ID of ids) await server.call(RPC.Lease.LeaseGrant, { ID, TTL: 60 });
 }
 
-story("a lock goes to one caller at a time, in the order of arrival", async ({ leader, sleep }) => {
-  await grant(leader, 12n, 11n, 10n, 9n);
-  await leader.put("lx");
-  const calls = [12n, 11n, 10n, 9n].map((lease) => leader.open(Lock, { name, lease }));
-  const outcomes = () => sleep(10).then(() => calls.map(({ outcome }) => outcome).join(" "));
-  assert.equal(await outcomes(), "ok open open open");
-  const { key } = await leader.call(Lock, { name, lease: 12n });
-  assert.equal(bytesToText(key), "l/c");
-  await leader.put("l/c", "a new value", 12n);
-  calls[1]!.cancel();
-  assert.equal(await outcomes(), "ok contextCanceled open open");
-  await leader.call(Unlock, { key });
-  assert.equal(await outcomes(), "ok contextCanceled ok open");
-  await leader.call(RPC.Lease.LeaseRevoke, { ID: 10n });
-  assert.equal(await outcomes(), "ok contextCanceled ok ok");
-  assert.deepEqual([await leader.list("l/"), [...leader.api.hub.watchers()]], [["l/9="], []]);
-});
+serverTest(
+  "a lock goes to one caller at a time, in the order of arrival",
+  async ({ leader, sleep }) => {
+    await grant(leader, 12n, 11n, 10n, 9n);
+    await leader.put("lx");
+    const calls = [12n, 11n, 10n, 9n].map((lease) => leader.open(Lock, { name, lease }));
+    const outcomes = () => sleep(10).then(() => calls.map(({ outcome }) => outcome).join(" "));
+    assert.equal(await outcomes(), "ok open open open");
+    const { key } = await leader.call(Lock, { name, lease: 12n });
+    assert.equal(bytesToText(key), "l/c");
+    await leader.put("l/c", "a new value", 12n);
+    calls[1]!.cancel();
+    assert.equal(await outcomes(), "ok contextCanceled open open");
+    await leader.call(Unlock, { key });
+    assert.equal(await outcomes(), "ok contextCanceled ok open");
+    await leader.call(RPC.Lease.LeaseRevoke, { ID: 10n });
+    assert.equal(await outcomes(), "ok contextCanceled ok ok");
+    assert.deepEqual([await leader.list("l/"), [...leader.api.hub.watchers()]], [["l/9="], []]);
+  },
+);
 
-story("a caller whose lease has ended does not get the lock", async ({ leader, sleep }) => {
+serverTest("a caller whose lease has ended does not get the lock", async ({ leader, sleep }) => {
   await grant(leader, 1n);
   const { key } = await leader.call(Lock, { name });
   const late = leader.outcome(Lock, { name, lease: 1n });
@@ -44,7 +47,7 @@ story("a caller whose lease has ended does not get the lock", async ({ leader, s
   });
 });
 
-story(
+serverTest(
   "only a user gets a lease for a lock, and it lasts a minute",
   async ({ leader, enableAuth }) => {
     await enableAuth();
@@ -57,7 +60,7 @@ story(
 );
 
 for (const method of [Lock, RPC.Election.Campaign] as Method<object, object>[]) {
-  story(
+  serverTest(
     `${method.path} leaves no key of a caller that has left without a lease`,
     async ({ leader, sleep }) => {
       leader.diskMs = () => 2;
@@ -72,7 +75,7 @@ for (const method of [Lock, RPC.Election.Campaign] as Method<object, object>[]) 
   );
 }
 
-story("a stop ends the calls that wait", async ({ leader, sleep }) => {
+serverTest("a stop ends the calls that wait", async ({ leader, sleep }) => {
   await leader.call(Lock, { name });
   const waiting = leader.open(Lock, { name });
   await sleep(10);

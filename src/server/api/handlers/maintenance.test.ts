@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { api, RPC } from "../../../wire/proto/index.ts";
-import { story, storyOfThree } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest, clusterTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { hash } from "node:crypto";
 
@@ -9,7 +9,7 @@ const { Alarm, Defragment, Downgrade, Hash, HashKV, MoveLeader, Snapshot, Status
 const { ACTIVATE, DEACTIVATE } = api.ALARM_ACTION;
 const { NOSPACE, CORRUPT } = api.ALARM_TYPE;
 
-storyOfThree(
+clusterTest(
   "the status names the leader and the position, or that there is no leader",
   async ({ leader, follower, isolate, sleep }) => {
     await follower.put("a");
@@ -38,7 +38,7 @@ storyOfThree(
   },
 );
 
-story(
+serverTest(
   "alarms are raised, listed by their type, shown in the status and cleared",
   async ({ leader }) => {
     const listed = async (alarm = 0) =>
@@ -56,7 +56,7 @@ story(
   },
 );
 
-story(
+serverTest(
   "a hash is that of its own revision, also when several are asked for at once",
   async ({ leader }) => {
     await leader.put("a");
@@ -75,7 +75,7 @@ story(
   },
 );
 
-story(
+serverTest(
   "a snapshot has the latest write and its checksum, and holds no pages afterwards",
   async ({ leader }) => {
     await leader.put("a", `${"x".repeat(600_000)}the latest write`);
@@ -100,7 +100,7 @@ story(
   },
 );
 
-storyOfThree(
+clusterTest(
   "only the leader hands over, and only to a voter that answers",
   async ({ leader, follower, isolate }) => {
     const move = (from: Server, targetID: bigint) => from.outcome(MoveLeader, { targetID });
@@ -114,7 +114,7 @@ storyOfThree(
   },
 );
 
-story("a downgrade is validated, enabled and cancelled", async ({ leader, sleep }) => {
+serverTest("a downgrade is validated, enabled and cancelled", async ({ leader, sleep }) => {
   const { VALIDATE, ENABLE, CANCEL } = api.DOWNGRADE_ACTION;
   for (const [action, version, outcome, target] of [
     [VALIDATE, "x", "wrongDowngradeVersionFormat", ""],

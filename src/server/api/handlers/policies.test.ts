@@ -6,14 +6,14 @@ import {
   GUEST,
   READER,
   ROOT,
-  story,
-  storyWith,
+  serverTest,
+  testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 const { List } = RPC.Policies;
 const putOf = (key: string, length = 0) => ({ key: bytes(key), value: new Uint8Array(length) });
 
-story(
+serverTest(
   "a user sees the policies of the prefixes that it may read in full",
   async ({ leader, setPolicy, enableAuth }) => {
     for (const [name, prefix] of Object.entries({ wide: "own", own: "own/", other: "other/" }))
@@ -37,7 +37,7 @@ story(
   },
 );
 
-story(
+serverTest(
   "all violations are counted, and one in ten seconds is logged",
   async ({ leader, setPolicy, sleep }) => {
     await leader.put("a/1");
@@ -66,7 +66,7 @@ story(
   },
 );
 
-storyWith({ flags: ["--max-request-bytes=300"] })(
+testWith({ flags: ["--max-request-bytes=300"] })(
   "maxBytes counts the whole record, and a failed put frees its room",
   async ({ leader, setPolicy }) => {
     await leader.call(RPC.KV.Put, putOf("a/1", 200));
@@ -81,5 +81,41 @@ storyWith({ flags: ["--max-request-bytes=300"] })(
       assert.equal(await leader.outcome(RPC.KV.Put, putOf(key, length)), outcome);
     }
     assert.equal((await leader.call(List, {})).policies[0]!.storedBytes, 3 * storedBytes);
+  },
+);
+
+serverTest("Check and Try refuse what could never be stored", async ({ leader, setPolicy }) => {
+  assert.equal(await leader.outcome(RPC.Policies.Check, {}), "emptyKey");
+  for (const [name, fields, outcome] of [
+    ["p", {}, /^ok$/],
+    ["a b", {}, /not valid/],
+    ["p", { maxKyes: 1 }, /maxKyes/],
+  ] as const) {
+    const policy = bytes(JSON.stringify({ version: 1, prefix: "a", ...fields }));
+    assert.match(await leader.outcome(RPC.Policies.Try, { name, policy }), outcome);
+  }
+  await setPolicy("p", { prefix: "a" });
+  assert.equal(await leader.outcome(RPC.KV.Put, { key: policyKey("p"), ignoreValue: true }), "ok");
+});
+
+serverTest(
+  "the empty prefix covers the keys of a range, and no more",
+  async ({ leader, setPolicy }) => {
+    for (const key of "abc") await leader.put(key);
+    await setPolicy("p", { prefix: "", maxDelete: 2 });
+    const remove = (end: string) =>
+      leader.outcome(RPC.KV.DeleteRange, { key: bytes("a"), rangeEnd: bytes(end) });
+    assert.deepEqual([await remove("d"), await remove("c")], ["maxDelete", "ok"]);
+  },
+);
+
+serverTest(
+  "a small write does not overtake a large one that waits for room",
+  async ({ leader, setPolicy }) => {
+    await setPolicy("p", { prefix: "a/", maxKeys: 3 });
+    const txns = [["a/1"], ["a/1", "a/2", "a/3"], ["a/4"]].map((keys) =>
+      leader.outcome(RPC.KV.Txn, { success: keys.map((key) => ({ requestPut: putOf(key) })) }),
+    );
+    assert.deepEqual(await Promise.all(txns), ["ok", "ok", "maxKeys"]);
   },
 );

@@ -4,8 +4,8 @@ import { api, prefixRange, RPC } from "../../../wire/proto/index.ts";
 import {
   READER,
   ROOT,
-  story,
-  storyWith,
+  serverTest,
+  testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 
@@ -23,7 +23,7 @@ function joined(answers: readonly api.RangeStreamResponse[]): Pick<api.RangeResp
   return { ...parts.at(-1)!, kvs: parts.flatMap(({ kvs }) => kvs) };
 }
 
-storyWith({ flags: ["--max-request-bytes=200"] })(
+testWith({ flags: ["--max-request-bytes=200"] })(
   "a stream adds up to the answer of Range",
   async ({ leader }) => {
     await fill(leader);
@@ -46,7 +46,7 @@ storyWith({ flags: ["--max-request-bytes=200"] })(
   },
 );
 
-story("the chunks double while the client keeps up", async ({ leader, sleep }) => {
+serverTest("the chunks double while the client keeps up", async ({ leader, sleep }) => {
   await fill(leader);
   for (const [pauseMs, sizes] of [
     [100, [10, 20, 40, 5]],
@@ -64,7 +64,7 @@ story("the chunks double while the client keeps up", async ({ leader, sleep }) =
   }
 });
 
-story("what a stream cannot do is refused", async ({ leader }) => {
+serverTest("what a stream cannot do is refused", async ({ leader }) => {
   for (const [options, refusal] of [
     [{ key: bytes("") }, /emptyKey/],
     [{ revision: 9 }, /futureRev/],
@@ -96,15 +96,18 @@ const MEANWHILE: readonly [string, (server: Server) => Promise<unknown>, string,
 ];
 
 for (const [what, happen, outcome, keys] of MEANWHILE) {
-  story(`after ${what}, a stream ends as ${outcome}`, async ({ leader, enableAuth, sleep }) => {
-    await fill(leader);
-    await enableAuth();
-    const call = leader.open(RangeStream, OWN, READER);
-    call.bytesMax = 0;
-    await sleep(10);
-    await happen(leader);
-    call.drain();
-    await call.over;
-    assert.deepEqual([call.outcome, joined(call.answers).kvs.length], [outcome, keys]);
-  });
+  serverTest(
+    `after ${what}, a stream ends as ${outcome}`,
+    async ({ leader, enableAuth, sleep }) => {
+      await fill(leader);
+      await enableAuth();
+      const call = leader.open(RangeStream, OWN, READER);
+      call.bytesMax = 0;
+      await sleep(10);
+      await happen(leader);
+      call.drain();
+      await call.over;
+      assert.deepEqual([call.outcome, joined(call.answers).kvs.length], [outcome, keys]);
+    },
+  );
 }

@@ -5,14 +5,14 @@ import {
   OWNER,
   READER,
   ROOT,
-  story,
-  storyWith,
+  serverTest,
+  testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 const { Rollback, Changes } = RPC.History;
 const OWN = prefixRange(bytes("own/"));
 
-storyWith({ flags: ["--max-request-bytes=300"] })(
+testWith({ flags: ["--max-request-bytes=300"] })(
   "a rollback is one revision of its caller, and a dry run none",
   async ({ leader, enableAuth }) => {
     await enableAuth();
@@ -45,26 +45,29 @@ storyWith({ flags: ["--max-request-bytes=300"] })(
   },
 );
 
-story("a rollback that is malformed or out of date changes nothing", async ({ leader, sleep }) => {
-  for (const value of "abc") await leader.put("own/a", value);
-  for (const [request, outcome] of [
-    [{ toRevision: 2 }, "emptyKey"],
-    [OWN, "rollbackNoRevision"],
-    [{ ...OWN, toRevision: 1, dryRun: true }, "ok"],
-    [{ ...OWN, toRevision: 2, seenRevision: 3 }, "rollbackConflict"],
-    [{ ...OWN, toRevision: 2, seenRevision: 3, dryRun: true }, "rollbackConflict"],
-  ] as const) {
-    assert.equal(await leader.outcome(Rollback, request), outcome);
-  }
-  await sleep(10);
-  const [overtaken] = await Promise.all([
-    leader.outcome(Rollback, { ...OWN, toRevision: 2 }),
-    leader.put("own/a", "d"),
-  ]);
-  assert.deepEqual([overtaken, await leader.list()], ["rollbackConflict", ["own/a=d"]]);
-});
+serverTest(
+  "a rollback that is malformed or out of date changes nothing",
+  async ({ leader, sleep }) => {
+    for (const value of "abc") await leader.put("own/a", value);
+    for (const [request, outcome] of [
+      [{ toRevision: 2 }, "emptyKey"],
+      [OWN, "rollbackNoRevision"],
+      [{ ...OWN, toRevision: 1, dryRun: true }, "ok"],
+      [{ ...OWN, toRevision: 2, seenRevision: 3 }, "rollbackConflict"],
+      [{ ...OWN, toRevision: 2, seenRevision: 3, dryRun: true }, "rollbackConflict"],
+    ] as const) {
+      assert.equal(await leader.outcome(Rollback, request), outcome);
+    }
+    await sleep(10);
+    const [overtaken] = await Promise.all([
+      leader.outcome(Rollback, { ...OWN, toRevision: 2 }),
+      leader.put("own/a", "d"),
+    ]);
+    assert.deepEqual([overtaken, await leader.list()], ["rollbackConflict", ["own/a=d"]]);
+  },
+);
 
-storyWith({ flags: ["--quota-backend-bytes=500000"] })(
+testWith({ flags: ["--quota-backend-bytes=500000"] })(
   "a rollback counts against the quota",
   async ({ leader, sleep }) => {
     const toRevision = await leader.put("own/a", "x".repeat(300_000));
@@ -72,5 +75,17 @@ storyWith({ flags: ["--quota-backend-bytes=500000"] })(
     await sleep(300);
     assert.equal(await leader.outcome(Rollback, { ...OWN, toRevision }), "noSpace");
     assert.deepEqual(await leader.list(), ["own/a="]);
+  },
+);
+
+serverTest(
+  "a rollback that is refused when it is applied gets that refusal",
+  async ({ leader }) => {
+    await leader.put("own/a");
+    await leader.call(RPC.Maintenance.Alarm, {
+      action: api.ALARM_ACTION.ACTIVATE,
+      alarm: api.ALARM_TYPE.CORRUPT,
+    });
+    assert.equal(await leader.outcome(Rollback, { ...OWN, toRevision: 1 }), "corrupt");
   },
 );

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { api, fail, RPC } from "../../../wire/proto/index.ts";
-import { storyOfThree } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { clusterTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import { FakeCall } from "../testkit.ts";
 import { failureFor } from "./stalled-disk.ts";
 
-storyOfThree(
+clusterTest(
   "a member whose disk hangs ends its calls, and says which may have written",
   async ({ leader, follower, sleep }) => {
     const key = bytes("a");

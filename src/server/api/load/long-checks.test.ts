@@ -18,3 +18,12 @@ test("long checks run one at a time, and a full queue refuses until it has space
   await add("d");
   assert.equal(steps.join(""), "aabbdd");
 });
+
+test("at most 1,000 checks wait, however small they are", async () => {
+  const checks = new LongChecks();
+  for (let round = 0; round < 2; round++) {
+    const added = Array.from({ length: 1001 }, () => checks.add(1, async () => {}));
+    assert.equal(added.indexOf(undefined), 1000);
+    await added[999];
+  }
+});

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { RPC } from "../../../wire/proto/index.ts";
-import { storyWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 const keyOf = (i: number): Uint8Array => bytes(`${10_000 + i}`);
 const first = (count: number) => ({
   requestDeleteRange: { key: keyOf(0), rangeEnd: keyOf(count) },
 });
 
-storyWith({ flags: ["--max-txn-ops=5000"] })(
+testWith({ flags: ["--max-txn-ops=5000"] })(
   "a delete of more than 4,096 keys must fit into memory",
   async ({ leader }) => {
     await leader.call(RPC.KV.Txn, {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { api, encodeMessage, type Init, RPC } from "../../../wire/proto/index.ts";
-import { OWNER, READER, story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { OWNER, READER, serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import { decodeTxnRequest, Reader } from "../../../wire/proto/index.ts";
 import { Rights } from "../../../state/auth/index.ts";
 import { DemandFinder } from "./demands.ts";
@@ -33,7 +33,7 @@ const DEMANDS: readonly [
   ["a delete in each branch", [either([remove("p/1")], [remove("p/2")])], [0, 0, 1, 0]],
 ];
 
-story("a txn asks for the most that either branch can take", async ({ leader, setPolicy }) => {
+serverTest("a txn asks for the most that either branch can take", async ({ leader, setPolicy }) => {
   for (const key of ["a", "p/1", "p/2", "p/3", "p/4", "z"]) await leader.put(key);
   await setPolicy("p", { prefix: "p/", maxKeys: 9 });
   const { slicer, state } = leader.member;
@@ -62,7 +62,7 @@ story("a txn asks for the most that either branch can take", async ({ leader, se
   assert.deepEqual([record.keepsValue, kept.keepsValue], [false, true]);
 });
 
-story(
+serverTest(
   "a caller without the right learns nothing of a limit",
   async ({ leader, setPolicy, enableAuth }) => {
     await leader.put("own/1");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { RPC } from "../../../wire/proto/index.ts";
-import { story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { RemoteCall } from "../unary-call.ts";
 import { WaitingWrites } from "./waiting-writes.ts";
@@ -22,7 +22,7 @@ function fixture(server: Server) {
   return { queue, add };
 }
 
-story(
+serverTest(
   "writes go on in order, and one that is blocked for five seconds is refused",
   async ({ leader, sleep }) => {
     const { queue, add } = fixture(leader);
@@ -41,7 +41,7 @@ story(
   },
 );
 
-story(
+serverTest(
   "a queue holds 4,096 writes or 64 MiB, and has room again when one has left",
   async ({ leader, sleep }) => {
     for (const [count, size] of [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fail } from "../../../wire/proto/index.ts";
 import type { SchemaAnswer } from "./port.ts";
-import { JOBS_MAX, SchemaQueue } from "./schema-queue.ts";
+import { JOBS_MAX, type Request, SchemaQueue } from "./schema-queue.ts";
 
 const FITS: SchemaAnswer = { kind: "checked", problems: [], skipped: [] };
 
@@ -13,8 +13,8 @@ function fixture() {
   const queue = new SchemaQueue({ now: () => clock.ms, spawn: () => {} }, () => ({
     run: ({ schema }) => new Promise((resolve) => running.push({ owner: schema, resolve })),
   }));
-  const add = (owner: string) =>
-    queue.run({ owner, schema: owner, entries: [], bytes: 1, isWanted: () => true });
+  const add = (owner: string, more: Partial<Request> = {}) =>
+    queue.run({ owner, schema: owner, entries: [], bytes: 1, isWanted: () => true, ...more });
   const answer = async (result = FITS): Promise<string> => {
     const job = running.shift()!;
     job.resolve(result);
@@ -57,4 +57,36 @@ test("nobody waits twice for a policy whose checks end just below the limit", as
     running.map(({ owner }) => owner),
     ["slow", "other"],
   );
+});
+
+test("a job fails if it is unwanted, finds 16 MiB waiting, or loses its validator", async () => {
+  const { add, answer } = fixture();
+  const jobs = [
+    add("a", { bytes: 2 ** 24 }),
+    add("a", { bytes: 2 ** 24, isWanted: () => false }),
+    add("a"),
+  ];
+  await answer({ kind: "failed", reason: "no memory" });
+  assert.deepEqual(
+    (await Promise.all(jobs)).map((job) => job.kind === "failed" && job.failure.message),
+    [
+      "quord: the validator of schemas has failed: no memory",
+      fail("contextCanceled").message,
+      fail("tooManyRequests").message,
+    ],
+  );
+});
+
+test("a policy whose schema was stopped keeps to the second validator for ten minutes", async () => {
+  for (const [ms, atOnce] of [
+    [599_999, 2],
+    [600_000, 1],
+  ] as const) {
+    const { add, answer, clock, running } = fixture();
+    void add("costly");
+    await answer({ kind: "broken", problems: [], wasStopped: true });
+    clock.ms = ms;
+    for (const owner of ["costly", "other"]) void add(owner);
+    assert.equal(running.length, atOnce);
+  }
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { RPC } from "../../../wire/proto/index.ts";
-import { story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Who } from "../../../../test/reliability/sim/scripted/server.ts";
 
-story(
+serverTest(
   "calls are counted by their kind, and by at most 100 versions of clients",
   async ({ leader }) => {
     const from = (version: number): Who => ({ metadata: { "client-api-version": `${version}` } });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts";
 import { RPC } from "../../../wire/proto/index.ts";
 import type { Method } from "../../../../test/reliability/sim/scripted/call.ts";
-import { story } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Span } from "../../../wire/grpc/index.ts";
 
 /** A span that notes its children, their attributes, and its events in `seen`. */
@@ -62,7 +62,7 @@ const SPANS: readonly [method: object, request: object, seen: string[]][] = [
   ],
 ];
 
-story(
+serverTest(
   "a traced call is answered, and its spans show keys but no values",
   async ({ leader, sleep }) => {
     for (const [method, request, expected] of SPANS) {

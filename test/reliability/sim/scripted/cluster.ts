@@ -1,5 +1,5 @@
 /**
- * Real servers on a simulated clock, disk and network, for tests that tell one story. Nothing fails
+ * Real servers on a simulated clock, disk and network, for tests that follow a script. Nothing fails
  * unless the test makes it fail, and waiting takes no real time.
  */
 import assert from "node:assert/strict";
@@ -12,8 +12,8 @@ import { Clock } from "../cluster/clock.ts";
 import { Network } from "../cluster/network.ts";
 import { peerUrlOf, Server, type Who } from "./server.ts";
 
-/** A story that lasts longer, in simulated time, waits for something that will never happen. */
-const STORY_MS_MAX = 400_000;
+/** A script that lasts longer, in simulated time, waits for something that will never happen. */
+const SCRIPT_MS_MAX = 400_000;
 
 export interface Setup {
   /** The number of founding members; 1 by default. */
@@ -34,34 +34,34 @@ export const READER: Who = { commonName: "reader" };
 /** Has a role without permissions. */
 export const GUEST: Who = { commonName: "guest" };
 
-/** Declares a test with a new cluster of one member. `tell` begins when all members serve. */
-export function story(claim: string, tell: (cluster: Cluster) => Promise<void>): void {
-  storyWith({})(claim, tell);
+/** Declares a test with a new cluster of one member. `script` begins when all members serve. */
+export function serverTest(claim: string, script: (cluster: Cluster) => Promise<void>): void {
+  testWith({})(claim, script);
 }
 
-/** Makes a `story` for another setup. */
-export function storyWith(setup: Setup): typeof story {
-  return (claim, tell) => void test(claim, () => run(setup, tell));
+/** Makes a `serverTest` for another setup. */
+export function testWith(setup: Setup): typeof serverTest {
+  return (claim, script) => void test(claim, () => run(setup, script));
 }
 
-/** A `story` with three members. */
-export const storyOfThree = storyWith({ size: 3 });
+/** A `serverTest` with three members. */
+export const clusterTest = testWith({ size: 3 });
 
-async function run(setup: Setup, tell: (cluster: Cluster) => Promise<void>): Promise<void> {
+async function run(setup: Setup, script: (cluster: Cluster) => Promise<void>): Promise<void> {
   const { nanoseconds } = SLICE;
   SLICE.nanoseconds = setup.hasShortSlices ? 1 : 1_000_000;
   const cluster = new Cluster(setup);
-  const told = cluster.start().then(() => tell(cluster));
+  const running = cluster.start().then(() => script(cluster));
   let isOver = false;
   const end = (): boolean => (isOver = true);
-  told.then(end, end);
+  running.then(end, end);
   try {
-    await cluster.clock.runUntil(() => isOver || cluster.clock.now > STORY_MS_MAX);
+    await cluster.clock.runUntil(() => isOver || cluster.clock.now > SCRIPT_MS_MAX);
   } finally {
     SLICE.nanoseconds = nanoseconds;
   }
-  assert.ok(isOver, "the story waits forever");
-  await told;
+  assert.ok(isOver, "the script waits forever");
+  await running;
 }
 
 export class Cluster {

@@ -17,7 +17,7 @@ import { DiskCalls } from "../disk-calls.ts";
 import { Call, type Method } from "./call.ts";
 import type { Cluster } from "./cluster.ts";
 
-/** The wall clock at the start of a story. */
+/** The wall clock at the start of a test. */
 const WALL_MS = Date.UTC(2030, 0);
 const FILE_STEP_BYTES = 64 * 1024;
 
