@@ -144,7 +144,7 @@ export const FAULTS = {
   /** The file of one pod, always the same one, is read while it is written. */
   "half-written": ({ site }) => {
     const { world, list, pods } = site;
-    const pod = pods.find(({ name }) => name === "b");
+    const pod = pods.find(({ name }) => name === site.earlyReader);
     const text = list.map(({ name, url }) => `${name}=${url}\n`).join("");
     const half = parseList(text.slice(0, world.random.below(text.length)));
     if (pod === undefined || typeof half === "string") return;

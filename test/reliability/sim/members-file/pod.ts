@@ -18,6 +18,8 @@ export interface Site {
   crashesAtWrites: boolean;
   /** Set while a URL that two pods have leads to either at random, and not to the newer one. */
   namesFlap: boolean;
+  /** The pod that may read half-written files. Only for a can such a file have just its line. */
+  readonly earlyReader: "a" | "b";
 }
 
 /** A machine with its disk, on which one process after the other runs. */

@@ -33,6 +33,7 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
     witness: {},
     crashesAtWrites: false,
     namesFlap: false,
+    earlyReader: world.random.oneIn(2) ? "a" : "b",
   };
   const result = { faults, end: undefined, violation: undefined, lines: world.lines };
   try {
