@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesToText, textToBytes } from "../../common/base/index.ts";
+import { bytesToText, EMPTY_BYTES, textToBytes } from "../../common/base/index.ts";
 import { CONF_CHANGE_TYPE, type ConfChange } from "../../wire/proto/index.ts";
 import { textOfVoid, writeChange } from "./changes.ts";
 import {
@@ -18,7 +18,7 @@ import { member, newDb } from "./testkit.ts";
 const { addNode, addLearner, removeNode, updateNode } = CONF_CHANGE_TYPE;
 
 function conf(type: number, nodeId: bigint, context = ""): ConfChange {
-  return { id: 1n, type, nodeId, context: textToBytes(context) };
+  return { id: 1n, type, nodeId, context: context === "" ? EMPTY_BYTES : textToBytes(context) };
 }
 
 const adding = (added: ClusterMember) =>
