@@ -12,6 +12,8 @@ import { freshDir } from "./processes.ts";
  * ends.
  */
 export function earlierQuord(commit: string): string {
+  // A branch moves, so a cached build under its name would go stale.
+  if (!/^[\da-f]{7,40}$/.test(commit)) throw new Error(`"${commit}" is not the hash of a commit`);
   const root = join(interopBin(), "..", "releases", commit);
   if (!existsSync(root)) build(commit, root);
   return join(root, "bin");

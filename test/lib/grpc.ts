@@ -21,6 +21,8 @@ export interface StreamAnswer {
 /** A call that is open in both directions. */
 export interface Duplex {
   send(message: Uint8Array): void;
+  /** Tells the server that no more messages follow. */
+  end(): void;
   cancel(): void;
 }
 
@@ -171,7 +173,11 @@ export class Client {
     call.on("data", receive);
     call.on("error", () => {});
     call.on("status", ({ code, details }) => options.end?.(code, details));
-    return { send: (message) => void call.write(message), cancel: () => call.cancel() };
+    return {
+      send: (message) => void call.write(message),
+      end: () => void call.end(),
+      cancel: () => call.cancel(),
+    };
   }
 
   /** A unary call with messages in and out. Rejects with GrpcError. */

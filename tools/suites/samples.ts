@@ -15,6 +15,7 @@ export const SAMPLES: readonly string[] = [
   "examples --quick",
   "oracle --seed 1 --requests 2000",
   "client --quick --seed 1",
+  "releases --quick --seed 1",
   "endpoints",
   "install-check",
   "pods --quick --seed 1",

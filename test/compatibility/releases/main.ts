@@ -3,34 +3,47 @@
  * stored opens whole. Each part runs on every release that has its feature, and on today's build.
  *
  *   npm run suite -- releases [--quick] [--seed N] [--part NAME,...]
- *                             [--release COMMIT,...] [--as COMMIT]
+ *                             [--release COMMIT,...] [--as COMMIT] [--verbose]
  *
- * `--quick` takes only the last release, and fewer inputs. `--as` puts a release in the place of
- * today's build, which shows what that release broke.
+ * `--quick` takes only the last release, the main parts and fewer inputs. `--as` puts a release in
+ * the place of today's build, which shows what that release broke. `--verbose` prints all results.
  */
 import { parseArgs } from "node:util";
-import { runCommand, say } from "../../lib/cluster/command.ts";
+import { runCommand, say, skip } from "../../lib/cluster/command.ts";
+import { isWithin, runWithin } from "../../lib/machine.ts";
+import { runtimeProgram } from "../../lib/runtimes.ts";
 import { type Difference, differencesOf, unaccepted, unusedRows } from "./compare.ts";
+import { setUpNetwork } from "./network.ts";
 import type { Options, Part } from "./part.ts";
-import { PARTS } from "./parts.ts";
+import { PARTS, QUICK_PARTS } from "./parts.ts";
 import { buildOf, isSince, RELEASES } from "./releases.ts";
 
 const { values } = parseArgs({
   options: {
     quick: { type: "boolean", default: false },
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
+    verbose: { type: "boolean", default: false },
     part: { type: "string" },
     release: { type: "string" },
     as: { type: "string" },
   },
 });
 const options: Options = { isQuick: values.quick, seed: Number(values.seed) };
-const parts = chosen(values.part, PARTS, ({ name }) => name) ?? PARTS;
+const parts =
+  chosen(values.part, PARTS, ({ name }) => name) ?? (values.quick ? QUICK_PARTS : PARTS);
 const releases = chosen(values.release, RELEASES, String) ?? RELEASES.slice(values.quick ? -1 : 0);
 const after = buildOf(chosen(values.as, RELEASES, String)?.[0] ?? "today");
 const isFullRun = !values.quick && values.release === undefined && values.as === undefined;
 
+if (!isWithin()) {
+  // Builds and installations need the network, which the namespaces lack.
+  for (const release of releases) buildOf(release);
+  for (const runtime of ["bun", "deno"] as const) runtimeProgram(runtime);
+  process.exit(runWithin() ?? skip("needs root, for a network namespace"));
+}
+
 await runCommand("releases", async () => {
+  setUpNetwork();
   say(`seed ${options.seed}`);
   const problems: string[] = [];
   for (const part of parts) {
@@ -48,6 +61,10 @@ async function problemsOf(part: Part): Promise<string[]> {
     if (results.before.size === 0) throw new Error(`${release} gave no results`);
     const found = differencesOf(release, results);
     say(`${part.name}, ${release}: ${results.before.size} results, ${found.length} differ`);
+    if (values.verbose) {
+      for (const [name, text] of results.before) console.log(`  ${name} = ${JSON.stringify(text)}`);
+      for (const difference of found) console.log(`DIFFERENT  ${describe(difference)}`);
+    }
     differences.push(...found);
   }
   const unused = isFullRun ? unusedRows(differences, part.accepted) : [];

@@ -43,10 +43,9 @@ export interface Part {
 export function onEachBuild(
   observe: (build: Build, options: Options) => Promise<Results>,
 ): Part["run"] {
-  let today: Promise<Results> | undefined;
+  let today: Results | undefined;
   return async (builds, options) => {
-    today ??= observe(builds.after, options);
-    const [before, after] = await Promise.all([observe(builds.before, options), today]);
-    return { before, after };
+    today ??= await observe(builds.after, options);
+    return { before: await observe(builds.before, options), after: today };
   };
 }

@@ -1,3 +1,46 @@
+import { AGENT_FILES } from "./agent.ts";
+import { CLIENT_PARTS } from "./client/client.ts";
+import { COMMANDS } from "./commands.ts";
+import { FLAGS } from "./flags.ts";
 import type { Part } from "./part.ts";
+import { GRPC } from "./requests/grpc.ts";
+import { V1, V3 } from "./requests/http.ts";
+import { BACKUP, RETENTION } from "./stored/of-backups.ts";
+import { AGENT_STATE, CACHE_FILE, LAST_LISTS, REGISTRATIONS } from "./stored/of-clients.ts";
+import { DATA_DIR, LISTED_CLUSTER, SNAPSHOT } from "./stored/of-members.ts";
 
-export const PARTS: readonly Part[] = [];
+export const PARTS: readonly Part[] = [
+  // Programs keep working.
+  COMMANDS,
+  FLAGS,
+  GRPC,
+  V3,
+  V1,
+  AGENT_FILES,
+  ...CLIENT_PARTS,
+  // What was stored opens whole.
+  DATA_DIR,
+  SNAPSHOT,
+  LISTED_CLUSTER,
+  BACKUP,
+  RETENTION,
+  REGISTRATIONS,
+  CACHE_FILE,
+  AGENT_STATE,
+  LAST_LISTS,
+];
+
+/** The parts of `--quick`, which has about a minute. */
+export const QUICK_PARTS: readonly Part[] = PARTS.filter(({ name }) =>
+  [
+    "templates",
+    "commands",
+    "grpc",
+    "v1",
+    "agent",
+    "deno",
+    "data-dir",
+    "backup",
+    "cache-file",
+  ].includes(name),
+);

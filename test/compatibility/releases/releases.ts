@@ -40,3 +40,11 @@ export function buildOf(name: Build["name"]): Build {
 export function isSince(name: Build["name"], first: Release): boolean {
   return name === "today" || RELEASES.indexOf(name) >= RELEASES.indexOf(first);
 }
+
+/** Inputs, by the first release that takes them. */
+export type ByRelease<T> = Readonly<Partial<Record<Release, readonly T[]>>>;
+
+/** The inputs that a build takes. The oldest come first, so that they meet the same state. */
+export function inputsFor<T>({ name }: Build, inputs: ByRelease<T>): T[] {
+  return RELEASES.flatMap((release) => (isSince(name, release) ? (inputs[release] ?? []) : []));
+}

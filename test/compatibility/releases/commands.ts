@@ -1,0 +1,132 @@
+/**
+ * Command lines as scripts have them: the standard output and the status count. The suite `cli`
+ * holds the corners of etcd's commands to etcd's results, so this part has only their usual forms.
+ */
+import { Fixture } from "./fixture.ts";
+import { onEachBuild, type Part } from "./part.ts";
+import { type ByRelease, inputsFor } from "./releases.ts";
+
+const FILES = {
+  txn: 'value("k/a") = "2"\n\nput k/c 3\nget k/a\n\ndel k/a\n\n',
+  "shop.yaml":
+    "db: {port: 5432, host: db.test}\nversion: 1.10\nhosts: [a, 007]\nempty:\nword: no\n",
+  "shop.json": '{"db": {"port": 6432}, "id": 12345678901234567890, "motto": "grüß \\"dich\\""}',
+  "app.env": "export PORT=80 # web\nPASSWORD='pa$$ word'\nTEXT=\"a\\nb\"\nTF_VAR_region=eu\n",
+  "policy.yaml":
+    "prefix: team/\nmaxKeys: 1\nmaxBytes: 1MiB\nschema: {additionalProperties: {type: integer}}\n",
+};
+
+const inForms = (line: string, ...forms: readonly string[]): string[] => [
+  line,
+  ...forms.map((form) => `${line} -w ${form}`),
+];
+const statusOf = (line: string): string => `${line} > /dev/null || echo status $?`;
+
+const LINES: ByRelease<string> = {
+  a6b5825: [
+    "quordctl put k/a 1",
+    ...inForms("quordctl put k/a 2 --prev-kv", "json"),
+    "printf 'two\\nlines\\377' | quordctl put k/b",
+    ...inForms("quordctl get k/ --prefix", "json", "fields", "protobuf"),
+    "quordctl get k/a --rev 2 --print-value-only --consistency s",
+    "quordctl get k/a k/z --keys-only --order DESCEND --limit 1 --hex",
+    "ETCDCTL_ENDPOINTS=http://localhost:2379 ETCDCTL_WRITE_OUT=json quordctl get k/a",
+    "quordctl txn < txn",
+    "quordctl del k/c --prev-kv",
+    "{ head -2; kill $!; } < <(exec quordctl watch k/c --rev 7)",
+    "quordctl lease grant 600 | cut -d ' ' -f 2 > lease",
+    "quordctl put leased 1 --lease $(< lease)",
+    "quordctl lease keep-alive --once $(< lease) | cut -d ' ' -f 3-",
+    "quordctl lease revoke $(< lease) | cut -d ' ' -f 3-",
+    "quordctl compaction 3 --physical",
+    ...inForms("quordctl member list", "json", "table"),
+    "quordctl endpoint status -w json",
+    "quordctl endpoint health -w json",
+    "quordctl alarm list",
+    "quordctl snapshot save saved.db",
+    "quordutl snapshot status saved.db -w json",
+    "quordutl snapshot restore saved.db --data-dir restored && quordutl defrag --data-dir restored",
+    statusOf("quordctl get k/a --rev 2"),
+    statusOf("quordctl get"),
+    statusOf("quordctl get k/a --no-such-flag"),
+    statusOf(
+      "ETCDCTL_COMMAND_TIMEOUT=100ms ETCDCTL_DIAL_TIMEOUT=100ms quordctl get k/a --endpoints 127.0.0.1:1",
+    ),
+  ],
+  "349ef9c": [
+    "quordctl lock job echo locked",
+    "quordctl role add app && quordctl role grant-permission app readwrite k/ --prefix",
+    "quordctl user add web:secret && quordctl user grant-role web app",
+    "quordctl user get web --detail",
+    "quordctl auth status",
+    ...inForms("quordctl diff 3..6 k/ --prefix", "json"),
+  ],
+  "41e0e260": [
+    "quordctl import shop.yaml --prefix shop",
+    ...["json", "yaml", "env"].map((format) => `quordctl export shop/ --format ${format}`),
+    ...inForms("quordctl import shop.json --prefix shop/ --prune --dry-run", "json"),
+    "quordctl import - --prefix shop/ --prune < shop.json",
+    "quordctl import app.env --prefix app/",
+    "quordctl export app/ --format env",
+    "quordctl run --env shop/,app/ -- printenv DB_PORT ID MOTTO PASSWORD TEXT TF_VAR_REGION",
+    "quordctl run --env app/ --allow PORT -- sh -c 'echo $PORT ${PASSWORD-unset}'",
+    statusOf("quordctl run --env app/ -- sh -c 'exit 7'"),
+    statusOf("echo '{' | quordctl import - --prefix shop/"),
+    "quordctl history shop/db/port -w json",
+    "quordctl history shop/ --prefix --keys-only --since 1h --limit 1 -w json",
+    statusOf("quordctl history k/a --since 1000000"),
+    "quordctl get shop/db/port --at 12",
+    ...inForms("quordctl rollback shop/ --prefix --to 12 --dry-run", "json"),
+    "quordctl rollback shop/ --prefix --to 12 --yes -w json",
+    "quordctl service drain api 127.0.0.8:80 --force --reason 'new disk'",
+    ...["list", "list -w json", "show api -w json"].map(
+      (command) =>
+        `quordctl service run api :80 --tag v2 --meta zone=b -- quordctl service ${command}`,
+    ),
+    "quordctl service drain api 127.0.0.8:80 --undo",
+    "quord backup --to backups --once | sed s,$PWD,.,",
+    "quordutl backup get backups shop/ --prefix",
+    statusOf("quord backup --to s3:bucket --once"),
+    "mkdir shims && quord shims shims > /dev/null && shims/etcdctl get k/a",
+  ],
+  "645cba7c": [
+    "quordctl export app/ --format env --keep-case",
+    "quordctl policy set team policy.yaml",
+    "quordctl policy get team",
+    statusOf("quordctl put team/a word"),
+    ...inForms("quordctl policy list", "json"),
+    ...inForms("quordctl usage shop/", "json"),
+    "quordctl policy delete team",
+    "quordctl del shop/db/port && quordctl rollback shop/ --prefix --to latest --from-backup backups --yes > /dev/null && quordctl get shop/db/port",
+    "quordutl certs m1=localhost --client app --out certs > /dev/null && stat -c '%n %a' certs/*",
+  ],
+};
+
+/** Sizes of files, durations, ids of leases, and what depends on them or on the start's timing. */
+const VARYING = /\.(dbSize\w*|totalSize|hash|took|raft\w*Index|lease|ttl)$/;
+
+export const COMMANDS: Part = {
+  name: "commands",
+  since: "a6b5825",
+  accepted: [
+    {
+      until: "41e0e260",
+      name: /--since 1000000/,
+      after: /^status 1\n$/,
+      reason: "A revision that does not exist yet was answered as if it existed.",
+    },
+    {
+      until: "41e0e260",
+      name: /--to s3:bucket/,
+      after: /^status 1\n$/,
+      reason: "The backup went into a local folder of that name, which ./s3:bucket still reaches.",
+    },
+  ],
+  run: onEachBuild(async (build) => {
+    await using fixture = new Fixture(build);
+    fixture.write(FILES);
+    await fixture.serve();
+    await fixture.show(...inputsFor(build, LINES));
+    return fixture.results.masked(VARYING);
+  }),
+};

@@ -1,0 +1,98 @@
+/** What programs and the agent store: records of services, and files for a start in an outage. */
+import { installPrograms } from "../client/install.ts";
+import type { Part } from "../part.ts";
+import { storedPart } from "./stored-part.ts";
+
+/** 349ef9c writes version 1 of the file, and later releases version 2. */
+export const CACHE_FILE: Part = storedPart({
+  name: "cache-file",
+  since: "349ef9c",
+  accepted: [],
+  async write(fixture) {
+    installPrograms(fixture.build, fixture.dir);
+    await fixture.serve();
+    await fixture.run(
+      "quordctl put prod/shop/db/port 5432",
+      "quordctl put prod/shop/motto 'grüß dich'",
+      `quordctl put prod/shop/tags '["a", {"b": null}]'`,
+      "quordctl put prod/shop/id 12345678901234567890",
+      `${process.execPath} cached-config.mjs 60000`,
+      "rm -r node_modules",
+    );
+  },
+  async read(fixture) {
+    installPrograms(fixture.build, fixture.dir);
+    fixture.results.add(
+      "configuration",
+      await fixture.run(`${process.execPath} cached-config.mjs 100`),
+    );
+  },
+});
+
+/** These records are outside the directory of services, whose records `contents.ts` has. */
+export const REGISTRATIONS: Part = storedPart({
+  name: "registrations",
+  since: "349ef9c",
+  accepted: [],
+  async write(fixture) {
+    installPrograms(fixture.build, fixture.dir);
+    await fixture.serve();
+    await fixture.run(`${process.execPath} instances.mjs 127.0.0.7:80`, "rm -r node_modules");
+  },
+  async read(fixture) {
+    installPrograms(fixture.build, fixture.dir);
+    await fixture.serve();
+    fixture.results.add(
+      "instances",
+      await fixture.run(`${process.execPath} instances.mjs 127.0.0.8:80`),
+    );
+  },
+});
+
+const AGENT = "quord agent --config agent.yaml";
+
+export const AGENT_STATE: Part = storedPart({
+  name: "agent-state",
+  since: "41e0e260",
+  accepted: [],
+  async write(fixture) {
+    fixture.write({
+      "agent.yaml":
+        "state-dir: state\nhttp:\nservices: [{name: api, address: 127.0.0.7:80, tags: [v2], metadata: {zone: a}}]",
+    });
+    await fixture.serve();
+    const agent = await fixture.start(AGENT, "curl -fs localhost:8500/v1/prometheus | grep api");
+    await agent.stop();
+  },
+  async read(fixture) {
+    await fixture.start(AGENT, "curl -fs localhost:8500/readyz");
+    await fixture.show("curl -fsS localhost:8500/v1/prometheus | grep api");
+  },
+});
+
+const instance = (method: string, path: string): string =>
+  `curl -fsS -X ${method} localhost:2379/v1/services/${path}`;
+
+/** A service that has lost all instances keeps the list that is stored beside the target. */
+export const LAST_LISTS: Part = storedPart({
+  name: "last-lists",
+  since: "645cba7c",
+  accepted: [],
+  async write(fixture) {
+    fixture.write({
+      "agent.yaml": "templates: [{source: source, target: target, services: [api, web]}]",
+      source: ["api", "web"]
+        .map((name) => `{% for one in services.${name} %}${name} {{ one.address }}\n{% endfor %}`)
+        .join(""),
+    });
+    await fixture.serve();
+    await fixture.run(instance("PUT", "api/127.0.0.7:80"), instance("PUT", "web/127.0.0.8:80"));
+    await (await fixture.start(AGENT, "grep api target && grep api .target.quord-services")).stop();
+  },
+  async read(fixture) {
+    await fixture.serve();
+    await fixture.run(instance("DELETE", "api/127.0.0.7:80"), instance("PUT", "web/127.0.0.9:80"));
+    await fixture.start(AGENT, "grep 127.0.0.9 target");
+    await fixture.show("grep api target");
+  },
+});

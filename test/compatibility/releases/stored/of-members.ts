@@ -1,0 +1,76 @@
+/** What members store: data directories, snapshots, and the files of a cluster that follows a list. */
+import type { Fixture } from "../fixture.ts";
+import type { Part } from "../part.ts";
+import { rootCtl, showContents, writeContents } from "./contents.ts";
+import { storedPart } from "./stored-part.ts";
+
+export const DATA_DIR: Part = storedPart({
+  name: "data-dir",
+  since: "a6b5825",
+  accepted: [],
+  async write(fixture) {
+    const first = await fixture.serve("quord --bcrypt-cost 4 --snapshot-count 10");
+    await writeContents(fixture);
+    await first.stop();
+    // The member is killed before its next commit, so only the log has the last write.
+    await fixture.serve("quord --backend-batch-interval 1h");
+    await fixture.run(`${rootCtl(fixture.build)} put k/last 1`);
+  },
+  async read(fixture, writer) {
+    await fixture.serve();
+    await showContents(fixture, writer);
+  },
+});
+
+export const SNAPSHOT: Part = storedPart({
+  name: "snapshot",
+  since: "a6b5825",
+  accepted: [],
+  async write(fixture) {
+    await fixture.serve("quord --bcrypt-cost 4");
+    await writeContents(fixture);
+    await fixture.run(`${rootCtl(fixture.build)} snapshot save saved.db`);
+  },
+  async read(fixture, writer) {
+    await fixture.show("quordutl snapshot status saved.db -w json");
+    await fixture.run("quordutl snapshot restore saved.db --data-dir restored");
+    await fixture.serve("quord --data-dir restored");
+    await showContents(fixture, writer);
+  },
+});
+
+const NUMBERS = [1, 2, 3];
+const ENDPOINTS = NUMBERS.map((n) => `127.0.0.${n}:2379`).join();
+const CTL = `quordctl --certs certs --endpoints ${ENDPOINTS}`;
+
+export const LISTED_CLUSTER: Part = storedPart({
+  name: "members-file",
+  since: "645cba7c",
+  accepted: [],
+  async write(fixture) {
+    fixture.write({ members: NUMBERS.map((n) => `m${n}=https://127.0.0.${n}:2380\n`).join("") });
+    await fixture.run(
+      `quordutl certs ${NUMBERS.map((n) => `m${n}=127.0.0.${n}`).join(" ")} --out certs`,
+    );
+    await startListed(fixture);
+    await fixture.run(`${CTL} put k/a 1`);
+  },
+  async read(fixture) {
+    // One member gets a renewed certificate, which the others must trust.
+    await fixture.run("quordutl certs m1=127.0.0.1 --out certs");
+    await startListed(fixture);
+    await fixture.show(
+      "sha256sum certs/ca.crt certs/*.key",
+      `${CTL} member list`,
+      `${CTL} put k/a 2 --prev-kv`,
+    );
+  },
+});
+
+async function startListed(fixture: Fixture): Promise<void> {
+  const [last, ...others] = NUMBERS.map(
+    (n) => `quord --name m${n} --members-file members --certs certs`,
+  );
+  for (const line of others) fixture.spawn(line);
+  await fixture.start(last!, `${CTL} endpoint health`);
+}
