@@ -327,7 +327,7 @@ test("a variable sets its flag, but not beside the flag itself", async () => {
   assert.match(shadowed.err, /"environment-variable":"ETCDCTL_ENDPOINTS"/);
   const unknown = await runCtl([endpoints, "get", "a"], { env: { ETCDCTL_API: "3" } });
   assert.equal(unknown.out.toString(), "a\nx\n");
-  assert.match(unknown.err, /"unrecognized environment variable".*"ETCDCTL_API=3"/);
+  assert.match(unknown.err, /"unrecognized environment variable".*"ETCDCTL_API"/);
 });
 
 test("a malformed certificate ends the program before it connects", async () => {

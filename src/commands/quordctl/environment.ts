@@ -34,13 +34,13 @@ export function applyEnvironment(
     }
   }
   const log = (entry: LogEntry) => options.log(logLine(entry));
-  for (const [variable, value] of Object.entries(env)) {
+  for (const variable of Object.keys(env)) {
     if (used.has(variable)) continue;
     if (shadowed.has(variable)) {
       log(SHADOWED(variable));
       throw new Exit(EXIT.error);
     }
-    if (variable.startsWith(PREFIX)) log(UNRECOGNIZED(`${variable}=${value}`));
+    if (variable.startsWith(PREFIX)) log(UNRECOGNIZED(variable));
   }
 }
 
@@ -61,9 +61,10 @@ const SHADOWED = (variable: string): LogEntry => ({
   fields: { "environment-variable": variable },
 });
 
-const UNRECOGNIZED = (assignment: string): LogEntry => ({
+/** etcdctl adds the value, which may be a secret. */
+const UNRECOGNIZED = (variable: string): LogEntry => ({
   level: "warn",
   caller: "flags/flag.go:94",
   msg: "unrecognized environment variable",
-  fields: { "environment-variable": assignment },
+  fields: { "environment-variable": variable },
 });

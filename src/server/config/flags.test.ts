@@ -149,6 +149,28 @@ test("variables set flags; a flag that the command line sets as well is refused"
   assert.equal(parseFlags(["--version"], { ETCD_NAME: "b" }).values.size, 1);
 });
 
+function notesOf(env: Record<string, string>): string {
+  const notes: Note[] = [];
+  parseFlags([], env, (note) => notes.push(note));
+  return JSON.stringify(notes);
+}
+
+test("the log names a variable that is unknown or has a password, and leaves the secret out", () => {
+  for (const name of ["ODD", "ROOT_PASSWORD", "DISCOVERY_PASSWORD", "DISCOVERY_USER"]) {
+    const said = notesOf({ [`ETCD_${name}`]: "ann:sesame" });
+    assert.ok(said.includes(`ETCD_${name}`) && !said.includes("sesame"), said);
+  }
+});
+
+test("a root password in the environment gets a warning, also beside a configuration file", () => {
+  assert.match(notesOf({ ETCD_ROOT_PASSWORD: "x" }), /protects nothing/);
+  assert.match(
+    notesOf({ ETCD_ROOT_PASSWORD_FILE: "x", ETCD_CONFIG_FILE: "y" }),
+    /protects nothing/,
+  );
+  assert.doesNotMatch(notesOf({ ETCD_ROOT_PASSWORD: "" }), /protects nothing/);
+});
+
 test("flags of old releases accept any value", () => {
   const { values } = parseFlags(["--force", "--v", "--snapshot=x", "--peer-election-timeout"], {});
   assert.deepEqual([...values.keys()], ["force", "v", "snapshot", "peer-election-timeout"]);

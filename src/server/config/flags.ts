@@ -107,6 +107,7 @@ export function parseFlags(
 ): ParsedFlags {
   const values = parseArguments(argv);
   const isRun = !parseBool(values.get("version") ?? "false");
+  if (isRun) warnOfRootPassword(env, onNote);
   if (!isRun || configFileOf(values, env) !== undefined) {
     if (isRun) refuseIgnoredHold(values, env);
     // With `--version` or a configuration file the other flags are ignored, so old ones among them
@@ -193,6 +194,15 @@ function store(values: Values, name: string, value: string): void {
   values.set(name, adds ? `${before},${value}` : value);
 }
 
+/** The scripts of Bitnami's image read these variables, and turn authentication on. etcd does not. */
+function warnOfRootPassword(env: Environment, onNote: OnNote): void {
+  for (const variable of ["ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"]) {
+    if (!env[variable]) continue;
+    const advice = "to require a password, run `quordctl user add root` and `quordctl auth enable`";
+    onNote({ level: "warn", message: `${variable} is ignored and protects nothing; ${advice}` });
+  }
+}
+
 /** Adds variables such as `ETCD_DATA_DIR` for flags that the command line does not set. */
 function addEnvironment(values: Values, env: Environment, onNote: OnNote): void {
   const given = new Set([...values.keys()].map(variableOf));
@@ -232,11 +242,17 @@ function readVariable(
   onNote({
     level: "info",
     message: "recognized and used environment variable",
-    fields: { "variable-name": variable, "variable-value": value },
+    fields: { "variable-name": variable, "variable-value": withoutPassword(name, value) },
   });
   return undefined;
 }
 
+function withoutPassword(flag: string, value: string): string {
+  if (flag === "discovery-user") return value.split(":")[0]!;
+  return flag === "discovery-password" ? "(hidden)" : value;
+}
+
+/** Refuses a variable whose flag is given, and names unknown ones, whose values may be secrets. */
 function checkVariables(
   env: Environment,
   { given, used }: { given: ReadonlySet<string>; used: ReadonlySet<string> },
@@ -255,7 +271,7 @@ function checkVariables(
     onNote({
       level: "warn",
       message: "unrecognized environment variable",
-      fields: { "environment-variable": `${variable}=${value}` },
+      fields: { "environment-variable": variable },
     });
   }
 }

@@ -339,6 +339,8 @@ function tidyLog(line: string): string {
   return (
     line
       .replace(/"ts":"[^"]*"/, '"ts":"DATE"')
+      // quordctl leaves out the value of an unknown variable.
+      .replace(/("environment-variable":"\w+)=[^"]*/, "$1")
       .replace(/"took":[^,}]*/, '"took":"TIME"')
       .replace(/,"stacktrace":"[^"]*"/, "")
       .replace(/etcd-endpoints:\/\/0x[0-9a-f]+/, "etcd-endpoints://ID")

@@ -106,6 +106,8 @@ function said(output: string): string[] {
     if (level === "info" && !OF_SETTINGS.test(rest.msg)) return [];
     // On a busy machine raft may warn that its first election has to wait, and others of slow work.
     if (rest.logger === "raft" || /took too long|^slow /.test(rest.msg)) return [];
+    // quord leaves out the value of an unknown variable.
+    rest["environment-variable"] &&= rest["environment-variable"].split("=")[0];
     return ELSEWHERE.has(rest.msg) ? [] : [JSON.stringify({ level, ...rest })];
   });
   // etcd checks, and warns, twice.
