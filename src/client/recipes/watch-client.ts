@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../../common/base/index.ts";
 import { api, decodeMessage, type Init } from "../../wire/proto/index.ts";
 import type { Client } from "../core/index.ts";
-import { Watch, whyCanceled } from "./watch.ts";
+import { Watch, type WatchOptions, whyCanceled } from "./watch.ts";
 
 /** An answer to one watch. The last one has an `error`, which says why the watch ended. */
 export interface WatchAnswer extends api.WatchResponse {
@@ -10,13 +10,15 @@ export interface WatchAnswer extends api.WatchResponse {
 
 /**
  * A set of watches for commands, which behave like those of etcd's Go client: an error is the last
- * answer, the confirmation of a watch is not shown, and a member without a leader ends its watches.
+ * answer, and the confirmation of a watch is not shown.
  */
 export class WatchClient {
   readonly #client: Client;
+  readonly #options: WatchOptions;
   readonly #watches = new Set<Watch>();
 
-  constructor(client: Client) {
+  constructor(client: Client, options: Pick<WatchOptions, "endsWithoutLeader"> = {}) {
+    this.#options = options;
     this.#client = client;
   }
 
@@ -25,7 +27,7 @@ export class WatchClient {
    * after `close`.
    */
   watch(request: Init<api.WatchCreateRequest>): AsyncGenerator<WatchAnswer, void> {
-    const watch = new Watch(this.#client, request, { endsWithoutLeader: true });
+    const watch = new Watch(this.#client, request, this.#options);
     this.#watches.add(watch);
     return this.#answers(watch);
   }

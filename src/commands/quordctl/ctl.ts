@@ -42,6 +42,8 @@ export interface ConnectOptions {
   readonly isQuiet?: boolean;
   /** Leaves the sign-in to the first call, so that the command runs while the cluster is down. */
   readonly signsInLater?: boolean;
+  /** If the cluster has no leader, leaves the sign-in to the first call instead of failing. */
+  readonly waitsForLeader?: true;
 }
 
 /** The credentials of the user, and the settings for TLS. */
@@ -215,20 +217,29 @@ export class Ctl {
       throw new Exit(status, "etcdclient: no available endpoints");
     }
     const report = failureReport(targets[0]!, options.logger ?? "etcd-client");
+    let hasMissedLeader = false;
     const client = new Client({
       endpoints: targets,
       dial: async (endpoint, limits) => dial(endpoint, { ...limits, tls: await tls?.fresh() }),
       ...credentials,
       ...this.#limits(status),
       tls: undefined,
-      onFailedAttempt: options.isQuiet ? undefined : (attempt) => this.err(report(attempt)),
+      // With `leaderlessMs`, a member without a leader says so, and does not keep a sign-in waiting.
+      leaderlessMs: options.waitsForLeader && Infinity,
+      onFailedAttempt: (failed) => {
+        const waits = options.waitsForLeader === true && failed.error.is("noLeader");
+        hasMissedLeader ||= waits;
+        if (!options.isQuiet && !(waits && failed.attempt > 0)) this.err(report(failed));
+      },
     });
     const deadline = Deadline.within(client.dialTimeoutMs);
     try {
       if (options.signsInLater !== true) await client.authenticate(deadline);
     } catch (error) {
-      client.close();
-      throw new Exit(status, describeError(error, deadline));
+      if (!hasMissedLeader) {
+        client.close();
+        throw new Exit(status, describeError(error, deadline));
+      }
     }
     this.#clients.push(client);
     return client;

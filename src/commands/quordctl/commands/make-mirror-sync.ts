@@ -1,6 +1,6 @@
 import { textToBytes } from "../../../common/base/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
-import { type Client, kv, pagesOf, prefixRange } from "../../../client/core/index.ts";
+import { type Client, kv, pagesOf, prefixRange, StatusError } from "../../../client/core/index.ts";
 import { WatchClient } from "../../../client/recipes/index.ts";
 
 const PAGE_KEYS = 1000;
@@ -39,13 +39,24 @@ export class Mirror {
   /** Copies all keys at the present revision, which is returned. Rejects with StatusError. */
   async copy(): Promise<number> {
     const key = this.#prefix.length === 0 ? ANY_KEY : this.#prefix;
-    const { header } = await this.#from.call(kv.range, { key });
+    const { header } = await this.#read({ key });
     const revision = header.revision;
     const pages = pagesOf(prefixRange(this.#prefix), { pageSize: PAGE_KEYS }, (rest) =>
-      this.#from.call(kv.range, { ...rest, revision, sortOrder: api.SORT_ORDER.ASCEND }),
+      this.#read({ ...rest, revision, sortOrder: api.SORT_ORDER.ASCEND }),
     );
     for await (const pairs of pages) await Promise.all(pairs.map((pair) => this.#copyPair(pair)));
     return revision;
+  }
+
+  /** Outlasts any outage of the source. The client pauses between the attempts of each call. */
+  async #read(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {
+    for (;;) {
+      try {
+        return await this.#from.call(kv.range, request, { requireLeader: true });
+      } catch (error) {
+        if (!(error instanceof StatusError) || !error.isOutage || this.#from.isClosed) throw error;
+      }
+    }
   }
 
   async #copyPair({ key, value }: api.KeyValue): Promise<void> {

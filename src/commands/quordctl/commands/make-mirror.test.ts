@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { api, decodeMessage, type Init, type Schema } from "../../../wire/proto/index.ts";
-import { CannedServer, reply, type Run, runCtl } from "../testkit.ts";
+import { api, decodeMessage, fail, type Init, type Schema } from "../../../wire/proto/index.ts";
+import { type Canned, CannedServer, reply, type Run, runCtl } from "../testkit.ts";
 
 const header = { revision: 7 };
 const put = (key: string, modRevision: number) => ({
@@ -20,18 +20,38 @@ function replyToTxn(request: Uint8Array) {
   return reply(api.TxnResponse, { header, succeeded: true, responses });
 }
 
+/** How many more calls of each method the source refuses for lack of a leader. */
+const refusalsLeft = new Map<string, number>();
+
+function withLeader(method: string, answer: Canned): Canned {
+  const to = (): Canned => {
+    const left = refusalsLeft.get(method) ?? 0;
+    if (left === 0) return answer;
+    refusalsLeft.set(method, left - 1);
+    return fail("noLeader");
+  };
+  return { ...answer, to };
+}
+
 /** Two keys, changes of three revisions, and the end of the watch by a compaction. */
 let source: CannedServer;
 let target: CannedServer;
 before(async () => {
   const watched = (answer: Init<api.WatchResponse>) => ({ header, watchId: 0, ...answer });
   source = await CannedServer.start({
-    "/etcdserverpb.KV/Range": reply(api.RangeResponse, {
-      header,
-      kvs: ["a/1", "a/2"].map((key) => ({ key: Buffer.from(key), value: Buffer.from("v") })),
-      count: 2,
-    }),
-    "/etcdserverpb.Watch/Watch": {
+    "/etcdserverpb.Auth/Authenticate": withLeader(
+      "Authenticate",
+      reply(api.AuthenticateResponse, { header, token: "t" }),
+    ),
+    "/etcdserverpb.KV/Range": withLeader(
+      "Range",
+      reply(api.RangeResponse, {
+        header,
+        kvs: ["a/1", "a/2"].map((key) => ({ key: Buffer.from(key), value: Buffer.from("v") })),
+        count: 2,
+      }),
+    ),
+    "/etcdserverpb.Watch/Watch": withLeader("Watch", {
       ...reply(
         api.WatchResponse,
         watched({ created: true }),
@@ -41,7 +61,7 @@ before(async () => {
         watched({ canceled: true, compactRevision: 20 }),
       ),
       isAtOnce: true,
-    },
+    }),
   });
   target = await CannedServer.start({
     "/etcdserverpb.KV/Put": reply(api.PutResponse, { header }),
@@ -105,13 +125,33 @@ test("keys can get another prefix, or none", async () => {
   assert.deepEqual(copied(), ["old/a/1", "old/a/2"]);
 });
 
-test("with a revision, only later changes are copied, to keys without the prefix", async () => {
+test("with a revision, only later changes are copied, to the same keys as without one", async () => {
   await mirror("--prefix", "a/", "--rev", "8");
   assert.deepEqual([copied(), sent(source, "Range", api.RangeRequest)], [[], []]);
   const [watch] = sent(source, "Watch", api.WatchRequest);
   assert.equal(watch!.createRequest!.startRevision, 8);
-  assert.deepEqual(carriedOver()[0], "+1");
+  assert.deepEqual(carriedOver()[0], "+a/1");
+  await mirror("--prefix", "a/", "--rev", "8", "--dest-prefix", "b/");
+  assert.equal(carriedOver()[1], "+b/3 -b/1 +b/4");
+  await mirror("--prefix", "a/", "--rev", "8", "--no-dest-prefix");
+  assert.equal(carriedOver()[1], "+3 -1 +4");
 });
+
+// A call gives up after 100 attempts.
+for (const [method, times] of [
+  ["Authenticate", 101],
+  ["Range", 101],
+  ["Watch", 2],
+] as const) {
+  test(`a mirror waits while its source has no leader for ${method}`, async () => {
+    refusalsLeft.set(method, times);
+    target.requests.length = 0;
+    const flags = ["--endpoints", source.endpoint, "--user=a:b"];
+    const { err } = await runCtl([...flags, "make-mirror", target.endpoint]);
+    assert.match(err, /required revision has been compacted\n$/);
+    assert.deepEqual([refusalsLeft.get(method), copied().length, carriedOver().length], [0, 2, 3]);
+  });
+}
 
 // The texts are etcdctl's.
 test("a mirror that cannot work ends with a reason", async () => {

@@ -37,14 +37,15 @@ export const makeMirror = define({
   use: "make-mirror [options] <destination>",
   long: `
 Copies all keys to the server at <destination>, then each change, until Ctrl-C.
-Every 30 seconds it prints how many keys it has copied so far.`,
+Every 30 seconds it prints how many keys it has copied so far.
+While the source has no leader, it waits.`,
   example: `
 quordctl make-mirror 127.0.0.1:2379 --prefix=config/ --dest-prefix=copy/`,
   flags,
   run: async ({ args, context: ctl }, values) => {
     if (args.length !== 1) badArgs("make-mirror takes one destination argument");
     const to = await ctl.connect(args, { access: destinationAccess(values) });
-    const from = await ctl.connect();
+    const from = await ctl.connect(undefined, { waitsForLeader: true });
     if (values["no-dest-prefix"] && values["dest-prefix"] !== "") {
       badArgs("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
     }
@@ -76,11 +77,11 @@ function destinationAccess(values: MirrorFlags): Access {
 
 /**
  * The prefix of the copies: `--dest-prefix`, or none with `--no-dest-prefix`. Without these flags
- * the copies keep `--prefix`, except that they lose it if `--rev` is above 1, as with etcdctl.
+ * the copies keep `--prefix`.
  */
 function destinationPrefix(values: MirrorFlags): string {
-  const { prefix, rev, "dest-prefix": other, "no-dest-prefix": none } = values;
-  return other === "" && !none && rev <= 1 ? prefix : other;
+  const { prefix, "dest-prefix": other, "no-dest-prefix": none } = values;
+  return other === "" && !none ? prefix : other;
 }
 
 function renamer(from: Uint8Array, to: Uint8Array): (key: Uint8Array) => Uint8Array {

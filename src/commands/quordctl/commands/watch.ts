@@ -72,7 +72,7 @@ function fixedRange(ctl: Ctl): readonly string[] {
 async function startWatcher(ctl: Ctl): Promise<WatchClient> {
   const client = await ctl.connect();
   const { WatchClient } = await import("../../../client/recipes/index.ts");
-  return new WatchClient(client);
+  return new WatchClient(client, { endsWithoutLeader: true });
 }
 
 function orBadArgs<T>(read: () => T): T {
