@@ -79,7 +79,7 @@ test("a request above the size limit is refused before it is proposed", () => {
 test("the 20,001st waiting proposal is refused, and capacity comes back with answers", () => {
   const proposals = newProposals();
   const request = textToBytes("p");
-  for (let i = 0; i < 20_000; i++) proposals.add(REQUEST.put, request, recorder(), 0);
+  for (let i = 0; i < 100_000; i++) proposals.add(REQUEST.put, request, recorder(), 0);
   const refused = () => proposals.add(REQUEST.put, request, recorder(), 0)?.message;
   assert.equal(refused(), "etcdserver: too many requests");
   const { member, sequence } = new InternalRequest().decode(take(proposals)[0]!);
@@ -194,4 +194,30 @@ test("nothing is added while more than 128 MiB wait to be proposed", () => {
   assert.equal(add(half), undefined);
   proposals.expire(TIMEOUT_MS);
   assert.equal(add(EMPTY_BYTES), undefined);
+});
+
+test("a follower forwards 8 MiB of long requests, and more as those are settled or lost", () => {
+  const proposals = newProposals(4_000_000);
+  const forward = (...sizes: number[]): number => {
+    for (const size of sizes) proposals.add(REQUEST.put, new Uint8Array(size), undefined, 0);
+    let count = 0;
+    for (let pass = 0; pass < 20; pass++) {
+      proposals.offer({ term: 2, leads: false }, (datas) => void (count += datas.length));
+    }
+    return count;
+  };
+  assert.equal(forward(...Array(20).fill(1_500_000)), 6);
+  assert.equal(forward(10), 1);
+  proposals.settle(7, 101, APPLIED, EMPTY_BYTES);
+  assert.equal(forward(), 1);
+  proposals.failBefore(3, fail("timeout"));
+  assert.equal(forward(), 6);
+});
+
+test("4,000 requests are proposed at a time, and the others as those are applied", () => {
+  const proposals = newProposals();
+  for (let i = 0; i < 6000; i++) proposals.add(REQUEST.put, EMPTY_BYTES, undefined, 0);
+  assert.deepEqual([take(proposals).length, take(proposals).length], [4000, 0]);
+  proposals.settle(7, 101, APPLIED, EMPTY_BYTES);
+  assert.equal(take(proposals).length, 1);
 });

@@ -45,6 +45,8 @@ interface Pending {
   readonly inTerm: number | undefined;
   /** The data of the entry; undefined after it was proposed to raft. */
   data: Uint8Array | undefined;
+  /** The length of `data`. */
+  readonly bytes: number;
   /** The term in which it was proposed to raft; infinite before. */
   term: number;
 }
@@ -52,11 +54,24 @@ interface Pending {
 type Taken = readonly Pending[];
 
 /** Proposals that may wait for their result. Further ones are refused (too many requests). */
-const PENDING_MAX = 20_000;
+const PENDING_MAX = 100_000;
 const PENDING_BYTES_MAX = 128 * 1024 * 1024;
 
 /** Bytes proposed at a time. More would block the event loop for long. */
 const TAKEN_BYTES_MAX = 2 * 1024 * 1024;
+
+/**
+ * Requests that are proposed and not applied yet. Further ones wait. If 5,000 were committed at
+ * once, the member would refuse requests until it had applied them.
+ */
+const PROPOSED_MAX = 4000;
+
+/**
+ * While a follower has this many bytes under way, it forwards only short requests. Its stream to
+ * the leader drops messages above 16 MiB, and raft does not send a proposal again.
+ */
+const FORWARDED_BYTES_MAX = 8 * 1024 * 1024;
+const SHORT_REQUEST_BYTES = 1024;
 
 export interface ProposalOptions {
   /** The low 16 bits of the member id. Every request id begins with them. */
@@ -86,6 +101,8 @@ export class Proposals {
   readonly #pending = new IdMap<Pending>();
   #gathered: Pending[] = [];
   #gatheredBytes = 0;
+  /** Bytes of all requests in `#pending`, gathered or proposed. */
+  #pendingBytes = 0;
   #sequence: number;
   /** Counts the requests that were accepted and then failed without a result, for metrics. */
   failed = 0;
@@ -132,10 +149,12 @@ export class Proposals {
     const data = encodeInternalRequest(this.#arena, field, request, id, identity, STAMP_BYTES);
     const isTooLarge = data.length - STAMP_BYTES > this.#options.requestBytesMax;
     if (isTooLarge && !waiter?.isOwnRequest) return fail("requestTooLarge");
-    const pending = { sequence, field, waiter, since: now, inTerm, data, term: Infinity };
+    const bytes = data.length;
+    const pending = { sequence, field, waiter, since: now, inTerm, data, bytes, term: Infinity };
     this.#pending.add(sequence, pending);
     this.#gathered.push(pending);
-    this.#gatheredBytes += data.length;
+    this.#gatheredBytes += bytes;
+    this.#pendingBytes += bytes;
     return undefined;
   }
 
@@ -149,7 +168,8 @@ export class Proposals {
     propose: (datas: Uint8Array[]) => Refusal | undefined,
   ): void {
     const ledTerm = leads ? term : undefined;
-    const taken = this.#take();
+    const onlyShort = !leads && this.#pendingBytes - this.#gatheredBytes >= FORWARDED_BYTES_MAX;
+    const taken = this.#take({ onlyShort });
     const datas: Uint8Array[] = [];
     for (const pending of taken) {
       const { inTerm } = pending;
@@ -169,10 +189,12 @@ export class Proposals {
    * Takes the requests for one write. Short requests may overtake long ones that must wait for the
    * next write.
    */
-  #take(): Taken {
+  #take({ onlyShort }: { readonly onlyShort: boolean }): Taken {
     const gathered = this.#gathered;
+    const countMax = PROPOSED_MAX - (this.#pending.size - gathered.length);
+    if (countMax <= 0) return [];
     this.#gathered = [];
-    if (this.#gatheredBytes <= TAKEN_BYTES_MAX) {
+    if (this.#gatheredBytes <= TAKEN_BYTES_MAX && gathered.length <= countMax && !onlyShort) {
       this.#gatheredBytes = 0;
       return gathered;
     }
@@ -180,7 +202,9 @@ export class Proposals {
     let bytes = 0;
     for (const pending of gathered) {
       const length = pending.data?.length ?? 0;
-      const fits = taken.length === 0 || bytes + length <= TAKEN_BYTES_MAX;
+      const hasSpace = taken.length === 0 || bytes + length <= TAKEN_BYTES_MAX;
+      const fits =
+        hasSpace && taken.length < countMax && (!onlyShort || length <= SHORT_REQUEST_BYTES);
       (fits ? taken : this.#gathered).push(pending);
       if (fits) bytes += length;
     }
@@ -199,6 +223,7 @@ export class Proposals {
     const pending = this.#pending.get(sequence);
     if (pending === undefined) return;
     this.#pending.delete(sequence);
+    this.#pendingBytes -= pending.bytes;
     const ms = this.#measure(pending, applied.error === undefined);
     if (ms > this.#options.slowMs) pending.waiter?.wasSlow?.(ms, { applied, data });
     pending.waiter?.settle(applied);
@@ -251,6 +276,7 @@ export class Proposals {
 
   #fail(pending: Pending, failure: Failure): void {
     if (!this.#pending.delete(pending.sequence)) return;
+    this.#pendingBytes -= pending.bytes;
     this.failed++;
     const ms = this.#measure(pending, false);
     if (ms > this.#options.slowMs) pending.waiter?.wasSlow?.(ms, undefined);
@@ -267,5 +293,6 @@ export class Proposals {
   failAll(failure: Failure): void {
     for (const { waiter } of this.#pending.values()) waiter?.fail(failure);
     this.#pending.clear();
+    this.#pendingBytes = 0;
   }
 }
