@@ -19,7 +19,8 @@ import { watchSpan } from "../stats/spans.ts";
 import type { WatchService } from "./watch.ts";
 
 /**
- * A client that sends requests and reads no replies is cut off when this many bytes wait for it.
+ * A client that sends requests and reads no replies is cut off when this many bytes of replies wait
+ * for it. Events do not count: those of one revision may be far longer.
  */
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 /** The lowest possible key. An empty key in a request stands for it. */
@@ -40,6 +41,8 @@ export class WatchCall implements WatchSink {
   readonly #hub: WatchHub;
   readonly #stream: WatchStream;
   readonly #periodMs: number;
+  /** An upper bound for the bytes of replies that the client has not read. */
+  #unreadBytes = 0;
   #noticeAtMs: number | undefined;
   /** The spans of the watches by their ids, if the call is traced. */
   #spans: Map<bigint, Span> | undefined;
@@ -139,8 +142,10 @@ export class WatchCall implements WatchSink {
    * cause such replies. Above `UNREAD_BYTES_MAX` unread bytes, it ends the call.
    */
   #reply(control: WatchControl): void {
-    this.#sendControl(this.#hub.revision, control);
-    if (this.#call.bufferedBytes > UNREAD_BYTES_MAX) this.#call.end(fail("tooManyRequests"));
+    const reply = this.#service.control(this.#hub.revision, control);
+    this.#call.send(reply);
+    this.#unreadBytes = Math.min(this.#unreadBytes + reply.length, this.#call.bufferedBytes);
+    if (this.#unreadBytes > UNREAD_BYTES_MAX) this.#call.end(fail("tooManyRequests"));
   }
 
   // --- Responses -------------------------------------------------------------------------------

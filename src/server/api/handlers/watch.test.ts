@@ -353,9 +353,13 @@ test("a client that does not read is told later what it missed, in one piece", (
 test("a client that makes requests without end and reads nothing is cut off at 4 MiB of replies", () => {
   const server = new Server();
   const client = server.connect();
-  client.call.bufferedBytes = 4 * 1024 * 1024 - 250;
+  client.call.bufferedBytes = 20 * 1024 * 1024;
   client.call.bytesMax = 512 * 1024;
-  for (let i = 0; i < 3; i++) client.create({ key: "a", startRevision: -1 });
+  client.create({ key: "a" });
+  assert.equal(client.call.ended, undefined, "unread events do not count");
+  while (client.call.ended === undefined && client.call.bufferedBytes < 25 * 1024 * 1024) {
+    client.create({ key: "a", startRevision: -1 });
+  }
   assert.deepEqual(client.call.ended, fail("tooManyRequests"));
   assert.equal(server.hub.counters.streams, 0);
 });

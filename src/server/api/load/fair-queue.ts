@@ -5,7 +5,7 @@ import { type Failure, fail } from "../../../wire/proto/index.ts";
 /**
  * Jobs that may wait. Above this bound, the newest job of the host with the most jobs is refused.
  */
-export const JOBS_MAX = 2048;
+export const JOBS_MAX = 16_384;
 
 /** The call for which a job is done. */
 export type Requester = Pick<ServerCall, "caller" | "isOpen">;
