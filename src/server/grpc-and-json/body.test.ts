@@ -5,7 +5,7 @@ import { after, before, describe, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { PlainCall, ServerCall } from "../../wire/grpc/index.ts";
 import { Http1Connection, type Http1Request } from "../../wire/http1/index.ts";
-import { Body, TOO_MANY_BODIES } from "./body.ts";
+import { Body } from "./body.ts";
 import { type Exchange, Http1Exchange, Http1Head, Http2Exchange } from "./exchange.ts";
 import { Gateway } from "./gateway.ts";
 import { Intake } from "./intake.ts";
@@ -36,13 +36,25 @@ function overHttp1(bytes: Uint8Array): Upload {
   const head = `PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: ${bytes.length}\r\n\r\n`;
   for (const part of [Buffer.from(head), bytes]) connection.receive(part);
   while (connection.canStep) connection.step();
-  return { exchange, isTaken, leave: () => connection.abort() };
+  return {
+    exchange,
+    get isTaken() {
+      return isTaken;
+    },
+    leave: () => connection.abort(),
+  };
 }
 
 function plainCall(whenCapacity: PlainCall["whenCapacity"] = (work) => work()): PlainCall {
   const head = { method: "POST", path: "/", remote: "@", fields: [], isOpen: true };
   const ignored = { releaseCapacity: ignore, respond: ignore, write: ignore, end: ignore };
-  return { ...head, ...ignored, whenCapacity } as unknown as PlainCall;
+  return {
+    ...head,
+    ...ignored,
+    pause: ignore,
+    resume: ignore,
+    whenCapacity,
+  } as unknown as PlainCall;
 }
 
 function overHttp2(bytes: Uint8Array): Upload {
@@ -52,43 +64,37 @@ function overHttp2(bytes: Uint8Array): Upload {
   exchange.readBody(LONG.length, (body) => (isTaken = typeof body !== "string"));
   call.onData(bytes);
   call.onEnd();
-  return { exchange, isTaken, leave: () => call.onCancel() };
+  return {
+    exchange,
+    get isTaken() {
+      return isTaken;
+    },
+    leave: () => call.onCancel(),
+  };
 }
 
 for (const upload of [overHttp1, overHttp2]) {
-  test(`the bodies of all requests are bounded, until they are over (${upload.name})`, (t) => {
-    const uploads = Array.from({ length: 12 }, () => upload(LONG));
+  test(`long bodies wait until earlier requests are over (${upload.name})`, async (t) => {
+    const uploads = Array.from({ length: 16 }, () => upload(LONG));
     t.after(() => uploads.forEach((each) => each.leave()));
-    const takes = (bytes: Uint8Array): boolean => uploads[uploads.push(upload(bytes)) - 1]!.isTaken;
-    assert.ok(uploads.every(({ isTaken }) => isTaken));
-    assert.deepEqual([takes(LONG), takes(LONG.subarray(0, 8 * 1024 * 1024))], [false, true]);
-    assert.ok(takes(LONG.subarray(0, 1000)), "a short body always has room");
+    const taken = (): number => uploads.filter(({ isTaken }) => isTaken).length;
+    assert.equal(taken(), 4);
+    assert.ok(upload(LONG.subarray(0, 1000)).isTaken, "a short body never waits");
     uploads[0]!.leave();
-    uploads[1]!.exchange.respond(200, {}, "");
-    uploads[2]!.exchange.begin(200, {});
-    uploads[2]!.exchange.end();
-    assert.deepEqual([LONG, LONG, LONG, LONG].map(takes), [true, true, true, false]);
+    await nextTurn();
+    assert.equal(taken(), 12);
+    for (const { exchange } of uploads.slice(1, 6)) exchange.respond(200, {}, "");
+    for (const { exchange } of uploads.slice(6, 12)) exchange.begin(200, {});
+    await nextTurn();
+    assert.equal(taken(), 16);
   });
 }
 
-test("uploads that have stalled give way to one that moves", (t) => {
-  const bodies = Array.from({ length: 13 }, () => new Body(2 * LONG.length));
-  t.after(() => bodies.forEach((body) => body.release()));
-  for (const body of bodies.slice(0, 12)) body.add(LONG);
-  bodies[0]!.add(LONG.subarray(0, 1));
-  bodies[12]!.add(LONG);
-  const refused = bodies.filter((body) => body.whole() === TOO_MANY_BODIES);
-  assert.deepEqual(
-    refused.map((body) => bodies.indexOf(body)),
-    [1],
-  );
-});
-
 describe("with room for one more long body", () => {
   const PADDED = Buffer.from("{}".padEnd(60_000));
-  const others = new Body(Infinity);
+  const others = new Body(Infinity, { pause: ignore, resume: ignore });
   before(() => {
-    others.add(Buffer.alloc(128 * 1024 * 1024 - 100_000));
+    others.add(Buffer.alloc(32 * 1024 * 1024 - 50_000));
     others.whole();
   });
   after(() => others.release());
@@ -107,7 +113,7 @@ describe("with room for one more long body", () => {
     });
   }
 
-  test("the upload of a client that leaves its earlier answers unread gives way", (t) => {
+  test("the upload of a client that leaves its earlier answers unread delays no other", async (t) => {
     const waiting: (() => void)[] = [];
     const call = plainCall((work) => waiting.push(work));
     const exchange = new Http2Exchange(call);
@@ -119,7 +125,8 @@ describe("with room for one more long body", () => {
     assert.ok(hasCapacity());
     // A request that has got capacity must not wait for it again: it holds a place already.
     waiting.shift()!();
-    assert.deepEqual([served, waiting], [TOO_MANY_BODIES, []]);
+    await nextTurn();
+    assert.deepEqual([(served as Uint8Array).length, waiting], [PADDED.length, []]);
   });
 
   for (const path of ["/v3/lock/lock", "/v3/election/campaign", "/v3/election/observe"]) {
@@ -144,7 +151,13 @@ describe("with room for one more long body", () => {
 
   test("a stream over HTTP/1.1 that has no answer yet holds no capacity", async (t) => {
     const head = { method: "POST", target: "/", fields: [] };
-    const request = { head, read: ignore, bufferedBytes: 0 } as unknown as Http1Request;
+    const request = {
+      head,
+      read: ignore,
+      pause: ignore,
+      resume: ignore,
+      bufferedBytes: 0,
+    } as unknown as Http1Request;
     const exchange = new Http1Exchange(request, { peer: "", whenCapacity: ignore });
     t.after(() => request.onGone());
     const call = await callOf(

@@ -1,83 +1,86 @@
 import { ByteCollector } from "../../common/base/index.ts";
+import { type Upload, Uploads } from "./uploads.ts";
 
-/**
- * Memory for all long request bodies of the process together. A single body may take more, if its
- * own limit is higher.
- */
-const HELD_BYTES_MAX = 128 * 1024 * 1024;
-/**
- * A body up to this length does not count towards `HELD_BYTES_MAX`, so that long uploads cannot
- * lock out heartbeats.
- */
+/** A body up to this length never waits, so that long uploads cannot lock out heartbeats. */
 const SHORT_BODY_BYTES = 16 * 1024;
 
 /** The reason for a missing body, if the bodies of other requests have left no space for it. */
 export const TOO_MANY_BODIES = "too many long request bodies are under way";
 
-let heldBytes = 0;
-/**
- * The long bodies that no handler has taken yet, in the order of their last chunk, oldest first.
- */
-const arriving = new Set<Body>();
+/** The long bodies of the whole process. */
+const uploads = new Uploads();
+
+/** The connection or stream that brings a body. Bytes may still arrive after `pause`. */
+export type BodySource = Pick<Upload, "pause" | "resume">;
 
 /**
- * Collects a request body. If the body exceeds its own limit or finds no space under
- * `HELD_BYTES_MAX`, all of it is dropped, also the bytes that still arrive, and `whole` says why.
+ * Collects a request body. If the body exceeds its own limit or `Uploads` has no memory for it, all
+ * of it is dropped, also the bytes that still arrive, and `whole` says why.
  */
-export class Body {
-  readonly #bytesMax: number;
-  /** Undefined once the body is released. */
+export class Body implements Upload {
+  readonly bytesMax: number;
+  length = 0;
+  readonly #source: BodySource;
+  /** Undefined once the body is dropped or released. */
   #chunks: ByteCollector | undefined = new ByteCollector();
-  #length = 0;
-  /** This body's share of `heldBytes`. */
-  #held = 0;
+  #isPaused = false;
+  /** Set while the body is complete and waits. */
+  #proceed: (() => void) | undefined;
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+  constructor(bytesMax: number, source: BodySource) {
+    this.bytesMax = bytesMax;
+    this.#source = source;
   }
 
-  /** Whether this body counts towards `HELD_BYTES_MAX`. */
   get isLong(): boolean {
-    return this.#length > SHORT_BODY_BYTES;
+    return this.length > SHORT_BODY_BYTES;
   }
 
   add(chunk: Uint8Array): void {
-    this.#length += chunk.length;
+    this.length += chunk.length;
     if (this.#chunks === undefined) return;
-    if (this.#length <= this.#bytesMax && this.#hold()) this.#chunks.add(chunk);
-    else this.release();
+    if (this.length > this.bytesMax) return this.release();
+    this.#chunks.add(chunk);
+    if (this.isLong) uploads.grew(this);
+  }
+
+  /** The body is complete. Calls `proceed` when `whole` may be called, unless it is released first. */
+  end(proceed: () => void): void {
+    if (this.#isPaused) this.#proceed = proceed;
+    else proceed();
   }
 
   /** The body, or a text that says why there is none. */
-  whole(tooLong = `http: request body too large (limit ${this.#bytesMax})`): Uint8Array | string {
-    arriving.delete(this);
-    if (this.#length > this.#bytesMax) return tooLong;
+  whole(tooLong = `http: request body too large (limit ${this.bytesMax})`): Uint8Array | string {
+    if (this.isLong) uploads.taken(this);
+    if (this.length > this.bytesMax) return tooLong;
     return this.#chunks?.take() ?? TOO_MANY_BODIES;
   }
 
   /** Call when the request is answered or gone, or its handler holds the bytes no longer. */
   release(): void {
-    arriving.delete(this);
-    heldBytes -= this.#held;
-    this.#held = 0;
-    this.#chunks = undefined;
+    this.#proceed = undefined;
+    if (this.isLong) uploads.remove(this);
+    this.drop();
   }
 
-  /**
-   * Counts the bytes that have arrived, and returns whether they fit. To make space, it drops the
-   * uploads that have been silent longest.
-   */
-  #hold(): boolean {
-    if (!this.isLong) return true;
-    heldBytes += this.#length - this.#held;
-    this.#held = this.#length;
-    arriving.delete(this);
-    const hasCapacity = (): boolean => heldBytes <= Math.max(HELD_BYTES_MAX, this.#bytesMax);
-    for (const other of arriving) {
-      if (hasCapacity()) break;
-      other.release();
-    }
-    arriving.add(this);
-    return hasCapacity();
+  // --- Upload ------------------------------------------------------------------------------------
+
+  pause(ready: () => void): void {
+    this.#isPaused = true;
+    this.#source.pause(ready);
+  }
+
+  resume(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    this.#source.resume();
+    // The wait ends within the reply to another request, where no handler may run.
+    if (this.#proceed !== undefined) setImmediate(() => this.#proceed?.());
+  }
+
+  drop(): void {
+    this.#chunks = undefined;
+    this.resume();
   }
 }

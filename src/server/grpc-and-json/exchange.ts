@@ -158,6 +158,7 @@ export class Http1Exchange extends Http1Head implements Exchange {
   readonly tls: TlsClient | undefined;
   readonly whenCapacity: Exchange["whenCapacity"];
   #body: Body | undefined;
+  #isHalfClosed = false;
 
   constructor(request: Http1Request, options: Pick<Exchange, "peer" | "tls" | "whenCapacity">) {
     super(request, options.peer);
@@ -168,7 +169,10 @@ export class Http1Exchange extends Http1Head implements Exchange {
       this.onGone();
     };
     request.onDrain = () => this.onDrain();
-    request.onHalfClosed = () => this.onHalfClosed();
+    request.onHalfClosed = () => {
+      this.#isHalfClosed = true;
+      this.onHalfClosed();
+    };
   }
 
   get bufferedBytes(): number {
@@ -176,9 +180,20 @@ export class Http1Exchange extends Http1Head implements Exchange {
   }
 
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
-    const body = (this.#body = new Body(bytesMax));
+    const body = (this.#body = new Body(bytesMax, {
+      pause: (ready) => {
+        this.request.pause();
+        ready();
+      },
+      resume: () => this.request.resume(),
+    }));
+    const take = (): void => {
+      done(body.whole());
+      // Repeats a half-close that came while the body waited, before a handler was listening.
+      if (this.#isHalfClosed) this.onHalfClosed();
+    };
     this.request.onData = (bytes) => body.add(bytes);
-    this.request.onEnd = (problem) => done(problem ?? body.whole());
+    this.request.onEnd = (problem) => (problem === undefined ? body.end(take) : done(problem));
     this.request.read();
   }
 
@@ -272,12 +287,18 @@ export class Http2Exchange implements Exchange {
   }
 
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
-    const body = (this.#body = new Body(bytesMax));
+    const body = (this.#body = new Body(bytesMax, {
+      pause: (ready) => {
+        this.#call.pause();
+        this.whenCapacity(ready);
+      },
+      resume: () => this.#call.resume(),
+    }));
     this.#call.onData = (bytes) => body.add(bytes);
     const take = (): void => done(body.whole());
     // A long body is taken only when the connection has capacity, which never happens if the client
     // reads no answers. Until then, the body can be dropped in favour of others.
-    this.#call.onEnd = () => (body.isLong ? this.whenCapacity(take) : take());
+    this.#call.onEnd = () => (body.isLong ? body.end(() => this.whenCapacity(take)) : take());
   }
 
   readStream(

@@ -24,6 +24,12 @@ const TICK_MS = 1000;
 /** How long a client may take to read the last bytes of a closed connection. */
 const LINGER_MS = 1000;
 
+/** The methods whose requests carry values. */
+const WRITE_METHODS: ReadonlySet<string> = new Set([
+  "/etcdserverpb.KV/Put",
+  "/etcdserverpb.KV/Txn",
+]);
+
 export interface GrpcServerOptions {
   /**
    * Divides the time of a turn among the connections. Without it, each connection may take as long
@@ -76,6 +82,7 @@ export class GrpcServer {
     this.intake = options.intake ?? new Intake({ turnIsSpent: () => false, soon: setImmediate });
     this.#service = new GrpcService({
       methods: options.methods,
+      writeMethods: WRITE_METHODS,
       stats: options.stats,
       onCall: options.onCall,
       messageBytesMax: options.messageBytesMax ?? DEFAULTS.messageBytesMax,
@@ -270,7 +277,8 @@ class SocketConnection implements Worker {
 
   #receive(chunk: Uint8Array): void {
     this.#input = this.#input.length === 0 ? chunk : Buffer.concat([this.#input, chunk]);
-    this.#server.intake.wake(this, chunk.length);
+    // The first settings have a time limit, so they do not wait behind other connections.
+    this.#server.intake.wake(this, this.#ready === undefined ? chunk.length : 0);
   }
 
   // --- Worker ----------------------------------------------------------------------------------
@@ -295,6 +303,10 @@ class SocketConnection implements Worker {
     const used = this.grpc.receive(this.#input, performance.now(), SHORT_BYTES);
     this.#input = used === this.#input.length ? EMPTY_BYTES : this.#input.subarray(used);
     this.#server.received();
+    if (this.#ready !== undefined && this.grpc.isSettled) {
+      this.#ready();
+      this.#ready = undefined;
+    }
   }
 
   pause(): void {
@@ -305,10 +317,6 @@ class SocketConnection implements Worker {
   #flushOrWait(): void {
     if (this.grpc.hasOutput && this.grpc.canWait) this.#server.flushLater(this);
     else this.flush();
-    if (this.#ready !== undefined && this.grpc.isSettled) {
-      this.#ready();
-      this.#ready = undefined;
-    }
   }
 
   /** Closes the connection after its last bytes, or when the client does not read them in time. */

@@ -12,6 +12,7 @@ import type { Web } from "./web.ts";
 async function clientOf(t: TestContext, web: Web, turns: TurnBudget): Promise<Socket> {
   const http = new Http1Server({ web, intake: new Intake(turns), onError: assert.ifError });
   const server = createServer({ allowHalfOpen: true }, (socket) => {
+    t.after(() => socket.destroy());
     socket.once("data", (head: Buffer) => http.accept(socket, head, () => {}));
   });
   t.after(() => {
@@ -55,4 +56,13 @@ test("all reads of a request that wait together get their turn", async (t) => {
   const client = await clientOf(t, web, { turnIsSpent: () => true, soon: globalThis.setImmediate });
   client.write("GET / HTTP/1.0\r\n\r\n");
   assert.match(Buffer.concat(await client.toArray()).toString(), /\r\n\r\na,b$/);
+});
+
+test("the first head of a connection, which has a time limit, is read although others wait", async (t) => {
+  const served = deferred<Exchange>();
+  const web = { upgrade: () => undefined, serve: served.resolve } as unknown as Web;
+  const client = await clientOf(t, web, { turnIsSpent: () => true, soon: () => {} });
+  t.after(() => client.destroy());
+  client.write(`POST /a HTTP/1.0\r\nContent-Length: 9000\r\n\r\n${"x".repeat(9000)}`);
+  assert.equal((await served.promise).path, "/a");
 });

@@ -148,7 +148,8 @@ class SocketConnection implements Worker {
 
   readonly #onData = (bytes: Uint8Array): void => {
     this.#http.receive(bytes);
-    this.#server.options.intake.wake(this, bytes.length);
+    // The first head has a time limit, so it does not wait behind other connections.
+    this.#server.options.intake.wake(this, this.#ready === undefined ? bytes.length : 0);
   };
 
   readonly #onDrain = (): void => this.#server.options.intake.drained(this);

@@ -67,6 +67,8 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   /** The first frame of a message was sent, and not its last. */
   #isInMessage = false;
   #isOver = false;
+  /** The body waits for memory. */
+  #isPaused = false;
   /** The socket takes output again, and `onDrain` has not been called yet. */
   #hasDrained = false;
 
@@ -114,7 +116,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
       this.onDrain();
     }
     if (this.#isOver) return false;
-    if (this.bufferedBytes >= BUFFERED_BYTES_MAX) {
+    if (this.#isPaused || this.bufferedBytes >= BUFFERED_BYTES_MAX) {
       this.#socket.pause();
       return false;
     }
@@ -159,11 +161,20 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   /** The first message is the body of a method that takes one request. */
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
     if (bytesMax === 0) return done(new Uint8Array(0));
-    const body = (this.#body = new Body(bytesMax));
+    const body = (this.#body = new Body(bytesMax, {
+      pause: (ready) => {
+        this.#isPaused = true;
+        ready();
+      },
+      resume: () => {
+        this.#isPaused = false;
+        this.#intake?.wait(this);
+      },
+    }));
     this.#onData = (piece) => body.add(piece);
     this.#onMessageEnd = () => {
       this.#onData = this.#onMessageEnd = () => {};
-      done(body.whole("websocket: read limit exceeded"));
+      body.end(() => done(body.whole("websocket: read limit exceeded")));
     };
   }
 

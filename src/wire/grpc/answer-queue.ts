@@ -26,8 +26,11 @@ export interface AnswerQueueOptions {
  */
 const MAKING_MAX = 8;
 
-/** Calls of one client that may wait for their answer. More are refused. */
-const WAITING_MAX = 10_000;
+/**
+ * Calls of one client that may wait for their answer. More are refused. The server cannot stop
+ * reading instead, because the client's WINDOW_UPDATE frames come after its requests.
+ */
+const WAITING_MAX = 100_000;
 
 /** Queues the work that makes the answers of one client, in order of arrival. */
 export class AnswerQueue {

@@ -99,6 +99,9 @@ export interface PlainCall {
    * Later work of the call still waits in the queue, but holds no slot.
    */
   releaseCapacity(): void;
+  /** Stops the client's body by flow control. Call `resume` later, also if the call ends. */
+  pause(): void;
+  resume(): void;
   /** Sends the head of the answer. With `last` the answer has no body. */
   respond(
     status: number,

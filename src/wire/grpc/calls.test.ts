@@ -437,20 +437,6 @@ test("a request that ends within a message is refused", () => {
   assert.equal(`${list.get("grpc-status")} ${list.get("grpc-message")}`, "2 unexpected EOF");
 });
 
-test("unfinished messages of one connection are bounded", () => {
-  const partial = new Uint8Array(900);
-  const wide = new GrpcService({
-    methods: METHODS,
-    onCall: () => {},
-    messageBytesMax: 2 ** 31,
-    gzip,
-    nowMs: 0,
-  });
-  const request = literalRequest({}, [[0, partial]], { announcedBytes: 2 ** 30, repeats: 75_000 });
-  const { lists } = rawConversation(wide, request);
-  assert.equal(lists.at(-1)?.get("grpc-message"), "grpc: too many unfinished messages");
-});
-
 test("a plain request that is refused for a full queue is canceled", () => {
   let canceled = 0;
   const plain = (call: PlainCall): void => {

@@ -160,10 +160,11 @@ test("some answers are made whatever waits: one that is very large must not hold
   assert.equal(pair.made, 7);
 });
 
-test("with ten thousand answers queued the next calls are refused", () => {
+test("with 100,000 answers queued the next calls are refused", () => {
   const pair = new Pair();
   pair.hasTime = false;
-  pair.ask(10_005);
+  for (let i = 0; i < 100; i++) pair.ask(1000);
+  pair.ask(5);
   pair.read();
   assert.equal(pair.ended, 5);
 });

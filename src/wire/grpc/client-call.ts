@@ -131,11 +131,11 @@ export class GrpcClientCall extends Expiring implements MessageSink {
    * Grants the server no more bytes beyond its current window, for a caller that cannot keep up.
    */
   pause(): void {
-    if (this.#stream !== undefined) this.#connection.http.pause(this.#stream);
+    if (this.#stream !== undefined) this.#connection.http.streamWindows.pause(this.#stream);
   }
 
   resume(): void {
-    if (this.#stream !== undefined) this.#connection.http.resume(this.#stream);
+    if (this.#stream !== undefined) this.#connection.http.streamWindows.resume(this.#stream);
   }
 
   // --- For the connection ----------------------------------------------------------------------

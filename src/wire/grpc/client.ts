@@ -44,7 +44,7 @@ export class GrpcClientConnection implements ConnectionHandler<GrpcClientCall> {
   readonly http: Connection<GrpcClientCall>;
   readonly deadlines: Deadlines;
   /**
-   * Limits this client's resets to half of the rate at which a quord member closes the connection.
+   * Limits this client's resets to half of the rate at which quord 0.2.0 closes the connection.
    */
   readonly resets: RateLimit = new RateLimit({ burst: 500, perSecond: 50 });
   readonly #common: readonly EncodedField[];

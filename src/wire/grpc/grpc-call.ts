@@ -4,6 +4,7 @@ import { fail } from "../proto/index.ts";
 import type { CallObserver, Message, ServerCall } from "./call.ts";
 import { type Caller, callerOf } from "./caller.ts";
 import { Expiring } from "./deadlines.ts";
+import { type LargeRequest, SMALL_MESSAGE_BYTES } from "./large-requests.ts";
 import { type StreamHandler, ignore } from "./stream-handler.ts";
 import {
   isOneMessage,
@@ -22,8 +23,9 @@ import { CANCELED, Code, encodeMessage, type GrpcStatus, OK } from "./status.ts"
 /** Longer replies are not compressed: that would block the event loop. */
 const GZIP_BYTES_MAX = 1024 * 1024;
 /**
- * The most bytes of incomplete request messages that one connection may hold. The call that exceeds
- * this is ended with ResourceExhausted. Ordinary clients stay far below it.
+ * The most bytes of request messages that one connection may hold beyond its reservations. The call
+ * that exceeds this is ended with ResourceExhausted. A client that obeys flow control needs 30,000
+ * large requests at once to get there.
  */
 const PARTIAL_BYTES_MAX = 64 * 1024 * 1024;
 /** The longest message that is sent, as in etcd. From 4 GiB on, its length would be sent wrong. */
@@ -61,7 +63,9 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   readonly #stream: Stream<StreamHandler>;
   readonly #head: RequestHead;
   #reader: MessageReader | undefined = undefined;
-  /** Bytes of an incomplete message, as counted in the connection's total. */
+  /** The large message that is arriving. That of a write stays until the call ends. */
+  #large: LargeRequest | undefined = undefined;
+  /** Bytes of a message that is incomplete or waits, as counted in the connection's total. */
   #partialBytes = 0;
   /**
    * The decompressed bytes of the messages in the latest frame. Together they may not exceed the
@@ -123,6 +127,8 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   whenCapacity(work: () => void): void {
     if (!this.#open) return;
+    // From here on the call may wait for its client, which must not delay other clients.
+    if (this.#large !== undefined) this.#connection.largeRequests.leaveServer(this.#large);
     const { answers } = this.#connection;
     if (answers.isFull) this.end(fail("tooManyRequests"));
     else answers.add(this, work);
@@ -151,14 +157,14 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   // --- StreamHandler ----------------------------------------------------------------------------
 
   data(bytes: Uint8Array, start: number, end: number, last: boolean): void {
-    if (!this.#open) return;
+    if (!this.#takesInput) return;
     this.#expandedBytes = 0;
     if (start < end) this.#read(bytes, start, end);
     // A client that does not read its answers may not send more requests either.
     if (this.#stream.queuedBytes > 0 && !this.#http.canSend(this.#stream)) {
-      this.#http.pause(this.#stream);
+      this.#http.streamWindows.pause(this.#stream);
     }
-    if (last && this.#open) this.#halfClose();
+    if (last && this.#takesInput) this.#halfClose();
   }
 
   reset(): void {
@@ -167,7 +173,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   writable(): void {
     if (!this.#open) return;
-    this.#http.resume(this.#stream);
+    this.#http.streamWindows.resume(this.#stream);
     this.onDrain(this);
   }
 
@@ -177,9 +183,20 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   // --- Messages --------------------------------------------------------------------------------
 
+  /** A write has one message, so what follows a large one is ignored, even while that one waits. */
+  get #takesInput(): boolean {
+    return this.#open && this.#large?.serve === undefined;
+  }
+
   announced(length: number): boolean {
     const max = this.#connection.service.options.messageBytesMax;
-    if (length <= max) return true;
+    if (!this.#takesInput) return false;
+    if (length <= max) {
+      if (length > SMALL_MESSAGE_BYTES) {
+        this.#large = this.#connection.largeRequests.begin(this.#stream, length);
+      }
+      return true;
+    }
     const message = `grpc: received message larger than max (${length} vs. ${max})`;
     this.end({ code: Code.resourceExhausted, message });
     return false;
@@ -187,6 +204,26 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   message(flag: number, bytes: Uint8Array): void {
     if (!this.#open) return;
+    if (this.#large === undefined) return this.#decode(flag, bytes);
+    const { largeRequests, service } = this.#connection;
+    if (service.options.writeMethods?.has(this.path)) {
+      // A message of several frames has its own buffer, so it needs no copy.
+      this.#account(bytes.length);
+      return largeRequests.complete(this.#large, () => {
+        this.#account(0);
+        this.#decode(flag, bytes);
+      });
+    }
+    this.#endLarge();
+    this.#decode(flag, bytes);
+  }
+
+  #endLarge(): void {
+    if (this.#large !== undefined) this.#connection.largeRequests.end(this.#large);
+    this.#large = undefined;
+  }
+
+  #decode(flag: number, bytes: Uint8Array): void {
     if (flag === 0) this.#deliver(bytes);
     else this.#compressedMessage(flag, bytes);
   }
@@ -203,9 +240,11 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
       return;
     }
     this.#reader ??= new MessageReader();
+    const { largeRequests } = this.#connection;
+    if (this.#large !== undefined) largeRequests.advanced(this.#large);
     this.#reader.feed(bytes, start, end, this);
-    this.#account(this.#reader.bufferedBytes);
-    if (this.#open && this.#connection.partialBytes > PARTIAL_BYTES_MAX) {
+    if (this.#takesInput) this.#account(this.#reader.bufferedBytes);
+    if (this.#connection.partialBytes > PARTIAL_BYTES_MAX + largeRequests.reservedBytes) {
       this.end({ code: Code.resourceExhausted, message: "grpc: too many unfinished messages" });
     }
   }
@@ -293,6 +332,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     this.#connection.service.deadlines.remove(this);
     this.#connection.answers.forget(this);
     this.#reader?.stop();
+    this.#endLarge();
     this.#account(0);
     this.onClose(status);
   }

@@ -68,6 +68,14 @@ export class PlainStream implements PlainCall, StreamHandler {
     this.#connection.answers.forget(this);
   }
 
+  pause(): void {
+    this.#http.streamWindows.hold(this.#stream);
+  }
+
+  resume(): void {
+    this.#http.streamWindows.release(this.#stream);
+  }
+
   respond(
     status: number,
     fields: Iterable<readonly [string, string]>,

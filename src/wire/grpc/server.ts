@@ -13,6 +13,7 @@ import { AnswerQueue } from "./answer-queue.ts";
 import type { PlainHandler } from "./call.ts";
 import type { StreamHandler } from "./stream-handler.ts";
 import { DEADLINE_EXCEEDED, GrpcCall, statusFields } from "./grpc-call.ts";
+import { LargeRequests } from "./large-requests.ts";
 import { PlainStream } from "./plain-call.ts";
 import { type RequestHead, requestHead } from "./request-head.ts";
 import type { GrpcService } from "./service.ts";
@@ -55,7 +56,9 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
   #nowMs: number;
   readonly commonName: string | undefined;
   readonly answers: AnswerQueue;
-  /** Bytes of incomplete request messages, of all calls. */
+  #largeRequests: LargeRequests | undefined = undefined;
+  readonly #wantsTurn: (() => void) | undefined;
+  /** Bytes of request messages that are incomplete or wait, of all calls. */
   partialBytes = 0;
 
   constructor(options: ServerOptions) {
@@ -71,6 +74,7 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
       mayWork: options.mayWork,
       wantsTurn: options.wantsTurn,
     });
+    this.#wantsTurn = options.wantsTurn;
     this.#nowMs = options.nowMs;
     this.#http = new Connection({ ...options, role: "server", handler: this });
   }
@@ -108,19 +112,29 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
     return this.#http;
   }
 
+  /** Made at first need, because most connections never send a large request. */
+  get largeRequests(): LargeRequests {
+    return (this.#largeRequests ??= new LargeRequests({
+      server: this.#service.largeWrites,
+      windows: this.#http.streamWindows,
+      wantsTurn: this.#wantsTurn,
+    }));
+  }
+
   receive(bytes: Uint8Array, nowMs: number, bytesSoft?: number): number {
     this.#nowMs = nowMs;
     return this.#http.receive(bytes, nowMs, bytesSoft);
   }
 
-  /** Whether `step` can make an answer now. */
+  /** Whether `step` has work that it can do now. */
   get canStep(): boolean {
-    return this.answers.canStep;
+    return this.answers.canStep || this.#largeRequests?.canStep === true;
   }
 
-  /** Makes the answer that has waited longest. */
+  /** Serves a large request that has waited, or else makes the answer that has waited longest. */
   step(): void {
-    this.answers.step();
+    if (this.#largeRequests?.canStep) this.#largeRequests.step();
+    else this.answers.step();
   }
 
   /** Whether all output is answers to pings, which can wait for other output. */
@@ -140,6 +154,7 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
 
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
+    this.#largeRequests?.tick();
     this.#http.tick(nowMs);
   }
 

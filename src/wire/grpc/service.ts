@@ -1,5 +1,6 @@
 import type { CallHandler } from "./call.ts";
 import { Deadlines } from "./deadlines.ts";
+import { serverSemaphores, type SizeClasses } from "./large-requests.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { MethodStats } from "./method-stats.ts";
 import { Code, type GrpcStatus, quote } from "./status.ts";
@@ -20,6 +21,11 @@ export interface Gzip {
 export interface GrpcServiceOptions {
   /** All methods, for example `/etcdserverpb.KV/Put`. */
   readonly methods: ReadonlySet<string>;
+  /**
+   * The unary methods whose large requests wait until earlier ones are answered. Their handlers
+   * must not wait for a client, except through `whenCapacity`.
+   */
+  readonly writeMethods?: ReadonlySet<string>;
   /** Where the calls of each method are counted. */
   readonly stats?: ReadonlyMap<string, MethodStats> | undefined;
   readonly onCall: CallHandler;
@@ -29,10 +35,11 @@ export interface GrpcServiceOptions {
   readonly nowMs: number;
 }
 
-/** The methods and deadlines that all connections of a server share. */
+/** The methods, deadlines and bounds that all connections of a server share. */
 export class GrpcService {
   readonly options: GrpcServiceOptions;
   readonly deadlines: Deadlines;
+  readonly largeWrites: SizeClasses = serverSemaphores();
   readonly #services = new Set<string>();
 
   constructor(options: GrpcServiceOptions) {

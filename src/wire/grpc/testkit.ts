@@ -9,14 +9,13 @@ import type { GrpcService } from "./service.ts";
 export interface RawRequest {
   readonly fields: readonly (readonly [string, string])[];
   readonly body: Uint8Array;
-  readonly last: boolean;
 }
 
 /** A request with some fields changed or, with undefined, left out. */
 export function literalRequest(
   change: Readonly<Record<string, string | undefined>>,
   messages: readonly (readonly [number, Uint8Array])[],
-  options: { cutBytes?: number; announcedBytes?: number; repeats?: number } = {},
+  options: { cutBytes?: number } = {},
 ): RawRequest {
   const fields: Record<string, string | undefined> = {
     ":method": "POST",
@@ -27,8 +26,8 @@ export function literalRequest(
     ...change,
   };
   const parts = messages.flatMap(([flag, bytes]) => [
-    messagePrefix(flag, options.announcedBytes ?? bytes.length).slice(),
-    ...Array.from({ length: options.repeats ?? 1 }, () => bytes),
+    messagePrefix(flag, bytes.length).slice(),
+    bytes,
   ]);
   const body = Buffer.concat(parts);
   return {
@@ -36,7 +35,6 @@ export function literalRequest(
       (entry): entry is [string, string] => entry[1] !== undefined,
     ),
     body: body.subarray(0, body.length - (options.cutBytes ?? 0)),
-    last: options.announcedBytes === undefined,
   };
 }
 
@@ -69,8 +67,7 @@ export function rawConversation(
   });
   const fields = request.fields.map(([name, value]) => new EncodedField(name, value));
   const stream = client.open(fields, false);
-  if (request.last) client.sendLastData(stream, new Uint8Array(0), request.body);
-  else client.sendData(stream, new Uint8Array(0), request.body);
+  client.sendLastData(stream, new Uint8Array(0), request.body);
   while (client.hasOutput || server.hasOutput) {
     server.receive(client.takeOutput(), 0);
     client.receive(server.takeOutput(), 0);

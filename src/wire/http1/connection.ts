@@ -29,7 +29,7 @@ const STRAY_BYTES_MAX = 4;
 export interface Http1Options {
   /** Called with a request when its head is complete. */
   readonly onRequest: (request: Http1Request) => void;
-  /** Called when there is output to take, or the connection has ended. */
+  /** Called when there is output to take or input to step through again, or the connection has ended. */
   readonly wantsFlush: () => void;
   /** The current time in the format of the `Date` field. */
   readonly date: () => string;
@@ -96,7 +96,7 @@ export class Http1Connection implements RequestPorts {
    */
   get canStep(): boolean {
     if (this.isOver || (this.#input.length === 0 && !this.#hasEnded)) return false;
-    return this.#body !== undefined || this.#isFree;
+    return this.#body === undefined ? this.#isFree : this.#request?.isPaused !== true;
   }
 
   /** Whether the next request may begin. */
@@ -184,6 +184,10 @@ export class Http1Connection implements RequestPorts {
     this.#output.push(bytes);
     this.#outputBytes += bytes.length;
     if (this.bufferedBytes > FULL_BYTES) this.#wasFull = true;
+    this.#options.wantsFlush();
+  }
+
+  resumed(): void {
     this.#options.wantsFlush();
   }
 

@@ -10,6 +10,7 @@ export interface RequestPorts {
   /** Bytes of output that were not sent yet. */
   readonly bufferedBytes: number;
   write(bytes: Uint8Array): void;
+  resumed(): void;
   answered(closes: boolean): void;
   takeOver(): Uint8Array;
 }
@@ -25,6 +26,7 @@ export class Http1Request {
   #closes: boolean;
   #isChunked = false;
   #isOpen = true;
+  isPaused = false;
   /** Called with each part of the body. The bytes do not change afterwards. */
   onData: (bytes: Uint8Array) => void = () => {};
   /** Called at the end of the body. `problem` says why the body is incomplete or malformed. */
@@ -49,6 +51,16 @@ export class Http1Request {
   /** Asks for the body if the client waits for that (`Expect: 100-continue`). */
   read(): void {
     if (this.head.expects === "continue") this.#connection.write(CONTINUE);
+  }
+
+  /** Leaves further input of the connection unread until `resume`. */
+  pause(): void {
+    this.isPaused = true;
+  }
+
+  resume(): void {
+    this.isPaused = false;
+    this.#connection.resumed();
   }
 
   /**

@@ -18,6 +18,7 @@ import { OutputBuffer } from "./output.ts";
 import { type Ownership, Sender } from "./sender.ts";
 import type { Stream } from "./stream.ts";
 import { type Role, StreamTable } from "./stream-table.ts";
+import { StreamWindows } from "./stream-windows.ts";
 
 const KEEPALIVE_PING = new Uint8Array(8);
 
@@ -43,6 +44,7 @@ export class Connection<Owner> {
   readonly #stall = new StallWatch();
   readonly #pings: PingLimiter | undefined;
   readonly #streams: StreamTable<Owner>;
+  readonly streamWindows: StreamWindows<Owner>;
   /** The time that was given to the latest `receive` or `tick`. */
   nowMs: number;
   readonly #shutdown: GracefulShutdown;
@@ -60,6 +62,7 @@ export class Connection<Owner> {
     this.#control = new ControlFrames(this.#out);
     this.#shutdown = new GracefulShutdown(this.#control);
     this.#streams = new StreamTable(role);
+    this.streamWindows = new StreamWindows(this.#streams, this.#control, () => this.#flushSoon());
     this.nowMs = nowMs;
     this.#keepalive = new Keepalive(options.keepalive, nowMs);
     this.#pings = pingPolicy && new PingLimiter(pingPolicy);
@@ -71,6 +74,7 @@ export class Connection<Owner> {
       streams: this.#streams,
       streamsMax,
       windows,
+      streamWindows: this.streamWindows,
       connection: this,
       sender: this.#sender,
       control: this.#control,
@@ -137,6 +141,7 @@ export class Connection<Owner> {
   tick(nowMs: number): void {
     if (this.closeReason !== undefined) return;
     this.nowMs = nowMs;
+    this.streamWindows.tick();
     const verdict = this.#keepalive.check(nowMs, this.#streams.size);
     if (verdict === "ping") this.#control.ping(KEEPALIVE_PING, 0);
     if (verdict === "dead") this.#finish(NOT_ACKED);
@@ -240,19 +245,6 @@ export class Connection<Owner> {
   /** Whether the stream has capacity. If not, wait for `writable`. */
   canSend(stream: Stream<Owner>): boolean {
     return !stream.closed && !this.#sender.isFull(stream);
-  }
-
-  /** Grants the peer no more bytes for this stream, because its consumer cannot keep up. */
-  pause(stream: Stream<Owner>): void {
-    stream.paused = true;
-  }
-
-  resume(stream: Stream<Owner>): void {
-    if (!stream.paused) return;
-    stream.paused = false;
-    if (stream.closed || stream.remoteEnded) return;
-    this.#control.grant(stream.id, stream.windows.repay(STREAM_WINDOW_BYTES));
-    this.#flushSoon();
   }
 
   /** Resets a stream. The handler is not called. */

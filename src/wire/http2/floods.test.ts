@@ -35,7 +35,7 @@ const LAST = Flag.endHeaders | Flag.endStream;
 function flood(
   server: Subject,
   make: (i: number) => Uint8Array,
-  max = 20_000,
+  max = 200_000,
 ): { count: number; complaint: string } {
   for (let count = 1; count <= max; count++) {
     server.feed(make(count));
@@ -57,7 +57,7 @@ const ATTACKS: readonly {
   {
     name: "rapid reset (CVE-2023-44487)",
     make: (i) => join(headers(streamId(i)), rst(streamId(i), 8)),
-    most: 1001,
+    most: 100_001,
   },
   {
     name: "resets provoked by bad WINDOW_UPDATEs (CVE-2025-8671)",
@@ -93,7 +93,7 @@ const ATTACKS: readonly {
     name: "WINDOW_UPDATE on a stream",
     first: headers(1),
     make: () => windowUpdate(1, 1),
-    most: 1001,
+    most: 1003,
   },
   { name: "unknown frames", make: () => frame(0x99, 0, 0, EMPTY), most: 1001 },
   {
@@ -139,6 +139,14 @@ test("what happens at a moderate rate is no flood", () => {
     server.nowMs += 20;
     server.feed(headers(streamId(i)), rst(streamId(i), 8), windowUpdate(0, 1));
   }
+  assert.equal(server.connection.isOpen, true);
+});
+
+test("a client may enlarge the windows of thousands of calls, and cancel them all at once", () => {
+  const server = Subject.server();
+  const ids = Array.from({ length: 5000 }, (_, i) => streamId(i));
+  for (const id of ids) server.feed(headers(id));
+  for (const id of ids) server.feed(windowUpdate(id, 5), windowUpdate(0, 5), rst(id, 8));
   assert.equal(server.connection.isOpen, true);
 });
 

@@ -179,7 +179,7 @@ test("a sender that passes its stream's window loses the stream, and of the conn
   const server = Subject.server();
   server.feed(headers(1));
   const stream = server.streams.get(1)!;
-  server.connection.pause(stream);
+  server.connection.streamWindows.pause(stream);
   const frames = STREAM_WINDOW_BYTES / chunk.length;
   for (let i = 0; i < frames; i++) server.feed(data(1, chunk));
   assert.equal(server.complaint(), "none");
@@ -208,10 +208,10 @@ test("a paused stream gets no more window until it is resumed", () => {
   const server = Subject.server();
   server.feed(headers(1));
   const stream = server.streams.get(1)!;
-  server.connection.pause(stream);
+  server.connection.streamWindows.pause(stream);
   for (let i = 0; i < 60; i++) server.feed(data(1, chunk));
   assert.equal(server.output().length, 0);
-  server.connection.resume(stream);
+  server.connection.streamWindows.resume(stream);
   assert.deepEqual(server.output(), windowUpdate(1, 60 * chunk.length));
 });
 

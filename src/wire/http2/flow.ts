@@ -9,7 +9,7 @@ export class FlowWindows {
   sendBytes: number;
   /** Bytes that the peer may send. */
   receiveBytes: number;
-  /** Bytes that were consumed and not granted again yet. */
+  /** Bytes that were consumed and not granted again yet. Negative after a grant in advance. */
   owedBytes = 0;
 
   constructor(options: { sendBytes: number; receiveBytes: number }) {
@@ -39,13 +39,13 @@ export class FlowWindows {
   }
 
   /**
-   * Grants the peer the owed bytes if they are at least half of the window `size`. Returns how many
-   * bytes to announce in a WINDOW_UPDATE, or 0.
+   * Grants the peer the owed bytes if they are at least half of the window `size`, and then also
+   * `advanceBytes`. Returns how many bytes to announce in a WINDOW_UPDATE, or 0.
    */
-  repay(size: number): number {
+  repay(size: number, advanceBytes = 0): number {
     if (this.owedBytes < size >>> 1) return 0;
-    const grant = this.owedBytes;
-    this.owedBytes = 0;
+    const grant = this.owedBytes + advanceBytes;
+    this.owedBytes -= grant;
     this.receiveBytes += grant;
     return grant;
   }

@@ -20,6 +20,7 @@ import { Receiver } from "./receiver.ts";
 import type { Sender } from "./sender.ts";
 import { checkSetting } from "./settings.ts";
 import type { Role, StreamTable } from "./stream-table.ts";
+import type { StreamWindows } from "./stream-windows.ts";
 
 /** The parts of a connection that its peer's frames change. */
 export interface FrameHandlerParts<Owner> {
@@ -29,6 +30,7 @@ export interface FrameHandlerParts<Owner> {
   readonly streams: StreamTable<Owner>;
   readonly streamsMax: number;
   readonly windows: FlowWindows;
+  readonly streamWindows: StreamWindows<Owner>;
   readonly sender: Sender<Owner>;
   readonly control: ControlFrames;
   readonly shutdown: GracefulShutdown;
@@ -135,7 +137,7 @@ export class FrameHandler<Owner> implements FrameSink {
         ? code === ErrorCode.noError
         : stream.headSent && !stream.remoteEnded && stream.queuedBytes === 0;
     if (role === "server" && !harmless) {
-      this.#connection.floods.resets.count(this.#connection.nowMs);
+      this.#connection.floods.cancels.count(this.#connection.nowMs);
     }
     if (stream !== undefined) this.#connection.peerReset(stream, code);
   }

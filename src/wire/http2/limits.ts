@@ -5,6 +5,8 @@
 
 /** Bytes that a peer may send on a stream before it has to wait. Most requests are shorter. */
 export const STREAM_WINDOW_BYTES = 1024 * 1024;
+/** The initial window while a request waits for memory. Renewals and most reads fit into it. */
+export const SMALL_STREAM_WINDOW_BYTES = 2048;
 /**
  * Bytes that a peer may send on all streams together before it has to wait: enough for a few long
  * requests at once.
@@ -73,7 +75,13 @@ export interface Rate {
   readonly perSecond: number;
 }
 
-/** Resets by the peer, and resets that its errors cause (CVE-2023-44487, CVE-2025-8671). */
+/**
+ * Calls that the peer cancels (CVE-2023-44487). An ordinary client cancels all its calls at once
+ * when their deadline passes. Below this rate, a canceled call costs others no more than any call:
+ * its work ends, and connections are served in rotation.
+ */
+export const CANCEL_RATE: Rate = { burst: 100_000, perSecond: 10_000 };
+/** Resets that the peer's errors cause (CVE-2025-8671). */
 export const RESET_RATE: Rate = { burst: 1000, perSecond: 100 };
 /** SETTINGS frames. Each has to be answered (CVE-2019-9515). Ordinary peers send one or a few. */
 export const SETTINGS_RATE: Rate = { burst: 100, perSecond: 10 };
@@ -85,7 +93,8 @@ export const PRIORITY_RATE: Rate = { burst: 1000, perSecond: 100 };
 /** Frames without content: DATA, HEADERS or CONTINUATION of 0 bytes (CVE-2019-9518). */
 export const EMPTY_RATE: Rate = { burst: 100, perSecond: 10 };
 /**
- * The rate of WINDOW_UPDATE frames beyond those that sent DATA frames permit (CVE-2019-9511, 9517).
+ * The rate of WINDOW_UPDATE frames beyond those that requests and sent DATA frames permit
+ * (CVE-2019-9511, 9517).
  */
 export const WINDOW_UPDATE_RATE: Rate = { burst: 1000, perSecond: 100 };
 /**
@@ -93,6 +102,8 @@ export const WINDOW_UPDATE_RATE: Rate = { burst: 1000, perSecond: 100 };
  * for the connection.
  */
 export const WINDOW_UPDATES_PER_DATA_FRAME = 4;
+/** A client may enlarge the windows of the stream and of the connection with each request. */
+export const WINDOW_UPDATES_PER_REQUEST = 2;
 /** Frames of unknown types. They must be ignored, but they cost time. */
 export const UNKNOWN_RATE: Rate = { burst: 1000, perSecond: 100 };
 
@@ -126,11 +137,6 @@ export class RateLimit {
     if (this.#tokens === this.#rate.burst) this.#filledAtMs = nowMs;
     this.#tokens--;
     return true;
-  }
-
-  /** Puts tokens back, up to `burst`, after an event that entitles the peer to send more. */
-  give(count: number): void {
-    this.#tokens = Math.min(this.#rate.burst, this.#tokens + count);
   }
 
   #refill(nowMs: number): void {

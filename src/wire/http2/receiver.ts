@@ -9,11 +9,11 @@ import {
   CONNECTION_QUEUE_BYTES_MAX,
   CONNECTION_WINDOW_BYTES,
   HEADER_LIST_BYTES,
-  STREAM_WINDOW_BYTES,
 } from "./limits.ts";
 import type { Sender } from "./sender.ts";
 import type { Stream } from "./stream.ts";
 import type { Role, StreamTable } from "./stream-table.ts";
+import type { StreamWindows } from "./stream-windows.ts";
 
 export interface ReceiverEvents<Owner> {
   readonly nowMs: number;
@@ -34,6 +34,7 @@ export class Receiver<Owner> {
   readonly #role: Role;
   readonly #streams: StreamTable<Owner>;
   readonly #windows: FlowWindows;
+  readonly #streamWindows: StreamWindows<Owner>;
   readonly #handler: ConnectionHandler<Owner>;
   readonly #sender: Sender<Owner>;
   readonly #control: ControlFrames;
@@ -46,6 +47,7 @@ export class Receiver<Owner> {
     streams: StreamTable<Owner>;
     streamsMax: number;
     windows: FlowWindows;
+    streamWindows: StreamWindows<Owner>;
     sender: Sender<Owner>;
     control: ControlFrames;
     handler: ConnectionHandler<Owner>;
@@ -54,6 +56,7 @@ export class Receiver<Owner> {
     this.#role = parts.role;
     this.#streams = parts.streams;
     this.#windows = parts.windows;
+    this.#streamWindows = parts.streamWindows;
     this.#handler = parts.handler;
     this.#sender = parts.sender;
     this.#control = parts.control;
@@ -111,6 +114,7 @@ export class Receiver<Owner> {
     if (this.#blocks.selfDependent || !list.isRequest()) {
       return this.#events.refuse(id, ErrorCode.protocolError);
     }
+    this.#events.floods.receivedRequest();
     const stream = this.#streams.add(id, this.#sender.initialWindowBytes);
     this.#head(stream, list, this.#blocks.last);
   }
@@ -180,11 +184,11 @@ export class Receiver<Owner> {
       return this.#events.fault(stream, ErrorCode.flowControlError);
     if (!countBody(stream, to - from, last))
       return this.#events.fault(stream, ErrorCode.protocolError);
-    if (stream.paused) stream.windows.owedBytes += length;
-    else if (!last) this.#control.grant(id, stream.windows.consumed(length, STREAM_WINDOW_BYTES));
+    stream.windows.owedBytes += length;
     stream.remoteEnded = last;
     this.#handler.data(stream, bytes, from, to, last);
     if (last) this.#events.peerEnded(stream);
+    else this.#streamWindows.refill(stream);
   }
 
   /**

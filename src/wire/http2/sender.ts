@@ -46,7 +46,8 @@ export class Sender<Owner> {
   readonly #events: SenderEvents<Owner>;
   readonly #encoder = new HpackEncoder();
   readonly #waiting = new Set<Stream<Owner>>();
-  #sendOrder: Stream<Owner>[] = [];
+  /** The streams that have data and window. One that has sent a frame goes to the end. */
+  readonly #sendOrder = new Set<Stream<Owner>>();
   /** Bytes in the queues of all streams. */
   queuedBytes = 0;
   /** Complete answers in the queues: how many, and their bytes. */
@@ -75,7 +76,7 @@ export class Sender<Owner> {
 
   /** Whether `pump` would put something into an empty output. */
   get canPump(): boolean {
-    return this.#sendOrder.length > 0 && this.#windows.sendBytes > 0;
+    return this.#sendOrder.size > 0 && this.#windows.sendBytes > 0;
   }
 
   headers(stream: Stream<Owner>, fields: readonly EncodedField[], last: boolean): void {
@@ -192,20 +193,16 @@ export class Sender<Owner> {
     stream.queue = undefined;
     stream.trailers = undefined;
     this.#waiting.delete(stream);
-    if (stream.isEnqueued) this.#sendOrder = this.#sendOrder.filter((other) => other !== stream);
-    stream.isEnqueued = false;
+    if (this.#sendOrder.size > 0) this.#sendOrder.delete(stream);
   }
 
   /** Writes queued data round-robin, one frame for each stream. */
   #move(): void {
-    if (this.canPump) {
-      const bytes = Math.min(this.queuedBytes, this.#windows.sendBytes, OUTPUT_BYTES_SOFT);
-      this.#out.reserve(bytes);
-    }
-    while (this.canPump && this.#out.length < OUTPUT_BYTES_SOFT) {
-      const stream = this.#sendOrder.shift()!;
-      stream.isEnqueued = false;
-      if (stream.closed) continue;
+    if (!this.canPump) return;
+    this.#out.reserve(Math.min(this.queuedBytes, this.#windows.sendBytes, OUTPUT_BYTES_SOFT));
+    for (const stream of this.#sendOrder) {
+      if (!this.canPump || this.#out.length >= OUTPUT_BYTES_SOFT) return;
+      this.#sendOrder.delete(stream);
       const count = this.#sendable(stream);
       if (count > 0) this.#sendQueued(stream, count);
       this.#enqueue(stream);
@@ -264,10 +261,8 @@ export class Sender<Owner> {
   }
 
   #enqueue(stream: Stream<Owner>): void {
-    if (stream.isEnqueued || stream.closed) return;
-    if (stream.queuedBytes === 0 || stream.windows.sendBytes <= 0) return;
-    stream.isEnqueued = true;
-    this.#sendOrder.push(stream);
+    if (stream.closed || stream.queuedBytes === 0 || stream.windows.sendBytes <= 0) return;
+    this.#sendOrder.add(stream);
   }
 
   /** Rewrites a header block that is too long for one frame as HEADERS and CONTINUATIONs. */

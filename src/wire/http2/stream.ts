@@ -26,8 +26,6 @@ export class Stream<Owner> {
   queue: SendQueue | undefined = undefined;
   /** Trailers to send after the queued bytes. */
   trailers: readonly EncodedField[] | undefined = undefined;
-  /** The stream is in the sender's round-robin list of streams that have data to send. */
-  isEnqueued = false;
   /** The consumer cannot keep up, so the peer is granted no more bytes. */
   paused = false;
 

@@ -5,8 +5,8 @@ import { errnoWord, systemErrorText } from "../../common/base/index.ts";
 import { type Address, joinHostPort, plainAddress, PORT_MAX } from "./addresses.ts";
 import { ipv4First, type LookUp, systemLookUp } from "./names/look-up.ts";
 
-/** Connections that may wait to be accepted. */
-const BACKLOG = 1024;
+/** Connections that may wait to be accepted. The system lowers this to `somaxconn`, which Go uses. */
+const BACKLOG = 65_535;
 
 /** All addresses of the machine. "::" also accepts IPv4. */
 const EVERYWHERE = ["::", "0.0.0.0"];

@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MockTimers } from "../../common/timers/testkit.ts";
+import { type Upload, Uploads } from "./uploads.ts";
+
+const MIB = 1024 * 1024;
+
+class Client implements Upload {
+  readonly bytesMax = 10 * MIB;
+  readonly #uploads: Uploads;
+  length = 0;
+  state: "sending" | "paused" | "dropped" = "sending";
+
+  constructor(uploads: Uploads, firstBytes: number) {
+    this.#uploads = uploads;
+    this.send(firstBytes);
+  }
+
+  send(bytes: number): void {
+    this.length += bytes;
+    this.#uploads.grew(this);
+  }
+
+  pause(ready: () => void): void {
+    this.state = "paused";
+    ready();
+  }
+
+  resume(): void {
+    this.state = "sending";
+  }
+
+  drop(): void {
+    this.state = "dropped";
+  }
+}
+
+const start = (uploads: Uploads, count: number, bytes: number): Client[] =>
+  Array.from({ length: count }, () => new Client(uploads, bytes));
+
+const countOf = (clients: readonly Client[], state: Client["state"]): number =>
+  clients.filter((client) => client.state === state).length;
+
+test("a gigabyte of uploads that advance together all arrive, within a small part of that memory", () => {
+  const uploads = new Uploads();
+  const open = new Set(start(uploads, 500, MIB / 16));
+  for (let round = 0; round < 5000; round++) {
+    for (const client of open) {
+      if (client.state === "sending") client.send(MIB / 16);
+      if (client.length === 2 * MIB && open.delete(client)) uploads.remove(client);
+    }
+    assert.ok([...open].reduce((sum, { length }) => sum + length, 0) < 80 * MIB);
+  }
+  assert.equal(open.size, 0);
+});
+
+test("an upload passes any number of stalled ones, of which the longest silent are dropped", async (t) => {
+  const time = new MockTimers(t);
+  const uploads = new Uploads();
+  const stalled = start(uploads, 200, MIB);
+  const moving = new Client(uploads, MIB);
+  for (let i = 0; i < 30; i++) {
+    await time.pass(250);
+    moving.send(MIB / 16);
+    assert.equal(moving.state, "sending");
+  }
+  assert.deepEqual([stalled[0]!.state, countOf(stalled, "sending")], ["dropped", 125]);
+});
+
+test("what arrives in spite of a pause is bounded", () => {
+  const clients = start(new Uploads(), 400, MIB);
+  assert.deepEqual([countOf(clients, "sending"), countOf(clients, "paused")], [40, 256]);
+});

@@ -1,0 +1,125 @@
+import { after, type Timer } from "../../common/timers/index.ts";
+
+const MIB = 1024 * 1024;
+/** While all uploads together have less than this, none waits. */
+const FREE_BYTES = 32 * MIB;
+/** Above `FREE_BYTES`, only the uploads that have one of these slots are read. */
+const SLOTS = 8;
+/** No slot is given out while handlers work on more than this. */
+const TAKEN_BYTES = 32 * MIB;
+/** An upload loses its slot if it brings less than `PROGRESS_BYTES` in this time. */
+const PROGRESS_MS = 250;
+const PROGRESS_BYTES = 16 * 1024;
+/** Memory for uploads that do not wait. A single one may take more, if its own limit is higher. */
+const HELD_BYTES_MAX = 128 * MIB;
+/** Memory for uploads that wait. Over HTTP/2, each connection sends a window before it stops. */
+const PAUSED_BYTES_MAX = 256 * MIB;
+
+/** A long request body, as `Uploads` sees it. */
+export interface Upload {
+  /** The bytes that have arrived. */
+  readonly length: number;
+  readonly bytesMax: number;
+  /** Stops the client, and calls `ready` once the connection could serve the request. */
+  pause(ready: () => void): void;
+  resume(): void;
+  /** Discards the bytes, for which there is no memory. */
+  drop(): void;
+}
+
+/** A set of uploads with the sum of their lengths, in the order in which they were last counted. */
+class Group {
+  readonly lengths = new Map<Upload, number>();
+  bytes = 0;
+
+  count(upload: Upload): void {
+    this.delete(upload);
+    this.lengths.set(upload, upload.length);
+    this.bytes += upload.length;
+  }
+
+  delete(upload: Upload): boolean {
+    this.bytes -= this.lengths.get(upload) ?? 0;
+    return this.lengths.delete(upload);
+  }
+}
+
+/**
+ * Bounds the memory of long request bodies. Under load a few are read at a time, oldest first, and
+ * the others wait. At the bounds, the uploads that have been silent longest are dropped.
+ */
+export class Uploads {
+  readonly #arriving = new Group();
+  readonly #paused = new Group();
+  readonly #taken = new Group();
+  /** Paused uploads that are ready for a slot, oldest first. */
+  readonly #queue = new Set<Upload>();
+  /** The uploads that have a slot, each with the timer that checks its progress. */
+  readonly #slots = new Map<Upload, Timer>();
+
+  /** Call this when bytes have arrived. It may pause this upload, and drop any. */
+  grew(upload: Upload): void {
+    const isPaused = this.#paused.lengths.has(upload);
+    (isPaused ? this.#paused : this.#arriving).count(upload);
+    const bytes = this.#arriving.bytes + this.#paused.bytes + this.#taken.bytes;
+    if (bytes > FREE_BYTES && !isPaused && !this.#slots.has(upload)) this.#pause(upload);
+    this.#shed(this.#paused, Math.max(PAUSED_BYTES_MAX, upload.bytesMax));
+    this.#shed(this.#arriving, Math.max(HELD_BYTES_MAX - this.#taken.bytes, upload.bytesMax));
+  }
+
+  /** A handler has the complete body, so it cannot be dropped any more. */
+  taken(upload: Upload): void {
+    if (this.#arriving.delete(upload)) this.#taken.count(upload);
+    this.#freeSlot(upload);
+  }
+
+  remove(upload: Upload): void {
+    for (const group of [this.#arriving, this.#paused, this.#taken]) group.delete(upload);
+    this.#queue.delete(upload);
+    this.#freeSlot(upload);
+  }
+
+  #pause(upload: Upload): void {
+    this.#arriving.delete(upload);
+    this.#paused.count(upload);
+    upload.pause(() => {
+      if (this.#paused.lengths.has(upload)) this.#queue.add(upload);
+      this.#fillSlots(this.#queue);
+    });
+  }
+
+  #shed(group: Group, bytesMax: number): void {
+    for (const upload of group.lengths.keys()) {
+      if (group.bytes <= bytesMax) return;
+      this.remove(upload);
+      upload.drop();
+    }
+  }
+
+  #freeSlot(upload: Upload, successors: Iterable<Upload> = this.#queue): void {
+    this.#slots.get(upload)?.stop();
+    this.#slots.delete(upload);
+    this.#fillSlots(successors);
+  }
+
+  #fillSlots(candidates: Iterable<Upload>): void {
+    for (const upload of candidates) {
+      if (this.#slots.size >= SLOTS || this.#taken.bytes > TAKEN_BYTES) return;
+      this.#queue.delete(upload);
+      this.#paused.delete(upload);
+      this.#arriving.count(upload);
+      this.#giveSlot(upload);
+      upload.resume();
+    }
+  }
+
+  #giveSlot(upload: Upload): void {
+    const dueBytes = upload.length + PROGRESS_BYTES;
+    const check = (): void => {
+      if (upload.length >= dueBytes) this.#giveSlot(upload);
+      // The next uploads may have stalled as well, so the slot goes to the newest.
+      else this.#freeSlot(upload, [...this.#queue].toReversed());
+    };
+    this.#slots.set(upload, after(PROGRESS_MS, check).unref());
+  }
+}

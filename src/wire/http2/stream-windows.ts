@@ -1,0 +1,74 @@
+import type { ControlFrames } from "./control-frames.ts";
+import { Setting } from "./frames.ts";
+import { SMALL_STREAM_WINDOW_BYTES, STREAM_WINDOW_BYTES } from "./limits.ts";
+import type { Stream } from "./stream.ts";
+import type { StreamTable } from "./stream-table.ts";
+
+/**
+ * Decides how much the peer may send on each stream.
+ *
+ * The initial window is so large that most requests never wait for a grant, so withholding grants
+ * does not stop a peer that opens many streams. While any stream is held, the initial window is
+ * therefore small, which also shrinks the windows of open streams (RFC 9113 §6.9.2). Streams that
+ * are not held get the difference back as they need it. Bytes that were sent before the peer knew
+ * are no error: `receiveBytes` always counts from the large window.
+ */
+export class StreamWindows<Owner> {
+  readonly #streams: StreamTable<Owner>;
+  readonly #control: ControlFrames;
+  readonly #flushSoon: () => void;
+  readonly #held = new Set<Stream<Owner>>();
+  #initialBytes = STREAM_WINDOW_BYTES;
+
+  constructor(streams: StreamTable<Owner>, control: ControlFrames, flushSoon: () => void) {
+    this.#streams = streams;
+    this.#control = control;
+    this.#flushSoon = flushSoon;
+  }
+
+  /** Grants the peer no more bytes for this stream, because its consumer cannot keep up. */
+  pause(stream: Stream<Owner>): void {
+    stream.paused = true;
+  }
+
+  resume(stream: Stream<Owner>): void {
+    stream.paused = false;
+    this.refill(stream);
+  }
+
+  /** Takes back nearly all of the stream's window. Call `release` later, also if the stream ends. */
+  hold(stream: Stream<Owner>): void {
+    this.#held.add(stream);
+    if (this.#initialBytes === SMALL_STREAM_WINDOW_BYTES) return;
+    this.#announce(SMALL_STREAM_WINDOW_BYTES);
+    for (const other of this.#streams.snapshot()) this.refill(other);
+  }
+
+  release(stream: Stream<Owner>): void {
+    if (this.#held.delete(stream)) this.refill(stream);
+  }
+
+  /** Restores the full window of a stream that may send, if under half of the initial one is left. */
+  refill(stream: Stream<Owner>): void {
+    if (stream.closed || stream.remoteEnded || stream.paused || this.#held.has(stream)) return;
+    const bytes = stream.windows.repay(
+      this.#initialBytes,
+      STREAM_WINDOW_BYTES - this.#initialBytes,
+    );
+    if (bytes === 0) return;
+    this.#control.grant(stream.id, bytes);
+    this.#flushSoon();
+  }
+
+  /** Only this restores the initial window, because peers limit the rate of SETTINGS frames. */
+  tick(): void {
+    if (this.#held.size > 0 || this.#initialBytes === STREAM_WINDOW_BYTES) return;
+    this.#announce(STREAM_WINDOW_BYTES);
+  }
+
+  #announce(initialBytes: number): void {
+    this.#initialBytes = initialBytes;
+    this.#control.settings([[Setting.initialWindowSize, initialBytes]]);
+    this.#flushSoon();
+  }
+}
