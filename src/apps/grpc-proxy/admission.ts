@@ -2,7 +2,7 @@
  * Limits for the calls that wait for a member, and for the bytes of their requests. One client may
  * use a quarter of each.
  */
-const CALLS_MAX = 40_000;
+const CALLS_MAX = 160_000;
 const BYTES_MAX = 256 * 1024 * 1024;
 const CLIENT_SHARE = 0.25;
 

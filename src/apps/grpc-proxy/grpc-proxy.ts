@@ -40,8 +40,8 @@ const SWEEPING =
   /Revoke|Delete$|\/(UserChangePassword|RoleGrantPermission|Auth(En|Dis)able|Compact|Unlock|Proclaim|Resign)$/;
 
 /**
- * While a client's connection has more unread bytes than this, its unary calls end with the status
- * `UNREAD` in place of their response.
+ * While a client's connection has more unread bytes than this, responses to its unary calls are
+ * dropped. A range is read again when the client has caught up; other calls end with `UNREAD`.
  */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
 const UNREAD = { code: CODE.unavailable, message: "grpc-proxy: too many responses are unread" };
@@ -85,6 +85,8 @@ export class GrpcProxy {
   readonly #admission = new Admission();
   readonly #closing = new AbortController();
   readonly #background: Promise<unknown>;
+  /** Unary calls that wait for a member. With many of them, busy clients are read more slowly. */
+  forwardedCalls = 0;
 
   constructor(options: GrpcProxyOptions) {
     const { client, logger, isOrdered, leasingPrefix, resolver } = options;
@@ -133,14 +135,33 @@ export class GrpcProxy {
       if (callType(method.path) !== "unary" || WAITING.test(method.path)) {
         return await this.#relays.relay(method, request, call);
       }
-      const response = await this.#answer(method, request, contextOf(call));
-      if ((call.connectionBufferedBytes ?? 0) > UNREAD_BYTES_MAX) call.end(UNREAD);
-      else call.reply(response, "owned");
+      if (await this.#tryReply(method, request, call, UNREAD_BYTES_MAX)) return;
+      if (method.path !== kv.range.path) return call.end(UNREAD);
+      await capacityOf(call);
+      if (call.isOpen) await this.#tryReply(method, request, call, Infinity);
     } catch (error) {
       const status = statusOf(error);
       call.end(this.#options.client.hasNamespace ? withoutKeys(status) : status);
     } finally {
       this.#admission.leave(address, request.length);
+    }
+  }
+
+  /** Returns false if the response was dropped, because the client has too much to read. */
+  async #tryReply(
+    method: Method,
+    request: Uint8Array,
+    call: ServerCall,
+    unreadBytesMax: number,
+  ): Promise<boolean> {
+    this.forwardedCalls++;
+    try {
+      const response = await this.#answer(method, request, contextOf(call));
+      if ((call.connectionBufferedBytes ?? 0) > unreadBytesMax) return false;
+      call.reply(response, "owned");
+      return true;
+    } finally {
+      this.forwardedCalls--;
     }
   }
 
@@ -179,6 +200,15 @@ export class GrpcProxy {
     }
     return response;
   }
+}
+
+/** Resolves when the client has read most of its earlier responses, or the call has ended. */
+function capacityOf(call: ServerCall): Promise<void> {
+  return new Promise((resolve) => {
+    if (!call.isOpen || call.whenCapacity === undefined) return resolve();
+    call.onClose = () => resolve();
+    call.whenCapacity(resolve);
+  });
 }
 
 /** Drops the details of a policy's refusal, whose whole keys would show the namespace. */

@@ -48,7 +48,7 @@ test("a client at its share of waiting calls is refused, and others are not", ()
   const admission = new Admission();
   let calls = 0;
   while (admission.enter("greedy", 1)) calls++;
-  assert.deepEqual([calls, admission.enter("other", 1)], [10_000, true]);
+  assert.deepEqual([calls, admission.enter("other", 1)], [40_000, true]);
   admission.leave("greedy", 1);
   assert.ok(admission.enter("greedy", 1));
 });

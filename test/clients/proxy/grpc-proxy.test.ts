@@ -70,6 +70,24 @@ test("many streams of one connection come and go, and no side takes them for a f
   assert.equal((await streams()) - before, 300);
 });
 
+test("a client that reads late gets all its ranges, although the proxy does not keep them all", async (t) => {
+  await direct.put("big", "v".repeat(1_000_000));
+  const served = () => metric(member.endpoint, /handled_total.*"OK".*"Range"/);
+  const before = await served();
+  const session = connect(`http://${proxy.endpoint}`, { maxSessionMemory: 1000 });
+  t.after(() => session.destroy());
+  const head = {
+    ":method": "POST",
+    ":path": pathOf(KV.method.range),
+    "content-type": "application/grpc",
+  };
+  const request = Buffer.from("\0\0\0\0\x05\x0a\x03big");
+  const streams = Array.from({ length: 200 }, () => session.request(head).end(request));
+  await until(async () => (await served()) >= before + 200);
+  const lengths = streams.map(async (stream) => Buffer.concat(await stream.toArray()).length);
+  assert.ok(Math.min(...(await Promise.all(lengths))) > 1_000_000);
+});
+
 test("a watcher from the past gets its history, and then shares the watch of the others", async () => {
   const key = bytes("past");
   const revisions = [await app.put("past", "1"), await app.put("past", "2")];

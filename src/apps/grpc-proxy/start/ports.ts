@@ -1,5 +1,5 @@
 import type { Logger } from "../../../common/observe/index.ts";
-import type { CallHandler, MethodStats, PlainCall } from "../../../wire/grpc/index.ts";
+import type { MethodStats, PlainCall } from "../../../wire/grpc/index.ts";
 import { Listener, type Port, type Secure } from "../../../wire/sockets/index.ts";
 import { tlsClientOf } from "../../../wire/tls/index.ts";
 import { keepAlive } from "../../../server/config/index.ts";
@@ -12,6 +12,7 @@ import {
   type Pages,
   Web,
 } from "../../../server/grpc-and-json/index.ts";
+import type { GrpcProxy } from "../grpc-proxy.ts";
 import type { ProxyFlags } from "./flags.ts";
 
 /** grpc-go's limit for requests, which etcd's proxy keeps. */
@@ -35,16 +36,26 @@ export class ProxyPorts {
 
   constructor(
     flags: ProxyFlags,
-    parts: { onCall: CallHandler; stats: ReadonlyMap<string, MethodStats>; logger: Logger },
+    parts: {
+      proxy: Pick<GrpcProxy, "serve" | "forwardedCalls">;
+      stats: ReadonlyMap<string, MethodStats>;
+      logger: Logger;
+    },
   ) {
-    const { onCall, stats, logger } = parts;
+    const { proxy, stats, logger } = parts;
     const pings = keepAlive((name) => flags[name]);
     this.#onError = (error) => logger.error("serving a client failed", { error });
     this.#grpc = new GrpcServer({
-      intake: new Intake(clientTurnBudget({ pendingProposals: 0 })),
+      intake: new Intake(
+        clientTurnBudget({
+          get pendingProposals() {
+            return proxy.forwardedCalls;
+          },
+        }),
+      ),
       methods: new Set(stats.keys()),
       stats,
-      onCall,
+      onCall: proxy.serve,
       messageBytesMax: Math.max(MESSAGE_BYTES, flags["max-send-bytes"]),
       streamsMax: flags["max-concurrent-streams"] || 2 ** 32 - 1,
       keepalive: { ...pings, withoutStreams: true },

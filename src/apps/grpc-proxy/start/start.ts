@@ -126,7 +126,7 @@ function run(
   const metricsOf = async (endpoint: string): Promise<string> =>
     fetchPage(endpoint, "/metrics", { tls: await tls?.fresh(), timeoutMs: MEMBER_MS });
   const sources = { proxy, client, stats, logger, metricsOf };
-  const ports = new ProxyPorts(flags, { onCall: proxy.serve, stats, logger });
+  const ports = new ProxyPorts(flags, { proxy, stats, logger });
   const closing = new AbortController();
   const serve = async (): Promise<void> => {
     const { signal } = closing;
