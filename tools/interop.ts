@@ -23,6 +23,7 @@ const PROGRAMS: readonly (readonly [program: string, module: string, args: reado
   ["raft-stories", "etcd", [...BUILD_TESTS, "./stories"]],
   ["objects", "etcd", [...BUILD, "./objects"]],
   ["resolver", "etcd", [...BUILD, "./resolver"]],
+  ["bursts", "etcd", [...BUILD, "./bursts"]],
   ["benchmark", "benchmark", [...BUILD, "go.etcd.io/etcd/v3/tools/benchmark"]],
   ["h2spec", "h2spec", [...BUILD, "github.com/summerwind/h2spec/cmd/h2spec"]],
   ["x509-chains", "chains", [...BUILD, "."]],

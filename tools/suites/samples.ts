@@ -32,6 +32,7 @@ export const SAMPLES: readonly string[] = [
   "backup --quick --seed 1",
   "crash --rounds 12 --seed 1",
   "floods --sample",
+  "bounds --sample --kind quord",
   "templates --quick",
   "http --quick --seed 1",
   "history --quick",
