@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { textToBytes as bytes } from "../../common/base/index.ts";
-import { RPC } from "../../wire/proto/index.ts";
+import { bytesToText, textToBytes as bytes } from "../../common/base/index.ts";
+import { api, RPC } from "../../wire/proto/index.ts";
 import {
   serverTest,
   clusterTest,
@@ -58,3 +58,42 @@ clusterTest(
     );
   },
 );
+
+serverTest(
+  "audited calls are counted for their user, and a cancel is no refusal",
+  async ({ leader, setPolicy, sleep }) => {
+    await setPolicy("p", { prefix: "", audit: "all" });
+    await sleep(1000);
+    const report = leader.call(RPC.Insight.Activity, {});
+    const who = { address: "[::1]:5", commonName: "ann" };
+    const deep = bytes("a/b/c/d");
+    await leader.call(
+      RPC.KV.Txn,
+      { compare: [{ key: deep }], success: [{ requestPut: { key: deep } }] },
+      who,
+    );
+    await leader.outcome(RPC.KV.Put, {}, who);
+    leader.open(RPC.Watch.Watch, {}, who).cancel();
+    const { clients, traffic, durationMs } = await report;
+    assert.partialDeepStrictEqual(clients, [{ host: "::1", user: "ann", calls: 3, refusals: 1 }]);
+    assert.ok(clients[0]!.requestBytes > 0 && clients[0]!.responseBytes > 0 && durationMs <= 1100);
+    assert.deepEqual(
+      traffic.map((row) => [bytesToText(row.prefix), row.reads, row.writes]),
+      [["a/b/", 1, 1]],
+    );
+  },
+);
+
+serverTest("reflection lists the services", async ({ leader }) => {
+  const path = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
+  const call = leader.open(
+    { path, request: api.ServerReflectionRequest, response: api.ServerReflectionResponse },
+    { listServices: "" },
+  );
+  call.onHalfClose(call);
+  assert.equal(call.outcome, "ok");
+  assert.partialDeepStrictEqual(call.answers[0]!.listServicesResponse!.service, [
+    { name: "etcdserverpb.KV" },
+    { name: "v3lockpb.Lock" },
+  ]);
+});

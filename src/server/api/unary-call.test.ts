@@ -36,6 +36,11 @@ clusterTest(
       counts,
       SLOW.map((row) => row[2]),
     );
+    const reads = leader.logged("apply request took too long").map(({ prefix }) => prefix);
+    assert.deepEqual(
+      [reads, leader.member.metrics.slowApplies],
+      [["read-only range ", "read-only range "], 2],
+    );
     const traces = leader.logged("trace");
     assert.deepEqual(
       traces.map(({ operation }) => operation),

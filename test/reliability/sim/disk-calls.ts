@@ -119,6 +119,10 @@ export class DiskCalls implements FileIo {
     this.#random = new Prng(options.seed);
   }
 
+  get openCount(): number {
+    return this.#open.size;
+  }
+
   /** Makes the next matching call fail. */
   failNext(of?: RegExp): void {
     this.#strikeNext("EIO", of);

@@ -220,3 +220,18 @@ test("without a majority the alarm is for all", async () => {
   assert.deepEqual(world.alarms, [0n]);
   assert.equal(world.said("cannot identify the corrupted members"), 1);
 });
+
+test("a follower that has yet to compact may have another hash", async () => {
+  const world = new World();
+  world.compact();
+  world.answer = (_, own) => world.other(own, { hash: 1, compactRevision: 1 });
+  await world.checker.checkNow();
+  assert.deepEqual(world.alarms, []);
+});
+
+test("a write alone, or a compaction alone, may change the leader's hash", async () => {
+  const world = new World();
+  for (world.meanwhile of [() => void world.bench.put("k"), () => void world.bench.compact(15)])
+    await world.checker.checkNow();
+  assert.deepEqual(world.alarms, []);
+});

@@ -165,3 +165,13 @@ test("at the highest version, the leader asks every eighth time, unless a member
   await check();
   assert.deepEqual(said, ["failed to get version"]);
 });
+
+test("only the leader ends a downgrade, and only one that is under way is cancelled", async () => {
+  const { servers, members, proposed, monitor, check } = world({ isOwn: false });
+  members.version = "3.7.0";
+  await monitor.cancelDowngrade();
+  members.downgrade = { enabled: true, target: "3.7.0" };
+  servers.set(2n, "3.7.0");
+  await check();
+  assert.deepEqual(proposed, []);
+});

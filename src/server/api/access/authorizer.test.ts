@@ -137,3 +137,15 @@ testWith({ tokens: SIGNED })(
     }
   },
 );
+
+serverTest("a refused call has no effect", async ({ leader, enableAuth, sleep }) => {
+  await enableAuth();
+  const index = leader.member.committedIndex;
+  assert.equal(
+    await leader.outcome(RPC.Cluster.MemberAdd, { peerURLs: ["http://new:1"] }, GUEST),
+    "permissionDenied",
+  );
+  assert.equal(await leader.outcome(KV.Put, { key }, { token: "unknown.1" }), "invalidAuthToken");
+  await sleep(100);
+  assert.equal(leader.member.committedIndex, index);
+});

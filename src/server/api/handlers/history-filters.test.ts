@@ -48,3 +48,12 @@ serverTest("a request for times may name exactly the limit of revisions", async 
   );
   assert.match(await leader.outcome(Times, { revisions: [...revisions, 1] }), /at most/);
 });
+
+serverTest("previous values count towards the size of a page", async ({ leader }) => {
+  for (let i = 0; i < 4; i++) await leader.put("k", "x".repeat(200_000));
+  for (const [prevKv, count] of [
+    [false, 3],
+    [true, 2],
+  ] as const)
+    assert.equal((await leader.call(Changes, { ...ALL, prevKv })).changes.length, count);
+});

@@ -86,10 +86,10 @@ for (const [method, request] of [
   testWith({ flags: ["--quota-backend-bytes=1"] })(
     `${method.path} above the quota only raises the alarm`,
     async ({ leader }) => {
+      const index = leader.member.committedIndex;
       assert.equal(await leader.outcome(method, request), "noSpace");
+      assert.equal(leader.member.committedIndex, index + 1);
       assert.ok(leader.member.state.alarms.hasNoSpace);
-      assert.deepEqual(await leader.list(), []);
-      assert.deepEqual((await leader.call(RPC.Lease.LeaseLeases, {})).leases, []);
     },
   );
 }

@@ -185,3 +185,15 @@ clusterTest(
     assert.deepEqual(await ask(leader, 1n), refused("notPrimaryLessor"));
   },
 );
+
+for (const isFast of [true, false]) {
+  testWith({ flags: [`--feature-gates=FastLeaseKeepAlive=${isFast}`] })(
+    `a leader ${isFast ? "renews at once" : "can be made to ask its quorum for each renewal"}`,
+    async ({ leader, sleep }) => {
+      await leader.call(LeaseGrant, { ID: 1n, TTL: 60 });
+      await sleep(200);
+      await renew(leader, [1n]);
+      assert.equal(leader.open(LeaseKeepAlive, { ID: 1n }).answers.length, isFast ? 1 : 0);
+    },
+  );
+}

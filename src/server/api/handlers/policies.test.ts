@@ -119,3 +119,49 @@ serverTest(
     assert.deepEqual(await Promise.all(txns), ["ok", "ok", "maxKeys"]);
   },
 );
+
+serverTest(
+  "a put that would fit does not overtake a waiting write either",
+  async ({ leader, setPolicy, sleep }) => {
+    await setPolicy("p", { prefix: "a/", maxKeys: 3 });
+    const success = ["a/1", "a/2", "a/3"].map((key) => ({ requestPut: putOf(key) }));
+    const calls = [
+      leader.open(RPC.KV.Put, putOf("a/1")),
+      leader.open(RPC.KV.Txn, { success }),
+      leader.open(RPC.KV.Put, putOf("a/4")),
+    ];
+    await sleep(10);
+    assert.deepEqual(
+      calls.map(({ outcome }) => outcome),
+      ["ok", "ok", "maxKeys"],
+    );
+  },
+);
+
+serverTest(
+  "a range that begins at a policy's key is not exempt from maxDelete",
+  async ({ leader, setPolicy }) => {
+    await leader.put("z");
+    await setPolicy("p", { prefix: "z", maxDelete: 0 });
+    assert.equal(
+      await leader.outcome(RPC.KV.DeleteRange, { key: policyKey("p"), rangeEnd: bytes("\0") }),
+      "maxDelete",
+    );
+  },
+);
+
+serverTest(
+  "the list claims no revision whose policies are still being read",
+  async ({ leader, sleep }) => {
+    const value = bytes('{"version":1,"prefix":"a"}');
+    await leader.call(RPC.KV.Txn, {
+      success: ["p", "q"].map((name) => ({ requestPut: { key: policyKey(name), value } })),
+    });
+    assert.equal((await leader.call(List, {})).header!.revision, 1);
+    await sleep(1);
+    assert.partialDeepStrictEqual(await leader.call(List, {}), {
+      header: { revision: 2 },
+      policies: [{ isCounted: true }, { isCounted: true }],
+    });
+  },
+);

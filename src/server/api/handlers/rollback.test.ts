@@ -14,7 +14,8 @@ const OWN = prefixRange(bytes("own/"));
 
 testWith({ flags: ["--max-request-bytes=300"] })(
   "a rollback is one revision of its caller, and a dry run none",
-  async ({ leader, enableAuth }) => {
+  async ({ leader, enableAuth, setPolicy }) => {
+    await setPolicy("p", { prefix: "own/", maxKeys: 9 });
     await enableAuth();
     await leader.put("own/changed", "x".repeat(200));
     const toRevision = await leader.put("own/deleted", "x".repeat(200));

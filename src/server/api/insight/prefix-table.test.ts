@@ -26,3 +26,13 @@ test("a prefix that gets busy among thousands of others is found, and no count i
     ],
   );
 });
+
+test("the 513th prefix moves the lighter half of the rows to the rest", () => {
+  const table = new PrefixTable(1, { count: 0 }, (row) => row.count);
+  const row = (i: number) => table.rowOf(textToBytes(`${i}`));
+  for (let i = 1; i <= 512; i++) row(i).count = i;
+  assert.deepEqual(
+    [1, 513, 256, 257].map((i) => row(i).count),
+    [1, 0, 0, 257],
+  );
+});

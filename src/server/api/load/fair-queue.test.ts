@@ -32,3 +32,16 @@ test("a job that follows a burst from its own host does not wait for the whole b
   for (let i = 0; i < 1000; i++) void queue.run(from("@"), async () => ++done);
   assert.equal(await queue.run(from("@"), async () => done), 2);
 });
+
+test("a queue that has overflowed has all of its room again afterwards", async () => {
+  let idle: Promise<unknown> | undefined;
+  const queue = new FairQueue({ spawn: (work) => (idle = work), nextTurn: async () => {} });
+  const call = { caller: { address: "a:1", token: undefined }, isOpen: true };
+  for (let round = 0; round < 2; round++) {
+    const results = await Promise.all(
+      Array.from({ length: JOBS_MAX + 3 }, () => queue.run(call, async () => "done")),
+    );
+    assert.equal(results.filter((result) => result === "done").length, JOBS_MAX + 1);
+    await idle;
+  }
+});

@@ -23,6 +23,7 @@ const DEMANDS: readonly [
   ["a delete that makes room", [remove("p/1"), put("p/5")], [1, 1, 1, 0]],
   ["a delete of a missing key", [remove("p/9"), put("p/5")], [1, 1, 0, 1]],
   ["a range that begins before", [remove("a", "p/3")], [0, 0, 2, 0]],
+  ["a range with an end of one byte", [remove("p/1", "q"), remove("p/2", "\0\0")], [0, 0, 4, 0]],
   ["a range that ends after", [remove("p/2", "zz")], [0, 0, 3, 0]],
   ["a range without an end", [remove("p/4", "\0")], [0, 0, 1, 0]],
   ["ranges that overlap", [remove("p/2", "p/4"), remove("p/1", "p/3")], [0, 0, 3, 0]],

@@ -264,6 +264,11 @@ test("a txn cannot store more policies than a member enforces", async (t) => {
     requestPut: { key: policyKey(`p${i}`), value },
   }));
   assert.match(await s.txn({ success }), /a cluster may have 1000 policies/);
+  assert.equal(await s.txn({ success: success.slice(1) }), "ok");
+  await s.server.api.policies.read();
+  assert.match(await s.put(success[0]!.requestPut), /a cluster may have 1000 policies/);
+  await s.setPolicy("p1", { prefix: "b", maxKeys: 1 });
+  assert.deepEqual([await s.write("b1"), await s.write("b2")], ["ok", "maxKeys"]);
 });
 
 test("a put that keeps the value counts with the value that is under way", async (t) => {

@@ -37,6 +37,7 @@ export class Server implements Peer {
   readonly memory = new Memory();
   readonly auditLines: Line[] = [];
   inbox!: PeerInbox;
+  files!: DiskCalls;
   isAlive = false;
   isRemoved = false;
   bornAt = 0;
@@ -44,6 +45,8 @@ export class Server implements Peer {
   diskMs: (line: string) => number = () => 0.1;
   /** Chooses the messages of other members that are lost on their way to this one. */
   drops: (message: Message) => boolean = () => false;
+  /** Called where a real server sends the replies that it has written. */
+  onFlush: () => void = () => {};
   readonly #cluster: Cluster;
   readonly #random: Prng;
   readonly #disk = newDisk();
@@ -123,9 +126,10 @@ export class Server implements Peer {
     };
     const diskTime = { sleep, pass: () => {}, callMs: (line: string) => this.diskMs(line) };
     const calls = { time: diskTime, seed: 1, fault: undefined, onEnd: () => {}, isBrief: true };
+    this.files = new DiskCalls({ disk: this.#disk, ...calls });
     const options = { ...this.#options(), ...(bootstrap && { bootstrap: async () => bootstrap }) };
     this.#server = await KvServer.open(DIR, options, {
-      io: new DiskCalls({ disk: this.#disk, ...calls }),
+      io: this.files,
       lock: async () => {},
       time,
       wallMs: () => WALL_MS + clock.now,
@@ -173,7 +177,7 @@ export class Server implements Peer {
       credentials: { passwords, tokens: setup.tokens ?? tokens },
       bootstrap: async () => foundByConfig(config),
       connect: (inbox) => this.#connect(inbox),
-      flush: () => {},
+      flush: () => this.onFlush(),
       onRemoved: () => (this.isRemoved = true),
       onFatal: (error) => clock.after(0, () => assert.fail(error as Error)),
     };

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { readMeta } from "../../../storage/bolt/index.ts";
+import { PinnedImage } from "./image.ts";
+
+serverTest(
+  "an image has the meta pages of its commit, and lasts until its last holder closes",
+  async ({ leader }) => {
+    const { db } = leader.member;
+    await leader.member.committed();
+    const pin = db.pin();
+    const meta = readMeta(pin.meta);
+    assert.ok(typeof meta !== "string");
+    let closes = 0;
+    const image = new PinnedImage(pin, {
+      read: async (offset, into) => void into.fill(offset / db.pageSize),
+      close: () => closes++,
+    });
+    const [first, second] = [image.hold(), image.hold()];
+    const [zero, rest] = [new Uint8Array(db.pageSize), new Uint8Array(2 * db.pageSize)];
+    await first.read(0, zero);
+    await second.read(db.pageSize, rest);
+    assert.deepEqual(
+      [readMeta(zero), readMeta(rest), rest.at(-1)],
+      [meta, { ...meta, txid: meta.txid - 1 }, 2],
+    );
+    first.close();
+    first.close();
+    assert.equal(closes, 0);
+    second.close();
+    assert.equal(closes, 1);
+  },
+);
