@@ -29,12 +29,15 @@ export class TargetError extends Error {
   }
 }
 
+/** The secrets in each template's `files`. They are masked in the logged output of commands. */
+export type Secrets = Map<LoadedTemplate, string[]>;
+
 /**
- * Files that change together: those with one `reload`, or one file without any. Methods reject with
- * `TargetError`. One call runs at a time.
+ * Files that change all or not at all, as `groupsOf` finds them. Methods reject with `TargetError`.
+ * One call runs at a time.
  */
 export class Group {
-  readonly #members: readonly LoadedTemplate[];
+  readonly members: readonly LoadedTemplate[];
   readonly #signal: AbortSignal | undefined;
   /** Makes temporary names unique per process. It stays fixed, so repeated errors are equal. */
   readonly #id = randomBytes(6).toString("hex");
@@ -45,12 +48,14 @@ export class Group {
    * the same attempt fails its check in the same way again, no file is renamed for it.
    */
   #refused: { readonly changes: readonly file.Change[]; readonly cause: string } | undefined;
-  /** The secrets in each member's `files`. They are masked in the logged output of commands. */
-  readonly #secrets = new Map<LoadedTemplate, string[]>();
+  readonly #secrets: Secrets;
+  /** True while some files are new, and the old ones could not be put back. */
+  #isHalfReplaced = false;
 
   /** Aborting `signal` kills a running `check` or `reload` command. */
-  constructor(members: readonly LoadedTemplate[], signal?: AbortSignal) {
-    this.#members = members;
+  constructor(members: readonly LoadedTemplate[], secrets: Secrets, signal?: AbortSignal) {
+    this.#secrets = secrets;
+    this.members = members;
     this.#signal = signal;
   }
 
@@ -65,7 +70,7 @@ export class Group {
   async changesFor(readings: readonly Reading[]): Promise<file.Change[]> {
     const changes: file.Change[] = [];
     for (const [i, reading] of readings.entries()) {
-      const loaded = this.#members[i]!;
+      const loaded = this.members[i]!;
       if (reading.kind !== "ready") continue;
       this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
       const bytes = await blame(loaded, loaded.template.render(reading.snapshot));
@@ -94,17 +99,34 @@ export class Group {
     await this.#serially(() => this.#recover());
   }
 
-  /** Runs `reload` if a marker file says that one is pending. Resolves with whether it ran. */
-  reload(): Promise<boolean> {
+  /** The members whose files do not exist. An unreadable folder is left to the next write. */
+  missing(): Promise<LoadedTemplate[]> {
     return this.#serially(async () => {
-      const command = this.#members[0]!.options.reload;
-      if (command === undefined) return false;
-      const owed = await this.#marked(await this.#recover(), "reload");
-      if (owed.length === 0) return false;
-      const failure = await this.#run("reload", owed, command);
+      const are = await Promise.all(
+        this.members.map(({ options }) => file.isMissing(options.target)),
+      );
+      return this.members.filter((_, i) => are[i]);
+    });
+  }
+
+  /** The files whose marker says that a `reload` is pending. Rejects if none may run now. */
+  async awaitingReload(): Promise<file.Located[]> {
+    if (this.members[0]!.options.reload === undefined) return [];
+    try {
+      return await this.#serially(async () => this.#marked(await this.#recover(), "reload"));
+    } catch (error) {
+      if (this.#isHalfReplaced || this.#signal?.aborted) throw error;
+      // An unreadable folder fails this group's writes, and must not hold back other groups.
+      return [];
+    }
+  }
+
+  /** Runs `reload` for files of this group, and of others that have the same command. */
+  reload(files: readonly file.Located[]): Promise<void> {
+    return this.#serially(async () => {
+      const failure = await this.#run("reload", files, files[0]!.loaded.options.reload!);
       if (failure !== undefined) throw failure;
-      await this.#each(owed, ({ path }) => file.unmark(path, "reload"));
-      return true;
+      await this.#each(files, ({ path }) => file.unmark(path, "reload"));
     });
   }
 
@@ -149,9 +171,11 @@ export class Group {
    * copies of the old files. Resolves with all files of the group.
    */
   async #recover(): Promise<file.Located[]> {
-    const all = await Promise.all(this.#members.map((it) => this.#step(it, file.locate(it))));
+    const all = await Promise.all(this.members.map((it) => this.#step(it, file.locate(it))));
     const marked = await this.#marked(all, "undo");
-    if (marked.length > 0) await this.#each(all, ({ path }) => file.restoreOld(path));
+    this.#isHalfReplaced = marked.length > 0;
+    if (this.#isHalfReplaced) await this.#each(all, ({ path }) => file.restoreOld(path));
+    this.#isHalfReplaced = false;
     await this.#each(marked, ({ path }) => file.unmark(path, "undo"));
     await this.#each(all, ({ path }) => file.dropOld(path));
     return all;
@@ -198,12 +222,12 @@ export class Group {
   }
 
   async #serially<T>(work: () => Promise<T>): Promise<T> {
-    const targets = this.#members.map(({ options }) => options.target);
+    const targets = this.members.map(({ options }) => options.target);
     const busy = (): Promise<unknown>[] => targets.flatMap((target) => underWay.get(target) ?? []);
     this.#waitingSince = performance.now();
     while (busy().length > 0) await Promise.allSettled(busy());
     try {
-      if (this.#signal?.aborted) throw new TargetError(this.#members[0]!, "canceled");
+      if (this.#signal?.aborted) throw new TargetError(this.members[0]!, "canceled");
       const done = work().finally(() => targets.forEach((target) => underWay.delete(target)));
       for (const target of targets) underWay.set(target, done);
       return await done;

@@ -8,6 +8,9 @@ import { ALL_SERVICES } from "./mistakes.ts";
 import { prefixesOf, type TemplateOptions } from "./options.ts";
 import type { Listed, Mounted, Snapshot } from "./variables.ts";
 
+const NOT_EMPTIED =
+  "; the present file may still list some: delete it or set min-instances: 0 to write it without them";
+
 export interface Sources {
   readonly client: Client;
   /** Called only for templates that use services, so others need no right to read the directory. */
@@ -22,13 +25,13 @@ export type Reading =
   | { readonly kind: "ready"; readonly snapshot: Snapshot; readonly cause?: string | undefined }
   /** A read is in progress, or the catalog is stale (the catalog's owner logs that). */
   | { readonly kind: "waiting"; readonly cause?: undefined }
-  /** Keys or files cannot be read, or there are fewer keys than the options ask for. */
+  /** Keys or files cannot be read, or there are too few keys, or instances for a named group. */
   | { readonly kind: "lacking"; readonly cause: string }
   /** This file waits for more instances. The other files of its group may still be written. */
   | { readonly kind: "short"; readonly cause: string | undefined };
 
 /**
- * The inputs of templates whose files change together. If read without an `await` between them, all
+ * The inputs of templates with one `reload`. If read without an `await` between them, all
  * show one revision. Until the signal aborts, `onChange` is called when an input may have changed.
  */
 export function inputsOf(
@@ -42,7 +45,7 @@ export function inputsOf(
   return all.map((options) => new Inputs(options, { from, keys, signal }, onChange));
 }
 
-/** What the templates of one group have in common. */
+/** What the templates of one batch have in common. */
 type Shared = { readonly from: Sources; readonly keys: PrefixCopy; readonly signal: AbortSignal };
 
 /** The inputs of one template. `read` decides whether they suffice to render the file. */
@@ -72,34 +75,42 @@ export class Inputs {
   /**
    * Reads the current inputs. With `mayHold`, a service with too few instances is given its last
    * sufficient list, so that the file can usually still be written; `#services` has the exceptions.
+   * `hasFile` says whether the target exists.
    */
-  read({ mayHold = false } = {}): Reading {
+  read({ mayHold = false, hasFile = true } = {}): Reading {
     const { target, env: names, vars, minKeys = 1 } = this.#options;
     const [prefixes, copy, files] = [prefixesOf(this.#options), this.#keys, this.#files];
     if (mayHold && this.#catalog) this.#last ??= new LastLists(target, this.#onChange);
-    if (prefixes.length > 0 && copy.failure !== undefined) {
-      const cause = `cannot read the keys under ${namesOf(prefixes)}: ${copy.failure}`;
-      return { kind: "lacking", cause };
+    for (const { prefix } of prefixes) {
+      const failure = copy.failureOf(prefix);
+      const cause = `cannot read the keys under ${quoteText(prefix)}: ${failure}`;
+      if (failure !== undefined) return { kind: "lacking", cause };
     }
     if (typeof files === "string") return { kind: "lacking", cause: files };
     const isLoading = (this.#options.files && !files) || (this.#last && !this.#last.lists);
     // A stale catalog comes from a cache file, which may be older than the existing target file.
-    if (isLoading || copy.isStale || this.#catalog?.isStale) return { kind: "waiting" };
+    const isStale = this.#catalog?.isStale || prefixes.some(({ prefix }) => copy.isStale(prefix));
+    if (isLoading || isStale) return { kind: "waiting" };
     const keys = prefixes.map((it) => Object.assign(it, { pairs: copy.under(it.prefix) }));
     for (const merged of Map.groupBy(keys, ({ folder }) => folder).values()) {
       const count = merged.reduce((sum, { pairs }) => sum + pairs.length, 0);
       const cause = `keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`;
       if (count < minKeys) return { kind: "lacking", cause };
     }
-    const { services, shortage: cause } = this.#services();
-    if (services === undefined) return { kind: "short", cause };
+    const { services, shortage: cause } = this.#services({ hasFile });
+    if (services === undefined) {
+      return { kind: this.#options.group === undefined ? "short" : "lacking", cause: cause! };
+    }
     const set = Object.entries(process.env).filter(([name]) => names?.includes(name));
     const env = names && (Object.fromEntries(set) as Texts);
     return { kind: "ready", snapshot: { keys, services, local: { env, vars, files } }, cause };
   }
 
   /** The lists of instances to render. If the result has no `services`, the file must wait. */
-  #services(): { readonly services?: Lists; readonly shortage?: string } {
+  #services({ hasFile }: { hasFile: boolean }): {
+    readonly services?: Lists;
+    readonly shortage?: string;
+  } {
     const { services: wanted = [], minInstances } = this.#options;
     const [min, last] = [minInstances ?? 1, this.#last];
     const healthy = (name: string): readonly Listed[] => this.#catalog!.healthy(name);
@@ -113,6 +124,7 @@ export class Inputs {
       names.map((name) => [name, isEnough(name) ? healthy(name) : (last?.lists!.get(name) ?? [])]),
     );
     const filled = [...services].filter(([, list]) => list.length >= min);
+    if (last && (!hasFile || filled.length === services.size)) last.isComplete = true;
     if (min > 0) last?.set(new Map(filled.filter(([name]) => named.includes(name))));
     const counts = named.filter((it) => !isEnough(it)).map((it) => `${it}: ${healthy(it).length}`);
     if (hasAll && services.size === 0 && min > 0) counts.push("any service: 0");
@@ -121,7 +133,8 @@ export class Inputs {
     // A service that is short and has no last list is rendered as empty, if at least one other
     // service has a list. With `minInstances` set, the file waits until every service has one.
     const needed = minInstances === undefined ? 1 : Math.max(services.size, 1);
-    return last !== undefined && filled.length >= needed ? { services, shortage } : { shortage };
+    if (last === undefined || filled.length < needed) return { shortage };
+    return last.isComplete ? { services, shortage } : { shortage: shortage + NOT_EMPTIED };
   }
 }
 

@@ -16,6 +16,11 @@ export type Lists = ReadonlyMap<string, readonly Listed[]>;
 export class LastLists {
   /** Undefined until the file is read. A missing, damaged or newer file counts as empty. */
   lists: Lists | undefined;
+  /**
+   * Whether the target has no instances of a service that `lists` lacks. That is unknown for a
+   * target that somebody else has written. Only complete lists are saved.
+   */
+  isComplete = false;
   readonly #path: string;
   #saved: Lists | undefined;
   #isSaving = false;
@@ -24,9 +29,12 @@ export class LastLists {
     this.#path = join(dirname(target), `.${basename(target)}.quord-services`);
     void readFileInTime(this.#path)
       .then((bytes) => listsIn(bytes.toString()))
-      .catch(() => new Map())
-      .then((lists) => (this.lists = this.#saved = lists))
-      .then(onLoad);
+      .catch(() => undefined)
+      .then((lists) => {
+        this.isComplete = lists !== undefined;
+        this.lists = this.#saved = lists ?? new Map();
+        onLoad();
+      });
   }
 
   /**
@@ -37,7 +45,7 @@ export class LastLists {
   set(lists: Lists): void {
     const isSame = ([name, list]: [string, unknown]): boolean => this.lists!.get(name) === list;
     if (![...lists].every(isSame)) this.lists = lists;
-    if (this.#isSaving) return;
+    if (this.#isSaving || !this.isComplete) return;
     this.#isSaving = true;
     void Promise.allSettled([this.#save()]).then(() => (this.#isSaving = false));
   }
@@ -50,10 +58,11 @@ export class LastLists {
   }
 }
 
-function listsIn(text: string): Lists {
+function listsIn(text: string): Lists | undefined {
   const file = JSON.parse(text) as { version: number; services: Record<string, Listed[]> };
   const isWhole = ({ address, tags, metadata }: Listed): boolean =>
     hostPortOf(address) !== undefined && Array.isArray(tags) && metadata instanceof Object;
-  const lists = file.version === VERSION ? Object.entries(file.services) : [];
-  return new Map(lists.filter(([, list]) => list.every(isWhole)));
+  const lists = Object.entries(file.services);
+  const isValid = file.version === VERSION && lists.every(([, list]) => list.every(isWhole));
+  return isValid ? new Map(lists) : undefined;
 }

@@ -2,7 +2,8 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
 import { bytesToText, formatDuration, readableText } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { Group, TargetError } from "./group.ts";
+import { Batch, type Readings } from "./batch.ts";
+import type { TargetError } from "./group.ts";
 import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 import type { Change } from "./target.ts";
@@ -16,54 +17,61 @@ export interface OnceOptions {
   readonly timeoutMs: number;
   /** Writes nothing, and runs no command. */
   readonly isDryRun?: boolean | undefined;
+  /** Gets the changes of a dry run, as a unified diff that is safe for a terminal. */
+  readonly stdout: { write(text: string): unknown };
   /** Aborting it ends the wait, and kills a running command. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Brings the files of a group up to date, and runs a pending reload. Rejects at the first failure,
- * with an error that names the target and is safe for a terminal. A dry run resolves with the
- * changes as a unified diff, which is also safe; any other run resolves with "".
+ * Brings the files of a batch up to date, and runs a pending reload. If groups fail, it does that for
+ * the others, and then rejects with an error that names the targets and is safe for a terminal.
  */
 export async function renderOnce(
   members: readonly LoadedTemplate[],
   from: Sources,
   options: OnceOptions,
-): Promise<string> {
-  const { isDryRun, signal } = options;
+): Promise<void> {
+  const { isDryRun = false, signal, stdout } = options;
   const reading = new AbortController();
   const all = members.map((loaded) => loaded.options);
   const inputs = inputsOf(all, from, reading.signal, () => {});
-  const group = new Group(members, signal);
-  try {
-    if (!isDryRun) await group.recover();
-    const readings = await whenReady(members, inputs, options);
-    reading.abort();
-    const changes = await group.changesFor(readings);
-    if (isDryRun) return readableLines(changes.map(diffOf).join(""));
-    if (changes.length > 0) await group.replace(changes);
-    await group.reload();
-    return "";
-  } catch (error) {
-    reading.abort();
-    const { target, message } = error as TargetError;
-    throw new Error(readableLines(`${target}: ${message}`), { cause: error });
+  const batch = new Batch(members, signal);
+  const readings = await whenReady(members, inputs, options).finally(() => reading.abort());
+  const outcomes = [...(await batch.update(readings, { isDryRun })).values()];
+  const errors: TargetError[] = [];
+  for (const outcome of outcomes) {
+    if (outcome.kind === "failed") errors.push(outcome.error);
+    if (outcome.kind === "done" && isDryRun)
+      stdout.write(readableLines(outcome.changes.map(diffOf).join("")));
   }
+  if (!isDryRun && errors.length < outcomes.length) {
+    await batch.reload().catch((error: TargetError) => errors.push(error));
+  }
+  if (errors.length === 0) return;
+  throw new Error(
+    readableLines(errors.map(({ target, message }) => `${target}: ${message}`).join("\n")),
+  );
 }
 
+/** Waits for all inputs. Those that are not ready in time count as lacking. */
 async function whenReady(
   members: readonly LoadedTemplate[],
   inputs: readonly Inputs[],
   { timeoutMs, signal }: OnceOptions,
-): Promise<Reading[]> {
+): Promise<Readings> {
+  const final = (reading: Reading): Reading => {
+    if (signal?.aborted) return { kind: "lacking", cause: "canceled" };
+    if (reading.kind === "ready") return reading;
+    const cause = reading.cause ?? "no answer from the cluster";
+    return { kind: "lacking", cause: `gave up after ${formatDuration(timeoutMs)}: ${cause}` };
+  };
   for (const end = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
-    if (signal?.aborted) throw new TargetError(members[0]!, "canceled");
     const readings = inputs.map((one) => one.read());
-    const late = readings.findIndex(({ kind }) => kind !== "ready");
-    if (late < 0) return readings;
-    if (performance.now() < end) continue;
-    const cause = readings[late]!.cause ?? "no answer from the cluster";
-    throw new TargetError(members[late]!, `gave up after ${formatDuration(timeoutMs)}: ${cause}`);
+    const isOver = signal?.aborted || performance.now() >= end;
+    if (isOver || readings.every(({ kind }) => kind === "ready")) {
+      return new Map(members.map((loaded, i) => [loaded, final(readings[i]!)]));
+    }
   }
 }
 

@@ -44,6 +44,8 @@ export interface TemplateOptions {
   readonly check?: readonly string[] | undefined;
   /** A command that runs after the file has changed. It is retried until it succeeds. */
   readonly reload?: readonly string[] | undefined;
+  /** Files with the same name here, which must have the same `reload`, change all or not at all. */
+  readonly group?: string | undefined;
   /** The time for one run of `check` or `reload`. Default: 30 s. */
   readonly timeoutMs?: number | undefined;
   /** Changes within this time after the first one are written together. Default: 50 ms. */

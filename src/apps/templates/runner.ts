@@ -1,7 +1,8 @@
 import { backoffMs } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
-import { Group, TargetError } from "./group.ts";
+import { Batch, type Outcome } from "./batch.ts";
+import type { Group, TargetError } from "./group.ts";
 import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 
@@ -12,6 +13,8 @@ const RELOAD_PAUSE_MS = 1_000;
 const BACKOFF = { firstMs: 1_000, maxMs: 30_000 };
 /** How often `close` checks whether the work that it waits for is stuck on the disk. */
 const CLOSING_MS = 100;
+/** How often a runner looks whether one of its files was deleted. */
+const LOOK_MS = 2_000;
 
 /** A template that keeps its file up to date. */
 export interface RunningTemplate {
@@ -21,14 +24,14 @@ export interface RunningTemplate {
   /** Why the file, or the program that reads it, is out of date. Undefined if nothing failed. */
   readonly problem: string | undefined;
   /**
-   * Stops all templates of the group. It kills a running command, and does not wait for a hung
+   * Stops all templates of the batch. It kills a running command, and does not wait for a hung
    * disk. If a reload is still pending, the next start runs it.
    */
   close(): Promise<void>;
 }
 
 /**
- * Keeps the files of a group up to date. They share one reload, one `problem` and one `close`.
+ * Keeps the files of a batch up to date. They share one reload and one `close`.
  * Returns at once, even if the cluster is unreachable. Failures are logged and retried.
  */
 export function startTemplates(
@@ -45,17 +48,16 @@ export function startTemplates(
       return runner.reloads;
     },
     get problem() {
-      return runner.problem ?? runner.shortages.get(loaded);
+      return runner.problemOf(loaded);
     },
     close: () => runner.close(),
   }));
 }
 
-/** The schedule of one of a runner's two jobs: writing the files, or running `reload`. */
+/** The schedule of one of a runner's jobs: looking for files, writing them, or running `reload`. */
 class Job {
   /** By `performance.now()`. Infinity while there is nothing to do. */
   dueAt = 0;
-  problem: string | undefined;
   #failures = 0;
 
   /**
@@ -66,16 +68,20 @@ class Job {
     this.dueAt = Math.min(this.dueAt, time);
   }
 
-  succeeded(): void {
-    [this.problem, this.#failures] = [undefined, 0];
+  /** Whether the job should run now. If so, it is due no longer. */
+  take(): boolean {
+    if (this.dueAt > performance.now()) return false;
+    this.dueAt = Infinity;
+    return true;
   }
 
-  /** Schedules the next attempt. Returns whether the problem differs from the previous one. */
-  failed(problem: string): boolean {
-    const isNew = problem !== this.problem;
-    this.problem = problem;
+  succeeded(): void {
+    this.#failures = 0;
+  }
+
+  /** Schedules the next attempt. */
+  failed(): void {
     this.dueBy(performance.now() + backoffMs(BACKOFF, this.#failures++));
-    return isNew;
   }
 }
 
@@ -83,13 +89,19 @@ class Job {
 class Runner {
   readonly writes = new Map<LoadedTemplate, number>();
   /** For each template, its services with too few instances. They block no other file. */
-  readonly shortages = new Map<LoadedTemplate, string | undefined>();
+  readonly #shortages = new Map<LoadedTemplate, string | undefined>();
   reloads = 0;
   readonly #members: readonly LoadedTemplate[];
   readonly #logger: Logger;
   readonly #closing = new AbortController();
   readonly #inputs: readonly Inputs[];
-  readonly #group: Group;
+  readonly #batch: Batch;
+  /** Why the last write of a group has failed. */
+  readonly #failures = new Map<Group, string>();
+  #reloadFailure: string | undefined;
+  /** The templates whose files did not exist at the last look, and were not written since. */
+  #missing = new Set<LoadedTemplate>();
+  readonly #looking = new Job();
   readonly #writing = new Job();
   /** Also due at the start, since an earlier process may have left a reload pending. */
   readonly #reloading = new Job();
@@ -101,22 +113,27 @@ class Runner {
     const { signal } = this.#closing;
     this.#members = members;
     this.#logger = logger;
-    this.#group = new Group(members, signal);
+    this.#batch = new Batch(members, signal);
     const all = members.map(({ options }) => options);
     this.#inputs = inputsOf(all, from, signal, () => this.#writeSoon());
     this.#plan();
   }
 
-  get problem(): string | undefined {
-    if (this.#group.isHung) return "i/o timeout";
-    return this.#writing.problem ?? this.#reloading.problem;
+  problemOf(loaded: LoadedTemplate): string | undefined {
+    if (this.#isHung) return "i/o timeout";
+    const failure = this.#failures.get(this.#batch.groupOf(loaded));
+    return failure ?? this.#reloadFailure ?? this.#shortages.get(loaded);
   }
 
   async close(): Promise<void> {
     this.#closing.abort();
     this.#timer?.stop();
-    while (this.#work !== undefined && !this.#group.isHung)
+    while (this.#work !== undefined && !this.#isHung)
       await Promise.race([this.#work, sleep(CLOSING_MS)]);
+  }
+
+  get #isHung(): boolean {
+    return this.#batch.groups.some((group) => group.isHung);
   }
 
   #writeSoon(): void {
@@ -127,8 +144,8 @@ class Runner {
 
   #plan(): void {
     this.#timer?.stop();
-    const dueAt = Math.min(this.#writing.dueAt, this.#reloading.dueAt);
-    if (dueAt === Infinity || this.#work !== undefined || this.#closing.signal.aborted) return;
+    const dueAt = Math.min(this.#looking.dueAt, this.#writing.dueAt, this.#reloading.dueAt);
+    if (this.#work !== undefined || this.#closing.signal.aborted) return;
     this.#timer = after(dueAt - performance.now(), () => {
       this.#work = this.#runJobs().finally(() => {
         this.#work = undefined;
@@ -138,63 +155,85 @@ class Runner {
   }
 
   async #runJobs(): Promise<void> {
-    await this.#run(this.#writing, "the old file stays", () => this.#write());
-    await this.#run(this.#reloading, "the reload will be tried again", () => this.#reload());
+    if (this.#looking.take()) await this.#look();
+    if (this.#writing.take()) await this.#write();
+    if (this.#reloading.take()) await this.#reload();
   }
 
-  async #run(job: Job, warning: string, work: () => Promise<void>): Promise<void> {
-    if (job.dueAt > performance.now()) return;
-    job.dueAt = Infinity;
-    try {
-      await work();
-    } catch (error) {
-      const { message, target } = error as TargetError;
-      if (this.#closing.signal.aborted || !job.failed(message)) return;
-      this.#logger.warn(warning, { target, error: message });
-    }
+  async #look(): Promise<void> {
+    const missing: LoadedTemplate[] = [];
+    // `missing` rejects only after `close`.
+    for (const group of this.#batch.groups)
+      missing.push(...(await group.missing().catch(() => [])));
+    if (missing.some((loaded) => !this.#missing.has(loaded))) this.#writeSoon();
+    this.#missing = new Set(missing);
+    this.#looking.dueBy(performance.now() + LOOK_MS);
   }
 
   async #write(): Promise<void> {
-    await this.#group.recover();
-    const readings = this.#inputs.map((inputs) => inputs.read({ mayHold: true }));
-    for (const [i, reading] of readings.entries()) {
-      if (reading.kind === "lacking") throw new TargetError(this.#members[i]!, reading.cause);
+    const readings = new Map<LoadedTemplate, Reading>();
+    for (const [i, loaded] of this.#members.entries()) {
+      const reading = this.#inputs[i]!.read({ mayHold: true, hasFile: !this.#missing.has(loaded) });
+      readings.set(loaded, reading);
+      this.#noteShortage(loaded, reading);
     }
-    if (readings.some(({ kind }) => kind === "waiting")) return;
-    for (const [i, reading] of readings.entries()) this.#noteShortage(this.#members[i]!, reading);
-    const changes = await this.#group.changesFor(readings);
-    // `replace` can fail after its renames, so always schedule a reload: the marker files decide.
-    const reloadSoon = (): void => this.#reloading.dueBy(this.#reloadedAt + RELOAD_PAUSE_MS);
-    if (changes.length > 0) await this.#group.replace(changes).finally(reloadSoon);
-    else if (this.#writing.problem !== undefined) this.#logInfo("the file is up to date");
-    for (const { loaded } of changes) {
-      this.writes.set(loaded, (this.writes.get(loaded) ?? 0) + 1);
-      this.#logger.info("wrote a file", { target: loaded.options.target });
+    const outcomes = await this.#batch.update(readings);
+    if (this.#closing.signal.aborted) return;
+    for (const [group, outcome] of outcomes) this.#noteOutcome(group, outcome);
+    if (this.#failures.size > 0) this.#writing.failed();
+    else this.#writing.succeeded();
+  }
+
+  #noteOutcome(group: Group, outcome: Outcome): void {
+    if (outcome.kind === "waiting") return;
+    const before = this.#failures.get(group);
+    if (outcome.kind === "failed") {
+      const { message: error, target } = outcome.error;
+      if (error === before) return;
+      this.#logger.warn("the old file stays", { target, error });
+      this.#failures.set(group, error);
+    } else {
+      if (outcome.changes.length === 0 && before === undefined) return;
+      if (outcome.changes.length === 0) this.#logInfo("the file is up to date", group.members);
+      for (const { loaded } of outcome.changes) {
+        this.writes.set(loaded, (this.writes.get(loaded) ?? 0) + 1);
+        this.#missing.delete(loaded);
+        this.#logInfo("wrote a file", [loaded]);
+      }
+      this.#failures.delete(group);
     }
-    this.#writing.succeeded();
+    // A write can fail after its renames, so any news schedules a reload: the marker files decide.
+    this.#reloading.dueBy(this.#reloadedAt + RELOAD_PAUSE_MS);
   }
 
   #noteShortage(loaded: LoadedTemplate, { kind, cause: error }: Reading): void {
-    const [before, { target }] = [this.shortages.get(loaded), loaded.options];
+    if (kind !== "ready" && kind !== "short") return;
+    const [before, { target }] = [this.#shortages.get(loaded), loaded.options];
     const news = kind === "ready" ? "a service is held back" : "the old file stays";
     if (error !== undefined && error !== before) this.#logger.warn(news, { target, error });
-    this.shortages.set(loaded, error);
+    this.#shortages.set(loaded, error);
   }
 
   async #reload(): Promise<void> {
-    let hasRun = true;
     try {
-      hasRun = await this.#group.reload();
-    } finally {
-      if (hasRun) this.#reloadedAt = performance.now();
+      const hasRun = await this.#batch.reload();
+      this.#reloading.succeeded();
+      this.#reloadFailure = undefined;
+      if (!hasRun) return;
+      this.reloads++;
+      this.#logInfo("reloaded", this.#members);
+    } catch (failure) {
+      const { message: error, target } = failure as TargetError;
+      if (error !== this.#reloadFailure && !this.#closing.signal.aborted) {
+        this.#logger.warn("the reload will be tried again", { target, error });
+      }
+      this.#reloading.failed();
+      this.#reloadFailure = error;
     }
-    this.#reloading.succeeded();
-    if (!hasRun) return;
-    this.reloads++;
-    this.#logInfo("reloaded");
+    this.#reloadedAt = performance.now();
   }
 
-  #logInfo(news: string): void {
-    for (const { options } of this.#members) this.#logger.info(news, { target: options.target });
+  #logInfo(news: string, members: readonly LoadedTemplate[]): void {
+    for (const { options } of members) this.#logger.info(news, { target: options.target });
   }
 }

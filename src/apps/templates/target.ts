@@ -95,6 +95,13 @@ export async function dropOld(path: string): Promise<void> {
   await unmark(path, "none");
 }
 
+export function isMissing(path: string): Promise<boolean> {
+  return fs.stat(path).then(
+    () => false,
+    (error: NodeJS.ErrnoException) => error.code === "ENOENT",
+  );
+}
+
 export async function hasMark(path: string, name: Mark): Promise<boolean> {
   return (await fs.stat(beside(path, name)).catch(ifMissing)) !== undefined;
 }

@@ -1,7 +1,15 @@
 import { bytesToAnyText, bytesToKey, textToBytes, SerialQueue } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { api, type KeyRange } from "../../wire/proto/index.ts";
-import { type CallContext, type Client, Deadline, kv, pagesOf, prefixEnd } from "../core/index.ts";
+import { api, CODE, type KeyRange } from "../../wire/proto/index.ts";
+import {
+  type CallContext,
+  type Client,
+  Deadline,
+  kv,
+  pagesOf,
+  prefixEnd,
+  StatusError,
+} from "../core/index.ts";
 import { RangeFollower } from "./range-follower.ts";
 
 const PAGE_SIZE = 500;
@@ -26,15 +34,16 @@ export function textPairOf({ key, value }: Pick<api.KeyValue, "key" | "value">):
  * A watched copy of the keys of some prefixes. It always shows the state of one revision. Each
  * prefix has its own watch, and two watches get the parts of one transaction at different times. So
  * with several prefixes, events are not applied: a change makes the copy read all prefixes again.
+ * A prefix that the user may not read fails by itself, and the others are still followed.
  */
 export class PrefixCopy {
-  /** Why the last attempt to read has failed. */
-  failure: string | undefined;
   readonly #client: Client;
   readonly #signal: AbortSignal;
   readonly #onChange: () => void;
-  readonly #ranges: readonly KeyRange[];
-  readonly #stale: Set<KeyRange>;
+  /** The prefixes that lie within no other. */
+  readonly #prefixes: readonly string[];
+  readonly #stale: Set<string>;
+  #failures = new Map<string, string>();
   #pairs = new Map<string, TextPair>();
   #listedRevision = 0;
   /**
@@ -47,15 +56,19 @@ export class PrefixCopy {
   constructor(client: Client, all: readonly string[], signal: AbortSignal, onChange: () => void) {
     [this.#client, this.#signal, this.#onChange] = [client, signal, onChange];
     const isInner = (one: string): boolean => all.some((it) => it !== one && one.startsWith(it));
-    const keys = [...new Set(all)].filter((one) => !isInner(one)).map(textToBytes);
-    this.#ranges = keys.map((key) => ({ key, rangeEnd: prefixEnd(key) }));
-    this.#stale = new Set(this.#ranges);
-    for (const range of this.#ranges) void this.#followerOf(range).run();
+    this.#prefixes = [...new Set(all)].filter((one) => !isInner(one));
+    this.#stale = new Set(this.#prefixes);
+    for (const prefix of this.#prefixes) void this.#followerOf(prefix).run();
   }
 
-  /** True before the first read, and while the cluster is unreachable. */
-  get isStale(): boolean {
-    return this.#stale.size > 0;
+  /** True before the first read of a prefix, and while the cluster is unreachable. */
+  isStale(prefix: string): boolean {
+    return this.#stale.has(this.#outerOf(prefix));
+  }
+
+  /** Why the last attempt to read a prefix has failed. */
+  failureOf(prefix: string): string | undefined {
+    return this.#failures.get(this.#outerOf(prefix));
   }
 
   /** The pairs with a prefix, in no order. Later changes do not affect the returned array. */
@@ -63,21 +76,19 @@ export class PrefixCopy {
     return [...this.#pairs.values()].filter(({ name }) => name.startsWith(prefix));
   }
 
-  #followerOf(range: KeyRange): RangeFollower {
-    return new RangeFollower(this.#client, range, {
+  #outerOf(prefix: string): string {
+    return this.#prefixes.find((outer) => prefix.startsWith(outer))!;
+  }
+
+  #followerOf(prefix: string): RangeFollower {
+    return new RangeFollower(this.#client, rangeOf(prefix), {
       signal: this.#signal,
       limits: () => this.#limits(),
-      list: async () => {
-        const revision = await this.#queue.run(() => this.#list());
-        this.#stale.delete(range);
-        if (!this.isStale) this.failure = undefined;
-        this.#onChange();
-        return revision;
-      },
-      apply: (events) => this.#queue.run(() => this.#apply(events)),
-      onStale: () => void this.#stale.add(range),
+      list: () => this.#queue.run(() => this.#list(prefix)),
+      apply: (events) => this.#queue.run(() => this.#apply(prefix, events)),
+      onStale: () => void this.#stale.add(prefix),
       onError: (error) => {
-        this.failure = error.message;
+        this.#failures.set(prefix, error.message);
         this.#onChange();
       },
     });
@@ -87,33 +98,48 @@ export class PrefixCopy {
     return { signal: this.#signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
-  async #list(): Promise<number> {
+  /** Reads all prefixes at one revision, for the follower of `own`. */
+  async #list(own: string): Promise<number> {
     const pairs = new Map<string, TextPair>();
+    const refusals = new Map<string, string>();
     let revision = 0;
-    for (const range of this.#ranges) {
-      const pages = pagesOf(range, { pageSize: PAGE_SIZE }, async (rest) => {
+    for (const prefix of this.#prefixes) {
+      const pages = pagesOf(rangeOf(prefix), { pageSize: PAGE_SIZE }, async (rest) => {
         const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
         revision ||= page.header.revision;
         return page;
       });
-      for await (const page of pages) for (const it of page.map(textPairOf)) pairs.set(it.key, it);
+      try {
+        for await (const page of pages)
+          for (const it of page.map(textPairOf)) pairs.set(it.key, it);
+      } catch (error) {
+        const isRefused = error instanceof StatusError && error.code === CODE.permissionDenied;
+        if (!isRefused || prefix === own) throw error;
+        refusals.set(prefix, error.message);
+      }
     }
-    [this.#pairs, this.#listedRevision] = [pairs, revision];
+    [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
+    this.#stale.clear();
+    this.#onChange();
     return revision;
   }
 
-  async #apply(events: readonly api.Event[]): Promise<void> {
-    if (this.#ranges.length === 1) {
+  async #apply(prefix: string, events: readonly api.Event[]): Promise<void> {
+    if (this.#prefixes.length === 1) {
       for (const { type, kv: stored } of events) {
         const pair = textPairOf(stored);
         if (type === api.EVENT_TYPE.DELETE) this.#pairs.delete(pair.key);
         else this.#pairs.set(pair.key, pair);
       }
       this.#onChange();
-    } else if (events.at(-1)!.kv.modRevision > this.#listedRevision) {
-      await this.#list();
-      this.#onChange();
+    } else if (events.at(-1)!.kv.modRevision > this.#listedRevision || this.#failures.has(prefix)) {
+      await this.#list(prefix);
       await sleep(READ_PAUSE_MS, this.#signal);
     }
   }
+}
+
+function rangeOf(prefix: string): KeyRange {
+  const key = textToBytes(prefix);
+  return { key, rangeEnd: prefixEnd(key) };
 }

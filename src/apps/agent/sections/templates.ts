@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from "node:util";
 import { isSameFile } from "../../../common/files/index.ts";
 import { nameProblem } from "../../../client/directory/index.ts";
 import {
   ALL_SERVICES,
+  batchesOf,
   type LoadedTemplate,
   loadTemplate,
   renderOnce,
@@ -15,37 +17,38 @@ import type { Setting } from "../setting.ts";
 
 /**
  * Reads the section `templates`, a list of files to render. Templates that have the same `reload`
- * command form one part; a template without `reload` is a part of its own.
+ * command or the same `group` form one part. Any other template is a part of its own.
  */
 export const read: Section = (list) => {
   const targets = new Set<string>();
+  const reloads = new Map<string, TemplateOptions["reload"]>();
   const all = list.list().map((setting) => {
     const options = readOptions(setting);
     const loaded = setting.blame(() => loadTemplate(options));
     if (targets.has(options.target)) setting.fail(`${nameOf([options.target])} occurs twice`);
     targets.add(options.target);
+    const { group, reload } = options;
+    if (group === undefined) return loaded;
+    if (reloads.has(group) && !isDeepStrictEqual(reloads.get(group), reload)) {
+      setting.fail(`the templates of the group ${group} must have the same reload`);
+    }
+    reloads.set(group, reload);
     return loaded;
   });
-  const groups = Map.groupBy(all, ({ options }) =>
-    JSON.stringify(options.reload ?? options.target),
-  );
-  return Array.from(groups.values(), partOf);
+  return batchesOf(all).map(partOf);
 };
 
 const nameOf = (targets: readonly string[]): string => `the template for ${targets.join(" and ")}`;
 
-function partOf(group: readonly LoadedTemplate[]): Part {
-  const files = group.map(({ options }) => options.target);
+function partOf(batch: readonly LoadedTemplate[]): Part {
+  const files = batch.map(({ options }) => options.target);
   return {
     name: nameOf(files),
     files,
-    settings: group.map(({ options, template }) => ({ options, text: template.text })),
-    warnings: group.flatMap(({ template }) => template.warnings),
-    start: ({ cluster, logger }) => asRunning(startTemplates(group, cluster, logger), files),
-    once: async ({ cluster }, once) => {
-      const diff = await renderOnce(group, cluster, once);
-      once.stdout.write(diff);
-    },
+    settings: batch.map(({ options, template }) => ({ options, text: template.text })),
+    warnings: batch.flatMap(({ template }) => template.warnings),
+    start: ({ cluster, logger }) => asRunning(startTemplates(batch, cluster, logger), files),
+    once: ({ cluster }, once) => renderOnce(batch, cluster, once),
   };
 }
 
@@ -54,7 +57,7 @@ function readOptions(setting: Setting): TemplateOptions {
     needed: ["source", "target"],
     optional: [
       ...(["prefix", "services", "env", "files", "vars", "min-keys", "min-instances"] as const),
-      ...(["mode", "owner", "check", "reload", "timeout", "delay"] as const),
+      ...(["mode", "owner", "check", "reload", "group", "timeout", "delay"] as const),
     ],
   });
   const target = keys.target.path();
@@ -75,6 +78,7 @@ function readOptions(setting: Setting): TemplateOptions {
     owner: keys.owner?.text(),
     check: keys.check?.command(),
     reload: keys.reload?.command(),
+    group: keys.group?.text(),
     timeoutMs: keys.timeout?.durationMs({ minMs: 1 }),
     delayMs: keys.delay?.durationMs(),
     cwd: setting.folder,
@@ -91,7 +95,7 @@ const serviceProblem = (name: string): string | undefined =>
 const modeProblem = (text: string): string | undefined =>
   /^0?[0-7]{3}$/.test(text) ? undefined : "expected permissions in octal, such as 0640";
 
-function asRunning(group: readonly RunningTemplate[], targets: readonly string[]): Running {
+function asRunning(batch: readonly RunningTemplate[], targets: readonly string[]): Running {
   const metrics = ({ problem, writes, reloads }: RunningTemplate, target: string) => [
     gauge("quord_agent_template_failing", "Whether a file is behind.", problem !== undefined, {
       target,
@@ -100,8 +104,8 @@ function asRunning(group: readonly RunningTemplate[], targets: readonly string[]
     counter("quord_agent_template_reloads_total", "Successful reloads.", reloads, { target }),
   ];
   return {
-    metrics: () => group.flatMap((template, i) => metrics(template, targets[i]!)),
-    isFailing: () => group.some(({ problem }) => problem !== undefined),
-    close: () => group[0]!.close(),
+    metrics: () => batch.flatMap((template, i) => metrics(template, targets[i]!)),
+    isFailing: () => batch.some(({ problem }) => problem !== undefined),
+    close: () => batch[0]!.close(),
   };
 }

@@ -98,12 +98,15 @@ export class Fixture {
     return running;
   }
 
-  once(
+  /** Resolves with the diff of a dry run. */
+  async once(
     options: Partial<TemplateOptions> = {},
     how: { timeoutMs?: number; isDryRun?: boolean } = {},
   ): Promise<string> {
-    const once = { timeoutMs: 60_000, ...how };
-    return renderOnce([this.load(options)], this.#sources(), once);
+    let diff = "";
+    const once = { timeoutMs: 60_000, stdout: { write: (text: string) => (diff += text) }, ...how };
+    await renderOnce([this.load(options)], this.#sources(), once);
+    return diff;
   }
 
   #sources(): Sources {

@@ -6,7 +6,7 @@ import { describe, test, type TestContext } from "node:test";
 import { op } from "../../../../src/client/sdk/index.ts";
 import { AgentProcess } from "../../../lib/agent.ts";
 import { until } from "../../../lib/until.ts";
-import { clientOf, oneMember } from "../../../lib/clients/fixture.ts";
+import { clientOf, oneMember, startFixture } from "../../../lib/clients/fixture.ts";
 import { Fixture } from "./fixture.ts";
 
 const member = await oneMember();
@@ -14,7 +14,7 @@ const LOAD = ["sh", "-c", "echo $(cat cert.pem key.pem) >> loaded"];
 const check = (script: string): string[] => ["sh", "-c", script, "{file}"];
 
 /** Each file has a prefix of its own. `ofKey` adds to the settings of the second. */
-function pair(t: TestContext, ofKey: object = {}) {
+function pair(t: TestContext, ofKey: object = {}, ofBoth: object = { group: "tls" }) {
   const agent = new AgentProcess("");
   t.after(() => agent.stop());
   const prefix = basename(agent.dir);
@@ -26,6 +26,7 @@ function pair(t: TestContext, ofKey: object = {}) {
     reload: LOAD,
     delay: "0s",
     timeout: "10m",
+    ...ofBoth,
   });
   const file = (endpoints = member.endpoint) => ({
     cluster: { endpoints },
@@ -48,8 +49,8 @@ function pair(t: TestContext, ofKey: object = {}) {
   };
 }
 
-describe("files with one reload", { concurrency: true }, () => {
-  test("are replaced before that reload runs, once, with --once and in the agent", async (t) => {
+describe("files of a named group", { concurrency: true }, () => {
+  test("are replaced before their reload runs, once, with --once and in the agent", async (t) => {
     const { agent, rotate, read, hidden } = pair(t);
     await rotate("1");
     assert.equal((await agent.run("--once")).code, 0);
@@ -135,6 +136,82 @@ describe("files with one reload", { concurrency: true }, () => {
   });
 });
 
+test("a named group has one reload", async (t) => {
+  const { stderr } = await pair(t, { reload: ["true"] }).agent.run("--check");
+  assert.match(stderr, /the group tls must have the same reload/);
+});
+
+describe("files that share only their reload", { concurrency: true }, () => {
+  test("are reloaded once, also if a check needs the later file", async (t) => {
+    const { agent, file, rotate, read } = pair(t, {}, {});
+    const both = file();
+    Object.assign(both.templates[0]!, { check: check('cmp key.pem "$0"') });
+    agent.write(both);
+    await rotate("1");
+    assert.equal((await agent.run("--once")).code, 0);
+    await rotate("2");
+    await agent.start();
+    await agent.logs(/"reloaded"/);
+    await rotate("3");
+    await until(() => read("loaded").includes("3"));
+    assert.equal(read("loaded"), "1 1\n2 2\n3 3\n");
+  });
+
+  for (const [fault, ofKey, value] of [
+    ["a bad value", {}, "two words"],
+    ["too few keys", { "min-keys": 2 }, "1"],
+    ["a failing check", { check: check("false") }, "1"],
+    ["a missing secret", { files: { password: "none" } }, "1"],
+    ["no folder", { target: "source/key.pem" }, "1"],
+  ] as const) {
+    test(`go on while one of them has ${fault}`, async (t) => {
+      const { agent, rotate, read } = pair(t, ofKey, {});
+      await agent.start();
+      for (const cert of ["1", "2"]) {
+        await rotate(cert, value);
+        await until(() => read("loaded").endsWith(`${cert}\n`));
+      }
+      await agent.logs(/the old file stays.*key\.pem/);
+      assert.equal(read("key.pem"), "-");
+    });
+  }
+
+  test("go on while the user may not read the keys of one", async (t) => {
+    const { fixture } = await startFixture(t);
+    const { agent, file, path, read } = pair(t, { prefix: "closed/" }, { prefix: "open/" });
+    for (const line of [
+      "put closed/pem key",
+      "user add root:pw",
+      "user add agent:pw",
+      "role add agent",
+      "user grant-role agent agent",
+      "role grant-permission agent read open/ --prefix",
+      "auth enable",
+    ]) {
+      assert.equal((await fixture.ctl(line)).status, 0, line);
+    }
+    writeFileSync(path("password"), "pw");
+    const cluster = { endpoints: fixture.endpoint, user: "agent", "password-file": "password" };
+    agent.write({ ...file(), cluster });
+    await agent.start();
+    await agent.logs(/key\.pem.*permission denied/);
+    const root = fixture.as("root");
+    await root.client.put("open/pem", "cert");
+    await until(() => read("loaded") === "cert\n");
+    await root.ctl("role grant-permission agent read closed/ --prefix");
+    await until(() => read("loaded") === "cert\ncert key\n");
+  });
+
+  test("are shown and written by --dry-run and --once, which report the failed one", async (t) => {
+    const { agent, rotate, read } = pair(t, {}, {});
+    await rotate("1", "two words");
+    assert.match((await agent.run("--dry-run")).stdout, /^\+1$/m);
+    const { code, stderr } = await agent.run("--once");
+    assert.match(stderr, /key\.pem: .*source:1:/);
+    assert.deepEqual([code, read("loaded")], [1, "1\n"]);
+  });
+});
+
 test("a check sees the endings of the target", async (t) => {
   const fixture = new Fixture(t, member);
   await fixture.keys.put("a", "1");
@@ -150,7 +227,7 @@ test("a check sees the endings of the target", async (t) => {
 test("a program that a reload starts can print after the agent has ended", async (t) => {
   const wait = "for i in $(seq 1200); do test -e go && break; sleep 0.05; done";
   const program = `(${wait}; head -c 1000000 /dev/zero && echo >&2 && echo yes > alive) &`;
-  const { agent, rotate, read, path } = pair(t, { reload: ["sh", "-c", program] });
+  const { agent, rotate, read, path } = pair(t, { reload: ["sh", "-c", program] }, {});
   await rotate("1");
   assert.equal((await agent.run("--once")).code, 0);
   writeFileSync(path("go"), "");

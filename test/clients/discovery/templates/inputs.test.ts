@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { statSync } from "node:fs";
+import { rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { op } from "../../../../src/client/sdk/index.ts";
@@ -87,6 +87,37 @@ describe("what a template reads", { concurrency: true }, () => {
     await fixture.shows("reloads", "[a][]");
     assert.match(waiting!.problem!, /^healthy instances of never: 0/);
     assert.equal(fixture.read("strict"), undefined);
+  });
+
+  test("a service is not emptied in a file that the agent finds, also after a restart", async (t) => {
+    const fixture = new Fixture(t, member);
+    fixture.write("source", HOSTS);
+    fixture.write("out", "[a][x]");
+    await fixture.register("a:1");
+    const options = { prefix: undefined, services: [fixture.service, "never"] };
+    const first = fixture.start(options);
+    await fails(first, /never: 0.*delete it/);
+    await first.close();
+    const second = fixture.start(options);
+    await fails(second, /never: 0.*delete it/);
+    assert.equal(fixture.read("out"), "[a][x]");
+
+    rmSync(fixture.target);
+    await fixture.shows("out", "[a][]");
+    await until(() => fixture.read(".out.quord-services") !== undefined);
+    await second.close();
+    fixture.start(options);
+    await fixture.register("b:1");
+    await fixture.shows("out", "[a b][]");
+  });
+
+  test("a deleted file is written and reloaded again, without a change of its keys", async (t) => {
+    const fixture = new Fixture(t, member);
+    await fixture.keys.put("a", "1");
+    fixture.start({ reload: RELOAD });
+    await fixture.shows("reloads", "1\n");
+    rmSync(fixture.target);
+    await fixture.shows("reloads", "1\n1\n");
   });
 
   test("without a list of services it sees all that have instances", async (t) => {

@@ -1,0 +1,73 @@
+import { Group, type Secrets, TargetError } from "./group.ts";
+import { groupsOf } from "./grouping.ts";
+import type { Reading } from "./inputs.ts";
+import type { LoadedTemplate } from "./options.ts";
+import type { Change, Located } from "./target.ts";
+
+/** What has become of one group in an update. */
+export type Outcome =
+  | { readonly kind: "done"; readonly changes: readonly Change[] }
+  | { readonly kind: "waiting" }
+  | { readonly kind: "failed"; readonly error: TargetError };
+
+export type Readings = ReadonlyMap<LoadedTemplate, Reading>;
+
+/**
+ * The templates with one `reload`. They are written in one pass and then reloaded once, but each of
+ * their groups succeeds or fails by itself. One call runs at a time.
+ */
+export class Batch {
+  readonly groups: readonly Group[];
+
+  /** Aborting `signal` kills a running `check` or `reload` command. */
+  constructor(members: readonly LoadedTemplate[], signal?: AbortSignal) {
+    const secrets: Secrets = new Map();
+    this.groups = groupsOf(members).map((group) => new Group(group, secrets, signal));
+  }
+
+  /** Brings each group up to date, or in a dry run only finds its changes. Never rejects. */
+  async update(readings: Readings, { isDryRun = false } = {}): Promise<Map<Group, Outcome>> {
+    const outcomes = new Map<Group, Outcome>();
+    // A set's loop also visits what is added during it.
+    const left = new Set(this.groups);
+    for (const group of left) {
+      left.delete(group);
+      const outcome = await update(group, readings, { isDryRun }).catch(
+        (error: TargetError): Outcome => ({ kind: "failed", error }),
+      );
+      outcomes.set(group, outcome);
+      if (isDryRun || outcome.kind !== "done" || outcome.changes.length === 0) continue;
+      // A check may read the files of another group, so it gets another try when those change.
+      for (const [other, { kind }] of outcomes) if (kind === "failed") left.add(other);
+    }
+    return outcomes;
+  }
+
+  /**
+   * Runs `reload` if a marker file says that one is pending. Resolves with whether it ran, and
+   * rejects with `TargetError`.
+   */
+  async reload(): Promise<boolean> {
+    const files: Located[] = [];
+    for (const group of this.groups) files.push(...(await group.awaitingReload()));
+    if (files.length === 0) return false;
+    await this.groupOf(files[0]!.loaded).reload(files);
+    return true;
+  }
+
+  groupOf(loaded: LoadedTemplate): Group {
+    return this.groups.find(({ members }) => members.includes(loaded))!;
+  }
+}
+
+async function update(group: Group, all: Readings, how: { isDryRun: boolean }): Promise<Outcome> {
+  if (!how.isDryRun) await group.recover();
+  const readings = group.members.map((loaded) => all.get(loaded)!);
+  for (const [i, reading] of readings.entries()) {
+    if (reading.kind === "lacking") throw new TargetError(group.members[i]!, reading.cause);
+  }
+  if (readings.some(({ kind }) => kind === "waiting")) return { kind: "waiting" };
+  const changes = await group.changesFor(readings);
+  if (changes.length > 0 && !how.isDryRun) await group.replace(changes);
+  return { kind: "done", changes };
+}
