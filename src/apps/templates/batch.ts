@@ -1,4 +1,5 @@
-import { Group, type Secrets, TargetError } from "./group.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import { Group, type Shared, TargetError } from "./group.ts";
 import { groupsOf } from "./grouping.ts";
 import type { Reading } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
@@ -20,9 +21,9 @@ export class Batch {
   readonly groups: readonly Group[];
 
   /** Aborting `signal` kills a running `check` or `reload` command. */
-  constructor(members: readonly LoadedTemplate[], signal?: AbortSignal) {
-    const secrets: Secrets = new Map();
-    this.groups = groupsOf(members).map((group) => new Group(group, secrets, signal));
+  constructor(members: readonly LoadedTemplate[], logger: Logger, signal?: AbortSignal) {
+    const shared: Shared = { secrets: new Map(), logger, signal };
+    this.groups = groupsOf(members).map((group) => new Group(group, shared));
   }
 
   /** Brings each group up to date, or in a dry run only finds its changes. Never rejects. */

@@ -186,17 +186,12 @@ claim("text is compared as the number or the boolean that it spells, or not at a
   [`'[{"w":"10"},{},{"w":"9"}]' | sort: "w" | json`]: '[{"w":"9"},{"w":"10"},{}]',
   'services.api | where: "zone", "a" | size': /no item has the field zone/,
   '{{ keys.word == false }} {{ "10.0.0.1" == 1 }} {{ keys.tls == 8 }}': "false false false",
-  "keys.word == true": /neither true nor false/,
-  "keys.yes == 1": /not a number/,
-  "keys.time == 30": /not a number/,
   "keys.time > 5": /not a number/,
-  'keys.time > "5s"': /not a number/,
+  'keys.time > "5m"': /not a number/,
 });
 
 test("no filter and no loop takes text that is not a number for 0", async () => {
-  const binary = "plus minus times divided_by modulo at_least at_most round slice truncate".split(
-    " ",
-  );
+  const binary = "plus minus times divided_by modulo at_most round slice truncate".split(" ");
   const sources = [
     ...binary.map((filter) => `{{ 1 | ${filter}: keys.x }}`),
     ...binary.slice(0, -2).map((filter) => `{{ keys.x | ${filter}: 1 }}`),
@@ -225,7 +220,7 @@ claim("arithmetic gives the exact result, or an error", {
   "1 | divided_by: 0": /division by 0/,
   "keys.app.id | plus: 1": /above 2\^53/,
   "keys.app.id | modulo: 7": /above 2\^53/,
-  "keys.app.id | minus: keys.app.id": /above 2\^53/,
+  "keys.app.id | minus: 1": /above 2\^53/,
 });
 
 claim("maps have names, values, keys at their top, and folders", {

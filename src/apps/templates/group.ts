@@ -3,6 +3,7 @@ import { rename, rm } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
 import { syncFolderOf } from "../../common/files/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
 import { runCommand } from "../shared/index.ts";
 import { withoutSecrets } from "./files.ts";
 import type { Reading } from "./inputs.ts";
@@ -29,8 +30,15 @@ export class TargetError extends Error {
   }
 }
 
-/** The secrets in each template's `files`. They are masked in the logged output of commands. */
-export type Secrets = Map<LoadedTemplate, string[]>;
+/** What the groups of one batch have in common. */
+export interface Shared {
+  /** The secrets in each template's `files`. They are masked in the logged output of commands. */
+  readonly secrets: Map<LoadedTemplate, string[]>;
+  /** Gets the warnings of renderings. */
+  readonly logger: Logger;
+  /** Aborting it kills a running `check` or `reload` command. */
+  readonly signal: AbortSignal | undefined;
+}
 
 /**
  * Files that change all or not at all, as `groupsOf` finds them. Methods reject with `TargetError`.
@@ -48,12 +56,13 @@ export class Group {
    * the same attempt fails its check in the same way again, no file is renamed for it.
    */
   #refused: { readonly changes: readonly file.Change[]; readonly cause: string } | undefined;
-  readonly #secrets: Secrets;
+  readonly #secrets: Shared["secrets"];
+  readonly #logger: Logger;
   /** True while some files are new, and the old ones could not be put back. */
   #isHalfReplaced = false;
 
-  /** Aborting `signal` kills a running `check` or `reload` command. */
-  constructor(members: readonly LoadedTemplate[], secrets: Secrets, signal?: AbortSignal) {
+  constructor(members: readonly LoadedTemplate[], { secrets, logger, signal }: Shared) {
+    this.#logger = logger;
     this.#secrets = secrets;
     this.members = members;
     this.#signal = signal;
@@ -69,11 +78,12 @@ export class Group {
    */
   async changesFor(readings: readonly Reading[]): Promise<file.Change[]> {
     const changes: file.Change[] = [];
+    const warn = (warning: string): void => this.#logger.warn(warning);
     for (const [i, reading] of readings.entries()) {
       const loaded = this.members[i]!;
       if (reading.kind !== "ready") continue;
       this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
-      const bytes = await blame(loaded, loaded.template.render(reading.snapshot));
+      const bytes = await blame(loaded, loaded.template.render(reading.snapshot, warn));
       const compare = () => this.#step(loaded, file.changeTo(loaded, bytes, this.#id));
       const change = await this.#serially(compare);
       if (change !== undefined) changes.push(change);

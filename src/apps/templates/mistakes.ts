@@ -1,6 +1,9 @@
 /** Mistakes that Liquid's parser accepts, but that can be found without asking the cluster. */
-import type { StaticAnalysis } from "liquidjs";
+import { ForTag, type StaticAnalysis, type Template as Part } from "liquidjs";
 import { nameProblem } from "../../client/directory/index.ts";
+import { instanceProblem } from "./language/fields.ts";
+import { liquid } from "./language/liquid.ts";
+import { allParts } from "./language/parts.ts";
 import type { TemplateOptions } from "./options.ts";
 
 /** Among the services of a template, this stands for all that have enough instances. */
@@ -30,6 +33,26 @@ export function* mistakesOf(text: string, uses: StaticAnalysis, given: Given): G
     if (isLocal || root === "continue") continue;
     const cause = problemOf(String(root), typeof name === "string" ? name : undefined, given);
     if (cause !== undefined) yield { place, cause };
+  }
+}
+
+/**
+ * Fields that no instance has, in loops directly over a service. A rendering finds those of all
+ * other instances, but only in the branches that it takes.
+ */
+export function* unknownFieldsIn(parts: readonly Part[]): Generator<Mistake> {
+  for (const loop of allParts(parts).filter((part) => part instanceof ForTag)) {
+    const isOfInstances = /^services(?:\.[\w-]+|\[[^\]]+\])$/.test(loop.collection.getText());
+    if (!isOfInstances || loop.token.args.includes("|")) continue;
+    const uses = Object.values(liquid.analyzeSync(loop.templates).globals).flat();
+    for (const {
+      segments: [root, field],
+      location,
+    } of uses) {
+      const problem = root === loop.variable && typeof field === "string" && instanceProblem(field);
+      const place = [location.row, location.col];
+      if (problem) yield { place, cause: `undefined variable: ${root}.${field}; ${problem}` };
+    }
   }
 }
 

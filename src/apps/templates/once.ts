@@ -1,6 +1,7 @@
 /** One rendering, for `quord agent --once` and `--dry-run`. */
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
 import { bytesToText, formatDuration, readableText } from "../../common/base/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { Batch, type Readings } from "./batch.ts";
 import type { TargetError } from "./group.ts";
@@ -19,13 +20,15 @@ export interface OnceOptions {
   readonly isDryRun?: boolean | undefined;
   /** Gets the changes of a dry run, as a unified diff that is safe for a terminal. */
   readonly stdout: { write(text: string): unknown };
+  /** Gets the warnings of the rendering. */
+  readonly logger: Logger;
   /** Aborting it ends the wait, and kills a running command. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /**
- * Brings the files of a batch up to date, and runs a pending reload. If groups fail, it does that for
- * the others, and then rejects with an error that names the targets and is safe for a terminal.
+ * Brings the files of a batch up to date, and runs a pending reload. If some groups fail, the
+ * others go on. It then rejects with an error that names the targets and is safe for a terminal.
  */
 export async function renderOnce(
   members: readonly LoadedTemplate[],
@@ -36,7 +39,7 @@ export async function renderOnce(
   const reading = new AbortController();
   const all = members.map((loaded) => loaded.options);
   const inputs = inputsOf(all, from, reading.signal, () => {});
-  const batch = new Batch(members, signal);
+  const batch = new Batch(members, options.logger, signal);
   const readings = await whenReady(members, inputs, options).finally(() => reading.abort());
   const outcomes = [...(await batch.update(readings, { isDryRun })).values()];
   const errors: TargetError[] = [];

@@ -113,7 +113,7 @@ class Runner {
     const { signal } = this.#closing;
     this.#members = members;
     this.#logger = logger;
-    this.#batch = new Batch(members, signal);
+    this.#batch = new Batch(members, logger, signal);
     const all = members.map(({ options }) => options);
     this.#inputs = inputsOf(all, from, signal, () => this.#writeSoon());
     this.#plan();

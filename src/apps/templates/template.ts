@@ -2,12 +2,16 @@
 import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
 import { withoutSecrets } from "./files.ts";
+import { DOUBTS } from "./language/doubts.ts";
 import { liquid } from "./language/liquid.ts";
-import { ALL_SERVICES, type Given, type Mistake, mistakesOf } from "./mistakes.ts";
+import { ALL_SERVICES, type Given, type Mistake, mistakesOf, unknownFieldsIn } from "./mistakes.ts";
 import { mapsIn, Names } from "./language/names.ts";
+import { type Places, placesOf } from "./language/places.ts";
 import { Output, renderParts } from "./language/renderer.ts";
 import { runInSlices } from "./language/slices.ts";
+import { surroundingsOf } from "./language/surroundings.ts";
 import { structures } from "./language/values.ts";
+import { unreadIn } from "./unread.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 import { warningsOf } from "./warnings.ts";
 
@@ -33,9 +37,12 @@ export class Template {
   readonly #file: string;
   readonly #parts: Part[];
   readonly #maps: Names["maps"];
+  readonly #places: Places;
+  /** The warnings that renderings have given. Each is given once. */
+  readonly #warned = new Set<string>();
 
   /** Takes UTF-8, or UTF-16 with a byte order mark. All line ends become LF. */
-  constructor(file: string, bytes: Uint8Array, given: Given) {
+  constructor(file: string, bytes: Uint8Array, given: Given & { readonly target?: string }) {
     this.#file = file;
     this.text = decode(file, bytes);
     try {
@@ -44,22 +51,28 @@ export class Template {
       throw this.#placed(error);
     }
     const analysis = liquid.analyzeSync(this.#parts);
-    const [mistake] = mistakesOf(this.text, analysis, given);
+    const [mistake = unreadIn(this.text)] = [
+      ...mistakesOf(this.text, analysis, given),
+      ...unknownFieldsIn(this.#parts),
+    ];
     if (mistake !== undefined) throw errorOf(file, mistake);
     const named = analysis.globals["services"]?.map(({ segments }) => segments[1]) ?? [];
     this.services = named.map((name) => (typeof name === "string" ? name : ALL_SERVICES));
     this.#maps = mapsIn(this.text.split("\n"), analysis);
-    this.warnings = Array.from(warningsOf(this.text), (it) => errorOf(file, it).message);
+    const surroundings = surroundingsOf(this.#parts, { target: given.target });
+    this.#places = placesOf(this.#parts, surroundings, given.target);
+    this.warnings = Array.from(warningsOf(surroundings), (it) => errorOf(file, it).message);
   }
 
   /**
    * Renders the file. Rejects for a missing key, a value that its filter cannot write, or a size or
-   * time limit.
+   * time limit. Calls `warn` where the stored values give an operation two sensible results.
    */
-  async render(snapshot: Snapshot): Promise<Uint8Array> {
+  async render(snapshot: Snapshot, warn: (warning: string) => void): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Names(variables, liquid.options, {}, { liquid });
     context.maps = this.#maps;
+    context.places = this.#places;
     const output = new Output();
     try {
       await runInSlices(renderParts(this.#parts, context, output));
@@ -68,6 +81,12 @@ export class Template {
       throw this.#placed(error, Object.values(snapshot.local["files"] ?? {}));
     } finally {
       structures.clear();
+      for (const [token, doubt] of context.doubts) {
+        const id = `${token!.begin} ${doubt}`;
+        if (this.#warned.has(id)) continue;
+        this.#warned.add(id);
+        warn(errorOf(this.#file, { place: token!.getPosition(), cause: DOUBTS[doubt] }).message);
+      }
     }
   }
 

@@ -42,17 +42,18 @@ export async function render(
   source: string | Uint8Array,
   values: Values = {},
   api: readonly Instance[] = [],
+  { target = "", warnings = [] as string[] } = {},
 ): Promise<string> {
   const pairs = Object.entries(values).map(([name, value]) =>
     textPairOf({ key: Buffer.from(`shöp/${name}`), value: Buffer.from(value) }),
   );
-  const given = { prefix: "shöp/", services: ["api"] };
+  const given = { prefix: "shöp/", services: ["api"], target };
   const snapshot = {
     keys: [{ prefix: "shöp/", folder: "", pairs }],
     services: new Map([["api", api]]),
     local: {},
   };
   return Buffer.from(
-    await new Template("t", Buffer.from(source), given).render(snapshot),
+    await new Template("t", Buffer.from(source), given).render(snapshot, (it) => warnings.push(it)),
   ).toString();
 }

@@ -4,7 +4,7 @@ import { hostPortOf, type Instance } from "../../client/directory/index.ts";
 import type { TextPair } from "../../client/recipes/index.ts";
 import { type Slices, sortInSlices } from "../../common/base/index.ts";
 import type { Texts } from "./files.ts";
-import { type Dictionary, dictionary } from "./language/values.ts";
+import { allMetadata, type Dictionary, dictionary } from "./language/values.ts";
 
 /** What a template sees of an instance. */
 export type Listed = Pick<Instance, "address" | "tags" | "metadata">;
@@ -66,5 +66,7 @@ function* each<T>(items: readonly T[], work: (item: T) => unknown): Slices<void>
 function variableOf({ address, tags, metadata }: Listed): object {
   const { host, port } = hostPortOf(address)!;
   const isIp = isIP(host) !== 0;
-  return { address, host, port, is_ip: isIp, tags, metadata: dictionary(Object.entries(metadata)) };
+  const map = dictionary(Object.entries(metadata));
+  allMetadata.add(map);
+  return { address, host, port, is_ip: isIp, tags, metadata: map };
 }

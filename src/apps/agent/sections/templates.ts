@@ -48,7 +48,7 @@ function partOf(batch: readonly LoadedTemplate[]): Part {
     settings: batch.map(({ options, template }) => ({ options, text: template.text })),
     warnings: batch.flatMap(({ template }) => template.warnings),
     start: ({ cluster, logger }) => asRunning(startTemplates(batch, cluster, logger), files),
-    once: ({ cluster }, once) => renderOnce(batch, cluster, once),
+    once: ({ cluster, logger }, once) => renderOnce(batch, cluster, { ...once, logger }),
   };
 }
 

@@ -2,22 +2,26 @@
 import { type FilterImplOptions, filters, type Token, toValue, TypeGuards } from "liquidjs";
 import { RE2JS } from "re2js";
 import { parseDurationMs } from "../../../common/command-line/index.ts";
+import { ARITHMETIC } from "./arithmetic.ts";
 import type { Names } from "./names.ts";
+import { exact, isNumeric, numberOf } from "./numbers.ts";
 import { contains, equals } from "./operators.ts";
-import { raw } from "./quoting.ts";
+import { isPlain, raw } from "./quoting.ts";
 import {
   allFolders,
+  allMetadata,
   type Dictionary,
   dictionary,
   FolderOrEmpty,
   foldersOf,
   isDictionary,
-  isNumeric,
+  isJsonText,
   itemsOf,
+  listOrValue,
   looksLikeJson,
-  numberOf,
   parseJson,
   relativeTo,
+  Slice,
   structureOf,
 } from "./values.ts";
 
@@ -29,22 +33,43 @@ const URL_PARTS =
   /^(?:(?<scheme>[\w+.-]+):\/\/)?(?<authority>[^/?#]*)(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/;
 const ADDRESS = /^(?:\[(?<ipv6>[^\]]+)\]|(?<name>[^:\s]*))(?::(?<port>\d+))?$/;
 
-const ARITHMETIC = "plus minus times divided_by modulo abs ceil floor round at_least at_most";
+/** Matches at a filter whose input is text for certain, even if it holds JSON. */
+const AFTER_TEXT = /(?<=\|\s{0,80}(?:raw|json|yaml)\s{0,80}\|\s{0,80})/y;
+
+const PAIR_PART = /^(?:\[?\d|first$|last$)/;
 const OF_FIELDS = "map sort sort_natural sum group_by where reject find find_index has";
 const OF_LISTS =
-  `${OF_FIELDS} first last reverse uniq compact concat push pop shift unshift slice ` +
+  `${OF_FIELDS} reverse uniq compact concat push pop shift unshift ` +
   "where_exp reject_exp find_exp find_index_exp has_exp group_by_exp";
 
 /** All computing filters, by name. */
 export const FILTERS: Record<string, Handler> = {
   ...(filters as Record<string, Handler>),
+  ...ARITHMETIC,
   default: orDefault,
   size(value) {
+    if (isAfterText(this)) return textOf(value).length;
+    if (isJsonText(value)) (this.context as Names).doubt("json");
     const items = itemsOf(value);
     return (Array.isArray(items) ? items : textOf(items)).length;
   },
+  slice(drop, ...counts) {
+    const cut = (whole: unknown): unknown => usual(this, "slice", whole, ...counts.map(numberOf));
+    const value: unknown = toValue(drop);
+    if (isAfterText(this)) return cut(value);
+    if (!isJsonText(value) && !(drop instanceof Slice)) return cut(itemsOf(value));
+    (this.context as Names).doubt("json");
+    return new Slice(cut(value) as string, cut(itemsOf(drop)));
+  },
+  first: endOf("first"),
+  last: endOf("last"),
+  array_to_sentence_string(list, word) {
+    return usual(this, "array_to_sentence_string", listOrValue(list), word);
+  },
   join(value, separator) {
-    const items = [structureOf(toValue(value))].flat(2).map((item) => raw(toValue(item) ?? ""));
+    const list = [structureOf(listOrValue(value))].flat();
+    if (separator !== "," && list.some(Array.isArray)) (this.context as Names).doubt("join");
+    const items = list.flat().map((item) => raw(toValue(item) ?? ""));
     return usual(this, "join", items, separator);
   },
   // For the separator " ", Liquid's own filter takes quadratic time on a long run of spaces.
@@ -71,7 +96,6 @@ export const FILTERS: Record<string, Handler> = {
     const groups = Map.groupBy(usual(this, "uniq", list) as unknown[], toValue);
     return Array.from(groups.values(), ([first]) => first);
   },
-  to_integer: (value) => exact(Math.trunc(numberOf(value))),
   seconds(value) {
     try {
       return isNumeric(value) ? numberOf(value) : exact(parseDurationMs(raw(value).trim()) / 1000);
@@ -116,26 +140,38 @@ export const FILTERS: Record<string, Handler> = {
 // Stored values are text. These wrappers parse them for the filters that take numbers or lists.
 for (const [name, inner] of Object.entries(FILTERS)) {
   const isIn = (names: string): boolean => names.split(" ").includes(name);
-  const [isArithmetic, takesList, takesField] = [ARITHMETIC, OF_LISTS, OF_FIELDS].map(isIn);
-  const takesCount = isArithmetic || isIn("slice truncate truncatewords");
+  const [takesList, takesField] = [OF_LISTS, OF_FIELDS].map(isIn);
+  const takesCount = isIn("truncate truncatewords");
   const takesWanted = isIn("where reject find find_index has");
-  const isRounded = isIn("plus minus times modulo");
   if (!takesCount && !takesList) continue;
   FILTERS[name] = function (value: unknown, ...args: unknown[]): unknown {
     if (takesCount && args.length > 0) args[0] = numberOf(args[0]);
-    if (isRounded) exact(numberOf(value));
-    if (isArithmetic) return exact(inner.call(this, numberOf(value), ...args), { isRounded });
-    const input = takesList ? itemsOf(name === "slice" ? toValue(value) : value) : value;
+    // No pair has a field, so one instance's metadata stands for a list with that one item.
+    const isItem =
+      takesField && allMetadata.has(value as object) && !PAIR_PART.test(`${args[0] ?? 0}`);
+    const input = isItem ? [value] : takesList ? itemsOf(value) : value;
     if (takesField) checkField(input, args[0]);
-    if (takesWanted && args.length > 1) args[1] = matcherOf(args[1]);
-    if (name === "slice" && args.length > 1) args[1] = numberOf(args[1]);
+    if (takesWanted && args.length > 1) args[1] = matcherOf(args[1], this.context as Names);
     if (name === "concat") args[0] = itemsOf(args[0]);
     return inner.call(this, input, ...args);
   };
 }
 
-function usual(call: Call, name: string, value: unknown, argument?: unknown): unknown {
-  return (filters[name] as Handler).call(call, value, argument);
+function usual(call: Call, name: string, value: unknown, ...args: unknown[]): unknown {
+  return (filters[name] as Handler).call(call, value, ...args);
+}
+
+function isAfterText({ token }: Call): boolean {
+  AFTER_TEXT.lastIndex = token.begin;
+  return AFTER_TEXT.test(token.input);
+}
+
+function endOf(name: "first" | "last"): Handler {
+  return function (value: unknown): unknown {
+    const end = usual(this, name, isAfterText(this) ? value : itemsOf(value));
+    if (isJsonText(value)) (this.context as Names).ends.set(usual(this, name, value), end);
+    return end;
+  };
 }
 
 /**
@@ -143,8 +179,9 @@ function usual(call: Call, name: string, value: unknown, argument?: unknown): un
  * `false`. A folder of keys counts as missing if the fallback is text, unless that text is JSON or
  * empty. An empty fallback gives a `FolderOrEmpty`.
  */
-function orDefault(drop: unknown, fallback: unknown): unknown {
-  const value: unknown = toValue(drop);
+function orDefault(this: Call, drop: unknown, fallback: unknown, option?: unknown): unknown {
+  const value = listOrValue(drop);
+  if (value === false && fallback !== false && !option) (this.context as Names).doubt("default");
   if (!allFolders.has(value as object)) {
     return (Array.isArray(value) ? value.length === 0 : (value ?? "") === "") ? fallback : drop;
   }
@@ -154,17 +191,6 @@ function orDefault(drop: unknown, fallback: unknown): unknown {
 
 function textOf(value: unknown): string {
   return raw(toValue(value));
-}
-
-/**
- * Returns a result of arithmetic; throws if it is NaN or beyond ±2^53. With `isRounded`, a fraction
- * is rounded to 15 digits, so that 1.1 times 100 gives exactly 110.
- */
-function exact(result: number, { isRounded = true } = {}): number {
-  if (!(Math.abs(result) <= Number.MAX_SAFE_INTEGER)) {
-    throw new Error("a number is above 2^53, or comes of a division by 0 or a missing operand");
-  }
-  return isRounded && !Number.isInteger(result) ? Number(result.toPrecision(15)) : result;
 }
 
 function partsOfUrl(text: string): Dictionary {
@@ -225,25 +251,28 @@ function byTag(from: unknown): Dictionary {
   return dictionary(tags.map((tag) => [tag, isDictionary(from) ? groups[tag] : groups[tag]![""]]));
 }
 
-function instancesOf(list: unknown): { readonly tags: readonly string[] }[] {
+function instancesOf(value: unknown): { readonly tags: readonly string[] }[] {
+  const list = listOrValue(value);
   if (Array.isArray(list) && list.every((item) => Array.isArray(item?.tags))) return list;
   throw new Error("the filter takes services, or instances such as services.api");
 }
 
 /** Wraps `wanted` in Liquid's comparison protocol. A list matches if one of its items does. */
-function matcherOf(wanted: unknown): object {
+function matcherOf(wanted: unknown, context: Names): object {
   const matches = (value: unknown): boolean =>
-    equals(value, wanted) || (Array.isArray(value) && contains(value, wanted));
+    equals(value, wanted, context) || (Array.isArray(value) && contains(value, wanted, context));
   const never = (): boolean => false;
   return { equals: matches, gt: never, geq: never, lt: never, leq: never };
 }
 
 /** Throws if no item has the field. A typo would otherwise give an empty or unsorted list. */
 function checkField(list: unknown, field: unknown): void {
-  if (looksLikeJson(list)) throw new Error("the list is not valid JSON");
+  if (looksLikeJson(list) && !isPlain(list)) throw new Error("the list is not valid JSON");
   const name = /^[\w-]+/.exec(typeof field === "string" ? field : "")?.[0];
   if (name === undefined || !Array.isArray(list) || list.length === 0) return;
   const has = (item: unknown): boolean =>
-    name in Object(item) || (!isDictionary(item) && /^(?:size|first|last)$/.test(name));
+    name in Object(item) ||
+    allMetadata.has(item as object) ||
+    (!isDictionary(item) && /^(?:size|first|last)$/.test(name));
   if (!list.map(structureOf).some(has)) throw new Error(`no item has the field ${name}`);
 }

@@ -1,11 +1,15 @@
 /** Liquid (https://liquidjs.com), made strict, and without access to files or random numbers. */
-import { Liquid, Tokenizer, toValue, TypeGuards } from "liquidjs";
+import { Expression, Liquid, Tokenizer, toValue, TypeGuards } from "liquidjs";
+import { evaluateLazily } from "./conditions.ts";
 import { FILTERS, type Handler } from "./filters.ts";
+import type { Names } from "./names.ts";
+import { numberOf } from "./numbers.ts";
 import { OPERATORS } from "./operators.ts";
+import { fitted } from "./places.ts";
 import { WRITING_FILTERS } from "./quoting.ts";
 import { renderParts } from "./renderer.ts";
 import { asInteger, TAGS } from "./tags.ts";
-import { dictionary, numberOf } from "./values.ts";
+import { dictionary, listOrValue } from "./values.ts";
 
 /** How many characters and list items all filters and ranges of one rendering may create. */
 const ITEMS_MAX = 2 ** 24;
@@ -47,15 +51,23 @@ Tokenizer.prototype.readGroupOrRange = function (this: Tokenizer) {
   return Object.assign(token, { lhs: asInteger(token.lhs), rhs: asInteger(token.rhs) });
 };
 
-/** Wraps a writing filter, so that its result counts against the memory limit. */
+// Liquid evaluates both sides of `and` and `or`, and has no option for that either.
+Expression.prototype.evaluate = function (this: Expression, context, isLenient) {
+  return evaluateLazily(this.postfix, context, isLenient);
+};
+
+/** Wraps a writing filter, so that its result fits its place and counts against the memory limit. */
 function writing(name: string, write: (value: unknown, indent?: number) => string): Handler {
   const isJson = name === "json" || name === "yaml";
+  const unwrap = name === "shell" ? listOrValue : toValue;
   return function (value: { toJSON?: unknown } | undefined, indent?: number): string {
     // A JSON number whose digits are preserved is an object with `toJSON`. The filters `json` and
     // `yaml` get that object, and all others get the digits as text.
-    const input = isJson && typeof value?.toJSON === "function" ? value : toValue(value);
+    const input = isJson && typeof value?.toJSON === "function" ? value : unwrap(value);
     const isCount = isJson && /[^ \t]/.test(`${indent ?? ""}`);
-    const text = write(input, isCount ? numberOf(indent) : indent);
+    const literal = write(input, isCount ? numberOf(indent) : indent);
+    const place = (this.context as Names).places.get(this.token);
+    const text = place === undefined ? literal : fitted(literal, place);
     this.context.memoryLimit.use(text.length);
     return text;
   };

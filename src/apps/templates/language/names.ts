@@ -1,5 +1,8 @@
 /** Resolves a dotted name such as `keys.db.host` to its value. */
-import { Context, type StaticAnalysis, toValue } from "liquidjs";
+import { Context, type StaticAnalysis, type Token, toValue } from "liquidjs";
+import type { Doubt } from "./doubts.ts";
+import { fieldProblem } from "./fields.ts";
+import type { Places } from "./places.ts";
 import { isPlain } from "./quoting.ts";
 import { Trusts } from "./trust.ts";
 import {
@@ -8,6 +11,7 @@ import {
   FolderOrEmpty,
   foldersOf,
   isDictionary,
+  isJsonText,
   relativeTo,
   structureOf,
 } from "./values.ts";
@@ -22,12 +26,27 @@ export class Names extends Context {
   maps: readonly Segments[] = [];
   /** True while a tag evaluates its conditions. There, a folder is missing unless it is in `maps`. */
   isInCondition = false;
+  places: Places = new Map();
+  /** The tag or output that is being rendered. */
+  token: Token | undefined;
+  /** The last doubt at each tag or output. */
+  readonly doubts = new Map<Token | undefined, Doubt>();
+  /**
+   * For each bracket of stored JSON, the last item that `first`, `last` or `[0]` took beside it.
+   * That item also equals the bracket, since `keys.a[0] == "["` asks whether a text is a list.
+   */
+  readonly ends = new Map<unknown, unknown>();
+
+  doubt(doubt: Doubt): void {
+    this.doubts.set(this.token, doubt);
+  }
 
   override _getFromScope(scope: unknown, path: Path, isStrict = this.strictVariables): unknown {
     const names = typeof path === "string" ? path.split(".") : path;
     let value = scope;
+    let parent: unknown;
     for (let at = 0; at < names.length && value !== undefined && value !== null; ) {
-      const outer = structureOf(value);
+      const [text, outer] = [value, structureOf(value)];
       let count = 1;
       // Liquid would answer a map's missing `size` with the number of its entries.
       const isKey = names[at] === "size" && isDictionary(outer);
@@ -37,8 +56,13 @@ export class Names extends Context {
       if (!isFinal && isDictionary(outer)) {
         [value, count] = entryOf(outer, names.slice(at));
         const isAsked = this.isInCondition && at + count === names.length;
-        if (isAsked && allFolders.has(value as object) && !this.#readsAsMap(names)) return;
+        if (isAsked && allFolders.has(value as object) && !this.#readsAsMap(names)) return null;
       }
+      if (names[at] === 0 && isJsonText(text)) this.ends.set(text[0], value);
+      if (names[at] === "size" && isJsonText(text) && !isKey) this.doubt("json");
+      const problem = value === undefined && fieldProblem(outer, `${toValue(names[at])}`, parent);
+      if (problem) throw new Error(`undefined variable: ${shown(names, at + 1)}; ${problem}`);
+      parent = outer;
       // Looking up a name in text that is no plain word, such as invalid JSON or YAML, is an error.
       // Otherwise such text would look like a map that lacks the name.
       if (value === undefined && typeof outer === "string" && !isPlain(outer)) {
@@ -50,8 +74,8 @@ export class Names extends Context {
       // `{% if keys.a.size > 0 %}` asks for the length of a text that has no field or key `size`.
       const isSize = value === undefined && at === names.length && names.at(-1) === "size";
       if (isSize && this.isInCondition) {
-        const text = this._getFromScope(scope, names.slice(0, -1) as Path, false);
-        if (typeof text === "string") return text.length;
+        const whole = this._getFromScope(scope, names.slice(0, -1) as Path, false);
+        if (typeof whole === "string") return whole.length;
       }
       if ((value === undefined || value === null) && isStrict) throw new Missing(names, at, outer);
     }
@@ -100,8 +124,7 @@ class Missing extends Error {
 
   constructor(names: readonly unknown[], count: number, outer: unknown) {
     const isSize = names[count - 1] === "size" && isDictionary(outer);
-    const isPair = Array.isArray(outer) && /^(?:key|name|value)$/i.test(`${names[count - 1]}`);
-    const hint = isSize ? "; a map has | size" : isPair ? "; a pair has [0] and [1]" : "";
+    const hint = isSize ? "; a map has | size" : "";
     super(`undefined variable: ${shown(names, count)}${hint}`);
   }
 }

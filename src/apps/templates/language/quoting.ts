@@ -24,7 +24,7 @@ const SAME_IN_JSON = /^[ !#-;=-[\]-~]*$/;
 /** Within an HTML script, `</` would end the element, and `<!--` could hide its end. */
 const ESCAPED_IN_JSON = /<(?=\/|!--)/g;
 /** YAML forbids these characters, or takes them for line ends. */
-const ESCAPED_IN_YAML = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+export const ESCAPED_IN_YAML = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 /**
  * What a properties file gets as `\uXXXX`. All but printable ASCII is escaped so that Latin-1 and
  * UTF-8 readers agree. So is a final space, since `strip` would cut its usual escape in two.
@@ -137,6 +137,6 @@ function unicode(text: string): string {
   throw new Error("the value is not UTF-8, so this format cannot hold it");
 }
 
-function coded(character: string): string {
+export function coded(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }

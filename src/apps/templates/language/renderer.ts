@@ -4,6 +4,7 @@
  */
 import * as liquid from "liquidjs";
 import type { Names } from "./names.ts";
+import { writtenBy } from "./parts.ts";
 import { plain, raw } from "./quoting.ts";
 import { isWork } from "./slices.ts";
 import { evaluate, isOnlyWritten } from "./trust.ts";
@@ -32,10 +33,10 @@ export function* renderParts(
 ): Generator<unknown, void, unknown> {
   for (let i = 0; i < parts.length && !context.breakCalled && !context.continueCalled; i++) {
     const part = parts[i]!;
+    context.token = part.token;
     context.isInCondition = "branches" in part;
     try {
-      const echoed = part instanceof liquid.EchoTag ? [...part.arguments()][0] : undefined;
-      const expression = part instanceof liquid.Output ? part.value : (echoed as liquid.Value);
+      const expression = writtenBy(part);
       if (liquid.TypeGuards.isHTMLToken(part.token)) output.write(part.token.getContent());
       // The tag `raw` returns its text. All other tags write to `output` themselves.
       else if (expression === undefined) output.write((yield part.render(context, output)) ?? "");

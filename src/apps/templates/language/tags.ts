@@ -2,6 +2,7 @@
 import * as liquid from "liquidjs";
 import type { Emitter } from "liquidjs";
 import type { Names } from "./names.ts";
+import { NotANumber } from "./numbers.ts";
 import { equals } from "./operators.ts";
 import { isPlain } from "./quoting.ts";
 import { Output, renderParts } from "./renderer.ts";
@@ -24,18 +25,24 @@ class Capture extends liquid.CaptureTag {
   }
 }
 
-/** `case` with quord's `equals`, so that `when` compares as `==` does. */
+/**
+ * `case` with quord's `equals`, so that `when` compares as `==` does. All matching branches run,
+ * so the text `1` takes `when 1` only if there is no `when "1"`.
+ */
 class Case extends liquid.CaseTag {
   override *render(context: Names, output: Emitter): Generator<unknown, void, unknown> {
     const value: unknown = yield this.value.value(context, true);
-    let hasMatched = false;
+    const all: { readonly wanted: unknown; readonly templates: liquid.Template[] }[] = [];
     for (const { values, templates } of this.branches) {
-      let isMatch = false;
-      for (const it of values) isMatch ||= equals(value, yield liquid.evalToken(it, context, true));
-      if (isMatch) yield renderParts(templates, context, output);
-      hasMatched ||= isMatch;
+      for (const it of values)
+        all.push({ wanted: yield liquid.evalToken(it, context, true), templates });
     }
-    if (!hasMatched) yield renderParts(this.elseTemplates, context, output);
+    const same = all.filter(({ wanted }) => wanted === value);
+    const hasSame = same.length > 0 && typeof value === "string" && value.trim() !== "";
+    const matches = hasSame ? same : all.filter(({ wanted }) => equals(value, wanted, context));
+    for (const parts of new Set(matches.map((it) => it.templates)))
+      yield renderParts(parts, context, output);
+    if (matches.length === 0) yield renderParts(this.elseTemplates, context, output);
   }
 }
 
@@ -67,7 +74,7 @@ class For extends liquid.ForTag {
   }
 
   override *render(context: Names, output: Emitter): Generator<unknown, void, never> {
-    const { value, trust } = yield* evaluate(this.#list, context);
+    const { value, trust } = yield* this.#evaluate(context);
     const items = itemsOf(value);
     if (looksLikeJson(items) && !isPlain(items)) throw new Error("the list is not valid JSON");
     // The loop's variable is trusted only for a literal list with items. An empty list runs `else`,
@@ -80,13 +87,26 @@ class For extends liquid.ForTag {
     yield super.render.call(Object.assign(Object.create(this), { collection }), context, output);
     loops.pop();
   }
+
+  /** A range such as `(1..keys.workers)` is empty for `auto`, if an `else` handles that case. */
+  *#evaluate(context: Names): Generator<unknown, Result> {
+    try {
+      return yield* evaluate(this.#list, context);
+    } catch (error) {
+      const isHandled =
+        liquid.TypeGuards.isRangeToken(this.collection) && this.elseTemplates.length > 0;
+      if (!(error instanceof NotANumber && isHandled)) throw error;
+      context.doubt("zero");
+      return { value: [], trust: "none" };
+    }
+  }
 }
 
 export const TAGS = { assign: Assign, capture: Capture, case: Case, for: For };
 
-/** The token for `(VALUE | to_integer)`. */
+/** The token for `(VALUE | to_integer)`. `sum` makes a bad value fail at once. */
 export function asInteger(value: liquid.Token): liquid.Token {
-  const group = new liquid.Tokenizer("0 | to_integer").readFilteredValue();
+  const group = new liquid.Tokenizer("0 | to_integer | sum").readFilteredValue();
   return Object.assign(group, { initial: new liquid.Expression([value]) });
 }
 

@@ -18,6 +18,11 @@ const foldersByMap = new WeakMap<Dictionary, Dictionary>();
 /** The maps that stand for folders of keys, and not for JSON. */
 export const allFolders = new WeakSet<object>();
 
+/** The `metadata` of instances. Any name may exist there, although no instance has it now. */
+export const allMetadata = new WeakSet<object>();
+/** The lists that come from JSON. Another stored value could have a map in their place. */
+export const allJsonLists = new WeakSet<object>();
+
 /** The top-level folders of a map: the key `db/host` becomes `host` in the folder `db`. */
 export function foldersOf(map: Dictionary): Dictionary {
   if (foldersByMap.has(map)) return foldersByMap.get(map)!;
@@ -54,6 +59,25 @@ export class FolderOrEmpty extends Drop {
   toJSON = this.valueOf;
 }
 
+/** What `slice` makes of text that holds JSON: characters as text, and items in `structureOf`. */
+export class Slice extends Drop {
+  readonly text: string;
+  readonly items: unknown;
+
+  constructor(text: string, items: unknown) {
+    super();
+    [this.text, this.items] = [text, items];
+  }
+
+  override valueOf = (): string => this.text;
+  toJSON = (): unknown => this.items;
+}
+
+/** As `toValue`, for filters that take text or a list. They get the items of a `Slice`. */
+export function listOrValue(value: unknown): unknown {
+  return value instanceof Slice ? value.items : toValue(value);
+}
+
 /**
  * Parses JSON into a template's values; undefined if the text is not JSON. The parser's error is
  * dropped, as it could quote a secret.
@@ -62,6 +86,7 @@ export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text.trim(), (_name, value: unknown, context?: { source?: string }) => {
       if (typeof value === "number") return jsonNumber(value, context!.source!);
+      if (Array.isArray(value)) allJsonLists.add(value);
       const isMap = typeof value === "object" && value !== null && !Array.isArray(value);
       return isMap ? dictionary(Object.entries(value)) : value;
     });
@@ -80,6 +105,7 @@ export const structures = new Map<string, unknown>();
 
 /** The list or the map that a text holds as JSON. Any other value stays as it is. */
 export function structureOf(value: unknown): unknown {
+  if (value instanceof Slice) return value.items;
   if (!looksLikeJson(value)) return value instanceof FolderOrEmpty ? value.folder : value;
   if (!structures.has(value)) structures.set(value, parseJson(value));
   return structures.get(value) ?? value;
@@ -93,15 +119,7 @@ export function itemsOf(value: unknown): unknown {
   return Object.keys(structure).map((name) => [name, structure[name]]);
 }
 
-/** Whether a value is a number, or text that spells one. */
-export function isNumeric(drop: unknown): boolean {
-  const value: unknown = toValue(drop);
-  const isText = typeof value === "string" && value.trim() !== "";
-  return (isText || typeof value === "number") && Number.isFinite(Number(value));
-}
-
-/** The number that a value is or spells. Throws for other values, which Liquid would take for 0. */
-export function numberOf(value: unknown): number {
-  if (isNumeric(value)) return Number(toValue(value));
-  throw new Error("the value is not a number; the filter seconds reads a duration such as 30s");
+/** Whether a value is text that holds a list or a map of JSON. */
+export function isJsonText(value: unknown): value is string {
+  return typeof value === "string" && structureOf(value) !== value;
 }

@@ -87,12 +87,10 @@ export class Fixture {
   }
 
   startGroup(group: readonly Partial<TemplateOptions>[]): RunningTemplate[] {
-    const sink = { write: (line: string) => void this.log.push(line), flush() {}, onLost() {} };
-    const logger = new Logger({ level: "info", sinks: [sink] });
     const running = startTemplates(
       group.map((one) => this.load(one)),
       this.#sources(),
-      logger,
+      this.#logger(),
     );
     this.#t.after(() => running[0]!.close());
     return running;
@@ -105,8 +103,13 @@ export class Fixture {
   ): Promise<string> {
     let diff = "";
     const once = { timeoutMs: 60_000, stdout: { write: (text: string) => (diff += text) }, ...how };
-    await renderOnce([this.load(options)], this.#sources(), once);
+    await renderOnce([this.load(options)], this.#sources(), { ...once, logger: this.#logger() });
     return diff;
+  }
+
+  #logger(): Logger {
+    const sink = { write: (line: string) => void this.log.push(line), flush() {}, onLost() {} };
+    return new Logger({ level: "info", sinks: [sink] });
   }
 
   #sources(): Sources {

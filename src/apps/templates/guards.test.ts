@@ -1,0 +1,160 @@
+/** Stored text with two readings, and words of a template that would have no effect. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Doubt, DOUBTS } from "./language/doubts.ts";
+import { Template } from "./template.ts";
+import { instance, render } from "./testkit.ts";
+
+const KEYS = {
+  one: "1",
+  word: "auto",
+  body: "10m",
+  urls: '["https://a:9200","https://b:9200"]',
+  roles: '["admin-ro","read:users","10.0.0.11"]',
+  none: "[]",
+  app: '{"on":false}',
+  "log/file": "f",
+};
+const API = [instance("a:80", { tags: ["x", "y"], metadata: { weight: "auto" } })];
+
+type Row = readonly [source: string, wanted: string | RegExp, doubt?: Doubt];
+
+/** A source without braces is one expression. A row without a doubt must not warn. */
+function claim(name: string, rows: readonly Row[]): void {
+  test(name, async () => {
+    for (const [source, wanted, doubt] of rows) {
+      const warnings: string[] = [];
+      const file = render(/\{[%{]/.test(source) ? source : `{{ ${source} }}`, KEYS, API, {
+        warnings,
+      });
+      if (typeof wanted === "string") assert.equal(await file.catch(String), wanted, source);
+      else await assert.rejects(file, wanted, source);
+      const causes = warnings.map((it) => it.replace(/^t:1:\d+: /, ""));
+      assert.deepEqual(causes, doubt === undefined ? [] : [DOUBTS[doubt]], source);
+    }
+  });
+}
+
+const parse = (source: string): Template =>
+  new Template("t", Buffer.from(source), { prefix: "p/" });
+
+claim("a setting may be a number or a word", [
+  ['keys.word == "auto" or keys.word > 1', "true"],
+  ['keys.word != "auto" and keys.word > 1', "false"],
+  ['keys.body > 100 or keys.body contains "m"', "true"],
+  ['keys.body > 100 or keys.body contains "k"', /not a number/],
+  ["keys.word > 1", "false", "number"],
+  ["keys.word == true", "false", "switch"],
+  ["keys.body == 10", "false", "number"],
+  ['"true" == 1', "false", "number"],
+  ['keys.body != 0 and keys.body > 0 and keys.body > "5m" and "3fa" < "4bc"', "true"],
+  ['services.api | reject_exp: "i", "i.metadata.weight > 1" | size', "1", "number"],
+  ['{% case keys.body %}{% when 10 %}a{% when "10m" %}b{% endcase %}', "b"],
+  ['{% case keys.one %}{% when 1 %}a{% when "1" %}b{% when true %}c{% endcase %}', "b"],
+  ["{% if keys.log < 1 %}missing{% endif %}", "missing"],
+]);
+
+claim("arithmetic on a word fails unless the template handles the word", [
+  ['{% assign n = keys.word | times: 2 %}{% if keys.word != "auto" %}{{ n }}{% endif %}', ""],
+  ["(keys.word | plus: 0) > 0 or (keys.body | plus: 0) > 0", "false", "zero"],
+  ["(keys.body | plus: 0) > 5", /not a number/],
+  ["(keys.body | times: 1000) > 0", /not a number/],
+  ["keys.word | times: 2 | at_least: 1", "1", "zero"],
+  ["keys.word | at_least: 0", /not a number/],
+  ["keys.body | at_least: 1", /not a number/],
+  ["keys.word | plus: 1 | default: 2", /not a number/],
+  ["keys.none | push: (keys.word | plus: 1) | json", /not a number/],
+  ["{% for i in (1..keys.word) %}{% else %}auto{% endfor %}", "auto", "zero"],
+]);
+
+claim("long numbers are computed where they keep their digits", [
+  ['"1700000001" | times: 1000000000', "1700000001000000000"],
+  ['"1700000000.123456" | plus: 1', "1700000001.123456"],
+]);
+
+claim("a stored list is searched as text only for what cannot be an item", [
+  ['keys.urls contains "https://a:9200"', "true"],
+  ['keys.urls contains "ftp://"', "false"],
+  ['keys.urls contains "https" and keys.urls contains 9200', "true", "contains"],
+  ['keys.roles contains "," and keys.roles contains "-ro"', "true", "contains"],
+  ['keys.roles contains "admin" or keys.roles contains "read"', "false", "contains"],
+  ['keys.roles contains "10.0.0.1"', "false", "contains"],
+  ['(keys.roles | join) contains "admin"', "true"],
+  ['(keys.urls | parse_json) contains "https"', "false"],
+]);
+
+claim("stored JSON is cut as text where text is needed", [
+  ['(keys.urls | slice: 0, 1) == "["', "true", "json"],
+  ["keys.urls | slice: 2, 5 | upcase", "HTTPS", "json"],
+  ["keys.urls | slice: 1, 1 | json", '["https://b:9200"]', "json"],
+  ["keys.urls | slice: 1, 1 | shell", "'https://b:9200'", "json"],
+  ["keys.urls | parse_json | slice: 1, 1 | join", "https://b:9200"],
+  ['(keys.urls | first) == "[" and (keys.app | last) == "}"', "true"],
+  ['{% if keys.none[0] == "[" and keys.word[0] != "[" %}list{% endif %}', "list"],
+  ["keys.urls.size", "2", "json"],
+  ["keys.urls | size", "2", "json"],
+  ["{{ keys.urls | raw | size }} {{ services.api[0].tags | json | size }}", "35 9"],
+]);
+
+claim("other operations with two sensible results warn", [
+  ['"0" == false', "true", "unset"],
+  ["keys.none == empty", "true", "empty"],
+  ["keys.app.on | default: true", "false", "default"],
+  ["keys.app.on | default: true, allow_false: true", "false"],
+  ['services.api | map: "tags" | join: "-"', "x-y", "join"],
+]);
+
+test("a template gives each warning once", async () => {
+  const [template, warnings] = [parse('{{ "auto" > 1 }}'), [] as string[]];
+  const snapshot = { keys: [], services: new Map(), local: {} };
+  for (const _ of [1, 2]) await template.render(snapshot, (it) => warnings.push(it));
+  assert.deepEqual(warnings, [`t:1:1: ${DOUBTS.number}`]);
+});
+
+claim("a field that cannot exist is an error, also in a condition and before default", [
+  ["services.api.first.meta.weight | default: 1", /first.meta; an instance has address/],
+  ["{% for s in services %}{% if s[1][0].Tags %}{% endif %}{% endfor %}", /an instance has/],
+  ['services.api | where_exp: "i", "i.Port == 80" | size', /an instance has/],
+  ["{% if services.api[0].tags.x %}{% endif %}", /a list has only/],
+  ['services.api | where: "tags.x" | size', /a list has only/],
+  ["services.api.address | default: 1", /a list has only/],
+  ["services.api[0].address.port | default: 1", /has no fields/],
+  ["{% for p in keys %}{% if p.value %}{% endif %}{% endfor %}", /a pair has/],
+  ["{% for i in (1..2) %}{% if forloop.Last %}{% endif %}{% endfor %}", /forloop has/],
+  ["{% for i in (1..1) %}{{ forloop.parentloop.index | default: 0 }}{% endfor %}", "0"],
+  ["{{ services.api[5].host | default: 1 }}{{ keys.urls.name | default: 2 }}", "12"],
+  ["services.api[0].metadata.zone | default: 1", "1"],
+  ['services.api | map: "metadata" | map: "zone" | compact | size', "0"],
+  ['services.api[0].metadata | has: "weight", "auto"', "true"],
+]);
+
+test("a word that would have no effect is refused at the load", () => {
+  const loop = (rest: string): string => `{% for i in services.api ${rest} %}{% endfor %}`;
+  for (const [source, message] of [
+    [loop("if i.is_ip"), /t:1:1: "if i.is_ip" has no effect; a loop takes/],
+    [loop("limit 2"), /"limit 2" has no effect/],
+    [loop("limit: 2 reverse"), /"reverse" has no effect/],
+    [loop("reversed: false"), /": false" has no effect/],
+    ["{% for i in services.api %}{% if i.Tags %}{% endif %}{% endfor %}", /t:1:34: .* i.Tags; an/],
+    ["{% liquid\nfor i in keys\n break if i\nendfor %}", /t:3:2: "if i" has no effect/],
+    ['{{ keys.a "b" }}', /no operator or filter/],
+    ["{% if keys.a <> 1 %}{% endif %}", /lacks a value/],
+    ['{% if keys.a == "x", "y" %}{% endif %}', /", "y"" has no effect/],
+    ['{{ keys["a" | upcase] }}', /needs parentheses/],
+    ["{% capture a | upcase %}{% endcapture %}", /"\| upcase" has no effect/],
+    ["{% case 1 %}{% when 1 and 2 %}{% endcase %}", /"and 2" has no effect/],
+    ["{% case 1 %}{{ 2 }}{% when 1 %}{% endcase %}", /before the first when/],
+    ["{% case 1 %}{% else %}{% when 1 %}{% endcase %}", /when after else/],
+    ["{% unless 1 %}{% else if 2 %}{% endunless %}", /"if 2" has no effect/],
+    ["{{ keys | first: 2 }}", /first has too many arguments/],
+    ['{{ services.api | where: "port", ">", 80 }}', /80 has no effect/],
+    ['{{ services.api | where: "port > 80" }}', /where_exp an expression/],
+    ['{{ services.api | has_exp: "i", "i.port 80" }}', /no operator or filter/],
+    ["{{ keys | sort: reverse: true }}", /no argument with the name reverse/],
+  ] as const) {
+    assert.throws(() => parse(source), message, source);
+  }
+  parse(`${loop("reversed, limit:2 offset : continue # the rest")}{% capture "a" %}{% endcapture %}
+    {% case 1 %}{% # a b %}{% comment a %}{{ a b }}{% endcomment %}{% when 1, 2 or 3 %}{% endcase %}
+    {% raw %}{{ a b }}{% endraw %}{% if keys.a not contains keys[ keys["]"] ] %}{% endif %}`);
+});

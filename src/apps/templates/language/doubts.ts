@@ -1,0 +1,19 @@
+/** Warnings about operations that have two sensible results. Each names the explicit forms. */
+export const DOUBTS = {
+  number: 'text that is no number is compared with one; ask for it first: x == "auto" or x > 1',
+  zero: 'text that is no number counts as 0 here; ask for it first: {% if x == "auto" %}',
+  switch: 'the value is neither true nor false; to compare text, write x == "true"',
+  unset: "0 equals false; write x == 0 for the number, or {% if x %} to ask whether it is set",
+  contains:
+    "the list has this text only within an item; " +
+    "(x | parse_json) contains searches for whole items, and (x | join) contains for text",
+  json:
+    "the text holds JSON; " +
+    "write x | parse_json | size or slice for its items, and x | raw | size or slice for its characters",
+  empty:
+    'an empty list or map of JSON counts as empty; write (x | parse_json) == empty, or x == ""',
+  join: "join also puts its separator between the items of inner lists; join each of them in a loop",
+  default: "default keeps false; add allow_false: true if this is meant, or use {% if x %}",
+} as const;
+
+export type Doubt = keyof typeof DOUBTS;

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { render } from "../testkit.ts";
+
+// The suite `releases` runs such scripts with a real shell.
+const VALUE = "{{ keys.x | json }}";
+const x = "a$b'\\";
+const [PLAIN, ESCAPED] = [JSON.stringify(x), '"a\\u0024b\\u0027\\u005c"'];
+
+test("JSON escapes what a shell would change, and only there", async () => {
+  for (const [source, wanted] of [
+    [`#!/bin/sh\ncat <<END\n{"a": ${VALUE}}\nEND`, ESCAPED],
+    ["run: |\n  kubectl apply -f - <<-END\n  a: {{ keys.x | yaml }}\n  END", ESCAPED],
+    ["{% assign a = keys.x | json %}{% assign b = a %}cat <<END\n{{ b | raw }}\nEND", ESCAPED],
+    [`{% capture a %}[${VALUE}]{% endcapture %}cat <<END\n{{ a | raw }}\nEND`, ESCAPED],
+    [`#!/bin/sh\n# it's a '\ncurl -d '{\n"a": ${VALUE}}'`, ESCAPED],
+    ["<a data='{{ keys.x | json | raw }}'>", ESCAPED],
+    [`#!/bin/sh\ncat <<'END'\nA=${VALUE}\nEND`, PLAIN],
+    [`cat <<END\nEND\n${VALUE}`, PLAIN],
+    [`<<: *a\nb: 1 << 20\nc: ${VALUE}`, PLAIN],
+    ["#!/bin/sh\nA={{ keys.x | json | raw }}", PLAIN],
+    ["respond <<HTML\n{{ keys.x | line }}\nHTML", x],
+    ['cat <<END\n{{ keys.x | replace: "$", "\\\\$" | line }}\nEND', "a\\$b"],
+  ] as const) {
+    assert.ok((await render(source, { x })).includes(wanted), source);
+  }
+});
+
+test("a value that a shell would change, and that has no other spelling, is refused", async () => {
+  for (const source of [
+    `A=${VALUE}`,
+    `cat <<END\nA=${VALUE}\nEND`,
+    "cat <<END\n{{ keys.x | shell }}\nEND",
+    "cat <<END\n{{ keys.x | line }}\nEND",
+  ]) {
+    const options = { target: "run.sh" };
+    await assert.rejects(render(source, { x }, [], options), /the shell would change/, source);
+    assert.match(await render(source, { x: "a 5$" }, [], options), /a 5\$/);
+  }
+});
+
+test("JSON escapes what Terraform would interpolate, and what YAML takes for a line end", async () => {
+  assert.equal(await render(VALUE, { x: "${a}" }, [], { target: "a.tf" }), '"\\u0024{a}"');
+  assert.equal(await render(VALUE, { x: "\x85" }, [], { target: "a.yml" }), '"\\u0085"');
+});
