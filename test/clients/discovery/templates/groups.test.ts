@@ -141,7 +141,7 @@ test("a named group has one reload", async (t) => {
   assert.match(stderr, /the group tls must have the same reload/);
 });
 
-describe("files that share only their reload", { concurrency: true }, () => {
+describe("files that share only their reload", () => {
   test("are reloaded once, also if a check needs the later file", async (t) => {
     const { agent, file, rotate, read } = pair(t, {}, {});
     const both = file();
