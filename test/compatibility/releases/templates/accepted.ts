@@ -82,6 +82,12 @@ const FROM_FIRST: readonly Omit<Accepted, "until">[] = [
     reason: "JSON escapes these signs only where a shell reads them; both spellings are one value",
   },
   {
+    name: /^\.sh p=\{\{ keys\.signs1 \| json/,
+    before: /\\u003c/,
+    after: /^warned: it's <b>$/,
+    reason: "a variable of the shell got the escape of < in place of the sign",
+  },
+  {
     name: /map: "tags" \| join|is_ip \| default/,
     after: WARNED,
     reason: "join flattens inner lists, and default keeps false; both warn",
