@@ -14,13 +14,15 @@ services:
   - {name: api, address: ":8080", tags: [v1.10, no], metadata: {zone-id: 007}}
   - {name: api, address: "[::1]:8080"}
   - {name: named, address: listed.test:80}
-  - {name: http, address: &member 127.0.0.1:2379, check: {http: /version, interval: 1m, headers: {A: b}}}
+  - {name: http, address: &member 127.0.0.1:2379,
+     check: {http: /version, interval: 1m, headers: {A: b}}}
   - {name: missing, address: *member, check: {http: "http://localhost:2379/none", interval: 1m}}
   - {name: moved, address: *member, check: {http: /v3, interval: 1m}}
   - {name: tcp, address: *member, check: {tcp: true, interval: 1m, failures: 1, passes: 3}}
   - {name: closed, address: *member, check: {tcp: ":1", interval: 1m}}
   - {name: grpc, address: *member, check: {grpc: true, interval: 1m30s, timeout: 1m}}
-  - {name: command, address: *member, check: {command: [sh, -c, "echo no disk; exit 1"], interval: 1m}}
+  - {name: command, address: *member,
+     check: {command: [sh, -c, "echo no disk; exit 1"], interval: 1m}}
 dns: {ttl: 5s}
 http: {listen: [127.0.0.1:8500, "unix:agent.sock"], hosts: [agent.test]}
 proxy: {namespace: shop/}

@@ -5,8 +5,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { interopBin } from "./binaries.ts";
-import { freshDir } from "./processes.ts";
+import { interopBin } from "../../../lib/binaries.ts";
+import { freshDir } from "../../../lib/processes.ts";
 
 const PACKAGES = {
   bun: {
