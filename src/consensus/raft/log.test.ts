@@ -249,3 +249,28 @@ test("wherever its entries are, the log reads as one", () => {
     { numRuns: 400 },
   );
 });
+
+test("a limit of bytes holds exactly, also across stored and unstable entries", () => {
+  const log = logOf(entries(1, 1, 1), entries(3, 1, 1));
+  const size = entryBytes(entries(1, 1)[0]!);
+  for (let bytes = 0; bytes <= 4 * size; bytes++) {
+    assert.equal(log.entries(1, bytes)!.length, Math.max(1, Math.floor(bytes / size)));
+  }
+});
+
+test("entries that are being applied count against the limit until they are done", () => {
+  const size = entryBytes(entries(1, 1)[0]!);
+  for (const limit of [3 * size, 3 * size + 1]) {
+    const log = new RaftLog(new MemoryStorage(), {}, limit);
+    log.append(entries(1, 1, 1, 1, 1, 1, 1));
+    const take = (commit: number): number => {
+      log.commitTo(commit);
+      const { length } = log.nextCommitted(true);
+      if (length > 0) log.acceptApplying(log.applying + length, length * size, true);
+      return length;
+    };
+    assert.deepEqual([take(1), take(6), take(6)], [1, 2, 0]);
+    log.appliedTo(1, size);
+    assert.equal(take(6), 1);
+  }
+});

@@ -250,3 +250,51 @@ test("a snapshot goes only to a member that has answered lately", () => {
   assert.ok(!receive("prop", 1n, { entries: [ENTRY] }).includes("Snap>2"));
   assert.deepEqual(receive("heartbeatResp", 2n), ["Snap>2"]);
 });
+
+test("each message of the leader restarts the election timer", () => {
+  const { receive, pass } = follower();
+  for (const type of ["heartbeat", "app", "heartbeat"] as const) {
+    receive(type, 2n);
+    assert.deepEqual(pass(9), []);
+  }
+});
+
+test("a follower keeps its log for an old append, and for a snapshot of what it has", () => {
+  const { raft, receive } = follower();
+  receive("app", 2n, {
+    index: 5,
+    logTerm: 2,
+    entries: [6, 7].map((index) => ({ ...ENTRY, term: 2, index })),
+  });
+  assert.deepEqual(receive("app", 2n, { index: 2, logTerm: 1 }), ["AppResp>2"]);
+  step(
+    raft,
+    message({
+      type: MESSAGE_TYPE.snap,
+      from: 2n,
+      to: 1n,
+      term: 2,
+      snapshot: snapshotAt(6, [1n, 2n]),
+    }),
+  );
+  assert.deepEqual(
+    [raft.log.committed, raft.log.lastIndex, raft.messagesAfterAppend[0]!.index],
+    [6, 7, 6],
+  );
+});
+
+test("late answers do not change how a follower is fed", () => {
+  const { raft, receive } = leader();
+  const progress = raft.tracker.progress.get(2n)!;
+  for (const [type, fields, state] of [
+    ["appResp", { index: 6 }, "replicate"],
+    ["appResp", { index: 5, reject: true }, "replicate"],
+    ["snapStatus", {}, "replicate"],
+    ["unreachable", {}, "probe"],
+    ["appResp", { index: 5 }, "probe"],
+    ["appResp", { index: 6 }, "replicate"],
+  ] as const) {
+    receive(type, 2n, fields);
+    assert.deepEqual([progress.state, progress.match], [state, 6]);
+  }
+});

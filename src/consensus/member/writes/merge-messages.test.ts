@@ -119,3 +119,12 @@ test("only an equal acknowledgement within 50 ms is left out", () => {
     for (const fields of later) assert.equal(filter.shouldSend(answer(fields)), isSent);
   }
 });
+
+test("entries are not lost to a later empty append, nor to a message of another type", () => {
+  const first = append({ index: 10, entries: entries(11, 2) });
+  for (const messages of [
+    [first, append({ index: 10 })],
+    [answer({}), append({})],
+  ])
+    assert.deepEqual(mergeMessages(messages), messages);
+});

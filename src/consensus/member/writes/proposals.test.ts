@@ -221,3 +221,11 @@ test("4,000 requests are proposed at a time, and the others as those are applied
   proposals.settle(7, 101, APPLIED, EMPTY_BYTES);
   assert.equal(take(proposals).length, 1);
 });
+
+test("a leader's own request fails if it has stepped down within its term", () => {
+  const proposals = newProposals();
+  const waiter = recorder();
+  proposals.add(REQUEST.leaseRevoke, EMPTY_BYTES, waiter, 0, 2);
+  proposals.offer({ term: 2, leads: false }, () => assert.fail("proposed"));
+  assert.deepEqual(waiter.told, [fail("notLeader").message]);
+});

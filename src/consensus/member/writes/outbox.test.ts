@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MESSAGE_TYPE } from "../../../wire/proto/index.ts";
+import { message } from "../../raft/index.ts";
+import { Outbox } from "./outbox.ts";
+
+test("each delayed commit index leaves once, and heartbeats leave at once and are noted", async () => {
+  const sent: string[] = [];
+  const beats: bigint[] = [];
+  const outbox = new Outbox({
+    network: {
+      send: (messages) => sent.push(...messages.map(({ to, commit }) => `${to}:${commit}`)),
+    },
+    time: { now: () => 0, sleep: async () => {} },
+    forwarded: { commits: () => false },
+    heartbeats: { sent: (to) => beats.push(to) },
+    isStopped: () => false,
+  });
+  for (const commit of [1, 2]) {
+    outbox.add(message({ type: MESSAGE_TYPE.app, to: 2n, index: commit, commit }));
+    outbox.add(message({ type: MESSAGE_TYPE.heartbeat, to: 3n, commit }));
+    outbox.flush();
+    assert.deepEqual(sent.splice(0), [`3:${commit}`]);
+    await new Promise(setImmediate);
+    assert.deepEqual(sent.splice(0), [`2:${commit}`]);
+  }
+  assert.deepEqual(beats, [3n, 3n]);
+});
