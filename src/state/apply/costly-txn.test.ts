@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Arena, textToBytes } from "../../common/base/index.ts";
-import { toEnd } from "../../common/base/testkit.ts";
+import { toEnd, withSliceOf } from "../../common/base/testkit.ts";
 import {
   api,
   decodeTxnRequest,
@@ -13,8 +13,11 @@ import {
   REQUEST,
 } from "../../wire/proto/index.ts";
 import { Rights } from "../auth/index.ts";
+import { checkTxn } from "./checks.ts";
 import { PermissionCheck } from "./permissions.ts";
+import { costOfTxn } from "./quota.ts";
 import { Bench } from "./testkit.ts";
+import { Transaction } from "./txn.ts";
 
 const list = <T>(length: number, make: (i: number) => T) =>
   Array.from({ length }, (_, i) => make(i));
@@ -89,4 +92,27 @@ test("the keys of a lease are checked once for all puts of a txn", (t) => {
   const txn = toEnd(decodeTxnRequest(new Reader(encodeMessage(api.TxnRequest, { success }))));
   assert.equal(toEnd(new PermissionCheck(rights, bench.state.lessor).txn(txn)), undefined);
   assert.equal(checks.mock.callCount(), 200);
+});
+
+test("the checks before a txn can pause at each nested txn", () => {
+  const { store, lessor } = new Bench().state;
+  const success = list(20, () => ({ requestTxn: {} }));
+  const txn = toEnd(decodeTxnRequest(new Reader(encodeMessage(api.TxnRequest, { success }))));
+  withSliceOf(1, () => {
+    const transaction = new Transaction(store, lessor);
+    const steps = {
+      form: checkTxn(txn, 128),
+      cost: costOfTxn(txn),
+      permissions: new PermissionCheck(new Rights([], { admin: "permissionDenied" }), lessor).txn(
+        txn,
+      ),
+      plan: transaction.plan(txn),
+      check: transaction.check(toEnd(transaction.plan(txn))),
+    };
+    for (const [name, step] of Object.entries(steps)) {
+      let pauses = 0;
+      toEnd<unknown>(step, () => pauses++);
+      assert.ok(pauses >= 20, name);
+    }
+  });
 });

@@ -223,3 +223,12 @@ test("a plan that is not strict ignores what has changed after the revision seen
   assert.equal(toEnd(plan.prepare()), undefined);
   assert.equal(plan.writes.length, 3);
 });
+
+test("a key that exists at neither revision counts toward no bound", () => {
+  const shop = new Shop();
+  shop.put("a/brief");
+  shop.deleteRange("a/brief");
+  const plan = shop.plan(1);
+  const { bytes } = plan;
+  assert.deepEqual([toEnd(plan.prepare()), plan.bytes], [undefined, bytes]);
+});

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { textToBytes } from "../../common/base/index.ts";
 import { v2StoreJson } from "../../storage/wal/index.ts";
 import { confStateOf } from "./member.ts";
-import { rosterAt } from "./roster.ts";
+import { faultsOf, rosterAt } from "./roster.ts";
 import { member } from "./testkit.ts";
 import { readV2Dump } from "./v2-dump.ts";
 
@@ -29,4 +29,14 @@ test("a dump is read as it was written, and tells whether quord wrote it", () =>
   assert.deepEqual(dump, { members, removedIds: [27n], keys: [], isOwn: true });
   assert.equal(readV2Dump(textToBytes('{"Root":{}}')).isOwn, false);
   assert.throws(() => readV2Dump(textToBytes("{}")), /not a v2 store/);
+});
+
+test("a stored member is faulty by its role or its URLs, but not by its name", () => {
+  const roster = { members: [member(1n)], removedIds: [] };
+  for (const [stored, faults] of [
+    [{ name: "a" }, []],
+    [{ isLearner: true }, ["member 1 is a voter, but a learner in the page file"]],
+    [{ peerUrls: ["u"] }, ["member 1 is at http://m1:2380, but at u in the page file"]],
+  ] as const)
+    assert.deepEqual(faultsOf({ ...roster, members: [member(1n, stored)] }, roster), faults);
 });

@@ -308,3 +308,18 @@ test("a span joins ages that differ by at most 100 ms, or by 2 %", () => {
     [1, 2, 4, 5, 7],
   );
 });
+
+test("a compacted row is split only if it has lost revisions, and at most 16 are left", () => {
+  for (const [left, lost, rows] of [
+    [16, 1, 16],
+    [17, 1, 1],
+    [3, 0, 1],
+  ] as const) {
+    const fixture = new Fixture();
+    for (let i = 0; i < left + lost; i++) fixture.put(`k${i % left}`, BEGIN_MS);
+    fixture.put("untimed", 0);
+    fixture.compact(fixture.store.currentRevision);
+    fixture.restart();
+    assert.equal(fixture.times.rows.length, rows);
+  }
+});
