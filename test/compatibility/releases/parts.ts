@@ -8,7 +8,7 @@ import { V1, V3 } from "./requests/http.ts";
 import { BACKUP, RETENTION } from "./stored/of-backups.ts";
 import { AGENT_STATE, CACHE_FILE, LAST_LISTS, REGISTRATIONS } from "./stored/of-clients.ts";
 import { DATA_DIR, LISTED_CLUSTER, SNAPSHOT } from "./stored/of-members.ts";
-import { templates } from "./templates/part.ts";
+import { TEMPLATES } from "./templates/part.ts";
 
 export const PARTS: readonly Part[] = [
   // Programs keep working.
@@ -18,6 +18,7 @@ export const PARTS: readonly Part[] = [
   V3,
   V1,
   AGENT_FILES,
+  TEMPLATES,
   ...CLIENT_PARTS,
   // What was stored opens whole.
   DATA_DIR,
@@ -29,7 +30,6 @@ export const PARTS: readonly Part[] = [
   CACHE_FILE,
   AGENT_STATE,
   LAST_LISTS,
-  templates,
 ];
 
 /** The parts of `--quick`, which has about a minute. */

@@ -9,7 +9,7 @@ import { generated } from "./generate.ts";
 import { INSTANCES, KEYS, type Sample } from "./inputs.ts";
 import { render, type Rendered } from "./render.ts";
 
-export const templates: Part = {
+export const TEMPLATES: Part = {
   name: "templates",
   since: "41e0e260",
   accepted: ACCEPTED,
