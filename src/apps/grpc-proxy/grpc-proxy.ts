@@ -124,6 +124,7 @@ export class GrpcProxy {
     this.#closing.abort();
     await Promise.all([this.#resolver?.close(), this.#background]);
     this.watches.close();
+    this.#renewals.close();
     this.#relays.close();
     this.#options.client.close();
   }

@@ -15,11 +15,18 @@ const ATTEMPT_MS = 1_500;
  * never renews on its own, so a lease ends when its holder falls silent, as without a proxy.
  */
 export class Renewals {
+  readonly #parent: Client;
+  /** Has its own connections, so that renewals do not wait behind another client's burst. */
   readonly #client: Client;
   readonly #batches = new Batches<Uint8Array>();
 
-  constructor(client: Client) {
-    this.#client = client;
+  constructor(parent: Client) {
+    this.#parent = parent;
+    this.#client = parent.fork();
+  }
+
+  close(): void {
+    this.#client.close();
   }
 
   serve(call: ServerCall): void {
@@ -32,6 +39,8 @@ export class Renewals {
   async #renew(token: string, bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeMessage(api.LeaseKeepAliveRequest, bytes);
     const context = { metadata: metadataOf(token), attemptMs: ATTEMPT_MS };
+    const { endpoints } = this.#parent;
+    if (endpoints.join() !== this.#client.endpoints.join()) this.#client.reconnect(endpoints);
     try {
       return await this.#batches.ask(`${request.ID} ${token}`, () =>
         this.#client.forward(RENEW, encodeMessage(RENEW.request, request), context),
