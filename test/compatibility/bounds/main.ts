@@ -1,6 +1,7 @@
 /**
  * Sends the largest bursts of an ordinary client to quord and to etcd. The command fails if quord
- * fails any call. Times, memory and etcd's failures are only reported.
+ * fails any call. Times, memory and etcd's failures are only reported. The trials with thousands of
+ * writes or connections need a calm machine, or calls time out on both servers.
  *
  *   npm run suite -- bounds [--only REGEXP] [--kind quord] [--sample]
  */
@@ -30,7 +31,7 @@ interface Target {
   readonly pid: number;
 }
 
-/** The election timeout also gives each write 15 s, so that a busy machine decides nothing. */
+/** The election timeout also gives each write 15 s, which the sample needs on a busy machine. */
 const FLAGS = ["--election-timeout=5000", "--bcrypt-cost=4"];
 
 const bursts = needPeer("bursts");
