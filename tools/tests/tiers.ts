@@ -16,7 +16,7 @@ const CORE: readonly string[] = [
   "test/compatibility/story",
 ];
 
-/** A file in the core that starts a program has a line that starts like this. */
+/** A file in the core that starts a program, or takes long, has a line that starts like this. */
 const INTEGRATION = /^\/\/ Integration test: /m;
 
 /** `file` starts at the root of the checkout, and `read` returns its text. */

@@ -264,7 +264,7 @@ test("a follower keeps its log for an old append, and for a snapshot of what it 
   receive("app", 2n, {
     index: 5,
     logTerm: 2,
-    entries: [6, 7].map((index) => ({ ...ENTRY, term: 2, index })),
+    entries: [6, 7].map((index) => ({ type: ENTRY.type, term: 2, index, data: DATA })),
   });
   assert.deepEqual(receive("app", 2n, { index: 2, logTerm: 1 }), ["AppResp>2"]);
   step(

@@ -1,3 +1,4 @@
+// Integration test: it cuts the power at each file call in turn, which takes long.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../../src/common/base/index.ts";

@@ -1,6 +1,6 @@
 /**
- * Real servers on a simulated clock, disk and network, for tests that follow a script. Nothing fails
- * unless the test makes it fail, and waiting takes no real time.
+ * Real servers on a simulated clock, disk and network, for tests that follow a script. Nothing
+ * fails unless the test makes it fail, and waiting takes no real time.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
