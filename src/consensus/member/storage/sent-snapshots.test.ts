@@ -277,3 +277,11 @@ test("a member that stops sends nothing more", async () => {
   await send(OTHER);
   assert.equal(sent.length, 0);
 });
+
+test("a snapshot waits for the commit of what is applied", async () => {
+  const { sent, send, world } = sending();
+  const done = send(OTHER);
+  world.position = { ...world.position, index: 100 };
+  await done;
+  assert.equal(sent[0]!.message.snapshot!.meta.index, 100);
+});
