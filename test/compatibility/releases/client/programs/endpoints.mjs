@@ -31,8 +31,10 @@ await step("TLS with a server name", () =>
   reach("listed.test:2479", { tls: { ...files, serverName: "localhost" } }),
 );
 
+// A refused certificate also gives a warning, which would count as a failure on standard error.
+process.emitWarning = () => {};
 // Whether the refusal or the time limit comes first depends on the machine's load.
 const isRefused = async (endpoint, tls) =>
-  (await refusalOf(() => reach(endpoint, { tls, timeoutMs: 300, log: () => {} }))).code > 0;
+  (await refusalOf(() => reach(endpoint, { tls, timeoutMs: 300 }))).code > 0;
 await step("unknown name", () => isRefused("unknown.quord.test:2379"));
 await step("certificate for another name", () => isRefused("https://listed.test:2479", files));

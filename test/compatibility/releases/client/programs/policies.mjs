@@ -7,5 +7,6 @@ await client.policies.set("shop", { prefix: "shop/", maxKeys: 1 });
 await client.put("shop/a", "1");
 await step("refusal", () => refusalOf(() => client.put("shop/b", "1")));
 await step("stored", async () => (await client.get("quord-policies/shop")).json());
-await step("usage", () => client.usage("shop/"));
+// The revision depends on how far the earlier programs came.
+await step("usage", async () => ({ ...(await client.usage("shop/")), revision: undefined }));
 await client.close();
