@@ -34,15 +34,5 @@ export const PARTS: readonly Part[] = [
 
 /** The parts of `--quick`, which has about a minute. */
 export const QUICK_PARTS: readonly Part[] = PARTS.filter(({ name }) =>
-  [
-    "templates",
-    "commands",
-    "grpc",
-    "v1",
-    "agent",
-    "deno",
-    "data-dir",
-    "backup",
-    "cache-file",
-  ].includes(name),
+  ["templates", "commands", "grpc", "v1", "agent", "deno", "data-dir", "cache-file"].includes(name),
 );
