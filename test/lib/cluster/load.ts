@@ -73,6 +73,11 @@ export class Load {
     return this.#count;
   }
 
+  /** The revision that all watches have reached. Compacting beyond it makes them lose events. */
+  get watchedRevision(): number {
+    return Math.min(...this.#observers.map((observer) => observer.reached));
+  }
+
   /** Starts a watch at the first write. The third watch covers only a part of the keys. */
   #observe(number: number): void {
     const span = number === 2 ? { key: "k/1", end: "k/2" } : { key: "", end: END };
@@ -211,8 +216,7 @@ export class Load {
   }
 
   async #compact(): Promise<void> {
-    const reached = Math.min(...this.#observers.map((observer) => observer.reached));
-    const revision = Math.min(this.revision - HISTORY_KEPT, reached);
+    const revision = Math.min(this.revision - HISTORY_KEPT, this.watchedRevision);
     const node = this.#options.nodes()[0];
     if (revision < 2 || node === undefined) return;
     const options = { deadline: Date.now() + TURN_MS * 1_000 };

@@ -108,7 +108,7 @@ async function accuseNobody(programs: readonly Program[]): Promise<string[]> {
     load.start();
     for (let left = CALM_ROUNDS; left > 0; left--) {
       await sleep(1_000);
-      const revision = BigInt(Math.max(1, load.revision - 50));
+      const revision = BigInt(Math.max(1, Math.min(load.revision - 50, load.watchedRevision)));
       await leader.client.call(KV.method.compact, { revision }).catch(() => {});
     }
     const { alarms } = await leader.client.call(Maintenance.method.alarm, {});
