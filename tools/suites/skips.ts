@@ -10,6 +10,8 @@ const ACCEPTED: Readonly<Record<string, string>> = {
   "the cases are not in ../shared/cases": "they are not part of the repository",
   "the official test suite is not in": "JSON Schema's suite is not part of the repository",
   "root writes everywhere": "CI runs as root, which most other checks need",
+  "(needs failpoints)": "these tests of etcd inject faults into its Go code",
+  "(left out of e2e: ": "the suite lists each such test with its own reason",
 };
 
 const REPORTS: readonly RegExp[] = [

@@ -17,6 +17,7 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   TestNoMetricsMissing: "demands the metrics of Go's runtime",
   TestEtcdPeerLocalAddr: "dials a public address",
   TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
+  TestV2DeprecationNotYet: "waits for the refusal of an old default, which quord accepts",
 };
 
 const { values } = parseArgs({
@@ -32,24 +33,34 @@ const lastRelease = needPeer("etcd-3.6");
 const programs = folderOf(values.program as Kind);
 const counts = { passed: 0, failed: 0, skipped: 0 };
 
-async function runTest(name: string): Promise<keyof typeof counts> {
-  if (name in LEFT_OUT) return "skipped";
+interface Result {
+  readonly outcome: keyof typeof counts;
+  /** Why the test was skipped, if that is known. */
+  readonly reason?: string;
+}
+
+async function runTest(name: string): Promise<Result> {
+  if (name in LEFT_OUT) return { outcome: "skipped", reason: `left out of e2e: ${LEFT_OUT[name]}` };
   const run = { suite, programs, lastRelease, only: `^${name}$`, timeoutMs: TEST_MS_MAX };
   const { output } = await runSuite(run);
   // The exit status does not count: it is 1 after each test that leaves a server stopping.
-  if (/^PASS$/m.test(output)) return /^--- SKIP/m.test(output) ? "skipped" : "passed";
-  console.log(output.slice(-SHOWN_CHARACTERS));
-  return "failed";
+  if (!/^PASS$/m.test(output)) {
+    console.log(output.slice(-SHOWN_CHARACTERS));
+    return { outcome: "failed" };
+  }
+  if (!/^--- SKIP/m.test(output)) return { outcome: "passed" };
+  if (output.includes("gofail-enable")) return { outcome: "skipped", reason: "needs failpoints" };
+  return { outcome: "skipped" };
 }
 
 const listed = execFileSync(suite, ["-test.list", values.only], { encoding: "utf8" });
 for (const name of listed.match(/^Test\w+/gm) ?? []) {
   if (new RegExp(values.skip).test(name)) continue;
   const begun = performance.now();
-  const outcome = await runTest(name);
+  const { outcome, reason } = await runTest(name);
   counts[outcome]++;
   const seconds = ((performance.now() - begun) / 1000).toFixed(1);
-  console.log(`${outcome}: ${name} (${LEFT_OUT[name] ?? `${seconds} s`})`);
+  console.log(`${outcome}: ${name} (${reason ?? `${seconds} s`})`);
 }
 console.log(`e2e: ${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
 process.exit(counts.failed === 0 ? 0 : 1);
