@@ -21,7 +21,7 @@ const REPORTS: readonly RegExp[] = [
   /^== .*: skipped in \d+ s$/,
   // node:test marks a skipped test, a failing "todo" and an empty one in these ways.
   /^[﹣⚠] /,
-  / # (?:SKIP|TODO)\b/,
+  / # (?:skip|todo)\b/i,
 ];
 
 /** The lines that report skips. A check that hides the output of another one prints these. */
