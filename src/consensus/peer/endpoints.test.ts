@@ -17,7 +17,7 @@ import {
   timeToLive,
 } from "./calls.ts";
 import { createPeerServer, type PeerServerOptions } from "./server.ts";
-import { FakeInbox, messageOf, transportOptions } from "./testkit.ts";
+import { FakeInbox, messageOf, type RecordingLogger, transportOptions } from "./testkit.ts";
 import { Transport } from "./transport.ts";
 
 type Fields = Readonly<Record<string, string>>;
@@ -254,4 +254,23 @@ test("an answer above its limit counts as no answer", async (t) => {
     const { route } = await fixture(t, { report: () => "x".repeat(length) });
     assert.equal((await fetchReport(route)).kind, kind);
   }
+});
+
+test("requests go to a peer's latest URLs, and a member is no peer of itself", async (t) => {
+  const [{ transport }, old, moved] = [await fixture(t), await fixture(t), await fixture(t)];
+  moved.inbox.versions = { ...old.inbox.versions, server: "3.8.0" };
+  for (const { url, inbox } of [old, moved]) {
+    transport.setPeer(0xbn, [url]);
+    assert.deepEqual(await transport.version(0xbn), { kind: "value", value: inbox.versions });
+  }
+  transport.setPeer(0xan, [old.url]);
+  transport.removePeer(0xbn);
+  assert.deepEqual([transport.isPeer(0xan), transport.isPeer(0xbn)], [false, false]);
+});
+
+test("the URLs of at most 64 unknown senders are remembered", async (t) => {
+  const { transport, url } = await fixture(t);
+  for (let id = 100n; id < 170n; id++) transport.meet(id, [url]);
+  const { kept } = transport.local.logger as RecordingLogger;
+  assert.equal(kept.filter((line) => line.startsWith("added new remote peer")).length, 64);
 });

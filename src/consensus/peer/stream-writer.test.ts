@@ -25,6 +25,7 @@ function slowStream() {
   };
   return {
     writer,
+    socket,
     pending,
     chunks,
     send,
@@ -69,4 +70,21 @@ test("a bounded number of messages wait for a full socket, and follow when it dr
   assert.ok(writer.write(beat) && writer.hasMessages);
   writer.close();
   assert.ok(!writer.hasMessages && !writer.write(beat));
+});
+
+test("a stream that is closed gets its last chunk, unless its peer does not read", () => {
+  for (const [length, isBlocked] of [
+    [1, false],
+    [600_000, true],
+  ] as const) {
+    const { writer, socket } = slowStream();
+    writer.write(
+      messageOf({
+        type: MESSAGE_TYPE.app,
+        entries: [{ type: 0, term: 1, index: 1, data: new Uint8Array(length) }],
+      }),
+    );
+    writer.close();
+    assert.deepEqual([socket.destroyed, socket.writableEnded], [isBlocked, !isBlocked]);
+  }
 });

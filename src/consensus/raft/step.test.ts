@@ -298,3 +298,10 @@ test("late answers do not change how a follower is fed", () => {
     assert.deepEqual([progress.state, progress.match], [state, 6]);
   }
 });
+
+test("a change that the application has voided, and an update, leave the voters as they are", () => {
+  const { raft, change } = leader();
+  change("addNode", 0n);
+  change("updateNode", 4n);
+  assert.deepEqual(raft.tracker.voters, [1n, 2n, 3n]);
+});

@@ -197,3 +197,17 @@ for (const isFast of [true, false]) {
     },
   );
 }
+
+clusterTest(
+  "a lease does not run out while no quorum answers the leader",
+  async ({ leader, sleep }) => {
+    await leader.call(LeaseGrant, { ID: 1n, TTL: 2 });
+    await leader.put("a", "", 1n);
+    await sleep(1000);
+    leader.drops = () => true;
+    await sleep(800);
+    leader.drops = () => false;
+    await sleep(300);
+    assert.deepEqual(await renew(leader, [1n]), ["1:2", "ok"]);
+  },
+);
