@@ -36,6 +36,11 @@ const WAITING_MAX = 100_000;
 export class AnswerQueue {
   readonly #options: AnswerQueueOptions;
   readonly #waiting = new Map<AnsweredCall, () => void>();
+  /**
+   * Points at the oldest work. A new iterator for each step would take quadratic time, because it
+   * passes all deleted entries again. `forget` drops it, since it keeps the map's old tables alive.
+   */
+  #oldest: Iterator<[AnsweredCall, () => void], undefined> | undefined = undefined;
   readonly #making = new Set<AnsweredCall>();
 
   constructor(options: AnswerQueueOptions) {
@@ -62,7 +67,7 @@ export class AnswerQueue {
    * capacity.
    */
   forget(call: AnsweredCall): void {
-    if (this.#waiting.size > 0) this.#waiting.delete(call);
+    if (this.#waiting.size > 0 && this.#waiting.delete(call)) this.#oldest = undefined;
     if (this.#making.size > 0 && this.#making.delete(call) && this.canStep) {
       this.#options.wantsTurn?.();
     }
@@ -80,10 +85,11 @@ export class AnswerQueue {
 
   /** Runs the oldest work. */
   step(): void {
-    for (const [call, work] of this.#waiting) {
-      this.#waiting.delete(call);
-      return this.#begin(call, work);
-    }
+    if (this.#waiting.size === 0) return;
+    this.#oldest ??= this.#waiting.entries();
+    const [call, work] = this.#oldest.next().value!;
+    this.#waiting.delete(call);
+    this.#begin(call, work);
   }
 
   get #hasCapacity(): boolean {
