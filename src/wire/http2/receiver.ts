@@ -188,7 +188,7 @@ export class Receiver<Owner> {
     stream.remoteEnded = last;
     this.#handler.data(stream, bytes, from, to, last);
     if (last) this.#events.peerEnded(stream);
-    else this.#streamWindows.refill(stream);
+    this.#streamWindows.received(stream);
   }
 
   /**

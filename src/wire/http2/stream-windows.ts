@@ -5,6 +5,12 @@ import type { Stream } from "./stream.ts";
 import type { StreamTable } from "./stream-table.ts";
 
 /**
+ * Streams that have used up their window, got a grant, and sent nothing since. More wait, because a
+ * client of quord 0.2.0 takes 1,000 grants in a row for a flood.
+ */
+const UNUSED_GRANTS_MAX = 256;
+
+/**
  * Decides how much the peer may send on each stream.
  *
  * The initial window is so large that most requests never wait for a grant, so withholding grants
@@ -18,6 +24,9 @@ export class StreamWindows<Owner> {
   readonly #control: ControlFrames;
   readonly #flushSoon: () => void;
   readonly #held = new Set<Stream<Owner>>();
+  /** Streams that have used up their window and wait for a grant, oldest first. */
+  readonly #exhausted = new Set<Stream<Owner>>();
+  readonly #unusedGrants = new Set<Stream<Owner>>();
   #initialBytes = STREAM_WINDOW_BYTES;
 
   constructor(streams: StreamTable<Owner>, control: ControlFrames, flushSoon: () => void) {
@@ -33,7 +42,7 @@ export class StreamWindows<Owner> {
 
   resume(stream: Stream<Owner>): void {
     stream.paused = false;
-    this.refill(stream);
+    this.#refill(stream);
   }
 
   /** Takes back nearly all of the stream's window. Call `release` later, also if the stream ends. */
@@ -41,16 +50,37 @@ export class StreamWindows<Owner> {
     this.#held.add(stream);
     if (this.#initialBytes === SMALL_STREAM_WINDOW_BYTES) return;
     this.#announce(SMALL_STREAM_WINDOW_BYTES);
-    for (const other of this.#streams.snapshot()) this.refill(other);
+    for (const other of this.#streams.snapshot()) this.#refill(other);
   }
 
   release(stream: Stream<Owner>): void {
-    if (this.#held.delete(stream)) this.refill(stream);
+    if (this.#held.delete(stream)) this.#refill(stream);
+  }
+
+  /** Call this after each DATA frame. */
+  received(stream: Stream<Owner>): void {
+    if (this.#unusedGrants.size > 0) this.#unusedGrants.delete(stream);
+    if (stream.windows.owedBytes < this.#initialBytes) this.#refill(stream);
+    else if (this.#maySend(stream)) this.#exhausted.add(stream);
+    if (this.#exhausted.size > 0) this.#refillExhausted();
+  }
+
+  #refillExhausted(): void {
+    while (this.#exhausted.size > 0 && this.#unusedGrants.size < UNUSED_GRANTS_MAX) {
+      const stream = this.#exhausted.values().next().value!;
+      this.#exhausted.delete(stream);
+      if (this.#maySend(stream)) this.#unusedGrants.add(stream);
+      this.#refill(stream);
+    }
+  }
+
+  #maySend(stream: Stream<Owner>): boolean {
+    return !(stream.closed || stream.remoteEnded || stream.paused || this.#held.has(stream));
   }
 
   /** Restores the full window of a stream that may send, if under half of the initial one is left. */
-  refill(stream: Stream<Owner>): void {
-    if (stream.closed || stream.remoteEnded || stream.paused || this.#held.has(stream)) return;
+  #refill(stream: Stream<Owner>): void {
+    if (!this.#maySend(stream)) return;
     const bytes = stream.windows.repay(
       this.#initialBytes,
       STREAM_WINDOW_BYTES - this.#initialBytes,
@@ -62,6 +92,10 @@ export class StreamWindows<Owner> {
 
   /** Only this restores the initial window, because peers limit the rate of SETTINGS frames. */
   tick(): void {
+    // A stream that was canceled or has stalled never uses its grant.
+    this.#unusedGrants.clear();
+    for (const stream of this.#exhausted) if (stream.closed) this.#exhausted.delete(stream);
+    this.#refillExhausted();
     if (this.#held.size > 0 || this.#initialBytes === STREAM_WINDOW_BYTES) return;
     this.#announce(STREAM_WINDOW_BYTES);
   }
