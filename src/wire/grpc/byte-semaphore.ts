@@ -1,7 +1,7 @@
 /** A demand for bytes of a `ByteSemaphore`. */
 export interface Claim {
   readonly bytes: number;
-  /** Called when a claim that had to wait has got its bytes. It must not call the semaphore. */
+  /** Called when a claim that had to wait has got its bytes. It may release claims. */
   granted(): void;
 }
 

@@ -7,6 +7,7 @@ import { GrpcClientCall } from "./client-call.ts";
 import { messagePrefix } from "./message-reader.ts";
 import { GrpcServerConnection } from "./server.ts";
 import { GrpcService } from "./service.ts";
+import { CANCELED } from "./status.ts";
 
 const PUT = "/kv.KV/Put";
 const ECHO = "/kv.KV/Echo";
@@ -204,4 +205,62 @@ test("a client that ignores the smaller window is refused at a bound", () => {
   }
   assert.deepEqual(new Set(link.ends), new Set(["grpc: too many unfinished messages"]));
   assert.ok(link.peakBytes <= 72 * MIB);
+});
+
+test("a burst gets fewer than 1,000 grants at once, at which a client of quord 0.2.0 disconnects", (t) => {
+  const server = new Server();
+  const link = server.connect();
+  link.put(MIB, 10);
+  link.run();
+  link.put(4000, 1500);
+  const grants = t.mock.method(link.client.http.floods.windowUpdates, "count").mock;
+  while (link.client.hasOutput) link.server.receive(link.client.takeOutput(), 0);
+  link.client.receive(link.server.takeOutput(), 0);
+  assert.ok(grants.callCount() < 1000, `${grants.callCount()} grants`);
+  server.answerAll();
+  assert.deepEqual(link.ends, Array(1510).fill(""));
+});
+
+test("grants that are never used delay others only until the next tick", () => {
+  const server = new Server();
+  const link = server.connect();
+  link.put(MIB, 10);
+  link.run();
+  const canceled = link.put(4000, 300);
+  while (link.client.hasOutput) link.server.receive(link.client.takeOutput(), 0);
+  for (const call of canceled) call.cancel();
+  link.put(5000);
+  link.run();
+  link.server.tick(0);
+  link.run();
+  assert.equal(server.served.at(-1), 5000);
+});
+
+test("once the server is no longer busy, a put does not wait for a slow one of its connection", () => {
+  const server = new Server();
+  for (let i = 0; i < 4; i++) server.connect().put(MIB, 8);
+  server.run();
+  const link = server.connect();
+  link.stall(100_000);
+  link.put(200_000);
+  server.answerAll();
+  link.server.tick(0);
+  link.run();
+  assert.equal(server.served.at(-1), 200_000);
+});
+
+test("a connection that a grant closes, for its unread output, keeps no share of the server", () => {
+  const server = new Server();
+  const link = server.connect();
+  link.put(MIB, 8);
+  link.run();
+  link.call(PUT).send(BYTES.subarray(0, 200_000));
+  while (link.client.hasOutput) link.server.receive(link.client.takeOutput(), 0);
+  link.server.takeOutput();
+  // Probes of 9 bytes each fill the output up to its bound.
+  const probes = Math.floor((4 * MIB) / 9);
+  for (let i = 0; i < probes; i++) link.server.http.probe();
+  server.unanswered[0]!.end(CANCELED);
+  assert.equal(link.server.closeReason?.text, "output is not read");
+  assert.deepEqual([server.service.largeWrites.long.heldBytes, link.server.canStep], [0, false]);
 });

@@ -130,16 +130,19 @@ export class LargeRequests {
     const isStalled = this.#arriving.size > 0 && !this.#hasAdvanced;
     this.#hasAdvanced = false;
     if (this.#arriving.size === 0) this.#extraBytes = 0;
-    if (!isStalled || !(medium.hasWaiting || long.hasWaiting)) return;
-    this.#extraBytes = Math.min(this.#extraBytes + CONNECTION_BYTES, EXTRA_BYTES_MAX);
+    if (isStalled && (medium.hasWaiting || long.hasWaiting)) {
+      this.#extraBytes = Math.min(this.#extraBytes + CONNECTION_BYTES, EXTRA_BYTES_MAX);
+    }
+    // The capacity has also grown if the server is no longer busy.
     medium.grantWaiting();
     long.grantWaiting();
   }
 
   #reserved(request: LargeRequest): void {
-    this.#options.windows.release(request.stream);
     if (request.serve === undefined) this.#arriving.add(request);
     else if (this.#enterServer(request)) this.#serveSoon(request);
+    // The grant comes last, because it may close a connection whose output is unread.
+    this.#options.windows.release(request.stream);
   }
 
   #enterServer({ sizeClass, ofServer }: LargeRequest): boolean {
