@@ -3,6 +3,7 @@ import type { Socket } from "node:net";
 import { PassThrough } from "node:stream";
 import { after, before, describe, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { MockTimers } from "../../common/timers/testkit.ts";
 import type { PlainCall, ServerCall } from "../../wire/grpc/index.ts";
 import { Http1Connection, type Http1Request } from "../../wire/http1/index.ts";
 import { Body } from "./body.ts";
@@ -53,6 +54,7 @@ function plainCall(whenCapacity: PlainCall["whenCapacity"] = (work) => work()): 
     ...ignored,
     pause: ignore,
     resume: ignore,
+    yieldCapacity: ignore,
     whenCapacity,
   } as unknown as PlainCall;
 }
@@ -127,6 +129,22 @@ describe("with room for one more long body", () => {
     waiting.shift()!();
     await nextTurn();
     assert.deepEqual([(served as Uint8Array).length, waiting], [PADDED.length, []]);
+  });
+
+  test("an upload that stalls gives back its place among the answers, and takes a new one", async (t) => {
+    const time = new MockTimers(t);
+    let places = 0;
+    const call = plainCall((work) => (places++, work()));
+    call.yieldCapacity = () => places--;
+    t.after(() => call.onCancel());
+    let length = 0;
+    new Http2Exchange(call).readBody(LONG.length, (body) => (length = body.length));
+    call.onData(PADDED);
+    await time.pass(2000);
+    assert.equal(places, 0);
+    call.onData(PADDED);
+    call.onEnd();
+    assert.deepEqual([places, length], [1, 2 * PADDED.length]);
   });
 
   for (const path of ["/v3/lock/lock", "/v3/election/campaign", "/v3/election/observe"]) {

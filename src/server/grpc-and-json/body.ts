@@ -1,8 +1,12 @@
 import { ByteCollector } from "../../common/base/index.ts";
+import { after, type Timer } from "../../common/timers/index.ts";
 import { type Upload, Uploads } from "./uploads.ts";
 
 /** A body up to this length never waits, so that long uploads cannot lock out heartbeats. */
 const SHORT_BODY_BYTES = 16 * 1024;
+
+/** A client that may send, and sends nothing for this long, has stalled. */
+const STALL_MS = 2000;
 
 /** The reason for a missing body, if the bodies of other requests have left no space for it. */
 export const TOO_MANY_BODIES = "too many long request bodies are under way";
@@ -24,6 +28,8 @@ export class Body implements Upload {
   /** Undefined once the body is dropped or released. */
   #chunks: ByteCollector | undefined = new ByteCollector();
   #isPaused = false;
+  #isComplete = false;
+  #stallTimer: Timer | undefined;
   /** Set while the body is complete and waits. */
   #proceed: (() => void) | undefined;
 
@@ -46,8 +52,22 @@ export class Body implements Upload {
 
   /** The body is complete. Calls `proceed` when `whole` may be called, unless it is released first. */
   end(proceed: () => void): void {
+    this.#isComplete = true;
+    this.#stallTimer?.stop();
     if (this.#isPaused) this.#proceed = proceed;
     else proceed();
+  }
+
+  /** Calls `stalled` once if the body stops short of its end. Replaces an earlier callback. */
+  whenStalled(stalled: () => void): void {
+    if (this.#isComplete) return;
+    const { length } = this;
+    const wasPaused = this.#isPaused;
+    this.#stallTimer?.stop();
+    this.#stallTimer = after(STALL_MS, () => {
+      if (wasPaused || this.length > length) this.whenStalled(stalled);
+      else stalled();
+    }).unref();
   }
 
   /** The body, or a text that says why there is none. */

@@ -245,7 +245,7 @@ export class Http2Exchange implements Exchange {
   #body: Body | undefined;
   /**
    * Whether this request is one of the few answers that the connection works on at a time. It stays
-   * so until its end or `releaseCapacity`.
+   * so until its end, `releaseCapacity`, or a stall of its body.
    */
   #hasCapacity = false;
   /** Work that waits until `#hasCapacity` is true. */
@@ -287,10 +287,13 @@ export class Http2Exchange implements Exchange {
   }
 
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
-    const body = (this.#body = new Body(bytesMax, {
+    const body: Body = (this.#body = new Body(bytesMax, {
       pause: (ready) => {
         this.#call.pause();
-        this.whenCapacity(ready);
+        this.whenCapacity(() => {
+          ready();
+          body.whenStalled(() => this.#yieldCapacity());
+        });
       },
       resume: () => this.#call.resume(),
     }));
@@ -315,6 +318,12 @@ export class Http2Exchange implements Exchange {
     if (!this.#hasCapacity) return;
     this.#hasCapacity = false;
     this.#call.releaseCapacity();
+  }
+
+  /** A proxy may carry stalled uploads and the requests of other clients on one connection. */
+  #yieldCapacity(): void {
+    this.#hasCapacity = false;
+    this.#call.yieldCapacity();
   }
 
   whenCapacity(work: () => void): void {

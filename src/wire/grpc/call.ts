@@ -99,6 +99,8 @@ export interface PlainCall {
    * Later work of the call still waits in the queue, but holds no slot.
    */
   releaseCapacity(): void;
+  /** Gives up the slot only until the next `whenCapacity`. */
+  yieldCapacity(): void;
   /** Stops the client's body by flow control. Call `resume` later, also if the call ends. */
   pause(): void;
   resume(): void;

@@ -65,6 +65,10 @@ export class PlainStream implements PlainCall, StreamHandler {
 
   releaseCapacity(): void {
     this.hasReleasedCapacity = true;
+    this.yieldCapacity();
+  }
+
+  yieldCapacity(): void {
     this.#connection.answers.forget(this);
   }
 
