@@ -12,6 +12,7 @@ export {
   describeProgress,
   describeReady,
 } from "./describe.ts";
+export { payloadBytes } from "./entries.ts";
 export { MemoryStorage } from "./memory-storage.ts";
 export type { Progress, ProgressState } from "./progress.ts";
 export { RawNode, type Ready, type Status } from "./raw-node.ts";

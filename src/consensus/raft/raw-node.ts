@@ -86,6 +86,7 @@ const NO_PROGRESS: ProgressMap = new Map();
 export class RawNode {
   readonly #raft: Raft;
   readonly #isAsync: boolean;
+  #appliesUnstable: boolean;
   #previousSoft: SoftState;
   #previousHard: HardState;
   /** Messages from this member to itself, which `advance` steps when the last Ready is done. */
@@ -98,6 +99,7 @@ export class RawNode {
   constructor(config: RaftConfig) {
     this.#raft = new Raft(config);
     this.#isAsync = config.asyncStorageWrites ?? false;
+    this.#appliesUnstable = !this.#isAsync;
     this.#previousSoft = this.#raft.softState;
     this.#previousHard = this.#raft.hardState;
   }
@@ -197,6 +199,20 @@ export class RawNode {
     this.#raft.isAbstaining = isAbstaining;
   }
 
+  /** Makes a leader a follower without a leader. The others elect one when they miss heartbeats. */
+  stepDown(): void {
+    if (this.#raft.role === "leader") this.#raft.becomeFollower(this.#raft.term, NONE);
+  }
+
+  /**
+   * Sets whether committed entries are handed out before they are durable on this member, which
+   * asynchronous storage does not do by default. A quorum has them, so they cannot be lost. The owner
+   * must keep its durable state from getting ahead of its durable log.
+   */
+  applyUnstable(isAllowed: boolean): void {
+    this.#appliesUnstable = isAllowed;
+  }
+
   /** Makes a follower forget its leader, so that it can vote for another one at once. */
   forgetLeader(): void {
     step(this.#raft, message({ type: MESSAGE_TYPE.forgetLeader, to: NONE }));
@@ -239,7 +255,7 @@ export class RawNode {
       messages.length > 0 ||
       messagesAfterAppend.length > 0 ||
       log.unstable.hasNextEntries ||
-      log.hasNextCommitted(!this.#isAsync) ||
+      log.hasNextCommitted(this.#appliesUnstable) ||
       readStates.length > 0 ||
       log.unstable.nextSnapshot() !== undefined ||
       this.#changedSoftState() !== undefined ||
@@ -265,7 +281,7 @@ export class RawNode {
       snapshot: unstable.nextSnapshot(),
       messages: this.#raft.messages,
       messagesAfterAppend: this.#raft.messagesAfterAppend,
-      committed: this.#raft.log.nextCommitted(!this.#isAsync),
+      committed: this.#raft.log.nextCommitted(this.#appliesUnstable),
       readStates: this.#raft.readStates,
       mustSync: entries.length > 0 || this.#changesVote(hardState),
     };
@@ -320,7 +336,7 @@ export class RawNode {
     raft.log.unstable.acceptInProgress();
     const last = ready.committed.at(-1);
     if (last === undefined) return;
-    raft.log.acceptApplying(last.index, entriesBytes(ready.committed), !this.#isAsync);
+    raft.log.acceptApplying(last.index, entriesBytes(ready.committed), this.#appliesUnstable);
   }
 
   #needsAppend(ready: Ready): boolean {
