@@ -91,7 +91,7 @@ groups:
         expr: increase(quord_disk_stalls_total[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A call to the disk of {{ $labels.instance }} hung for a second or more."
+          summary: "A call to the disk of {{ $labels.instance }} took longer than a request may."
           description: >-
             Check the disk and what else uses it; the member's log names the file. The other members serve meanwhile, and this one
             catches up by itself when its disk returns.

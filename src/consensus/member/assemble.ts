@@ -4,9 +4,10 @@ import { Applier } from "./writes/applier.ts";
 import { ClusterLogger } from "./membership/cluster-logger.ts";
 import { Compactor } from "./storage/compactor.ts";
 import { CorruptionChecker } from "./checks/corruption-checker.ts";
-import { DiskMonitor } from "./storage/disk-monitor.ts";
+import { DiskMonitor } from "./health/disk-monitor.ts";
 import { Events } from "./events.ts";
 import { ForwardedProposals } from "./writes/forwarded-proposals.ts";
+import { HealthMonitor } from "./health/health-monitor.ts";
 import { HeartbeatMonitor } from "./leader/heartbeat-monitor.ts";
 import { Inbox } from "./membership/inbox.ts";
 import { Elections } from "./leader/elections.ts";
@@ -130,12 +131,14 @@ export interface Parts extends WriteParts, StorageParts, ClusterParts, LeasePart
   readonly leadership: Leadership;
   readonly elections: Elections;
   readonly diskMonitor: DiskMonitor;
+  readonly health: HealthMonitor;
   readonly leaderTransfer: LeaderTransfer;
   readonly reads: LinearizableReads;
 }
 
 /** The context and the parts that are made first. */
-type Base = Context & Pick<Parts, "network" | "leadership" | "elections" | "diskMonitor">;
+type Base = Context &
+  Pick<Parts, "network" | "leadership" | "elections" | "diskMonitor" | "health">;
 
 /**
  * Creates the parts of a member and connects them. Some parts need each other. A part that is
@@ -152,9 +155,15 @@ export function assemble(options: MemberOptions): Parts {
   const diskMonitor = new DiskMonitor({
     ...context,
     oldestWrite: () => later().logWriter.oldestWrite,
-    pageCommitMs: () => later().pages.latestWriteMs,
   });
-  const base = { ...context, network, leadership, elections, diskMonitor };
+  const leaderTransfer = new LeaderTransfer({ ...context, network, leadership });
+  const health = new HealthMonitor({
+    ...context,
+    diskMonitor,
+    leaderTransfer,
+    receivesSnapshot: (since) => later().receivedSnapshots.isActiveSince(since),
+  });
+  const base = { ...context, network, leadership, elections, diskMonitor, health };
   const writes = newWriteParts(base);
   const storage = newStorageParts(base, writes);
   const parts: Parts = {
@@ -164,7 +173,8 @@ export function assemble(options: MemberOptions): Parts {
     leadership,
     elections,
     diskMonitor,
-    leaderTransfer: new LeaderTransfer(base),
+    health,
+    leaderTransfer,
     ...writes,
     reads: newReads(base, writes),
     ...storage,
@@ -243,9 +253,9 @@ function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableRead
   });
 }
 
-function newStorageParts(base: Base, { applier }: WriteParts): StorageParts {
+function newStorageParts(base: Base, { applier, logWriter }: WriteParts): StorageParts {
   const { node, state, ownSlicer: slicer } = base;
-  const pages = new PageCommitter({ ...base, slicer });
+  const pages = new PageCommitter({ ...base, slicer, logged: () => logWriter.appended });
   const storageLogger = new StorageLogger(base);
   const compactor = new Compactor({
     ...base,

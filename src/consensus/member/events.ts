@@ -51,8 +51,10 @@ export class Events implements LoopEvents, ApplierEvents {
     return this.#parts().reads.answer(message);
   }
 
-  heartbeatAnswered(by: bigint): void {
-    this.#parts().leaseTime.heartbeatAnswered(by);
+  heartbeatAnswered(answer: Message): void {
+    const { leaseTime, health } = this.#parts();
+    leaseTime.heartbeatAnswered(answer.from);
+    health.heartbeatAnswered(answer);
   }
 
   sendSnapshot(message: Message): void {
@@ -66,13 +68,11 @@ export class Events implements LoopEvents, ApplierEvents {
   // ---- the disk
 
   /**
-   * Called when a stalled disk begins or ceases to make this member refuse calls. While it refuses,
-   * the member does not campaign. Its waiting requests fail, so that their clients try another
-   * member.
+   * Called when a stalled disk begins or ceases to make this member refuse calls. Its waiting
+   * requests fail, so that their clients try another member.
    */
   refusalChanged(refusal: Failure | undefined): void {
     const { context, proposals, changes, reads } = this.#parts();
-    context.node.abstain(refusal !== undefined);
     if (refusal === undefined) return;
     proposals.abandon(refusal);
     changes.abandon(refusal);

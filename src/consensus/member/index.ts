@@ -8,10 +8,10 @@
  *   `writes/` has the parts that this file names.
  * - `reads/`: how a read knows that it sees every write before it.
  * - `leader/`: who leads, elections, and handing the lead over.
+ * - `health/`: whether the disk is stalled, and whether another member would lead better.
  * - `leases/`: the leader counts the time of leases, renews them and revokes expired ones.
  * - `membership/`: changes of the members, their versions, and what they ask of one another.
- * - `storage/`: commits of the page file, the end of the log, compaction, snapshots, the quota,
- *   and whether the disk is stalled.
+ * - `storage/`: commits of the page file, the end of the log, compaction, snapshots and the quota.
  * - `checks/`: comparing the members' data; figures and log lines about requests.
  * - `work/`: long work in slices, its scheduling, and work at intervals.
  * - `assemble.ts` joins all parts, `events.ts` says what they do when the loop has news,

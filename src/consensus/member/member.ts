@@ -12,7 +12,7 @@ import type { State } from "../../state/apply/index.ts";
 import type { RawNode } from "../raft/index.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import type { AppliedLog } from "./storage/applied-log.ts";
-import type { DiskMonitor } from "./storage/disk-monitor.ts";
+import type { DiskMonitor } from "./health/disk-monitor.ts";
 import type { HashedImage } from "./storage/image.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import type { LeaseExpiry } from "./leases/lease-expiry.ts";

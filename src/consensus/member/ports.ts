@@ -45,8 +45,11 @@ export interface LogPort {
 export interface PageFilePort {
   /** The path of the file, for log lines. */
   readonly path: string;
-  /** Writes a commit: pages, sync, meta page, sync. Meanwhile the cache already has its pages. */
-  write(commit: Commit): Promise<void>;
+  /**
+   * Writes a commit: pages, sync, meta page, sync. Meanwhile the cache already has its pages. The
+   * meta page, which makes the commit count, waits for `after`.
+   */
+  write(commit: Commit, after: Promise<void>): Promise<void>;
   /**
    * Truncates the file by one step towards this many pages, see `Db.readInPages`. Resolves to true
    * if more is left to cut. Never called during a write.

@@ -54,7 +54,7 @@ class Bench {
   readonly replies: string[] = [];
   readonly failures: unknown[] = [];
   readonly sleepers: Deferred<void>[] = [];
-  readonly disk = { isBlocking: false };
+  readonly disk = { isBlocking: false, isLogSlow: false };
   now = 0;
   /** Turns that are due. */
   soon: (() => void)[] = [];
@@ -93,7 +93,8 @@ class Bench {
       heartbeats: { sent: () => {} },
       diskMonitor: this.disk,
       leadership: { isKnown: true },
-      elections: { ticked: () => {} },
+      elections: { ticked: () => {}, tickRaft: () => node.tick() },
+      health: { reported: (answer: Message) => answer },
       log: { append: (batch: Batch) => this.#append(batch) },
       network: { send: (messages: readonly Message[]) => this.sent.push(...messages) },
       events: this.#events(storage),
@@ -361,7 +362,7 @@ test("a leader counts its own copy only when it is durable", async () => {
   assert.deepEqual(it.applied, [1, 2]);
 });
 
-test("what others commit meanwhile is applied here when it is durable here, too", async () => {
+test("what the others have made durable is applied and answered before it is durable here", async () => {
   const it = new Bench();
   await it.lead();
   it.propose("a");
@@ -369,10 +370,39 @@ test("what others commit meanwhile is applied here when it is durable here, too"
     it.receive(message({ type: MESSAGE_TYPE.appResp, to: 1n, from, term: 1, index: 2 }));
   }
   assert.equal(it.node.status().commit, 2);
-  await settled();
-  assert.deepEqual(it.applied, [1]);
-  await it.syncAll();
+  assert.deepEqual([it.synced, it.applied, it.replies], [[1], [1, 2], ["a: reply of entry 2"]]);
+});
+
+test("committed entries wait for a log that is 8 MiB behind", async () => {
+  const it = new Bench();
+  const id = { member: 2, sequence: 1 };
+  const data = encodeInternalRequest(new Arena(), REQUEST.put, new Uint8Array(5 << 20), id);
+  for (const index of [1, 2, 3]) {
+    it.receive(app({ index: index - 1, entries: [{ ...entry(index), data }], commit: index }));
+  }
+  assert.deepEqual([it.applied, it.takeSent()], [[1, 2], []]);
+  await it.sync();
   assert.deepEqual(it.applied, [1, 2]);
+  await it.sync();
+  assert.deepEqual(it.applied, [1, 2, 3]);
+});
+
+test("requests do not gather behind a slow write of the log", () => {
+  const it = new Bench();
+  it.receive(app({ entries: [entry(1)] }));
+  it.propose("a");
+  assert.deepEqual(it.takeSent(), []);
+  it.disk.isLogSlow = true;
+  it.loop.runPass();
+  assert.deepEqual(types(it.takeSent()), [MESSAGE_TYPE.prop]);
+});
+
+test("the many writes that a slow disk ends at once are acknowledged in few messages", async () => {
+  const it = new Bench();
+  for (let index = 0; index < 200; index++) it.receive(app({ index, entries: [entry(index + 1)] }));
+  await it.syncAll();
+  assert.equal(it.sent.at(-1)?.index, 200);
+  assert.ok(it.sent.length < 20);
 });
 
 test("entries are applied while the next ones are being written", async () => {

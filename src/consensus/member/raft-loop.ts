@@ -12,7 +12,8 @@ import {
 import type { Applied, State } from "../../state/apply/index.ts";
 import type { RawNode, ReadState, Ready, SoftState } from "../raft/index.ts";
 import type { Applier } from "./writes/applier.ts";
-import type { DiskMonitor } from "./storage/disk-monitor.ts";
+import type { DiskMonitor } from "./health/disk-monitor.ts";
+import type { HealthMonitor } from "./health/health-monitor.ts";
 import { type ForwardedProposals, withTerm } from "./writes/forwarded-proposals.ts";
 import type { Elections } from "./leader/elections.ts";
 import type { Leadership } from "./leader/leadership.ts";
@@ -26,6 +27,9 @@ import { ReceivedMessages } from "./writes/received-messages.ts";
 /** When more committed entries than this wait to be applied, requests are refused, as in etcd. */
 const APPLY_GAP_MAX = 5000;
 const APPLY_GAP_PRIORITY_MAX = 2 * APPLY_GAP_MAX;
+
+/** A slow disk ends many writes at once. With more than this many left, they share a pass. */
+const SINGLE_WRITES_MAX = 16;
 
 /** Messages that raft answers only after a write of the log. */
 const ANSWERED_AFTER_WRITE: ReadonlySet<number> = new Set([
@@ -43,7 +47,7 @@ export interface LoopEvents {
   /** Another member asks for a read index. Returns false if the message must be passed to raft. */
   readIndexAsked(message: Message): boolean;
   /** Another member has answered a heartbeat. */
-  heartbeatAnswered(by: bigint): void;
+  heartbeatAnswered(answer: Message): void;
   /** Sends a `snap` message and the page file that belongs to it. */
   sendSnapshot(message: Message): void;
   /** A message of another member was dropped. */
@@ -59,8 +63,9 @@ export interface RaftLoopOptions {
   readonly node: RawNode;
   readonly state: Pick<State, "appliedIndex" | "alarms" | "auth" | "request">;
   readonly leadership: Pick<Leadership, "isKnown">;
-  readonly elections: Pick<Elections, "electAlone" | "ticked">;
-  readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isBlocking">;
+  readonly elections: Pick<Elections, "electAlone" | "ticked" | "tickRaft">;
+  readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isBlocking" | "isLogSlow">;
+  readonly health: Pick<HealthMonitor, "reported">;
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
   readonly forwarded: ForwardedProposals;
@@ -89,7 +94,8 @@ export interface RaftLoopOptions {
  * 4. Write: the entries are written to the log and synced, in one write. Meanwhile they are sent to
  *    the other members, and more passes run. Raft learns when the write is durable.
  * 5. Apply: an entry is committed when a majority has written it. A later Ready contains it, and
- *    `apply/state.ts` changes the state.
+ *    `apply/state.ts` changes the state. This member need not be in that majority, so its own slow
+ *    disk delays nobody, unless its log falls far behind.
  * 6. Reply: the client gets the result. The replies of a batch of entries are sent together.
  */
 export class RaftLoop {
@@ -108,10 +114,10 @@ export class RaftLoop {
   /** How many times gathered requests were proposed. */
   #offers = 0;
   /**
-   * True in the pass that follows the end of a write, unless requests were proposed during that
-   * write. Gathered requests may then be proposed although another write is under way.
+   * Whether this pass may still propose although a write is under way. It may do so once: if the log
+   * is slow, or after the end of a write during which nothing was proposed.
    */
-  #hasWritten = false;
+  #mayOvertake = false;
 
   constructor(options: RaftLoopOptions) {
     this.#options = options;
@@ -213,6 +219,8 @@ export class RaftLoop {
   runPass(): void {
     if (this.#isInPass || this.#options.isStopped()) return;
     this.#isInPass = true;
+    this.#mayOvertake ||= this.#options.diskMonitor.isLogSlow;
+    this.#node.applyUnstable(!this.#log.isFarBehind);
     try {
       this.#step();
       this.#propose();
@@ -224,14 +232,14 @@ export class RaftLoop {
     } catch (error) {
       this.#options.stopProcess(error);
     } finally {
-      this.#isInPass = this.#hasWritten = false;
+      this.#isInPass = this.#mayOvertake = false;
     }
   }
 
   #step(): void {
     if (this.#received.isEmpty) return;
     for (const m of this.#received.take()) {
-      if (m.type === MESSAGE_TYPE.heartbeatResp) this.#events.heartbeatAnswered(m.from);
+      if (m.type === MESSAGE_TYPE.heartbeatResp) this.#events.heartbeatAnswered(m);
       if (m.type === MESSAGE_TYPE.prop) this.#options.forwarded.propose(m);
       else if (m.type !== MESSAGE_TYPE.readIndex || !this.#events.readIndexAsked(m)) {
         this.#node.step(m);
@@ -247,9 +255,9 @@ export class RaftLoop {
     const position = this.#position();
     this.#changes.offer(position.term, (change) => this.#node.proposeConfChange(change));
     // Under load the log may never be idle, so requests wait for one further write at most.
-    if (!this.#proposals.hasGathered || (this.#log.isWriting && !this.#hasWritten)) return;
+    if (!this.#proposals.hasGathered || (this.#log.isWriting && !this.#mayOvertake)) return;
     this.#offers++;
-    this.#hasWritten = false;
+    this.#mayOvertake = false;
     this.#proposals.offer(position, (datas) => this.#node.propose(datas));
   }
 
@@ -280,7 +288,7 @@ export class RaftLoop {
       if (m.type === MESSAGE_TYPE.storageAppend) write = m;
       else if (m.type === MESSAGE_TYPE.storageApply) apply = m;
       else if (m.type === MESSAGE_TYPE.snap) this.#events.sendSnapshot(m);
-      else this.#outbox.add(this.#isOwnProposal(m) ? withTerm(m, this.#position().term) : m);
+      else this.#outbox.add(this.#annotated(m));
     }
     // The messages are sent first: the other members work on them during the write.
     if (write !== undefined || apply !== undefined) this.#outbox.flush();
@@ -291,11 +299,14 @@ export class RaftLoop {
   }
 
   /**
-   * Whether the message is a proposal of this member that `withTerm` has not yet marked with a
-   * term. A proposal that comes back from a former leader is marked already, and keeps its term.
+   * Adds what members of quord tell each other beyond raft. A proposal that comes back from a former
+   * leader has a term already, and keeps it.
    */
-  #isOwnProposal({ type, from, logTerm }: Message): boolean {
-    return type === MESSAGE_TYPE.prop && from === this.#options.memberId && logTerm === 0;
+  #annotated(m: Message): Message {
+    const { health, memberId } = this.#options;
+    if (m.type === MESSAGE_TYPE.heartbeatResp) return health.reported(m);
+    const isOwnProposal = m.type === MESSAGE_TYPE.prop && m.from === memberId && m.logTerm === 0;
+    return isOwnProposal ? withTerm(m, this.#position().term) : m;
   }
 
   // ---- 4. write
@@ -309,8 +320,9 @@ export class RaftLoop {
         if (m.to === this.#options.memberId) this.#node.step(m);
         else this.#outbox.add(m);
       }
-      this.#hasWritten = offers === this.#offers;
-      this.runPass();
+      this.#mayOvertake = offers === this.#offers;
+      if (this.#log.backlog > SINGLE_WRITES_MAX) this.wake();
+      else this.runPass();
     });
   }
 
@@ -359,7 +371,7 @@ export class RaftLoop {
    * that time out.
    */
   tick(): void {
-    this.#node.tick();
+    this.#options.elections.tickRaft();
     this.#options.elections.ticked();
     this.#options.forwarded.retry();
     const now = this.#options.time.now();

@@ -17,7 +17,8 @@ export function startSchedule(parts: Parts): void {
   elections.ticked();
   every(tickMs, () => {
     loop.tick();
-    watchDisk(parts);
+    parts.diskMonitor.ticked();
+    parts.health.ticked();
     parts.leaseTime.ticked();
     parts.lost.check();
     leaseExpiry.settle();
@@ -30,12 +31,6 @@ export function startSchedule(parts: Parts): void {
   startCorruptionChecks(parts);
   versions.start();
   context.spawn(elections.advance());
-}
-
-function watchDisk({ context, diskMonitor, leadership, leaderTransfer }: Parts): void {
-  diskMonitor.ticked();
-  const isUnfit = (): boolean => diskMonitor.isBlocking;
-  if (leadership.isOwn && isUnfit()) context.spawn(leaderTransfer.resign(isUnfit));
 }
 
 function startAutoCompactor({ context, leadership }: Parts): void {

@@ -9,3 +9,6 @@ export const dialTimeoutMs = (electionMs: number): number => 1000 + electionMs;
  * forwards.
  */
 export const lateProposalMs = (electionMs: number): number => electionMs / 5;
+
+/** For how long the lease clock may run each time that a quorum has answered a heartbeat. */
+export const leaseAllowanceMs = (tickMs: number): number => Math.max(300, 3 * tickMs);

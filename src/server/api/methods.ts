@@ -112,7 +112,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
 
     "/etcdserverpb.Lease/LeaseGrant": unary("user", lease.grant),
     "/etcdserverpb.Lease/LeaseRevoke": unary("user", lease.revoke),
-    "/etcdserverpb.Lease/LeaseKeepAlive": onEntries(stream("keys", lease.keepAlive)),
+    "/etcdserverpb.Lease/LeaseKeepAlive": stream("keys", lease.keepAlive),
     "/etcdserverpb.Lease/LeaseTimeToLive": unary("user", lease.timeToLive),
     "/etcdserverpb.Lease/LeaseLeases": unary("user", lease.leases),
 

@@ -7,9 +7,13 @@ import type { Config } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 import { raftLog } from "./raft-log.ts";
 
-/** Bounds of raft (etcd: `maxSizePerMsg`, `maxInflightMsgs`). */
+/** The bound of one append message (etcd: `maxSizePerMsg`). */
 const MESSAGE_BYTES_MAX = 1024 * 1024;
-const INFLIGHT_MESSAGES_MAX = 512;
+/**
+ * A follower applies entries while it writes them, so it keeps up through a slow write for as long
+ * as the leader may send more (etcd: `maxInflightMsgs`, 512).
+ */
+const INFLIGHT_MESSAGES_MAX = 4096;
 /**
  * The most bytes of entries that one follower may have unacknowledged, so that a slow follower
  * cannot use up the leader's memory.

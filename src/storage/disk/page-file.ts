@@ -179,9 +179,10 @@ export class PageFile {
 
   /**
    * Writes a commit and makes it durable. From this call on, its pages can be read through
-   * `source`. One commit at a time. Rejects with DiskError.
+   * `source`. A crash before `after` has resolved leaves the previous commit. One commit at a time.
+   * Rejects with DiskError, or with the error of `after`.
    */
-  async write(commit: Commit): Promise<void> {
+  async write(commit: Commit, after?: Promise<void>): Promise<void> {
     this.#checkAlive();
     assert(!this.#reader.isCommitting, "one commit is written at a time");
     this.#reader.commitBegins(commit.pages);
@@ -189,6 +190,7 @@ export class PageFile {
       await this.#grow(commit.sizeInPages * this.#pageSize);
       await this.#writePages(commit.pages);
       await this.#sync();
+      await after;
       await this.#writeAt(commit.meta.bytes, commit.meta.page * this.#pageSize);
       await this.#sync();
     } catch (error) {

@@ -36,8 +36,8 @@ export class PageFiles {
     return this.#current.file.path;
   }
 
-  write(commit: Commit): Promise<void> {
-    return this.#current.file.write(commit);
+  write(commit: Commit, after?: Promise<void>): Promise<void> {
+    return this.#current.file.write(commit, after);
   }
 
   shrink(sizeInPages: number): Promise<boolean> {

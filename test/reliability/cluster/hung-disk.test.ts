@@ -54,7 +54,7 @@ describe("the leader's disk hangs under a small write", {
     await until(async () => /"count":"2"/.test(await (await post(sick, "kv/range", LOCKS)).text()));
     heal = await hangDisk(sick.pid);
     await post(others[0]!, "kv/put", PUT);
-    await until(async () => (await metric(sick.endpoint, "quord_disk_stalled")) === 1);
+    await until(async () => (await post(sick, "kv/range", PUT)).status === 503);
   });
 
   test.after(async () => {
@@ -75,6 +75,11 @@ describe("the leader's disk hangs under a small write", {
     assert.match(await watch.text(), /etcdserver: disk is stalled/);
   });
 
+  test("renewals are still forwarded", async () => {
+    await post(await cluster.leader(), "lease/grant", { ID: 7, TTL: 600 });
+    assert.match(await (await post(sick, "lease/keepalive", { ID: 7 })).text(), /"TTL":"600"/);
+  });
+
   test("a lock that waited has left its key, so it ends with an open result", async () => {
     const answer = await waitingLock;
     assert.equal(answer.status, 503);
@@ -89,6 +94,7 @@ describe("the leader's disk hangs under a small write", {
       const text = await answer.text();
       for (const part of [STALLED, FILE]) assert.match(text, part);
     }
+    assert.equal(await metric(sick.endpoint, "quord_disk_stalled"), 1);
     assert.ok((await metric(sick.endpoint, "quord_disk_oldest_call_seconds")) >= 1);
     const isReport = (line: string): boolean =>
       line.includes('"disk is stalled;') && FILE.test(line);

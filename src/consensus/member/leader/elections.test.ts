@@ -83,3 +83,18 @@ test("one that reaches fewer waits for all of it", async () => {
   assert.equal(raft.ticks, 0);
   assert.ok(now() > 5000 && now() <= 5100, `${now()} ms`);
 });
+
+test("with PreVote, each election without a result doubles the timeout, until there is a leader", () => {
+  for (const [preVote, expected] of [
+    [true, [16, 16, 8, 4, 2, 2, 16, 16]],
+    [false, [16, 16, 16, 16, 16, 16, 16, 16]],
+  ] as const) {
+    const { elections, raft } = newWorld({}, { preVote });
+    const ticksInEachTerm = [2n, 0n, 0n, 0n, 0n, 0n, 3n, 0n].map((lead) => {
+      Object.assign(raft, { lead, term: raft.term + 1, ticks: 0 });
+      for (let tick = 0; tick < 16; tick++) elections.tickRaft();
+      return raft.ticks;
+    });
+    assert.deepEqual(ticksInEachTerm, expected);
+  }
+});

@@ -23,6 +23,9 @@ const RANK_PARTS = 20;
  */
 const RANK_TICKS = 2;
 
+/** After elections without a result, the election timeout grows up to this factor. */
+const BACKOFF_MAX = 8;
+
 export interface ElectionsOptions extends VoterOptions {
   readonly leadership: Leadership;
   readonly node: RawNode;
@@ -49,9 +52,25 @@ export class Elections {
   readonly #options: ElectionsOptions;
   /** Numbers the series of early campaigns. Raising it ends the series that is under way. */
   #run = 0;
+  /** The latest term in which this member knew a leader, or else the term in which it started. */
+  #ledTerm: number | undefined;
+  #ticks = 0;
 
   constructor(options: ElectionsOptions) {
     this.#options = options;
+  }
+
+  /**
+   * Advances raft's clock, but more slowly with each election that has had no result. A vote counts
+   * only when it is on the voter's disk, so with a fixed timeout, a majority that includes a slow
+   * disk would never elect a leader. With PreVote, a term begins only if a majority is there.
+   */
+  tickRaft(): void {
+    const { node, preVote } = this.#options;
+    const { term, softState } = node.status();
+    if (softState.lead !== NONE || this.#ledTerm === undefined) this.#ledTerm = term;
+    const failed = preVote ? Math.max(0, term - this.#ledTerm - 1) : 0;
+    if (++this.#ticks % Math.min(2 ** failed, BACKOFF_MAX) === 0) node.tick();
   }
 
   /** To be called with each tick of raft's clock. */

@@ -31,22 +31,14 @@ test("a successor that stops, too, is waited for no longer than raft tries", asy
 
 test("a leader that resigns asks one voter after the other, and keeps the lead if none takes it", async () => {
   const { leadership, transfer, asked } = newWorld({ 2: 5, 3: 8, 4: 9 }, { takesOver: false });
-  await Promise.all([transfer.resign(() => true), transfer.resign(() => true)]);
-  assert.deepEqual([asked, leadership.isOwn], [[3n, 2n], true]);
+  const resigning = transfer.resign([2n, 3n]);
+  assert.ok(transfer.isResigning);
+  await resigning;
+  assert.deepEqual([asked, leadership.isOwn, transfer.isResigning], [[3n, 2n], true, false]);
 });
 
-test("a leader stops resigning when another leads, or when it is fit again", async () => {
-  const taken = newWorld({ 2: 5, 3: 8 });
-  await taken.transfer.resign(() => true);
-  assert.deepEqual(taken.asked, [3n]);
-  const { transfer, asked } = newWorld({ 2: 5, 3: 8 }, { takesOver: false });
-  await transfer.resign(() => asked.length === 0);
+test("a leader stops resigning when another leads", async () => {
+  const { transfer, asked } = newWorld({ 2: 5, 3: 8 });
+  await transfer.resign([2n, 3n]);
   assert.deepEqual(asked, [3n]);
-});
-
-test("the leader of two voters does not resign, because the other needs its vote", async () => {
-  const { transfer, members, asked } = newWorld({ 2: 9, 4: 9 });
-  members.splice(2, 1);
-  await transfer.resign(() => true);
-  assert.deepEqual(asked, []);
 });

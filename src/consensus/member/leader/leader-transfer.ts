@@ -24,7 +24,8 @@ export interface LeaderTransferOptions extends VoterOptions {
 /** Hands the lead of this member to another voter. */
 export class LeaderTransfer {
   readonly #options: LeaderTransferOptions;
-  #isResigning = false;
+  /** Whether `resign` is under way. */
+  isResigning = false;
 
   constructor(options: LeaderTransferOptions) {
     this.#options = options;
@@ -83,7 +84,7 @@ export class LeaderTransfer {
       logger.info("skipped leadership transfer for single voting member cluster", ids);
       return;
     }
-    const [successor] = this.#successors();
+    const [successor] = this.#successors(otherVoters(this.#options));
     const timeoutMs = Math.min(requestTimeoutMs, STOP_TIMEOUTS * electionMs);
     const failure =
       successor === undefined ? fail("unhealthy") : await this.moveTo(successor, timeoutMs);
@@ -95,28 +96,24 @@ export class LeaderTransfer {
   }
 
   /**
-   * Offers the leadership to one connected voter after the other, while this member leads and
-   * `isUnfit` holds. It makes one round, so the caller must call again if that round fails. With
-   * only two voters the leader stays: the other cannot be elected without the leader's vote, and
-   * the leader can still confirm the other's reads.
+   * Offers the lead to one of these voters after the other, while this member leads. It makes one
+   * round, so the caller must call again if that round fails.
    */
-  async resign(isUnfit: () => boolean): Promise<void> {
+  async resign(voters: readonly bigint[]): Promise<void> {
     const { leadership, time, electionMs } = this.#options;
-    if (this.#isResigning || otherVoters(this.#options).length < 2) return;
-    this.#isResigning = true;
-    for (const successor of this.#successors()) {
-      if (leadership.isOwn && isUnfit()) await this.moveTo(successor, electionMs);
+    this.isResigning = true;
+    for (const successor of this.#successors(voters)) {
+      if (leadership.isOwn) await this.moveTo(successor, electionMs);
     }
     // Raft takes no proposals during a transfer, so failed attempts must not follow without a gap.
     if (leadership.isOwn) await time.sleep(electionMs);
-    this.#isResigning = false;
+    this.isResigning = false;
   }
 
-  /** The connected voters, those with most of the log first. */
-  #successors(): bigint[] {
+  /** The connected ones of these voters, those with most of the log first. */
+  #successors(voters: readonly bigint[]): bigint[] {
     const { progress } = this.#options.node.status();
     const match = (id: bigint) => progress.get(id)?.match ?? 0;
-    const voters = connected(otherVoters(this.#options), this.#options);
-    return voters.sort((a, b) => match(b) - match(a));
+    return connected(voters, this.#options).sort((a, b) => match(b) - match(a));
   }
 }

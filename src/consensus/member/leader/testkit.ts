@@ -16,7 +16,7 @@ export function newWorld(
   let leadership: Leadership | undefined;
   const lines: string[] = [];
   const asked: bigint[] = [];
-  const raft = { lead: 1n, electionElapsed: 0, campaigns: [] as number[], ticks: 0 };
+  const raft = { lead: 1n, term: 1, electionElapsed: 0, campaigns: [] as number[], ticks: 0 };
   const members = [1n, 2n, 3n, 4n].map((id) => ({ id, isLearner: id === 4n }));
   const time = {
     now: () => now,
@@ -83,12 +83,13 @@ export function newWorld(
 
 function nodeOf(
   matches: Record<string, number>,
-  raft: { lead: bigint; ticks: number; readonly electionElapsed: number },
+  raft: { lead: bigint; term: number; ticks: number; readonly electionElapsed: number },
 ) {
   return {
     status: () => ({
       progress: new Map(Object.entries(matches).map(([id, match]) => [BigInt(id), { match }])),
       softState: { lead: raft.lead, role: "follower" },
+      term: raft.term,
       electionElapsed: raft.electionElapsed,
       configuration: { voters: { incoming: [1n, 2n, 3n], outgoing: [] } },
     }),

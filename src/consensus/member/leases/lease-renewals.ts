@@ -145,7 +145,9 @@ export class LeaseRenewals {
     return leadership.reach(async (leader, timeoutMs) => {
       if (leadership.isOwn) {
         const value = await here();
-        return value === fail("notPrimaryLessor") ? undefined : value;
+        // A leader whose disk is stalled hands over, and its successor gets the next attempt.
+        const isPassing = value === fail("notPrimaryLessor") || value === fail("diskStalled");
+        return isPassing ? undefined : value;
       }
       const reply = await there(leader, timeoutMs);
       if (reply.kind === "value") return reply.value;

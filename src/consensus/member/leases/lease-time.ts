@@ -1,12 +1,7 @@
-import type { DiskMonitor } from "../storage/disk-monitor.ts";
+import type { DiskMonitor } from "../health/disk-monitor.ts";
 import { hasQuorumOf, type VoterOptions } from "../leader/voters.ts";
 import type { TimePort } from "../ports.ts";
-
-/**
- * Each time that a quorum has answered, the lease clock may run for `ticks` ticks, and at least
- * `leastMs`.
- */
-const ALLOWANCE = { ticks: 3, leastMs: 300 };
+import { leaseAllowanceMs } from "../timeouts.ts";
 
 export interface LeaseTimeOptions extends VoterOptions {
   readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isApplyingStuck">;
@@ -37,6 +32,6 @@ export class LeaseTime {
     if (diskMonitor.refusal !== undefined || diskMonitor.isApplyingStuck) return;
     if (!hasQuorumOf((id) => this.#answered.has(id), this.#options)) return;
     this.#answered.clear();
-    state.lessor.clock.allow(time.now(), Math.max(ALLOWANCE.leastMs, ALLOWANCE.ticks * tickMs));
+    state.lessor.clock.allow(time.now(), leaseAllowanceMs(tickMs));
   }
 }

@@ -5,7 +5,7 @@ import { message, type RawNode, type ReadState } from "../../raft/index.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
-import type { DiskMonitor } from "../storage/disk-monitor.ts";
+import type { DiskMonitor } from "../health/disk-monitor.ts";
 import { ReadQueue, type ReadWaiter } from "./read-queue.ts";
 
 /** After this time raft is asked again (etcd: `readIndexRetryTime`). */

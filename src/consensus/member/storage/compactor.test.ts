@@ -202,6 +202,7 @@ function onSlowDisk(compactionBatch = 1000) {
     db,
     state,
     pageFile,
+    logged: async () => {},
     slicer: Slicer.alone({ time, pageFile }),
     batchOperationsMax: 10_000,
     metrics: new MemberMetrics(),

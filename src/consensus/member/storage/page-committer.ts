@@ -43,6 +43,8 @@ export interface PageCommitterOptions {
   readonly db: Db;
   readonly state: State;
   readonly pageFile: PageFilePort;
+  /** Resolves when the log on the disk has all entries that were applied before the call. */
+  readonly logged: () => Promise<void>;
   readonly slicer: Slicer;
   readonly batchOperationsMax: number;
   readonly metrics: MemberMetrics;
@@ -68,8 +70,6 @@ export class PageCommitter {
   compactionOperations = 0;
   /** Whether the file is still much longer than the database. Each commit cuts a part off. */
   isCutDue = false;
-  /** How long the latest commit took to write. */
-  latestWriteMs = 0;
   /** What the page file on the disk contains. */
   #durable: Position;
 
@@ -213,11 +213,12 @@ export class PageCommitter {
   }
 
   async #store(commit: Commit, position: Position, made: Made): Promise<void> {
-    const { pageFile, time } = this.#options;
+    const { pageFile, time, logged } = this.#options;
     const begun = time.now();
-    await pageFile.write(commit);
-    this.latestWriteMs = time.now() - begun;
-    this.#measure(made, this.latestWriteMs);
+    // Entries may be applied before this member has logged them, and a start refuses a page file
+    // that is ahead of the log.
+    await pageFile.write(commit, logged());
+    this.#measure(made, time.now() - begun);
     this.#db.committed(commit.txid);
     this.#durable = position;
     await this.#cut();

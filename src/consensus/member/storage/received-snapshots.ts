@@ -11,7 +11,7 @@ import type { State } from "../../../state/apply/index.ts";
 import type { MemoryStorage, RawNode } from "../../raft/index.ts";
 import type { Applier } from "../writes/applier.ts";
 import type { Compactor } from "./compactor.ts";
-import type { DiskMonitor } from "./disk-monitor.ts";
+import type { DiskMonitor } from "../health/disk-monitor.ts";
 import type { LogSnapshotter } from "./log-snapshotter.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
@@ -69,9 +69,16 @@ export class ReceivedSnapshots {
   #isSettling = false;
   /** The snapshot that raft has accepted, until it is installed. */
   #accepted: { readonly index: number; readonly restored: ReceivedState } | undefined;
+  /** When the latest part of a snapshot arrived. */
+  #heardAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: ReceivedSnapshotsOptions) {
     this.#options = options;
+  }
+
+  /** Whether a part of a snapshot has arrived since this time, or one is being installed. */
+  isActiveSince(time: number): boolean {
+    return this.#heardAt >= time || this.#isSettling || this.#accepted !== undefined;
   }
 
   /**
@@ -87,6 +94,7 @@ export class ReceivedSnapshots {
     const begun = time.now();
     const arrival: Arrival = new Arrival(received.create(), {
       isWanted: () => this.#arriving === arrival && !isStopped(),
+      heard: () => (this.#heardAt = time.now()),
       arrived: (file) => this.#settle(message, file, begun),
     });
     this.#arriving = arrival;
@@ -214,35 +222,37 @@ export class ReceivedSnapshots {
   }
 }
 
+interface ArrivalOwner {
+  isWanted(): boolean;
+  heard(): void;
+  arrived(file: ReceivedFile): Promise<void>;
+}
+
 /** Receives the page file of a snapshot. */
 class Arrival implements SnapshotSink {
   readonly #file: Promise<ReceivedFile>;
-  readonly #isWanted: () => boolean;
-  readonly #arrived: (file: ReceivedFile) => Promise<void>;
+  readonly #owner: ArrivalOwner;
 
-  constructor(
-    file: Promise<ReceivedFile>,
-    owner: { isWanted: () => boolean; arrived: (file: ReceivedFile) => Promise<void> },
-  ) {
+  constructor(file: Promise<ReceivedFile>, owner: ArrivalOwner) {
     this.#file = file;
-    this.#isWanted = owner.isWanted;
-    this.#arrived = owner.arrived;
+    this.#owner = owner;
     // `write`, `finish` and `abort` report this error.
     file.catch(() => {});
   }
 
   async write(bytes: Uint8Array): Promise<void> {
+    this.#owner.heard();
     const file = await this.#wantedFile();
     await file.write(bytes);
   }
 
   async finish(): Promise<void> {
-    await this.#arrived(await this.#wantedFile());
+    await this.#owner.arrived(await this.#wantedFile());
   }
 
   async #wantedFile(): Promise<ReceivedFile> {
     const file = await this.#file;
-    if (!this.#isWanted()) throw new Error("another snapshot arrives, or the member stops");
+    if (!this.#owner.isWanted()) throw new Error("another snapshot arrives, or the member stops");
     return file;
   }
 

@@ -3,7 +3,7 @@ import { ENTRY_TYPE, type Message, requestIn, withStamp } from "../../../wire/pr
 import { hasUnclearOrigin } from "../../../state/apply/index.ts";
 import { NONE, type RawNode } from "../../raft/index.ts";
 import type { TimePort } from "../ports.ts";
-import type { DiskMonitor } from "../storage/disk-monitor.ts";
+import type { DiskMonitor } from "../health/disk-monitor.ts";
 import { sizeOf } from "./received-messages.ts";
 import { lateProposalMs, requestTimeoutMs } from "../timeouts.ts";
 

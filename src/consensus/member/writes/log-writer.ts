@@ -1,8 +1,11 @@
 import { assert } from "../../../common/base/index.ts";
 import type { HardState, Snapshot } from "../../../wire/proto/index.ts";
-import type { MemoryStorage, Ready } from "../../raft/index.ts";
+import { type MemoryStorage, payloadBytes, type Ready } from "../../raft/index.ts";
 import type { LogSize } from "../storage/log-size.ts";
 import type { LogPort } from "../ports.ts";
+
+/** With more than this waiting for the disk, the log is far behind. */
+const BACKLOG_MAX = { writes: 4096, bytes: 8 * 1024 * 1024 };
 
 export interface LogWriterOptions {
   readonly storage: MemoryStorage;
@@ -22,9 +25,12 @@ export class LogWriter {
   readonly #options: LogWriterOptions;
   /** Writes that are not durable yet. */
   #writes = 0;
+  #unwrittenBytes = 0;
   #written = 0;
   #last: Promise<void> = DONE;
   #installing: Promise<void> | undefined;
+  /** Resolves when all entries so far are durable. Unlike `settled`, it waits for no snapshot. */
+  appended: Promise<void> = DONE;
 
   constructor(options: LogWriterOptions) {
     this.#options = options;
@@ -32,6 +38,15 @@ export class LogWriter {
 
   get isWriting(): boolean {
     return this.#writes > 0;
+  }
+
+  /** The number of writes that are not durable yet. */
+  get backlog(): number {
+    return this.#writes;
+  }
+
+  get isFarBehind(): boolean {
+    return this.#writes > BACKLOG_MAX.writes || this.#unwrittenBytes > BACKLOG_MAX.bytes;
   }
 
   /** The serial number of the oldest write that is not durable, if there is one. */
@@ -45,7 +60,9 @@ export class LogWriter {
   write(ready: Ready, written: () => void): void {
     const { events, stopProcess } = this.#options;
     const { snapshot, hardState } = ready;
+    const bytes = payloadBytes(ready.entries);
     this.#writes++;
+    this.#unwrittenBytes += bytes;
     if (snapshot !== undefined) {
       assert(hardState !== undefined, "a snapshot is committed");
       // A newer snapshot may follow while one is being installed.
@@ -61,6 +78,7 @@ export class LogWriter {
     }
     this.#last = writing.then(() => {
       this.#writes--;
+      this.#unwrittenBytes -= bytes;
       this.#written++;
       written();
     }, stopProcess);
@@ -72,7 +90,9 @@ export class LogWriter {
     logSize.add(entries);
     if (hardState !== undefined) storage.setHardState(hardState);
     if (entries.length === 0 && hardState === undefined && this.#writes === 1) return DONE;
-    return log.append({ entries, hardState, mustSync });
+    const appending = log.append({ entries, hardState, mustSync });
+    if (entries.length > 0) this.appended = appending;
+    return appending;
   }
 
   /** Resolves when no write is under way. */

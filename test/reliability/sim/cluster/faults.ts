@@ -82,7 +82,10 @@ export class Faults {
       case "hungDisk":
       case "hungDisks":
       case "slowDisks":
+      case "slowLog":
         return this.#delayDisks(fault);
+      case "lostEntries":
+        return this.#loseEntries(fault);
       case "hungLinks":
       case "slowLinks":
         return this.#delayLinks(fault);
@@ -149,18 +152,25 @@ export class Faults {
     }
   }
 
-  #delayDisks(fault: Fault & { kind: "hungDisk" | "hungDisks" | "slowDisks" }): void {
-    const isOfOne = fault.kind === "hungDisk";
-    for (const { life } of isOfOne ? [this.#find(fault.who)] : this.#cluster.machines) {
+  #delayDisks(fault: Fault & { kind: "hungDisk" | "hungDisks" | "slowDisks" | "slowLog" }): void {
+    const files = "of" in fault ? fault.of : "all";
+    const of = HUNG_CALLS[fault.kind === "slowLog" ? "wal" : files];
+    for (const { life } of "who" in fault ? [this.#find(fault.who)] : this.#cluster.machines) {
       if (life === undefined) continue;
       const { time } = life;
-      const of = HUNG_CALLS[isOfOne ? fault.of : "all"];
       time.diskDelay =
-        fault.kind === "slowDisks"
+        "callMs" in fault
           ? { of, leastMs: fault.callMs, until: -Infinity }
           : { of, leastMs: 0, until: fault.at + fault.ms };
       this.#until(fault.ms, () => (time.diskDelay = undefined));
     }
+  }
+
+  #loseEntries({ who, ms }: Fault & { kind: "lostEntries" }): void {
+    const { losingEntries } = this.#cluster.network;
+    const { name } = this.#find(who);
+    losingEntries.add(name);
+    this.#until(ms, () => losingEntries.delete(name));
   }
 
   #delayLinks({ kind, who, at, ms }: Fault & { kind: "hungLinks" | "slowLinks" }): void {

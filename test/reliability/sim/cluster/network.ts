@@ -37,6 +37,8 @@ export class Network {
   readonly #lastArrival = new Map<string, number>();
   /** Machines whose links to other members are slow, or hang until some time. */
   readonly lags = new Map<string, { readonly leastMs: number; readonly until: number }>();
+  /** Machines whose append messages are lost, unless they are empty. */
+  readonly losingEntries = new Set<string>();
   /** Called when a direction is cut. */
   readonly #onCut: (from: string, to: string) => void;
 

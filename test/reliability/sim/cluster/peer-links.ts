@@ -110,6 +110,8 @@ export class PeerLinks implements NetworkPort {
     if (host === undefined) return;
     const { network, name } = this.#around;
     this.#around.sent(message);
+    const hasEntries = message.type === MESSAGE_TYPE.app && message.entries.length > 0;
+    if (hasEntries && network.losingEntries.has(name)) return;
     // Proposals are not doubled, because a doubled proposal would be applied twice. TCP prevents
     // that in a real cluster.
     const mayDouble = message.type !== MESSAGE_TYPE.prop;

@@ -26,6 +26,10 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "hungDisk"; readonly who: Who; readonly of: Place | "all" | "reads" }
   /** On all machines, each call that changes a file takes this long. */
   | { readonly kind: "slowDisks"; readonly callMs: number }
+  /** On one machine, each call that changes the log takes this long. */
+  | { readonly kind: "slowLog"; readonly who: Who; readonly callMs: number }
+  /** The machine's messages are lost if they carry entries of the log, as with a wrong MTU. */
+  | { readonly kind: "lostEntries"; readonly who: Who }
   /** The links to the other members stay open, and deliver late or only after the fault. */
   | { readonly kind: "hungLinks" | "slowLinks"; readonly who: Who }
   | { readonly kind: "diskError"; readonly who: Who; readonly of: "wal" | "db" }
@@ -178,6 +182,8 @@ const KINDS: readonly Fault["kind"][] = [
   "hungDisk",
   "hungDisks",
   "slowDisks",
+  "slowLog",
+  "lostEntries",
   "hungLinks",
   "slowLinks",
   "isolate",
@@ -230,6 +236,8 @@ export function drawFault(random: Prng, kind: Fault["kind"], machines: number, a
     case "slowDisks":
       // A third of an election timeout, or one and a half.
       return { ...base, kind, callMs: random.oneIn(2) ? 150 : 750 };
+    case "slowLog":
+      return { ...base, kind, who, callMs: [150, 750, 2500][random.below(3)]! };
     case "isolate":
       return { ...base, kind, who, ways: (["both", "in", "out"] as const)[random.below(3)]! };
     case "split":

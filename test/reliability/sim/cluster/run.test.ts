@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { drawProgressPlan } from "../progress/plan.ts";
-import { drawPlan } from "./plan.ts";
+import { drawPlan, type Fault } from "./plan.ts";
 import { type Outcome, run } from "./run.ts";
 
 const MS = 8000;
@@ -12,7 +12,12 @@ const MS = 8000;
 const outcomes: Outcome[] = [];
 for (let seed = 1; seed <= 3; seed++) outcomes.push(await run(drawPlan(seed, MS)));
 const again = await run(drawPlan(2, MS));
-const hung = await run(drawProgressPlan(1, 10_000, ["hungDisk"]));
+const under = (fault: Fault): Promise<Outcome> =>
+  run({ ...drawProgressPlan(1, 12_000, [fault.kind]), faults: [fault] });
+const OF_LEADER = { at: 3000, ms: 8500, who: "leader" } as const;
+const hung = await under({ ...OF_LEADER, kind: "hungDisk", of: "all" });
+const slow = await under({ ...OF_LEADER, kind: "slowLog", callMs: 2500 });
+const starved = await under({ ...OF_LEADER, kind: "lostEntries" });
 
 test("a cluster keeps its word while everything goes wrong", () => {
   assert.deepEqual(
@@ -25,6 +30,15 @@ test("a cluster keeps its word while everything goes wrong", () => {
 test("a healthy majority serves in time while a disk hangs", () => {
   assert.deepEqual(hung.violations, []);
   assert.ok(hung.trace.some((line) => line.includes("error disk is stalled")));
+});
+
+test("a leader with a slow log keeps its lead, serves in time, and ends leases in time", () => {
+  assert.deepEqual(slow.violations, []);
+});
+
+test("a leader whose heartbeats arrive, but not its entries, makes way for another", () => {
+  assert.deepEqual(starved.violations, []);
+  assert.ok(starved.trace.some((line) => line.includes("the leader hands over")));
 });
 
 test("the same seed gives the same trace, byte by byte, and another seed another", () => {

@@ -15,6 +15,13 @@ const RAFT_PLANTS: readonly Plant[] = [
     "        (m.to === this.id ? this.messagesAfterAppend : this.messages).push({ ...m, from });",
   ),
   plant(
+    "pages-before-log",
+    "the page file commits entries that the member's own log does not have yet",
+    "storage/disk/page-file.ts",
+    "await after;",
+    "",
+  ),
+  plant(
     "ack-before-sync",
     "entries are acknowledged before they are durable",
     "consensus/raft/raft.ts",
@@ -127,8 +134,8 @@ const STATE_PLANTS: readonly Plant[] = [
     "meta-before-pages",
     "a commit's meta page is written while its pages are not durable",
     "storage/disk/page-file.ts",
-    "      await this.#sync();\n      await this.#writeAt(commit.meta",
-    "      await this.#writeAt(commit.meta",
+    "      await this.#sync();\n      await after;",
+    "      await after;",
   ),
   plant(
     "log-not-synced",
@@ -460,6 +467,7 @@ export const PLANTS: readonly Plant[] = [
 export const FOCUS: Readonly<Record<string, string>> = {
   "vote-before-sync": "crashAt,isolate",
   "ack-before-sync": "crashAt",
+  "pages-before-log": "slowLog,power",
   "vote-forgotten": "kill,isolate",
   "log-not-compared": "isolate,kill",
   "minority-is-enough": "isolate,power",

@@ -9,8 +9,8 @@ const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
     plant(
       "stalled-leader-stays",
       "a leader whose disk hangs keeps the lead (etcd #15247)",
-      `${MEMBER}/schedule.ts`,
-      "if (leadership.isOwn && isUnfit())",
+      `${MEMBER}/health/verdict.ts`,
+      'if (disk === "blocking")',
       "if (false)",
     ),
     "hungDisk",
@@ -19,9 +19,9 @@ const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
     plant(
       "stalled-member-campaigns",
       "a member whose disk hangs takes the lead",
-      `${MEMBER}/events.ts`,
-      "context.node.abstain(refusal !== undefined);",
-      "",
+      `${MEMBER}/health/health-monitor.ts`,
+      "node.abstain(diskMonitor.refusal !== undefined || ",
+      "node.abstain(",
     ),
     "hungDisk,move",
   ],
@@ -69,9 +69,9 @@ const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
     plant(
       "lead-goes-round",
       "the lead is handed over although all disks are slow",
-      `${MEMBER}/storage/disk-monitor.ts`,
-      " + 2 * this.#commits.ticks",
-      "",
+      `${MEMBER}/health/verdict.ts`,
+      "SLOWER_FACTOR * delayMs <",
+      "0 <",
     ),
     "slowDisks",
   ],
@@ -134,6 +134,46 @@ const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
       "",
     ),
     "pause,move",
+  ],
+  [
+    plant(
+      "lagging-leader-stays",
+      "a leader whose lease clock stands still keeps the lead",
+      `${MEMBER}/health/verdict.ts`,
+      "if (isMajority(faster))",
+      "if (false)",
+    ),
+    "hungDisk",
+  ],
+  [
+    plant(
+      "starving-leader-stays",
+      "a leader whose entries reach nobody keeps the lead",
+      `${MEMBER}/health/verdict.ts`,
+      "isMajority(blameless)",
+      "false",
+    ),
+    "lostEntries",
+  ],
+  [
+    plant(
+      "slow-log-delays-calls",
+      "a member waits for its own log, although a majority has the entries",
+      `${MEMBER}/raft-loop.ts`,
+      "!this.#log.isFarBehind",
+      "false",
+    ),
+    "slowLog",
+  ],
+  [
+    plant(
+      "stalled-member-ends-renewals",
+      "a member whose disk hangs does not forward renewals",
+      "server/api/methods.ts",
+      'stream("keys", lease.keepAlive)',
+      'onEntries(stream("keys", lease.keepAlive))',
+    ),
+    "hungDisk",
   ],
 ];
 

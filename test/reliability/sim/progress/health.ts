@@ -25,9 +25,10 @@ export class Health {
     return this.#incidents.filter((each) => each.from <= to && each.until + RECOVERY_MS >= from);
   }
 
+  /** A member with a slow log counts as healthy, because its clients must not notice. */
   isHealthy(name: string, from: number, to: number): boolean {
     const harms = ({ fault, machine = name }: Incident): boolean =>
-      fault.kind !== "move" && machine === name;
+      fault.kind !== "move" && fault.kind !== "slowLog" && machine === name;
     return !this.during(from, to).some(harms);
   }
 }

@@ -20,8 +20,11 @@ const OF_ONE: readonly Fault["kind"][] = [
 /** Faults of all machines at once. The lead and the leases must outlast them. */
 const OF_ALL: readonly Fault["kind"][] = ["slowDisks", "hungDisks", "pauseOfAll"];
 
+/** Faults that only the progress of a machine shows. No second fault joins them. */
+const OF_PROGRESS: readonly Fault["kind"][] = ["slowLog", "lostEntries"];
+
 /** Most faults outlast the timeout of a request, so that no timeout hides a call that hangs. */
-const FAULT_MS = { least: 4000, most: 10_000 };
+const FAULT_MS = { least: 4000, most: 12_000 };
 /** A stopped process gets this time to end before the duration of its fault begins. */
 const STOP_MS = 3000;
 
@@ -33,7 +36,7 @@ const STOP_MS = 3000;
 export function drawProgressPlan(
   seed: number,
   ms = PLAN_MS,
-  kinds: readonly Fault["kind"][] = [...OF_ONE, ...OF_ALL, "move"],
+  kinds: readonly Fault["kind"][] = [...OF_ONE, ...OF_ALL, ...OF_PROGRESS, "move"],
 ): Plan {
   const random = new Prng(seed ^ 0x9209);
   const machines = random.oneIn(3) ? 5 : 3;
@@ -55,8 +58,12 @@ export function drawProgressPlan(
     at = Math.max(...round.map(endOf)) + RECOVERY_MS + random.below(1000);
   }
   const quiet = { spares: 0, clients: 2, watchers: 2, hasUsers: false, hasRollbacks: false };
+  const plan = drawPlan(seed, ms);
+  // With the tiny commits of other plans, entries would soon wait for a page file behind a slow log.
+  const hasSlowLog = faults.some(({ kind }) => kind === "slowLog");
   return {
-    ...drawPlan(seed, ms),
+    ...plan,
+    settings: { ...plan.settings, ...(hasSlowLog && { batchOperations: 10_000 }) },
     ...quiet,
     machines,
     conditions: GOOD_NETWORK,

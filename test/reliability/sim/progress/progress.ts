@@ -1,3 +1,4 @@
+import { requestTimeoutMs } from "../../../../src/consensus/member/index.ts";
 import type { Operation, Request } from "../../../lib/history/index.ts";
 import { type Load, perform } from "../cluster/client.ts";
 import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
@@ -8,6 +9,8 @@ import type { Incident } from "./health.ts";
 
 /** What one fault may cost a call. With the default timing that is three seconds. */
 const FAULT_COSTS_MS = 3 * ELECTION_MS;
+/** Only after this time can a member tell a disk or a link that hangs from a slow one. */
+const OVERDUE_MS = requestTimeoutMs(ELECTION_MS);
 /** The founders have elected their first leader by then. */
 const BEGIN_MS = 2000;
 const PAUSE_MS = 150;
@@ -23,6 +26,7 @@ const DROPPED_MS = 1000 + 500;
 /**
  * The invariant of progress: while a majority is healthy, the writes, reads, renewals and expiries
  * of its members finish within a bounded time. The bound is three election timeouts for each fault.
+ * Lost entries cost the timeout of a request more.
  * It also checks what a stalled disk must and must not cause.
  */
 export class Progress {
@@ -89,10 +93,16 @@ export class Progress {
     const dialer = new Dialer(`p-${name}`, this.#cluster);
     const { operation, refusal } = await perform(this.#load, dialer, name, request, TIMEOUT_MS);
     const { calledAt } = operation;
-    const isHealthy = health.isHealthy(name, calledAt, clock.now);
-    // A member whose disk hangs must end its calls within the bound, too: with a refusal.
-    if (isHealthy || health.during(calledAt, clock.now).every(hangsInThreads)) {
-      this.#checkTime(machine, `a ${request.kind}`, calledAt);
+    const incidents = health.during(calledAt, clock.now);
+    const isDiskHung = incidents.every(hangsInThreads);
+    // A renewal needs no disk.
+    const isHealthy =
+      health.isHealthy(name, calledAt, clock.now) || (isDiskHung && request.kind === "renew");
+    if (isHealthy) this.#checkTime(machine, `a ${request.kind}`, calledAt);
+    else if (isDiskHung) {
+      // Once its disk is overdue, a member must end its calls within the bound, too: with a refusal.
+      const overdueAt = Math.max(...incidents.map(({ from }) => from)) + OVERDUE_MS;
+      this.#checkTime(machine, `a ${request.kind}`, Math.max(calledAt, overdueAt));
     }
     const mayFail = request.kind === "put" || request.kind === "grant";
     if (refusal !== undefined && !mayFail && isHealthy) {
@@ -103,7 +113,7 @@ export class Progress {
 
   #checkTime({ name }: Machine, what: string, since: number): void {
     const { health, clock } = this.#cluster;
-    const boundMs = Math.max(1, health.during(since, clock.now).length) * FAULT_COSTS_MS;
+    const boundMs = Math.max(FAULT_COSTS_MS, costMs(health.during(since, clock.now)));
     const ms = Math.round(clock.now - since);
     if (ms > boundMs) this.#cluster.violate(`${what} through ${name} took ${ms} ms`);
   }
@@ -150,8 +160,8 @@ export class Progress {
     const since = clock.now;
     while (machine.host?.member?.state.lessor.get(leaseOf(lease)) !== undefined) {
       if (!health.isHealthy(machine.name, since, clock.now)) return;
-      const faults = health.during(since, clock.now).length;
-      const boundMs = DROPPED_MS + ELECTION_MS + faults * (FAULT_COSTS_MS + DROPPED_MS);
+      const faults = health.during(since, clock.now);
+      const boundMs = DROPPED_MS + ELECTION_MS + costMs(faults) + faults.length * DROPPED_MS;
       if (clock.now - since > boundMs) {
         return this.#cluster.violate(`a lease of 1 s is still there after ${boundMs} ms`);
       }
@@ -159,7 +169,7 @@ export class Progress {
     }
   }
 
-  /** Without a fault, and while all disks are equally slow, there is no election. */
+  /** Without a fault, with a slow log, and while all disks are equally slow, there is no election. */
   #watchTerm(): Promise<void> {
     const { health, clock } = this.#cluster;
     let term: number | undefined;
@@ -169,8 +179,9 @@ export class Progress {
       const incidents = health.during(clock.now - PAUSE_MS, clock.now);
       if (before === undefined || term === before) return;
       // When the disks become fast again, the leader's may be the last that is slow.
-      if (incidents.some(({ fault, until }) => fault.kind !== "slowDisks" || until < clock.now))
-        return;
+      const isReason = ({ fault, until }: Incident): boolean =>
+        fault.kind === "slowDisks" ? until < clock.now : fault.kind !== "slowLog";
+      if (incidents.some(isReason)) return;
       this.#cluster.violate(`the leader of term ${before} lost its lead without need`);
     });
   }
@@ -187,6 +198,11 @@ export class Progress {
       latest.set(key, count);
     }
   }
+}
+
+function costMs(incidents: readonly Incident[]): number {
+  const late = incidents.filter(({ fault }) => fault.kind === "lostEntries");
+  return incidents.length * FAULT_COSTS_MS + late.length * OVERDUE_MS;
 }
 
 const PREFIX = "p/";

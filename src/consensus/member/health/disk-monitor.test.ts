@@ -7,7 +7,7 @@ import { DiskMonitor, type DiskMonitorOptions } from "./disk-monitor.ts";
 const WAL = "/data/member/wal/0.wal";
 
 /** A member with 10 ticks to an election timeout, and 70 to the timeout of a request. */
-function newMember({ isAlone = false, pageCommitMs = 0 } = {}) {
+function newMember({ isAlone = false } = {}) {
   const told: string[] = [];
   const raft = { lastIndex: 0, commit: 0 };
   const state = { appliedIndex: 0, members: { hasVoterBesides: () => !isAlone } };
@@ -17,7 +17,6 @@ function newMember({ isAlone = false, pageCommitMs = 0 } = {}) {
     state,
     node: { status: () => raft },
     oldestWrite: () => disk.write,
-    pageCommitMs: () => pageCommitMs,
     logger: { info: () => {}, error: () => {} },
     text: { duration: (ms: number) => `${ms}ms` },
     tickMs: 100,
@@ -40,34 +39,32 @@ function newMember({ isAlone = false, pageCommitMs = 0 } = {}) {
   return { monitor, told, raft, disk, ticks, beginWrite, commit, endWrite };
 }
 
-test("a write that the others have done long ago stalls the disk after an election timeout", () => {
-  const { monitor, told, ticks, beginWrite, commit } = newMember();
+test("a write of the log stalls the disk when it has taken longer than a request may", () => {
+  const { monitor, told, ticks, beginWrite } = newMember();
   beginWrite();
-  commit();
-  ticks(10);
+  ticks(70);
   assert.deepEqual([told, monitor.refusal], [[], undefined]);
   ticks(1);
   assert.deepEqual([told, monitor.refusal], [["stalled"], fail("diskStalled")]);
   assert.ok(monitor.isBlocking);
-  const problem = `etcdserver: disk is stalled: write ${WAL} has not returned for 1000ms`;
+  const problem = `etcdserver: disk is stalled: write ${WAL} has not returned for 7000ms`;
   assert.equal(monitor.problem, problem);
 });
 
-test("where all disks are slow, the slowest one is not stalled", () => {
-  const { told, ticks, beginWrite, commit, endWrite } = newMember();
-  for (const [majority, own] of [
-    [15, 15],
-    [12, 30],
-    [30, 60],
-  ] as const) {
+test("a disk that takes 5 s for each write is slow, but not stalled", () => {
+  const { monitor, told, ticks, beginWrite, commit, endWrite } = newMember();
+  for (let write = 0; write < 5; write++) {
     beginWrite();
-    ticks(majority);
     commit();
-    ticks(own - majority);
+    ticks(1);
+    assert.deepEqual([monitor.isLogSlow, monitor.isApplyingStuck], [false, false]);
+    ticks(1);
+    assert.deepEqual([monitor.isLogSlow, monitor.isApplyingStuck], [true, true]);
+    ticks(49);
+    assert.equal(monitor.waitMs, 5000);
     endWrite();
-    ticks(20);
   }
-  assert.deepEqual(told, []);
+  assert.deepEqual([told, monitor.stalls], [[], 0]);
 });
 
 test("a long series of short calls, as for a new segment, is no stall", () => {
@@ -76,7 +73,7 @@ test("a long series of short calls, as for a new segment, is no stall", () => {
   commit();
   for (let call = 0; call < 10; call++) {
     disk.oldestCall = { doing: "sync", path: WAL };
-    ticks(3);
+    ticks(30);
   }
   assert.deepEqual(told, []);
 });
@@ -91,20 +88,15 @@ test("a call for which nothing waits is reported after the time of a request, an
   assert.deepEqual([told, monitor.isBlocking], [[], false]);
 });
 
-test("entries may wait for the page file for two election timeouts, and longer if it is slow", () => {
-  for (const [pageCommitMs, allowedTicks] of [
-    [0, 20],
-    [1500, 50],
-    [60_000, 70],
-  ] as const) {
-    const { told, raft, disk, ticks } = newMember({ pageCommitMs });
-    disk.oldestCall = { doing: "sync", path: "/data/member/snap/db" };
-    raft.lastIndex = raft.commit = 1;
-    ticks(allowedTicks);
-    assert.deepEqual(told, []);
-    ticks(1);
-    assert.deepEqual(told, ["stalled"]);
-  }
+test("entries may wait for a page file that hangs for an election timeout", () => {
+  const { told, raft, disk, ticks } = newMember();
+  disk.oldestCall = { doing: "sync", path: "/data/member/snap/db" };
+  ticks(100);
+  raft.lastIndex = raft.commit = 1;
+  ticks(10);
+  assert.deepEqual(told, []);
+  ticks(1);
+  assert.deepEqual(told, ["stalled"]);
 });
 
 test("a member alone reports its disk, and refuses nothing", () => {
@@ -114,26 +106,13 @@ test("a member alone reports its disk, and refuses nothing", () => {
   assert.deepEqual([monitor.isStalled, monitor.refusal], [true, undefined]);
 });
 
-test("a stall lasts while its call does, also when the member hears of no more commits", () => {
-  const { monitor, raft, ticks, beginWrite, commit } = newMember();
+test("a disk works again two election timeouts after its call has returned", () => {
+  const { monitor, told, ticks, beginWrite, endWrite } = newMember();
   beginWrite();
-  commit();
-  ticks(11);
-  raft.lastIndex++;
-  ticks(40);
-  assert.ok(monitor.isBlocking);
-});
-
-test("a disk that is slow at every write stays stalled, and works again after it has been quick", () => {
-  const { monitor, told, ticks, beginWrite, commit, endWrite } = newMember();
-  for (let write = 0; write < 5; write++) {
-    beginWrite();
-    commit();
-    ticks(25);
-    endWrite();
-  }
+  ticks(100);
+  endWrite();
   ticks(20);
   assert.deepEqual([told, monitor.isBlocking], [["stalled"], false]);
   ticks(1);
-  assert.deepEqual([told, monitor.refusal], [["stalled", "works"], undefined]);
+  assert.deepEqual([told, monitor.refusal, monitor.stalls], [["stalled", "works"], undefined, 1]);
 });

@@ -2,9 +2,9 @@ import { type Failure, fail } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { RawNode } from "../../raft/index.ts";
 import type { DiskCall, DiskPort, ErrorLogger, TextPort } from "../ports.ts";
-import { CommitLatency } from "./commit-latency.ts";
+import { Streak } from "./streak.ts";
 
-/** A disk counts as working again when no call was overdue for this many election timeouts. */
+/** A disk counts as working again this many election timeouts after its overdue call. */
 const RECOVERY_TIMEOUTS = 2;
 
 export interface DiskMonitorOptions {
@@ -22,8 +22,6 @@ export interface DiskMonitorOptions {
    * none.
    */
   readonly oldestWrite: () => number | undefined;
-  /** How long the latest commit of the page file took to write. */
-  readonly pageCommitMs: () => number;
   readonly events: { refusalChanged(refusal: Failure | undefined): void };
 }
 
@@ -31,31 +29,16 @@ type Condition =
   | { readonly kind: "working" }
   /** The call has taken as long as a request may, but no entry waits for it. */
   | { readonly kind: "hanging"; readonly call: DiskCall }
-  /** The call has held up entries for too long, and is still under way. */
+  /** The call has taken as long as a request may, and entries wait for it. */
   | { readonly kind: "blocking"; readonly call: DiskCall }
-  /**
-   * The call has ended. This phase keeps a disk that is slow on every call from counting as working
-   * between the calls.
-   */
+  /** The call has ended, and the member gets the entries that it has missed. */
   | { readonly kind: "recovering"; readonly call: DiskCall; readonly ticksLeft: number };
-
-/** Counts for how many ticks in a row a value has been the same. Undefined does not count. */
-class Streak {
-  #value: unknown;
-  ticks = 0;
-
-  ticked(value: unknown): void {
-    if (value === undefined) this.ticks = 0;
-    else this.ticks = value === this.#value ? this.ticks + 1 : 1;
-    this.#value = value;
-  }
-}
 
 /**
  * Decides whether the disk of this member is stalled, and whether the member refuses calls for that
- * reason. It refuses them when a single file call has held up entries for too long. How long that
- * is grows with the time that the cluster needs to commit, so that a cluster in which all disks are
- * slow keeps its leader and its clients. A call that hangs while nothing waits is only reported.
+ * reason. A disk is stalled when a single file call takes longer than a request may. Up to that
+ * limit it is only slow, and a request that waits for it can still succeed. The member refuses calls
+ * if entries wait for the stalled disk. A call that hangs while nothing waits is only reported.
  *
  * Time is counted in ticks, so a pause of the whole process does not count against the disk.
  */
@@ -63,7 +46,6 @@ export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   readonly #electionTicks: number;
   readonly #requestTicks: number;
-  readonly #commits = new CommitLatency();
   readonly #call = new Streak();
   readonly #write = new Streak();
   readonly #applying = new Streak();
@@ -100,6 +82,16 @@ export class DiskMonitor {
     return this.#applying.ticks > 1;
   }
 
+  /** Whether the same write of the log has been under way since the previous tick. */
+  get isLogSlow(): boolean {
+    return this.#write.ticks > 1;
+  }
+
+  /** For how long the oldest file call or write of the log has lasted, to within a tick. */
+  get waitMs(): number {
+    return Math.max(this.oldestCallMs, (this.#write.ticks - 1) * this.#options.tickMs);
+  }
+
   /** For how long the same file call has been the oldest under way, to within a tick. */
   get oldestCallMs(): number {
     return Math.max(0, this.#call.ticks - 1) * this.#options.tickMs;
@@ -121,7 +113,6 @@ export class DiskMonitor {
     const { disk, node, state, oldestWrite } = this.#options;
     const status = node.status();
     const call = disk.oldestCall;
-    this.#commits.ticked(status);
     this.#call.ticked(call);
     this.#write.ticked(oldestWrite());
     this.#applying.ticked(status.commit > state.appliedIndex ? state.appliedIndex : undefined);
@@ -134,27 +125,14 @@ export class DiskMonitor {
       const ticksLeft = RECOVERY_TIMEOUTS * this.#electionTicks;
       return { kind: "recovering", call: before.call, ticksLeft };
     }
-    if (call !== undefined && this.#holdsUpEntries()) return { kind: "blocking", call };
+    const isOverdue = call !== undefined && this.#call.ticks > this.#requestTicks;
+    const holdsUpEntries =
+      this.#write.ticks > this.#requestTicks || this.#applying.ticks > this.#electionTicks;
+    if (isOverdue && holdsUpEntries) return { kind: "blocking", call };
     if (before.kind === "recovering" && before.ticksLeft > 1) {
       return { ...before, ticksLeft: before.ticksLeft - 1 };
     }
-    const isHanging = call !== undefined && this.#call.ticks > this.#requestTicks;
-    return isHanging ? { kind: "hanging", call } : { kind: "working" };
-  }
-
-  /**
-   * Whether the oldest file call has delayed entries for too long. For the log, the limit follows
-   * from the cluster's commit latency, which shows how fast the other members' logs are. Nothing
-   * shows that for their page files, so the limit for the page file is higher: by an election
-   * timeout, and by twice the time that its own last commit took.
-   */
-  #holdsUpEntries(): boolean {
-    const { pageCommitMs, tickMs } = this.#options;
-    const forLog = this.#electionTicks + 2 * this.#commits.ticks;
-    const forPages = forLog + this.#electionTicks + (2 * pageCommitMs()) / tickMs;
-    const exceeds = (waiting: Streak, allowedTicks: number): boolean =>
-      Math.min(this.#call.ticks, waiting.ticks) > Math.min(allowedTicks, this.#requestTicks);
-    return exceeds(this.#write, forLog) || exceeds(this.#applying, forPages);
+    return isOverdue ? { kind: "hanging", call } : { kind: "working" };
   }
 
   #enter(after: Condition): void {

@@ -1,0 +1,98 @@
+import type { Message } from "../../../wire/proto/index.ts";
+import { idToHex } from "../../../state/cluster/index.ts";
+import { NONE, type RawNode, type Status } from "../../raft/index.ts";
+import type { LeaderTransfer } from "../leader/leader-transfer.ts";
+import type { BasicLogger } from "../ports.ts";
+import type { DiskMonitor } from "./disk-monitor.ts";
+import { Followers } from "./followers.ts";
+import { OwnProgress, type OwnProgressOptions } from "./own-progress.ts";
+import { withReport } from "./report.ts";
+import { Streak } from "./streak.ts";
+import { judgeLeader, type LeaderFacts, type Verdict } from "./verdict.ts";
+
+/**
+ * A leader that has stepped down has the longest log, and would win again. So it leaves the others
+ * this many election timeouts to elect one of them.
+ */
+const ABSTAIN_TIMEOUTS = 4;
+
+export interface HealthMonitorOptions extends OwnProgressOptions {
+  readonly memberId: bigint;
+  readonly node: Pick<RawNode, "abstain" | "status" | "stepDown">;
+  readonly diskMonitor: OwnProgressOptions["diskMonitor"] &
+    Pick<DiskMonitor, "isBlocking" | "refusal">;
+  readonly leaderTransfer: Pick<LeaderTransfer, "isResigning" | "resign">;
+  readonly logger: Pick<BasicLogger, "warn">;
+  readonly spawn: (work: Promise<unknown>) => void;
+  readonly wake: () => void;
+}
+
+/** Gathers the facts for `judgeLeader` at each tick, and carries its verdict out. */
+export class HealthMonitor {
+  readonly #options: HealthMonitorOptions;
+  readonly #own: OwnProgress;
+  readonly #followers: Followers;
+  readonly #uncommitted = new Streak();
+  readonly #offeredFor = new Set<bigint>();
+  #abstainsUntil = Number.NEGATIVE_INFINITY;
+
+  constructor(options: HealthMonitorOptions) {
+    this.#options = options;
+    this.#own = new OwnProgress(options);
+    this.#followers = new Followers(options);
+  }
+
+  /** Adds the report of this member to its answer to a heartbeat. */
+  reported(answer: Message): Message {
+    return withReport(answer, this.#own.report);
+  }
+
+  heartbeatAnswered(answer: Message): void {
+    this.#followers.heartbeatAnswered(answer);
+  }
+
+  /** To be called with each tick of raft's clock, after the disk monitor. */
+  ticked(): void {
+    const { node, diskMonitor, time } = this.#options;
+    const status = node.status();
+    this.#own.ticked();
+    if (status.softState.lead !== NONE) this.#abstainsUntil = Number.NEGATIVE_INFINITY;
+    const facts = this.#observe(status);
+    if (status.softState.role === "leader") this.#act(judgeLeader(facts, this.#options));
+    node.abstain(diskMonitor.refusal !== undefined || time.now() < this.#abstainsUntil);
+  }
+
+  #observe(status: Status): LeaderFacts {
+    const { diskMonitor, tickMs } = this.#options;
+    const { commit, lastIndex, configuration, progress } = status;
+    this.#uncommitted.ticked(commit < lastIndex ? commit : undefined);
+    for (const id of this.#offeredFor) {
+      if (progress.get(id)?.state === "replicate") this.#offeredFor.delete(id);
+    }
+    return {
+      voters: configuration.voters.incoming.length,
+      followers: this.#followers.ticked(status),
+      disk: diskMonitor.isBlocking ? "blocking" : diskMonitor.isStalled ? "hanging" : "working",
+      uncommittedMs: this.#uncommitted.ticks * tickMs,
+      clockLagMs: this.#own.clockLagMs,
+      offeredFor: this.#offeredFor,
+    };
+  }
+
+  #act(verdict: Verdict): void {
+    const { node, leaderTransfer, logger, memberId, time, electionMs, spawn, wake } = this.#options;
+    if (verdict.kind === "stay" || leaderTransfer.isResigning) return;
+    logger.warn("the leader hands over, since the other members would do better", {
+      "local-member-id": idToHex(memberId),
+      reason: verdict.reason,
+    });
+    if (verdict.kind === "step down") {
+      this.#abstainsUntil = time.now() + ABSTAIN_TIMEOUTS * electionMs;
+      node.stepDown();
+      wake();
+      return;
+    }
+    if (verdict.receiver !== undefined) this.#offeredFor.add(verdict.receiver);
+    spawn(leaderTransfer.resign(verdict.to));
+  }
+}
