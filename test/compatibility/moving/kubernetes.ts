@@ -39,12 +39,15 @@ export class Kubernetes {
   readonly #expected = new Map<string, string | undefined>();
   /** The revisions of all events of one watch, which is never opened again. */
   readonly #watched = new Set<string>();
+  readonly #name: string;
   readonly #service: Service;
   readonly #send: Send;
   #writers: Promise<void>[] = [];
   #isStopped = false;
 
-  constructor(shell: Shell, port: number, endpoints: readonly string[]) {
+  /** Servers that share a cluster need different names, with which their objects begin. */
+  constructor(shell: Shell, port: number, endpoints: readonly string[], name = "kube-apiserver") {
+    this.#name = name;
     // The interval is shorter than the default, so that both programs compact during the move.
     const FLAGS = `
       --etcd-servers=${endpoints.join()} --etcd-compaction-interval=15s
@@ -54,7 +57,7 @@ export class Kubernetes {
       --tls-cert-file=server.pem --tls-private-key-file=server-key.pem --client-ca-file=ca.pem
       --service-account-key-file=server.pem --service-account-signing-key-file=server-key.pem
       --service-account-issuer=https://localhost --authorization-mode=RBAC`;
-    this.#service = shell.start("kube-apiserver", '"$KUBE_APISERVER" $FLAGS', {
+    this.#service = shell.start(name, '"$KUBE_APISERVER" $FLAGS', {
       KUBE_APISERVER,
       FLAGS,
     });
@@ -74,7 +77,9 @@ export class Kubernetes {
       .on("line", (line) => this.#watched.add(JSON.parse(line).object.metadata.resourceVersion))
       // A broken watch shows as missing events.
       .on("error", () => {});
-    this.#writers = Array.from({ length: WRITERS }, (_, i) => this.#keepWriting(`w${i}`));
+    this.#writers = Array.from({ length: WRITERS }, (_, i) =>
+      this.#keepWriting(`${this.#name}-w${i}`),
+    );
   }
 
   /** Writes go on, and each member and the watch have all that were acknowledged so far. */

@@ -20,14 +20,17 @@ export interface Injection {
   readonly calls: string;
   /** What strace does to each of them, in the words of its option `inject`: `error=EIO:when=3`. */
   readonly effect: string;
+  /** Only calls on these files are hit. By default, all are. */
+  readonly paths?: readonly string[] | undefined;
   /** The file to which strace writes a line for each of these calls. */
   readonly record?: string;
 }
 
 /** Resolves when the fault is in force for all threads. Rejects if strace cannot attach. */
 export async function inject(pid: number, injection: Injection): Promise<Heal> {
-  const { calls, effect, record = "/dev/null" } = injection;
+  const { calls, effect, paths = [], record = "/dev/null" } = injection;
   const options = ["-f", "-o", record, "-e", `trace=${calls}`, "-e", `inject=${calls}:${effect}`];
+  options.push(...paths.flatMap((path) => ["-P", path]));
   const strace = spawn("strace", [...options, "-p", `${pid}`], {
     stdio: ["ignore", "ignore", "pipe"],
   });
@@ -41,9 +44,9 @@ export async function inject(pid: number, injection: Injection): Promise<Heal> {
   };
 }
 
-/** Delays each write and each sync of a file by `delayMs`. */
-export function slowDisk(pid: number, delayMs: number): Promise<Heal> {
-  return inject(pid, { calls: `${WRITES},${SYNCS}`, effect: `delay_enter=${delayMs}ms` });
+/** Delays each write and each sync of these files, or of all, by `delayMs`. */
+export function slowDisk(pid: number, delayMs: number, paths?: readonly string[]): Promise<Heal> {
+  return inject(pid, { calls: `${WRITES},${SYNCS}`, effect: `delay_enter=${delayMs}ms`, paths });
 }
 
 /** No write and no sync of a file returns until the disk is healed. Reads go on. */

@@ -1,11 +1,12 @@
 /**
  * How long does a call through a healthy member wait when the leader is lost? A cluster of etcd and
  * one of quord go through each fault. No write and no renewed lease may be lost. In the last
- * scenarios all members are equally slow, and the elections are counted.
+ * scenarios all members are equally slow, and the elections are counted. Then `sweep.ts` compares
+ * the two programs on slow disks.
  *
  *   npm run suite -- failover [--trials 10] [--only etcd|quord] [--rate 100] [--seed N] [--quick]
- *       [--faults kill,stop,pause,cut,disk,follower-disk,busy,slow-disks,slower-disks]
- *       [--kills N] [--stops N] [--pauses N]
+ *       [--faults kill,stop,pause,cut,disk,follower-disk,busy,slow-disks,slower-disks,disk-sweep]
+ *       [--kills N] [--stops N] [--pauses N] [--cells REGEXP]
  *
  * `--quick` makes two trials of each fault, and has no limits on time: the callers only have to be
  * served again while the fault lasts.
@@ -16,6 +17,7 @@ import { slowDisk } from "../../lib/cluster/disk-faults.ts";
 import type { Program } from "../../lib/cluster/node.ts";
 import { median, quantile } from "../../lib/figures.ts";
 import { CALL_KINDS, type Call, Callers } from "./callers.ts";
+import { sweep } from "./sweep.ts";
 import { FAULTS, type Fault, needFaults, type Outcome, Trials } from "./trials.ts";
 
 /** No caller may go without success for longer, in nine of ten trials. */
@@ -30,10 +32,10 @@ const GOAL_MS: Readonly<Record<Fault, number>> = {
 
 /**
  * A fault outlasts a lease's TTL, so that the old leader returns with leases that it considers
- * expired.
+ * expired. It also outlasts the 7 s after which a disk counts as stalled.
  */
-const TIMED = { leaseTtlSeconds: 5, faultMsMin: 5_500, faultMsMax: 10_000 };
-const COUNTED = { leaseTtlSeconds: 600, faultMsMin: 3_000, faultMsMax: 120_000 };
+const TIMED = { leaseTtlSeconds: 5, faultMsMin: 8_500, faultMsMax: 10_000 };
+const COUNTED = { leaseTtlSeconds: 600, faultMsMin: 8_500, faultMsMax: 120_000 };
 
 /** A trial of quord begins this long after that of etcd, whose election is over by then. */
 const TURN_MS = 2_000;
@@ -46,20 +48,29 @@ interface Stress {
    * The delay of each write and sync. Without it, the members get as much load as they can take.
    */
   readonly diskMs?: number;
-  readonly electionsMax: number;
 }
 
 const STRESSES: Readonly<Record<string, Stress>> = {
-  busy: { name: "a busy cluster", seconds: 8, electionsMax: 0 },
-  "slow-disks": { name: "disks of 300 ms", seconds: 12, diskMs: 300, electionsMax: 0 },
-  // Each member may become the leader once, in case its disk is faster.
-  "slower-disks": { name: "disks of 1.5 s", seconds: 30, diskMs: 1_500, electionsMax: 3 },
+  busy: { name: "a busy cluster", seconds: 8 },
+  "slow-disks": { name: "disks of 300 ms", seconds: 12, diskMs: 300 },
+  "slower-disks": { name: "disks of 1.5 s", seconds: 30, diskMs: 1_500 },
 };
+
+const SWEEP = "disk-sweep";
 
 /** The number of callers of each kind at each member of the busy cluster. */
 const BUSY_CALLERS = 8;
 
-const args = readArguments(["trials", "faults", "kills", "pauses", "stops", "rate", "only"]);
+const args = readArguments([
+  "trials",
+  "faults",
+  "kills",
+  "pauses",
+  "stops",
+  "rate",
+  "only",
+  "cells",
+]);
 const { seed } = args;
 const perSecond = args.number("rate", { full: 100, quick: 100 });
 
@@ -155,7 +166,7 @@ function missedGoals(fault: Fault, outcomes: readonly Outcome[]): string[] {
 }
 
 async function endure(stress: Stress, program: Program): Promise<string[]> {
-  const { name, seconds, diskMs, electionsMax } = stress;
+  const { name, seconds, diskMs } = stress;
   const options = { seed, perSecond, mayCut: false };
   const trials = await Trials.start([program, program, program], options);
   const { cluster, load } = trials;
@@ -181,7 +192,7 @@ async function endure(stress: Stress, program: Program): Promise<string[]> {
       `half, ${lost} leases lost, slowest call ${slowest} ms`,
   );
   const problems: string[] = [];
-  if (elections > electionsMax) problems.push(`${elections} elections`);
+  if (elections > 0) problems.push(`${elections} elections`);
   if (writes === 0) problems.push("no write was acknowledged in the second half");
   if (lost > 0) problems.push(`${lost} renewed leases were lost`);
   problems.push(...(await trials.end()));
@@ -192,7 +203,8 @@ async function endure(stress: Stress, program: Program): Promise<string[]> {
 async function main(): Promise<string[]> {
   const only = args.text("only") as Program | undefined;
   const programs: readonly Program[] = only === undefined ? ["etcd", "quord"] : [only];
-  const known = Object.keys({ ...FAULTS, ...STRESSES });
+  // The sweep needs both programs.
+  const known = [...Object.keys({ ...FAULTS, ...STRESSES }), ...(only ? [] : [SWEEP])];
   const names = args.text("faults")?.split(",") ?? (args.isQuick ? Object.keys(FAULTS) : known);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) return [`there is no fault "${unknown}", only ${known.join(", ")}`];
@@ -202,7 +214,8 @@ async function main(): Promise<string[]> {
   for (const name of names) {
     const told = problems.length;
     const [stress, fault] = [STRESSES[name], name as Fault];
-    if (stress !== undefined) problems.push(...(await endure(stress, only ?? "quord")));
+    if (name === SWEEP) problems.push(...(await sweep(new RegExp(args.text("cells") ?? ""))));
+    else if (stress !== undefined) problems.push(...(await endure(stress, only ?? "quord")));
     else if (trialsOf(fault) > 0) problems.push(...(await series(fault, programs)));
     // Problems are printed at once, so that a run that is interrupted has reported them.
     for (const problem of problems.slice(told)) say(`    problem: ${problem.slice(0, 300)}`);

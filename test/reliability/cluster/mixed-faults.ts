@@ -13,7 +13,7 @@ import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { FAULTS, type Fault, needFaults, Trials } from "./trials.ts";
 
 /** The other programs lose a short lease when their disk hangs, and may never give up the lead. */
-const PLAN = { leaseTtlSeconds: 60, faultMsMin: 3_500, faultMsMax: 3_500 };
+const PLAN = { leaseTtlSeconds: 60, faultMsMin: 8_500, faultMsMax: 8_500 };
 
 const args = readArguments(["trials", "with", "faults", "rate"]);
 const faults = (args.text("faults")?.split(",") ?? Object.keys(FAULTS)) as Fault[];

@@ -22,6 +22,7 @@ import { type DnsServer, serveDns } from "../../lib/dns.ts";
 import { isWithin, Machine, runWithin } from "../../lib/machine.ts";
 import { freePort } from "../../lib/processes.ts";
 import { needProgram } from "../../lib/system-programs.ts";
+import { longestGapMs, memberFlags } from "./fixture.ts";
 
 const GAP_MS_MAX = 5_000;
 const DNS_FAILS_MS = 4_000;
@@ -64,34 +65,12 @@ const args = readArguments(["server", "seconds", "faults"]);
 const server = (args.text("server") ?? "quord") as Program;
 const faultMs = args.number("seconds", { full: 60, quick: 15 }) * 1_000;
 
-/** Clients come over TLS, with a certificate. */
-function startCluster({ dir }: Shell, ports: readonly number[]): Promise<Cluster> {
+function startCluster(shell: Shell, ports: readonly number[]): Promise<Cluster> {
   return Cluster.start({
     programs: HOSTS.map(() => server),
-    flags: [
-      `--cert-file=${dir}/server.pem`,
-      `--key-file=${dir}/server-key.pem`,
-      `--trusted-ca-file=${dir}/ca.pem`,
-      "--client-cert-auth=true",
-      "--watch-progress-notify-interval=5s",
-    ],
+    flags: memberFlags(shell),
     node: (number) => ({ host: HOSTS[number], secureUrl: `https://127.0.0.1:${ports[number]}` }),
   });
-}
-
-/**
- * The longest time between `from` and `until` in which some writer had no success. `writes` must
- * include earlier writes, because a writer whose call still hangs has no later ones.
- */
-function longestGapMs(writes: readonly Write[], from: number, until: number): number {
-  const gaps = [...Map.groupBy(writes, ({ writer }) => writer).values()].flatMap((own) => {
-    const acknowledged = own.filter(
-      ({ failure, endedAt }) => failure === undefined && endedAt > from,
-    );
-    const moments = [from, ...acknowledged.map(({ endedAt }) => Math.min(endedAt, until)), until];
-    return moments.slice(1).map((at, i) => at - moments[i]!);
-  });
-  return Math.max(...gaps);
 }
 
 function report(writes: readonly Write[], until: number): void {
