@@ -8,12 +8,16 @@ import { ROOT } from "../../test/lib/binaries.ts";
 import { SAMPLES } from "./samples.ts";
 import { type Suite, SUITES } from "./table.ts";
 
-/** The arguments of `npm run suite` for each suite without a sample, and for each `--planted`. */
+/** The samples of these suites leave out whole parts: the older releases, and the slow disks. */
+const BEYOND_SAMPLES: readonly string[] = ["releases", "failover --faults disk-sweep"];
+
+/** The arguments of `npm run suite` for what no sample covers, and for each `--planted`. */
 export function nightlyRuns(): string[] {
   const suites = Object.values(SUITES).flat();
   const sampled = new Set(SAMPLES.map((sample) => sample.split(" ")[0]));
   return [
     ...suites.map(({ name }) => name).filter((name) => !sampled.has(name)),
+    ...BEYOND_SAMPLES,
     ...suites.filter(hasPlantedBugs).map(({ name }) => `${name} --planted`),
   ];
 }

@@ -10,6 +10,7 @@ const CORE: readonly string[] = [
   ...MODULES.filter(({ kind }) => kind !== "edge").map(({ path }) => path),
   "src/state",
   "src/consensus",
+  "src/server/members-file",
   "test/reliability/sim/cluster",
   "test/reliability/sim/member",
   "test/reliability/sim/members-file",
