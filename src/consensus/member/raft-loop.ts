@@ -114,8 +114,8 @@ export class RaftLoop {
   /** How many times gathered requests were proposed. */
   #offers = 0;
   /**
-   * Whether this pass may still propose although a write is under way. It may do so once: if the log
-   * is slow, or after the end of a write during which nothing was proposed.
+   * Whether this pass may still propose although a write is under way. It may do so once: if the
+   * log is slow, or after the end of a write during which nothing was proposed.
    */
   #mayOvertake = false;
 
@@ -299,8 +299,8 @@ export class RaftLoop {
   }
 
   /**
-   * Adds what members of quord tell each other beyond raft. A proposal that comes back from a former
-   * leader has a term already, and keeps it.
+   * Adds what members of quord tell each other beyond raft. A proposal that comes back from a
+   * former leader has a term already, and keeps it.
    */
   #annotated(m: Message): Message {
     const { health, memberId } = this.#options;

@@ -206,8 +206,8 @@ export class RawNode {
 
   /**
    * Sets whether committed entries are handed out before they are durable on this member, which
-   * asynchronous storage does not do by default. A quorum has them, so they cannot be lost. The owner
-   * must keep its durable state from getting ahead of its durable log.
+   * asynchronous storage does not do by default. A quorum has them, so they cannot be lost. The
+   * owner must keep its durable state from getting ahead of its durable log.
    */
   applyUnstable(isAllowed: boolean): void {
     this.#appliesUnstable = isAllowed;

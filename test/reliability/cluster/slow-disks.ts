@@ -66,7 +66,8 @@ export async function runCell(cluster: Cluster, cell: Cell): Promise<CellOutcome
     // etcd's client gives a lease up when it has had no answer for the lease's TTL.
     const keptLease = pairs!.length === 1 && holders[i]!.exitCode === null;
     holders[i]!.kill();
-    return { client, ...served[i]!, keptLease };
+    const { puts, reads } = served[i]!;
+    return { client, puts, reads, keptLease };
   });
   return { services: await Promise.all(services), lockMs, elections };
 }

@@ -37,8 +37,9 @@ type Condition =
 /**
  * Decides whether the disk of this member is stalled, and whether the member refuses calls for that
  * reason. A disk is stalled when a single file call takes longer than a request may. Up to that
- * limit it is only slow, and a request that waits for it can still succeed. The member refuses calls
- * if entries wait for the stalled disk. A call that hangs while nothing waits is only reported.
+ * limit it is only slow, and a request that waits for it can still succeed. The member refuses
+ * calls if entries wait for the stalled disk. A call that hangs while nothing waits is only
+ * reported.
  *
  * Time is counted in ticks, so a pause of the whole process does not count against the disk.
  */

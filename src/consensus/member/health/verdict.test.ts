@@ -56,20 +56,22 @@ const ROWS: readonly Row[] = [
   ["it has handed over for that before", { offeredFor: new Set([3n]) }, [{}, WAITING], "stay"],
 ];
 
-const SOUND: Omit<Follower, "id"> = {
+const newFollower = (differences: Partial<Follower>, i: number): Follower => ({
+  id: BigInt(i + 2),
   activity: "idle",
   delayMs: 0,
   isVoter: true,
   isAhead: false,
   needsSnapshot: false,
   starvedMs: 0,
-};
+  ...differences,
+});
 
 for (const [claim, leader, followers, expected] of ROWS) {
   test(`the verdict on a leader is "${expected}" if ${claim}`, () => {
     const facts: LeaderFacts = {
       voters: 3,
-      followers: followers.map((follower, i) => ({ ...SOUND, id: BigInt(i + 2), ...follower })),
+      followers: followers.map(newFollower),
       disk: "working",
       uncommittedMs: 0,
       clockLagMs: 0,

@@ -73,7 +73,7 @@ export function judgeLeader(facts: LeaderFacts, timeouts: Timeouts): Verdict {
   const faster = sound.filter(({ delayMs }) => SLOWER_FACTOR * delayMs < excessLagMs);
   if (isMajority(faster)) return transfer(faster, "its lease clock falls behind");
 
-  // The fault may lie with the receiver's link. Then no leader does better, so each tries only once.
+  // The fault may lie with the receiver's link. Then no leader does better, so each tries once.
   const receiver = followers
     .filter(({ id, needsSnapshot }) => needsSnapshot && !offeredFor.has(id))
     .find((follower) => disk === "hanging" || isStarved(follower));

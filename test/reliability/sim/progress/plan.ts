@@ -59,7 +59,7 @@ export function drawProgressPlan(
   }
   const quiet = { spares: 0, clients: 2, watchers: 2, hasUsers: false, hasRollbacks: false };
   const plan = drawPlan(seed, ms);
-  // With the tiny commits of other plans, entries would soon wait for a page file behind a slow log.
+  // A commit of the page file waits for the log. With tiny commits, entries would soon wait, too.
   const hasSlowLog = faults.some(({ kind }) => kind === "slowLog");
   return {
     ...plan,

@@ -100,7 +100,7 @@ export class Progress {
       health.isHealthy(name, calledAt, clock.now) || (isDiskHung && request.kind === "renew");
     if (isHealthy) this.#checkTime(machine, `a ${request.kind}`, calledAt);
     else if (isDiskHung) {
-      // Once its disk is overdue, a member must end its calls within the bound, too: with a refusal.
+      // Once its disk is overdue, a member must refuse its calls within the bound.
       const overdueAt = Math.max(...incidents.map(({ from }) => from)) + OVERDUE_MS;
       this.#checkTime(machine, `a ${request.kind}`, Math.max(calledAt, overdueAt));
     }
