@@ -88,6 +88,7 @@ export class PrefixCopy {
       apply: (events) => this.#queue.run(() => this.#apply(prefix, events)),
       onStale: () => void this.#stale.add(prefix),
       onError: (error) => {
+        if (this.#failures.get(prefix) === error.message) return;
         this.#failures.set(prefix, error.message);
         this.#onChange();
       },
