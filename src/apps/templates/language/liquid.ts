@@ -66,8 +66,8 @@ function writing(name: string, write: (value: unknown, indent?: number) => strin
     const input = isJson && typeof value?.toJSON === "function" ? value : unwrap(value);
     const isCount = isJson && /[^ \t]/.test(`${indent ?? ""}`);
     const literal = write(input, isCount ? numberOf(indent) : indent);
-    const place = (this.context as Names).places.get(this.token);
-    const text = place === undefined ? literal : fitted(literal, place);
+    const places = (this.context as Names).places.get(this.token);
+    const text = places === undefined ? literal : fitted(literal, places);
     this.context.memoryLimit.use(text.length);
     return text;
   };

@@ -4,6 +4,8 @@ import { render } from "../testkit.ts";
 
 // The suite `releases` runs such scripts with a real shell.
 const VALUE = "{{ keys.x | json }}";
+const ASSIGNED = "{% assign a = keys.x | json %}";
+const SCRIPT = { target: "run.sh" };
 const x = "a$b'\\";
 const [PLAIN, ESCAPED] = [JSON.stringify(x), '"a\\u0024b\\u0027\\u005c"'];
 
@@ -19,6 +21,7 @@ test("JSON escapes what a shell would change, and only there", async () => {
     [`cat <<END\nEND\n${VALUE}`, PLAIN],
     [`<<: *a\nb: 1 << 20\nc: ${VALUE}`, PLAIN],
     ["#!/bin/sh\nA={{ keys.x | json | raw }}", PLAIN],
+    ["#!/bin/sh\ncat <<END | curl \\\n -u {{ keys.x | shell }}\nEND", "-u 'a$b'"],
     ["respond <<HTML\n{{ keys.x | line }}\nHTML", x],
     ['cat <<END\n{{ keys.x | replace: "$", "\\\\$" | line }}\nEND', "a\\$b"],
   ] as const) {
@@ -36,6 +39,41 @@ test("a value that a shell would change, and that has no other spelling, is refu
     const options = { target: "run.sh" };
     await assert.rejects(render(source, { x }, [], options), /the shell would change/, source);
     assert.match(await render(source, { x: "a 5$" }, [], options), /a 5\$/);
+  }
+});
+
+test("JSON is escaped if any branch or any use puts it into an expanding here-document", async () => {
+  for (const source of [
+    `{% if false %}cat <<'END'{% else %}cat <<END{% endif %}\n${VALUE}\nEND`,
+    `sh <<'END'\ncat <<X\n${VALUE}\nX\nEND`,
+    `sort <<END\na=${VALUE}\nEND`,
+    `${ASSIGNED}cat <<END\n{{ a }}\nEND\necho '{{ a }}'`,
+    `${ASSIGNED}cat <<END\n{{ a | default: 1 }}\nEND`,
+    `${ASSIGNED}cat <<END\n{{ 1 | json | append: a }}\nEND`,
+    "cat <<END\n{{ keys.x | json | strip_newlines | raw }}\nEND",
+  ]) {
+    assert.match(await render(source, { x: "$(a)" }), /\\u0024\(a\)/, source);
+  }
+});
+
+test("single quotes in a script are found by the shell's rules", async () => {
+  for (const before of [`a="$(curl -d '`, "curl -d'a=", "echo 'a\\' '", "echo $'\\'' '"]) {
+    const file = await render(`${before}{{ keys.x | json | raw }}`, { x }, [], SCRIPT);
+    assert.equal(file, before + ESCAPED);
+  }
+});
+
+test("a value neither ends its here-document nor changes the text after it", async () => {
+  for (const [source, harmful, harmless] of [
+    ["cat <<'END'\nA={{ keys.x | env }}\nEND", "a\nEND\nb", "$a\nENDS\nb"],
+    ["cat <<-END\nA={{ keys.x | shell }}\n\tEND", "a\n\tEND\nb", "END"],
+    ["cat <<'END'\n{{ keys.x | line }}\nEND", "END", "THE END"],
+    ["cat <<END\nA={{ keys.x | line }}\nEND", "a\\", "END"],
+    ["cat <<END\n{{ keys.x | line }}{{ keys.x | line }}\nEND", "(a)$", "(a)"],
+    ["cat <<END\n  END\n{{ keys.x | shell }}\nEND", "$a", "a"],
+  ] as const) {
+    await assert.rejects(render(source, { x: harmful }, [], SCRIPT), /the shell would/, source);
+    assert.ok((await render(source, { x: harmless }, [], SCRIPT)).includes(harmless), source);
   }
 });
 

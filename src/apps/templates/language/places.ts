@@ -10,18 +10,26 @@ import type { Surrounding } from "./surroundings.ts";
 export interface Place {
   /** Finds what the other reader would change in the result of a filter. */
   readonly harmful: RegExp;
-  readonly remedy: "escape" | "refuse";
+  /** The character after the result, with which a last `$` or backslash may become harmful. */
+  readonly next: string;
+  /** Why a harmful result is refused. Without this, it is escaped. */
+  readonly refusal?: string;
 }
 
 /** By the token of the filter whose result is written there. */
-export type Places = ReadonlyMap<Token, Place>;
+export type Places = ReadonlyMap<Token, readonly Place[]>;
 
 const IN_DOUBLE_QUOTES = /`|\$[\w{([@*#?$!-]/;
 const IN_HERE_DOCUMENT = /`|\$[\w{([@*#?$!-]|\\[\\$\n]/;
 /** After `NAME=`, or after a word and a space, the reader is unlikely to decode JSON's escapes. */
 const BEFORE_WORD = /(?:\w=|[\w"')][ \t]{1,80})$/;
 /** These filters leave a quoted value as it is. */
-const KEEPING = /^(?:raw|append|prepend|[lr]?strip|replace)$/;
+const KEEPING = /^(?:raw|append|prepend|default|[lr]?strip|strip_newlines|(?:replace|remove)\w*)$/;
+const EXPANDED =
+  "the shell would change a $, a backquote or a backslash of the value: set a variable with " +
+  "| shell, use a here-document with <<'END', or add | raw if this is meant";
+const ENDED =
+  "the shell would end the here-document at a line of the value: set a variable with | shell";
 
 export function placesOf(parts: readonly Part[], all: readonly Surrounding[], target = ""): Places {
   const sources: Pick<Surrounding, "variable" | "value">[] = [...all];
@@ -30,16 +38,20 @@ export function placesOf(parts: readonly Part[], all: readonly Surrounding[], ta
     sources.push({ variable: name!.content, value: value as Value });
   }
   const byVariable = Map.groupBy(sources, ({ variable }) => variable);
-  const places = new Map<Token, Place>();
+  const places = new Map<Token, Place[]>();
   for (const surrounding of all) {
     // A value may be quoted in an `assign` or a `capture`, and be written later.
     const values = new Set([surrounding.value]);
     for (const { filters, initial } of values) {
-      const filter = filters.findLast(({ name }) => !KEEPING.test(name));
-      const place = filter && placeOf(filter.name, surrounding, target);
-      if (place !== undefined) places.set(filter!["token"], place);
-      if (filter !== undefined) continue;
-      for (const token of [...initial.postfix, ...filters.flatMap(({ args }) => args)]) {
+      const at = filters.findLastIndex(({ name }) => !KEEPING.test(name));
+      const filter = filters[at];
+      if (filter !== undefined && Object.hasOwn(WRITING_FILTERS, filter.name)) {
+        const found = [placeOf(filter.name, surrounding, target), endOf(surrounding)];
+        if (!places.has(filter["token"])) places.set(filter["token"], []);
+        places.get(filter["token"])!.push(...found.filter((place) => place !== undefined));
+      }
+      const added = filters.slice(at + 1).flatMap(({ args }) => args);
+      for (const token of filter === undefined ? [...initial.postfix, ...added] : added) {
         if (Array.isArray(token)) continue;
         for (const { value } of byVariable.get(token.getText()) ?? []) values.add(value);
       }
@@ -49,8 +61,7 @@ export function placesOf(parts: readonly Part[], all: readonly Surrounding[], ta
 }
 
 function placeOf(filter: string, surrounding: Surrounding, target: string): Place | undefined {
-  const { value, before, open, hereDocument, isInScript } = surrounding;
-  if (!Object.hasOwn(WRITING_FILTERS, filter)) return undefined;
+  const { value, before, next, open, hereDocument, isInScript } = surrounding;
   const isJson = filter === "json" || filter === "yaml";
   const isRaw = value.filters.at(-1)?.name === "raw";
   // With `replace: "$", …`, the template escapes the value for the shell itself.
@@ -60,28 +71,39 @@ function placeOf(filter: string, surrounding: Surrounding, target: string): Plac
       ({ name, args: [from] }) =>
         name === "replace" && TypeGuards.isQuotedToken(from) && from.content === "$",
     );
-  const escape = (harmful: RegExp): Place | undefined =>
-    isJson ? { harmful, remedy: "escape" } : undefined;
+  const escape = (harmful: RegExp): Place | undefined => (isJson ? { harmful, next } : undefined);
   const refuse = (harmful: RegExp): Place | undefined =>
-    isInScript && !isTrusted ? { harmful, remedy: "refuse" } : undefined;
-  if (isJson && open === "'") return escape(hereDocument === "expanding" ? /['$`\\]/ : /'/);
+    isInScript && !isTrusted ? { harmful, next, refusal: EXPANDED } : undefined;
+  if (isJson && open === "'") {
+    // Branches can hide that the quotes are closed, so a script gets no bare `$` there either.
+    return escape(hereDocument === "expanding" ? /['$`\\]/ : isInScript ? /['$`]/ : /'/);
+  }
   if (/\.(?:tf|tfvars|hcl)$/.test(target) && !isInScript) return escape(/\$\{/);
   if (hereDocument === "expanding") {
     const isDecoded = isJson && (filter === "yaml" || isRaw || !BEFORE_WORD.test(before));
-    return isDecoded ? escape(IN_HERE_DOCUMENT) : refuse(IN_HERE_DOCUMENT);
+    return isDecoded || !isInScript ? escape(IN_HERE_DOCUMENT) : refuse(IN_HERE_DOCUMENT);
   }
   if (isInScript && !hereDocument)
     return isJson && open !== "#" ? refuse(IN_DOUBLE_QUOTES) : undefined;
   return /\.ya?ml$/.test(target) ? escape(ESCAPED_IN_YAML) : undefined;
 }
 
+/** After a line that ends the here-document, the shell would run the rest as commands. */
+function endOf({ value, before, next, endWords, isInScript }: Surrounding): Place | undefined {
+  if (!isInScript || endWords.length === 0 || value.filters.at(-1)?.name === "raw")
+    return undefined;
+  const start = before.trim() === "" ? "(?:^|\n)" : "\n";
+  const words = endWords.join("|").replaceAll(".", "\\.");
+  return { harmful: new RegExp(`${start}[ \t]*(?:${words})\n`), next, refusal: ENDED };
+}
+
 /** The result of a filter, spelled so that it arrives whole. Throws if it has no such spelling. */
-export function fitted(literal: string, { harmful, remedy }: Place): string {
-  if (literal.search(harmful) < 0) return literal;
-  if (remedy === "escape")
-    return literal.replace(/\\\\|[<'$`]/g, coded).replace(ESCAPED_IN_YAML, coded);
-  throw new Error(
-    "the shell would change a $, a backquote or a backslash of the value: set a variable with " +
-      "| shell, use a here-document with <<'END', or add | raw if this is meant",
-  );
+export function fitted(literal: string, places: readonly Place[]): string {
+  const harmed = places.filter(({ harmful, next }) => {
+    const at = (literal + next).search(harmful);
+    return at >= 0 && at < literal.length;
+  });
+  if (harmed.length === 0) return literal;
+  for (const { refusal } of harmed) if (refusal !== undefined) throw new Error(refusal);
+  return literal.replace(/\\\\|[<'$`]/g, coded).replace(ESCAPED_IN_YAML, coded);
 }
