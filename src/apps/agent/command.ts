@@ -56,15 +56,18 @@ SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys
   run: async ({ args, context: stdout }, flags) => {
     if (args.length > 0) throw new UsageError("the agent takes no arguments, only flags");
     const { config: file, "dry-run": isDryRun } = flags;
-    if (flags.check)
-      await readPlan(file)
-        .then(warned)
-        .then(() => stdout.write(`${file} is valid\n`));
+    if (flags.check) await check(file, stdout);
     else if (flags.once || isDryRun)
       await runOnce(file, { isDryRun, timeoutMs: flags.timeout, stdout });
     else await serve(file);
   },
 });
+
+async function check(file: string, stdout: Output): Promise<void> {
+  const errors = warned(await readPlan(file)).parts.flatMap((part) => part.errors ?? []);
+  if (errors.length > 0) throw new Exit(EXIT.error, errors.join("\n"));
+  stdout.write(`${file} is valid\n`);
+}
 
 async function serve(file: string): Promise<void> {
   const started = Promise.withResolvers<Agent>();

@@ -11,6 +11,7 @@ const KEYS = {
   body: "10m",
   urls: '["https://a:9200","https://b:9200"]',
   roles: '["admin-ro","read:users","10.0.0.11"]',
+  letters: '["a"]',
   none: "[]",
   app: '{"on":false}',
   "log/file": "f",
@@ -89,11 +90,24 @@ claim("stored JSON is cut as text where text is needed", [
   ["keys.urls | slice: 1, 1 | json", '["https://b:9200"]', "json"],
   ["keys.urls | slice: 1, 1 | shell", "'https://b:9200'", "json"],
   ["keys.urls | parse_json | slice: 1, 1 | join", "https://b:9200"],
-  ['(keys.urls | first) == "[" and (keys.app | last) == "}"', "true"],
-  ['{% if keys.none[0] == "[" and keys.word[0] != "[" %}list{% endif %}', "list"],
+  ['(keys.urls | first) == "[" and (keys.app | last) == "}"', "true", "json"],
+  ['{% if keys.none[0] == "[" and keys.word[0] != "[" %}list{% endif %}', "list", "json"],
   ["keys.urls.size", "2", "json"],
   ["keys.urls | size", "2", "json"],
   ["{{ keys.urls | raw | size }} {{ services.api[0].tags | json | size }}", "35 9"],
+]);
+
+claim("the bracket of one stored list says nothing of another value", [
+  [`{{ keys.letters[0] }} {{ keys.word[0] == "[" }}`, "a false", "json"],
+  ['{% if keys.none[0] == "[" and keys.gone[0] != "[" %}one{% endif %}', "one", "json"],
+  ['{% assign a = keys.urls[0] %}{% assign b = keys.roles[0] %}{{ "[" == a }}', "true", "json"],
+  ['(keys.urls | raw | first) == "["', "true"],
+]);
+
+claim("a version is no number with a unit", [['"1.2.3rc" < "1.2.4rc"', "true"]]);
+
+claim("a loop takes reversed: true", [
+  ["{% for i in (1..2) reversed: true %}{{ i }}{% endfor %}", "21"],
 ]);
 
 claim("other operations with two sensible results warn", [
@@ -128,7 +142,7 @@ claim("a field that cannot exist is an error, also in a condition and before def
   ['services.api[0].metadata | has: "weight", "auto"', "true"],
 ]);
 
-test("a word that would have no effect is refused at the load", () => {
+test("a word that would have no effect is found at the load, and fails the rendering", async () => {
   const loop = (rest: string): string => `{% for i in services.api ${rest} %}{% endfor %}`;
   for (const [source, message] of [
     [loop("if i.is_ip"), /t:1:1: "if i.is_ip" has no effect; a loop takes/],
@@ -152,9 +166,12 @@ test("a word that would have no effect is refused at the load", () => {
     ['{{ services.api | has_exp: "i", "i.port 80" }}', /no operator or filter/],
     ["{{ keys | sort: reverse: true }}", /no argument with the name reverse/],
   ] as const) {
-    assert.throws(() => parse(source), message, source);
+    assert.match(parse(source).error!, message, source);
+    await assert.rejects(render(source), message, source);
   }
-  parse(`${loop("reversed, limit:2 offset : continue # the rest")}{% capture "a" %}{% endcapture %}
+  const sound =
+    parse(`${loop("reversed, limit:2 offset : continue # the rest")}{% capture "a" %}{% endcapture %}
     {% case 1 %}{% # a b %}{% comment a %}{{ a b }}{% endcomment %}{% when 1, 2 or 3 %}{% endcase %}
     {% raw %}{{ a b }}{% endraw %}{% if keys.a not contains keys[ keys["]"] ] %}{% endif %}`);
+  assert.equal(sound.error, undefined);
 });

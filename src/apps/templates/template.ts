@@ -30,6 +30,11 @@ export class Template {
   /** What is probably a mistake, but does not keep the template from being used. */
   readonly warnings: readonly string[];
   /**
+   * Why each rendering fails: a word without effect, or a field that cannot exist. Earlier releases
+   * load such a template, so it must not keep an upgraded agent from starting.
+   */
+  readonly error: string | undefined;
+  /**
    * The services that the template names. It includes `*` if the template uses `services` as a
    * whole, or looks one up by a variable.
    */
@@ -51,11 +56,10 @@ export class Template {
       throw this.#placed(error);
     }
     const analysis = liquid.analyzeSync(this.#parts);
-    const [mistake = unreadIn(this.text)] = [
-      ...mistakesOf(this.text, analysis, given),
-      ...unknownFieldsIn(this.#parts),
-    ];
+    const [mistake] = mistakesOf(this.text, analysis, given);
     if (mistake !== undefined) throw errorOf(file, mistake);
+    const [unread = unreadIn(this.text)] = unknownFieldsIn(this.#parts);
+    this.error = unread && errorOf(file, unread).message;
     const named = analysis.globals["services"]?.map(({ segments }) => segments[1]) ?? [];
     this.services = named.map((name) => (typeof name === "string" ? name : ALL_SERVICES));
     this.#maps = mapsIn(this.text.split("\n"), analysis);
@@ -69,6 +73,7 @@ export class Template {
    * time limit. Calls `warn` where the stored values give an operation two sensible results.
    */
   async render(snapshot: Snapshot, warn: (warning: string) => void): Promise<Uint8Array> {
+    if (this.error !== undefined) throw new Error(this.error);
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Names(variables, liquid.options, {}, { liquid });
     context.maps = this.#maps;

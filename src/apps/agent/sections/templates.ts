@@ -47,6 +47,7 @@ function partOf(batch: readonly LoadedTemplate[]): Part {
     files,
     settings: batch.map(({ options, template }) => ({ options, text: template.text })),
     warnings: batch.flatMap(({ template }) => template.warnings),
+    errors: batch.flatMap(({ template }) => template.error ?? []),
     start: ({ cluster, logger }) => asRunning(startTemplates(batch, cluster, logger), files),
     once: ({ cluster, logger }, once) => renderOnce(batch, cluster, { ...once, logger }),
   };

@@ -9,7 +9,7 @@ export const DOUBTS = {
     "(x | parse_json) contains searches for whole items, and (x | join) contains for text",
   json:
     "the text holds JSON; " +
-    "write x | parse_json | size or slice for its items, and x | raw | size or slice for its characters",
+    "before size, slice, first or last, write x | parse_json for its items, and x | raw for its characters",
   empty:
     'an empty list or map of JSON counts as empty; write (x | parse_json) == empty, or x == ""',
   join: "join also puts its separator between the items of inner lists; join each of them in a loop",

@@ -168,8 +168,9 @@ function isAfterText({ token }: Call): boolean {
 
 function endOf(name: "first" | "last"): Handler {
   return function (value: unknown): unknown {
-    const end = usual(this, name, isAfterText(this) ? value : itemsOf(value));
-    if (isJsonText(value)) (this.context as Names).ends.set(usual(this, name, value), end);
+    if (isAfterText(this)) return usual(this, name, value);
+    const end = usual(this, name, itemsOf(value));
+    (this.context as Names).noteEnd(value, name === "first" ? 0 : -1, end);
     return end;
   };
 }

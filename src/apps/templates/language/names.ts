@@ -32,19 +32,39 @@ export class Names extends Context {
   /** The last doubt at each tag or output. */
   readonly doubts = new Map<Token | undefined, Doubt>();
   /**
-   * For each bracket of stored JSON, the last item that `first`, `last` or `[0]` took beside it.
-   * That item also equals the bracket, since `keys.a[0] == "["` asks whether a text is a list.
+   * For each bracket of stored JSON, the items that `first`, `last` or `[0]` took beside it.
+   * An item maps to false once an equal one was taken from another kind of value.
    */
-  readonly ends = new Map<unknown, unknown>();
+  readonly #ends = new Map<unknown, Map<unknown, boolean>>();
 
   doubt(doubt: Doubt): void {
     this.doubts.set(this.token, doubt);
+  }
+
+  /** Notes that `item` was taken from the beginning (0) or the end (-1) of `whole`. */
+  noteEnd(whole: unknown, at: 0 | -1, item: unknown = null): void {
+    if (isJsonText(whole)) {
+      const items = this.#ends.get(whole.at(at)) ?? new Map<unknown, boolean>();
+      this.#ends.set(whole.at(at), items.set(item, true));
+    } else for (const items of this.#ends.values()) if (items.has(item)) items.set(item, false);
+  }
+
+  /**
+   * Whether an item stands for its bracket, since `keys.a[0] == "["` asks whether a text is a list.
+   * Equal items of two values cannot be told apart, so this warns.
+   */
+  isBeside(item: unknown, bracket: unknown): boolean {
+    const isLatest = this.#ends.get(bracket)?.get(item ?? null);
+    if (isLatest !== undefined) this.doubt("json");
+    return isLatest === true;
   }
 
   override _getFromScope(scope: unknown, path: Path, isStrict = this.strictVariables): unknown {
     const names = typeof path === "string" ? path.split(".") : path;
     let value = scope;
     let parent: unknown;
+    // For a missing key, the loop ends before `[0]`.
+    if (names.at(-1) === 0) this.noteEnd(undefined, 0);
     for (let at = 0; at < names.length && value !== undefined && value !== null; ) {
       const [text, outer] = [value, structureOf(value)];
       let count = 1;
@@ -58,7 +78,7 @@ export class Names extends Context {
         const isAsked = this.isInCondition && at + count === names.length;
         if (isAsked && allFolders.has(value as object) && !this.#readsAsMap(names)) return null;
       }
-      if (names[at] === 0 && isJsonText(text)) this.ends.set(text[0], value);
+      if (names[at] === 0) this.noteEnd(text, 0, value);
       if (names[at] === "size" && isJsonText(text) && !isKey) this.doubt("json");
       const problem = value === undefined && fieldProblem(outer, `${toValue(names[at])}`, parent);
       if (problem) throw new Error(`undefined variable: ${shown(names, at + 1)}; ${problem}`);

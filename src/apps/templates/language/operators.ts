@@ -9,7 +9,7 @@ const FALSE = /^(?:false|no|off|0)$/i;
 /** A duration, a size or a share, such as `30s` or `1.5 GiB`. Their order as text would mislead. */
 const QUANTITY = /^-?(?:\d[\d.]{0,20} ?(?:[nu\xb5m]?s|sec|min|[hdwb%]|[kmgt]i?b?)){1,4}$/i;
 /** Captures what follows a number, if no further digit does. */
-const UNIT = /^-?\d[\d.]* ?([a-z\xb5%/]+)$/i;
+const UNIT = /^-?\d+(?:\.\d+)? ?([a-z\xb5%/]+)$/i;
 /**
  * Integers of this length, such as ids, are compared as BigInt, since a number would round them.
  */
@@ -41,7 +41,7 @@ export function equals(left: unknown, right: unknown, context: Names): boolean {
     if (isEqual && [left, right].some(isJsonText)) context.doubt("empty");
     return isEqual;
   }
-  if (context.ends.has(right) && (context.ends.get(right) ?? null) === (left ?? null)) return true;
+  if (context.isBeside(left, right) || context.isBeside(right, left)) return true;
   const [a, b] = operandsOf(left, right, context);
   if (Array.isArray(a) || Array.isArray(b)) {
     const [first, second] = [structureOf(left), structureOf(right)];

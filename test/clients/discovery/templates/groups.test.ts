@@ -202,6 +202,18 @@ describe("files that share only their reload", () => {
     await until(() => read("loaded") === "cert\ncert key\n");
   });
 
+  test("go on beside one with a word that has no effect, which fails --check", async (t) => {
+    const { agent, rotate, read, path } = pair(t, { source: "dropped" }, {});
+    writeFileSync(path("dropped"), "{{ keys.pem 2 }}");
+    await rotate("1");
+    await agent.start();
+    await agent.logs(/key\.pem.*dropped:1:1: .*no effect/);
+    await until(() => read("loaded") === "1\n");
+    const { code, stderr } = await agent.run("--check");
+    assert.match(stderr, /dropped:1:1: .*no effect/);
+    assert.equal(code, 1);
+  });
+
   test("are shown and written by --dry-run and --once, which report the failed one", async (t) => {
     const { agent, rotate, read } = pair(t, {}, {});
     await rotate("1", "two words");
