@@ -668,3 +668,14 @@ test("gathered requests wait for one write, also if further writes follow withou
   await bench.sync();
   assert.deepEqual([forwarded(), bench.writes.length], [1, 1]);
 });
+
+test("a candidate leads only when its own vote is durable (thesis §3.8)", async () => {
+  const it = new Bench();
+  it.receive(message({ type: MESSAGE_TYPE.timeoutNow, to: 1n, from: 2n }));
+  for (const from of [2n, 3n]) {
+    it.receive(message({ type: MESSAGE_TYPE.voteResp, to: 1n, from, term: 1 }));
+  }
+  assert.equal(it.node.status().softState.role, "candidate");
+  await it.sync();
+  assert.equal(it.node.status().softState.role, "leader");
+});
