@@ -252,7 +252,8 @@ function* firstAllowed(
   if (context.authorizer.refusal(caller, "user") !== undefined) return [];
   const check = context.check(caller);
   for (const [i, id] of ids.entries()) {
-    if ((yield* check.useLease(id)) !== undefined) return ids.slice(0, i);
+    const refusal = refusalOfUnknown(context, id) ?? (yield* check.useLease(id));
+    if (refusal !== undefined) return ids.slice(0, i);
   }
   return ids;
 }
@@ -262,7 +263,14 @@ function* refusalToRenew(
   caller: Caller,
   id: bigint,
 ): Slices<ErrorName | undefined> {
-  return context.authorizer.refusal(caller, "user") ?? (yield* context.check(caller).useLease(id));
+  const refusal = context.authorizer.refusal(caller, "user") ?? refusalOfUnknown(context, id);
+  return refusal ?? (yield* context.check(caller).useLease(id));
+}
+
+/** A member with a stalled disk misses new leases, so it cannot tell who may renew them. */
+function refusalOfUnknown({ member, state }: HandlerContext, id: bigint): ErrorName | undefined {
+  const isOutdated = member.disk.refusal !== undefined && state.auth.isEnabled;
+  return isOutdated && state.lessor.get(id) === undefined ? "diskStalled" : undefined;
 }
 
 /**

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { api, fail, RPC } from "../../../wire/proto/index.ts";
-import { clusterTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { clusterTest, GUEST, OWNER } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import { FakeCall } from "../testkit.ts";
 import { failureFor } from "./stalled-disk.ts";
 
@@ -58,3 +58,26 @@ test("only a refused write of etcd's Go client gets the error that makes it try 
     assert.equal(message, isReworded ? "there is no connection available" : fail(error).message);
   }
 });
+
+clusterTest(
+  "a member whose disk hangs forwards the renewals whose permissions it can check",
+  async ({ leader, follower, sleep, enableAuth }) => {
+    await enableAuth();
+    follower.diskMs = () => 60_000;
+    // The member has withdrawn when the second lease is granted.
+    for (const ID of [1n, 2n]) {
+      await leader.call(RPC.Lease.LeaseGrant, { ID, TTL: 600 }, OWNER);
+      await leader.call(RPC.KV.Put, { key: bytes(`own/${ID}`), lease: ID }, OWNER);
+      await sleep(10_000);
+    }
+    const renew = RPC.Lease.LeaseKeepAlive;
+    const allowed = follower.open(renew, { ID: 1n }, OWNER);
+    const refused = [1n, 2n].map((ID) => follower.open(renew, { ID }, GUEST));
+    await sleep(100);
+    assert.equal(allowed.answers[0]?.TTL, 600);
+    assert.deepEqual(
+      refused.map(({ outcome }) => outcome),
+      ["permissionDenied", "diskStalled"],
+    );
+  },
+);
