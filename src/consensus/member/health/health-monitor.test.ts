@@ -10,6 +10,7 @@ class Member {
   readonly acts: string[] = [];
   readonly disk = {
     waitMs: 0,
+    isLogSlow: false,
     isApplyingStuck: false,
     isStalled: false,
     isBlocking: false,
@@ -171,13 +172,13 @@ test("a slow disk that delays nothing, hiccups, and a long pause of all cost no 
   assert.deepEqual(cluster.ticks(10), []);
 });
 
-test("a leader with a stalled disk abstains, and hands over once the other disks work", () => {
+test("a leader with a stalled disk abstains, and hands over once the other logs work", () => {
   const cluster = new Cluster();
-  for (const { disk } of cluster.followers) disk.waitMs = 3600;
+  for (const { disk } of cluster.followers) Object.assign(disk, { waitMs: 3600, isLogSlow: true });
   cluster.ticks(1);
   Object.assign(cluster.leader.disk, { isBlocking: true, refusal: fail("diskStalled") });
   assert.deepEqual([cluster.ticks(10), cluster.leader.abstains], [[], true]);
-  for (const { disk } of cluster.followers) disk.waitMs = 0;
+  for (const { disk } of cluster.followers) disk.isLogSlow = false;
   assert.deepEqual(cluster.ticks(10), ["transfer to 2,3"]);
 });
 

@@ -20,7 +20,7 @@ export interface HealthMonitorOptions extends OwnProgressOptions {
   readonly memberId: bigint;
   readonly node: Pick<RawNode, "abstain" | "status" | "stepDown">;
   readonly diskMonitor: OwnProgressOptions["diskMonitor"] &
-    Pick<DiskMonitor, "isBlocking" | "refusal">;
+    Pick<DiskMonitor, "isBlocking" | "isStalled">;
   readonly leaderTransfer: Pick<LeaderTransfer, "isResigning" | "resign">;
   readonly logger: Pick<BasicLogger, "warn">;
   readonly spawn: (work: Promise<unknown>) => void;

@@ -5,7 +5,7 @@ import type { Report } from "./report.ts";
 import type { Timeouts } from "./verdict.ts";
 
 export interface OwnProgressOptions extends Timeouts {
-  readonly diskMonitor: Pick<DiskMonitor, "isApplyingStuck" | "isStalled" | "waitMs">;
+  readonly diskMonitor: Pick<DiskMonitor, "isApplyingStuck" | "isLogSlow" | "refusal" | "waitMs">;
   /** Whether a part of a snapshot has arrived since this time, or one is being installed. */
   readonly receivesSnapshot: (since: number) => boolean;
   readonly time: Pick<TimePort, "now">;
@@ -47,8 +47,10 @@ export class OwnProgress {
 
   #activity(now: number): Report["activity"] {
     const { diskMonitor, receivesSnapshot, electionMs, requestTimeoutMs } = this.#options;
+    const { isLogSlow, isApplyingStuck, refusal, waitMs } = diskMonitor;
     // When all disks hang, the leader must know that before its own counts as stalled.
-    if (diskMonitor.isStalled || diskMonitor.waitMs > requestTimeoutMs / 2) return "stalled";
-    return diskMonitor.waitMs > 0 || receivesSnapshot(now - electionMs) ? "busy" : "idle";
+    const isNearlyStalled = (isLogSlow || isApplyingStuck) && waitMs > requestTimeoutMs / 2;
+    if (refusal !== undefined || isNearlyStalled) return "stalled";
+    return waitMs > 0 || receivesSnapshot(now - electionMs) ? "busy" : "idle";
   }
 }

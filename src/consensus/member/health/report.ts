@@ -1,6 +1,6 @@
 /**
- * What a member tells its leader with each answer to a heartbeat. Raft uses two fields of that
- * message only in other messages, and etcd ignores them here:
+ * What a member tells its leader with each answer to a heartbeat. The report lies in two fields
+ * that raft leaves empty in this message, and that etcd ignores there:
  *
  *   rejectHint  the activity: 1 idle, 2 busy, 3 stalled; 0 if the sender makes no report
  *   index       delayMs
@@ -12,8 +12,8 @@ const ACTIVITIES = ["unknown", "idle", "busy", "stalled"] as const;
 export interface Report {
   /**
    * "idle": the member would store an entry at once. "busy": it waits for its disk, or receives a
-   * snapshot. "stalled": its disk is stalled, or nearly so. "unknown": the member is etcd, or quord
-   * before 0.3.0.
+   * snapshot. "stalled": entries wait for a disk that is stalled, or nearly so. "unknown": the
+   * member is etcd, or quord before 0.3.0.
    */
   readonly activity: (typeof ACTIVITIES)[number];
   /** For how much of the recent time the member has been waiting for its disk, or has stood still. */

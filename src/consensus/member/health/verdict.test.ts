@@ -26,6 +26,7 @@ const ROWS: readonly Row[] = [
   ["a request could still succeed", { uncommittedMs: 6900 }, [STARVED, STARVED], "stay"],
   ["a follower has advanced lately", STUCK, [STARVED, { starvedMs: 6900 }], "stay"],
   ["the followers wait for their disks", STUCK, [BUSY, BUSY], "stay"],
+  ["the followers catch up", STUCK, [{ isAhead: true }, { isAhead: true }], "stay"],
   ["entries miss one, and the other is down", STUCK, [STARVED], "stay"],
   ["entries miss a voter and a learner", STUCK, [STARVED, { ...STARVED, ...LEARNER }], "stay"],
   [

@@ -64,7 +64,7 @@ export function judgeLeader(facts: LeaderFacts, timeouts: Timeouts): Verdict {
   if (!isMajority(sound)) return { kind: "stay" };
 
   const blameless = sound.filter((follower) => follower.isAhead || isStarved(follower));
-  if (uncommittedMs >= requestTimeoutMs && isMajority(blameless)) {
+  if (uncommittedMs >= requestTimeoutMs && sound.some(isStarved) && isMajority(blameless)) {
     return { kind: "step down", reason: "its heartbeats reach a majority, but its entries do not" };
   }
   if (disk === "blocking") return transfer(sound, "its disk is stalled");
