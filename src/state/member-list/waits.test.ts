@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { answersOf, empty, listOf, serving } from "./testkit.ts";
-import { waits } from "./waits.ts";
+import { type Wait, waits } from "./waits.ts";
 
 test("a wait says what each listed process has answered", () => {
   const answers = answersOf(
@@ -14,4 +14,51 @@ test("a wait says what each listed process has answered", () => {
     "the cluster has no leader with a quorum: a has data of cluster c1; b is empty; " +
       "c was removed from cluster c1; d does not answer (it was not asked yet)",
   );
+});
+
+const list = listOf("a");
+const heard = answersOf(empty("a", "a"));
+
+/** Each pattern is matched against "reason: text advice". */
+const EXAMPLES: Record<keyof typeof waits, [Wait, RegExp]> = {
+  notListed: [waits.notListed("a"), /^not-listed: .*no line for a .*--name/],
+  removed: [waits.removed("a"), /^not-listed: a was removed .*Stop this/],
+  founders: [waits.founders(list, heard), /^founders: .*: a is empty Start/],
+  promises: [waits.promises(["a", "b"]), /^founders: .*not agreed.*: a, b /],
+  expectedCluster: [
+    waits.expectedCluster(255n, list, heard),
+    /^cluster-existed: .* ff answers: a is empty .*--expected-cluster-id/,
+  ],
+  existing: [waits.existing(list, heard), /^cluster-existed: .*=existing .*: a is empty/],
+  backupExists: [waits.backupExists("vault"), /^cluster-existed: .*vault has a backup/],
+  backupUnknown: [waits.backupUnknown("denied"), /^backup-unreadable: .*: denied/],
+  twoClusters: [
+    waits.twoClusters([254n, 255n], list, heard),
+    /^two-clusters: .* fe and ff .*: a is empty/,
+  ],
+  noQuorum: [waits.noQuorum(list, heard), /^no-quorum: .*--force-new-cluster/],
+  silentLeader: [waits.silentLeader(list, heard), /^silent-leader: .*: a is empty .*move-leader/],
+  otherLists: [waits.otherLists(["a", "b"]), /^lists-differ: .* of a, b differs/],
+  admission: [waits.admission(), /^leader: .*add this member/],
+  leader: [waits.leader("a"), /^leader: .*the leader a has/],
+  member: [
+    waits.member(list[0]!, empty("a", "a")),
+    /^member: a is not connected at http:\/\/a:2380: it is empty Start a /,
+  ],
+  catchingUp: [waits.catchingUp("a"), /^catching-up: a is a learner.*disk of a\./],
+  nameInUse: [waits.nameInUse("a"), /^name-in-use: a answers .*the name a,/],
+  agreement: [
+    waits.agreement(["a", "b"], ["c", "d"]),
+    /^lists-differ: before a, b can .*confirmed by c, d /,
+  ],
+  refused: [waits.refused("a is new", "timeout"), /^change-failed: a is new, .*: timeout/],
+  separateLog: [waits.separateLog(), /^removed: .*--wal-dir/],
+  noClientPort: [waits.noClientPort(), /^no-client-port: .*Restart/],
+  badFile: [waits.badFile("line 2"), /^bad-file: line 2 /],
+};
+
+test("each wait has its label, and names the right members, clusters and causes", () => {
+  for (const [{ reason, text, advice }, pattern] of Object.values(EXAMPLES)) {
+    assert.match(`${reason}: ${text} ${advice}`, pattern);
+  }
 });

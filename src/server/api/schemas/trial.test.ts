@@ -46,3 +46,18 @@ serverTest("a trial ends after three seconds, and says so", async ({ leader, sle
   const { brokenCount, unchecked } = await leader.call(RPC.Policies.Try, request);
   assert.deepEqual([brokenCount, unchecked], [4, "the check ended after 3 seconds"]);
 });
+
+for (const { keyBytes, listed } of [
+  { keyBytes: 8, listed: 100 },
+  { keyBytes: 64 * 1024, listed: 4 },
+]) {
+  serverTest(`a trial lists ${listed} broken keys of ${keyBytes} bytes`, async ({ leader }) => {
+    answerWith(async () => ({ ...FITS, problems: ["wrong"] }));
+    const success = Array.from({ length: listed + 1 }, (_, i) => ({
+      requestPut: { key: bytes(`a/${i}`.padEnd(keyBytes, "x")) },
+    }));
+    await leader.call(RPC.KV.Txn, { success });
+    const { broken, brokenCount } = await leader.call(RPC.Policies.Try, request);
+    assert.deepEqual([broken.length, brokenCount], [listed, listed + 1]);
+  });
+}
