@@ -2,10 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inSlices } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
+import type { RangeRequest } from "../../../wire/proto/index.ts";
+import type { MemoryPort } from "../context.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import { ClientSlots } from "./client-slots.ts";
 import { SharedWork } from "./shared-work.ts";
-import { shedding } from "./shedding.ts";
+import { mayRead, shedding } from "./shedding.ts";
 
 const turn = () => new Promise<void>((go) => setImmediate(go));
 
@@ -82,4 +84,18 @@ test("a read under way does no further slice once its call was reset", () => {
   read.next();
   call.isOpen = false;
   assert.deepEqual([read.next().done, slices], [true, 1]);
+});
+
+test("single keys and counts are read without memory to spare, and ranges are not", async () => {
+  const memory = { waitFor: async () => false } as unknown as MemoryPort;
+  const ask = (end: number[], countOnly: boolean) =>
+    mayRead({ rangeEnd: Uint8Array.from(end), countOnly } as RangeRequest, memory);
+  assert.deepEqual([ask([], false), ask([0], true), await ask([0], false)], [true, true, false]);
+});
+
+test("a read that is refused for lack of memory closes its slices", () => {
+  const slices = inSlices(() => false);
+  const read = shedding(slices, { admits: () => false }, callOf(true));
+  assert.deepEqual(read.next(), { done: true, value: "tooManyRequests" });
+  assert.equal(slices.next().done, true);
 });
