@@ -83,7 +83,10 @@ export class Kubernetes {
   }
 
   /** Writes go on, and each member and the watch have all that were acknowledged so far. */
-  async assertNothingLost(members: readonly Pick<Member, "name" | "send">[]): Promise<void> {
+  async assertNothingLost(
+    members: readonly Pick<Member, "name" | "send">[],
+    { inWatch = true } = {},
+  ): Promise<void> {
     const goal = this.figures.acknowledged + 50;
     await eventually(() => assert.ok(this.figures.acknowledged >= goal, "the writes have stopped"));
     const expected = [...this.#expected];
@@ -94,6 +97,7 @@ export class Kubernetes {
       const lost = expected.filter(([name, revision]) => stored.get(name) !== revision);
       assert.deepEqual(lost, [], `writes that ${member.name} has lost`);
     }
+    if (!inWatch) return;
     await eventually(() => {
       const missed = expected.filter(([, revision]) => revision && !this.#watched.has(revision));
       assert.equal(missed.length, 0, "events that the watch has missed");

@@ -57,7 +57,9 @@ async function measure(program: Program): Promise<Service[]> {
     const until = performance.now();
     await heal();
     await cluster.serving();
-    await Promise.all(servers.map((server) => server.assertNothingLost(members)));
+    // On a slow member of etcd, kube-apiserver's watch may break, and it is never opened again.
+    const inWatch = program === "quord";
+    await Promise.all(servers.map((server) => server.assertNothingLost(members, { inWatch })));
     await equalHashes(cluster);
     for (const [i, server] of servers.entries()) {
       const title = `${slow.name} is slow, writes through ${members[i]!.name}`;
