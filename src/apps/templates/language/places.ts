@@ -9,7 +9,7 @@ import type { Surrounding } from "./surroundings.ts";
 
 export interface Place {
   /** Finds what the other reader would change in the result of a filter. */
-  readonly harmful: RegExp;
+  readonly harmful: Pick<RegExp, typeof Symbol.search>;
   /** The character after the result, with which a last `$` or backslash may become harmful. */
   readonly next: string;
   /** Why a harmful result is refused. Without this, it is escaped. */
@@ -92,9 +92,17 @@ function placeOf(filter: string, surrounding: Surrounding, target: string): Plac
 function endOf({ value, before, next, endWords, isInScript }: Surrounding): Place | undefined {
   if (!isInScript || endWords.length === 0 || value.filters.at(-1)?.name === "raw")
     return undefined;
-  const start = before.trim() === "" ? "(?:^|\n)" : "\n";
-  const words = endWords.join("|").replaceAll(".", "\\.");
-  return { harmful: new RegExp(`${start}[ \t]*(?:${words})\n`), next, refusal: ENDED };
+  const search = (text: string): number => {
+    let start = 0;
+    for (const line of text.split("\n").slice(0, -1)) {
+      const isWhole = start > 0 || before.trim() === "";
+      // The harm begins with the line break before the word.
+      if (isWhole && endWords.includes(line.trimStart())) return Math.max(0, start - 1);
+      start += line.length + 1;
+    }
+    return -1;
+  };
+  return { harmful: { [Symbol.search]: search }, next, refusal: ENDED };
 }
 
 /** The result of a filter, spelled so that it arrives whole. Throws if it has no such spelling. */
