@@ -146,25 +146,28 @@ test("a connection that reads nothing gets only a few listings", async (t) => {
 
 test("at the bound for all long bodies, the uploads that have stalled get 429", async () => {
   await using server = await startTestServer();
-  const session = connect(`http://${apiOf(server).address}`, { maxSessionMemory: 1000 });
-  const blanks = Buffer.alloc(1024 * 1024, " ");
+  const sessions: ReturnType<typeof connect>[] = [];
   const targets = [
     { ":method": "PUT", ":path": "/v1/services/a/b:1" },
     { ":method": "POST", ":path": "/v3/kv/range" },
   ];
-  const upload = async (target: Record<string, string>) => {
+  const upload = async (target: Record<string, string>, mebibytes = 1) => {
+    const blanks = Buffer.alloc(mebibytes * 1024 * 1024, " ");
+    const session = connect(`http://${apiOf(server).address}`);
+    sessions.push(session);
     const request = session.request(target);
     await new Promise((resolve) => request.write(blanks, resolve));
     return request;
   };
   const stalled = [await upload(targets[0]!), await upload(targets[1]!)];
-  for (let i = 0; i < 128; i++) await upload(targets[0]!);
+  // These exceed the window of a stream, so each write ends only after its upload has had its turn.
+  for (let i = 0; i < 64; i++) await upload(targets[1]!, 3);
   const statuses = [];
   for (const request of stalled) {
     const [fields] = await once(request.end(), "response");
     statuses.push(fields[":status"]);
   }
-  session.destroy();
+  for (const session of sessions) session.destroy();
   assert.deepEqual(statuses, [429, 429]);
 });
 
