@@ -206,3 +206,13 @@ test("a snapshot for etcd may take any time, unless the leader's disk hangs", ()
   cluster.leader.disk.isStalled = true;
   assert.deepEqual(cluster.ticks(1), ["transfer to 2"]);
 });
+
+test("a follower whose disk was slow 5 s ago does not delay a hand-over", () => {
+  const cluster = new Cluster();
+  for (const { disk } of cluster.all) Object.assign(disk, { waitMs: 500, isApplyingStuck: true });
+  cluster.ticks(200);
+  for (const { disk } of cluster.all) Object.assign(disk, { waitMs: 0, isApplyingStuck: false });
+  assert.deepEqual(cluster.ticks(50), []);
+  cluster.leader.disk.isApplyingStuck = true;
+  assert.deepEqual(cluster.ticks(25), ["transfer to 2,3"]);
+});
