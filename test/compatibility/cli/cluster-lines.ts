@@ -75,6 +75,9 @@ const FAILING: readonly (string | Line)[] = [
   `lock x echo held --endpoints ${NOBODY},{e2}`,
 ];
 
+/** A move ends before the new leader's first entry is applied. A read waits for that entry. */
+const CAUGHT_UP: readonly string[] = [1, 2, 3].map((n) => `get a --endpoints {e${n}}`);
+
 const LEADERS: readonly (string | Line)[] = [
   "move-leader {m2} --endpoints {e2}",
   "move-leader {m2} --endpoints {e2},{e3}",
@@ -83,10 +86,12 @@ const LEADERS: readonly (string | Line)[] = [
   "move-leader {m2} --command-timeout 3s",
   "move-leader {m2} --endpoints {e2}",
   "move-leader {m3} -w json",
+  ...CAUGHT_UP,
   "endpoint status",
   "move-leader {m1} -w fields",
   "move-leader {m3} -w table",
   "move-leader {m1}",
+  ...CAUGHT_UP,
   "endpoint status -w table",
 ];
 
