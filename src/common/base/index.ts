@@ -27,6 +27,7 @@ export {
 } from "./bytes.ts";
 export { ByteCollector } from "./byte-collector.ts";
 export { crc32c } from "./crc32c.ts";
+export { type DamagedPart, DamageError } from "./damage.ts";
 export { deeper } from "./deeper.ts";
 export { type Deferred, deferred } from "./deferred.ts";
 export { formatDuration } from "./go-duration.ts";
