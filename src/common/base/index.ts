@@ -26,6 +26,7 @@ export {
   viewBytes,
 } from "./bytes.ts";
 export { ByteCollector } from "./byte-collector.ts";
+export { ChecksumTotal } from "./checksum-total.ts";
 export { crc32c } from "./crc32c.ts";
 export { type DamagedPart, DamageError } from "./damage.ts";
 export { deeper } from "./deeper.ts";

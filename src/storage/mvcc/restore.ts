@@ -1,4 +1,4 @@
-import { inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
+import { crc32c, inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
 import type { Db } from "../bolt/index.ts";
 import { type Compactions, SCHEDULED } from "./compaction/compaction.ts";
 import { RecordScan } from "./records/record-scan.ts";
@@ -57,7 +57,7 @@ class Restore {
   step(): boolean {
     while (this.#records.next()) {
       this.#take(this.#records);
-      this.#budget.spend(RESTORE_COST);
+      this.#budget.spend(RESTORE_COST + this.#records.keyValue.length / 2);
       if (this.#budget.isSpent()) return false;
     }
     return true;
@@ -77,14 +77,22 @@ class Restore {
       return;
     }
     const { createRevision, version, lease } = record.pair;
-    if (record.keyValue.length === 0) {
+    const recordBytes = record.keyValue.length;
+    const checksum = crc32c(0, record.keyValue);
+    if (recordBytes === 0) {
       // `restore --bump-revision` leaves an empty record: a put of the empty key.
-      index.restorePut(key, { main, sub, createRevision: main, version: 1, recordBytes: 0 });
+      index.restorePut(key, { main, sub, createRevision: main, version: 1, recordBytes, checksum });
       return;
     }
     if (version < 1) throw new StoreError(`the record of revision ${main}.${sub} has no version`);
-    const recordBytes = record.keyValue.length;
-    const slot = index.restorePut(key, { main, sub, createRevision, version, recordBytes });
+    const slot = index.restorePut(key, {
+      main,
+      sub,
+      createRevision,
+      version,
+      recordBytes,
+      checksum,
+    });
     index.rows.setPlace(index.keys.newest(slot), record.place);
     if (lease !== 0n) this.leases.set(slot, lease);
     else if (this.leases.size > 0) this.leases.delete(slot);

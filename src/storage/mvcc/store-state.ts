@@ -1,4 +1,4 @@
-import { Arena } from "../../common/base/index.ts";
+import { Arena, crc32c } from "../../common/base/index.ts";
 import { type Bucket, type FilePlace, Lookup } from "../bolt/index.ts";
 import { StoreCounters } from "./counters.ts";
 import { KeyIndex } from "./key-index/key-index.ts";
@@ -62,7 +62,9 @@ export class StoreState {
     const key = this.#keyOf(row);
     const place = rows.place(row);
     const placed = place && this.records.tree.pager.places.read(place, key, rows.recordBytes(row));
-    return placed ?? this.#lookup.get(key) ?? this.#missing(row);
+    if (placed !== undefined && crc32c(0, placed) === rows.checksum(row)) return placed;
+    // The tree reads whole pages, whose own checksums decide whether the file is damaged.
+    return this.#lookup.get(key) ?? this.#missing(row);
   }
 
   /** Gives a record's row its new place. A record that a compaction is about to remove has no row. */

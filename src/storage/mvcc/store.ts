@@ -75,6 +75,14 @@ export class Store {
     return this.#state.index.tree.live;
   }
 
+  /**
+   * A 32-bit checksum of all existing pairs, with the changes of an open transaction. It costs no
+   * read, and does not depend on compactions, restarts or the layout of the file.
+   */
+  get digest(): number {
+    return this.#state.index.digest.value;
+  }
+
   /** What a key takes in the index on average: its length, and about 16 bytes. */
   get meanKeyBytes(): number {
     const { keys, tree } = this.#state.index;

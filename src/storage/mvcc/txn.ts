@@ -1,4 +1,4 @@
-import { assert, inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
+import { assert, crc32c, inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
 import type { ChangeList } from "./change-list.ts";
 import { NO_SLOT } from "./key-index/key-table.ts";
 import { bareKeyBytes, keyValueBytes, writeBareKey, writeKeyValue } from "./records/key-value.ts";
@@ -90,7 +90,8 @@ export class WriteTxn {
     writeRevision(PUT_KEY, this.#main, sub);
     const record = records.reserve(PUT_KEY, keyValueBytes(pair));
     writeKeyValue(record, pair);
-    index.put(slot, key, { main: this.#main, sub, recordBytes: record.length });
+    const checksum = crc32c(0, record);
+    index.put(slot, key, { main: this.#main, sub, recordBytes: record.length, checksum });
     this.#operations++;
     this.#state.counters.puts++;
     this.#state.counters.putBytes += key.length + value.length;

@@ -13,7 +13,7 @@ function play(steps: readonly Step[]): KeyIndex {
   const cursor = new TreeCursor();
   for (const [kind, name, main, sub = 0] of steps) {
     const key = textToBytes(name);
-    if (kind === "put") index.put(index.find(key), key, { main, sub, recordBytes: 1 });
+    if (kind === "put") index.put(index.find(key), key, { main, sub, recordBytes: 1, checksum: 1 });
     else if (index.tree.seek(cursor, key)) index.tombstone(cursor, main, sub);
   }
   return index;
@@ -112,6 +112,7 @@ test("a restored record tells of the life before compaction, and a lone tombston
     createRevision: 4,
     version: 7,
     recordBytes: 1,
+    checksum: 1,
   });
   index.restoreTombstone(textToBytes("b"), 11, 0);
   index.restorePut(textToBytes("a"), {
@@ -120,6 +121,7 @@ test("a restored record tells of the life before compaction, and a lone tombston
     createRevision: 4,
     version: 8,
     recordBytes: 1,
+    checksum: 1,
   });
   assert.equal(at(index, "a", 11), "10.0 4 7");
   assert.equal(at(index, "a", 12), "12.0 4 8");
@@ -131,6 +133,7 @@ test("a restored record tells of the life before compaction, and a lone tombston
     createRevision: 13,
     version: 1,
     recordBytes: 1,
+    checksum: 1,
   });
   assert.equal(at(index, "b", 13), "13.0 13 1");
   assert.equal(index.tree.live, 2);
@@ -140,7 +143,7 @@ test("rows that compaction drops are used again: a key rewritten for ever takes 
   const index = new KeyIndex();
   const key = textToBytes("k");
   for (let main = 1; main <= 200_000; main++) {
-    index.put(index.find(key), key, { main, sub: 0, recordBytes: 1 });
+    index.put(index.find(key), key, { main, sub: 0, recordBytes: 1, checksum: 1 });
     if (main % 1000 === 0) compact(index, "k", main);
   }
   assert.equal(at(index, "k", 200_000), "200000.0 1 200000");
@@ -161,7 +164,7 @@ test("any revision of a long chain is found, through compactions, and in few ste
       const isTombstone = index.liveRow(slot) !== NO_ROW && prng.oneIn(5);
       index.tree.seek(cursor, key);
       if (isTombstone) index.tombstone(cursor, main, 0);
-      else index.put(slot, key, { main, sub: 0, recordBytes: 1 });
+      else index.put(slot, key, { main, sub: 0, recordBytes: 1, checksum: 1 });
       mains.push({ main, isTombstone });
     }
     const compacted = mains[prng.below(Math.floor(mains.length / 2))]!.main;
@@ -182,7 +185,7 @@ test("the past of a key written a million times is read as fast as its present",
   const index = new KeyIndex();
   const key = textToBytes("k");
   for (let main = 1; main <= 1_000_000; main++)
-    index.put(index.find(key), key, { main, sub: 0, recordBytes: 1 });
+    index.put(index.find(key), key, { main, sub: 0, recordBytes: 1, checksum: 1 });
   const slot = index.find(key);
   // A walk along the chain would take a hundred thousand million steps.
   for (let revision = 1; revision <= 1_000_000; revision += 5) {
@@ -195,7 +198,7 @@ test("a key of 30 bytes with one revision takes at most 130 bytes, whatever the 
   const keys = 200_000;
   for (let i = 0; i < keys; i++) {
     const key = textToBytes(`/registry/pods/${String((i * 61_861) % keys).padStart(15, "0")}`);
-    index.put(index.find(key), key, { main: i + 2, sub: 0, recordBytes: 1 });
+    index.put(index.find(key), key, { main: i + 2, sub: 0, recordBytes: 1, checksum: 1 });
   }
   assert.equal(index.tree.live, keys);
   assert.ok(index.byteLength / keys <= 130, `${index.byteLength / keys} bytes`);

@@ -19,6 +19,7 @@
  * rows 2 to 4. If that newest row is a tombstone, it is dropped, too: compaction at 5 keeps only
  * row 4. A key whose last row is dropped is forgotten.
  */
+import { ChecksumTotal } from "../../../common/base/index.ts";
 import { KeyTable, NO_SLOT } from "./key-table.ts";
 import { TreeCursor, KeyTree } from "./key-tree.ts";
 import type { KeyRange } from "./key-walk.ts";
@@ -26,16 +27,18 @@ import { LivenessLog } from "./liveness-log.ts";
 import { NO_ROW, type Row, RowSlab } from "./row-slab.ts";
 
 /** A tombstone's row, without its revision. */
-const TOMBSTONE = { createRevision: 0, version: 0, recordBytes: 0 };
+const TOMBSTONE = { createRevision: 0, version: 0, recordBytes: 0, checksum: 0 };
 
-/** Where a put's record is stored, and its length. */
-export type Stored = Pick<Row, "main" | "sub" | "recordBytes">;
+/** Where a put's record is stored, its length and its checksum. */
+export type Stored = Pick<Row, "main" | "sub" | "recordBytes" | "checksum">;
 
 export class KeyIndex {
   readonly keys = new KeyTable();
   readonly rows = new RowSlab();
   readonly tree: KeyTree;
   readonly log = new LivenessLog();
+  /** The total of the checksums in the newest row of each key. A tombstone adds nothing. */
+  readonly digest = new ChecksumTotal();
   /** Where `find` found the last key, or where that key belongs. */
   readonly #place = new TreeCursor();
   readonly #rangeEnd = new TreeCursor();
@@ -90,15 +93,14 @@ export class KeyIndex {
   }
 
   /** Records a put of `key`. `slot` is what `find(key)` has just returned. */
-  put(slot: number, key: Uint8Array, { main, sub, recordBytes }: Stored): void {
+  put(slot: number, key: Uint8Array, { main, sub, recordBytes, checksum }: Stored): void {
     const { rows } = this;
     const last = this.liveRow(slot);
-    if (last === NO_ROW) {
-      this.#addFirst(slot, key, { main, sub, createRevision: main, version: 1, recordBytes });
-    } else {
-      const [createRevision, version] = [rows.createRevision(last), rows.version(last) + 1];
-      this.#addRow(slot, { main, sub, createRevision, version, recordBytes });
-    }
+    const createRevision = last === NO_ROW ? main : rows.createRevision(last);
+    const version = last === NO_ROW ? 1 : rows.version(last) + 1;
+    const row = { main, sub, createRevision, version, recordBytes, checksum };
+    if (last === NO_ROW) this.#addFirst(slot, key, row);
+    else this.#addRow(slot, row);
   }
 
   /**
@@ -233,6 +235,8 @@ export class KeyIndex {
     const row = this.rows.add(content, newest, this.keys.oldest(slot));
     this.keys.setNewest(slot, row);
     if (newest === NO_ROW) this.keys.setOldest(slot, row);
+    else this.digest.remove(this.rows.checksum(newest));
+    this.digest.add(content.checksum);
     this.newestMain = content.main;
   }
 

@@ -4,7 +4,7 @@ const CHUNK_SHIFT = 15;
 const CHUNK_ROWS = 1 << CHUNK_SHIFT;
 const CHUNK_MASK = CHUNK_ROWS - 1;
 const ROW_BYTES = 40;
-const LENGTH_BYTES = 4;
+const RECORD_WORDS = 2;
 const PLACE_WORDS = 3;
 const FLOATS = ROW_BYTES / 8;
 const WORDS = ROW_BYTES / 4;
@@ -39,6 +39,8 @@ export interface Row {
    * before it reads them.
    */
   readonly recordBytes: number;
+  /** The CRC32C of the record; 0 on a tombstone. */
+  readonly checksum: number;
 }
 
 /**
@@ -50,9 +52,9 @@ export interface Row {
  *   16  f64  version              32  i32  depth: one more than that of the previous row
  *                                 36  i32  jump: the row of depth `depth & (depth - 1)`, or NO_ROW
  *
- * A separate array has the length of each record, u32. Another has its place in the page file:
- * page, generation and start, u32 each, where page 0 means none. A chunk gets that array with its
- * first place, so a store of small values has none.
+ * A separate array has the length and the checksum of each record, u32 each. Another has its place
+ * in the page file: page, generation and start, u32 each, where page 0 means none. A chunk gets that
+ * array with its first place, so a store of small values has none.
  *
  * A jump skips as many rows as the lowest set bit of the depth says, so a search over n rows takes
  * about log(n) squared steps. Compaction may have freed the row that a jump leads to: before a
@@ -61,7 +63,7 @@ export interface Row {
 export class RowSlab {
   readonly #floats: Float64Array[] = [];
   readonly #words: Int32Array[] = [];
-  readonly #lengths: Uint32Array[] = [];
+  readonly #records: Uint32Array[] = [];
   readonly #places: (Uint32Array | undefined)[] = [];
   /** Numbers of the chunks from which rows are allocated, and of those that were given back. */
   #current: number[] = [];
@@ -76,7 +78,7 @@ export class RowSlab {
   get byteLength(): number {
     const chunks = this.#floats.length - this.#released.length;
     const placeBytes = this.#places.reduce((sum, places) => sum + (places?.byteLength ?? 0), 0);
-    return chunks * CHUNK_ROWS * (ROW_BYTES + LENGTH_BYTES) + placeBytes;
+    return chunks * CHUNK_ROWS * (ROW_BYTES + 4 * RECORD_WORDS) + placeBytes;
   }
 
   /** Whether so few rows are in use that `packRows` should run. */
@@ -113,7 +115,9 @@ export class RowSlab {
     floats[at * FLOATS + CREATE] = content.createRevision;
     floats[at * FLOATS + VERSION] = content.version;
     words[at * WORDS + SUB] = content.sub;
-    this.#lengths[row >>> CHUNK_SHIFT]![at] = content.recordBytes;
+    const records = this.#records[row >>> CHUNK_SHIFT]!;
+    records[at * RECORD_WORDS] = content.recordBytes;
+    records[at * RECORD_WORDS + 1] = content.checksum;
     this.setPlace(row, undefined);
     words[at * WORDS + PREVIOUS] = newest;
     const depth = newest === NO_ROW ? 0 : (this.#depth(newest) + 1) | 0;
@@ -139,6 +143,7 @@ export class RowSlab {
       createRevision: this.createRevision(row),
       version: this.version(row),
       recordBytes: this.recordBytes(row),
+      checksum: this.checksum(row),
     };
   }
 
@@ -159,7 +164,11 @@ export class RowSlab {
   }
 
   recordBytes(row: number): number {
-    return this.#lengths[row >>> CHUNK_SHIFT]![row & CHUNK_MASK]!;
+    return this.#records[row >>> CHUNK_SHIFT]![(row & CHUNK_MASK) * RECORD_WORDS]!;
+  }
+
+  checksum(row: number): number {
+    return this.#records[row >>> CHUNK_SHIFT]![(row & CHUNK_MASK) * RECORD_WORDS + 1]!;
   }
 
   /** Where the row's record was last seen. It may have moved since. */
@@ -250,7 +259,7 @@ export class RowSlab {
     const memory = new ArrayBuffer(rows * ROW_BYTES);
     this.#floats[chunk] = new Float64Array(memory);
     this.#words[chunk] = new Int32Array(memory);
-    this.#lengths[chunk] = new Uint32Array(rows);
+    this.#records[chunk] = new Uint32Array(rows * RECORD_WORDS);
     this.#places[chunk] = undefined;
   }
 }
