@@ -23,7 +23,7 @@ import {
   withoutLeftover,
   withoutRefusedLeftovers,
 } from "../../server/config/index.ts";
-import { namingDamage } from "../../server/data-dir/index.ts";
+import { type Damage, DamagedError, namingDamage } from "../../server/data-dir/index.ts";
 import { startFields } from "../../server/monitoring/index.ts";
 import {
   checkMachine,
@@ -39,12 +39,16 @@ import {
   reportFailure,
   type Running,
   serve,
+  standByDamaged,
 } from "../../server/serve/index.ts";
 import { writeShims } from "./shims.ts";
 
 /** Logs with default options until the flags are read. */
 let logger = new Logger({ level: "info" });
 process.on("exit", () => logger.flush());
+
+/** An uncaught error goes to the member once one serves, because it may show damage. */
+let onUncaught: (error: unknown) => void;
 
 /** Runs a member, or one of the commands around members: `dev`, `preflight` and `shims`. */
 export function runServer(argv: readonly string[]): void {
@@ -84,8 +88,9 @@ async function main(argv: readonly string[]): Promise<void> {
     });
     process.exit(1);
   };
-  process.on("uncaughtException", die);
-  process.on("unhandledRejection", die);
+  onUncaught = die;
+  process.on("uncaughtException", (error) => onUncaught(error));
+  process.on("unhandledRejection", (error) => onUncaught(error));
   // This timer keeps the process alive until a signal or `process.exit`. The member's own timers do
   // not keep it alive, and before the ports are open there may be nothing else that does.
   after(Infinity, () => {});
@@ -95,17 +100,38 @@ async function main(argv: readonly string[]): Promise<void> {
     });
   }
   logStart(config);
-  // A script may stop the member as soon as it is ready, and a leader must hand over its lead even
-  // then. So the signal handlers are installed from within `serve`.
-  const running: Running = await serve(config, logger, die, () =>
-    stopOnSignals({ logger, stop: () => running.stop(), die }),
-  ).catch((error: unknown) => {
-    throw namingDamage(error, dir);
-  });
+  await runUnlisted(config, die);
+}
+
+/**
+ * Runs a process without a members file. It outlives damage, so that it can report it. Only a start
+ * whose files cannot be opened at all ends with an error, as in etcd.
+ */
+async function runUnlisted(config: Config, die: (error: unknown) => never): Promise<void> {
+  let running: Running | undefined;
   let wasReady = false;
+  const handleSignals = (): void =>
+    stopOnSignals({ logger, stop: async () => running?.stop(), die });
+  const standBy = async (damage: Damage): Promise<void> => {
+    if (!wasReady) handleSignals();
+    await standByDamaged(damage, config, { logger, onError: die });
+  };
+  try {
+    // A script may stop the member as soon as it is ready, and a leader must hand over its lead
+    // even then. So the signal handlers are installed from within `serve`.
+    running = await serve(config, logger, die, () => {
+      wasReady = true;
+      handleSignals();
+    });
+  } catch (error) {
+    if (error instanceof DamagedError && error.damage.record) return standBy(error.damage);
+    throw error;
+  }
+  onUncaught = running.fail;
+  running.damaged.then(standBy).catch(die);
   void running.removed.then(() => endRemoved(running, { wasReady }, die));
   await running.ready;
-  wasReady = true;
+  if (!wasReady) return;
   notifySystemd(process.env, logger);
   settleEngine({ isMemoryAmple: running.isMemoryAmple });
 }
@@ -122,7 +148,8 @@ function runListed(
     logger,
     onFatal: die,
     beforeStart,
-    onReady: ({ isMemoryAmple }) => {
+    onReady: ({ isMemoryAmple, fail }) => {
+      onUncaught = fail;
       if (wasReady) return;
       wasReady = true;
       notifySystemd(process.env, logger);

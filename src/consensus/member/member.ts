@@ -252,17 +252,26 @@ export class Member {
     return this.#parts.leaderTransfer.beforeStop();
   }
 
+  /**
+   * Stops at once, as if the process had died: no further message is sent, and what was applied is
+   * not committed. The caller must close the files.
+   */
+  halt(): void {
+    const { tasks, network, applier } = this.#parts;
+    tasks.stop();
+    tasks.spawn(applier.stop());
+    tasks.spawn(network.stop());
+    this.#failRequests();
+  }
+
   /** Stops the loop, commits what was applied, and closes the files. */
   async stop(): Promise<void> {
-    const { tasks, context, network, loop, applier, proposals, changes } = this.#parts;
+    const { tasks, context, network, loop, applier } = this.#parts;
     if (tasks.isStopped()) return;
     tasks.stop();
     await loop.stopped();
     await applier.stop();
-    const failure = fail("stopped");
-    proposals.failAll(failure);
-    changes.failAll(failure);
-    this.#reads.failAll(failure);
+    this.#failRequests();
     context.flush();
     await network.stop();
     await this.#parts.receivedSnapshots.stop();
@@ -270,5 +279,12 @@ export class Member {
     await this.#parts.pages.flush();
     await context.log.close();
     await context.pageFile.close();
+  }
+
+  #failRequests(): void {
+    const failure = fail("stopped");
+    this.#parts.proposals.failAll(failure);
+    this.#parts.changes.failAll(failure);
+    this.#reads.failAll(failure);
   }
 }

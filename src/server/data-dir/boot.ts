@@ -35,6 +35,8 @@ import {
   logStore,
   logSync,
 } from "./log-messages.ts";
+import { DamageHandler, type DamageHandlerOptions } from "./damage-handler.ts";
+import { removeRecord } from "./damage-record.ts";
 import { type Examined, type ExamineOptions, examine } from "./examine.ts";
 import { newNode, restoreLog } from "./raft-node.ts";
 import { LeaderSnapshots } from "./leader-snapshots.ts";
@@ -42,7 +44,8 @@ import { maybeDefragment } from "./state.ts";
 
 export interface BootOptions
   extends Pick<MemberOptions, "refusalOfRoot">,
-    Pick<ExamineOptions, "checkPeers"> {
+    Pick<ExamineOptions, "checkPeers">,
+    Pick<DamageHandlerOptions, "onDamage"> {
   readonly config: Config;
   readonly logger: Logger;
   /** Finds the cluster of a new member; by default `--initial-cluster` names it. */
@@ -63,6 +66,8 @@ export interface Booted {
   readonly store: Store;
   /** Whether this start founds the cluster. */
   readonly isNew: boolean;
+  /** Takes a fatal error from outside the member, and treats it as the member's own. */
+  readonly fail: (error: unknown) => void;
 }
 
 /**
@@ -76,19 +81,29 @@ const SNAPSHOT_CATCH_UP_BYTES = 16 * 1024 * 1024;
 /** How often old `.snap` files are removed (etcd: `purgeFileInterval`). */
 const TRIM_MS = 30_000;
 
-/** Opens or creates the data directory, and makes the member from it. */
-export function bootIn(dir: DataDir, options: BootOptions, machine: Host): Promise<Booted> {
-  const host = { ...machine, io: new WatchedIo(machine.io) };
-  const booting = boot(dir, options, host);
-  void logHangsDuring(booting, host.io, host.time, options.logger);
-  return booting;
+/**
+ * Opens or creates the data directory, and makes the member from it. Rejects with DamagedError if
+ * the directory is damaged.
+ */
+export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Promise<Booted> {
+  const files = new WatchedIo(host.io);
+  const handler = new DamageHandler({ ...options, dir, host, files });
+  const booting = boot(dir, { ...options, onFatal: handler.fail }, { ...host, io: files });
+  void logHangsDuring(booting, files, host.time, options.logger);
+  try {
+    const booted = await booting;
+    handler.watch(booted.member);
+    return { ...booted, fail: handler.fail };
+  } catch (error) {
+    throw await handler.refusalOf(error);
+  }
 }
 
 async function boot(
   dir: DataDir,
   options: BootOptions,
   host: Host & { readonly io: WatchedIo },
-): Promise<Booted> {
+): Promise<Omit<Booted, "fail">> {
   const { config, logger, onRevision } = options;
   logRequestLimit(logger, config.requestBytesMax);
   const snapshots = snapshotFiles(dir.snap, options, host);
@@ -105,6 +120,7 @@ async function boot(
   const { ids } = parts;
   logQuota(logger, state.quota, config.quotaBytes);
   await removeUnfinished(dir, host.io);
+  await removeRecord(host.io, dir);
   const metrics = new MemberMetrics();
   // Only a lone voter may block its event loop on the disk. Any other member must stay responsive
   // when its disk hangs, so that it can send its clients to the others.

@@ -21,10 +21,12 @@ import type { Bootstrap } from "../bootstrap/index.ts";
 import { startError } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 import { readingPages } from "./damage.ts";
+import { readRecord } from "./damage-record.ts";
 import { auditDirectory, correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
 import {
   BootError,
+  DamagedError,
   missingData,
   refuseGap,
   refuseLostMember,
@@ -86,6 +88,8 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
     begun?.catch(() => {});
   });
   return closingOnRefusal(own, async () => {
+    const recorded = await readRecord(host.io, dir);
+    if (recorded !== undefined) throw new DamagedError(recorded);
     const log = isNew ? undefined : await readWal(host.io, dir.wal);
     const isAgain = log !== undefined && isEmpty(log);
     const cluster = isAgain ? await bootstrapAgain(idsOf(log), bootstrap) : await begun;
@@ -128,7 +132,7 @@ async function readState(
   const { config, logger } = parts;
   const { db, state } = await readingPages(pageFile.path, () => openState(pageFile, parts));
   refuseVersions(state, config);
-  refuseGap(state, log, pageFile.path);
+  refuseGap(state, log, { database: pageFile.path, log: dir.wal });
   const files = log && { io: host.io, walDir: dir.wal, log, snapshots };
   const audit = files && (await auditDirectory(state, files, config));
   if (audit !== undefined) await correctMembers(audit, { state, pageFile, logger });

@@ -93,7 +93,7 @@ async function inspect(
     const { version } = state.members;
     found = { ...found, memberId, clusterId, version, members: stored.members };
     refuseVersions(state, config);
-    if (!isGrowing) refuseGap(state, log, path);
+    if (!isGrowing) refuseGap(state, log, { database: path, log: dir.wal });
     const audit = await auditDirectory(state, { io, walDir: dir.wal, log, snapshots }, config);
     const roster = audit?.correction.roster ?? stored;
     refuseMember({ memberId, clusterId }, roster, config);
@@ -105,10 +105,10 @@ async function inspect(
 }
 
 /**
- * For a directory without a log: throws BootError if its page file has data, as with a wrong
+ * For a directory without a log: throws DamagedError if its page file has data, as with a wrong
  * `--wal-dir`. Takes no lock and writes nothing.
  */
-export async function refuseLostLog({ snap }: DataDir): Promise<void> {
+export async function refuseLostLog({ snap, wal }: DataDir): Promise<void> {
   const path = join(snap, "db");
   if (!statSync(path, { throwIfNoEntry: false })?.size) return;
   const file = await PageFile.open(path, { io });
@@ -118,7 +118,7 @@ export async function refuseLostLog({ snap }: DataDir): Promise<void> {
       const db = await file.openDb();
       return withPages(file, () => storedIndexOf(db));
     });
-    refuseGap({ storedIndex }, undefined, path);
+    refuseGap({ storedIndex }, undefined, { database: path, log: wal });
   } finally {
     await file.close();
   }

@@ -1,3 +1,4 @@
+import type { DamagedPart } from "../../common/base/index.ts";
 import type { WalContent } from "../../storage/disk/index.ts";
 import type { State } from "../../state/apply/index.ts";
 import {
@@ -23,10 +24,39 @@ export class RemovedError extends BootError {
   }
 }
 
-/** What to do about a member whose files are damaged or incomplete. */
-export const WAY_OUT =
-  'If most members work, replace this one with "quordctl member replace"; otherwise restore a ' +
-  "backup or a snapshot with quordutl. See docs/guides/recovery.md";
+/** What a member has found wrong with its own data. */
+export interface Damage {
+  readonly part: DamagedPart;
+  /** The damaged file or directory. */
+  readonly path: string;
+  /** What was found. */
+  readonly reason: string;
+  /** Undefined if the log does not give them. */
+  readonly ids?: Bootstrap["ids"] | undefined;
+  /** The file in which the damage is recorded, if any, and the code that identifies its content. */
+  readonly record?: { readonly path: string; readonly code: string } | undefined;
+}
+
+/** The directory cannot be served because it is damaged. The message has the way out. */
+export class DamagedError extends BootError {
+  readonly damage: Damage;
+
+  constructor(damage: Damage, options: ErrorOptions & { wayOut?: string | undefined } = {}) {
+    super(`${damageText(damage)}. ${options.wayOut ?? wayOutOf(damage)}`, options);
+    this.damage = damage;
+  }
+}
+
+export const damageText = ({ path, reason }: Damage): string => `${path} is damaged: ${reason}`;
+
+/** What a person can do about a damaged member that does not repair itself. */
+export function wayOutOf({ ids }: Damage): string {
+  const id = ids === undefined ? "" : ` ${idToHex(ids.memberId)}`;
+  return (
+    `If most members work, replace this one with "quordctl member replace${id}"; otherwise ` +
+    "restore a backup or a snapshot with quordutl. See docs/guides/damage.md"
+  );
+}
 
 /**
  * Refuses a data directory with a version that cannot be served. Throws the FlagError that
@@ -41,16 +71,18 @@ export function refuseVersions({ members }: State, config: Config): void {
   if (hold !== undefined) throw new BootError(hold);
 }
 
-/** Refuses a log that does not continue the page file at `path`. Throws BootError. */
+type Paths = Readonly<Record<"database" | "log", string>>;
+
+/** Refuses a log that does not continue the page file. Throws DamagedError. */
 export function refuseGap(
   { storedIndex }: Pick<State, "storedIndex">,
   log: WalContent | undefined,
-  path: string,
+  paths: Paths,
 ): void {
   const snapshotIndex = log?.snapshot.index ?? 0;
-  if (storedIndex < snapshotIndex) throw missingData(path, storedIndex, snapshotIndex);
+  if (storedIndex < snapshotIndex) throw missingData(paths.database, storedIndex, snapshotIndex);
   const lastIndex = Math.max(log?.lastIndex ?? 0, snapshotIndex);
-  if (storedIndex > lastIndex) throw missingEntries(path, storedIndex, lastIndex);
+  if (storedIndex > lastIndex) throw missingEntries(paths, storedIndex, lastIndex);
 }
 
 /**
@@ -70,10 +102,10 @@ export function refuseMember(
 }
 
 /**
- * Throws BootError if the log's snapshot names this member as a voter, but the page file lists it
+ * Throws DamagedError if the log's snapshot names this member as a voter, but the page file has it
  * neither as a member nor as removed. The member could then never lead. The page file is the
- * damaged one, because only the log has checksums. `--force-new-cluster` skips the check, because
- * it adds the member again.
+ * damaged one, because the log always has checksums. `--force-new-cluster` skips the check,
+ * because it adds the member again.
  */
 export function refuseLostMember(
   { members, removedIds }: Roster,
@@ -83,26 +115,26 @@ export function refuseLostMember(
 ): void {
   if (forceNewCluster || !confState.voters.includes(nodeId)) return;
   if (members.some(({ id }) => id === nodeId) || removedIds.includes(nodeId)) return;
-  const lack = `it lacks member ${idToHex(nodeId)}, which the log names as a voter`;
-  throw new BootError(`${path} is damaged: ${lack}. ${WAY_OUT}`);
+  const reason = `it lacks member ${idToHex(nodeId)}, which the log names as a voter`;
+  throw new DamagedError({ part: "database", path, reason });
 }
 
 /**
  * The error for a log that continues a snapshot, with a page file that ends before that snapshot.
  */
 export function missingData(path: string, storedIndex: number, snapshotIndex: number): BootError {
-  return new BootError(
-    `the page file (${path}) ends at entry ${storedIndex}, before the log's ` +
-      `snapshot at ${snapshotIndex}: the data between them is missing: ` +
-      // Runbooks search for etcd's words.
-      `failed to find database snapshot file (snap: snapshot file doesn't exist). ${WAY_OUT}`,
-  );
+  const reason =
+    `it ends at entry ${storedIndex}, before the log's snapshot at ${snapshotIndex}: ` +
+    "the data between them is missing: " +
+    // Runbooks search for etcd's words.
+    "failed to find database snapshot file (snap: snapshot file doesn't exist)";
+  return new DamagedError({ part: "database", path, reason });
 }
 
-function missingEntries(path: string, storedIndex: number, lastIndex: number): BootError {
-  return new BootError(
-    `the page file (${path}) is ahead of the log: it holds entry ${storedIndex}, ` +
-      `the log ends at ${lastIndex}. The log has lost entries, and a member without them would ` +
-      `ignore as many new writes. ${WAY_OUT}`,
-  );
+function missingEntries(paths: Paths, storedIndex: number, lastIndex: number): BootError {
+  const reason =
+    `the page file (${paths.database}) is ahead of the log: it holds entry ${storedIndex}, ` +
+    `the log ends at ${lastIndex}. The log has lost entries, and a member without them would ` +
+    "ignore as many new writes";
+  return new DamagedError({ part: "log", path: paths.log, reason });
 }

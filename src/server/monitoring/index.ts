@@ -6,7 +6,7 @@ export { Coalesced } from "./coalesced.ts";
 export { withHeaderLog } from "./header-log.ts";
 export { healthPage } from "./health.ts";
 export { nameFields, startFields, tlsFields, urlFields, versionFields } from "./log-fields.ts";
-export { standbyApi, standbyPages } from "./members-file.ts";
+export { standbyApi, standbyPages, type StandbySources } from "./standby.ts";
 export { grpcFamilies } from "./metrics/grpc.ts";
 export { Metrics, type Sources } from "./metrics/metrics.ts";
 export { processFamilies, readProcess } from "./metrics/process.ts";

@@ -6,6 +6,7 @@ export { selfSigned } from "./auto-tls.ts";
 export { isSecure, prepareClientTls } from "./client-tls.ts";
 export { clientTurnBudget } from "./turn-budget.ts";
 export { openCredentials } from "./credentials.ts";
+export { standByDamaged } from "./damaged.ts";
 export { type Frontend, newFrontend } from "./frontend.ts";
 export { KvServer } from "./kv-server.ts";
 export { ListedServer } from "./listed.ts";

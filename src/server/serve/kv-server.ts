@@ -39,6 +39,7 @@ const FRACTIONS = 1000;
 export class KvServer {
   readonly member: Member;
   readonly api: ApiServer;
+  readonly fail: Booted["fail"];
   readonly #config: Config;
   readonly #logger: Logger;
   readonly #isNew: boolean;
@@ -46,6 +47,7 @@ export class KvServer {
   private constructor(booted: Booted, api: ApiServer, { config, logger }: KvServerOptions) {
     this.member = booted.member;
     this.api = api;
+    this.fail = booted.fail;
     this.#config = config;
     this.#logger = logger;
     this.#isNew = booted.isNew;

@@ -6,6 +6,7 @@ import { idToHex } from "../../state/cluster/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { askVersions, type Bootstrap, bootstrap, checkVersions } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
+import type { Damage } from "../data-dir/index.ts";
 import type { Situation } from "../members-file/index.ts";
 import {
   nameFields,
@@ -39,6 +40,13 @@ export interface Running {
   readonly ready: Promise<void>;
   /** Resolves when the member was removed from its cluster, and has to stop. */
   readonly removed: Promise<void>;
+  /**
+   * Resolves when the member has found damage. By then it has halted, and has closed its files,
+   * ports and connections. `stop` must still be called.
+   */
+  readonly damaged: Promise<Damage>;
+  /** Takes an uncaught error, and passes it to `onFatal` unless it shows damage. */
+  readonly fail: (error: unknown) => void;
   /** Whether the memory limit is high enough to let more garbage pile up between collections. */
   readonly isMemoryAmple: boolean;
   stop(): Promise<void>;
@@ -61,7 +69,8 @@ export interface Listing {
 /**
  * Runs a member as a process: opens the ports, starts the server, and serves metrics. Resolves when
  * the server is open; `ready` may take longer, as a new cluster waits for its members.
- * `beforeReady` is called before the log says that clients are served.
+ * `beforeReady` is called before the log says that clients are served. Rejects with DamagedError if
+ * the data directory is damaged.
  */
 export async function serve(
   settings: Config,
@@ -80,6 +89,9 @@ export async function serve(
   const tracer = config.tracing && (await openTracer(config.tracing, logger));
   // The member flushes replies, and needs this function before there is a gRPC server.
   let frontend: Frontend | undefined = undefined;
+  const damage = Promise.withResolvers<Damage>();
+  // A connection may be in the middle of the call that met the damage, so that call returns first.
+  const halted = (): void => queueMicrotask(() => cutOff(frontend, links));
   const server = await openServer(config, links.guard, {
     logger,
     memory,
@@ -91,9 +103,10 @@ export async function serve(
     flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,
+    onDamage: { halted, damaged: damage.resolve },
     onFatal,
   }).catch(async (error: unknown) => {
-    // With a members file, the process of a removed member goes on, and needs its ports.
+    // The process of a removed or damaged member may go on, and needs its ports.
     links.close();
     for (const port of openPorts.values()) port.close();
     await Promise.all([tracer?.close(), audit.close()]);
@@ -114,22 +127,29 @@ export async function serve(
     tls,
     onCall: traced,
     onGrpcCall: withHeaderLog(traced, process.env["GODEBUG"], (text) => stderr.write(text)),
-    onError: onFatal,
+    onError: server.fail,
   });
   const { grpc, ports, loop } = frontend;
   await ports.listenForMetrics(config, listing?.metricsPorts);
   const unwatchFiles = watchOpenFiles(logger);
+  let isClosed = false;
+  // Work that waits for the disk never ends once the member has halted.
+  const unlessDamaged = async (work: Promise<void>): Promise<void> =>
+    void (await Promise.race([work, damage.promise]));
   return {
-    ready: beReady(server, config, { ports, links, loop, logger, beforeReady }),
+    ready: unlessDamaged(beReady(server, config, { ports, links, loop, logger, beforeReady })),
+    damaged: damage.promise,
+    fail: (error) => (isClosed ? onFatal(error) : server.fail(error)),
     removed: links.removed,
     isMemoryAmple: memory.isAmple,
     stop: async () => {
       logger.info("closing etcd server", nameFields(config));
       unwatchFiles();
-      await server.stop(() => endCalls({ grpc, ports, loop }, links));
-      links.close();
+      await unlessDamaged(server.stop(() => endCalls({ grpc, ports, loop }, links)));
+      cutOff(frontend, links);
       await links.guard.saved();
       await Promise.all([tracer?.close(), audit.close()]);
+      isClosed = true;
       logger.info("closed etcd server", nameFields(config));
     },
   };
@@ -141,6 +161,14 @@ async function endCalls({ grpc, ports, loop }: Frontend, links: Links): Promise<
   links.stop();
   await grpc.drain(DRAIN_MS);
   ports.close();
+}
+
+/** Closes all ports and connections at once. Clients see their open calls end as unavailable. */
+function cutOff(frontend: Frontend | undefined, links: Links): void {
+  frontend?.ports.stop();
+  frontend?.grpc.close();
+  frontend?.ports.close();
+  links.close();
 }
 
 async function openServer(

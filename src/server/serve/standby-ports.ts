@@ -2,14 +2,12 @@ import type { Logger } from "../../common/observe/index.ts";
 import type { Acceptor, Secure } from "../../wire/sockets/index.ts";
 import type { Config } from "../config/index.ts";
 import { Access, Web } from "../grpc-and-json/index.ts";
-import type { Situation } from "../members-file/index.ts";
-import { standbyApi, standbyPages } from "../monitoring/index.ts";
+import { standbyApi, standbyPages, type StandbySources } from "../monitoring/index.ts";
 import { addressIn, openPort, type PortsByAddress, securityOf } from "./client-ports.ts";
 import { prepareClientTls } from "./client-tls.ts";
 import { newHttp1Listener } from "./http1-port.ts";
 
-export interface StandbyOptions {
-  readonly situation: () => Situation;
+export interface StandbyOptions extends StandbySources {
   readonly logger: Logger;
   readonly onError: (error: unknown) => void;
   /** Aborts when the process stops. */
@@ -17,7 +15,7 @@ export interface StandbyOptions {
 }
 
 /**
- * The ports of a process with a members file, for clients or for metrics. They stay open while its
+ * The ports of a process that may lack a member, for clients or for metrics. They stay open while its
  * members come and go, so that no probe fails. Unless a member serves a port, it has pages that say
  * why the process is not ready. It then speaks no HTTP/2, so gRPC clients use other endpoints.
  */
@@ -54,10 +52,10 @@ export class StandbyPorts {
   }
 
   async #openOne(urls: readonly string[], config: Config, secure: Secure): Promise<Acceptor> {
-    const { situation, logger, onError, signal } = this.#options;
+    const { logger, onError, signal } = this.#options;
     const port = await openPort(urls[0]!, config, logger);
     const access = new Access(config);
-    const pages = standbyPages(situation);
+    const pages = standbyPages(this.#options);
     const web = new Web({
       pages,
       httpApi: standbyApi(access),

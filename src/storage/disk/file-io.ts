@@ -32,6 +32,8 @@ export interface FileIo {
   /** Creates one directory; the parent must exist. */
   mkdir(path: string, mode: number): Promise<void>;
   readdir(path: string): Promise<string[]>;
+  /** The inode number of a path or a descriptor. Without it, a deleted file goes unnoticed. */
+  inode?(file: string | number): Promise<bigint>;
 }
 
 /**
@@ -63,6 +65,11 @@ export const nodeFileIo: FileIo = {
   unlink: (path) => call((done) => fs.unlink(path, done)),
   mkdir: (path, mode) => call((done) => fs.mkdir(path, mode, done)),
   readdir: (path) => call((done) => fs.readdir(path, done)),
+  inode: (file) =>
+    call<fs.BigIntStats>((done) => {
+      if (typeof file === "string") fs.stat(file, { bigint: true }, done);
+      else fs.fstat(file, { bigint: true }, done);
+    }).then((stats) => stats.ino),
 };
 
 type Done<T> = (error: NodeJS.ErrnoException | null, value?: T) => void;

@@ -12,7 +12,14 @@ export {
 } from "./data-dir.ts";
 export { defragment } from "./defragment.ts";
 export { DurableLog } from "./durable-log.ts";
-export { DiskError, type FileIo, nodeFileIo, renameFile, writeNewFile } from "./file-io.ts";
+export {
+  DiskError,
+  type FileIo,
+  nodeFileIo,
+  renameFile,
+  syncDirectory,
+  writeNewFile,
+} from "./file-io.ts";
 export { LockError, lockFile } from "./lock.ts";
 export { makeDirectories } from "../../common/files/index.ts";
 export { MemoryFiles } from "./memory-files.ts";
@@ -27,7 +34,7 @@ export {
   type WalOptions,
 } from "./wal-files.ts";
 export { WatchedIo } from "./watched-io.ts";
-export { readEntries, readWal, type WalContent, walExists } from "./wal-reader.ts";
+export { readEntries, readWal, readWalIds, type WalContent, walExists } from "./wal-reader.ts";
 export {
   commitTo,
   PAGE_GROWTH_BYTES,

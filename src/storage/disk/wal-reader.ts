@@ -79,6 +79,37 @@ function connectedFrom(segments: readonly SegmentName[]): number {
   return first;
 }
 
+/** The ids in a log that may be damaged. Undefined if the head of no segment can be read. */
+export async function readWalIds(
+  io: FileIo,
+  directory: string,
+): Promise<{ readonly memberId: bigint; readonly clusterId: bigint } | undefined> {
+  for (const segment of segmentsOf(await io.readdir(directory).catch(() => []))) {
+    const metadata = await readMetadata(io, directory, segment).catch(() => undefined);
+    if (metadata !== undefined) return { memberId: metadata.nodeId, clusterId: metadata.clusterId };
+  }
+  return undefined;
+}
+
+async function readMetadata(
+  io: FileIo,
+  directory: string,
+  segment: SegmentName,
+): Promise<Replay["metadata"]> {
+  const file = await SegmentReader.open(io, join(directory, segment.file));
+  const replay = new Replay();
+  replay.beginSegment(segment);
+  try {
+    let isSound = await file.load();
+    while (isSound && !replay.segmentIsBegun) {
+      isSound = file.next() === "record" && replay.accept(file.frame, file.window, file.offset);
+    }
+    return replay.metadata;
+  } finally {
+    await file.close();
+  }
+}
+
 /** Whether the directory exists and holds a log. */
 export async function walExists(io: FileIo, directory: string): Promise<boolean> {
   try {

@@ -91,6 +91,11 @@ export class Replay {
     return this.#recordsInSegment >= 2;
   }
 
+  /** The ids of member and cluster, once a segment has begun. */
+  get metadata(): Recovered["metadata"] | undefined {
+    return this.#metadata && decodeLogMetadata(this.#metadata);
+  }
+
   /** The last commit index so far. */
   get commit(): number {
     return this.#hardState?.commit ?? 0;
