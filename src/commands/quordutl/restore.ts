@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { open, readdir, rm, stat } from "node:fs/promises";
+import { open, readdir, readFile, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errnoText } from "../../common/base/index.ts";
+import { encodingOf, errnoText, quoteText } from "../../common/base/index.ts";
 import {
   EXIT,
   Exit,
@@ -12,7 +12,9 @@ import {
 } from "../../common/command-line/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
 import { nodeFileIo } from "../../storage/disk/index.ts";
+import { lineOf, listText, parseList } from "../../state/member-list/index.ts";
 import {
+  type BootstrapOptions,
   foundCluster,
   type Founding,
   rewriteDatabase,
@@ -24,24 +26,26 @@ import type { Utl } from "./utl.ts";
 const SHA256_BYTES = 32;
 const SECTOR_BYTES = 512;
 const COPY_BYTES = 1024 * 1024;
+const DEFAULT_PEER_URL = "http://localhost:2380";
+const DEFAULT_CLUSTER = `default=${DEFAULT_PEER_URL}`;
 
 /** The flags that describe a restored member. */
 export const MEMBER_FLAGS = {
   "data-dir": offering("directories", stringFlag("the directory to make; without it, NAME.etcd")),
   "wal-dir": offering("directories", stringFlag("another place for the log")),
-  "initial-cluster": stringFlag(
-    "all members: name=peerURL, with commas between",
-    "default=http://localhost:2380",
-  ),
+  "initial-cluster": stringFlag("all members: name=peerURL, with commas between", DEFAULT_CLUSTER),
   "initial-cluster-token": stringFlag(
     "any text that tells this cluster from others",
     "etcd-cluster",
   ),
   "initial-advertise-peer-urls": stringFlag(
     "where the other members reach this one",
-    "http://localhost:2380",
+    DEFAULT_PEER_URL,
   ),
-  name: stringFlag("the name of this member in --initial-cluster", "default"),
+  "members-file": stringFlag(
+    "a file with all members, in place of --initial-cluster and this one's URL",
+  ),
+  name: stringFlag("the name of this member in --initial-cluster or --members-file", "default"),
 };
 
 export interface Targets {
@@ -58,13 +62,38 @@ export function targetsOf(flags: FlagValues<typeof MEMBER_FLAGS>): Targets {
  * Works out the members and the id of the new cluster from the flags. Throws `Exit` if the flags
  * are invalid.
  */
-export function foundingOf(utl: Utl, flags: FlagValues<typeof MEMBER_FLAGS>): Promise<Founding> {
-  return foundCluster(utl, {
+export async function foundingOf(
+  utl: Utl,
+  flags: FlagValues<typeof MEMBER_FLAGS>,
+): Promise<Founding> {
+  const given = {
     name: flags.name,
     initialCluster: flags["initial-cluster"],
     token: flags["initial-cluster-token"],
     advertisedPeerUrls: flags["initial-advertise-peer-urls"].split(","),
-  });
+  };
+  const path = flags["members-file"];
+  return foundCluster(utl, path === "" ? given : await withMembersFile(given, path));
+}
+
+/** Takes the members, and this member's URL unless it is given, from the file. Throws `Exit`. */
+async function withMembersFile(given: BootstrapOptions, path: string): Promise<BootstrapOptions> {
+  if (given.initialCluster !== DEFAULT_CLUSTER) {
+    throw new Exit(EXIT.badArgs, "give either --members-file or --initial-cluster");
+  }
+  const bytes = await readFile(path).catch((error: NodeJS.ErrnoException) =>
+    refuse(`the members file ${path} cannot be read: ${errnoText(error)}`),
+  );
+  const list = parseList(new TextDecoder(encodingOf(bytes)).decode(bytes));
+  if (typeof list === "string") refuse(`the members file ${path} is not valid: ${list}`);
+  const line = lineOf(list, given.name);
+  if (line === undefined) {
+    const what = `the members file ${path} has no member ${quoteText(given.name)}`;
+    refuse(`${what}; give --name with one of ${list.map(({ name }) => name).join(", ")}`);
+  }
+  const hasUrls = given.advertisedPeerUrls.join() !== DEFAULT_PEER_URL;
+  const advertisedPeerUrls = hasUrls ? given.advertisedPeerUrls : [line.url];
+  return { ...given, initialCluster: listText(list), advertisedPeerUrls };
 }
 
 export interface RestoreOptions extends Targets {

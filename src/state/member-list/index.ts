@@ -6,7 +6,7 @@
  * (`standby.ts`), and the leader decides the next change of the members (`reconcile.ts`). Whenever
  * a step would need a guess, they wait, and `waits.ts` has the words for that.
  */
-export { type Line, lineOf, type MemberList, parseList } from "./list.ts";
+export { type Line, lineOf, listText, type MemberList, parseList } from "./list.ts";
 export {
   type ClusterState,
   isMajority,

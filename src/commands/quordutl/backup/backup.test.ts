@@ -413,3 +413,18 @@ test("the frozen archives of version 1 verify and restore", async (t) => {
     assert.match(out, /^Restored revision 5,.*keys: 1,/s);
   }
 });
+
+test("a members file gives the cluster that the --initial flags give", async (t) => {
+  const { recorder, restored, refused } = await setUp(t);
+  const path = join(recorder.folder, "members");
+  const file = `--members-file=${path}`;
+  await refused(/members cannot be read: no such file/, file);
+  writeFileSync(path, "m1");
+  await refused(/is not valid: line 1/, file);
+  writeFileSync(path, "# Two.\r\nm2 = http://127.0.0.1:2\r\nm1=http://127.0.0.1:1/\r\n");
+  await refused(/no member "default"; give --name with one of m1, m2/, file);
+  await refused(/either --members-file or --initial-cluster/, file, ...memberFlags(1));
+  await refused(/but missing from/, file, "--name=m1", memberFlags(2)[2]!);
+  const [first, second] = [await restored(file, "--name=m1"), await restored(...memberFlags(2))];
+  assert.equal(first.clusterId, second.clusterId);
+});

@@ -58,9 +58,10 @@ leases and users of that moment. Its revision is far above all that the backup
 knows, and all before it is compacted, so that clients notice the restore.
 
 For a cluster of several members, run the command for each of them, with the
-same --at and --initial-cluster. Members that got different states get different
-cluster ids, and refuse each other. So do members with different revisions: who
-restores one member a second time must restore the others again, too.`,
+same --at, and the same --members-file or --initial-cluster. Members that got
+different states get different cluster ids, and refuse each other. So do members
+with different revisions: who restores one member a second time must restore the
+others again, too.`,
   example: `
 quordutl backup restore backups --data-dir latest
 quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,

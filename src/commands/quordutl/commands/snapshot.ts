@@ -26,7 +26,8 @@ export const restore = defineSub({
 A server that starts with this directory begins a new cluster with the keys of
 the backup. For a cluster of several members, run the command for each of them:
 always with the same file and the same --initial-cluster, and with the --name
-and the --initial-advertise-peer-urls of that member.`,
+and the --initial-advertise-peer-urls of that member. With --members-file, the
+--name is enough.`,
   example: `
 quordctl snapshot save backup.db
 quordutl snapshot restore backup.db --data-dir=restored.etcd`,
