@@ -16,6 +16,10 @@ import type { MemoryStorage } from "../../consensus/raft/index.ts";
 /** etcd assumes this URL for a member that its own log does not name. */
 const PEER_URLS = ["http://localhost:2380"];
 
+const REVISIONS_WARNING =
+  "this member may use revisions again that the removed members have used, so watches may miss " +
+  "writes; restart the clients, or bump the revision as docs/guides/recovery.md shows";
+
 const NO_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
 
 /**
@@ -51,6 +55,7 @@ export async function forceNewCluster(
     "wal-commit-index": before.commit,
     "commit-index": hardState.commit,
   });
+  if (forced.length > 0) logger.warn(REVISIONS_WARNING);
 }
 
 /** Updates the set of member ids if the entry changes the members; ignores other entries. */

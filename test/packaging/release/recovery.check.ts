@@ -95,7 +95,10 @@ test("the guide to recovery", async (t) => {
 
   await t.test("one member goes on alone, and gets a second one", async () => {
     await Promise.all([on(2, MAJORITY.aside), on(3, MAJORITY.aside)]);
+    await on(1, "systemctl stop quord-backup");
     await on(1, ONE.force);
+    const header = await on(1, "ETCDCTL_ENDPOINTS=10.0.0.1:2379 quordctl get mark -w fields");
+    assert.match(header, /"Revision" : 10000000\d\d/);
     await on(1, "! grep FORCE /etc/default/quord");
     const { done } = await replacing(ONE.replace);
     await on(2, "grep -o 'ETCD_.*' /mnt/said >> /etc/default/quord; systemctl start quord");
@@ -104,6 +107,7 @@ test("the guide to recovery", async (t) => {
   });
 
   await t.test("the backup is restored, and the new cluster is backed up", async () => {
+    await on(1, 'mv "$BACKUP/quord-v1" /mnt/backups/old; systemctl start quord-backup');
     await on(1, "quordctl put shop/c 3");
     await backupHas("shop/c");
     await onAll(() => BACKUP.aside);
