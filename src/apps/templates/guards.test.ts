@@ -125,6 +125,17 @@ test("a template gives each warning once", async () => {
   assert.deepEqual(warnings, [`t:1:1: ${DOUBTS.number}`]);
 });
 
+claim("a variable in brackets may name a field that does not exist", [
+  ["services.api[keys.word] | default: 1", "1"],
+  ["services.api[(keys.word | upcase)] | default: 1", "1"],
+  ['{% assign list = "a,b" | split: "," %}{{ list[keys.word] | default: 1 }}', "1"],
+  ["{% for i in services.api %}{% if i[keys.word] %}a{% else %}b{% endif %}{% endfor %}", "b"],
+  ['services["api"][keys.word] | default: 1', "1"],
+  ['services.api | where_exp: "i", "i.tags[keys.word] | default: false" | size', "0"],
+  ["services.api[keys.word]", /undefined variable/],
+  ["{% assign n = 0 %}{{ services.api[n].Tags | default: 1 }}", /an instance has/],
+]);
+
 claim("a field that cannot exist is an error, also in a condition and before default", [
   ["services.api.first.meta.weight | default: 1", /first.meta; an instance has address/],
   ["{% for s in services %}{% if s[1][0].Tags %}{% endif %}{% endfor %}", /an instance has/],

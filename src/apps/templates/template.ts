@@ -3,6 +3,7 @@ import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
 import { withoutSecrets } from "./files.ts";
 import { DOUBTS } from "./language/doubts.ts";
+import { indexedIn } from "./language/fields.ts";
 import { liquid } from "./language/liquid.ts";
 import { ALL_SERVICES, type Given, type Mistake, mistakesOf, unknownFieldsIn } from "./mistakes.ts";
 import { mapsIn, Names } from "./language/names.ts";
@@ -42,6 +43,7 @@ export class Template {
   readonly #file: string;
   readonly #parts: Part[];
   readonly #maps: Names["maps"];
+  readonly #indexed: Names["indexed"];
   readonly #places: Places;
   /** The warnings that renderings have given. Each is given once. */
   readonly #warned = new Set<string>();
@@ -63,7 +65,8 @@ export class Template {
     const named = analysis.globals["services"]?.map(({ segments }) => segments[1]) ?? [];
     this.services = named.map((name) => (typeof name === "string" ? name : ALL_SERVICES));
     this.#maps = mapsIn(this.text.split("\n"), analysis);
-    const surroundings = surroundingsOf(this.#parts, { target: given.target });
+    this.#indexed = indexedIn(this.text);
+    const surroundings = surroundingsOf(this.#parts, given.target);
     this.#places = placesOf(this.#parts, surroundings, given.target);
     this.warnings = Array.from(warningsOf(surroundings), (it) => errorOf(file, it).message);
   }
@@ -77,6 +80,7 @@ export class Template {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Names(variables, liquid.options, {}, { liquid });
     context.maps = this.#maps;
+    context.indexed = this.#indexed;
     context.places = this.#places;
     const output = new Output();
     try {

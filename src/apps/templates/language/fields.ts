@@ -1,9 +1,21 @@
 /** Tells a field that is missing now, for which conditions may ask, from one that cannot exist. */
-import { Drop } from "liquidjs";
+import { Drop, Tokenizer, TypeGuards } from "liquidjs";
 import { allJsonLists, isDictionary } from "./values.ts";
 
 const OF_INSTANCE = ["address", "host", "port", "is_ip", "tags", "metadata"];
 const OF_LIST = /^(?:-?\d+|first|last|size|null|undefined)$/;
+/** Matches a bracket that holds no literal. Captures the name, or the `]`, before it. */
+const COMPUTED_INDEX = /\[(?<=([\p{L}\p{N}_-]+|\])\[)(?!\s*["'\d-])/gu;
+
+/**
+ * What stands before each computed index of a template: `a` for `a[n]`, and `]` for `a[0][n]`.
+ * This reads the text, as Liquid's analysis skips parentheses and the expression of `where_exp`.
+ */
+export function indexedIn(text: string): Set<string> {
+  const tags = new Tokenizer(text).readTopLevelTokens().filter((it) => !TypeGuards.isHTMLToken(it));
+  const matches = tags.flatMap((tag) => [...tag.getText().matchAll(COMPUTED_INDEX)]);
+  return new Set(matches.map((match) => match[1]!));
+}
 
 export function instanceProblem(field: string): string | undefined {
   return OF_INSTANCE.includes(field) ? undefined : `an instance has ${OF_INSTANCE.join(", ")}`;

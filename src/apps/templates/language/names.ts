@@ -24,6 +24,8 @@ export class Names extends Context {
   readonly trusts = new Trusts();
   /** The dotted names that the template reads as maps, as `mapsIn` finds them. */
   maps: readonly Segments[] = [];
+  /** The result of `indexedIn` for the template. */
+  indexed: ReadonlySet<unknown> = new Set();
   /** True while a tag evaluates its conditions. There, a folder is missing unless it is in `maps`. */
   isInCondition = false;
   places: Places = new Map();
@@ -81,7 +83,9 @@ export class Names extends Context {
       if (names[at] === 0) this.noteEnd(text, 0, value);
       if (names[at] === "size" && isJsonText(text) && !isKey) this.doubt("json");
       const problem = value === undefined && fieldProblem(outer, `${toValue(names[at])}`, parent);
-      if (problem) throw new Error(`undefined variable: ${shown(names, at + 1)}; ${problem}`);
+      if (problem && !this.#mayBeComputed(names, at)) {
+        throw new Error(`undefined variable: ${shown(names, at + 1)}; ${problem}`);
+      }
       parent = outer;
       // Looking up a name in text that is no plain word, such as invalid JSON or YAML, is an error.
       // Otherwise such text would look like a map that lacks the name.
@@ -101,6 +105,11 @@ export class Names extends Context {
     }
     if (!this.isInCondition || !(value instanceof FolderOrEmpty)) return value;
     return this.#readsAsMap(names) ? value.folder : "";
+  }
+
+  /** A name that comes from a variable in brackets depends on what is stored, so it is no typo. */
+  #mayBeComputed(names: Segments, at: number): boolean {
+    return this.indexed.has(names[at - 1]) || (at > 1 && this.indexed.has("]"));
   }
 
   /** Whether one of `maps` begins with these names. A variable in brackets matches any name. */

@@ -81,3 +81,54 @@ test("JSON escapes what Terraform would interpolate, and what YAML takes for a l
   assert.equal(await render(VALUE, { x: "${a}" }, [], { target: "a.tf" }), '"\\u0024{a}"');
   assert.equal(await render(VALUE, { x: "\x85" }, [], { target: "a.yml" }), '"\\u0085"');
 });
+
+test("JSON escapes Terraform's directives, unless the expression has that syntax itself", async () => {
+  for (const [source, wanted] of [
+    [VALUE, '"5% \\u0025{a}"'],
+    ['{{ keys.x | replace: "%{", "%%{" | json }}', '"5% %%{a}"'],
+    ['{% assign a = keys.x | replace: "%{", "%%{" | json %}{{ a }}', '"5% %%{a}"'],
+    ['{{ keys.y | default: "${var.y}" | json }}', '"${var.y}"'],
+  ] as const) {
+    assert.equal(await render(source, { x: "5% %{a}" }, [], { target: "a.tf" }), wanted);
+  }
+});
+
+test("a here-document of cat without an end line reaches to the end of the file", async () => {
+  assert.ok((await render(`cat <<END\n[${VALUE}]`, { x })).includes(ESCAPED));
+  await assert.rejects(render("cat <<END\n{{ keys.x | shell }}", { x }), /the shell would/);
+  for (const before of ["Type cat <<END", 'sh -c "\ncat <<END\nEND"', "a = 1 << b"]) {
+    assert.equal(await render(`${before}\n{{ keys.x | line }}`, { x }), `${before}\n${x}`);
+  }
+});
+
+const HARMFUL = "{% assign a = keys.x | shell %}";
+const HARMLESS = "{% assign a = 1 | shell %}";
+const USE = "\ncat <<END\n{{ a }}\nEND\n";
+
+test("a value is not refused for a place that only another value of its variable reaches", async () => {
+  for (const source of [
+    `${HARMFUL}A={{ a }}${HARMLESS}${USE}`,
+    `${HARMLESS}${USE}${HARMFUL}A={{ a }}`,
+    `{% for i in (1..2) %}${HARMLESS}${USE}${HARMFUL}{% endfor %}`,
+    `${HARMLESS}{% if true %}${USE}${HARMFUL}{% endif %}`,
+    `${HARMFUL}{% capture a %}1{% endcapture %}${USE}`,
+    `${HARMFUL}{% liquid assign a = 1 %}${USE}`,
+    `${HARMFUL}{% for a in (1..2) %}${USE}{% endfor %}`,
+  ]) {
+    assert.match(await render(source, { x }), /<<END\n'?1/, source);
+  }
+});
+
+test("a value is refused if a branch, a loop or a copy takes it past another assignment", async () => {
+  for (const source of [
+    `${HARMFUL}{% if false %}${HARMLESS}{% endif %}${USE}`,
+    `${HARMFUL}{% if false %}${HARMLESS}{% else %}${USE}{% endif %}`,
+    `${HARMLESS}{% for i in (1..2) %}${USE}${HARMFUL}{% endfor %}`,
+    `${HARMFUL}{% for a in (1..0) %}{% else %}${USE}{% endfor %}`,
+    `{% case 1 %}{% when 1 %}${HARMFUL}{% when 1 %}${USE}{% endcase %}`,
+    `${HARMFUL}{% assign b = a %}${HARMLESS}{% assign a = b %}${USE}`,
+    `${HARMFUL}{% capture a %}-{{ a }}{% endcapture %}${USE}`,
+  ]) {
+    await assert.rejects(render(source, { x }), /the shell would/, source);
+  }
+});

@@ -3,7 +3,8 @@
  * spelling for each character, which avoids that. A value in any other format is refused there.
  */
 import { AssignTag, type Template as Part, type Token, TypeGuards, type Value } from "liquidjs";
-import { allParts } from "./parts.ts";
+import { type Assignment, reachingAssignments, variableOf } from "./assignments.ts";
+import { allParts, writtenBy } from "./parts.ts";
 import { coded, ESCAPED_IN_YAML, WRITING_FILTERS } from "./quoting.ts";
 import type { Surrounding } from "./surroundings.ts";
 
@@ -21,6 +22,7 @@ export type Places = ReadonlyMap<Token, readonly Place[]>;
 
 const IN_DOUBLE_QUOTES = /`|\$[\w{([@*#?$!-]/;
 const IN_HERE_DOCUMENT = /`|\$[\w{([@*#?$!-]|\\[\\$\n]/;
+const IN_TERRAFORM = /[$%]\{/;
 /** After `NAME=`, or after a word and a space, the reader is unlikely to decode JSON's escapes. */
 const BEFORE_WORD = /(?:\w=|[\w"')][ \t]{1,80})$/;
 /** These filters leave a quoted value as it is. */
@@ -32,35 +34,47 @@ const ENDED =
   "the shell would end the here-document at a line of the value: set a variable with | shell";
 
 export function placesOf(parts: readonly Part[], all: readonly Surrounding[], target = ""): Places {
-  const sources: Pick<Surrounding, "variable" | "value">[] = [...all];
-  for (const tag of allParts(parts).filter((part) => part instanceof AssignTag)) {
-    const [[name], [value]] = [tag.localScope(), tag.arguments()];
-    sources.push({ variable: name!.content, value: value as Value });
-  }
-  const byVariable = Map.groupBy(sources, ({ variable }) => variable);
+  const reaching = reachingAssignments(parts);
   const places = new Map<Token, Place[]>();
   for (const surrounding of all) {
     // A value may be quoted in an `assign` or a `capture`, and be written later.
-    const values = new Set([surrounding.value]);
-    for (const { filters, initial } of values) {
+    const values = new Map([[surrounding.part, surrounding.value]]);
+    for (const [part, { filters, initial }] of values) {
       const at = filters.findLastIndex(({ name }) => !KEEPING.test(name));
       const filter = filters[at];
       if (filter !== undefined && Object.hasOwn(WRITING_FILTERS, filter.name)) {
-        const found = [placeOf(filter.name, surrounding, target), endOf(surrounding)];
+        const found = [placeOf(filter.name, part, surrounding, target), endOf(surrounding)];
         if (!places.has(filter["token"])) places.set(filter["token"], []);
         places.get(filter["token"])!.push(...found.filter((place) => place !== undefined));
       }
       const added = filters.slice(at + 1).flatMap(({ args }) => args);
       for (const token of filter === undefined ? [...initial.postfix, ...added] : added) {
         if (Array.isArray(token)) continue;
-        for (const { value } of byVariable.get(token.getText()) ?? []) values.add(value);
+        const sources = reaching.get(part)!.filter((it) => variableOf(it) === token.getText());
+        for (const [source, value] of sources.flatMap(valuesOf)) values.set(source, value);
       }
     }
   }
   return places;
 }
 
-function placeOf(filter: string, surrounding: Surrounding, target: string): Place | undefined {
+/** The expressions whose results an assignment stores, each with the part that has it. */
+function valuesOf(assignment: Assignment): (readonly [Part, Value])[] {
+  if (assignment instanceof AssignTag)
+    return [[assignment, [...assignment.arguments()][0] as Value]];
+  return allParts(assignment.templates).flatMap((part) => {
+    const value = writtenBy(part);
+    return value === undefined ? [] : [[part, value] as const];
+  });
+}
+
+/** `source` is the part that has the filter. */
+function placeOf(
+  filter: string,
+  source: Part,
+  surrounding: Surrounding,
+  target: string,
+): Place | undefined {
   const { value, before, next, open, hereDocument, isInScript } = surrounding;
   const isJson = filter === "json" || filter === "yaml";
   const isRaw = value.filters.at(-1)?.name === "raw";
@@ -78,7 +92,10 @@ function placeOf(filter: string, surrounding: Surrounding, target: string): Plac
     // Branches can hide that the quotes are closed, so a script gets no bare `$` there either.
     return escape(hereDocument === "expanding" ? /['$`\\]/ : isInScript ? /['$`]/ : /'/);
   }
-  if (/\.(?:tf|tfvars|hcl)$/.test(target) && !isInScript) return escape(/\$\{/);
+  if (/\.(?:tf|tfvars|hcl)$/.test(target) && !isInScript) {
+    // An expression that has this syntax itself either means it, or escapes it with `replace`.
+    return IN_TERRAFORM.test(source.token.getText()) ? undefined : escape(IN_TERRAFORM);
+  }
   if (hereDocument === "expanding") {
     const isDecoded = isJson && (filter === "yaml" || isRaw || !BEFORE_WORD.test(before));
     return isDecoded || !isInScript ? escape(IN_HERE_DOCUMENT) : refuse(IN_HERE_DOCUMENT);
@@ -113,5 +130,5 @@ export function fitted(literal: string, places: readonly Place[]): string {
   });
   if (harmed.length === 0) return literal;
   for (const { refusal } of harmed) if (refusal !== undefined) throw new Error(refusal);
-  return literal.replace(/\\\\|[<'$`]/g, coded).replace(ESCAPED_IN_YAML, coded);
+  return literal.replace(/\\\\|[<'$`]|%(?=\{)/g, coded).replace(ESCAPED_IN_YAML, coded);
 }

@@ -33,8 +33,6 @@ export interface Surrounding {
   /** The words that end the here-documents around the value. */
   readonly endWords: readonly string[];
   readonly isInScript: boolean;
-  /** The variable of the `capture` that the value is written into. */
-  readonly variable: string | undefined;
 }
 
 type Written = Pick<Surrounding, "part" | "value">;
@@ -49,10 +47,7 @@ interface HereDocument {
 }
 
 /** The surroundings of all values in a template for this target, or in the body of a `capture`. */
-export function surroundingsOf(
-  parts: readonly Part[],
-  { target = "", variable }: { target?: string | undefined; variable?: string },
-): Surrounding[] {
+export function surroundingsOf(parts: readonly Part[], target = ""): Surrounding[] {
   const [found, written]: [Surrounding[], Written[]] = [[], []];
   const textOf = (part: Part): string => {
     const value = writtenBy(part);
@@ -60,7 +55,7 @@ export function surroundingsOf(
     if (TypeGuards.isHTMLToken(part.token)) return part.token.getContent();
     if (part instanceof RawTag) return part.render();
     if (!(part instanceof CaptureTag)) return childrenOf(part).map(textOf).join("");
-    found.push(...surroundingsOf(part.templates, { variable: part.variable }));
+    found.push(...surroundingsOf(part.templates));
     return "";
   };
   const text = parts.map(textOf).join("");
@@ -73,7 +68,7 @@ export function surroundingsOf(
   for (const [row, line] of lines.entries()) {
     const begun = documents.filter(({ start }) => start < row);
     const isCode = isScript && begun.length === 0;
-    const around = { ...within(begun, { isScript }), variable };
+    const around = within(begun, { isScript });
     for (let at = -1; (at = line.indexOf(VALUE, at + 1)) >= 0; ) {
       const before = line.slice(0, at).replaceAll(VALUE, ".");
       const next = (line[at + 1] ?? "\n").replace(VALUE, "a");
@@ -99,7 +94,7 @@ function within(
   };
 }
 
-/** The here-documents that this line begins, and that a later line ends. */
+/** The here-documents that this line begins. */
 function* hereDocumentsAt(
   lines: readonly string[],
   row: number,
@@ -111,7 +106,13 @@ function* hereDocumentsAt(
   for (const { groups } of lines[row]!.matchAll(HERE_DOCUMENT)) {
     const { quote, word = "" } = groups!;
     const start = lines.findIndex((line, i) => i >= row && !line.endsWith("\\"));
-    const end = lines.findIndex((line, i) => i > row && bare(line) === word);
+    // A shell also ends one with the file. But any later use of the word may be meant as its end.
+    const isEndless =
+      lines[row]!.trimStart().search(SHELL_COMMAND) === 0 &&
+      !lines.some((line, i) => i > row && line.includes(word));
+    const end = isEndless
+      ? lines.length
+      : lines.findIndex((line, i) => i > row && bare(line) === word);
     if (end >= 0)
       yield { word, start, end, isExpanding: !quote, isOfShell: SHELL_COMMAND.test(lines[row]!) };
   }

@@ -43,6 +43,7 @@ const OTHERS = [
   "{{ keys.signs0 | json }}",
   "{{ keys.signs0.port | default: 1 }}",
   "{{ keys.folder0.port | default: 1 }}",
+  "{{ services.api[keys.word0] | default: 1 }}",
   "{{ keys.unit0 | times: 1000 }}",
   "{{ keys.number4 | to_integer }}",
   "{{ keys.number4 | times: 100 }}",
