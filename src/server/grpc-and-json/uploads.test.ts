@@ -71,3 +71,30 @@ test("what arrives in spite of a pause is bounded", () => {
   const clients = start(new Uploads(), 400, MIB);
   assert.deepEqual([countOf(clients, "sending"), countOf(clients, "paused")], [40, 256]);
 });
+
+test("an upload gets a turn while slow ones have all slots", async (t) => {
+  const time = new MockTimers(t);
+  const uploads = new Uploads();
+  start(uploads, 32, MIB);
+  const slow = start(uploads, 8, MIB);
+  const fast = new Client(uploads, MIB);
+  assert.equal(fast.state, "paused");
+  for (const client of slow) client.send(MIB / 16);
+  await time.pass(250);
+  fast.send(MIB);
+  assert.deepEqual([fast.state, countOf(slow, "sending")], ["sending", 8]);
+});
+
+test("slow uploads that take turns all arrive", async (t) => {
+  const time = new MockTimers(t);
+  const uploads = new Uploads();
+  const open = new Set(start(uploads, 500, MIB / 16));
+  for (let round = 0; round < 700; round++) {
+    for (const client of open) {
+      if (client.state === "sending") client.send(MIB / 4);
+      if (client.length > 2 * MIB && open.delete(client)) uploads.remove(client);
+    }
+    await time.pass(250);
+  }
+  assert.equal(open.size, 0);
+});

@@ -10,6 +10,8 @@ const TAKEN_BYTES = 32 * MIB;
 /** An upload loses its slot if it brings less than `PROGRESS_BYTES` in this time. */
 const PROGRESS_MS = 250;
 const PROGRESS_BYTES = 16 * 1024;
+/** The spare slot lets waiting uploads grow, so it is lent only while they have less than this. */
+const LENDING_BYTES = 64 * MIB;
 /** Memory for uploads that do not wait. A single one may take more, if its own limit is higher. */
 const HELD_BYTES_MAX = 128 * MIB;
 /** Memory for uploads that wait. Over HTTP/2, each connection sends a window before it stops. */
@@ -105,20 +107,34 @@ export class Uploads {
   #fillSlots(candidates: Iterable<Upload>): void {
     for (const upload of candidates) {
       if (this.#slots.size >= SLOTS || this.#taken.bytes > TAKEN_BYTES) return;
-      this.#queue.delete(upload);
-      this.#paused.delete(upload);
-      this.#arriving.count(upload);
       this.#giveSlot(upload);
-      upload.resume();
+      this.#resume(upload);
     }
+  }
+
+  /** Lends one more slot for `PROGRESS_MS`, so that a fast upload can pass slow ones. */
+  #lendSpareSlot(): void {
+    const [upload] = this.#queue;
+    if (upload === undefined || this.#slots.size > SLOTS) return;
+    if (this.#paused.bytes > LENDING_BYTES || this.#taken.bytes > TAKEN_BYTES) return;
+    this.#slots.set(upload, after(PROGRESS_MS, () => this.#freeSlot(upload)).unref());
+    this.#resume(upload);
+  }
+
+  #resume(upload: Upload): void {
+    this.#queue.delete(upload);
+    this.#paused.delete(upload);
+    this.#arriving.count(upload);
+    upload.resume();
   }
 
   #giveSlot(upload: Upload): void {
     const dueBytes = upload.length + PROGRESS_BYTES;
     const check = (): void => {
-      if (upload.length >= dueBytes) this.#giveSlot(upload);
       // The next uploads may have stalled as well, so the slot goes to the newest.
-      else this.#freeSlot(upload, [...this.#queue].toReversed());
+      if (upload.length < dueBytes) return this.#freeSlot(upload, [...this.#queue].toReversed());
+      this.#giveSlot(upload);
+      this.#lendSpareSlot();
     };
     this.#slots.set(upload, after(PROGRESS_MS, check).unref());
   }
