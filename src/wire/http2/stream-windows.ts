@@ -50,19 +50,29 @@ export class StreamWindows<Owner> {
     this.#held.add(stream);
     if (this.#initialBytes === SMALL_STREAM_WINDOW_BYTES) return;
     this.#announce(SMALL_STREAM_WINDOW_BYTES);
-    for (const other of this.#streams.snapshot()) this.#refill(other);
+    // These grants do not queue: idle streams never use theirs, and would delay all others.
+    for (const other of this.#streams.snapshot()) if (this.#isExhausted(other)) this.#refill(other);
   }
 
   release(stream: Stream<Owner>): void {
-    if (this.#held.delete(stream)) this.#refill(stream);
+    if (this.#held.delete(stream)) this.#refillInTurn(stream);
   }
 
   /** Call this after each DATA frame. */
   received(stream: Stream<Owner>): void {
     if (this.#unusedGrants.size > 0) this.#unusedGrants.delete(stream);
-    if (stream.windows.owedBytes < this.#initialBytes) this.#refill(stream);
-    else if (this.#maySend(stream)) this.#exhausted.add(stream);
+    this.#refillInTurn(stream);
+  }
+
+  /** A small window is refilled only when it is used up, so that its grant goes through the queue. */
+  #refillInTurn(stream: Stream<Owner>): void {
+    if (this.#isExhausted(stream) && this.#maySend(stream)) this.#exhausted.add(stream);
+    else if (this.#initialBytes === STREAM_WINDOW_BYTES) this.#refill(stream);
     if (this.#exhausted.size > 0) this.#refillExhausted();
+  }
+
+  #isExhausted(stream: Stream<Owner>): boolean {
+    return stream.windows.owedBytes >= this.#initialBytes;
   }
 
   #refillExhausted(): void {
