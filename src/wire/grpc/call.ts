@@ -60,6 +60,12 @@ export interface ServerCall {
    * always has capacity.
    */
   whenCapacity?(work: () => void): void;
+  /**
+   * Stops large messages by flow control, so that a call that cannot be served yet takes no memory
+   * that other calls wait for. Call it when the call begins, and `admitLargeMessages` once later.
+   */
+  deferLargeMessages?(): void;
+  admitLargeMessages?(): void;
   /** Answers a unary call with one message and the status OK. */
   reply(message: Message, ownership?: Ownership): void;
   /** Sends a message of a stream. If it returns false, wait for `onDrain` before the next one. */

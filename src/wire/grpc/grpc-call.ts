@@ -65,6 +65,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   #reader: MessageReader | undefined = undefined;
   /** The large message that is arriving. That of a write stays until the call ends. */
   #large: LargeRequest | undefined = undefined;
+  #defersLarge = false;
   /** Bytes of a message that is incomplete or waits, as counted in the connection's total. */
   #partialBytes = 0;
   /**
@@ -134,6 +135,15 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     else answers.add(this, work);
   }
 
+  deferLargeMessages(): void {
+    this.#defersLarge = true;
+  }
+
+  admitLargeMessages(): void {
+    this.#defersLarge = false;
+    if (this.#large !== undefined) this.#connection.largeRequests.reserve(this.#large);
+  }
+
   reply(message: Message, ownership: Ownership = "copy"): void {
     if (!this.#open || !this.#sendMessage(message, ownership)) return;
     this.#finish(OK);
@@ -193,7 +203,8 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     if (!this.#takesInput) return false;
     if (length <= max) {
       if (length > SMALL_MESSAGE_BYTES) {
-        this.#large = this.#connection.largeRequests.begin(this.#stream, length);
+        const isDeferred = this.#defersLarge;
+        this.#large = this.#connection.largeRequests.begin(this.#stream, length, { isDeferred });
       }
       return true;
     }

@@ -22,10 +22,14 @@ class Server {
   readonly unanswered: ServerCall[] = [];
   /** The lengths of the puts that the handler has got. */
   readonly served: number[] = [];
+  onCall: (call: ServerCall) => void = ignore;
   readonly service = new GrpcService({
     methods: new Set([PUT, ECHO]),
     writeMethods: new Set([PUT]),
-    onCall: (call) => (call.onMessage = (message) => this.#serve(call, message)),
+    onCall: (call) => {
+      call.onMessage = (message) => this.#serve(call, message);
+      this.onCall(call);
+    },
     messageBytesMax: BYTES.length,
     gzip: { compress: (bytes) => bytes, expand: (bytes) => bytes },
     nowMs: 0,
@@ -180,6 +184,25 @@ test("a call that waits for its client holds no share of the server", () => {
   assert.equal(server.service.largeWrites.long.heldBytes, 0);
 });
 
+test("deferred puts delay no other put, and are served once they are admitted", () => {
+  const server = new Server();
+  const deferred: ServerCall[] = [];
+  server.onCall = (call) => {
+    call.deferLargeMessages?.();
+    deferred.push(call);
+  };
+  for (const bytes of [200_000, MIB, MIB, MIB]) server.connect().put(bytes, 10);
+  server.run();
+  server.onCall = ignore;
+  server.links[1]!.put(500_000);
+  server.run();
+  assert.deepEqual(server.served, [500_000]);
+  deferred[0]!.end(CANCELED);
+  for (const call of deferred) call.admitLargeMessages?.();
+  server.answerAll();
+  assert.deepEqual([server.served.length, server.service.largeWrites.long.heldBytes], [40, 0]);
+});
+
 test("stalled puts delay no other connection, and their own only for some ticks", () => {
   const server = new Server();
   const link = server.connect();
@@ -219,6 +242,29 @@ test("a burst gets fewer than 1,000 grants at once, at which a client of quord 0
   assert.ok(grants.callCount() < 1000, `${grants.callCount()} grants`);
   server.answerAll();
   assert.deepEqual(link.ends, Array(1510).fill(""));
+});
+
+test("canceled puts, which pass their reservations on, get fewer than 1,000 grants at once", (t) => {
+  const link = new Server().connect();
+  link.put(MIB, 10);
+  link.run();
+  const calls = link.put(20_000, 2000);
+  link.run();
+  const grants = t.mock.method(link.client.http.floods.windowUpdates, "count").mock;
+  for (const call of calls) call.cancel();
+  link.run();
+  assert.ok(grants.callCount() < 1000, `${grants.callCount()} grants`);
+});
+
+test("open streams get no grant while they have a part of the smaller window left", (t) => {
+  const link = new Server().connect();
+  const grants = t.mock.method(link.client.http.floods.windowUpdates, "count").mock;
+  for (const _ of ["before the window shrinks", "after it"]) {
+    for (let i = 0; i < 1100; i++) link.call(ECHO).send(BYTES.subarray(0, 1500));
+    link.put(MIB, 10);
+    link.run();
+  }
+  assert.ok(grants.callCount() < 1000, `${grants.callCount()} grants`);
 });
 
 test("grants that are never used delay others only until the next tick", () => {

@@ -71,8 +71,12 @@ export class LargeRequests {
     return this.#own.medium.heldBytes + this.#own.long.heldBytes;
   }
 
-  /** Reserves `bytes` for a message whose prefix has arrived, or holds its stream until then. */
-  begin(stream: Stream<StreamHandler>, bytes: number): LargeRequest {
+  /** The prefix of a message has arrived. A deferred one is held until the caller calls `reserve`. */
+  begin(
+    stream: Stream<StreamHandler>,
+    bytes: number,
+    { isDeferred }: { isDeferred: boolean },
+  ): LargeRequest {
     const request: LargeRequest = {
       stream,
       sizeClass: bytes <= MEDIUM_MESSAGE_BYTES ? "medium" : "long",
@@ -80,9 +84,15 @@ export class LargeRequests {
       ofServer: { bytes, granted: () => this.#serveSoon(request) },
       serve: undefined,
     };
-    if (this.#own[request.sizeClass].acquire(request.ofConnection)) this.#reserved(request);
-    else this.#options.windows.hold(stream);
+    if (isDeferred) this.#options.windows.hold(stream);
+    else this.reserve(request);
     return request;
+  }
+
+  /** Reserves the length of a message, or holds its stream until then. */
+  reserve(request: LargeRequest): void {
+    if (this.#own[request.sizeClass].acquire(request.ofConnection)) this.#reserved(request);
+    else this.#options.windows.hold(request.stream);
   }
 
   /** A part of the message has arrived. */

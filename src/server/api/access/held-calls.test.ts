@@ -35,3 +35,16 @@ test("held messages are bounded, and their space is free again afterwards", asyn
   assert.deepEqual(await Promise.all([hold(), hold()]), [undefined, fail("tooManyRequests")]);
   assert.equal(await hold(), undefined);
 });
+
+test("large messages are deferred until the call is served", async () => {
+  const steps: string[] = [];
+  const call = Object.assign(new FakeCall("/"), {
+    deferLargeMessages: () => steps.push("defer"),
+    admitLargeMessages: () => steps.push("admit"),
+  });
+  const held = new HeldCalls(async () => {});
+  const served = held.hold(call, Promise.resolve(undefined), () => steps.push("serve"));
+  assert.deepEqual(steps, ["defer"]);
+  await served;
+  assert.deepEqual(steps, ["defer", "serve", "admit"]);
+});

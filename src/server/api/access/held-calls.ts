@@ -45,9 +45,11 @@ export class HeldCalls {
       Object.assign(call, { onMessage, onHalfClose });
       return result;
     };
+    call.deferLargeMessages?.();
     const failure = await paused(prepared);
     if (failure !== undefined) call.end(failure);
     if (call.isOpen) serve();
+    call.admitLargeMessages?.();
     for (const [i, message] of messages.entries()) {
       if ((i + 1) % MESSAGES_PER_TURN === 0) await paused(this.#nextTurn());
       if (call.isOpen) call.onMessage(message, call);
