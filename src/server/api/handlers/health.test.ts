@@ -11,6 +11,8 @@ serverTest("a member serves unless it has stopped or its disk is stalled", async
   for (const [change, status] of [
     [() => health.stopServing("test"), NOT_SERVING],
     [() => health.followDisk(fail("diskStalled")), NOT_SERVING],
+    [() => health.followDisk(undefined), NOT_SERVING],
+    [() => health.followDisk(fail("diskStalled")), NOT_SERVING],
     [() => health.startServing(), NOT_SERVING],
     [() => health.followDisk(undefined), SERVING],
     [() => health.followDisk(undefined), SERVING],
@@ -22,7 +24,7 @@ serverTest("a member serves unless it has stopped or its disk is stalled", async
     );
     assert.deepEqual((await leader.call(List, {})).statuses, [{ key: "", value: { status } }]);
   }
-  assert.equal(watch.answers.length, 5);
+  assert.equal(watch.answers.length, 7);
 });
 
 serverTest("only the empty name is a service", async ({ leader }) => {
