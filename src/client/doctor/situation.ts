@@ -10,7 +10,7 @@ const TEXT_CHARS_MAX = 1500;
 export interface Situation {
   readonly name: string;
   /** A process that is empty, removed or starting speaks only HTTP/1. */
-  readonly state: "empty" | "member" | "removed";
+  readonly state: "empty" | "member" | "removed" | "damaged";
   /** Set while a member does not serve clients yet, as without a quorum. */
   readonly isStarting?: boolean;
   readonly waiting: Wait | undefined;
@@ -39,7 +39,8 @@ export function fetchSituation(
 export function parseSituation(page: string): Situation {
   if (page.length > PAGE_CHARS_MAX) throw new Error("the page is too long");
   const { name, state, isStarting, waiting } = JSON.parse(page);
-  if (!["empty", "member", "removed"].includes(state)) throw new Error("the state is unknown");
+  if (!["empty", "member", "removed", "damaged"].includes(state))
+    throw new Error("the state is unknown");
   return {
     name: textOf(name),
     state,

@@ -1,28 +1,31 @@
 import { waits } from "../../state/member-list/index.ts";
-import type { Ids, LoopOptions } from "./ports.ts";
+import type { Ending, LoopOptions } from "./ports.ts";
 import { Reconciler } from "./reconciler.ts";
+import { awaitRepair } from "./repair.ts";
 import { awaitCluster, awaitLine, awaitRelisting } from "./standby.ts";
 
 /**
- * Takes a process round its three states: empty, a member, and removed. Begins no further state
+ * Takes a process round its states: empty, a member, removed, and damaged. Begins no further state
  * once `signal` has aborted. Rejects if the process cannot go on.
  */
 export async function followList(options: LoopOptions): Promise<void> {
   const { host, disk, observer, signal } = options;
-  let removed: Ids | undefined;
+  let ending: Ending | undefined;
   while (!signal.aborted) {
     const { hasPeerUrl } = host.configure();
-    const { isEmpty } = await disk.prepare();
-    observer.enter(removed !== undefined ? "removed" : isEmpty ? "empty" : "member");
+    const state = ending ?? (await disk.prepare());
+    observer.enter(state);
     await host.openPorts();
-    if (!hasPeerUrl) await host.standBy(() => awaitLine(options));
-    else if (removed !== undefined) {
-      const ids = removed;
-      await host.standBy(() => awaitRelisting(ids, options));
-      removed = undefined;
-    } else {
-      if (isEmpty) await beEmpty(options);
-      if (!signal.aborted) removed = await beMember(options);
+    if (!hasPeerUrl) {
+      await host.standBy(() => awaitLine(options));
+      continue;
+    }
+    ending = undefined;
+    if (state.kind === "removed") await host.standBy(() => awaitRelisting(state.ids, options));
+    else if (state.kind === "damaged") await host.standBy(() => awaitRepair(state.damage, options));
+    else {
+      if (state.kind === "empty") await beEmpty(options);
+      if (!signal.aborted) ending = await beMember(options);
     }
   }
 }
@@ -36,17 +39,19 @@ async function beEmpty(options: LoopOptions): Promise<void> {
   await host.openPorts();
 }
 
-/** Serves the data directory. Resolves with the member's ids when the cluster has removed it. */
-async function beMember({ host, disk, observer, logger, goneMs }: LoopOptions): Promise<Ids> {
-  observer.enter("member");
+/** Serves the data directory until the member has to stop. */
+async function beMember({ host, disk, observer, logger, goneMs }: LoopOptions): Promise<Ending> {
+  observer.enter({ kind: "member" });
   const claim = await disk.claims.read();
   const started = await host.startMember(claim?.start, async () => {
     if (claim?.start !== undefined && !claim.isUsed)
       await disk.claims.write({ ...claim, isUsed: true });
   });
-  if (started.kind === "removed") return started.ids;
+  if (started.kind !== "running") return started;
   const { member } = started;
-  const { promise: removal, resolve: onRemoved, reject } = Promise.withResolvers<void>();
+  const { promise: ended, resolve: end, reject } = Promise.withResolvers<Ending>();
+  const onRemoved = (): void => end({ kind: "removed", ids: member.ids });
+  void started.damaged.then((damage) => end({ kind: "damaged", damage }));
   void started.removed.then(onRemoved);
   started.ready.then(() => {
     if (!member.isStopped) observer.isStarting = false;
@@ -54,8 +59,8 @@ async function beMember({ host, disk, observer, logger, goneMs }: LoopOptions): 
   const lastingWait = started.hasClientPort ? undefined : waits.noClientPort();
   if (lastingWait !== undefined) logger.warn(lastingWait.text, { advice: lastingWait.advice });
   new Reconciler({ member, observer, logger, lastingWait, onRemoved, goneMs }).run().catch(reject);
-  await removal;
-  observer.enter("removed");
+  const ending = await ended;
+  observer.enter(ending);
   await started.stop();
-  return member.ids;
+  return ending;
 }

@@ -13,6 +13,7 @@ import type { TimePort } from "../../consensus/member/index.ts";
 import { fetchReport } from "../../consensus/peer/index.ts";
 import { routeTo } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
+import type { Damage } from "../data-dir/index.ts";
 import type { ListFile } from "./list-file.ts";
 import type { LoggerPort } from "./ports.ts";
 
@@ -55,9 +56,11 @@ export interface ObserverOptions {
 /** Asks the peers in rounds, and keeps what this process says about itself, in all its states. */
 export class Observer {
   /** Gives the present state. Undefined while the process changes from one state to the next. */
-  presence: (() => Presence) | undefined;
+  presence: (() => Presence | undefined) | undefined;
   /** See `Situation`. */
   isStarting = false;
+  /** Set in the state "damaged". */
+  damage: Damage | undefined;
   readonly #options: ObserverOptions;
   #state: Presence["state"] = "empty";
   #wait: Wait | undefined;
@@ -78,7 +81,8 @@ export class Observer {
 
   /** What this process answers its peers. */
   get report(): Report | undefined {
-    return this.presence && { ...this.presence(), name: this.name, list: this.list };
+    const presence = this.presence?.();
+    return presence && { ...presence, name: this.name, list: this.list };
   }
 
   get situation(): Situation {
@@ -87,9 +91,10 @@ export class Observer {
   }
 
   /** Forgets the report and the wait of the last state. */
-  enter(state: Presence["state"]): void {
-    this.#state = state;
-    this.isStarting = state === "member";
+  enter({ kind, damage }: { readonly kind: Presence["state"]; readonly damage?: Damage }): void {
+    this.#state = kind;
+    this.damage = damage;
+    this.isStarting = kind === "member";
     this.presence = undefined;
     this.#wait = undefined;
   }

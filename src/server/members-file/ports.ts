@@ -1,14 +1,15 @@
 /** What the loops need from their process. `serve/listed-host.ts` and the simulation provide it. */
 import type { Logger } from "../../common/observe/index.ts";
 import type { Members } from "../../state/cluster/index.ts";
-import type { Wait, Witness } from "../../state/member-list/index.ts";
+import type { RepairFacts, Wait, Witness } from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
+import type { Damage } from "../data-dir/index.ts";
 import type { ClaimFile } from "./claim-file.ts";
 import type { Observer } from "./observer.ts";
 
 export type Ids = Bootstrap["ids"];
-export type LoggerPort = Pick<Logger, "info" | "warn">;
+export type LoggerPort = Pick<Logger, "info" | "warn" | "error">;
 
 export interface LoopOptions {
   readonly host: HostPort;
@@ -20,6 +21,8 @@ export interface LoopOptions {
   readonly drawId: () => bigint;
   /** Says why the destination of backups forbids a new cluster; undefined if it does not. */
   readonly backupObstacle: () => Promise<Wait | undefined>;
+  /** Returns the milliseconds since 1970. */
+  readonly wallMs: () => number;
   /** Aborts when the process stops. */
   readonly signal: AbortSignal;
   /** See `ReconcilerOptions`. */
@@ -29,12 +32,15 @@ export interface LoopOptions {
 /** The data directory. */
 export interface DiskPort {
   readonly claims: Pick<ClaimFile, "read" | "write">;
-  /** Whether the log has a directory of its own, as with `--wal-dir`. */
-  readonly isLogSeparate: boolean;
-  /** Creates missing directories. Rejects if there is a member's data, but no log. */
-  prepare(): Promise<{ readonly isEmpty: boolean }>;
-  /** Renames the folder of the member's data and claim in one step. Resolves to its new path. */
-  putAside(memberId: bigint): Promise<string>;
+  /** Creates missing directories, and says what they hold. Rejects if `--wal-dir` seems wrong. */
+  prepare(): Promise<{ readonly kind: "empty" | "member" } | Damaged>;
+  /** Rejects if the disk cannot be read or written. */
+  repairFacts(): Promise<RepairFacts>;
+  /**
+   * Moves the member's data and claim away, and resolves to their new path. After a crash,
+   * `prepare` finds all of them or none.
+   */
+  putAside(label: string): Promise<string>;
 }
 
 /** The sockets and the server. */
@@ -52,9 +58,16 @@ export interface HostPort {
   startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started>;
 }
 
+interface Damaged {
+  readonly kind: "damaged";
+  readonly damage: Damage;
+}
+
+/** Why a member does not start, or has stopped. */
+export type Ending = Damaged | { readonly kind: "removed"; readonly ids: Ids };
+
 export type Started =
-  /** The data is that of a member which its cluster has removed. */
-  | { readonly kind: "removed"; readonly ids: Ids }
+  | Ending
   | {
       readonly kind: "running";
       readonly member: MemberPort;
@@ -63,13 +76,21 @@ export type Started =
       readonly ready: Promise<void>;
       /** Resolves when the member has learned that its cluster has removed it. */
       readonly removed: Promise<void>;
+      /** Resolves when the member has halted because its data is damaged. */
+      readonly damaged: Promise<Damage>;
       stop(): Promise<void>;
     };
 
 /** The part of a running member that the reconciler uses. */
 export interface MemberPort
-  extends Pick<Member, "ids" | "leader" | "isStopped" | "now" | "caughtUp" | "moveLeader"> {
-  readonly state: { readonly members: Pick<Members, "list" | "removedIds"> };
+  extends Pick<
+    Member,
+    "ids" | "leader" | "isStopped" | "now" | "caughtUp" | "moveLeader" | "propose"
+  > {
+  readonly state: {
+    readonly members: Pick<Members, "list" | "removedIds">;
+    readonly alarms: Pick<Member["state"]["alarms"], "list">;
+  };
   readonly membership: Pick<Member["membership"], "connectedPeers" | "propose">;
   raftStatus(): {
     readonly commit: number;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { fail, type Failure } from "../../wire/proto/index.ts";
+import { api, decodeMessage, fail, type Failure } from "../../wire/proto/index.ts";
 import type { ClusterMember } from "../../state/cluster/index.ts";
 import type { Report } from "../../state/member-list/index.ts";
 import {
@@ -31,7 +31,17 @@ class Leader implements MemberPort {
   /** How much of the 10 committed entries each peer has. */
   match = 10;
   caughtUp = async (): Promise<Failure | undefined> => undefined;
-  readonly state = { members: { list: () => this.members, removedIds: () => [] } };
+  removedIds: bigint[] = [];
+  alarms: api.AlarmMember[] = [];
+  readonly state = {
+    members: { list: () => this.members, removedIds: () => this.removedIds },
+    alarms: { list: () => this.alarms },
+  };
+  readonly propose: MemberPort["propose"] = (_field, request, waiter) => {
+    const { action, memberID } = decodeMessage(api.AlarmRequest, request);
+    if (action === api.ALARM_ACTION.DEACTIVATE) this.#step = `disarm ${nameOf(memberID)}`;
+    waiter.fail(fail("timeout"));
+  };
   readonly membership: MemberPort["membership"] = {
     connectedPeers: () => [...this.connected].map(idOf),
     propose: async (change) => {
@@ -62,7 +72,7 @@ class Leader implements MemberPort {
   /** Runs a reconciler. Resolves to the step of each round, or the reason for which it waited. */
   async run(list: string, reports: readonly Report[], rounds = 1): Promise<string[]> {
     const steps: string[] = [];
-    const logger = { info: () => {}, warn: () => {} };
+    const logger = { info: () => {}, warn: () => {}, error: () => {} };
     const sleep = async (): Promise<void> => {
       steps.push(this.#step ?? observer.situation.waiting?.reason ?? "settled");
       this.#step = undefined;
@@ -117,6 +127,15 @@ test("a voter without a stream is not removed while it answers raft", async () =
 test("a leader changes nothing when raft has forgotten who confirmed its read", async () => {
   // b may be dead with its stream still open, and c may have confirmed the read.
   assert.deepEqual(await leaderWith({ heard: "a" }).run("abc", LOST_DISK), ["no-quorum"]);
+});
+
+test("only the leader clears alarms, only those of removed members, and it tries again", async () => {
+  const alarms = [0n, idOf("b"), idOf("x")].map((memberID) => ({ memberID, alarm: 2 }));
+  const run = (more: Partial<Leader>): Promise<string[]> =>
+    leaderWith({ alarms, connected: "bc", removedIds: [idOf("x")], ...more }).run("abc", [], 2);
+  assert.deepEqual(await run({}), ["disarm x", "disarm x"]);
+  assert.deepEqual(await run({ removedIds: [] }), ["settled", "settled"]);
+  assert.deepEqual(await run({ leader: idOf("b") }), ["settled", "settled"]);
 });
 
 const WITH_LEARNER = [memberOf("a"), memberOf("b", { isLearner: true })];

@@ -1,3 +1,4 @@
+import { api, encodeMessage, REQUEST } from "../../wire/proto/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import {
   type ClusterState,
@@ -5,6 +6,7 @@ import {
   isSettled,
   type MemberStep,
   reconcile,
+  staleAlarm,
   urlsToAsk,
   type Wait,
   waits,
@@ -43,15 +45,27 @@ export class Reconciler {
   /** Resolves when the member has stopped. */
   async run(): Promise<void> {
     const { member, observer, lastingWait } = this.#options;
-    observer.presence = () => ({
-      state: "member",
-      ...factsOf(member),
-      isStarting: observer.isStarting,
-    });
+    // A member that has halted on damage must not count toward a quorum.
+    observer.presence = () =>
+      member.isStopped
+        ? undefined
+        : { state: "member", ...factsOf(member), isStarting: observer.isStarting };
     while (!member.isStopped) {
+      await this.#clearStaleAlarm();
       const wait = await this.#round();
       if (!member.isStopped) await observer.pause(wait ?? lastingWait);
     }
+  }
+
+  /** The entry is that of `alarm disarm`, which every release applies. A failure is tried again. */
+  async #clearStaleAlarm(): Promise<void> {
+    const { member, logger } = this.#options;
+    const alarm = staleAlarm(member.state.alarms.list(), factsOf(member));
+    if (alarm === undefined) return;
+    logger.info("clearing an alarm of a removed member", { "member-id": idToHex(alarm.memberID) });
+    const action = api.ALARM_ACTION.DEACTIVATE;
+    const request = encodeMessage(api.AlarmRequest, { ...alarm, action });
+    await new Promise((end) => member.propose(REQUEST.alarm, request, { settle: end, fail: end }));
   }
 
   async #round(): Promise<Wait | undefined> {

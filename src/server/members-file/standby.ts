@@ -1,17 +1,11 @@
 /** The loops of a process that is not a member. They end early once `signal` aborts. */
 import { type ClusterMember, idToHex } from "../../state/cluster/index.ts";
 import { clusterId } from "../../state/member-ids/index.ts";
-import {
-  decideEmpty,
-  decideRemoved,
-  lineOf,
-  type Survey,
-  waits,
-} from "../../state/member-list/index.ts";
+import { decideEmpty, decideRemoved, lineOf, waits } from "../../state/member-list/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
 import type { StoredClaim } from "./claim-file.ts";
-import type { Observer } from "./observer.ts";
 import type { Ids, LoopOptions } from "./ports.ts";
+import { survey } from "./survey.ts";
 
 /** Without a line, and without flags for its URLs, the process does not know where to listen. */
 export async function awaitLine({ observer, signal }: LoopOptions): Promise<void> {
@@ -72,23 +66,14 @@ export async function awaitRelisting(
   logger.warn("this member was removed from its cluster, and stays idle", fieldsOf(ids));
   while (!signal.aborted) {
     const wait = decideRemoved(await survey(observer), ids.clusterId);
-    // Two directories cannot be renamed in one step, and a crash would leave half a member.
-    if (wait !== undefined || disk.isLogSeparate) {
-      await observer.pause(wait ?? waits.separateLog());
+    if (wait !== undefined) {
+      await observer.pause(wait);
       continue;
     }
-    const path = await disk.putAside(ids.memberId);
+    const path = await disk.putAside(`removed-${idToHex(ids.memberId)}`);
     logger.warn("this member is listed again; its old data can be deleted", { path });
     return;
   }
-}
-
-/** A process that is not listed asks nobody. */
-async function survey(observer: Observer): Promise<Survey> {
-  const { name, list } = observer;
-  const own = lineOf(list, name)?.url;
-  const urls = list.map(({ url }) => url);
-  return { name, list, answers: own === undefined ? new Map() : await observer.ask(urls, [own]) };
 }
 
 const fieldsOf = (ids: Ids): object => ({

@@ -5,7 +5,7 @@ import { lineOf, reportToJson } from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { askVersions, type Bootstrap, checkVersions } from "../bootstrap/index.ts";
 import { type Config, startError, withCerts } from "../config/index.ts";
-import { RemovedError } from "../data-dir/index.ts";
+import { DamagedError, RemovedError } from "../data-dir/index.ts";
 import {
   askPeer,
   type HostPort,
@@ -58,7 +58,13 @@ export class ListedHost implements HostPort {
       time: loopTime,
       logger,
     });
-    const standby = { situation: () => this.observer.situation, logger, onError: onFatal, signal };
+    const standby = {
+      situation: () => this.observer.situation,
+      damage: () => this.observer.damage,
+      logger,
+      onError: onFatal,
+      signal,
+    };
     this.#clients = new StandbyPorts("clients", standby);
     this.#metrics = new StandbyPorts("metrics", standby);
   }
@@ -112,10 +118,11 @@ export class ListedHost implements HostPort {
     };
     beforeStart(config);
     const running = await serve(config, logger, onFatal, undefined, listing).catch((error) => {
-      if (error instanceof RemovedError) return error;
+      if (error instanceof RemovedError || error instanceof DamagedError) return error;
       throw error;
     });
     if (running instanceof RemovedError) return { kind: "removed", ids: running.ids };
+    if (running instanceof DamagedError) return { kind: "damaged", damage: running.damage };
     this.#running = running;
     return {
       kind: "running",
@@ -123,6 +130,7 @@ export class ListedHost implements HostPort {
       hasClientPort: config.listenClientUrls.length > 0,
       ready: running.ready.then(() => (member.isStopped ? undefined : onReady(running))),
       removed: running.removed,
+      damaged: running.damaged,
       stop: () => stopInTime(() => this.stopMember(), onFatal),
     };
   }

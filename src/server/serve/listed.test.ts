@@ -12,7 +12,7 @@ import {
 import { createServer, type ServerResponse } from "node:http";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
-import { Cluster, KV } from "../../../test/lib/api.ts";
+import { Cluster, KV, Maintenance } from "../../../test/lib/api.ts";
 import { Client } from "../../../test/lib/grpc.ts";
 import {
   freePort,
@@ -238,7 +238,8 @@ test("a member that has lost only its log does not come back under its id", asyn
   // The page file may be the last copy of the data, so the process must not say that it is empty.
   const claim = readFileSync(join(wal, "member-claim"), "utf8");
   await cluster.start("a");
-  await cluster.until(() => !cluster.process("a").alive());
+  await cluster.waits("a", "no-quorum", /a has damaged data/);
+  await cluster.process("a").stop();
   assert.match(cluster.process("a").log(), /is ahead of the log/);
   assert.equal(readFileSync(join(wal, "member-claim"), "utf8"), claim);
 
@@ -358,4 +359,36 @@ test("a process says that it waits for a destination of backups that hangs", asy
   await cluster.waits("a", "backup-unreadable", /has not answered yet/);
   listing({})(await asked.promise, Buffer.alloc(0));
   await cluster.voters("a");
+});
+
+test("a damaged member joins anew without its alarm, and a second time needs a person", async (t) => {
+  const cluster = await Fixture.of(t, "abc");
+  const wal = join(cluster.root, "log");
+  await cluster.start("ab");
+  await cluster.start("c", `--wal-dir=${wal}`);
+  const first = (await cluster.voters("abc"))["c"]!;
+  await cluster.put("a");
+  const corrupt = { action: 1, memberID: first, alarm: 2 } as const;
+  await cluster.call("a", (client) => client.call(Maintenance.method.alarm, corrupt));
+  await cluster.process("c").stop();
+
+  await cluster.start("c", `--wal-dir=${wal}-mistyped`);
+  assert.equal((await cluster.process("c").exited).code, 1);
+
+  const segment = readdirSync(wal).find((file) => file.endsWith(".wal"))!;
+  writeFileSync(join(wal, segment), "x".repeat(64), { flag: "r+" });
+  await cluster.start("c", `--wal-dir=${wal}`);
+  const second = (await cluster.voters("abc", "c"))["c"]!;
+  assert.notEqual(second, first);
+  await cluster.hasKey("c");
+  assert.ok(existsSync(join(wal, "wal.damaged-unknown", segment)));
+
+  rmSync(join(cluster.root, "c/member"), { recursive: true });
+  await cluster.waits("c", "repair-blocked", /within a day/);
+  const page = await (await cluster.page("c", "/readyz"))!.text();
+  assert.match(page, /is damaged: .* delete \S+member.damaged-unknown/);
+  assert.equal((await cluster.voters("abc"))["c"], second);
+  rmSync(join(cluster.root, "c/member.damaged-unknown"), { recursive: true });
+  assert.notEqual((await cluster.voters("abc", "c"))["c"], second);
+  await cluster.hasKey("c");
 });

@@ -26,6 +26,7 @@ export class ListedServer {
       witness: { expectedClusterId, isExisting: config.initialClusterState === "existing" },
       drawId: () => randomBytes(8).readBigUInt64BE() || 1n,
       backupObstacle: backupCheck(backupDestination),
+      wallMs: Date.now,
       signal,
     });
   }

@@ -7,14 +7,16 @@
  * a step would need a guess, they wait, and `waits.ts` has the words for that.
  */
 export { type Line, lineOf, listText, type MemberList, parseList } from "./list.ts";
+export { isMajority } from "./quorum.ts";
 export {
   type ClusterState,
-  isMajority,
   isSettled,
   type MemberStep,
   reconcile,
+  staleAlarm,
   urlsToAsk,
 } from "./reconcile.ts";
+export { decideDamaged, type RepairFacts, repairObstacle } from "./repair.ts";
 export {
   type Answer,
   type Answers,

@@ -1,4 +1,5 @@
 import { quoteText, urlProblem } from "../../common/base/index.ts";
+import type { ClusterMember } from "../cluster/index.ts";
 
 /** One member of the list. */
 export interface Line {
@@ -66,4 +67,9 @@ export function listText(list: MemberList): string {
 
 export function isSameList(a: MemberList, b: MemberList): boolean {
   return listText(a) === listText(b);
+}
+
+/** Whether a member has the name or the URL of a line. */
+export function standsFor(line: Line, { name, peerUrls }: ClusterMember): boolean {
+  return name === line.name || peerUrls.includes(line.url);
 }

@@ -6,6 +6,7 @@ import type { Report } from "./report.ts";
 import {
   answersOf,
   CLUSTER_ID,
+  damaged,
   empty,
   idOf,
   listOf,
@@ -52,6 +53,18 @@ test("a lost disk is replaced in three steps, and silence changes nothing", () =
   assert.equal(stepOfA({ ...story, reports, members: membersOf("ab") }), "add C");
   const members = [...membersOf("ab"), learner("c")];
   assert.equal(stepOfA({ ...story, members, active: "abc" }), "promote c");
+});
+
+test("a damaged member is removed only if it asks for that, and a quorum is left", () => {
+  const step = (more: object, active = "ab"): string =>
+    stepOfA({ list: "abcd", members: ABC, active, reports: [damaged("c", "abcd", more)] });
+  assert.equal(step({}), "remove c");
+  assert.equal(step({ clusterId: 0n }), "remove c");
+  assert.equal(step({ clusterId: 7n }), "two-clusters");
+  assert.equal(step({ wantsReplacement: false }), "member");
+  assert.equal(step({ list: [{ name: "c", url: urlOf("x") }] }), "member");
+  assert.equal(step({}, "a"), "no-quorum");
+  assert.equal(step({}, "abc"), "member");
 });
 
 test("a learner that still seems active is not promoted unless it answers", () => {

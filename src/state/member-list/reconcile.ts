@@ -4,6 +4,7 @@
  */
 import type { Change, ClusterMember } from "../cluster/index.ts";
 import { isSameList, type Line, type MemberList } from "./list.ts";
+import { isMajority } from "./quorum.ts";
 import {
   type Answer,
   type Answers,
@@ -58,6 +59,14 @@ export function isSettled(list: MemberList, cluster: ClusterState): boolean {
   const ids = list.map(({ url }) => memberAt(url, members.filter(isInPlace))?.id);
   const isOneToOne = new Set(ids).size === members.length && list.length === members.length;
   return leader !== 0n && isOneToOne && !ids.includes(undefined);
+}
+
+/** An alarm of a removed member, which the leader clears: it would refuse writes for no reason. */
+export function staleAlarm<Alarm extends { readonly memberID: bigint }>(
+  alarms: readonly Alarm[],
+  { id, leader, removedIds }: Pick<ClusterState, "id" | "leader" | "removedIds">,
+): Alarm | undefined {
+  return leader === id ? alarms.find(({ memberID }) => removedIds.includes(memberID)) : undefined;
 }
 
 /** The URLs whose answers `reconcile` needs: those of all lines and members. */
@@ -117,7 +126,7 @@ function follow(list: MemberList, cluster: ClusterState, answers: Answers): Memb
  */
 function slotOf(line: Line, answer: Answer, { members }: ClusterState): Slot {
   const member =
-    members.find(({ id }) => answer.state !== "silent" && id === answer.id) ??
+    members.find(({ id }) => "id" in answer && id === answer.id) ??
     memberAt(line.url, members) ??
     members.find(({ name }) => name === line.name);
   return { line, answer, member };
@@ -135,7 +144,7 @@ function correctUrl(slot: Slot, { members }: ClusterState): MemberStep | undefin
   return { kind: "change", change, why: `${line.name} has a new URL` };
 }
 
-/** Removes the id of a line whose data is lost, or promotes its learner. */
+/** Removes the id of a line whose data is lost or damaged, or promotes its learner. */
 function repair(slot: Slot, cluster: ClusterState): MemberStep | undefined {
   const { line, answer, member } = slot;
   if (member === undefined) return undefined;
@@ -143,6 +152,8 @@ function repair(slot: Slot, cluster: ClusterState): MemberStep | undefined {
   // While the old id is active, its data is not lost: two processes have one name.
   if (answer.state === "empty" && answer.id !== id && !cluster.isActive(id))
     return remove(member, `${line.name} has lost its data`);
+  if (answer.state === "damaged" && answer.wantsReplacement && !cluster.isActive(id))
+    return remove(member, `${line.name} has damaged data`);
   // A learner that has lost its power stays active for seconds, and caught up if nobody writes.
   if (!isLearner || !cluster.isCaughtUp(id) || !hasAnswered(slot)) return undefined;
   // It may have the log, and yet be applying it. The next step could remove the voters that serve.
@@ -251,10 +262,6 @@ function listOf(member: ClusterMember, { answers, cluster }: Round): MemberList 
 
 const namesOf = (members: readonly ClusterMember[]): string[] =>
   members.map(({ name, peerUrls }) => name || peerUrls.join());
-
-export function isMajority<T>(all: readonly T[], holds: (one: T) => boolean): boolean {
-  return 2 * all.filter(holds).length > all.length;
-}
 
 function firstOf<T, R>(all: readonly T[], find: (one: T) => R | undefined): R | undefined {
   return all.map(find).find((found) => found !== undefined);

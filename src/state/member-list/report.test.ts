@@ -2,13 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { answerOf, type Report, reportFromJson, reportToJson } from "./report.ts";
-import { empty, listOf, memberOf, serving, urlOf } from "./testkit.ts";
+import { damaged, empty, listOf, memberOf, serving, urlOf } from "./testkit.ts";
 
 const LARGE = 2n ** 64n - 3n;
 const REPORTS: readonly Report[] = [
   empty("a", "ab", { id: LARGE, founders: [memberOf("a", { id: LARGE })] }),
   serving("a", "ab", { members: [memberOf("b", { isLearner: true })], removedIds: [LARGE] }),
   serving("a", "ab", { isStarting: true }),
+  damaged("a", "ab"),
+  damaged("a", "ab", { clusterId: 0n, wantsReplacement: false }),
   { state: "removed", id: 1n, clusterId: LARGE, name: "a", list: listOf("b") },
 ];
 

@@ -11,7 +11,7 @@ interface Empty {
 }
 
 /** A process that serves the data of a member, with what it has applied so far. */
-interface InCluster {
+export interface InCluster {
   readonly state: "member";
   readonly id: bigint;
   readonly clusterId: bigint;
@@ -30,7 +30,17 @@ interface Removed {
   readonly clusterId: bigint;
 }
 
-export type Presence = Empty | InCluster | Removed;
+/** A process whose data is damaged. It neither serves nor votes. */
+interface Damaged {
+  readonly state: "damaged";
+  /** 0 if it cannot be read. */
+  readonly clusterId: bigint;
+  /** Set if the leader is to remove the member of its line. */
+  readonly wantsReplacement: boolean;
+}
+
+/** A release that does not know a state takes the report for silence. */
+export type Presence = Empty | InCluster | Removed | Damaged;
 
 /** What a process with a members file says about itself: its `--name`, its list, and its state. */
 export type Report<P extends Presence = Presence> = P & {
@@ -46,14 +56,15 @@ export type Answers = ReadonlyMap<string, Answer>;
 
 /**
  * The answer of a line's member. A stale name in DNS can lead to another process, so an answer with
- * another name counts as silence. So does that of an empty process whose own file gives it another
- * URL, because it may be meant for another cluster.
+ * another name counts as silence. So does that of an empty or damaged process whose own file gives
+ * it another URL, because it may be meant for another cluster.
  */
 export function answerOf({ name, url }: Line, answers: Answers): Answer {
   const answer = answers.get(url) ?? silence("it was not asked yet");
   if (answer.state === "silent") return answer;
   if (answer.name !== name) return silence(`${quoteText(answer.name)} answers at its URL`);
-  if (answer.state !== "empty" || lineOf(answer.list, name)?.url === url) return answer;
+  const isKnownByLine = answer.state === "empty" || answer.state === "damaged";
+  if (!isKnownByLine || lineOf(answer.list, name)?.url === url) return answer;
   return silence("its own members file does not give it this URL");
 }
 
@@ -72,7 +83,8 @@ export function leaderAmong(reports: readonly Report<InCluster>[]): Report<InClu
 /** The distinct ids of the clusters of which listed members have data. */
 export function clusterIdsOf(list: MemberList, answers: Answers): bigint[] {
   const reports = list.map((line) => answerOf(line, answers));
-  return [...new Set(reports.flatMap((one) => ("clusterId" in one ? [one.clusterId] : [])))];
+  const ids = reports.flatMap((one) => ("clusterId" in one ? [one.clusterId] : []));
+  return [...new Set(ids)].filter((id) => id !== 0n);
 }
 
 const VERSION = 1;
@@ -101,6 +113,10 @@ export function reportFromJson(json: string): Answer {
 
 function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
   const { state, founders, members, leader, removedIds, isStarting } = fields;
+  if (state === "damaged") {
+    const wantsReplacement = fields["wantsReplacement"] === true;
+    return { state, clusterId: idIn(fields["clusterId"]), wantsReplacement };
+  }
   const id = idIn(fields["id"]);
   if (id === 0n) throw new SyntaxError("its id is 0");
   if (state === "empty") return { state, id, founders: membersFromJson(textIn(founders)) };

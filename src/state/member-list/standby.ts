@@ -10,7 +10,7 @@
  * to take its promise back draws a new id.
  */
 import { type ClusterMember, membersToJson } from "../cluster/index.ts";
-import { hasLine, isSameList, type Line, lineOf, type MemberList } from "./list.ts";
+import { hasLine, isSameList, type Line, lineOf, type MemberList, standsFor } from "./list.ts";
 import { type Answers, answerOf, clusterIdsOf, leaderAmong, servingReports } from "./report.ts";
 import { type Wait, waits } from "./waits.ts";
 
@@ -72,8 +72,7 @@ function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {
   const reports = servingReports(survey.list, survey.answers);
   // A member publishes its client URLs when it has started, so an id that has them is used up.
   // So is the id of another line's member, whose volume was copied from the same image.
-  const isOwn = ({ name, peerUrls }: ClusterMember): boolean =>
-    name === line.name || peerUrls.includes(line.url);
+  const isOwn = (member: ClusterMember): boolean => standsFor(line, member);
   const usesId = (member: ClusterMember): boolean =>
     member.id === id && (member.clientUrls.length > 0 || !isOwn(member));
   if (reports.some(({ members, removedIds }) => removedIds.includes(id) || members.some(usesId)))
@@ -88,7 +87,7 @@ function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {
 }
 
 /** Why the leader cannot add this line; undefined if it can. */
-function obstacleAtLeader({ list, answers }: Survey, line: Line): Wait | undefined {
+export function obstacleAtLeader({ list, answers }: Survey, line: Line): Wait | undefined {
   const reports = servingReports(list, answers);
   const leader = leaderAmong(reports);
   if (leader === undefined) {

@@ -30,6 +30,12 @@ export function serving(name: string, names: string, more: object = {}): Report 
   return { state: "member", ...own, ...cluster, ...more };
 }
 
+/** The report of a process with damaged data that has the list `names`. */
+export function damaged(name: string, names: string, more: object = {}): Report {
+  const own = { clusterId: CLUSTER_ID, wantsReplacement: true, name, list: listOf(names) };
+  return { state: "damaged", ...own, ...more };
+}
+
 /** Each report is the answer at the URL of its name. */
 export const answersOf = (...reports: Report[]): Answers =>
   new Map(reports.map((report) => [urlOf(report.name), report]));

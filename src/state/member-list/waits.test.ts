@@ -52,7 +52,11 @@ const EXAMPLES: Record<keyof typeof waits, [Wait, RegExp]> = {
     /^lists-differ: before a, b can .*confirmed by c, d /,
   ],
   refused: [waits.refused("a is new", "timeout"), /^change-failed: a is new, .*: timeout/],
-  separateLog: [waits.separateLog(), /^removed: .*--wal-dir/],
+  replacement: [waits.replacement("a"), /^damaged: .*leader a has.*member remove/],
+  lastCopy: [waits.lastCopy(list, heard), /^no-quorum: a repair .*: a is empty .*backup/],
+  secondRepair: [waits.secondRepair("old"), /^repair-blocked: .*a day.*delete old,/],
+  noRoom: [waits.noRoom("data", 64e6), /^repair-blocked: the disk of data lacks 64 MB/],
+  diskFailure: [waits.diskFailure("read-only"), /^repair-blocked: .*: read-only/],
   noClientPort: [waits.noClientPort(), /^no-client-port: .*Restart/],
   badFile: [waits.badFile("line 2"), /^bad-file: line 2 /],
 };

@@ -1,4 +1,5 @@
 /** The states in which a member waits, in the words of the log, `doctor` and the console. */
+import { formatBytes } from "../../common/base/index.ts";
 import { idToHex } from "../cluster/index.ts";
 import type { Line, MemberList } from "./list.ts";
 import { type Answer, type Answers, answerOf } from "./report.ts";
@@ -13,11 +14,13 @@ export interface Wait {
 }
 
 const RECOVERY = "See docs/guides/recovery.md.";
+const DAMAGE = "See docs/guides/damage.md.";
 const NOTHING = "Nothing, unless this lasts: the leader's log then says what it waits for.";
 
 function stateText(answer: Answer): string {
   if (answer.state === "silent") return `does not answer (${answer.reason})`;
   if (answer.state === "empty") return "is empty";
+  if (answer.state === "damaged") return "has damaged data";
   const cluster = `cluster ${idToHex(answer.clusterId)}`;
   return answer.state === "removed" ? `was removed from ${cluster}` : `has data of ${cluster}`;
 }
@@ -102,7 +105,10 @@ export const waits = {
   member: ({ name, url }: Line, answer: Answer): Wait => ({
     reason: "member",
     text: `${name} is not connected at ${url}: it ${stateText(answer)}`,
-    advice: `Start ${name} with --members-file, or take it out of the file on all members.`,
+    advice:
+      answer.state === "damaged"
+        ? `The log of ${name} says what it waits for.`
+        : `Start ${name} with --members-file, or take it out of the file on all members.`,
   }),
   catchingUp: (name: string): Wait => ({
     reason: "catching-up",
@@ -124,10 +130,33 @@ export const waits = {
     text: `${why}, but the change of the members has failed: ${error}`,
     advice: "Nothing, unless this lasts: then make the change with quordctl member.",
   }),
-  separateLog: (): Wait => ({
-    reason: "removed",
-    text: "this member was removed and is listed again, but its log has a directory of its own",
-    advice: "Stop it, move the contents of --data-dir and --wal-dir away, and start it again.",
+  replacement: (leader: string): Wait => ({
+    reason: "damaged",
+    text: `this member joins anew when the leader ${leader} has removed its old id`,
+    advice:
+      "Nothing, unless this lasts, as under a leader before 0.4.0: then remove the old id with " +
+      "quordctl member remove.",
+  }),
+  lastCopy: (list: MemberList, answers: Answers): Wait => ({
+    reason: "no-quorum",
+    text: `a repair needs a leader with a quorum among the other members: ${statesText(list, answers)}`,
+    advice: `Bring them back, with --members-file. If their data is lost or damaged too, restore a backup. ${DAMAGE}`,
+  }),
+  secondRepair: (path: string): Wait => ({
+    reason: "repair-blocked",
+    text: "this member was already repaired within a day before this damage",
+    advice: `Check its disk and its memory. The repair goes on when you delete ${path}, or move it to another directory.`,
+  }),
+  noRoom: (path: string, missingBytes: number): Wait => ({
+    reason: "repair-blocked",
+    text: `the disk of ${path} lacks ${formatBytes(missingBytes)} for a new copy beside the damaged one`,
+    advice:
+      "Make room, and the repair goes on. Or stop the member, and move its data to another disk.",
+  }),
+  diskFailure: (problem: string): Wait => ({
+    reason: "repair-blocked",
+    text: `the damaged data cannot be put aside: ${problem}`,
+    advice: "Fix the disk, and the repair goes on. Or start the member on an empty disk.",
   }),
   noClientPort: (): Wait => ({
     reason: "no-client-port",

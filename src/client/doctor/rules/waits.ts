@@ -18,6 +18,8 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
   ["founders", { level: "outage", what: "to found a cluster" }],
   ["cluster-existed", { level: "outage", what: "for a cluster that has existed before" }],
   ["backup-unreadable", { level: "outage", what: "to read the destination of backups" }],
+  ["repair-blocked", { level: "critical", what: "for a person to let its repair go on" }],
+  ["damaged", { level: "warning", what: "to replace its damaged data" }],
   ["member", { level: "warning", what: "for a listed member" }],
   ["not-listed", { level: "warning", what: "for a line in the members file" }],
   ["lists-differ", { level: "warning", what: "for the members files to agree" }],

@@ -6,6 +6,8 @@ import { Pod, type Site } from "./pod.ts";
 /** Most faults end within this time. */
 const FAULT_MS_MAX = 12_000;
 
+const HOUR_MS = 3_600_000;
+
 const NAMES = ["a", "b", "c", "d", "e", "f", "g"];
 
 export const firstLines = (count: number): MemberList =>
@@ -82,6 +84,20 @@ const unusedName = ({ world, pods }: Site): string | undefined =>
 
 const hasRun = ({ disk }: Pod): boolean => disk.log !== undefined && disk.claim?.isUsed === true;
 
+/** A running member notices at its next tick, and a stopped one at its start. */
+function damage(pod: Pod): void {
+  const { world, judge, pods } = pod.site;
+  const { log } = pod.disk;
+  if (!hasRun(pod) || pod.disk.damage !== undefined) return;
+  pod.note("is damaged");
+  judge.mayLoseQuorum = true;
+  const ids = world.random.oneIn(3) ? undefined : log;
+  pod.disk = { ...pod.disk, damage: { part: "log", path: "-", reason: "-", ids } };
+  pod.isDiskFull = world.random.oneIn(6);
+  pod.clockMs += world.pick([0, 0, -HOUR_MS, HOUR_MS])!;
+  world.pick(pods)!.replica?.write(`alarm on ${log!.memberId}`);
+}
+
 const copiedClaims = new WeakSet<object>();
 
 /** Each fault gets a pod, which it may ignore. */
@@ -92,6 +108,11 @@ export const FAULTS = {
   wipe: (pod) => replaceDisk(pod, {}, "is wiped"),
   "lose-log": (pod) =>
     replaceDisk(pod, { ...(pod.disk.claim && { claim: pod.disk.claim }) }, "loses its log"),
+  damage,
+  /** Two members of three, or the only one. Such a run cannot heal, so most of the tries pass. */
+  "damage-majority": ({ site: { pods, world } }) => {
+    if (world.random.oneIn(12)) pods.slice(0, Math.floor(pods.length / 2) + 1).forEach(damage);
+  },
   /** A volume is made from an image of one on which an empty process has run. */
   clone: (pod) => {
     const empty = pod.site.pods.filter(({ disk }) => disk.log === undefined);

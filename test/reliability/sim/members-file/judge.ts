@@ -97,9 +97,13 @@ export class Judge {
       throw new Violation(`${pod.name} applies another entry ${entry.index}`);
   }
 
-  /** Data is put aside only if the cluster has removed its member. */
-  putsAside(pod: Pod, { memberId, clusterId }: Log): void {
+  /** Data is put aside only if the cluster has removed its member. A run is shorter than a day. */
+  putsAside(pod: Pod, { isRepair }: { readonly isRepair: boolean }): void {
+    const { memberId, clusterId } = pod.disk.log!;
     pod.note("puts its data aside");
+    if (isRepair && pod.isDiskFull) throw new Violation(`${pod.name} repairs on a full disk`);
+    if (isRepair && pod.repairedAtMs !== undefined)
+      throw new Violation(`${pod.name} repairs itself twice without a person`);
     if (clusterId !== this.clusterId || this.members.some(({ id }) => id === memberId))
       throw new Violation(`${pod.name} puts the data of a member aside`);
   }
@@ -139,6 +143,8 @@ export class Judge {
   #checkRemoval(leader: Replica, id: bigint): void {
     const pod = this.#pods().find(({ disk }) => disk.log?.memberId === id);
     if (pod === undefined) return;
+    const canRepair = !pod.isDiskFull && pod.repairedAtMs === undefined;
+    if (pod.disk.damage !== undefined && canRepair) return;
     if (!this.doubted.has(pod.name)) throw new Violation(`${pod.name} is removed without a reason`);
     if (leader.streams.has(id) && leader.pod.list.some(({ name }) => name === pod.name))
       throw new Violation(`${pod.name} is removed while it is listed and connected`);

@@ -1,6 +1,6 @@
 import type { MemberPort } from "../../../../src/server/members-file/ports.ts";
 import { idToHex, writeChange } from "../../../../src/state/cluster/index.ts";
-import { type Failure, fail } from "../../../../src/wire/proto/index.ts";
+import { api, decodeMessage, type Failure, fail } from "../../../../src/wire/proto/index.ts";
 import type { Replica } from "./replica.ts";
 
 const REQUEST_MS = 7000;
@@ -26,7 +26,18 @@ export function memberPort(replica: Replica, sleep: (ms: number) => Promise<void
     get isStopped() {
       return replica.end !== undefined;
     },
-    state: { members },
+    state: {
+      members,
+      alarms: {
+        list: () =>
+          [...replica.alarms].map((memberID) => ({ memberID, alarm: api.ALARM_TYPE.CORRUPT })),
+      },
+    },
+    // The reconciler proposes only to clear alarms, and must not depend on hearing the result.
+    propose: (_field, request, waiter) => {
+      replica.write(`alarm off ${decodeMessage(api.AlarmRequest, request).memberID}`);
+      waiter.fail(fail("timeout"));
+    },
     now: () => world.nowMs,
     raftStatus: () => node.status(),
     caughtUp: () => {

@@ -10,6 +10,8 @@ export interface MembersFilePlant extends Plant {
 const REPORT = "state/member-list/report.ts";
 const STANDBY = "state/member-list/standby.ts";
 const RECONCILE = "state/member-list/reconcile.ts";
+const QUORUM = "state/member-list/quorum.ts";
+const REPAIR = "state/member-list/repair.ts";
 const RECONCILER = "server/members-file/reconciler.ts";
 
 const under = (faults: readonly Fault[], ...plants: Plant[]): MembersFilePlant[] =>
@@ -106,7 +108,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
     plant(
       "members-half-is-majority",
       "one of two voters, or two of four, count as a majority",
-      RECONCILE,
+      QUORUM,
       ".length > all.length",
       ".length >= all.length",
     ),
@@ -194,6 +196,68 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       STANDBY,
       " || !isOwn(member)",
       "",
+    ),
+  ),
+  ...under(
+    ["damage", "crash-at-writes"],
+    plant(
+      "members-no-repair",
+      "a damaged member stays down",
+      "server/members-file/repair.ts",
+      "wantsReplacement = obstacle === undefined;",
+      "",
+    ),
+    plant(
+      "members-aside-before-removal",
+      "damaged data is put aside on a leader's word, before a quorum has removed its id",
+      REPAIR,
+      "isRemoved ? undefined",
+      "true ? undefined",
+    ),
+    plant(
+      "members-repair-loop",
+      "a member repairs itself again and again",
+      REPAIR,
+      "if (recent !== undefined)",
+      "if (false)",
+    ),
+    plant(
+      "members-clock-allows-repair",
+      "a clock that is set back allows a second repair",
+      REPAIR,
+      "Math.abs(foundAtMs - atMs)",
+      "atMs <= foundAtMs && foundAtMs - atMs",
+    ),
+    plant(
+      "members-repair-without-room",
+      "a member repairs itself on a full disk",
+      REPAIR,
+      "freeBytes < neededBytes",
+      "false",
+    ),
+    plant(
+      "members-blocked-is-removed",
+      "a damaged member is removed although it cannot join anew",
+      RECONCILE,
+      " && answer.wantsReplacement",
+      "",
+    ),
+    plant(
+      "members-alarm-stays",
+      "the alarm of a replaced member stays",
+      RECONCILER,
+      "await this.#clearStaleAlarm();",
+      "",
+    ),
+  ),
+  ...under(
+    ["damage-majority"],
+    plant(
+      "members-last-copy-aside",
+      "damaged data is put aside although the others have no quorum",
+      REPAIR,
+      "return waits.lastCopy(list, answers)",
+      "return undefined",
     ),
   ),
   ...under(

@@ -1,4 +1,5 @@
 /** The machines of a run, and the names by which they find each other. */
+import type { Damage } from "../../../../src/server/data-dir/index.ts";
 import type { StoredClaim } from "../../../../src/server/members-file/claim-file.ts";
 import type { Line, MemberList, Witness } from "../../../../src/state/member-list/index.ts";
 import type { World } from "../backup/world.ts";
@@ -28,7 +29,12 @@ export class Pod {
   readonly name: string;
   /** Where its process listens. It changes only while no process runs. */
   url: string;
-  disk: { claim?: StoredClaim; log?: Log } = {};
+  disk: { claim?: StoredClaim; log?: Log; damage?: Damage } = {};
+  /** When it last put damaged data aside, by its own clock, until a person deletes that data. */
+  repairedAtMs: number | undefined;
+  /** How far its clock is ahead. */
+  clockMs = 0;
+  isDiskFull = false;
   /** The last valid content of its members file. */
   list: MemberList;
   /** Whether its next process gets `--members-file`. */

@@ -24,7 +24,7 @@ const LATE_MS_MAX = 200;
 const STOP_MS_MAX = 1000;
 
 const SILENCE: Answer = { state: "silent", reason: "-" };
-const NO_LOGGER: LoggerPort = { info: () => {}, warn: () => {} };
+const NO_LOGGER: LoggerPort = { info: () => {}, warn: () => {}, error: () => {} };
 
 export class Process {
   readonly #pod: Pod;
@@ -42,10 +42,17 @@ export class Process {
 
   /** Starts the process. An error in it ends the run. */
   start(): Promise<void> {
-    const { getsFile, site } = this.#pod;
-    const running = getsFile ? this.#followList() : this.#serveWithoutFile();
-    running.catch((error: unknown) => site.world.after(0, () => Promise.reject(error)));
+    const running = this.#pod.getsFile ? this.#followList() : this.#serveWithoutFile();
+    running.catch((error: unknown) => this.#endRun(error));
     return allSettled();
+  }
+
+  #endRun(error: unknown): void {
+    this.#pod.site.world.after(0, () => Promise.reject(error));
+  }
+
+  #wallMs(): number {
+    return this.#pod.site.world.nowMs + this.#pod.clockMs;
   }
 
   #followList(): Promise<void> {
@@ -57,6 +64,7 @@ export class Process {
       witness: this.#witness,
       drawId: () => this.#pod.site.judge.drawId(),
       backupObstacle: async () => undefined,
+      wallMs: () => this.#wallMs(),
       signal: new AbortController().signal,
       goneMs: GONE_MS,
     });
@@ -133,12 +141,24 @@ export class Process {
     const pod = this.#pod;
     return {
       claims: { read: async () => pod.disk.claim, write: (claim) => this.#storeClaim(claim) },
-      isLogSeparate: false,
-      prepare: async () => ({ isEmpty: pod.disk.log === undefined }),
-      putAside: async (memberId) => {
-        pod.site.judge.putsAside(pod, pod.disk.log!);
-        await this.#store({});
-        return idToHex(memberId);
+      prepare: async () => ({ kind: pod.disk.log === undefined ? "empty" : "member" }),
+      repairFacts: async () => ({
+        earlier: pod.repairedAtMs === undefined ? [] : [{ path: "-", atMs: pod.repairedAtMs }],
+        room: [{ path: "-", freeBytes: pod.isDiskFull ? 0 : 1, neededBytes: 1 }],
+      }),
+      putAside: async (label) => {
+        await this.#mayCrash();
+        const isRepair = label.startsWith("damaged");
+        try {
+          pod.site.judge.putsAside(pod, { isRepair });
+        } catch (violation) {
+          // The loops would take it for a failure of the disk.
+          this.#endRun(violation);
+        }
+        if (isRepair) pod.repairedAtMs = this.#wallMs();
+        pod.disk = {};
+        await this.#mayCrash();
+        return label;
       },
     };
   }
@@ -190,6 +210,7 @@ export class Process {
 
   async #startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started> {
     const pod = this.#pod;
+    if (pod.disk.damage !== undefined) return { kind: "damaged", damage: pod.disk.damage };
     const log = pod.disk.log ?? { ...start!.ids, storage: new MemoryStorage() };
     if (pod.disk.log === undefined) await this.#store({ ...pod.disk, log });
     await opened();
@@ -210,6 +231,10 @@ export class Process {
       hasClientPort: true,
       ready: when(() => replica.isPublished),
       removed: when(() => replica.isRemoved),
+      damaged: when(() => pod.disk.damage !== undefined).then(() => {
+        pod.endMember("closed");
+        return pod.disk.damage!;
+      }),
       stop: async () => {
         await this.#sleep(pod.site.world.between(1, STOP_MS_MAX));
         pod.endMember("closed");

@@ -39,6 +39,8 @@ export class Replica {
   readonly members = new Members({ db: newDb() });
   /** `members.list()`, which is needed at each tick. */
   listed: readonly ClusterMember[] = [];
+  /** The ids of the members that have an alarm. */
+  readonly alarms = new Set<bigint>();
   leader = 0n;
   appliedIndex = 0;
   /** The index of the last read; undefined until a quorum has confirmed it. */
@@ -161,6 +163,10 @@ export class Replica {
       const [, id, name] = bytesToText(entry.data).split(" ");
       members.setAttributes(BigInt(id!), { name: name!, clientUrls: ["-"] }, { store: false });
       this.listed = members.list();
+    } else if (entry.data[0] === "a".charCodeAt(0)) {
+      const [, action, id] = bytesToText(entry.data).split(" ");
+      if (action === "on") this.alarms.add(BigInt(id!));
+      else this.alarms.delete(BigInt(id!));
     }
     this.pod.site.judge.applies(this, entry);
   }

@@ -12,6 +12,7 @@ const FAULTS_MS = 40_000;
 /** The time for the cluster to become the list, once nothing fails any more. */
 const HEALING_MS = 60_000;
 const WRITE_MS = 1500;
+const DESTRUCTIVE: readonly Fault[] = ["wipe", "lose-log", "rename", "damage"];
 
 export interface Result {
   readonly faults: readonly Fault[];
@@ -82,7 +83,7 @@ async function injectFaults(site: Site, faults: readonly Fault[]): Promise<void>
   if (world.random.oneIn(2)) await world.runUntil(7000);
   while (world.nowMs < FAULTS_MS) {
     const [fault, pod] = [world.pick(faults), pickVictim(site)];
-    const isDestructive = fault === "wipe" || fault === "lose-log" || fault === "rename";
+    const isDestructive = DESTRUCTIVE.some((one) => one === fault);
     // Most runs keep a quorum of disks, because only those show that the cluster heals.
     const isWanted = !isDestructive || canSpare(site, pod) || world.random.oneIn(8);
     if (fault !== undefined && isWanted) FAULTS[fault](pod);
@@ -101,9 +102,11 @@ function pickVictim(site: Site): Pod {
 const votersOf = (members: readonly ClusterMember[]): bigint[] =>
   members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
 
-/** The pods that have the log of one of these members. */
+/** The pods that have the sound log of one of these members. */
 const podsOf = ({ pods }: Site, ids: readonly bigint[]): Pod[] =>
-  pods.filter(({ disk }) => disk.log !== undefined && ids.includes(disk.log.memberId));
+  pods.filter(
+    ({ disk }) => disk.log !== undefined && !disk.damage && ids.includes(disk.log.memberId),
+  );
 
 function canSpare(site: Site, pod: Pod): boolean {
   const voters = votersOf(site.judge.members);
@@ -125,6 +128,7 @@ async function heal(site: Site): Promise<void> {
   for (const pod of site.pods) {
     if (!pod.getsFile) pod.kill();
     Object.assign(pod, { getsFile: true, side: 0, askMsMax: 20, list: site.list });
+    Object.assign(pod, { isDiskFull: false, repairedAtMs: undefined });
     pod.staleNames.clear();
     pod.startIn(world.between(1, 1000));
   }
@@ -151,7 +155,10 @@ async function becomesList(site: Site): Promise<boolean> {
     const replica = site.pods.find((pod) => pod.name === name)?.replica;
     const member = judge.members.find(({ id }) => id === replica?.id);
     return (
-      member?.isLearner === false && member.peerUrls[0] === url && replica!.appliedIndex > index
+      member?.isLearner === false &&
+      member.peerUrls[0] === url &&
+      replica!.appliedIndex > index &&
+      replica!.alarms.size === 0
     );
   };
   const hasLeft = ({ name, replica }: Pod): boolean =>

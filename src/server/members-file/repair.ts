@@ -1,0 +1,51 @@
+/** The loop of a process whose data is damaged. It ends early once `signal` aborts. */
+import { systemErrorText } from "../../common/base/index.ts";
+import { idToHex } from "../../state/cluster/index.ts";
+import { decideDamaged, repairObstacle, type Wait, waits } from "../../state/member-list/index.ts";
+import { type Damage, damageText } from "../data-dir/index.ts";
+import type { LoopOptions } from "./ports.ts";
+import { surveyMembers } from "./survey.ts";
+
+/** Waits until the others have removed this member, and then puts its data aside. */
+export async function awaitRepair(damage: Damage, options: LoopOptions): Promise<void> {
+  const { observer, disk, witness, logger, wallMs, signal } = options;
+  const { ids } = damage;
+  const foundAtMs = wallMs();
+  let wantsReplacement = false;
+  observer.presence = () => ({
+    state: "damaged",
+    clusterId: ids?.clusterId ?? 0n,
+    wantsReplacement,
+  });
+  logger.error("this member's data is damaged; it will join anew if the others have a quorum", {
+    error: damageText(damage),
+  });
+
+  /** Repeats `attempt` until it gives no reason to wait. */
+  const repeat = async (attempt: () => Promise<Wait | undefined>): Promise<void> => {
+    while (!signal.aborted) {
+      const wait = await attempt();
+      if (wait === undefined) return;
+      await observer.pause(wait);
+    }
+  };
+
+  await repeat(async () => {
+    const obstacle = await disk
+      .repairFacts()
+      .then((facts) => repairObstacle(facts, foundAtMs), diskFailure);
+    wantsReplacement = obstacle === undefined;
+    const wait = decideDamaged(await surveyMembers(observer), witness);
+    // The advice for an obstacle is to delete or move data, which is wrong for a last copy.
+    return wait?.reason === "no-quorum" ? wait : (obstacle ?? wait);
+  });
+  const label = `damaged-${ids === undefined ? "unknown" : idToHex(ids.memberId)}`;
+  await repeat(() =>
+    disk.putAside(label).then((path) => {
+      logger.warn("put the damaged data aside; this member joins under a new id", { path });
+      return undefined;
+    }, diskFailure),
+  );
+}
+
+const diskFailure = (error: Error): Wait => waits.diskFailure(systemErrorText(error));
