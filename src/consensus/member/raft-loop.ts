@@ -1,4 +1,4 @@
-import { deferred } from "../../common/base/index.ts";
+import { DamageError, deferred } from "../../common/base/index.ts";
 import {
   api,
   type ConfChange,
@@ -239,6 +239,8 @@ export class RaftLoop {
   #step(): void {
     if (this.#received.isEmpty) return;
     for (const m of this.#received.take()) {
+      const contradiction = this.#node.contradiction(m);
+      if (contradiction !== undefined) throw new DamageError("log", contradiction);
       if (m.type === MESSAGE_TYPE.heartbeatResp) this.#events.heartbeatAnswered(m);
       if (m.type === MESSAGE_TYPE.prop) this.#options.forwarded.propose(m);
       else if (m.type !== MESSAGE_TYPE.readIndex || !this.#events.readIndexAsked(m)) {

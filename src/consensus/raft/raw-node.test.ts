@@ -402,3 +402,31 @@ test("a log that ends before what was said to be committed stops the member", ()
   storage.setHardState({ term: 2, vote: 0n, commit: 7 });
   assert.throws(() => new RawNode(config(storage)), /1 state.commit 7 is out of range \[0, 0\]/);
 });
+
+test("only a current leader that disagrees on what is committed contradicts the log", () => {
+  const { node } = member([1n, 2n, 3n]);
+  const append = (index: number, logTerm: number, ...terms: number[]): Message => {
+    const entry = { type: ENTRY_TYPE.normal, data: bytes("") };
+    const entries = terms.map((term, i) => ({ ...entry, term, index: index + 1 + i }));
+    return message({ type: MESSAGE_TYPE.app, from: 2n, to: 1n, term: 3, index, logTerm, entries });
+  };
+  const heartbeat = (commit: number, term = 3): Message =>
+    message({ type: MESSAGE_TYPE.heartbeat, from: 2n, to: 1n, term, commit });
+  node.step({ ...append(1, 1, 2, 2, 2), commit: 3 });
+  const harmless = {
+    "the last entry is committed": heartbeat(4),
+    "a former leader": heartbeat(5, 2),
+    "an uncommitted entry is replaced": append(1, 1, 2, 2, 3),
+    "a probe of an uncommitted entry": append(4, 3),
+    "a probe beyond the log": { ...append(9, 3), commit: 9 },
+    "a probe before the snapshot": append(0, 0),
+    "an unknown term": append(2, 0),
+  };
+  for (const [what, m] of Object.entries(harmless)) {
+    assert.equal(node.contradiction(m), undefined, what);
+  }
+  assert.match(node.contradiction(heartbeat(5))!, /tocommit\(5\) is out of range/);
+  for (const m of [append(3, 3), append(1, 1, 2, 3, 3)]) {
+    assert.match(node.contradiction(m)!, /entry 3 has term 2 here and term 3 at the leader/);
+  }
+});

@@ -1,5 +1,6 @@
 import { asConfChangeV2 } from "./confchange.ts";
 import type { RaftConfig } from "./config.ts";
+import { contradictionOf } from "./contradiction.ts";
 import { entriesBytes } from "./entries.ts";
 import { Raft } from "./raft.ts";
 import { applyConfChange, step, tick } from "./step.ts";
@@ -179,6 +180,11 @@ export class RawNode {
       }
     }
     return step(this.#raft, m);
+  }
+
+  /** Says how a message shows that a log has lost entries. Such a message must not be stepped. */
+  contradiction(m: Message): string | undefined {
+    return contradictionOf(this.#raft, m);
   }
 
   /**
