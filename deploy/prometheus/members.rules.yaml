@@ -25,6 +25,15 @@ groups:
             A pod that cannot be scheduled is no target, so it never counts as down. Compare `quordctl member list` with the job's
             targets. Start the missing member, add it to the job, or take it out of the cluster.
 
+      - alert: QuordMemberIsDamaged
+        expr: quord_member_damaged == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} neither serves nor votes, because {{ $labels.path }} is damaged."
+          description: >-
+            With a members file it replaces itself, if the others have a leader. Otherwise run `quordctl member replace`.
+            `quordctl doctor` gives the next step. A restart does not help. Check the machine's disk.
+
       - alert: QuordMemberWaits
         expr: quord_members_waiting == 1
         for: 10m

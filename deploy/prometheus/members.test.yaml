@@ -42,6 +42,17 @@ tests:
         eval_time: 10m
         exp_samples: [{ labels: "{}", value: 1 }]
 
+  - name: a damaged member alerts at once
+    interval: 1m
+    input_series:
+      - { series: 'quord_member_damaged{job="quord", instance="m1", part="log", path="/wal"}', values: _ 1 }
+    alert_rule_test:
+      - { alertname: QuordMemberIsDamaged, eval_time: 0m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordMemberIsDamaged", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
+
   - name: a member that waits for long alerts
     interval: 1m
     input_series:

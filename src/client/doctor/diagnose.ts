@@ -1,5 +1,6 @@
 import type { Examination, ExaminedMember } from "./examine.ts";
 import { certificates } from "./rules/certificates.ts";
+import { damages } from "./rules/damage.ts";
 import { byLevel, type Finding, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
 import { absences, endpoints, lag, leader, learners, versions, voters } from "./rules/members.ts";
 import { origins } from "./rules/origins.ts";
@@ -22,6 +23,7 @@ export interface Diagnosis {
 /** Among findings of one level, this order puts causes before their effects. */
 const RULES: readonly ((examination: Examination) => Finding[])[] = [
   certificates,
+  damages,
   stalledDisks,
   waits,
   leader,

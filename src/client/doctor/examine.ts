@@ -3,7 +3,7 @@ import { type ClientTls, fetchPage } from "../core/index.ts";
 import { type Enforcement, enforcementOf, type Largest, largestPrefix } from "./contents.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
 import { isFilling } from "./rules/storage.ts";
-import { fetchSituation, type Situation } from "./situation.ts";
+import { type DamageReport, fetchDamage, fetchSituation, type Situation } from "./situation.ts";
 import type { Connections, EndpointError, FailedEndpoint, Reading, Survey } from "./survey.ts";
 
 /** Matches the client's messages for a server that says nothing, such as a paused one. */
@@ -35,6 +35,7 @@ export interface Examination {
 interface Situated {
   /** What the process at the endpoint says about its members file, if it has one. */
   readonly situation?: Situation;
+  readonly damage?: DamageReport;
 }
 
 /** A member that has a `status` also has `metrics` or a `metricsError`. */
@@ -99,8 +100,8 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
 }
 
 /**
- * Reads the page `/members-file`. A process that is empty, removed or starting closes connections
- * of gRPC, which looks like a fault of the network or of TLS. Its page then gives the true `error`.
+ * Reads the pages `/members-file` and `/damage`. A process that serves no clients closes connections
+ * of gRPC, which looks like a fault of the network or of TLS. Its pages then give the true `error`.
  */
 async function situationAt(
   { endpoint, error }: Reading | FailedEndpoint,
@@ -108,11 +109,19 @@ async function situationAt(
   { tls }: ExamineOptions,
 ): Promise<Situated & { readonly error?: EndpointError }> {
   if (error !== undefined && !mayHavePage(error)) return {};
-  const situation = await fetchSituation(endpoint, { tls, timeoutMs });
+  const seemsDown = error?.kind === "down" || error?.kind === "tls";
+  const [situation, damage] = await Promise.all([
+    fetchSituation(endpoint, { tls, timeoutMs }),
+    seemsDown ? fetchDamage(endpoint, { tls, timeoutMs }) : undefined,
+  ]);
+  if (damage !== undefined) {
+    const reason = "a member with damaged data runs there";
+    return { ...(situation && { situation }), damage, error: { kind: "standby", reason } };
+  }
   if (situation === undefined) return {};
   const { name, state, isStarting } = situation;
   const serves = state === "member" && !isStarting;
-  if (serves || (error?.kind !== "down" && error?.kind !== "tls")) return { situation };
+  if (serves || !seemsDown) return { situation };
   const reason = `${name} runs there, but ${STANDBY_TEXTS[state]}`;
   return { situation, error: { kind: "standby", reason } };
 }

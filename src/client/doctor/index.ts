@@ -17,10 +17,11 @@ export {
 export { enforcementOf } from "./contents.ts";
 export { type Diagnosis, diagnose } from "./diagnose.ts";
 export { type Examination, examine, type ExaminedMember } from "./examine.ts";
+export { damageFindings } from "./rules/damage.ts";
 export type { Finding, Unchecked } from "./rules/finding.ts";
 export { lagOf, programOf } from "./rules/members.ts";
 export { presenceOf } from "./rules/presence.ts";
 export { alarmsOf, quotaOf } from "./rules/storage.ts";
 export { waitFindings, waitsInBrief } from "./rules/waits.ts";
-export { fetchSituation, type Situation } from "./situation.ts";
+export { fetchDamage, fetchSituation, type Situation } from "./situation.ts";
 export { type Reading, roleOf, type EndpointError, Survey } from "./survey.ts";

@@ -1,4 +1,4 @@
-/** Reads `/members-file`, the page on which a process with `--members-file` says how it stands. */
+/** Reads `/members-file` and `/damage`, the pages on which a process says how it stands. */
 import { type ClientTls, fetchPage } from "../core/index.ts";
 
 /** A longer page is not a member's, and is not parsed. */
@@ -25,10 +25,47 @@ export interface Wait {
   readonly advice: string;
 }
 
+/** What a process says of the damage that has ended its member. The texts are the server's. */
+export interface DamageReport {
+  readonly endpoint: string;
+  /** In hexadecimal. Undefined if the damage hides it. */
+  readonly memberId: string | undefined;
+  readonly path: string;
+  readonly reason: string;
+  /** What happens next, or what a person must do. */
+  readonly next: string;
+}
+
+interface PageOptions {
+  readonly tls: ClientTls | undefined;
+  readonly timeoutMs: number;
+}
+
+/** Undefined unless a damaged member answers at the endpoint. */
+export function fetchDamage(
+  endpoint: string,
+  options: PageOptions,
+): Promise<DamageReport | undefined> {
+  return fetchPage(endpoint, "/damage", options)
+    .then((page) => ({ endpoint, ...parseDamage(page) }))
+    .catch(() => undefined);
+}
+
+function parseDamage(page: string): Omit<DamageReport, "endpoint"> {
+  if (page.length > PAGE_CHARS_MAX) throw new Error("the page is too long");
+  const { memberId, path, reason, next } = JSON.parse(page);
+  return {
+    memberId: memberId === undefined ? undefined : textOf(memberId),
+    path: textOf(path),
+    reason: textOf(reason),
+    next: textOf(next),
+  };
+}
+
 /** Undefined unless the endpoint gives the page. etcd and members without the flag answer 404. */
 export function fetchSituation(
   endpoint: string,
-  options: { readonly tls: ClientTls | undefined; readonly timeoutMs: number },
+  options: PageOptions,
 ): Promise<Situation | undefined> {
   return fetchPage(endpoint, "/members-file", options)
     .then(parseSituation)

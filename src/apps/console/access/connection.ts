@@ -10,7 +10,14 @@ import {
   LONG_LIVED_CLIENT,
   StatusError,
 } from "../../../client/core/index.ts";
-import { fetchSituation, type Situation } from "../../../client/doctor/index.ts";
+import {
+  damageFindings,
+  fetchDamage,
+  fetchSituation,
+  type Finding,
+  type Situation,
+  waitFindings,
+} from "../../../client/doctor/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
 
 /** Short, so that the page soon learns when no member accepts the connection. */
@@ -65,6 +72,17 @@ export async function readSituations({ endpoints, tls }: Connection): Promise<Si
   const options = { tls: await tls?.fresh(), timeoutMs: SILENCE_MS };
   const situations = await Promise.all(endpoints.map((each) => fetchSituation(each, options)));
   return situations.filter((situation) => situation !== undefined);
+}
+
+/** Findings on the processes at the endpoints that are damaged or wait. It needs no leader. */
+export async function standbyFindings(connection: Connection): Promise<Finding[]> {
+  const options = { tls: await connection.tls?.fresh(), timeoutMs: SILENCE_MS };
+  const [reports, situations] = await Promise.all([
+    Promise.all(connection.endpoints.map((each) => fetchDamage(each, options))),
+    readSituations(connection),
+  ]);
+  const damages = damageFindings(reports.filter((report) => report !== undefined));
+  return [...damages, ...waitFindings(situations)];
 }
 
 function optionsOf({ endpoints, tls, limits }: Connection): ClientOptions {

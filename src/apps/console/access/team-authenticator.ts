@@ -1,12 +1,13 @@
 import { readableText } from "../../../common/base/index.ts";
 import { type Client, StatusError } from "../../../client/core/index.ts";
-import { waitFindings, waitsInBrief } from "../../../client/doctor/index.ts";
+import { waitsInBrief } from "../../../client/doctor/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import {
   type Connection,
   checkingClient,
   NO_USERS,
   readSituations,
+  standbyFindings,
   userClient,
 } from "./connection.ts";
 import type { Authenticator } from "./authenticator.ts";
@@ -144,9 +145,9 @@ export class TeamAuthenticator implements Authenticator {
   }
 }
 
-/** For the operator's terminal: what the members wait for, or `error` if none of them waits. */
+/** For the operator's terminal: why the members do not serve, or `error` if none of them says. */
 async function withWaits(error: Error, connection: Connection): Promise<Error> {
-  const lines = waitFindings(await readSituations(connection)).map(({ title, detail, next }) =>
+  const lines = (await standbyFindings(connection)).map(({ title, detail, next }) =>
     readableText(`${title}. ${detail} Next: ${next}`),
   );
   if (lines.length === 0) return error;

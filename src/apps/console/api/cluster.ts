@@ -10,10 +10,9 @@ import {
   programOf,
   quotaOf,
   roleOf,
-  waitFindings,
 } from "../../../client/doctor/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
-import { type Connection, readSituations } from "../access/connection.ts";
+import { type Connection, standbyFindings } from "../access/connection.ts";
 import type { ActivityInfo, ClusterInfo, MemberInfo } from "./cluster-types.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -51,10 +50,10 @@ export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
 
 /**
  * What a team's console shows in place of `getCluster` while the cluster cannot confirm a sign-in.
- * Undefined if no member waits for its members file.
+ * Undefined if no member is damaged or waits for its members file.
  */
 export async function getWaits(connection: Connection): Promise<ClusterInfo | undefined> {
-  const findings = waitFindings(await readSituations(connection));
+  const findings = await standbyFindings(connection);
   if (findings.length === 0) return undefined;
   const cause = "a team's console needs a leader to confirm your sign-in; run `quordctl doctor`";
   return {

@@ -20,6 +20,7 @@ export interface Finding {
 
 export type Check =
   | "members-file"
+  | "damage"
   | "leader"
   | "member"
   | "endpoint"

@@ -87,6 +87,13 @@ function absenceOf(
       next: `Start it, or ${advice.remove(member)}.`,
     };
   }
+  if (member.damage !== undefined) {
+    return {
+      title: `${name} does not vote`,
+      seen: "Its data is damaged.",
+      next: "Keep the other members running until it is replaced.",
+    };
+  }
   if (member.situation?.name === name && member.situation.state === "empty") {
     return {
       title: `${name} has lost its data`,

@@ -1,5 +1,6 @@
 import { QUORD_VERSION } from "../../../common/command-line/index.ts";
 import type { Family, Sample } from "../../../common/observe/index.ts";
+import { damagedFamily } from "../damage.ts";
 import { waitingFamily } from "../members-file.ts";
 import type { Sources } from "./metrics.ts";
 
@@ -52,6 +53,7 @@ export function quordFamilies(sources: Sources): Family[] {
       samples: () => [[{}, audit.dropped]],
     },
     waitingFamily(situation),
+    damagedFamily(undefined),
     {
       name: "quord_certificate_expiry_timestamp_seconds",
       type: "gauge",

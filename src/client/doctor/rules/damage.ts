@@ -1,0 +1,28 @@
+/** Findings on members that have stopped because their data is damaged. */
+import type { Examination, ExaminedMember } from "../examine.ts";
+import type { DamageReport } from "../situation.ts";
+import { isVoterWithLeader } from "../survey.ts";
+import { type Finding, nameOf } from "./finding.ts";
+
+export function damages({ members, failedEndpoints }: Examination): Finding[] {
+  const reports = [...members, ...failedEndpoints].flatMap(({ damage }) => damage ?? []);
+  return damageFindings(reports, members);
+}
+
+/** One finding for each member, at however many endpoints it has answered. */
+export function damageFindings(
+  reports: readonly DamageReport[],
+  members: readonly ExaminedMember[] = [],
+): Finding[] {
+  const byMember = new Map(reports.map((report) => [report.memberId ?? report.endpoint, report]));
+  return [...byMember.values()].map(({ endpoint, memberId, path, reason, next }) => {
+    const member = members.find(({ id }) => id.toString(16) === memberId);
+    return {
+      check: "damage",
+      level: members.some(isVoterWithLeader) ? "warning" : "critical",
+      title: `${member ? nameOf(member) : endpoint} has damaged data`,
+      detail: `${path} is damaged: ${reason}. The member neither serves nor votes.`,
+      next,
+    };
+  });
+}
