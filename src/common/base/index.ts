@@ -26,8 +26,8 @@ export {
   viewBytes,
 } from "./bytes.ts";
 export { ByteCollector } from "./byte-collector.ts";
-export { ChecksumTotal } from "./checksum-total.ts";
-export { crc32c } from "./crc32c.ts";
+export { ChecksumTotal } from "./checksums/checksum-total.ts";
+export { crc32c } from "./checksums/crc32c.ts";
 export { type DamagedPart, DamageError } from "./damage.ts";
 export { deeper } from "./deeper.ts";
 export { type Deferred, deferred } from "./deferred.ts";

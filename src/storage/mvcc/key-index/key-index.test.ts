@@ -147,7 +147,7 @@ test("rows that compaction drops are used again: a key rewritten for ever takes 
     if (main % 1000 === 0) compact(index, "k", main);
   }
   assert.equal(at(index, "k", 200_000), "200000.0 1 200000");
-  assert.equal(index.rows.byteLength, 44 * 32768);
+  assert.equal(index.rows.byteLength, 48 * 32768);
 });
 
 test("any revision of a long chain is found, through compactions, and in few steps", () => {

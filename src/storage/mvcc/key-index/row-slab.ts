@@ -53,8 +53,8 @@ export interface Row {
  *                                 36  i32  jump: the row of depth `depth & (depth - 1)`, or NO_ROW
  *
  * A separate array has the length and the checksum of each record, u32 each. Another has its place
- * in the page file: page, generation and start, u32 each, where page 0 means none. A chunk gets that
- * array with its first place, so a store of small values has none.
+ * in the page file: page, generation and start, u32 each, where page 0 means none. A chunk gets
+ * that array with its first place, so a store of small values has none.
  *
  * A jump skips as many rows as the lowest set bit of the depth says, so a search over n rows takes
  * about log(n) squared steps. Compaction may have freed the row that a jump leads to: before a

@@ -1,7 +1,7 @@
 /**
  * One checksum for a set of checksums, which does not depend on their order. It is the sum, modulo
- * 2^32, of the members after MurmurHash3's finalizer. CRCs are linear, so without that step the same
- * change in two members would cancel out far too often.
+ * 2^32, of the members after MurmurHash3's finalizer. CRCs are linear, so without that step the
+ * same change in two members would cancel out far too often.
  */
 export class ChecksumTotal {
   /** A signed integer, which V8 stores without an allocation. */

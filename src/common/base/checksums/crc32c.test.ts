@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { crc32c, Prng, textToBytes } from "./index.ts";
+import { crc32c, Prng, textToBytes } from "../index.ts";
 import { FOLD_BYTES_MAX, CrcFolder } from "./crc32c-fold.ts";
 
 /** The definition, bit by bit. Returns the checksum of each prefix. */

@@ -2,7 +2,7 @@
  * CRC32C (Castagnoli, reflected polynomial 0x82F63B78), which etcd's log, snapshots and hashes use.
  * Eight table lookups process eight bytes at a time; long inputs are folded first.
  */
-import { viewBytes } from "./bytes.ts";
+import { viewBytes } from "../bytes.ts";
 import { FOLD_BYTES_MAX, CrcFolder, REST_BYTES } from "./crc32c-fold.ts";
 
 /** Shorter inputs are not folded, because the tables alone are as fast for them. */
