@@ -136,7 +136,10 @@ async function boot(
   const { storage, snapshotIndex } = restored;
   if (bootstrap !== undefined) state.members.expect(bootstrap.members);
   if (bootstrap?.isFounder && storage.lastIndex === 0) writeFounders(node, bootstrap);
-  const files = new PageFiles(pageFile, (text) => logger.warn(text));
+  const files = new PageFiles(pageFile, {
+    warn: (text) => logger.warn(text),
+    onDamage: options.onFatal,
+  });
   const ports = portsOf(options, host, {
     disk: host.io,
     log: new DurableLog(wal, snapshots),

@@ -43,7 +43,11 @@ function ttlSecondsMin({ electionMs, tickMs }: Config): number {
   return Math.ceil((Math.floor((3 * ticks) / 2) * tickMs) / 1000);
 }
 
-/** Opens the database in a page file, and reads the state from it, in slices. */
+const TRUSTED_ONCE =
+  "etcd or an earlier quord wrote to the database file last, so it has no checksum; " +
+  "it is trusted once, and checked from now on";
+
+/** Opens the database in a page file, checks it, and reads the state from it, in slices. */
 export async function openState(
   pageFile: PageFile,
   parts: StateParts,
@@ -51,6 +55,7 @@ export async function openState(
   const db = await pageFile.openDb();
   const state = newState(db, parts);
   await Slicer.alone({ time: parts.time, pageFile }).run(readState(state, db));
+  if (!db.hasChecksum) parts.logger.info(TRUSTED_ONCE, { path: pageFile.path });
   return { db, state };
 }
 

@@ -1,4 +1,5 @@
 import { PageMiss, retry, SliceBudget, type Slices } from "../../common/base/index.ts";
+import { WRONG_TOTAL } from "./checksums.ts";
 import { BoltError } from "./errors.ts";
 import { bitOf } from "./freelist.ts";
 import { type Meta, NO_FREELIST } from "./meta.ts";
@@ -26,7 +27,7 @@ const COUNT_IN_BODY = 0xffff;
 /**
  * Verifies the last committed state of a file as `bbolt check` does: every page is used once or
  * free, has the right type, and holds its keys in order and within the bounds that its branch
- * gives.
+ * gives. If all that holds, the checksum of the file is compared, too.
  */
 export class Check {
   /** A sentence for each problem. Empty after `run`: the file is sound. */
@@ -45,9 +46,16 @@ export class Check {
     });
   }
 
+  get pagesRead(): number {
+    return this.#walk.usedPages;
+  }
+
   *run(): Slices<void> {
     yield* this.#walk.run();
     if (this.#meta.freelist !== NO_FREELIST) yield* this.#checkFreelist(this.#meta.freelist);
+    const { checksums } = this.#pager.source;
+    if (checksums === undefined || this.problems.length > 0) return;
+    if (!(yield* checksums.match(this.#walk.used, this.#meta))) this.#add(WRONG_TOTAL);
   }
 
   #add(problem: string): void {

@@ -468,17 +468,17 @@ test("the search for free pages skips the leaves that a passing cursor has read"
   const walked: Uint8Array[] = [];
   const source: PageSource = {
     read: (id) => file.read(id),
-    readBriefly: (id) => file.read(id),
-    readFirst: (id) => walked[walked.push(file.read(id)!) - 1],
+    readBriefly: (id) => walked[walked.push(file.read(id)!) - 1],
   };
   const reopened = file.open(source);
   const reading = retry(() => {
     const cursor = reopened.bucket("b").cursor({ passing: true });
     for (let found = cursor.first(); found; found = cursor.next());
+    walked.length = 0;
   });
   finish(source, reopened.recoverFreePages(reading));
   assert.equal(reopened.freePages, db.freePages);
-  assert.equal(walked.filter(isLeafPage).length, 2, "the tree of buckets, and the first leaf");
+  assert.equal(walked.filter(isLeafPage).length, 1, "the cursor has cached the first leaf");
 });
 
 test("a database that became another has its file; handles of before have the old one", () => {

@@ -10,10 +10,11 @@ import {
 } from "../../common/base/index.ts";
 import { Bucket, EMPTY_BUCKET, FILL_PERCENT } from "./bucket.ts";
 import { Check, readFreelist } from "./check.ts";
+import type { PagesCheck } from "./checksums.ts";
 import { Cursor } from "./cursor.ts";
 import { BoltError } from "./errors.ts";
 import { Freelist, FreePages } from "./freelist.ts";
-import { type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
+import { bothMetas, type Meta, META_PAGES, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
 import { Node } from "./node.ts";
 import { pageOverflow } from "./page.ts";
 import { Pager, type PageSource } from "./pager.ts";
@@ -40,11 +41,10 @@ export interface Pin {
   /** The commit's meta page. */
   readonly meta: Uint8Array;
   readonly sizeInPages: number;
+  /** Checks what was read from the file itself. */
+  readonly check: PagesCheck | undefined;
   release(): void;
 }
-
-/** The first pages of a file are two metas. */
-const META_PAGES = 2;
 
 /**
  * A bbolt file as a state machine. The Db always has one open write transaction: reads see every
@@ -109,7 +109,8 @@ export class Db {
   /**
    * Finds the free pages of an opened file by walking its trees. Must run before the first commit.
    * `reading` runs first, and the walk skips the leaves that its passing cursors have read. So a
-   * start reads a large file once.
+   * start reads a large file once. What it has read may be used only if this ends without an
+   * error, because the checksum of the file is compared last.
    */
   *recoverFreePages(reading: Iterable<PageMiss | undefined> = []): Slices<void> {
     if (this.#freelist !== undefined) {
@@ -128,15 +129,25 @@ export class Db {
     try {
       yield* reading;
     } catch (error) {
-      // A damaged tree can mislead a reader in many ways. The walk names the cause.
-      yield* walk.run();
+      // A damaged file can mislead a reader in many ways. The walk names the cause.
+      yield* this.#finishWalk(walk, meta);
       throw error;
     } finally {
       this.#pager.onBriefRead = undefined;
     }
+    yield* this.#finishWalk(walk, meta);
+    this.#begin(new Freelist(new FreePages(unused(walk.used, meta.sizeInPages))));
+  }
+
+  *#finishWalk(walk: Walk, meta: Meta): Slices<void> {
     yield* walk.run();
     if (meta.freelist !== NO_FREELIST) yield* this.#dropStoredFreelist(walk, meta.freelist);
-    this.#begin(new Freelist(new FreePages(unused(walk.used, meta.sizeInPages))));
+    yield* this.#pager.source.checksums?.begin(walk.used, meta) ?? [];
+  }
+
+  /** Whether the newest commit has stored a checksum of its pages. */
+  get hasChecksum(): boolean {
+    return this.#meta?.checksum !== undefined;
   }
 
   #begin(freelist: Freelist): void {
@@ -307,6 +318,7 @@ export class Db {
   #finish(spill: Spill, root: number, freelist: Freelist): Commit {
     const sizeInPages = freelist.trim(spill.limit);
     this.#shrinker!.committed();
+    const freed = this.#pager.finish(sizeInPages);
     const meta: Meta = {
       pageSize: this.pageSize,
       root,
@@ -314,9 +326,10 @@ export class Db {
       sizeInPages,
       // A new file gets two metas: this transaction's, and one with the number before it.
       txid: (this.#meta?.txid ?? 1) + 1,
+      checksum: this.#pager.source.checksums?.finish(freed),
     };
-    freelist.wait(meta.txid, this.#pager.finish(sizeInPages));
-    const write = this.#meta === undefined ? bothMetas(meta) : oneMeta(meta);
+    freelist.wait(meta.txid, freed);
+    const write = this.#meta === undefined ? { page: 0, bytes: bothMetas(meta) } : oneMeta(meta);
     this.#meta = meta;
     this.#inFlight = { meta, page: write.bytes.subarray(0, this.pageSize) };
     const pages = spill.pages.toSorted((a, b) => a.page - b.page);
@@ -329,6 +342,7 @@ export class Db {
     this.#durable = this.#inFlight;
     this.#inFlight = undefined;
     this.#pager.written();
+    this.#pager.source.checksums?.committed(this.#durable.meta.sizeInPages);
     this.#freelist!.durable(txid);
   }
 
@@ -349,7 +363,8 @@ export class Db {
       freelist.unpin(txid);
       pinnedSizes.splice(pinnedSizes.indexOf(sizeInPages), 1);
     };
-    return { meta: page, sizeInPages, release };
+    const check = this.#pager.source.checksums?.pinnedCheck();
+    return { meta: page, sizeInPages, check, release };
   }
 
   /** How many pins are held. */
@@ -382,15 +397,6 @@ function oneMeta(meta: Meta): PageWrite {
   const id = meta.txid % 2 === 0 ? 0 : 1;
   writeMeta(bytes, id, meta);
   return { page: id, bytes };
-}
-
-/** Page 0 with this meta, and page 1 with the same meta for the transaction before. */
-function bothMetas(meta: Meta): PageWrite {
-  const { pageSize } = meta;
-  const bytes = allocBytes(2 * pageSize);
-  writeMeta(bytes.subarray(0, pageSize), 0, meta);
-  writeMeta(bytes.subarray(pageSize), 1, { ...meta, txid: meta.txid - 1 });
-  return { page: 0, bytes };
 }
 
 /** Turns a bit set of used pages into a bit set of free pages, in place. */

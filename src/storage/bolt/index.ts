@@ -5,12 +5,13 @@
  * begin, then `page.ts` for the bytes and `spill.ts` for a commit.
  */
 export { Bucket } from "./bucket.ts";
+export { PageChecksums } from "./checksums.ts";
 export { Cursor } from "./cursor.ts";
 export { type Commit, Db, type Pin } from "./db.ts";
 export { BoltError } from "./errors.ts";
 export { Lookup } from "./lookup.ts";
 export { MemoryFile } from "./memory-file.ts";
-export { type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
+export { bothMetas, type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
 export { isLeafPage, KEY_BYTES_MAX, pageOverflow } from "./page.ts";
 export { type PageSource } from "./pager.ts";
 export { type FilePlace } from "./places.ts";

@@ -9,13 +9,24 @@
  *   24  u64  its sequence, 0
  *
  * A commit writes one of the two pages and so leaves the other as a fallback after a crash.
+ *
+ * quord adds the checksum of all pages (`checksums.ts`) in bytes that bbolt writes as zeros. They
+ * share the meta's sector, so both change in one write. There are two copies, at bytes 80 and 496
+ * of the page, so that a flipped bit does not turn the check off:
+ *
+ *   0   "qck" and the version, 1           8   u32  CRC32C of the meta, then of bytes 0 to 7
+ *   4   u32  the checksum
  */
+import { allocBytes, crc32c } from "../../common/base/index.ts";
 import { META_PAGE, PAGE_HEADER_BYTES, u32, u64 } from "./page.ts";
 
 const MAGIC = 0xed0cdaed;
 const VERSION = 2;
 const META_BYTES = 64;
 const CHECKSUM_AT = 56;
+const PAGES_CHECKSUM = { places: [80, 496], mark: 0x016b6371, valueAt: 4, crcAt: 8 };
+/** The first pages of a file are two metas. */
+export const META_PAGES = 2;
 export const PAGE_BYTES_MIN = 1024;
 export const PAGE_BYTES_MAX = 65536;
 
@@ -31,6 +42,8 @@ export interface Meta {
   /** The size of the database in pages (bbolt's high water mark). The file may be longer. */
   readonly sizeInPages: number;
   readonly txid: number;
+  /** The checksum of all pages in use. Missing if etcd, or quord before 0.4.0, made the commit. */
+  readonly checksum?: number | undefined;
 }
 
 /** The meta in a page, or why the page has none. `page` may be longer or shorter than a page. */
@@ -49,7 +62,31 @@ export function readMeta(page: Uint8Array): Meta | string {
     freelist: isNoFreelist(meta) ? NO_FREELIST : u64(meta, 32),
     sizeInPages: u64(meta, 40),
     txid: u64(meta, 48),
+    ...readPagesChecksum(page),
   });
+}
+
+/** A tool that changes a meta in place leaves a checksum behind, which then no longer counts. */
+function readPagesChecksum(page: Uint8Array): Pick<Meta, "checksum"> {
+  const { places, mark, valueAt, crcAt } = PAGES_CHECKSUM;
+  const place = places.find(
+    (at) => u32(page, at) === mark && u32(page, at + crcAt) === crcWithMeta(page, at),
+  );
+  return place === undefined ? {} : { checksum: u32(page, place + valueAt) };
+}
+
+function writePagesChecksum(page: Uint8Array, view: DataView, checksum: number): void {
+  const { places, mark, valueAt, crcAt } = PAGES_CHECKSUM;
+  for (const at of places) {
+    view.setUint32(at, mark, true);
+    view.setUint32(at + valueAt, checksum, true);
+    view.setUint32(at + crcAt, crcWithMeta(page, at), true);
+  }
+}
+
+function crcWithMeta(page: Uint8Array, at: number): number {
+  const ofMeta = crc32c(0, page, PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + META_BYTES);
+  return crc32c(ofMeta, page, at, at + PAGES_CHECKSUM.crcAt);
 }
 
 function isNoFreelist(meta: Uint8Array): boolean {
@@ -90,6 +127,16 @@ export function writeMeta(page: Uint8Array, id: 0 | 1, meta: Meta): void {
   const { high, low } = fnv1a(page.subarray(at, at + CHECKSUM_AT));
   view.setUint32(at + CHECKSUM_AT, low, true);
   view.setUint32(at + CHECKSUM_AT + 4, high, true);
+  if (meta.checksum !== undefined) writePagesChecksum(page, view, meta.checksum);
+}
+
+/** Page 0 with this meta, and page 1 with the same meta for the transaction before. */
+export function bothMetas(meta: Meta): Uint8Array {
+  const { pageSize } = meta;
+  const bytes = allocBytes(META_PAGES * pageSize);
+  writeMeta(bytes.subarray(0, pageSize), 0, meta);
+  writeMeta(bytes.subarray(pageSize), 1, { ...meta, txid: meta.txid - 1 });
+  return bytes;
 }
 
 export function setU64(view: DataView, at: number, value: number): void {

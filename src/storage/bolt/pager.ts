@@ -1,4 +1,5 @@
 import { EMPTY_BYTES, Loan, PageMiss, spareMemory } from "../../common/base/index.ts";
+import type { PageChecksums } from "./checksums.ts";
 import { BoltError } from "./errors.ts";
 import {
   BRANCH_PAGE,
@@ -16,6 +17,11 @@ import { Places } from "./places.ts";
 /** A cache over the file. */
 export interface PageSource {
   /**
+   * Set by a source that checks each page as it comes from the file. The Db keeps the checksums up
+   * to date, and stores their total.
+   */
+  readonly checksums?: PageChecksums;
+  /**
    * The bytes of the `1 + overflow` pages from page `id` on; undefined when they are not in memory.
    * The returned bytes must never change, so they cannot be those of a `Commit`.
    */
@@ -31,7 +37,7 @@ export interface PageSource {
   readBriefly?(id: number): Uint8Array | undefined;
   /**
    * Bytes of a durable commit by their offset in the file, valid until the next call; undefined if
-   * they cannot be had at once.
+   * they cannot be had at once. They are not checked: the caller needs a checksum of its own.
    */
   readExactly?(offset: number, length: number): Uint8Array | undefined;
 }

@@ -108,7 +108,7 @@ export class Spill {
       } else above.push(0, 0, 0, page);
       remaining -= bytes - PAGE_HEADER_BYTES;
       from = to;
-      this.#budget.spend(PAGE_COST + (to - from) * ROW_COST + bytes / 4);
+      this.#budget.spend(PAGE_COST + (to - from) * ROW_COST + bytes / 2);
       if (this.#budget.isSpent()) yield;
     } while (from < rows.count);
     return above;
@@ -129,6 +129,7 @@ export class Spill {
     const bytes = this.#pager.pageMemory.alloc(pages * this.#pager.pageSize);
     fillPage(bytes, { id: page, overflow: pages - 1 }, part, this.#pager.sources);
     this.pages.push({ page, bytes });
+    this.#pager.source.checksums?.write(page, bytes);
     this.#freelist.written(page);
     this.#pager.places.unwritten.add(page);
     if (part.isLeaf && this.#onPlace !== undefined) this.#report(bytes, this.#onPlace);

@@ -13,10 +13,8 @@ import {
   BUCKET_ELEMENT,
   childPage,
   damaged,
-  ELEMENT_BYTES,
   elementFlags,
   isLeafPage,
-  PAGE_HEADER_BYTES,
   pageCount,
   pageId,
   pageOverflow,
@@ -40,6 +38,8 @@ interface Visit {
 export class Walk {
   /** A set bit is a page in use. */
   readonly used: Uint32Array;
+  /** The number of set bits. */
+  usedPages = 0;
   readonly #pager: Pager;
   readonly #todo: Visit[];
   readonly #checksKeys: boolean;
@@ -86,7 +86,7 @@ export class Walk {
         else {
           const page = this.#read(visit);
           if (this.mark(visit.page, 1 + pageOverflow(page))) below = this.#visit(visit, page);
-          cost += pageCount(page) * ROW_COST;
+          cost += pageCount(page) * ROW_COST + page.length / 2;
         }
       } catch (error) {
         if (!(error instanceof BoltError)) throw error;
@@ -115,19 +115,16 @@ export class Walk {
         return false;
       }
       this.used[page >>> 5]! |= 1 << (page & 31);
+      this.usedPages++;
     }
     return true;
   }
 
-  /** The part of the page that the walk needs. */
+  /** Reads the whole page, so that its checksums become known. Leaves stay out of the cache. */
   #read({ page: id, bucket }: Visit): Uint8Array {
-    if (this.#checksKeys) return this.#pager.read(id);
-    const page = this.#pager.readFirst(id);
-    const elementsEnd = PAGE_HEADER_BYTES + pageCount(page) * ELEMENT_BYTES;
-    // In a bucket's leaf the walk needs only the elements' flags. In other pages it also needs the
-    // keys and values, which follow the elements.
-    const isEnough = bucket !== undefined && isLeafPage(page) && elementsEnd <= page.length;
-    return isEnough ? page : this.#pager.read(id);
+    if (this.#checksKeys || bucket === undefined) return this.#pager.read(id);
+    const page = this.#pager.readBriefly(id);
+    return isLeafPage(page) ? page : this.#pager.read(id);
   }
 
   #visit(visit: Visit, page: Uint8Array): Visit[] {

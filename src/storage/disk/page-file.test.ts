@@ -286,6 +286,7 @@ test("a page that is written while it is being fetched is not kept as it was bef
   const changed = bytes.slice().fill(9, 16);
   const meta = { page: 0, bytes: await writer.file.readRaw(0, 4096) };
   const sizeInPages = writer.db.sizeInPages;
+  writer.file.checksums.write(page, changed);
   await writer.file.write({ pages: [{ page, bytes: changed }], meta, sizeInPages, txid: 9 });
   release();
   await loaded;
@@ -422,7 +423,7 @@ test("a page that was missed and is gone when it is fetched is not fetched", asy
 async function leafOf(file: PageFile): Promise<{ page: number; bytes: Uint8Array }> {
   for (let page = 2; ; page++) {
     const bytes = await file.readRaw(page * file.pageSize, file.pageSize);
-    if (bytes[8] === 2 && bytes[12] === 0) return { page, bytes };
+    if (bytes[8] === 2 && bytes[12] === 0 && !file.checksums.isFree(page)) return { page, bytes };
   }
 }
 

@@ -5,9 +5,11 @@ import {
   BoltError,
   type Commit,
   Db,
+  PageChecksums,
   type PageSource,
   type PageWrite,
   readMeta,
+  writeMeta,
 } from "../bolt/index.ts";
 import {
   type FileIo,
@@ -48,6 +50,8 @@ export interface PageFileOptions {
   readonly synchronous?: boolean;
   /** Locks the file by its open descriptor, before anything is read. */
   readonly lock?: (fd: number) => Promise<void>;
+  /** Trusts the file although its checksum is wrong. The next commit stores a right one. */
+  readonly acceptsDamage?: boolean;
 }
 
 /**
@@ -59,6 +63,8 @@ export class PageFile {
   /** Changes when the file is renamed. */
   path: string;
   readonly fd: number;
+  /** Set by `open`, when the page size is known. */
+  checksums!: PageChecksums;
   readonly #io: FileIo;
   readonly #reader: PageReader;
   readonly #growthBytes: number;
@@ -93,6 +99,7 @@ export class PageFile {
     try {
       await options.lock?.(fd);
       await file.#measure();
+      file.checksums = new PageChecksums(file.pageSize, options);
     } catch (error) {
       await io.close(fd);
       throw error;
@@ -201,6 +208,20 @@ export class PageFile {
   }
 
   /**
+   * Writes the meta of the commit that was just written over the older one. If a meta page is
+   * damaged, the other one counts, and only a member has a log from which to repeat the rest.
+   */
+  async repeatMeta({ meta: { page, bytes } }: Commit): Promise<void> {
+    const meta = readMeta(bytes);
+    assert(typeof meta !== "string", "a commit has a valid meta");
+    const other = page === 0 ? 1 : 0;
+    const copy = allocBytes(this.#pageSize);
+    writeMeta(copy, other, { ...meta, txid: meta.txid - 1 });
+    await this.#writeAt(copy, other * this.#pageSize);
+    await this.#sync();
+  }
+
+  /**
    * Cuts unused space off the end of the file, if there is enough of it. The database needs
    * `sizeInPages` pages, and nobody may read beyond them: see `Db.readInPages`. No commit may be
    * written at the same time. Resolves to true if another call would cut more. Rejects with
@@ -237,7 +258,7 @@ export class PageFile {
     await this.#reader.load(page);
   }
 
-  /** Bytes of the file itself, without the cache. */
+  /** Bytes of the file itself, without the cache and without a check. */
   async readRaw(offset: number, length: number): Promise<Uint8Array> {
     const bytes = allocBytes(length);
     await this.fill(offset, bytes);
@@ -330,21 +351,27 @@ export function withPages<T>(file: PageFile, operation: () => T): Promise<T> {
 /**
  * Runs sliced work to its end: loads the pages that it misses, and lets others run between slices.
  */
-export async function runSlices<T>(file: PageFile, slices: Slices<T>): Promise<T> {
+export async function runSlices<T>(
+  file: PageFile,
+  slices: Slices<T>,
+  onSlice = (): void => {},
+): Promise<T> {
   for (;;) {
     const { done, value } = slices.next();
     if (done === true) return value;
+    onSlice();
     if (value === undefined) await new Promise((resolve) => setImmediate(resolve));
     else await file.load(value.page);
   }
 }
 
-/** Commits all changes, and waits until they are durable. Returns whether there were any. */
+/** Commits changes that no log has, and waits for the disk. Returns whether there were any. */
 export async function commitTo(file: PageFile, db: Db): Promise<boolean> {
   const written = await runSlices(file, writeCommit(file, db));
   if (written === undefined) return false;
   await written.durable;
   db.committed(written.commit.txid);
+  await file.repeatMeta(written.commit);
   while (await file.shrink(db.readInPages));
   return true;
 }

@@ -1,5 +1,6 @@
 import { assert } from "../../common/base/index.ts";
 import type { Commit } from "../bolt/index.ts";
+import { DiskError } from "./file-io.ts";
 import type { PageFile } from "./page-file.ts";
 
 /** Reads the bytes of a file, even after another file has replaced it. The caller must close it. */
@@ -21,15 +22,26 @@ class CountedFile {
   }
 }
 
+export interface PageFilesOptions {
+  /** Called when closing a replaced file fails. */
+  readonly warn: (text: string) => void;
+  /** Called when a read finds damage, whatever the reader then does with its error. */
+  readonly onDamage: (error: Error) => void;
+}
+
 /** The page file in use. A file received from the leader can replace it. */
 export class PageFiles {
   #current: CountedFile;
-  /** Called when closing a replaced file fails. */
-  readonly #warn: (text: string) => void;
+  readonly #options: PageFilesOptions;
 
-  constructor(file: PageFile, warn: (text: string) => void) {
-    this.#current = new CountedFile(file);
-    this.#warn = warn;
+  constructor(file: PageFile, options: PageFilesOptions) {
+    this.#options = options;
+    this.#current = this.#use(file);
+  }
+
+  #use(file: PageFile): CountedFile {
+    file.checksums.onDamage = this.#options.onDamage;
+    return new CountedFile(file);
   }
 
   get path(): string {
@@ -54,7 +66,11 @@ export class PageFiles {
     counted.readers++;
     return {
       sizeBytes: counted.file.sizeBytes,
-      read: (offset, bytes) => counted.file.fill(offset, bytes),
+      read: (offset, bytes) =>
+        counted.file.fill(offset, bytes).catch((error: unknown) => {
+          if (error instanceof DiskError && error.isUnreadable) this.#options.onDamage(error);
+          throw error;
+        }),
       close: () => {
         if (!isOpen) return;
         isOpen = false;
@@ -68,7 +84,7 @@ export class PageFiles {
   exchange(file: PageFile): void {
     const counted = this.#current;
     assert(file !== counted.file, "another file");
-    this.#current = new CountedFile(file);
+    this.#current = this.#use(file);
     counted.isOutOfUse = true;
     this.#maybeClose(counted);
   }
@@ -79,6 +95,6 @@ export class PageFiles {
 
   #maybeClose(counted: CountedFile): void {
     if (!counted.isOutOfUse || counted.readers > 0) return;
-    counted.file.close().catch((error: Error) => this.#warn(error.message));
+    counted.file.close().catch((error: Error) => this.#options.warn(error.message));
   }
 }

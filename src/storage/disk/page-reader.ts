@@ -2,6 +2,7 @@ import { allocBytes, copyBytes } from "../../common/base/index.ts";
 import {
   BoltError,
   isLeafPage,
+  type PageChecksums,
   pageOverflow,
   type PageSource,
   type PageWrite,
@@ -14,6 +15,7 @@ import { ReadAhead } from "./read-ahead.ts";
 const SEEN_PAGES = 65_536;
 /** Copying a longer gap between two values costs more than a read of its own. */
 const VALUE_GAP_BYTES = 4096;
+const LONG_RUN_BYTES = 1024 * 1024;
 
 /** The file to read. Path and sizes may change. */
 export interface ReadableFile {
@@ -21,11 +23,13 @@ export interface ReadableFile {
   readonly path: string;
   readonly pageSize: number;
   readonly sizeBytes: number;
+  readonly checksums: PageChecksums;
 }
 
 /**
  * Reads pages through a bounded cache. While a commit is written, its pages are read from memory.
- * A synchronous reader reads missing pages at once; any other one leaves that to `load`.
+ * A synchronous reader reads missing pages at once; any other one leaves that to `load`. A page
+ * that comes from the file with a wrong checksum causes a BoltError.
  */
 export class PageReader implements PageSource {
   readonly #file: ReadableFile;
@@ -57,6 +61,10 @@ export class PageReader implements PageSource {
     this.#isSynchronous = options.isSynchronous;
   }
 
+  get checksums(): PageChecksums {
+    return this.#file.checksums;
+  }
+
   read(id: number): Uint8Array | undefined {
     const cached = this.#cache.get(id);
     const unwritten = this.#inFlight?.get(id);
@@ -74,7 +82,9 @@ export class PageReader implements PageSource {
     const held = this.#cache.peek(id) ?? this.#inFlight?.get(id);
     if (held !== undefined || !this.#isSynchronous) return held;
     const { pageSize, sizeBytes } = this.#file;
-    return this.#ahead.read(id * pageSize, pageSize, sizeBytes);
+    const page = this.#ahead.read(id * pageSize, pageSize, sizeBytes);
+    this.checksums.check(id, page);
+    return page;
   }
 
   /**
@@ -107,12 +117,15 @@ export class PageReader implements PageSource {
     // The file may still hold the old content of a page that is being written.
     if (this.#inFlight?.has(page)) return;
     const begun = this.#changes;
+    const isOutdated = (): boolean => begun !== this.#changes || this.checksums.isFree(page);
     const offset = page * this.#file.pageSize;
     const first = await this.readPart(offset, this.#file.pageSize);
-    if (begun !== this.#changes) return;
+    if (isOutdated()) return;
     const length = this.#runBytes(page, first);
     const bytes = length === first.length ? first : await this.readPart(offset, length);
-    if (begun === this.#changes) this.#cache.set(page, bytes);
+    if (isOutdated()) return;
+    this.checksums.check(page, bytes);
+    this.#cache.set(page, bytes);
   }
 
   /** Reads bytes of the file, fewer where it ends. Rejects with DiskError. */
@@ -179,7 +192,9 @@ export class PageReader implements PageSource {
     const { pageSize, sizeBytes } = this.#file;
     const first = ahead.read(id * pageSize, pageSize, sizeBytes);
     const length = this.#runBytes(id, first);
-    return length === pageSize ? first : ahead.read(id * pageSize, length, sizeBytes);
+    const run = length === pageSize ? first : ahead.read(id * pageSize, length, sizeBytes);
+    this.checksums.check(id, run);
+    return run;
   }
 
   /** Fills `bytes` from an offset of the file on. */
@@ -206,6 +221,8 @@ export class PageReader implements PageSource {
     const { pageSize, sizeBytes, path } = this.#file;
     const length = (1 + pageOverflow(first)) * pageSize;
     const offset = id * pageSize;
+    // A damaged length must not cause a read of gigabytes.
+    if (length > LONG_RUN_BYTES || offset + length > sizeBytes) this.checksums.check(id, first);
     if (offset + length <= sizeBytes) return length;
     throw new BoltError(
       `page ${id} at offset ${offset} of ${path} claims ${length} bytes, beyond the file`,

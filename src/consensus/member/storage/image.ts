@@ -1,14 +1,15 @@
 import { allocBytes, assert } from "../../../common/base/index.ts";
-import { type Pin, readMeta, writeMeta } from "../../../storage/bolt/index.ts";
+import { bothMetas, type Pin, readMeta } from "../../../storage/bolt/index.ts";
 import type { HashPort, RawFile, SnapshotImage } from "../ports.ts";
 
 /**
  * A consistent image of the page file while the file goes on changing. Both meta pages are written
  * anew from the pinned commit, as by bbolt's `WriteTo`. An image can have several holders. After
- * the last one has closed it, its pages can be reused.
+ * the last one has closed it, its pages can be reused. A read of a damaged page rejects.
  */
 export class PinnedImage {
   readonly #sizeBytes: number;
+  readonly #pageSize: number;
   readonly #pin: Pin;
   readonly #file: RawFile;
   readonly #metas: Uint8Array;
@@ -20,9 +21,8 @@ export class PinnedImage {
     const meta = readMeta(pin.meta);
     assert(typeof meta !== "string", "a durable meta page is valid");
     this.#sizeBytes = meta.sizeInPages * meta.pageSize;
-    this.#metas = allocBytes(2 * meta.pageSize);
-    writeMeta(this.#metas.subarray(0, meta.pageSize), 0, meta);
-    writeMeta(this.#metas.subarray(meta.pageSize), 1, { ...meta, txid: meta.txid - 1 });
+    this.#pageSize = meta.pageSize;
+    this.#metas = bothMetas(meta);
   }
 
   /** Adds a holder, which must close what this returns. */
@@ -40,10 +40,23 @@ export class PinnedImage {
   }
 
   async #read(offset: number, bytes: Uint8Array): Promise<void> {
+    const pageSize = this.#pageSize;
+    const before = offset % pageSize;
+    if (before === 0 && bytes.length % pageSize === 0) return this.#readPages(offset, bytes);
+    // Only whole pages can be checked.
+    const pages = allocBytes(Math.ceil((before + bytes.length) / pageSize) * pageSize);
+    await this.#readPages(offset - before, pages);
+    bytes.set(pages.subarray(before, before + bytes.length));
+  }
+
+  async #readPages(offset: number, bytes: Uint8Array): Promise<void> {
     const metas = this.#metas.subarray(offset, offset + bytes.length);
     bytes.set(metas);
     if (metas.length === bytes.length) return;
     await this.#file.read(offset + metas.length, bytes.subarray(metas.length));
+    // After a close, later commits may have written to the pages.
+    if (this.#holders === 0) throw new Error("the image was closed during a read");
+    this.#pin.check?.(offset / this.#pageSize, bytes);
   }
 
   #letGo(): void {
