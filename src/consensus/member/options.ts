@@ -36,6 +36,8 @@ export interface MemberConfig {
    */
   readonly autoCompactionMode: AutoCompactionMode;
   readonly autoCompactionRetention: number;
+  /** How often all data files are read and checked; 0: never. */
+  readonly verifyIntervalMs: number;
   /** How often the leader compares the data of all members; 0: never. */
   readonly corruptCheckMs: number;
   /** How often the leader compares the hashes of compactions, if `checksCompactHashes`. */

@@ -37,6 +37,8 @@ export interface LogPort {
    * log's files have no more. Rejects if a file cannot be read.
    */
   readCommitted(from: number): AsyncIterable<readonly Entry[]>;
+  /** Reads what a start would need, and yields the bytes of each step. Rejects at damage. */
+  check(): AsyncIterable<number>;
   /** Allows the log to delete the segments whose entries all come before `index`. */
   release(index: number): Promise<void>;
   close(): Promise<void>;

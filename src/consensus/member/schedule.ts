@@ -2,6 +2,7 @@ import { api, encodeMessage, REQUEST } from "../../wire/proto/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import type { Parts } from "./assemble.ts";
 import { AutoCompactor } from "./storage/auto-compactor.ts";
+import { startScrubber } from "./storage/scrubber.ts";
 
 /** How often expired leases are revoked (etcd: `lessor.runLoop`). */
 const LEASE_CHECK_MS = 500;
@@ -27,6 +28,7 @@ export function startSchedule(parts: Parts): void {
   every(batchIntervalMs, () => pages.requestCommit() && applier.wake());
   every(LEASE_CHECK_MS, () => leaseExpiry.check());
   if (autoDisarmNoSpace) every(QUOTA_CHECK_MS, () => quotaAlarm.check());
+  if (context.verifyIntervalMs > 0) startScrubber(context);
   if (context.autoCompactionRetention > 0) startAutoCompactor(parts);
   startCorruptionChecks(parts);
   versions.start();

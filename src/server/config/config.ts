@@ -87,6 +87,7 @@ export interface Config {
   readonly autoCompactionMode: "periodic" | "revision";
   /** Milliseconds in mode `periodic`, a number of revisions in mode `revision`; 0 turns it off. */
   readonly autoCompactionRetention: number;
+  readonly verifyIntervalMs: number;
   readonly corruptCheckMs: number;
   readonly compactHashCheckMs: number;
   readonly warningApplyMs: number;

@@ -391,6 +391,11 @@ const TRACES = {
 } satisfies Flags;
 
 const CHECKS = {
+  "verify-interval": flag(
+    "duration",
+    "24h",
+    "how often all data files are read and checked; 0s never (quord's own)",
+  ),
   "corrupt-check-time": flag("duration", "0s", "how often members compare all data; 0s never"),
   "compact-hash-check-time": flag(
     "duration",

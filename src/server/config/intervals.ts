@@ -23,6 +23,7 @@ export function intervals(settings: Settings, onNote: OnNote) {
     compactionPauseMs: settings.ms("compaction-sleep-interval") || COMPACTION_PAUSE_MS_DEFAULT,
     warningApplyMs: settings.ms("warning-apply-duration"),
     warningUnaryMs: settings.ms("warning-unary-request-duration") || WARNING_UNARY_MS_DEFAULT,
+    verifyIntervalMs: settings.ms("verify-interval"),
     corruptCheckMs: corruptCheckMs(settings),
     compactHashCheckMs: settings.ms("compact-hash-check-time"),
     downgradeCheckMs: settings.ms("downgrade-check-time"),

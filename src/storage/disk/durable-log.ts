@@ -41,6 +41,10 @@ export class DurableLog {
     return this.#wal.readCommitted(from);
   }
 
+  check(): AsyncIterable<number> {
+    return this.#wal.check();
+  }
+
   release(index: number): Promise<void> {
     return this.#wal.release(index);
   }

@@ -26,11 +26,12 @@ export class SegmentReader {
   readonly #file: { readonly fd: number; readonly path: string };
   readonly #reader = new Reader(EMPTY_BYTES);
 
-  /** Throws DiskError. */
-  static async open(io: FileIo, path: string): Promise<SegmentReader> {
+  /** Bytes beyond `bytesMax` are not read. Throws DiskError. */
+  static async open(io: FileIo, path: string, bytesMax = Infinity): Promise<SegmentReader> {
     const what = { path, doing: "open" };
     const fd = await orDiskError(io.open(path, constants.O_RDONLY), what);
-    return new SegmentReader(io, { fd, path }, await orDiskError(io.size(fd), what));
+    const fileBytes = await orDiskError(io.size(fd), what);
+    return new SegmentReader(io, { fd, path }, Math.min(fileBytes, bytesMax));
   }
 
   constructor(io: FileIo, file: { readonly fd: number; readonly path: string }, fileBytes: number) {

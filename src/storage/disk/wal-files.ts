@@ -15,6 +15,7 @@ import {
   type SegmentName,
   segmentName,
   segmentsToPurge,
+  WalError,
 } from "../wal/index.ts";
 import {
   DiskError,
@@ -26,6 +27,7 @@ import {
 } from "./file-io.ts";
 import { SegmentFile, type SegmentPort, type SegmentTime } from "./segment-file.ts";
 import { SegmentReader } from "./segment-reader.ts";
+import { checkWritten } from "./wal-check.ts";
 import {
   type Bookmark,
   readCommitted,
@@ -126,6 +128,7 @@ export async function createWal(options: WalOptions, metadata: LogMetadata): Pro
     encoder,
     metadataBytes,
     segments: [name],
+    snapshotIndex: 0,
     lastIndex: 0,
     hardState: undefined,
   });
@@ -151,6 +154,7 @@ export async function openWal(options: WalOptions, found?: WalContent): Promise<
     encoder: new RecordEncoder(tail.crc),
     metadataBytes: content.metadataBytes,
     segments,
+    snapshotIndex: content.snapshot.index,
     lastIndex,
     hardState,
   });
@@ -208,6 +212,10 @@ export class WalFiles {
   #tail: SegmentFile;
   /** The next segment while its space is being prepared. Resolves to undefined when that failed. */
   #next: Promise<SegmentFile | undefined> | undefined;
+  /** The end of the last finished write in the newest of `#segments`. */
+  readonly #written = { offset: 0, crc: 0 };
+  /** No start reads entries up to this index. */
+  #releasedIndex: number;
   /** The highest index in the log, of an entry or a snapshot position. */
   #lastIndex: number;
   #hardState: HardState | undefined;
@@ -231,6 +239,7 @@ export class WalFiles {
       encoder: RecordEncoder;
       metadataBytes: Uint8Array;
       segments: readonly SegmentName[];
+      snapshotIndex: number;
       lastIndex: number;
       hardState: HardState | undefined;
     },
@@ -245,6 +254,8 @@ export class WalFiles {
     this.#lastIndex = state.lastIndex;
     this.#hardState = state.hardState;
     this.#writtenCommit = state.hardState?.commit ?? 0;
+    this.#releasedIndex = state.snapshotIndex;
+    this.#noteWritten(state.tail);
   }
 
   /**
@@ -285,11 +296,38 @@ export class WalFiles {
   }
 
   /**
+   * Checks the segments that a start would need, and yields the bytes of each step. Throws WalError
+   * for damage, and DiskError for a bad sector. Other failures only cause a warning.
+   */
+  async *check(): AsyncGenerator<number, void, undefined> {
+    const written = { segments: this.#neededSegments(), ...this.#written };
+    try {
+      yield* checkWritten(this.#io, this.#options.directory, written);
+    } catch (error) {
+      // A segment that has been released meanwhile may have been removed.
+      if (error instanceof WalError && error.file < this.#neededSegments()[0]!.file) return;
+      if (!(error instanceof DiskError) || error.isUnreadable) throw error;
+      this.#warn(`cannot verify the log: ${error.message}`);
+    }
+  }
+
+  #neededSegments(): SegmentName[] {
+    const first = this.#segments.findLastIndex(({ index }) => index <= this.#releasedIndex);
+    return this.#segments.slice(first);
+  }
+
+  #noteWritten(tail: SegmentFile): void {
+    this.#written.offset = tail.position;
+    this.#written.crc = this.#encoder.crc;
+  }
+
+  /**
    * Removes old segments that have no entry above `index`, but keeps at least `segmentsKept`
    * segments, or all if that is 0. A failure is only logged as a warning.
    */
   async release(index: number): Promise<void> {
     const { directory, segmentsKept = 5 } = this.#options;
+    this.#releasedIndex = index;
     const purged = segmentsToPurge(this.#segments, { index, keep: segmentsKept });
     this.#segments.splice(0, purged.length);
     try {
@@ -408,6 +446,7 @@ export class WalFiles {
   async #writeTail(): Promise<void> {
     this.#encodeState();
     if (this.#encoder.length > 0) await this.#write(this.#tail);
+    this.#noteWritten(this.#tail);
   }
 
   async #write(file: SegmentFile): Promise<void> {
@@ -443,6 +482,7 @@ export class WalFiles {
     const name = segmentName(this.#segments.at(-1)!.sequence + 1, this.#lastIndex + 1);
     await nameSegment(this.#io, this.#options.directory, next, name);
     this.#segments.push(name);
+    this.#noteWritten(next);
     await this.#tail.close();
     this.#tail = next;
     this.#tail.prepare(AHEAD_BYTES);
