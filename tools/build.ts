@@ -68,17 +68,21 @@ const asciiLiquid: Plugin = {
 
 /**
  * The code for backups is half of quordutl, and a run without the start-up snapshot loads its whole
- * bundle. So each tool has that code only in a second bundle. The second bundle is loaded if any
- * argument is a prefix of the command below, because commands may be abbreviated.
+ * bundle. So each tool has that code, and that of `verify`, only in a second bundle. It is loaded
+ * if any argument is a prefix of a command below, because commands may be abbreviated.
  */
-const BACKUP_COMMANDS: Record<string, string> = { quordctl: "rollback", quordutl: "backup" };
+const BACKUP_COMMANDS: Record<string, readonly string[]> = {
+  quordctl: ["rollback"],
+  quordutl: ["backup", "verify"],
+};
 const toBackup = (tool: string): string => `
-if (process.argv.slice(2).some((word) => word && "${BACKUP_COMMANDS[tool]}".startsWith(word)))
+if (process.argv.slice(2).some((word) => word &&
+    ${JSON.stringify(BACKUP_COMMANDS[tool])}.some((command) => command.startsWith(word))))
   return require("./${tool}-backup.cjs");`;
 const withoutBackup: Plugin = {
   name: "without-backup",
   setup({ onLoad }) {
-    const filter = /\/quord(ctl|utl)\/(commands\/(backup|rollback)|backup\/past-state)\.ts$/;
+    const filter = /\/quord(ctl|utl)\/(commands\/(backup|rollback|verify)|backup\/past-state)\.ts$/;
     const contents = 'require("node:assert").fail("not in this bundle");';
     onLoad({ filter }, () => ({ contents }));
   },
@@ -175,7 +179,7 @@ async function buildSnapshot(): Promise<void> {
     entryPoints: ["tools/snapshot/entry.ts"],
     outfile: script,
     // A tool runs its command if its file is Node's main script. An empty name prevents that here.
-    define: { "import.meta.filename": '""', BUILT_FROM_COMMIT },
+    define: { "import.meta.filename": '""', "import.meta.dirname": '""', BUILT_FROM_COMMIT },
   });
   const args = [...SNAPSHOT_FLAGS, "--snapshot-blob=dist/snapshot/tools.blob", "--build-snapshot"];
   await withMember([process.execPath, `${root}dist/quord.cjs`], (endpoint) =>

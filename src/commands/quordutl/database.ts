@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { systemErrorText } from "../../common/base/index.ts";
+import { DamageError, systemErrorText } from "../../common/base/index.ts";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { ProtoError } from "../../wire/proto/index.ts";
@@ -71,11 +71,16 @@ export async function changeDatabase<T>(
   utl: Utl,
   path: string,
   use: (opened: OpenDatabase) => Promise<T>,
+  { acceptsDamage = false }: { readonly acceptsDamage?: boolean } = {},
 ): Promise<T> {
   await checkExists(path);
   const { io, bytesRead } = countingIo();
   const lock = waitForLock(utl, path);
-  const file = await openFile(path, { io, cacheBytes: CACHE_BYTES, lock }, CANNOT_OPEN);
+  const file = await openFile(
+    path,
+    { io, cacheBytes: CACHE_BYTES, lock, acceptsDamage },
+    CANNOT_OPEN,
+  );
   return withFile(file, async () => {
     const db = await openDb(file, CANNOT_OPEN);
     await runSlices(file, db.recoverFreePages());
@@ -146,6 +151,10 @@ export function exitOnFileError(
   options: { readonly status?: number; readonly describe?: (reason: string) => string } = {},
 ): never {
   const { status = EXIT.error, describe = (reason) => reason } = options;
+  if (error instanceof DamageError) {
+    const reason = `the database file is damaged: ${error.message}. See docs/guides/damage.md`;
+    throw new Exit(status, describe(reason));
+  }
   const isFile = FILE_ERRORS.some((kind) => error instanceof kind);
   if (!isFile && (error as NodeJS.ErrnoException).syscall === undefined) throw error;
   throw new Exit(status, describe(systemErrorText(error as Error)));

@@ -36,6 +36,9 @@ quordutl snapshot status backup.db`,
         lazy("certs", "Make or renew the certificates of a cluster", () =>
           import("./commands/certs.ts").then((m) => m.certs),
         ),
+        lazy("verify", "Check the files of a data directory for damage", () =>
+          import("./commands/verify.ts").then((m) => m.verify),
+        ),
         lazy("hashkv", "Print a hash of the keys in a backup or a database file", () =>
           import("./commands/hashkv.ts").then((m) => m.hashKv),
         ),

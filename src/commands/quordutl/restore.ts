@@ -99,6 +99,7 @@ async function withMembersFile(given: BootstrapOptions, path: string): Promise<B
 export interface RestoreOptions extends Targets {
   readonly snapshotPath: string;
   readonly skipHashCheck: boolean;
+  readonly acceptsDamage: boolean;
   /**
    * The amount to add to the latest revision. All revisions below the sum are marked as compacted.
    * 0 changes nothing.
@@ -158,8 +159,11 @@ export async function restore(
     makeDirectories(snapDir, 0o700);
     const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
     if (hasDigest && !options.skipHashCheck) await compareDigest(options, bytes, digest);
-    await changeDatabase(utl, join(snapDir, "db"), (opened) =>
-      rewriteDatabase(utl, opened, founding, options.revisionBump),
+    await changeDatabase(
+      utl,
+      join(snapDir, "db"),
+      (opened) => rewriteDatabase(utl, opened, founding, options.revisionBump),
+      options,
     );
     makeDirectories(dirname(options.walDir), 0o700);
     await writeLog({ directory: options.walDir, io: nodeFileIo }, snapDir, founding);

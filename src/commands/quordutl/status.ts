@@ -1,10 +1,4 @@
-import {
-  bytesToText,
-  crc32c,
-  quoteBytes,
-  type Slices,
-  textToBytes,
-} from "../../common/base/index.ts";
+import { bytesToText, crc32c, quoteBytes, textToBytes } from "../../common/base/index.ts";
 import { EXIT, Exit, type Progress } from "../../common/command-line/index.ts";
 import { runSlices, withPages } from "../../storage/disk/index.ts";
 import { isTombstone, KeyValueReader, readMain, StoreError } from "../../storage/mvcc/index.ts";
@@ -44,20 +38,11 @@ export function snapshotStatus(utl: Utl, path: string): Promise<SnapshotStatus> 
 async function checkIntegrity(opened: OpenDatabase, progress: Progress): Promise<void> {
   const check = opened.db.check();
   const showProgress = () => progress.update(opened.bytesRead());
-  await runSlices(opened.file, withEachSlice(check.run(), showProgress));
+  await runSlices(opened.file, check.run(), showProgress);
   const { problems } = check;
   if (problems.length === 0) return;
   const head = `snapshot file integrity check failed. ${problems.length} errors found.`;
   throw new Exit(EXIT.error, [head, ...problems].join("\n"));
-}
-
-function* withEachSlice<T>(slices: Slices<T>, call: () => void): Slices<T> {
-  for (;;) {
-    const { done, value } = slices.next();
-    if (done === true) return value;
-    call();
-    yield value;
-  }
 }
 
 function describe({ db, bytesRead }: OpenDatabase, progress: Progress): SnapshotStatus {

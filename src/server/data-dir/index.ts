@@ -7,3 +7,4 @@ export { type Booted, bootIn, type BootOptions } from "./boot.ts";
 export { namingDamage } from "./damage.ts";
 export { inspectDirectory, type Inspection, refuseLostLog } from "./inspect.ts";
 export { type Damage, DamagedError, damageText, RemovedError, wayOutOf } from "./refusals.ts";
+export { type Verified, verifyDirectory } from "./verify.ts";

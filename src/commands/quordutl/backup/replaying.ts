@@ -5,6 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DamageError } from "../../../common/base/index.ts";
 import type { Entry } from "../../../wire/proto/index.ts";
 import { BoltError } from "../../../storage/bolt/index.ts";
 import {
@@ -47,7 +48,8 @@ export async function openSnapshot(
     throw new ReplayError(`it has entry ${replay.index} and revision ${replay.revision}`);
   } catch (error) {
     // The member's own file may have been damaged when the snapshot was taken.
-    const cause = error instanceof BoltError ? new ReplayError(error.message) : error;
+    const isDamaged = error instanceof BoltError || error instanceof DamageError;
+    const cause = isDamaged ? new ReplayError(error.message) : error;
     throw named(cause, archive.store.url, snapshot);
   } finally {
     progress.clear();

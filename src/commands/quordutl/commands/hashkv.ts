@@ -46,7 +46,7 @@ function hashFile(utl: Utl, path: string, revision: number): Promise<KvHash> {
     const buckets = () => ({ key: db.bucket("key"), meta: db.bucket("meta") });
     const store = new Store(await withPages(file, buckets));
     const attachNone = () => {};
-    await runSlices(file, store.restore(attachNone));
+    await runSlices(file, db.recoverFreePages(store.restore(attachNone)));
     const hash = await runSlices(file, store.hashKv(revision));
     if (typeof hash === "string") throw new Exit(EXIT.error, REFUSALS[hash]);
     return hash;

@@ -36,6 +36,7 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
     "skip-hash-check": boolFlag(
       "take a file without a checksum, such as one from a data directory",
     ),
+    "accept-damage": boolFlag("take a file that is damaged; some of its values may be wrong"),
     "initial-memory-map-size": uintFlag("has no effect", MEMORY_MAP_BYTES),
     "bump-revision": uintFlag(
       "raise the revision by this much, so that clients never see it go back",
@@ -51,8 +52,11 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
       badArgs("--mark-compacted required if --revision-bump > 0");
     }
     const { dataDir, walDir } = targetsOf(flags);
-    const skipHashCheck = flags["skip-hash-check"];
-    const options = { snapshotPath: args[0]!, dataDir, walDir, skipHashCheck, revisionBump };
+    const checks = {
+      skipHashCheck: flags["skip-hash-check"],
+      acceptsDamage: flags["accept-damage"],
+    };
+    const options = { snapshotPath: args[0]!, dataDir, walDir, ...checks, revisionBump };
     const founding = await foundingOf(utl, flags);
     await checkTargets(options);
     const where = {
