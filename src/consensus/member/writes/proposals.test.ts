@@ -222,6 +222,13 @@ test("4,000 requests are proposed at a time, and the others as those are applied
   assert.equal(take(proposals).length, 1);
 });
 
+test("the revoke of an expired lease does not wait behind a queue of puts", () => {
+  const proposals = newProposals();
+  for (let i = 0; i < 9000; i++) proposals.add(REQUEST.put, EMPTY_BYTES, undefined, 0);
+  proposals.add(REQUEST.leaseRevoke, EMPTY_BYTES, undefined, 0, 2);
+  assert.equal(new InternalRequest().decode(take(proposals).at(-1)!).sequence, 9101);
+});
+
 test("a leader's own request fails if it has stepped down within its term", () => {
   const proposals = newProposals();
   const waiter = recorder();

@@ -187,7 +187,7 @@ export class Proposals {
 
   /**
    * Takes the requests for one write. Short requests may overtake long ones that must wait for the
-   * next write.
+   * next write. So does a leader's own request, or locks would outlive their leases under load.
    */
   #take({ onlyShort }: { readonly onlyShort: boolean }): Taken {
     const gathered = this.#gathered;
@@ -201,10 +201,10 @@ export class Proposals {
     const taken: Pending[] = [];
     let bytes = 0;
     for (const pending of gathered) {
-      const length = pending.data?.length ?? 0;
+      const { bytes: length, inTerm } = pending;
       const hasSpace = taken.length === 0 || bytes + length <= TAKEN_BYTES_MAX;
-      const fits =
-        hasSpace && taken.length < countMax && (!onlyShort || length <= SHORT_REQUEST_BYTES);
+      const isAllowed = taken.length < countMax && (!onlyShort || length <= SHORT_REQUEST_BYTES);
+      const fits = (hasSpace && isAllowed) || inTerm !== undefined;
       (fits ? taken : this.#gathered).push(pending);
       if (fits) bytes += length;
     }
