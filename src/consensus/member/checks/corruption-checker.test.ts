@@ -31,7 +31,7 @@ class World {
   meanwhile = () => {};
   readonly checker: CorruptionChecker;
 
-  constructor(ids = [A, B]) {
+  constructor(ids = [A, B], learners: bigint[] = []) {
     for (let i = 0; i < 20; i++) this.bench.put(`k${i % 7}`);
     const { store } = this.bench.state;
     const say = (message: string) => this.lines.push(message);
@@ -40,7 +40,7 @@ class World {
       peerUrls: [`http://${id}`],
       name: "",
       clientUrls: [],
-      isLearner: false,
+      isLearner: learners.includes(id),
     });
     const network: Pick<NetworkPort, "hashKv"> = {
       hashKv: async (id, revision) => {
@@ -58,7 +58,7 @@ class World {
       logger: { info: say, warn: say, error: say },
       text: { duration: (ms) => `${ms}ms`, bytes: String, timeAgo: String },
       requestTimeoutMs: 7000,
-      members: { list: () => [SELF, ...ids].map(member) },
+      members: { list: () => [SELF, ...ids, ...learners].map(member) },
       caughtUp: async () => {
         this.meanwhile();
         return undefined;
@@ -171,7 +171,40 @@ for (const [what, fields] of wrong) {
     await world.checker.checkNow();
     assert.deepEqual(world.alarms, [B]);
   });
+
+  test(`the leader names itself if both followers have ${what}`, async () => {
+    const world = new World();
+    world.answer = (_, own) => world.other(own, fields);
+    await world.checker.checkNow();
+    assert.deepEqual(world.alarms, [SELF]);
+  });
 }
+
+test("one against one, or three different hashes, give an alarm that names nobody", async () => {
+  const world = new World();
+  world.answer = (id, own) => (id === A ? world.other(own) : unreached);
+  await world.checker.checkNow();
+  world.answer = (id, own) => world.other(own, { hash: Number(id) });
+  await world.checker.checkNow();
+  assert.deepEqual(world.alarms, [0n, 0n]);
+});
+
+test("a follower that lags for a moment still decides", async () => {
+  const world = new World();
+  world.answer = (id, own) => (id === A ? world.other(own) : refused("futureRev"));
+  world.meanwhile = () => (world.answer = (_, own) => world.other(own));
+  await world.checker.checkNow();
+  assert.deepEqual(world.alarms, [SELF]);
+});
+
+test("learners with the leader's data do not outvote the other voters", async () => {
+  const world = new World([A, B], [20n, 21n]);
+  world.compact();
+  world.answer = (id, own) => (id === A || id === B ? world.other(own) : world.same(own));
+  await world.checker.checkNow();
+  await world.checker.checkCompactions();
+  assert.deepEqual(world.alarms, [SELF, SELF, 20n, 21n]);
+});
 
 // ---- by the hashes of compactions
 

@@ -46,7 +46,8 @@ function hashFields(of: string, { hash, compactRevision }: KvHash, revision: num
 /**
  * Compares the data of all members by hashes of their history, in the three ways of etcd
  * (`corrupt.go`): before a member serves; on the leader, at intervals; and on the leader, at the
- * revisions of the last compactions. Log lines and alarms are etcd's.
+ * revisions of the last compactions. Log lines are etcd's. An alarm names a member only if a
+ * majority of the voters is against it, or it contradicts itself.
  */
 export class CorruptionChecker {
   readonly #options: CorruptionCheckerOptions;
@@ -98,37 +99,52 @@ export class CorruptionChecker {
   }
 
   /**
-   * Runs on the leader. Raises the alarm CORRUPT for the first member that is ahead of the leader,
-   * or has another hash for the same revision and compaction. Members that do not answer are
-   * skipped.
+   * Runs on the leader. Raises the alarm CORRUPT if a member is ahead of the leader, or has another
+   * hash for the same revision and compaction. Members that do not answer are skipped.
    */
   async checkNow(): Promise<void> {
+    let blamed = await this.#findCorrupt();
+    // The voter that would decide may have lagged for a moment.
+    if (blamed === UNKNOWN_MEMBER) blamed = (await this.#findCorrupt()) ?? blamed;
+    if (blamed !== undefined) this.#raise(blamed);
+  }
+
+  /** The member id for the alarm; undefined if no difference was found. */
+  async #findCorrupt(): Promise<bigint | undefined> {
     const { memberId, logger, store } = this.#options;
     const before = await this.#hash();
     const answers = await this.#ask(before.hashRevision);
     const failure = await this.#options.caughtUp();
     if (failure !== undefined) {
       logger.warn("failed to check hash KV", { error: failure.message });
-      return;
+      return undefined;
     }
     const now = await this.#hash();
     const revision = store.currentRevision;
-    const differing: bigint[] = [];
-    if (differsFromItself(before, now)) {
+    const hasChanged = differsFromItself(before, now);
+    if (hasChanged) {
       logger.warn("found hash mismatch", {
         ...numbered(before, 1),
         ...numbered(now, 2),
       });
-      differing.push(memberId);
     }
-    let checked = 0;
-    for (const { id, reply } of answers) {
-      if (reply.kind !== "value") continue;
-      checked++;
-      if (this.#differs(id, reply.value, { before, now, revision })) differing.push(id);
-    }
-    if (differing[0] !== undefined) this.#raise(differing[0]);
-    logger.info("finished peer corruption check", { "number-of-peers-checked": checked });
+    const hashes = answers.flatMap(({ id, reply }) =>
+      reply.kind === "value" ? [{ id, ...reply.value }] : [],
+    );
+    const differing = hashes.filter((one) => this.#differs(one.id, one, { before, now, revision }));
+    logger.info("finished peer corruption check", { "number-of-peers-checked": hashes.length });
+    if (hasChanged) return memberId;
+    if (differing[0] === undefined) return undefined;
+    const others = hashes.filter((one) => !differing.includes(one));
+    if (this.#isMajority([memberId, ...idsWith(before, others)])) return differing[0].id;
+    const isOutvoted = differing.some((one) => this.#isMajority(idsWith(one, differing)));
+    return isOutvoted ? memberId : UNKNOWN_MEMBER;
+  }
+
+  /** Learners do not count, because they may have copied the data of a corrupt leader. */
+  #isMajority(ids: readonly bigint[]): boolean {
+    const voters = this.#options.members.list().filter(({ isLearner }) => !isLearner);
+    return voters.filter(({ id }) => ids.includes(id)).length > voters.length / 2;
   }
 
   #differs(
@@ -211,7 +227,7 @@ export class CorruptionChecker {
       membersOf.set(found, [...(membersOf.get(found) ?? []), id]);
     }
     if (membersOf.size === 1) return this.#areAlike(own, { checked, peers: answers.length });
-    this.#raiseAlarms(own, membersOf, answers.length + 1);
+    this.#raiseAlarms(own, membersOf);
     return true;
   }
 
@@ -233,17 +249,13 @@ export class CorruptionChecker {
    * Raises alarms for the members whose hash differs from the majority's. If no hash has a
    * majority, raises one alarm for the member id 0.
    */
-  #raiseAlarms(
-    own: KvHash,
-    membersOf: ReadonlyMap<number, readonly bigint[]>,
-    count: number,
-  ): void {
+  #raiseAlarms(own: KvHash, membersOf: ReadonlyMap<number, readonly bigint[]>): void {
     const { logger, memberId } = this.#options;
     const leader = {
       "leader-id": idToHex(memberId),
       ...hashFields("leader", own, own.hashRevision),
     };
-    const right = [...membersOf].find(([, ids]) => ids.length > Math.floor(count / 2))?.[0];
+    const right = [...membersOf].find(([, ids]) => this.#isMajority(ids))?.[0];
     if (right === undefined) {
       const message =
         "Detected compaction hash mismatch but cannot identify the corrupted members, " +
@@ -297,6 +309,13 @@ export class CorruptionChecker {
     // If this fails, the next check raises the alarm again.
     this.#options.propose(REQUEST.alarm, request, { settle: () => {}, fail: () => {} });
   }
+}
+
+/** The ids of the members that have this hash for the same compaction. */
+function idsWith(wanted: KvHash, among: readonly (KvHash & { readonly id: bigint })[]): bigint[] {
+  return among
+    .filter((one) => one.hash === wanted.hash && one.compactRevision === wanted.compactRevision)
+    .map(({ id }) => id);
 }
 
 function differsFromItself(before: KvHash, now: KvHash): boolean {
