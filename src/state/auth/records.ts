@@ -1,6 +1,7 @@
 import {
   anyTextToBytes,
   bytesToAnyText,
+  ChecksumTotal,
   compareBytes,
   copyBytes,
   retry,
@@ -21,12 +22,16 @@ const RECORD_COST = 5000;
 
 /** The users, or the roles: a bucket of messages under their names, with a copy in memory. */
 export class Records<T extends { readonly name: Uint8Array }> {
+  /** The total of the checksums of all records. */
+  readonly digest = new ChecksumTotal();
+  readonly #checksumOf: (record: T) => number;
   readonly #bucket: Bucket;
   readonly #schema: Schema<T>;
   readonly #byName = new Map<string, T>();
   readonly #budget = new SliceBudget();
 
-  constructor(bucket: Bucket, schema: Schema<T>) {
+  constructor(bucket: Bucket, schema: Schema<T>, checksumOf: (record: T) => number) {
+    this.#checksumOf = checksumOf;
     this.#bucket = bucket;
     this.#schema = withAnyText(schema);
   }
@@ -60,13 +65,22 @@ export class Records<T extends { readonly name: Uint8Array }> {
 
   *delete(name: string): Slices<void> {
     yield* retry(() => this.#bucket.delete(anyTextToBytes(name)));
+    this.#subtract(name);
     this.#byName.delete(name);
+  }
+
+  #subtract(name: string): void {
+    const record = this.#byName.get(name);
+    if (record !== undefined) this.digest.remove(this.#checksumOf(record));
   }
 
   /** Decodes a copy, because the bytes of a message are views of a page or of a log entry. */
   *#keep(encoded: Uint8Array): Slices<void> {
     const record = decodeMessage(this.#schema, copyBytes(encoded));
-    this.#byName.set(bytesToAnyText(record.name), record);
+    const name = bytesToAnyText(record.name);
+    this.#subtract(name);
+    this.#byName.set(name, record);
+    this.digest.add(this.#checksumOf(record));
     this.#budget.spend(RECORD_COST);
     if (this.#budget.isSpent()) yield undefined;
   }

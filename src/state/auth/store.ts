@@ -1,6 +1,7 @@
 import { equalBytes, retry, type Slices, textToBytes } from "../../common/base/index.ts";
 import { api, type Identity } from "../../wire/proto/index.ts";
 import type { Bucket, Db } from "../../storage/bolt/index.ts";
+import { checksumOfRole, checksumOfUser } from "./checksums.ts";
 import { Records } from "./records.ts";
 import { EVERYTHING, Rights, ROOT } from "./rights.ts";
 import { SimpleTokens, type TokenOptions } from "./simple-tokens.ts";
@@ -32,8 +33,8 @@ export class AuthStore {
 
   constructor(db: Db, options: TokenOptions) {
     this.#bucket = db.bucket("auth");
-    this.users = new Records(db.bucket("authUsers"), api.User);
-    this.roles = new Records(db.bucket("authRoles"), api.Role);
+    this.users = new Records(db.bucket("authUsers"), api.User, checksumOfUser);
+    this.roles = new Records(db.bucket("authRoles"), api.Role, checksumOfRole);
     this.tokens = new SimpleTokens(options);
   }
 
@@ -58,6 +59,14 @@ export class AuthStore {
     this.users = other.users;
     this.roles = other.roles;
     this.#rights.clear();
+  }
+
+  /**
+   * A 32-bit checksum of the users, the roles and whether authentication is on, which is the same on
+   * all members. It leaves out `revision`, which restarts of etcd 3.3 and 3.4 could raise.
+   */
+  get digest(): number {
+    return (this.users.digest.value - this.roles.digest.value + Number(this.isEnabled)) >>> 0;
   }
 
   /** The identity with which a member revokes expired leases. */

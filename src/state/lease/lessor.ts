@@ -1,6 +1,8 @@
 import {
   assert,
   bytesToKey,
+  ChecksumTotal,
+  crc32c,
   exponentialBounds,
   Histogram,
   inSlices,
@@ -61,6 +63,7 @@ export class Lessor {
   readonly ttlSecondsMin: number;
   readonly #checkpointSeconds: number;
   #leases = new Map<bigint, Lease>();
+  #digest = new ChecksumTotal();
   #leaseOfKey = new Map<string, Lease>();
   /**
    * The leases in the order of their deadlines; empty unless this member is the leader. A renewal
@@ -85,6 +88,14 @@ export class Lessor {
     return this.#leases.size;
   }
 
+  /**
+   * A 32-bit checksum of the ids of all leases, which is the same on all members. It leaves out
+   * TTLs and checkpoints, which depend on the flags of a member.
+   */
+  get digest(): number {
+    return this.#digest.value;
+  }
+
   get isPrimary(): boolean {
     return this.#primary;
   }
@@ -100,6 +111,7 @@ export class Lessor {
         isBegun = true;
         const lease = decodeLease(cursor.value, this.ttlSecondsMin);
         this.#leases.set(lease.id, lease);
+        this.#digest.add(checksumOf(lease));
       }
       return false;
     });
@@ -113,6 +125,7 @@ export class Lessor {
     this.demote();
     this.#bucket = other.#bucket;
     this.#leases = other.#leases;
+    this.#digest = other.#digest;
     this.#leaseOfKey = other.#leaseOfKey;
   }
 
@@ -134,6 +147,7 @@ export class Lessor {
     // Stored first: this may throw PageMiss, and then nothing else must have changed.
     this.#persist(lease);
     this.#leases.set(id, lease);
+    this.#digest.add(checksumOf(lease));
     this.granted++;
     this.ttls.observe(lease.ttlSeconds);
     if (this.#primary) {
@@ -149,6 +163,7 @@ export class Lessor {
     assert(lease !== undefined, "an unknown lease cannot be removed");
     yield* retry(() => this.#bucket.delete(encodeLeaseKey(id)));
     this.#leases.delete(id);
+    this.#digest.remove(checksumOf(lease));
     this.revoked++;
     this.#expiries.delete(lease);
     if (lease.checkpoint !== undefined) this.#checkpoints.delete(lease.checkpoint);
@@ -324,4 +339,8 @@ export class Lessor {
   #persist(lease: Lease): void {
     this.#bucket.put(encodeLeaseKey(lease.id), encodeLease(lease));
   }
+}
+
+function checksumOf({ id }: Lease): number {
+  return crc32c(0, encodeLeaseKey(id));
 }
