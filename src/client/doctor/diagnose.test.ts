@@ -348,3 +348,14 @@ test("a filling store names its largest prefix once, or says why it cannot", () 
     { what: "The largest prefix", cause: "why" },
   ]);
 });
+
+test("members that differ without a majority are critical, and too few answers are only listed", () => {
+  const after = (result: string): ExaminedMember[] => {
+    const page = `etcd_server_id{server_id="1"} 1\nquord_state_comparison{result="${result}"} 1`;
+    return [member(1, { metrics: { comparison: parseMetrics(page).comparison } }), m2, m3];
+  };
+  assert.deepEqual(of(after("agreed")), { verdict: "healthy", findings: [], unchecked: [] });
+  assert.equal(brief(after("disputed")), "critical comparison");
+  const { verdict, unchecked } = of(after("unanswered"));
+  assert.deepEqual([verdict, unchecked.map(({ what }) => what)], ["healthy", ["The data of m1"]]);
+});

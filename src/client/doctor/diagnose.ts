@@ -1,6 +1,7 @@
 import type { Examination, ExaminedMember } from "./examine.ts";
 import { certificates } from "./rules/certificates.ts";
 import { damages } from "./rules/damage.ts";
+import { comparison, uncheckedComparison } from "./rules/comparison.ts";
 import { byLevel, type Finding, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
 import { absences, endpoints, lag, leader, learners, versions, voters } from "./rules/members.ts";
 import { origins } from "./rules/origins.ts";
@@ -28,6 +29,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   waits,
   leader,
   alarms,
+  comparison,
   absences,
   endpoints,
   quota,
@@ -44,7 +46,11 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
 /** Applies all rules. This is a pure function: even the current time comes from the examination. */
 export function diagnose(examination: Examination): Diagnosis {
   const findings = RULES.flatMap((rule) => rule(examination)).sort(byLevel);
-  const unchecked = [...uncheckedOf(examination), ...uncheckedPolicies(examination)];
+  const unchecked = [
+    ...uncheckedOf(examination),
+    ...uncheckedComparison(examination),
+    ...uncheckedPolicies(examination),
+  ];
   const worst = findings[0]?.level ?? "note";
   const isSeen = examination.members.some(({ status }) => status !== undefined);
   if (!isSeen && worst !== "critical") return { verdict: "unknown", findings, unchecked };

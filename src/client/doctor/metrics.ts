@@ -16,6 +16,8 @@ export interface Metrics {
   readonly quordVersion: string | undefined;
   /** The ids of the members to which this one has a connection, in hexadecimal. */
   readonly connectedPeers: readonly string[];
+  /** The result of the last comparison of the state; undefined if the member has made none. */
+  readonly comparison: string | undefined;
   readonly startedAtMs: number;
   readonly quotaBytes: number;
   readonly memoryBytes: number;
@@ -48,6 +50,7 @@ export function parseMetrics(page: string): Metrics {
     memberId,
     quordVersion: labels("quord_build_info", "version")[0],
     connectedPeers: ids("etcd_network_active_peers", "Remote"),
+    comparison: labels("quord_state_comparison", "result")[0],
     startedAtMs: sum("process_start_time_seconds") * 1000,
     quotaBytes: sum("etcd_server_quota_backend_bytes"),
     memoryBytes: sum("process_resident_memory_bytes"),

@@ -38,6 +38,8 @@ import { RequestLog } from "./checks/request-log.ts";
 import { SentSnapshots } from "./storage/sent-snapshots.ts";
 import { Slicer } from "./work/slices.ts";
 import { QuotaAlarm } from "./storage/quota-alarm.ts";
+import { StateComparer } from "./checks/state-comparer.ts";
+import { StateHistory } from "./checks/state-history.ts";
 import { StorageLogger } from "./storage/storage-logger.ts";
 import { Tasks } from "./work/tasks.ts";
 import { requestTimeoutMs } from "./timeouts.ts";
@@ -59,6 +61,7 @@ export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly ownSlicer: Slicer;
   readonly events: Events;
   readonly logSize: LogSize;
+  readonly history: StateHistory;
 
   // From `Tasks`.
   readonly isStopped: () => boolean;
@@ -121,6 +124,7 @@ interface LeaseParts {
 interface CheckParts {
   readonly quotaAlarm: QuotaAlarm;
   readonly corruption: CorruptionChecker;
+  readonly comparer: StateComparer;
 }
 
 /** All parts of a member. */
@@ -204,6 +208,7 @@ function newContext(options: MemberOptions, tasks: Tasks, later: () => Parts): C
     slicer: Slicer.shared(ports),
     ownSlicer: Slicer.alone(ports),
     logSize: new LogSize(),
+    history: new StateHistory(options.state, options.node.status().lastIndex),
     events: new Events(later),
     wake: () => later().loop.wake(),
     propose: (field, request, waiter) => later().loop.propose(field, request, waiter),
@@ -330,5 +335,6 @@ function newCheckParts(base: Base): CheckParts {
   return {
     quotaAlarm: new QuotaAlarm(base),
     corruption: new CorruptionChecker({ ...base, store, members }),
+    comparer: new StateComparer(base),
   };
 }

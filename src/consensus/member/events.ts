@@ -138,6 +138,7 @@ export class Events implements LoopEvents, ApplierEvents {
   snapshotInstalled(): void {
     const { context, clusterLogger, peers, lost } = this.#parts();
     clusterLogger.recovered();
+    context.history.record();
     lost.snapshotInstalled();
     peers.follow();
     context.onRestored?.();

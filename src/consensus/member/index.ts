@@ -47,6 +47,7 @@ export type {
   ReceivedPort,
   SnapshotImage,
   SnapshotSink,
+  StateSummary,
   ReceivedState,
   TextPort,
   TimePort,

@@ -220,10 +220,10 @@ export class Member {
 
   /**
    * Tells the cluster the name and client URLs of this member. Retries until that was applied, and
-   * resolves then, or when the member stops.
+   * compares the state with the other members'. Resolves then, or when the member stops.
    */
   async publish(attributes: { name: string; clientUrls: readonly string[] }): Promise<void> {
-    const { context, clusterLogger, loop, peerCheck } = this.#parts;
+    const { context, clusterLogger, loop, peerCheck, comparer } = this.#parts;
     const request = encodeMessage(api.ClusterMemberAttrSetRequest, {
       memberID: context.memberId,
       memberAttributes: attributes,
@@ -237,7 +237,7 @@ export class Member {
       // refused as too many while a long log is applied after the start.
       const isPassing = failure === fail("tooManyRequests") || failure === fail("diskStalled");
       if (!isPassing) clusterLogger.published(published, failure);
-      if (failure === undefined) return;
+      if (failure === undefined) return comparer.beforeServing();
       await context.time.sleep(PROPOSE_AGAIN_MS);
     }
   }

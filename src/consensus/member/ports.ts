@@ -154,6 +154,16 @@ export interface PeerHash {
   readonly revision: number;
 }
 
+/** What all members have in common after they have applied the entry `index`. */
+export interface StateSummary {
+  readonly index: number;
+  readonly revision: number;
+  /** The digests of the store, the leases, and the users and roles: unsigned 32-bit numbers. */
+  readonly keys: number;
+  readonly leases: number;
+  readonly auth: number;
+}
+
 /** The answer to `GET /version`. */
 export interface PeerVersion {
   readonly server: string;
@@ -205,6 +215,8 @@ export interface NetworkPort {
   // and never reject.
 
   hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>>;
+  /** Asks for `PeerInbox.stateSummary`. Only the member with this id answers. */
+  stateSummary(peer: bigint, index: number): Promise<PeerReply<StateSummary | undefined>>;
   /** Asks the leader to promote a learner. The value is the new member list as JSON. */
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>>;
   /** Renews a lease at the leader. The value is its TTL in seconds. */
@@ -255,6 +267,8 @@ export interface PeerInbox {
   /** Answered after a linearizable read; refused at once if no quorum is connected. */
   isDowngradeEnabled(): Promise<PeerReply<boolean>>;
   hashKv(revision: number): Promise<PeerReply<PeerHash>>;
+  /** The summary at this index, or else at an earlier one; undefined if neither is known. */
+  stateSummary(index: number): StateSummary | undefined;
   /**
    * Promotes a learner for another member, which has forwarded its client's request and `token`.
    */

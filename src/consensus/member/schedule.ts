@@ -31,6 +31,7 @@ export function startSchedule(parts: Parts): void {
   if (context.verifyIntervalMs > 0) startScrubber(context);
   if (context.autoCompactionRetention > 0) startAutoCompactor(parts);
   startCorruptionChecks(parts);
+  parts.comparer.start();
   versions.start();
   context.spawn(elections.advance());
 }

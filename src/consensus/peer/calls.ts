@@ -1,12 +1,20 @@
 import type { Agent } from "node:http";
 import { bytesToText, quoteText, textToBytes } from "../../common/base/index.ts";
 import { api, decodeMessage, type ErrorName, encodeMessage, fail } from "../../wire/proto/index.ts";
-import type { PeerHash, PeerLease, PeerReply, PeerTtls, PeerVersion } from "../member/index.ts";
+import type {
+  PeerHash,
+  PeerLease,
+  PeerReply,
+  PeerTtls,
+  PeerVersion,
+  StateSummary,
+} from "../member/index.ts";
 import type { Identity } from "./dial.ts";
 import { type Call, call, type Reply } from "./http/call.ts";
 import { WRONG_CLUSTER } from "./compatibility.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH, decodeTtls, encodeIds } from "./lease-batch.ts";
 import { hex, idOf, reasonOf } from "./local.ts";
+import { parseSummary, SUMMARY_BYTES_MAX, SUMMARY_PATH } from "./state-summary.ts";
 
 /** How to reach another member. */
 export interface PeerRoute {
@@ -182,6 +190,29 @@ function parseHash(text: string): PeerHash {
 function count(found: unknown = 0): number {
   if (typeof found !== "number") throw new Error("not a number");
   return found;
+}
+
+/** The reply of a peer that does not know the request for a summary. */
+export const NO_SUMMARIES: PeerReply<never> = {
+  kind: "unreached",
+  reason: "the peer does not compare its state",
+};
+
+export function stateSummary(
+  route: PeerRoute & { readonly clusterId: bigint },
+  member: bigint,
+  index: number,
+): Promise<PeerReply<StateSummary | undefined>> {
+  const question: Question = {
+    method: "GET",
+    path: SUMMARY_PATH + index,
+    fields: { "X-Etcd-Cluster-ID": hex(route.clusterId), "X-Raft-To": hex(member) },
+    bytesMax: SUMMARY_BYTES_MAX,
+  };
+  return ask(route, question, ({ status, body }) => {
+    if (status === 404) return NO_SUMMARIES;
+    return status === 200 ? value(parseSummary(bytesToText(body))) : undefined;
+  });
 }
 
 /** Logs each URL that was not reached when asking for a member's version (etcd: `getVersion`). */

@@ -7,6 +7,7 @@ import { WRONG_CLUSTER } from "./compatibility.ts";
 import { BATCH_BYTES_MAX, decodeIds, encodeTtls } from "./lease-batch.ts";
 import { hex } from "./local.ts";
 import { notAllowed, refuse, respond } from "./http/replies.ts";
+import { SUMMARY_PATH } from "./state-summary.ts";
 import type { Transport } from "./transport.ts";
 
 // The endpoints of the peer port besides raft's (etcd: etcdhttp/peer.go, leasehttp, corrupt.go).
@@ -209,6 +210,23 @@ function markFractions(_key: string, value: unknown, { source }: { source?: stri
   if (typeof value !== "number" || source === undefined) return value;
   const isInt = /^-?\d+$/.test(source) && BigInt.asIntN(64, BigInt(source)) === BigInt(source);
   return isInt ? value : Number.NaN;
+}
+
+/** `GET /quord/state/v1/INDEX`, see `state-summary.ts`. */
+export function stateSummary(
+  { local }: Transport,
+  request: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+): void {
+  if (request.method !== "GET") return notAllowed(response, "GET");
+  const { "x-etcd-cluster-id": cluster, "x-raft-to": member } = request.headers;
+  if (cluster !== hex(local.clusterId)) return refuse(response, 412, WRONG_CLUSTER);
+  if (member !== hex(local.memberId)) return refuse(response, 412, "member ID mismatch");
+  const index = path.slice(SUMMARY_PATH.length);
+  if (!/^\d{1,16}$/.test(index)) return refuse(response, 400, "the index is not a number");
+  const summary = local.inbox.stateSummary(Number(index));
+  respond(response, 200, { "Content-Type": JSON_TYPE }, JSON.stringify(summary ?? null));
 }
 
 /** `GET /downgrade/enabled`. */

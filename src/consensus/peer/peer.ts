@@ -49,6 +49,8 @@ export class Peer {
    * new stream, since the peer may have been replaced by another program.
    */
   mayKnowBatches = true;
+  /** The same for summaries of the state. */
+  mayKnowSummaries = true;
 
   constructor(
     local: Local,
@@ -162,6 +164,7 @@ export class Peer {
         this.#isGone = false;
         this.#refusals = 0;
         this.mayKnowBatches = true;
+        this.mayKnowSummaries = true;
         this.#renew();
       },
       ended: (failure) => this.#status.ended(kind, failure),

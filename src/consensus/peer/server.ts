@@ -7,6 +7,7 @@ import { BATCH_PATH } from "./lease-batch.ts";
 import { reasonOf } from "./local.ts";
 import * as raft from "./raft-endpoints.ts";
 import { refuse, respond } from "./http/replies.ts";
+import { SUMMARY_PATH } from "./state-summary.ts";
 import type { Transport } from "./transport.ts";
 
 /** etcd's default for `--raft-read-timeout`. */
@@ -42,6 +43,7 @@ const PATHS: ReadonlyMap<string, Handler> = new Map<string, Handler>([
 const FOLDERS: readonly (readonly [string, Handler])[] = [
   ["/raft/stream/", raft.stream],
   ["/members/promote/", own.promote],
+  [SUMMARY_PATH, own.stateSummary],
 ];
 
 export interface PeerServerOptions {

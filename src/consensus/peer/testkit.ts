@@ -7,6 +7,7 @@ import type {
   PeerTtls,
   PeerVersion,
   SnapshotSink,
+  StateSummary,
 } from "../member/index.ts";
 import type { PeerLogger, TransportOptions } from "./local.ts";
 
@@ -57,6 +58,7 @@ export class FakeInbox implements PeerInbox {
   members = "[]";
   hash = (_revision: number): Promise<PeerReply<PeerHash>> =>
     Promise.resolve({ kind: "refused", failure: fail("compacted") });
+  stateSummary = (_index: number): StateSummary | undefined => undefined;
   promoted: PeerReply<string> = { kind: "refused", failure: fail("memberNotFound") };
   ttls: PeerReply<PeerTtls> = { kind: "refused", failure: fail("notPrimaryLessor") };
   readonly batches: (readonly bigint[])[] = [];

@@ -12,6 +12,7 @@ import type { SnapshotSink } from "../member/index.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH } from "./lease-batch.ts";
 import type { Guard, TransportOptions } from "./local.ts";
 import { createPeerServer } from "./server.ts";
+import { SUMMARY_PATH } from "./state-summary.ts";
 import { STREAM_BYTES_MAX } from "./stream-writer.ts";
 import { FakeInbox, RecordingLogger, messageOf, transportOptions } from "./testkit.ts";
 import { Transport } from "./transport.ts";
@@ -610,6 +611,46 @@ test("a peer that knows no batches is asked for one once, and again when it has 
   await until(() => readersOf(a) === 4);
   b.inbox.ttls = { kind: "value", value: [60] };
   assert.deepEqual(await renew(), b.inbox.ttls);
+});
+
+const SUMMARY = { index: 7, revision: 3, keys: 2 ** 32 - 1, leases: 0, auth: 1 };
+
+test("the summary of a state counts only if it is whole, and from the member that was meant", async () => {
+  const [a, b] = await pair();
+  const ask = (id: bigint) => a.transport.stateSummary(id, 7);
+  assert.deepEqual(await ask(b.id), { kind: "value", value: undefined });
+  b.inbox.stateSummary = (index) => ({ ...SUMMARY, index });
+  assert.deepEqual(await ask(b.id), { kind: "value", value: SUMMARY });
+  a.transport.setPeer(0xcn, [b.url]);
+  assert.equal((await ask(0xcn)).kind, "unreached");
+  b.inbox.stateSummary = () => ({ ...SUMMARY, keys: Number.NaN });
+  assert.equal((await ask(b.id)).kind, "unreached");
+});
+
+test("a request for a summary is refused from another cluster, and without an index", async () => {
+  const { url } = await start(0xan);
+  const statusOf = async (cluster: string, index: string): Promise<number> => {
+    const headers = { "X-Etcd-Cluster-ID": cluster, "X-Raft-To": "a" };
+    return (await fetch(url + SUMMARY_PATH + index, { headers })).status;
+  };
+  const statuses = [statusOf("c1", "7"), statusOf("c2", "7"), statusOf("c1", "-7")];
+  assert.deepEqual(await Promise.all(statuses), [200, 412, 400]);
+});
+
+test("a peer with another version of summaries is asked once for each connection", async () => {
+  const [a, b] = await pair();
+  await until(() => readersOf(a) === 2);
+  b.inbox.stateSummary = () => SUMMARY;
+  let refused = 0;
+  const asOtherVersion = (request: IncomingMessage): void => {
+    if (request.url?.startsWith(SUMMARY_PATH)) request.url = `/quord/state/v0/${++refused}`;
+  };
+  b.server.prependListener("request", asOtherVersion);
+  const ask = async (): Promise<string> => (await a.transport.stateSummary(b.id, 7)).kind;
+  assert.deepEqual([await ask(), await ask(), refused], ["unreached", "unreached", 1]);
+  b.server.off("request", asOtherVersion).closeAllConnections();
+  await until(() => readersOf(a) === 4);
+  assert.equal(await ask(), "value");
 });
 
 test("a question that nobody answers is reported as unanswered", async () => {

@@ -11,6 +11,7 @@ import type {
   PeerTtls,
   PeerVersion,
   SnapshotImage,
+  StateSummary,
 } from "../member/index.ts";
 import { newAgent } from "./http/call.ts";
 import * as calls from "./calls.ts";
@@ -159,6 +160,14 @@ export class Transport implements NetworkPort {
 
   hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>> {
     return calls.hashKv(this.#route(peer), revision);
+  }
+
+  async stateSummary(id: bigint, index: number): Promise<PeerReply<StateSummary | undefined>> {
+    const peer = this.#peers.get(id);
+    if (peer?.mayKnowSummaries !== true) return calls.NO_SUMMARIES;
+    const reply = await calls.stateSummary(this.#route(id), id, index);
+    if (reply === calls.NO_SUMMARIES) peer.mayKnowSummaries = false;
+    return reply;
   }
 
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {

@@ -14,6 +14,7 @@ import type {
   PeerTtls,
   PeerVersion,
   SnapshotImage,
+  StateSummary,
 } from "../../consensus/member/index.ts";
 import type { MemberClock } from "./clock.ts";
 
@@ -99,6 +100,10 @@ export class MemoryLinks implements NetworkPort {
 
   hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>> {
     return this.#ask(peer, (inbox) => inbox.hashKv(revision));
+  }
+
+  stateSummary(peer: bigint, index: number): Promise<PeerReply<StateSummary | undefined>> {
+    return this.#ask(peer, async (inbox) => ({ kind: "value", value: inbox.stateSummary(index) }));
   }
 
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {

@@ -10,6 +10,7 @@ export const NO_NETWORK: NetworkPort = {
   removePeer: () => {},
   activeSince: () => undefined,
   hashKv: () => UNREACHED,
+  stateSummary: () => UNREACHED,
   promote: () => UNREACHED,
   renewLease: () => UNREACHED,
   renewLeases: () => UNREACHED,

@@ -29,6 +29,7 @@ export type Check =
   | "voters"
   | "versions"
   | "alarm"
+  | "comparison"
   | "quota"
   | "policy-member"
   | "policy-problem"

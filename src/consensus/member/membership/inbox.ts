@@ -9,6 +9,7 @@ import type {
   PeerTtls,
   PeerVersion,
   SnapshotSink,
+  StateSummary,
 } from "../ports.ts";
 
 /** Receives the messages and requests of other members. */
@@ -84,6 +85,10 @@ export class Inbox implements PeerInbox {
     const found = await slicer.run(state.store.comparableHash(revision));
     if (typeof found === "string") return { kind: "refused", failure: fail(found) };
     return { kind: "value", value: { ...found, revision: state.store.currentRevision } };
+  }
+
+  stateSummary(index: number): StateSummary | undefined {
+    return this.#parts().context.history.upTo(index);
   }
 
   async promote(learner: bigint, token?: string): Promise<PeerReply<string>> {

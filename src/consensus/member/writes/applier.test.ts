@@ -21,6 +21,7 @@ async function turnsOf(entries: number, entryMs: number): Promise<readonly numbe
       },
     },
     node: {},
+    history: { record: () => {} },
     proposals: {},
     reply: () => {},
     metrics: { applied: { observe: () => {} } },

@@ -6,6 +6,7 @@ import type { MemberMetrics } from "../checks/metrics.ts";
 import type { TimePort } from "../ports.ts";
 import type { Proposals } from "./proposals.ts";
 import type { RequestLog } from "../checks/request-log.ts";
+import type { StateHistory } from "../checks/state-history.ts";
 import type { Slicer } from "../work/slices.ts";
 
 /** Entries, or other work during which no entry may be applied. */
@@ -34,6 +35,7 @@ export interface ApplierOptions {
   readonly proposals: Proposals;
   readonly slicer: Slicer;
   readonly metrics: MemberMetrics;
+  readonly history: Pick<StateHistory, "record">;
   readonly time: TimePort;
   readonly requestLog: RequestLog;
   /** Sends the result of the entry in `state.request` to its client. */
@@ -135,7 +137,7 @@ export class Applier {
       const entry = entries[i]!;
       const applying = this.#applyEntry(entry);
       if (applying !== undefined) return this.#applyLater(entries, i + 1, applying, begun);
-      begun = this.#measure(entry, begun);
+      begun = this.#record(entry, begun);
     }
     this.#end();
     return undefined;
@@ -154,7 +156,7 @@ export class Applier {
     if (applying === undefined) await this.#pause();
     else {
       await applying;
-      this.#measure(entries[from - 1]!, begunAt);
+      this.#record(entries[from - 1]!, begunAt);
       this.#resumedAt = this.#options.time.now();
     }
     await this.#rest(entries, from);
@@ -172,7 +174,7 @@ export class Applier {
       proposals.nowMs = begun;
       const applying = this.#applyEntry(entry);
       if (applying !== undefined) await applying;
-      begun = this.#measure(entry, begun);
+      begun = this.#record(entry, begun);
     }
     this.#end();
   }
@@ -189,9 +191,10 @@ export class Applier {
     this.#resumedAt = time.now();
   }
 
-  /** Records how long an entry took, and returns the current time. */
-  #measure(entry: Entry, begun: number): number {
-    const { time, metrics, requestLog } = this.#options;
+  /** Records the state after an entry and how long the entry took, and returns the current time. */
+  #record(entry: Entry, begun: number): number {
+    const { time, metrics, requestLog, history } = this.#options;
+    history.record();
     const now = time.now();
     if (entry.type !== ENTRY_TYPE.normal || entry.data.length === 0) return now;
     const { error } = this.#applied;

@@ -52,6 +52,15 @@ export function quordFamilies(sources: Sources): Family[] {
       help: "Audit lines that were dropped because their output was stuck or failed.",
       samples: () => [[{}, audit.dropped]],
     },
+    {
+      name: "quord_state_comparison",
+      type: "gauge",
+      help: "1 for the result of the last comparison of this member's state with the voters'.",
+      samples: () => {
+        const result = member.metrics.comparison;
+        return result === undefined ? [] : [[{ result }, 1]];
+      },
+    },
     waitingFamily(situation),
     damagedFamily(undefined),
     {

@@ -8,6 +8,7 @@ import type {
   PeerTtls,
   PeerVersion,
   SnapshotImage,
+  StateSummary,
   SnapshotSink,
 } from "../../../../src/consensus/member/index.ts";
 import { MESSAGE_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
@@ -220,6 +221,13 @@ export class PeerLinks implements NetworkPort {
 
   hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>> {
     return this.#call(peer, (inbox) => inbox.hashKv(revision));
+  }
+
+  stateSummary(peer: bigint, index: number): Promise<PeerReply<StateSummary | undefined>> {
+    return this.#call(peer, async (inbox) => ({
+      kind: "value",
+      value: inbox.ids.memberId === peer ? inbox.stateSummary(index) : undefined,
+    }));
   }
 
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {

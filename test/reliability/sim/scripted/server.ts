@@ -47,6 +47,8 @@ export class Server implements Peer {
   drops: (message: Message) => boolean = () => false;
   /** Called where a real server sends the replies that it has written. */
   onFlush: () => void = () => {};
+  /** Takes the error with which the member stops. By default that fails the test. */
+  onFatal: (error: unknown) => void = (error) => assert.fail(error as Error);
   readonly #cluster: Cluster;
   readonly #random: Prng;
   readonly #disk = newDisk();
@@ -179,7 +181,7 @@ export class Server implements Peer {
       connect: (inbox) => this.#connect(inbox),
       flush: () => this.onFlush(),
       onRemoved: () => (this.isRemoved = true),
-      onFatal: (error) => clock.after(0, () => assert.fail(error as Error)),
+      onFatal: (error) => clock.after(0, () => this.onFatal(error)),
     };
   }
 

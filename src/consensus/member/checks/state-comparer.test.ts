@@ -1,0 +1,138 @@
+import assert from "node:assert/strict";
+import { clusterTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { DamageError, textToBytes } from "../../../common/base/index.ts";
+import { MESSAGE_TYPE } from "../../../wire/proto/index.ts";
+
+const ROUND_MS = 2100;
+
+/**
+ * Gives a server a lease that is in no entry. Returns the messages with which it stops. Any other
+ * server that stops fails the test.
+ */
+function diverge(server: Server): string[] {
+  server.member.state.lessor.grant(99n, 1000, 0);
+  return damagesOf(server);
+}
+
+function damagesOf(server: Server): string[] {
+  const messages: string[] = [];
+  server.onFatal = (error) => {
+    assert.ok(error instanceof DamageError && error.part === "state");
+    messages.push(error.message);
+  };
+  return messages;
+}
+
+/** Restarts a server on an intact file in which the key `k` has another value. */
+async function restartAltered(server: Server, meanwhile?: () => Promise<unknown>): Promise<void> {
+  await server.put("k", "1");
+  const records = server.member.db.bucket("key");
+  const cursor = records.cursor();
+  cursor.first();
+  records.put(cursor.key.slice(), cursor.value.with(-1, textToBytes("2")[0]!));
+  await server.stop();
+  await meanwhile?.();
+  await server.start();
+}
+
+const resultOf = ({ member }: Server): string | undefined => member.metrics.comparison;
+
+for (const role of ["leader", "follower", "learner"] as const) {
+  clusterTest(`a ${role} with another state stops, and nobody else`, async (cluster) => {
+    // Members can be added only after the voters have been connected for a while.
+    await cluster.sleep(6000);
+    const odd = role === "learner" ? await cluster.join() : cluster[role];
+    const damages = diverge(odd);
+    await cluster.leader.put("k");
+    await cluster.sleep(3 * ROUND_MS);
+    assert.match(damages.join(), /^the state after entry \d+ differs .* in: leases$/);
+    for (const other of cluster.servers.filter((one) => one !== odd)) {
+      assert.equal(resultOf(other), "agreed");
+      await other.put("k");
+    }
+  });
+}
+
+testWith({ size: 5 })("voters that lag by different amounts still decide", async (cluster) => {
+  const { leader, followers, sleep } = cluster;
+  const damages = diverge(leader);
+  for (const follower of followers.slice(0, 2)) {
+    await follower.put("k");
+    follower.drops = ({ type }) => type === MESSAGE_TYPE.app;
+  }
+  await leader.put("k");
+  cluster.isolate(followers[2]!);
+  await sleep(ROUND_MS);
+  assert.equal(damages.length, 1);
+});
+
+clusterTest("one against one stops nobody, until the third voter is back", async (cluster) => {
+  const { leader, followers, sleep } = cluster;
+  await followers[1]!.stop();
+  const damages = diverge(followers[0]!);
+  await leader.put("k");
+  await sleep(3 * ROUND_MS);
+  assert.deepEqual([leader, followers[0]!].map(resultOf), ["disputed", "disputed"]);
+  assert.equal(damages.length, 0);
+  await followers[1]!.start();
+  await sleep(ROUND_MS);
+  assert.deepEqual([damages.length, resultOf(leader)], [1, "agreed"]);
+});
+
+clusterTest("a member with an altered file stops before it serves", async ({ follower }) => {
+  const damages = damagesOf(follower);
+  void restartAltered(follower).then(() => assert.ok(follower.member.isStopped));
+  await follower.member.sleep(500);
+  assert.match(damages.join(), /in: keys$/);
+});
+
+clusterTest("a later write does not hide what a file had wrong", async (cluster) => {
+  const { leader, follower, sleep } = cluster;
+  const damages = damagesOf(follower);
+  void restartAltered(follower, () => leader.put("k", "3"));
+  await sleep(500);
+  assert.equal(damages.length, 1);
+});
+
+clusterTest("voters that do not answer keep nobody from starting", async (cluster) => {
+  const { servers, follower, sleep } = cluster;
+  for (const { inbox } of servers) inbox.stateSummary = () => undefined;
+  cluster.followers[1]!.arrive = () => {};
+  await follower.stop();
+  await follower.start();
+  await sleep(ROUND_MS);
+  assert.equal(resultOf(follower), "unanswered");
+  await follower.put("k");
+});
+
+clusterTest("an idle cluster sends no requests", async ({ servers, sleep }) => {
+  await sleep(2 * ROUND_MS);
+  let requests = 0;
+  for (const { inbox } of servers) inbox.stateSummary = () => void requests++;
+  await sleep(5 * ROUND_MS);
+  assert.deepEqual([requests, ...servers.map(resultOf)], [0, "agreed", "agreed", "agreed"]);
+});
+
+testWith({ size: 3, flags: ["--corrupt-check-time=1s"] })(
+  "a frequent check of etcd raises its alarm before the member stops",
+  async ({ leader, follower, sleep }) => {
+    const damages = damagesOf(follower);
+    await restartAltered(follower);
+    await sleep(ROUND_MS);
+    const alarmed = leader.member.state.alarms.list().map(({ memberID }) => memberID);
+    assert.deepEqual([alarmed, damages], [[follower.id], []]);
+    await sleep(10_000);
+    assert.equal(damages.length, 1);
+  },
+);
+
+testWith({ size: 3, flags: ["--corrupt-check-time=1h", "--feature-gates=CompactHashCheck=true"] })(
+  "rare checks of etcd are not waited for",
+  async ({ leader, follower, sleep }) => {
+    const damages = diverge(follower);
+    await leader.put("k");
+    await sleep(ROUND_MS);
+    assert.equal(damages.length, 1);
+  },
+);

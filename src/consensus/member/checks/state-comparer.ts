@@ -1,0 +1,162 @@
+import { DamageError, deferred } from "../../../common/base/index.ts";
+import { otherVoters, type VoterOptions } from "../leader/voters.ts";
+import type { MemberConfig } from "../options.ts";
+import type { ErrorLogger, NetworkPort, StateSummary, TimePort } from "../ports.ts";
+import type { MemberMetrics } from "./metrics.ts";
+import type { StateHistory } from "./state-history.ts";
+import { differences, isDecided, judgeState, type StateVerdict } from "./state-verdict.ts";
+
+/** How often a member compares its state, if that has changed since a majority agreed with it. */
+const COMPARE_MS = 2000;
+
+/** Silent voters delay the start of a member by this many election timeouts at most. */
+const START_TIMEOUTS = 2;
+
+/** The longest interval of etcd's checks that a member waits for, and their time for the alarm. */
+const ALARM_MS = 10_000;
+
+type EtcdChecks = Pick<
+  MemberConfig,
+  "corruptCheckMs" | "checksCompactHashes" | "compactHashCheckMs"
+>;
+
+export interface StateComparerOptions extends VoterOptions, EtcdChecks {
+  readonly history: StateHistory;
+  readonly network: NetworkPort;
+  readonly time: Pick<TimePort, "sleep">;
+  readonly logger: ErrorLogger;
+  readonly metrics: Pick<MemberMetrics, "comparison">;
+  readonly electionMs: number;
+  readonly every: (ms: number, work: () => void) => void;
+  readonly spawn: (work: Promise<unknown>) => void;
+  readonly isStopped: () => boolean;
+  readonly stopProcess: (error: unknown) => void;
+}
+
+/** The verdict at one index, and the answers that had arrived by then, by member id. */
+interface Round {
+  readonly verdict: StateVerdict;
+  readonly answers: ReadonlyMap<bigint, StateSummary>;
+}
+
+/**
+ * Compares this member's state with that of the voters, and stops this member if a majority of them
+ * shares another one. Each member judges only itself, so the leader has no special part, and a
+ * damaged member cannot stop a sound one.
+ */
+export class StateComparer {
+  readonly #options: StateComparerOptions;
+  /** The state that the member found on its disk. Later writes may hide what is wrong with it. */
+  readonly #initial: StateSummary | undefined;
+  #agreedIndex = 0;
+  #running = 0;
+
+  constructor(options: StateComparerOptions) {
+    this.#options = options;
+    this.#initial = options.history.latest;
+  }
+
+  start(): void {
+    const { every, spawn, history } = this.#options;
+    spawn(this.#compare(this.#initial));
+    every(COMPARE_MS, () => {
+      if (this.#running === 0) spawn(this.#compare(history.latest));
+    });
+  }
+
+  /**
+   * To be called when the member has caught up, and before it serves. A quorum runs by then, which
+   * it may not have done at `start`.
+   */
+  async beforeServing(): Promise<void> {
+    const { history, time, electionMs } = this.#options;
+    const compared = Promise.all([this.#compare(this.#initial), this.#compare(history.latest)]);
+    await Promise.race([compared, time.sleep(START_TIMEOUTS * electionMs)]);
+  }
+
+  async #compare(own: StateSummary | undefined): Promise<void> {
+    if (own === undefined || own.index === this.#agreedIndex) return;
+    this.#running++;
+    const verdict = await this.#judge(own);
+    this.#running--;
+    // The comparisons of a start overlap, and a later one may have been decided meanwhile.
+    const isStale = !isDecided(verdict) && own.index <= this.#agreedIndex;
+    if (!isStale) this.#act(verdict);
+  }
+
+  /** Asks at the index of `latest`. If voters lag, goes back to the indexes that they have named. */
+  async #judge(latest: StateSummary): Promise<StateVerdict> {
+    const voters = otherVoters(this.#options);
+    let own: StateSummary | undefined = latest;
+    let asked = voters;
+    let dispute: StateVerdict | undefined;
+    for (let round = 0; round <= voters.length && own !== undefined; round++) {
+      const { index }: StateSummary = own;
+      const { verdict, answers }: Round = await this.#ask(own, asked, voters.length);
+      if (verdict.kind === "outvoted") return verdict;
+      if (verdict.kind === "disputed") dispute ??= verdict;
+      if (verdict.kind === "agreed") {
+        this.#agreedIndex = Math.max(this.#agreedIndex, index);
+        return dispute ?? verdict;
+      }
+      const earlier = [...answers.values()].map((one) => one.index).filter((one) => one < index);
+      own = this.#options.history.upTo(Math.max(0, ...earlier));
+      asked = [...answers.keys()];
+    }
+    return dispute ?? { kind: "unanswered" };
+  }
+
+  /** Resolves as soon as the answers decide, so that a silent minority delays nothing. */
+  async #ask(own: StateSummary, asked: readonly bigint[], others: number): Promise<Round> {
+    const { network, state, memberId } = this.#options;
+    const isVoter = state.members.list().some(({ id, isLearner }) => id === memberId && !isLearner);
+    const voters = others + Number(isVoter);
+    const answers = new Map<bigint, StateSummary>();
+    const judge = (): StateVerdict =>
+      judgeState({ own, isVoter, voters, answers: [...answers.values()] });
+    const decided = deferred<void>();
+    const calls = asked.map(async (id) => {
+      const reply = await network.stateSummary(id, own.index);
+      if (reply.kind === "value" && reply.value !== undefined) answers.set(id, reply.value);
+      if (isDecided(judge())) decided.resolve();
+    });
+    await Promise.race([decided.promise, Promise.all(calls)]);
+    return { verdict: judge(), answers };
+  }
+
+  #act(verdict: StateVerdict): void {
+    const { metrics, logger, isStopped, spawn } = this.#options;
+    const before = metrics.comparison;
+    if (isStopped() || before === "outvoted" || before === verdict.kind) return;
+    metrics.comparison = verdict.kind;
+    if (verdict.kind === "agreed" || verdict.kind === "unanswered") return;
+    const { own, other } = verdict;
+    const fields = { "local-state": own, "remote-state": other };
+    if (verdict.kind === "disputed") {
+      logger.warn("a voter has another state, and no majority tells which is right", fields);
+      return;
+    }
+    logger.error("a majority of the voters has another state than this member", fields);
+    const parts = differences(own, other).join(", ");
+    const found = `the state after entry ${own.index} differs from the majority's in: ${parts}`;
+    spawn(this.#stop(new DamageError("state", found)));
+  }
+
+  async #stop(damage: DamageError): Promise<void> {
+    const { time, isStopped, stopProcess } = this.#options;
+    const waitMs = alarmWaitMs(this.#options);
+    if (waitMs > 0) await time.sleep(waitMs);
+    if (!isStopped()) stopProcess(damage);
+  }
+}
+
+/**
+ * For how long an outvoted member runs on. Whoever turns on one of etcd's checks expects the alarm
+ * CORRUPT, which the leader can raise only while the member answers. A rare check is not waited
+ * for, because the member serves meanwhile.
+ */
+function alarmWaitMs(checks: EtcdChecks): number {
+  const compactMs = checks.checksCompactHashes ? checks.compactHashCheckMs : 0;
+  const intervalMs = Math.min(...[checks.corruptCheckMs, compactMs].filter((ms) => ms > 0));
+  return intervalMs <= ALARM_MS ? intervalMs + ALARM_MS : 0;
+}
