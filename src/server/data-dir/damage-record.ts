@@ -65,7 +65,12 @@ export async function removeRecord(io: FileIo, dir: DataDir): Promise<void> {
 }
 
 async function hasRecord(io: FileIo, dir: DataDir): Promise<boolean> {
-  return (await io.readdir(dir.wal)).includes(FILE);
+  try {
+    return (await io.readdir(dir.wal)).includes(FILE);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
+    throw error;
+  }
 }
 
 function recordOf(dir: DataDir, bytes: Uint8Array): Damage["record"] {
