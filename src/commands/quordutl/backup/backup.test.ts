@@ -23,9 +23,9 @@ const at = (seconds: number) => new Date(START_MS + 1000 * seconds).toISOString(
 
 /** For the first or the second member of a cluster of two. */
 const memberFlags = (m: number) => [
-  "--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2",
+  "--initial-cluster=m1=http://127.0.0.1:2381,m2=http://127.0.0.1:2382",
   `--name=m${m}`,
-  `--initial-advertise-peer-urls=http://127.0.0.1:${m}`,
+  `--initial-advertise-peer-urls=http://127.0.0.1:238${m}`,
 ];
 
 /**
@@ -421,7 +421,7 @@ test("a members file gives the cluster that the --initial flags give", async (t)
   await refused(/members cannot be read: no such file/, file);
   writeFileSync(path, "m1");
   await refused(/is not valid: line 1/, file);
-  writeFileSync(path, "# Two.\r\nm2 = http://127.0.0.1:2\r\nm1=http://127.0.0.1:1/\r\n");
+  writeFileSync(path, "# Two.\r\nm2 = http://127.0.0.1:2382\r\nm1=http://127.0.0.1:2381/\r\n");
   await refused(/no member "default"; give --name with one of m1, m2/, file);
   await refused(/either --members-file or --initial-cluster/, file, ...memberFlags(1));
   await refused(/but missing from/, file, "--name=m1", memberFlags(2)[2]!);
