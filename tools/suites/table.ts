@@ -148,6 +148,7 @@ export const BENCHMARKS: Groups = {
     ["replay", "replay.ts", 1, "etcd", "the replay of a backup, beside live puts"],
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
     ["times", "times.ts", 2, "git", "CPU time and bytes of stored times"],
+    ["checksums", "checksums.ts", 3, "git", "puts, lists and a start, beside an earlier quord"],
     ["put-cpu", "put-cpu.ts", 3, "git", "a put on three members, beside an earlier quord"],
     ["policies", "policies.ts", 3, "git", "a put under limits; a million keys are counted"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
