@@ -25,6 +25,7 @@ export const SAMPLES: readonly string[] = [
   "faults --rounds 1 --seed 1",
   "tls",
   "files",
+  "and-back",
   "addresses",
   "backup-store --quick",
   "times --quick --seed 1",

@@ -74,6 +74,7 @@ export const SUITES: Groups = {
     ["cuts", "cluster/cuts.ts", 10, "etcd, root", "networks are cut and delayed"],
     ["snapshots", "cluster/snapshots.ts", 3, "etcd", "kills while a snapshot arrives"],
     ["corruption", "cluster/corruption.ts", 2, "etcd", "a changed store is found out"],
+    ["and-back", "cluster/and-back.ts", 1, "etcd, git", "no alarm after etcd or an earlier quord"],
     ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
     ["replace", "cluster/replace.ts", 4, "etcd, openssl", "member replace, killed at each step"],
     ["restore", "restore/main.ts", 1, "etcd", "restores: opened by etcd, killed, out of space"],

@@ -17,6 +17,7 @@ export type Program =
   | "quord"
   | "quord-349ef9c"
   | "quord-41e0e260"
+  | "quord-645cba7c"
   | "etcd"
   | "etcd-3.6"
   | "etcd-3.5"
@@ -61,7 +62,7 @@ export interface Bootstrap {
 
 export function pathOf(program: Program): string | undefined {
   if (program === "quord" || program === "etcd") return serverProgram(program);
-  if (program === "quord-349ef9c" || program === "quord-41e0e260")
+  if (program === "quord-349ef9c" || program === "quord-41e0e260" || program === "quord-645cba7c")
     return join(earlierQuord(program.slice("quord-".length)), "quord");
   if (program === "etcd-3.5" || program === "etcd-3.6") return peer(program);
   return join(debianEtcd(DEBIAN[program]), "etcd");

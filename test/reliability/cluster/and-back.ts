@@ -1,0 +1,74 @@
+/**
+ * Each member of a cluster goes to etcd or an earlier quord and back, under load, by a stop or by a
+ * kill. Neither the checksums nor the comparison of members may raise an alarm.
+ *
+ *   npm run suite -- and-back
+ */
+import assert from "node:assert/strict";
+import { randomBytes, randomInt } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Client, dial, kv, LONG_LIVED_CLIENT } from "../../../src/client/core/index.ts";
+import { needPeer, utlProgram } from "../../lib/binaries.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import type { ClusterNode, Program } from "../../lib/cluster/node.ts";
+import { run } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
+
+const TRUSTED = /it is trusted once/;
+const VERIFIED = /finished verifying the data files/;
+
+needPeer("etcd");
+// Programs that do not know the setting ignore a variable, but refuse a flag.
+process.env["ETCD_VERIFY_INTERVAL"] = "500ms";
+process.env["ETCD_LOG_LEVEL"] = "info";
+const flags = ["--snapshot-count=100", "--auto-compaction-retention=1s"];
+const cluster = await Cluster.start({ programs: ["quord", "quord", "quord"], flags });
+const endpoints = cluster.nodes.map(({ endpoint }) => endpoint);
+const client = new Client({ ...LONG_LIVED_CLIENT, endpoints, dial });
+let puts = 0;
+
+async function write(): Promise<never> {
+  for (;;) {
+    const put = { key: Buffer.from(`k${randomInt(100)}`), value: randomBytes(randomInt(9000)) };
+    await client.call(kv.put, put).then(
+      () => puts++,
+      () => {},
+    );
+    await sleep(5);
+  }
+}
+
+async function serveWith(node: ClusterNode, program: Program): Promise<void> {
+  node.start(program);
+  if (program === "quord") await until(() => TRUSTED.test(lastLog(node)));
+  await node.serving();
+  const goal = puts + 100;
+  await until(() => puts >= goal);
+}
+
+const lastLog = ({ log }: ClusterNode): string => log.split(/^--- .* ended/m).at(-1)!;
+
+async function verify({ dir }: ClusterNode): Promise<string> {
+  const { stdout, stderr } = await run(utlProgram("quord"), ["verify", dir]);
+  return stdout + stderr;
+}
+
+void write();
+for (const other of ["etcd", "quord-645cba7c"] as const) {
+  for (const [at, node] of cluster.nodes.entries()) {
+    const end = (): Promise<void> => (at === 0 ? node.stop() : node.kill());
+    await end();
+    assert.match(await verify(node), /db is intact/);
+    await serveWith(node, other);
+    await end();
+    assert.match(await verify(node), /db is well-formed/);
+    await serveWith(node, "quord");
+    await until(() => VERIFIED.test(lastLog(node)));
+  }
+}
+await cluster.serving();
+for (const { log } of cluster.nodes) assert.doesNotMatch(log, /is damaged/);
+client.close();
+await cluster.stop();
+console.log(`and-back: no alarm in 6 round trips, with ${puts} puts`);
+process.exit(0);
