@@ -72,13 +72,15 @@ async function start(
   return { pid: proxy.pid, port: proxy.ports.client };
 }
 
-async function send(trial: Trial, target: Target): Promise<Result> {
+async function send(kind: Kind, trial: Trial, target: Target): Promise<Result> {
   const { load, calls, connections = 1, size = 8, via, isSlow, hasUsers = false } = trial;
   const port = isSlow && via !== "follower" ? await slowLineTo(target.port) : target.port;
   const endpoint = `${via === "tls" ? "https" : "http"}://127.0.0.1:${port}`;
   const cacert = via === "tls" ? pki.path("ca.crt") : "";
   const flags = { endpoint, calls, connections, size, cacert, auth: hasUsers };
   const args = Object.entries(flags).map(([name, value]) => `-${name}=${value}`);
+  // etcd's proxy answers renewals only at each third of the TTL, which would outlast the trial.
+  if (kind === "etcd" && via === "proxy") args.push("-ttl=6");
   return JSON.parse((await promisify(execFile)(bursts, [...args, load])).stdout) as Result;
 }
 
@@ -86,7 +88,7 @@ async function send(trial: Trial, target: Target): Promise<Result> {
 async function run(kind: Kind, trial: Trial): Promise<number> {
   await using stops = new AsyncDisposableStack();
   const target = await start(kind, trial, stops);
-  const { seconds, renewalSeconds, errors } = await send(trial, target);
+  const { seconds, renewalSeconds, errors } = await send(kind, trial, target);
   const failed = Object.values(errors).reduce((sum, count) => sum + count, 0);
   console.log(
     trial.name.padEnd(36),

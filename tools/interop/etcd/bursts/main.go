@@ -29,6 +29,7 @@ var (
 	calls       = flag.Int("calls", 1, "calls at the same time")
 	connections = flag.Int("connections", 1, "connections that the calls share")
 	size        = flag.Int("size", 8, "bytes of a value")
+	ttl         = flag.Int64("ttl", 600, "seconds of the lease that is renewed beside the burst")
 	cacert      = flag.String("cacert", "", "the server's authority")
 	auth        = flag.Bool("auth", false, "turn authentication on, and call as root")
 
@@ -90,7 +91,7 @@ func connect() []*clientv3.Client {
 // renewBeside renews a lease until the returned function is called. Its stream is never opened
 // again, so a connection that the server closes shows as an error.
 func renewBeside(client *clientv3.Client) (stop func()) {
-	request := &pb.LeaseKeepAliveRequest{ID: int64(must(client.Grant(ctx, 600)).ID)}
+	request := &pb.LeaseKeepAliveRequest{ID: int64(must(client.Grant(ctx, *ttl)).ID)}
 	stream := must(pb.NewLeaseClient(client.ActiveConnection()).LeaseKeepAlive(ctx))
 	stopped, ended := make(chan struct{}), make(chan error, 1)
 	go func() {
