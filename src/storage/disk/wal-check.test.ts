@@ -5,7 +5,9 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { EMPTY_CONF_STATE } from "../../wire/proto/index.ts";
 import { WalError } from "../wal/index.ts";
+import { nodeFileIo } from "./file-io.ts";
 import { createWal, type WalFiles } from "./wal-files.ts";
+import { readWal } from "./wal-reader.ts";
 
 const root = mkdtempSync(join(tmpdir(), "wal-check-"));
 after(() => rmSync(root, { recursive: true }));
@@ -59,8 +61,10 @@ test("damage is found in each segment that a start needs, and in no other", asyn
     ];
     for (const damage of damages) {
       damage();
-      if (name === names[0]) await Array.fromAsync(wal.check());
-      else await assert.rejects(Array.fromAsync(wal.check()), WalError);
+      if (name === names[0]) {
+        await Array.fromAsync(wal.check());
+        assert.equal((await readWal(nodeFileIo, join(root, "damaged"))).lastIndex, 24);
+      } else await assert.rejects(Array.fromAsync(wal.check()), WalError);
     }
     writeFileSync(path, sound);
   }

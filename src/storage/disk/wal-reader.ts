@@ -55,18 +55,28 @@ export async function readWal(
   const segments = segmentsOf(await orDiskError(listing, { path: directory, doing: "list" }));
   if (segments.length === 0) throw new Error(`no write-ahead log in ${directory}`);
   const connected = segments.slice(connectedFrom(segments));
-  // The last segment is nearly always enough. If not, read twice as many, up to all of them.
-  for (let count = 1; ; count *= 2) {
+  // The last segment is nearly always enough. If not, read twice as many, up to all of them. That
+  // may meet damage in a segment that is not needed, so a binary search then looks for fewer.
+  let tooFew = 0;
+  let failed: { readonly count: number; readonly error: WalError } | undefined;
+  while (tooFew < connected.length) {
+    if (failed?.count === tooFew + 1) throw failed.error;
+    const count: number = failed ? (tooFew + failed.count) >> 1 : 2 * tooFew || 1;
     const read = connected.slice(-count);
-    const replay = new Replay();
-    const tail = await replaySegments(io, directory, read, { replay, isGrowing });
-    const recovered = replay.finish();
-    if (recovered !== undefined) return { ...recovered, segments, read, tail };
-    if (count < connected.length) continue;
-    const isBroken = connected.length < segments.length;
-    const reason = isBroken ? "a segment is missing before this one" : "snapshot not found";
-    throw new WalError(reason, { file: connected[0]!.file, offset: 0 });
+    try {
+      const replay = new Replay();
+      const tail = await replaySegments(io, directory, read, { replay, isGrowing });
+      const recovered = replay.finish();
+      if (recovered !== undefined) return { ...recovered, segments, read, tail };
+      tooFew = read.length;
+    } catch (error) {
+      if (!(error instanceof WalError)) throw error;
+      failed = { count: read.length, error };
+    }
   }
+  const isBroken = connected.length < segments.length;
+  const reason = isBroken ? "a segment is missing before this one" : "snapshot not found";
+  throw new WalError(reason, { file: connected[0]!.file, offset: 0 });
 }
 
 /**
