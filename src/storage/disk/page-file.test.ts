@@ -499,6 +499,10 @@ test("a run of pages that claims more than the file has is refused by name", asy
   new DataView(files.contents(PATH).buffer).setUint32(root * 4096 + 12, 0x7fff_ffff, true);
   const file = await PageFile.open(PATH, { io: bound(files) });
   assert.throws(() => file.source.read(root), /page \d+ at offset \d+ of \/db claims \d+ bytes/);
+
+  new DataView(files.contents(PATH).buffer).setUint32(root * 4096 + 12, 1 << 19, true);
+  const large = await PageFile.open(PATH, { io: { ...bound(files), size: async () => 5e9 } });
+  assert.throws(() => large.source.read(root), BoltError);
 });
 
 test("the lock is taken before anything is read, and a refused file is closed", async () => {

@@ -5,6 +5,7 @@ import {
   BoltError,
   type Commit,
   Db,
+  type Meta,
   PageChecksums,
   type PageSource,
   type PageWrite,
@@ -124,6 +125,12 @@ export class PageFile {
     const { pageSize } = this;
     const meta0 = await this.#reader.readPart(0, pageSize);
     return this.#isUnfinished(meta0, await this.#reader.readPart(pageSize, pageSize));
+  }
+
+  /** What the two meta pages hold now: a meta, or why there is none. */
+  async readMetas(): Promise<(Meta | string)[]> {
+    const metas = await this.#reader.readPart(0, 2 * this.#pageSize);
+    return [readMeta(metas), readMeta(metas.subarray(this.#pageSize))];
   }
 
   /** Opens the database. In an empty file, creates a database first. Throws BoltError. */

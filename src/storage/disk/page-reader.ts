@@ -16,6 +16,8 @@ const SEEN_PAGES = 65_536;
 /** Copying a longer gap between two values costs more than a read of its own. */
 const VALUE_GAP_BYTES = 4096;
 const LONG_RUN_BYTES = 1024 * 1024;
+/** Node reads no more in one call, and no request makes a longer page. */
+const RUN_BYTES_MAX = 2 ** 31 - 1;
 
 /** The file to read. Path and sizes may change. */
 export interface ReadableFile {
@@ -221,11 +223,11 @@ export class PageReader implements PageSource {
     const { pageSize, sizeBytes, path } = this.#file;
     const length = (1 + pageOverflow(first)) * pageSize;
     const offset = id * pageSize;
-    // A damaged length must not cause a read of gigabytes.
+    // If the page is known, a damaged length shows before it causes a long read.
     if (length > LONG_RUN_BYTES || offset + length > sizeBytes) this.checksums.check(id, first);
-    if (offset + length <= sizeBytes) return length;
+    if (offset + length <= sizeBytes && length <= RUN_BYTES_MAX) return length;
     throw new BoltError(
-      `page ${id} at offset ${offset} of ${path} claims ${length} bytes, beyond the file`,
+      `page ${id} at offset ${offset} of ${path} claims ${length} bytes, which is too many`,
     );
   }
 }
