@@ -44,6 +44,15 @@ scrubbedTest("damage in the log is found before a restart needs it", async ({ le
   assert.match(errors[0]!, /damaged record, in 0+-0+\.wal/);
 });
 
+scrubbedTest("the reader waits while a snapshot is being sent", async ({ leader, sleep }) => {
+  const image = await leader.member.openSnapshot();
+  await sleep(4500);
+  assert.equal(leader.logged(FINISHED).length, 0);
+  image.close();
+  await sleep(500);
+  assert.equal(leader.logged(FINISHED).length, 1);
+});
+
 testWith({ flags: ["--verify-interval=100ms"] })(
   "writes, compactions and defragmentations beside the reader raise no alarm",
   async ({ leader, sleep }) => {

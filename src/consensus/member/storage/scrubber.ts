@@ -10,7 +10,7 @@ const READ_BYTES = 256 * 1024;
 const PINNED_BYTES = 16 * READ_BYTES;
 
 export interface ScrubberOptions {
-  readonly db: Pick<Db, "pin">;
+  readonly db: Pick<Db, "pin" | "pins">;
   readonly pageFile: Pick<PageFilePort, "open">;
   readonly log: Pick<LogPort, "check">;
   readonly time: Pick<TimePort, "now" | "sleep">;
@@ -59,9 +59,14 @@ async function checkFiles(options: ScrubberOptions): Promise<void> {
 }
 
 /** Yields the bytes that each step has checked. An image checks what it reads. */
-async function* checkPages({ db, pageFile }: ScrubberOptions): AsyncGenerator<number> {
+async function* checkPages({ db, pageFile, time }: ScrubberOptions): AsyncGenerator<number> {
   const memory = allocBytes(READ_BYTES);
   for (let start = 0; ; start += PINNED_BYTES) {
+    // Beside a slow snapshot, each further pin would keep more pages from being reused.
+    while (db.pins > 0) {
+      await time.sleep(PINNED_BYTES / BYTES_PER_MS);
+      yield 0;
+    }
     const image = new PinnedImage(db.pin(), pageFile.open()).hold();
     const end = Math.min(start + PINNED_BYTES, image.sizeBytes);
     try {

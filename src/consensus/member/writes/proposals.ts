@@ -187,7 +187,8 @@ export class Proposals {
 
   /**
    * Takes the requests for one write. Short requests may overtake long ones that must wait for the
-   * next write. So does a leader's own request, or locks would outlive their leases under load.
+   * next write. A leader's own requests go with the next write in any case, or locks would outlive
+   * their leases under load.
    */
   #take({ onlyShort }: { readonly onlyShort: boolean }): Taken {
     const gathered = this.#gathered;
