@@ -20,12 +20,15 @@ import {
   rewriteDatabase,
   writeLog,
 } from "../../server/restore/index.ts";
-import { changeDatabase, exitOnFileError, syncPath } from "./database.ts";
+import { changeDatabase, exitOnFileError, type OpenDatabase, syncPath } from "./database.ts";
 import type { Utl } from "./utl.ts";
 
 const SHA256_BYTES = 32;
 const SECTOR_BYTES = 512;
 const COPY_BYTES = 1024 * 1024;
+
+const LOST_META =
+  "Warning: one of the file's two meta pages is damaged, so its last commit may be missing.\n";
 const DEFAULT_PEER_URL = "http://localhost:2380";
 const DEFAULT_CLUSTER = `default=${DEFAULT_PEER_URL}`;
 
@@ -159,12 +162,12 @@ export async function restore(
     makeDirectories(snapDir, 0o700);
     const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
     if (hasDigest && !options.skipHashCheck) await compareDigest(options, bytes, digest);
-    await changeDatabase(
-      utl,
-      join(snapDir, "db"),
-      (opened) => rewriteDatabase(utl, opened, founding, options.revisionBump),
-      options,
-    );
+    const rewrite = async (opened: OpenDatabase): Promise<void> => {
+      const metas = await opened.file.readMetas();
+      if (metas.some((meta) => typeof meta === "string")) utl.err(LOST_META);
+      await rewriteDatabase(utl, opened, founding, options.revisionBump);
+    };
+    await changeDatabase(utl, join(snapDir, "db"), rewrite, options);
     makeDirectories(dirname(options.walDir), 0o700);
     await writeLog({ directory: options.walDir, io: nodeFileIo }, snapDir, founding);
   } catch (error) {

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { bytesToText, crc32c, quoteBytes, textToBytes } from "../../common/base/index.ts";
 import { EXIT, Exit, type Progress } from "../../common/command-line/index.ts";
 import { runSlices, withPages } from "../../storage/disk/index.ts";
@@ -36,11 +37,15 @@ export function snapshotStatus(utl: Utl, path: string): Promise<SnapshotStatus> 
 }
 
 async function checkIntegrity(opened: OpenDatabase, progress: Progress): Promise<void> {
+  const metas = await opened.file.readMetas();
   const check = opened.db.check();
   const showProgress = () => progress.update(opened.bytesRead());
   await runSlices(opened.file, check.run(), showProgress);
   const { problems } = check;
   if (problems.length === 0) return;
+  if (!isDeepStrictEqual(metas, await opened.file.readMetas())) {
+    throw new Exit(EXIT.error, 'a member is writing to the file; use "quordctl snapshot save"');
+  }
   const head = `snapshot file integrity check failed. ${problems.length} errors found.`;
   throw new Exit(EXIT.error, [head, ...problems].join("\n"));
 }

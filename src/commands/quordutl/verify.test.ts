@@ -66,6 +66,20 @@ test("no tool reads, copies or changes a damaged database, unless it is told to"
   await succeeds("verify", `${dir}-copy`);
 });
 
+test("a restore warns if a meta page is damaged", async () => {
+  const path = databasePath(await restored("meta"));
+  await writeFile(path, (await readFile(path)).fill(0, 4096, 8192));
+  const argv = ["snapshot", "restore", path, "--skip-hash-check", `--data-dir=${root}/meta-copy`];
+  await fails(argv, /its last commit may be missing/, 0);
+});
+
+test("a leader's snapshot that is left over does not hide the database", async () => {
+  const dir = await restored("left over");
+  await copyFile(databasePath(dir), join(dir, "member/snap/0000000000000001.snap.db"));
+  await changeText(databasePath(dir));
+  await fails(["verify", dir], /snap\/db is damaged/);
+});
+
 const DAMAGES: [string, (dir: string) => Promise<void>, RegExp][] = [
   ["a changed log", (dir) => changeText(join(dir, SEGMENT)), /0\.wal is damaged/],
   ["a missing log", (dir) => rm(join(dir, SEGMENT)), /wal is damaged: it has no segment/],

@@ -58,7 +58,9 @@ export async function verifyDirectory(dir: DataDir, options: VerifyOptions): Pro
     await options.lock(fd);
     if (!(await walExists(io, dir.wal))) throw new DamageError("log", "it has no segment");
     const log = await readWal(io, dir.wal);
-    const database = await verifyDatabase(await pathAtStart(dir, log), options);
+    const own = await verifyDatabase(path, options);
+    const isBehind = own.storedIndex < log.snapshot.index;
+    const database = (isBehind && (await verifyReceived(dir, log, options))) || own;
     refuseGap(database, log, { database: database.path, log: dir.wal });
     const recorded = await readRecord(io, dir);
     if (recorded !== undefined) throw new DamagedError(recorded);
@@ -71,12 +73,14 @@ export async function verifyDirectory(dir: DataDir, options: VerifyOptions): Pro
 }
 
 /** After a crash, the log may continue a leader's page file that has not been renamed yet. */
-async function pathAtStart(
+async function verifyReceived(
   { snap }: DataDir,
   { snapshot: { index } }: WalContent,
-): Promise<string> {
+  options: VerifyOptions,
+): Promise<Verified["database"] | undefined> {
   const snapshots = new SnapshotFiles({ directory: snap, io, kept: 0, warn: () => {} });
-  return (await snapshots.hasDatabase(index)) ? snapshots.databasePath(index) : join(snap, "db");
+  if (!(await snapshots.hasDatabase(index))) return undefined;
+  return verifyDatabase(snapshots.databasePath(index), options);
 }
 
 async function verifyDatabase(path: string, options: VerifyOptions): Promise<Verified["database"]> {
