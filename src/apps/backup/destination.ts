@@ -14,7 +14,9 @@ import {
   RunWriter,
   StoreError,
   type Timeline,
+  UnreadableError,
 } from "../../storage/archive/index.ts";
+import { checkStoreAnswers, ReadCheck, SEGMENT_READS } from "./read-check.ts";
 import type { Clocks, Parent } from "./steps/context.ts";
 import type { Event, Found, Listing, Newest, StoreEffect } from "./steps/events.ts";
 
@@ -39,6 +41,7 @@ export class Destination {
   keys: Archive["keys"];
   readonly #options: DestinationOptions;
   readonly #retention: Retention;
+  readonly #reads: ReadCheck;
   /**
    * The destination's catalog before the first upload. It is kept until the retention is recorded.
    */
@@ -51,6 +54,7 @@ export class Destination {
     this.#options = options;
     this.keys = archive.keys;
     this.#retention = new Retention({ keepMs, mayShorten, isOnce });
+    this.#reads = new ReadCheck(archive);
   }
 
   newWriter(clusterId: bigint, parent?: Parent, id?: string): RunWriter {
@@ -107,8 +111,20 @@ export class Destination {
     return { wallMs, steadyMs: nowMs };
   }
 
+  /** The backup goes on without the folders that another user has left. */
+  async #readCatalog(writer?: bigint): Promise<Catalog> {
+    let error: StoreError | undefined;
+    const catalog = await readCatalog(this.#archive, {
+      writer,
+      onRefusal: (one) => (error ??= one),
+    });
+    if (error !== undefined)
+      this.#options.logger.warn("a part of the destination cannot be read", { error });
+    return catalog;
+  }
+
   async #open(writer: bigint | undefined): Promise<Found> {
-    const catalog = (this.#found = await readCatalog(this.#archive, { writer }));
+    const catalog = (this.#found = await this.#readCatalog(writer));
     checkKeys(this.#archive, catalog);
     const { clusterId, timelines } = catalog;
     const newest = timelines.at(-1);
@@ -130,10 +146,13 @@ export class Destination {
     }
     const empty = needed.find(({ bytes }) => bytes === 0);
     if (empty !== undefined) return lost(`${this.#pathOf(empty)} is empty`);
+    const unreadable = await this.#reads.lossAmong(needed, SEGMENT_READS.atStart);
+    if (unreadable !== undefined) return lost(unreadable);
     try {
       return { needed, loss: undefined, tail: await readLogTail(this.#archive, timeline) };
     } catch (error) {
-      if (!(error instanceof ArchiveError)) throw error;
+      if (error instanceof UnreadableError) await checkStoreAnswers(this.#archive, error.object);
+      else if (!(error instanceof ArchiveError)) throw error;
       const isNeeded = needed.some(({ name }) => name === error.object?.name);
       if (isNeeded && error.problem !== "key") return lost(error.message);
       this.#options.logger.warn("cannot continue the newest timeline", { error });
@@ -154,37 +173,42 @@ export class Destination {
   }
 
   /**
-   * Checks that `objects` exist with their full size. The listing of each run's folder starts at the
-   * run's first object in `objects`, so older objects cost no requests.
+   * Checks that `objects` exist with their full size, and reads some of them. The listing of each
+   * run's folder starts at the run's first object in `objects`, so older objects cost no requests.
    */
   async #list(objects: readonly DataObject[]): Promise<Listing> {
     const { store, signal } = this.#archive;
     const losses: string[] = [];
+    const present: DataObject[] = [];
+    const onRefusal = ({ message }: StoreError): void => void losses.push(message);
     for (const own of Map.groupBy(objects, ({ run }) => run.id).values()) {
       const first = own.reduce((least, { name }) => (name < least ? name : least), own[0]!.name);
       const folder = first.slice(0, first.lastIndexOf("/") + 1);
-      const sizes = new Map<string, number>();
-      for await (const { name, bytes } of store.list(folder, signal, first.slice(0, -1))) {
-        sizes.set(name, bytes);
-      }
-      for (const object of own.filter(({ name, bytes }) => (sizes.get(name) ?? 0) < bytes)) {
-        const bytes = sizes.get(object.name);
-        const what = bytes === undefined ? "is missing" : `has ${bytes} of ${object.bytes} bytes`;
-        losses.push(`${this.#pathOf(object)} ${what}`);
+      const listed = await Array.fromAsync(
+        store.list(folder, signal, first.slice(0, -1), onRefusal),
+      );
+      const byName = new Map(listed.map((stored) => [stored.name, stored]));
+      for (const object of own) {
+        const stored = byName.get(object.name);
+        if (stored === undefined) losses.push(`${this.#pathOf(object)} is missing`);
+        else if (stored.bytes >= object.bytes) present.push({ ...object, ...stored });
+        else losses.push(`${this.#pathOf(object)} has ${stored.bytes} of ${object.bytes} bytes`);
       }
     }
+    const unreadable = await this.#reads.lossAmong(present, SEGMENT_READS.periodic);
+    if (unreadable !== undefined) losses.push(unreadable);
     if (losses.length === 0) return { losses, snapshot: undefined };
     // Objects are missing. The destination may have been replaced by a backup of another cluster,
     // for which `readCatalog` throws.
     const { id, clusterId } = objects.at(-1)!.run;
-    const { timelines } = await readCatalog(this.#archive, { writer: clusterId });
+    const { timelines } = await this.#readCatalog(clusterId);
     const timeline = timelines.find(({ segments }) => segments.some(({ run }) => run.id === id));
     return { losses, snapshot: timeline?.snapshots.at(-1) };
   }
 
   async #prune(timeline: string | undefined): Promise<Event> {
     const { logger } = this.#options;
-    const catalog = await readCatalog(this.#archive);
+    const catalog = await this.#readCatalog();
     const pruned = await this.#retention.prune(this.#archive, catalog, this.#now, timeline);
     const { deleted, refusal, warning } = pruned;
     this.#warn(warning);

@@ -1,3 +1,4 @@
+import type { StoreError } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import { hasKeyFor, keyFor } from "./envelope.ts";
 import { ArchiveError } from "./errors.ts";
@@ -30,6 +31,11 @@ export interface CatalogOptions {
   readonly only?: bigint | undefined;
   /** The cluster that is about to write. Objects of any other one are an error. */
   readonly writer?: bigint | undefined;
+  /**
+   * With this, folders that the user may not read are reported and left out. A restore must not do
+   * that, since they may have the latest state.
+   */
+  readonly onRefusal?: (error: StoreError) => void;
 }
 
 /**
@@ -40,13 +46,13 @@ export interface CatalogOptions {
  */
 export async function readCatalog(
   archive: Archive,
-  { only, writer }: CatalogOptions = {},
+  { only, writer, onRefusal }: CatalogOptions = {},
 ): Promise<Catalog> {
   const { store, signal } = archive;
   const runs = new Map<string, Run | undefined>();
   const objects: DataObject[] = [];
   const records: ArchiveRecord[] = [];
-  for await (const stored of store.list(PREFIX, signal)) {
+  for await (const stored of store.list(PREFIX, signal, "", onRefusal)) {
     const object = parseName(stored, runs);
     const record = object === undefined ? parseRecord(stored.name) : undefined;
     if (record !== undefined) records.push(record);

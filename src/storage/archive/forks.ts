@@ -5,7 +5,7 @@
  */
 import type { Archive } from "./archive.ts";
 import { isSameEntry } from "./entries.ts";
-import { ArchiveError } from "./errors.ts";
+import { ArchiveError, UnreadableError } from "./errors.ts";
 import type { DataObject, Run, Segment } from "./names.ts";
 import { readSegment } from "./segment.ts";
 import { type Timeline, timelineOf } from "./timeline.ts";
@@ -52,7 +52,8 @@ async function disagree(archive: Archive, overlaps: readonly Overlap[]): Promise
       });
     } catch (error) {
       // One bad object must not make the archive unusable. A restore that needs it reports it.
-      if (!(error instanceof ArchiveError)) throw error;
+      const isRefused = error instanceof UnreadableError && error.problem === "refused";
+      if (!(error instanceof ArchiveError || isRefused)) throw error;
     }
   }
   return false;

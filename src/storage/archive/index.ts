@@ -12,7 +12,7 @@ export { StoreError } from "../object-store/index.ts";
 export { type Archive, ARCHIVE_FLAGS, type ArchiveOptions, openArchive } from "./archive.ts";
 export { type Catalog, checkKeys, hasBackups, isListed, readCatalog } from "./catalog.ts";
 export { advancing, isSameEntry, readEntries, readLogTail, type LogTail } from "./entries.ts";
-export { ArchiveError } from "./errors.ts";
+export { ArchiveError, UnreadableError } from "./errors.ts";
 export { withFallback } from "./fallback.ts";
 export { type KeyNeed, keyNeedsOf } from "./plans/key-needs.ts";
 export { type Absence, absencesOf } from "./plans/losses.ts";

@@ -98,7 +98,7 @@ export function parseName(
   object: StoredObject,
   runs = new Map<string, Run | undefined>(),
 ): DataObject | undefined {
-  const { name, bytes, storedMs } = object;
+  const { name, bytes, storedMs, looksUnreadable = false } = object;
   const slash = name.lastIndexOf("/");
   const [folder, file] = [name.slice(0, slash), name.slice(slash + 1)];
   if (!runs.has(folder)) runs.set(folder, parseFolder(folder));
@@ -109,13 +109,23 @@ export function parseName(
   if (!numbers.every(Number.isSafeInteger)) return undefined;
   if (file.endsWith(".snapshot")) {
     const [index = 0, revision = 0, timeMs = 0] = numbers;
-    return { kind: "snapshot", name, bytes, storedMs, run, index, revision, timeMs };
+    return {
+      kind: "snapshot",
+      name,
+      bytes,
+      storedMs,
+      looksUnreadable,
+      run,
+      index,
+      revision,
+      timeMs,
+    };
   }
   const [firstIndex = 0, lastIndex = 0, revision = 0, earliestMs = 0, latestMs = 0] = numbers;
   if (firstIndex > lastIndex) return undefined;
   const isStart = match[6] === "start";
   const position = { firstIndex, lastIndex, revision, earliestMs, latestMs, isStart };
-  return { kind: "segment", name, bytes, storedMs, run, ...position };
+  return { kind: "segment", name, bytes, storedMs, looksUnreadable, run, ...position };
 }
 
 function parseFolder(folder: string): Run | undefined {

@@ -46,6 +46,10 @@ export class MemoryStore implements ObjectStore {
     yield* chunksOf(bytes, this.chunkBytes);
   }
 
+  async peek(name: string): Promise<void> {
+    await buffer(this.get(name));
+  }
+
   async sizeOf(name: string): Promise<number | undefined> {
     return this.objects.get(name)?.length;
   }

@@ -6,6 +6,13 @@ import { type SystemError, systemErrorText } from "../../common/base/index.ts";
 import { makeDirectoriesInPool, syncFolderOf } from "../../common/files/index.ts";
 import type { Chunks } from "./byte-stream.ts";
 import { FileCalls } from "./file-calls.ts";
+import {
+  FILE_MODE,
+  FOLDER_MODE,
+  handOver,
+  handOverFolder,
+  looksUnreadable,
+} from "./file-owners.ts";
 import { lookAt, type FolderLocation, unlessAbsent } from "./mount.ts";
 import { type ObjectStore, type StoredObject, StoreError, type StoreProblem } from "./store.ts";
 
@@ -59,9 +66,10 @@ export class FolderStore implements ObjectStore {
   /** Writes a temporary file, syncs it, and renames it to `path`. Resolves with the file's size. */
   async #write(path: string, body: Chunks, signal?: AbortSignal): Promise<number> {
     const part = `${path}.${randomUUID()}${UNFINISHED}`;
-    const opening = open(part, "wx", 0o600);
+    const opening = open(part, "wx", FILE_MODE);
     try {
       const file = await this.#calls.wait(opening, signal);
+      await this.#calls.wait(handOver(file, part, FILE_MODE), signal);
       let [bytes, synced] = [0, 0];
       for await (const chunk of body) {
         await this.#calls.wait(file.writeFile(chunk), signal);
@@ -95,6 +103,10 @@ export class FolderStore implements ObjectStore {
     }
   }
 
+  async peek(name: string, signal?: AbortSignal): Promise<void> {
+    for await (const _ of this.get(name, signal)) return;
+  }
+
   async *#read(path: string, signal?: AbortSignal): Chunks {
     const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
     const chunks = stream[Symbol.asyncIterator]();
@@ -120,8 +132,13 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncIterable<StoredObject> {
-    for await (const file of this.#files({ prefix, after, signal })) {
+  async *list(
+    prefix: string,
+    signal?: AbortSignal,
+    after = "",
+    onRefusal?: Search["onRefusal"],
+  ): AsyncIterable<StoredObject> {
+    for await (const file of this.#files({ prefix, after, signal, onRefusal })) {
       if (!file.name.endsWith(UNFINISHED)) yield file;
     }
   }
@@ -148,7 +165,8 @@ export class FolderStore implements ObjectStore {
 
   async sweep(prefix: string, beforeMs: number, signal?: AbortSignal): Promise<void> {
     const stale: string[] = [];
-    for await (const { name, storedMs } of this.#files({ prefix, after: "", signal })) {
+    const search = { prefix, after: "", signal, onRefusal: (): void => {} };
+    for await (const { name, storedMs } of this.#files(search)) {
       if (name.endsWith(UNFINISHED) && storedMs < beforeMs) stale.push(name);
     }
     await this.delete(stale, signal);
@@ -184,11 +202,25 @@ export class FolderStore implements ObjectStore {
       const stating = some.map((name) => stat(join(this.url, name)).catch(unlessAbsent));
       for (const [i, stats] of (await this.#calls.wait(Promise.all(stating), signal)).entries()) {
         const name = some[i]!;
-        if (stats?.isDirectory()) yield* this.#filesIn(`${name}/`, search);
+        if (stats?.isDirectory()) yield* this.#filesInSubfolder(name, stats.uid, search);
         else if (stats?.isFile() && isWanted(name)) {
-          yield { name, bytes: stats.size, storedMs: stats.mtimeMs };
+          const { size: bytes, mtimeMs: storedMs } = stats;
+          yield { name, bytes, storedMs, looksUnreadable: looksUnreadable(stats) };
         }
       }
+    }
+  }
+
+  async *#filesInSubfolder(name: string, uid: number, search: Search): AsyncIterable<ListedFile> {
+    try {
+      yield* this.#filesIn(`${name}/`, search);
+    } catch (error) {
+      if ((error as SystemError).code !== "EACCES") throw error;
+      const what = `cannot list ${join(this.url, name)}: permission denied`;
+      const advice = `it belongs to the user ${uid}; "chown -R" gives it to the user of the backup`;
+      const refusal = new StoreError("refused", `${what} (${advice})`);
+      if (search.onRefusal === undefined) throw refusal;
+      search.onRefusal(refusal);
     }
   }
 
@@ -211,6 +243,7 @@ interface Search {
   readonly prefix: string;
   readonly after: string;
   readonly signal: AbortSignal | undefined;
+  readonly onRefusal: ((error: StoreError) => void) | undefined;
 }
 
 interface ListedFile extends StoredObject {
@@ -218,7 +251,7 @@ interface ListedFile extends StoredObject {
 }
 
 async function makeRoot(root: string): Promise<void> {
-  const topmost = (await makeDirectoriesInPool(root, 0o700)) ?? root;
+  const topmost = (await makeDirectoriesInPool(root, FOLDER_MODE)) ?? root;
   // A new directory survives a power cut only if its parent is synced.
   for (let made = root; made.length >= topmost.length; made = dirname(made)) {
     await syncFolderOf(made);
@@ -232,9 +265,12 @@ async function makeBelow(root: string, folder: string): Promise<void> {
   const path = join(root, folder);
   if (folder === "." || (await stat(path).catch(unlessAbsent)) !== undefined) return;
   await makeBelow(root, dirname(folder));
-  await mkdir(path, { mode: 0o700 }).catch((error: SystemError) => {
-    if (error.code !== "EEXIST") throw error;
-  });
+  await mkdir(path, { mode: FOLDER_MODE }).then(
+    () => handOverFolder(path),
+    (error: SystemError) => {
+      if (error.code !== "EEXIST") throw error;
+    },
+  );
   await syncFolderOf(path);
 }
 

@@ -160,3 +160,23 @@ test("fuzz: any text passes through XML, and any XML gives a text", () => {
   fc.assert(property, { numRuns: 500 });
   assert.equal(textOf("<K>&#x41;&#66;&quot;</K>", "K"), 'AB"');
 });
+
+test("a peek asks for a range, stops reading if it gets more, and notices an archive", async (t) => {
+  const endless: Answer = (response) => response.write(Buffer.alloc(1000));
+  const answers = [says(206, "short"), endless, fails(403, "InvalidObjectState")];
+  const { store, requests } = await scripted(t, answers);
+  await store.peek("x");
+  await store.peek("x");
+  await assert.rejects(store.peek("x"), { problem: "refused", message: /InvalidObjectState/ });
+  assert.deepEqual(requests, Array(3).fill("GET /b/p/x bytes=0-255"));
+});
+
+test("a list marks the storage classes that cannot be read at once", async (t) => {
+  const rows = ["STANDARD", "GLACIER_IR", "GLACIER", "DEEP_ARCHIVE"].map(
+    (name) => `<Contents><Key>p/${name}</Key><StorageClass>${name}</StorageClass></Contents>`,
+  );
+  const page = `<ListBucketResult>${rows.join("")}</ListBucketResult>`;
+  const { store } = await scripted(t, [says(200, page)]);
+  const marks = await Array.fromAsync(store.list(""), (one) => one.looksUnreadable);
+  assert.deepEqual(marks, [false, false, true, true]);
+});

@@ -1,5 +1,5 @@
 import { bytesToText, readableText, textToBytes } from "../../common/base/index.ts";
-import type { Chunks } from "./byte-stream.ts";
+import { ByteStream, type Chunks } from "./byte-stream.ts";
 import { bodyOf } from "./s3-body.ts";
 import { notFromS3, RETRY_POLICY, S3Client, S3Error, type Subject } from "./s3-client.ts";
 import type { S3Settings } from "./s3-settings.ts";
@@ -13,6 +13,11 @@ const DELETES_MAX = 1000;
  * After this many refused single deletions, the rest are not tried, because each costs a request.
  */
 const REFUSALS_MAX = 100;
+
+/** Objects of these storage classes are listed, but have to be thawed before they can be read. */
+const ARCHIVE_CLASS = /^GLACIER$|ARCHIVE/i;
+/** This many bytes of an answer show whether it is a web page. */
+const HEAD_BYTES = 256;
 
 /** Matches the start of a web page. The content type is no help: Swift labels all answers HTML. */
 const WEB_PAGE = /^\s*<(!doctype html|!--|html|head|body|meta|title|script|h1)/i;
@@ -37,18 +42,32 @@ export class S3Store implements ObjectStore {
     return this.#uploader.put({ object, read, size }, body);
   }
 
-  /** If the response breaks off, the download resumes at the byte where it stopped. */
-  async *get(name: string, signal?: AbortSignal): Chunks {
+  get(name: string, signal?: AbortSignal): Chunks {
+    return this.#download(name, signal);
+  }
+
+  async peek(name: string, signal?: AbortSignal): Promise<void> {
+    const stream = new ByteStream(this.#download(name, signal, HEAD_BYTES - 1));
+    // Reading past the range reaches the end of the response, which keeps the connection usable.
+    await stream.take(HEAD_BYTES + 1).finally(() => stream.close());
+  }
+
+  /**
+   * If the response breaks off, the download resumes at the byte where it stopped. A server may
+   * ignore `lastByte`, and send the whole object.
+   */
+  async *#download(name: string, signal?: AbortSignal, lastByte?: number): Chunks {
     const object = { what: `cannot read ${this.url}/${name}`, key: this.#prefix + name, signal };
     let offset = 0;
     for (let tries = 1; ; tries++) {
       try {
-        const headers = offset > 0 ? { range: `bytes=${offset}-` } : {};
+        const isWhole = offset === 0 && lastByte === undefined;
+        const headers = isWhole ? {} : { range: `bytes=${offset}-${lastByte ?? ""}` };
         const { status, body } = await this.#client.send({ ...object, method: "GET", headers });
         // A server that ignores the range begins at the first byte again.
         let at = status === 206 ? offset : 0;
         for await (const chunk of body) {
-          const head = at === 0 ? bytesToText(chunk.subarray(0, 256)) : "";
+          const head = at === 0 ? bytesToText(chunk.subarray(0, HEAD_BYTES)) : "";
           if (WEB_PAGE.test(head)) throw notFromS3(object.what, head);
           at += chunk.length;
           if (at <= offset) continue;
@@ -83,7 +102,9 @@ export class S3Store implements ObjectStore {
       for (const entry of elementsOf(page, "Contents")) {
         const name = textOf(entry, "Key").slice(this.#prefix.length);
         const storedMs = Date.parse(textOf(entry, "LastModified")) || undefined;
-        if (name > after) yield { name, bytes: Number(textOf(entry, "Size")), storedMs };
+        const bytes = Number(textOf(entry, "Size"));
+        const looksUnreadable = ARCHIVE_CLASS.test(textOf(entry, "StorageClass"));
+        if (name > after) yield { name, bytes, storedMs, looksUnreadable };
       }
     }
   }

@@ -6,6 +6,8 @@ export interface StoredObject {
   readonly bytes: number;
   /** When it was written, in milliseconds since 1970 by the store's clock, if the store says so. */
   readonly storedMs?: number | undefined;
+  /** Its storage class, or its owner and mode, suggest that a read would be refused. */
+  readonly looksUnreadable?: boolean;
 }
 
 /**
@@ -24,13 +26,21 @@ export interface ObjectStore {
    */
   put(name: string, body: Chunks, signal?: AbortSignal): Promise<void>;
   get(name: string, signal?: AbortSignal): Chunks;
+  /** Reads only the first bytes of an object that is not empty, to prove that it can be read. */
+  peek(name: string, signal?: AbortSignal): Promise<void>;
   /** The object's size in bytes, as `list` would show it; undefined if there is no such object. */
   sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /**
    * The objects whose names begin with `prefix`, at any depth, in no certain order. With `after`,
-   * only names that sort after that name are listed, and the skipped ones cost nothing.
+   * only names that sort after that name are listed, and the skipped ones cost nothing. With
+   * `onRefusal`, a subfolder that this user may not read is reported to it and left out.
    */
-  list(prefix: string, signal?: AbortSignal, after?: string): AsyncIterable<StoredObject>;
+  list(
+    prefix: string,
+    signal?: AbortSignal,
+    after?: string,
+    onRefusal?: (error: StoreError) => void,
+  ): AsyncIterable<StoredObject>;
   /**
    * Deletes the objects. A missing name is no error. If a deletion is refused, further names are
    * still tried, and then the call fails.

@@ -21,7 +21,7 @@ type Check =
 /**
  * Tracks the objects that a restore of the latest state reads, and checks that they exist. A probe
  * asks for one of them, and so notices a destination that was emptied or replaced. A listing sees
- * all of them, and only a listing can declare an object lost.
+ * all of them and reads some, and only a listing can declare an object lost.
  */
 export class Checker {
   /** The newest snapshot. */

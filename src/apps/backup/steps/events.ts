@@ -146,7 +146,7 @@ export interface Newest {
 }
 
 export interface Listing {
-  /** A sentence for each object that is missing or too short. */
+  /** A sentence for each object that is missing or too short, and for one that is unreadable. */
   readonly losses: readonly string[];
   /**
    * Set only if there are losses: the newest snapshot of the lost objects' timeline. Another

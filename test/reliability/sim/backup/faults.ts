@@ -20,6 +20,8 @@ export const FAULTS = {
       bytes: bytes.subarray(0, run.world.random.oneIn(2) ? 0 : bytes.length >> 1),
       harm: { kind: "cut", atMs: run.world.nowMs },
     })),
+  archive: (run: Run) =>
+    harm(run, (stored) => ({ ...stored, harm: { kind: "archived", atMs: run.world.nowMs } })),
   rot({ store, world, judge }: Run) {
     const [name, stored] = [...store.objects].findLast(([n]) => n.endsWith(".snapshot")) ?? [];
     if (name === undefined || stored!.harm !== undefined) return;

@@ -12,6 +12,7 @@ import {
   readCatalog,
   type Span,
   type Timeline,
+  UnreadableError,
 } from "../../../../src/storage/archive/index.ts";
 import { lastMsOf, objectsOf } from "../../../../src/storage/archive/timeline.ts";
 import type { Moment } from "./cluster.ts";
@@ -204,7 +205,7 @@ export class Judge {
   async #isForVerify(timeline: Timeline, { beganMs }: Process): Promise<boolean> {
     const isUnseen = (neededForLatest(timeline) ?? []).some(({ name }) => {
       const { harm } = this.#restorer.store.objects.get(name)!;
-      return harm !== undefined && (harm.kind === "rot" || harm.atMs <= beganMs + MINUTE_MS);
+      return harm?.kind === "rot" || (harm?.kind === "cut" && harm.atMs <= beganMs + MINUTE_MS);
     });
     const reachable = [...(await this.#restorer.reachable(timeline))];
     return isUnseen && !reachable.some(({ index }) => index === timeline.lastIndex);
@@ -277,6 +278,7 @@ export class Judge {
     this.restores++;
     return restore().catch((error: unknown) => {
       if (error instanceof ArchiveError) return error;
+      if (error instanceof UnreadableError) return new ArchiveError("damaged", error.message);
       throw error;
     });
   }

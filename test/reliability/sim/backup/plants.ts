@@ -86,8 +86,8 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       "backup-size-ignored",
       "an object counts if its name is listed",
       "apps/backup/destination.ts",
-      "(sizes.get(name) ?? 0) < bytes",
-      "!sizes.has(name)",
+      "stored.bytes >= object.bytes",
+      "true",
     ),
   ),
   ...under(
@@ -323,6 +323,47 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       `${COMMANDS}/new-revision.ts`,
       "REVISIONS_PER_MS_MAX = 200",
       "REVISIONS_PER_MS_MAX = 0",
+    ),
+  ),
+  ...under(
+    ["archive", "stop"],
+    plant(
+      "backup-list-reads-nothing",
+      "an archived object counts because it is listed",
+      "apps/backup/destination.ts",
+      "if (unreadable !== undefined) losses.push(unreadable);",
+      "",
+    ),
+    plant(
+      "backup-start-reads-nothing",
+      "a new process builds on an archived snapshot",
+      "apps/backup/destination.ts",
+      "if (unreadable !== undefined) return lost(unreadable);",
+      "",
+    ),
+    plant(
+      "backup-storage-class-ignored",
+      "an archived segment is found only when its turn comes",
+      "apps/backup/read-check.ts",
+      "[snapshots, suspects, segments]",
+      "[snapshots, segments]",
+    ),
+  ),
+  ...under(
+    "test/reliability/backup/users.test.ts",
+    plant(
+      "backup-root-keeps-files",
+      "the service cannot read what root has written",
+      `${STORES}/file-owners.ts`,
+      "if (made.uid !== 0) return;",
+      "return;",
+    ),
+    plant(
+      "backup-stopped-by-folder",
+      "a folder of another user ends the service",
+      `${STORES}/folder.ts`,
+      "search.onRefusal === undefined",
+      "true",
     ),
   ),
   ...under(

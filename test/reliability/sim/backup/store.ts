@@ -12,8 +12,8 @@ export interface Stored {
   /** The time of the upload by the store's clock, and by the true clock. */
   readonly storedMs: number;
   readonly trueMs: number;
-  /** Set if the bytes are no longer those that were written. */
-  readonly harm?: { readonly kind: "cut" | "rot"; readonly atMs: number };
+  /** Set if the bytes are no longer those that were written, or cannot be read. */
+  readonly harm?: { readonly kind: "cut" | "rot" | "archived"; readonly atMs: number };
 }
 
 /**
@@ -62,7 +62,12 @@ export class Store implements ObjectStore {
     this.#enter();
     const stored = this.#find(name);
     if (stored === undefined) throw new StoreError("missing", `${name} is missing`);
+    if (stored.harm?.kind === "archived") throw new StoreError("refused", `${name} is archived`);
     yield stored.bytes;
+  }
+
+  async peek(name: string): Promise<void> {
+    await buffer(this.get(name));
   }
 
   async sizeOf(name: string): Promise<number | undefined> {
@@ -72,9 +77,9 @@ export class Store implements ObjectStore {
 
   async *list(prefix: string, _?: AbortSignal, after = ""): AsyncIterable<StoredObject> {
     this.#enter();
-    for (const [name, { bytes, storedMs }] of this.objects) {
+    for (const [name, { bytes, storedMs, harm }] of this.objects) {
       if (!name.startsWith(prefix) || name <= after || this.#find(name) === undefined) continue;
-      yield { name, bytes: bytes.length, storedMs };
+      yield { name, bytes: bytes.length, storedMs, looksUnreadable: harm?.kind === "archived" };
     }
   }
 
