@@ -51,3 +51,12 @@ groups:
           description: >-
             The process stores a new snapshot by itself, but earlier moments may be lost; `quordutl backup verify` tells which. Find
             out what deleted the object, for example a lifecycle rule of the bucket.
+
+      - alert: QuordBackupDestinationIsShared
+        expr: quord_backup_destination_shared == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "The destination of the backup {{ $labels.job }} has backups of unrelated clusters."
+          description: >-
+            Two servers with the same cluster id write there, or the cluster has lost its data and begun empty. `quordutl backup list`
+            shows the timelines of each, and a restore needs --timeline. Give each cluster a destination of its own.

@@ -63,3 +63,14 @@ tests:
       - expr: count by (job, instance) (ALERTS{alertname="QuordBackupHasLostObjects", alertstate="firing"})
         eval_time: 5m
         exp_samples: [{ labels: '{job="quord-backup", instance="b"}', value: 1 }]
+
+  - name: a shared destination alerts at once
+    interval: 1m
+    input_series:
+      - { series: 'quord_backup_destination_shared{job="quord-backup", instance="b"}', values: 0 1 }
+    alert_rule_test:
+      - { alertname: QuordBackupDestinationIsShared, eval_time: 0m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, instance) (ALERTS{alertname="QuordBackupDestinationIsShared", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{ labels: '{job="quord-backup", instance="b"}', value: 1 }]

@@ -4,6 +4,7 @@ import {
   type Archive,
   ArchiveError,
   type Catalog,
+  type CatalogOptions,
   checkKeys,
   gapText,
   neededForLatest,
@@ -12,10 +13,13 @@ import {
   readLogTail,
   Retention,
   RunWriter,
+  sharingWarning,
+  type SnapshotFacts,
   StoreError,
   type Timeline,
   UnreadableError,
 } from "../../storage/archive/index.ts";
+import { claimTimeline, type Identify, readIdentity } from "./ownership.ts";
 import { checkStoreAnswers, ReadCheck, SEGMENT_READS } from "./read-check.ts";
 import type { Clocks, Parent } from "./steps/context.ts";
 import type { Event, Found, Listing, Newest, StoreEffect } from "./steps/events.ts";
@@ -33,6 +37,7 @@ export interface DestinationOptions {
   readonly isOnce: boolean;
   readonly logger: Logger;
   readonly clocks: () => Clocks;
+  readonly identify: Identify;
 }
 
 /** Carries out the effects that concern the archive, and returns each result as an event. */
@@ -48,6 +53,8 @@ export class Destination {
   #found: Catalog | undefined;
   /** The last warning about the retention, kept so that the same warning is not logged twice. */
   #warning: string | undefined;
+  /** The snapshot whose timeline was claimed last, so that a repeated upload lists nothing. */
+  #claimed: SnapshotFacts | undefined;
 
   constructor(options: DestinationOptions) {
     const { archive, retentionMs: keepMs, mayShorten, isOnce } = options;
@@ -87,6 +94,7 @@ export class Destination {
         };
       case "put-snapshot": {
         const { writer, file, facts } = effect;
+        await this.#claim(writer, facts);
         return { kind: "stored", object: await writer.putSnapshot(file.chunks(), facts) };
       }
       case "probe": {
@@ -112,10 +120,10 @@ export class Destination {
   }
 
   /** The backup goes on without the folders that another user has left. */
-  async #readCatalog(writer?: bigint): Promise<Catalog> {
+  async #readCatalog(options: CatalogOptions = {}): Promise<Catalog> {
     let error: StoreError | undefined;
     const catalog = await readCatalog(this.#archive, {
-      writer,
+      ...options,
       onRefusal: (one) => (error ??= one),
     });
     if (error !== undefined)
@@ -124,17 +132,25 @@ export class Destination {
   }
 
   async #open(writer: bigint | undefined): Promise<Found> {
-    const catalog = (this.#found = await this.#readCatalog(writer));
+    const catalog = (this.#found = await this.#readCatalog({ writer }));
     checkKeys(this.#archive, catalog);
     const { clusterId, timelines } = catalog;
     const newest = timelines.at(-1);
     if (newest === undefined) return { clusterId, newest };
     const { lastMs, lastRevision } = newest;
     const othersMs = timelines.slice(0, -1).map((other) => other.lastMs);
-    return {
-      clusterId,
-      newest: { lastMs, lastRevision, othersMs, ...(await this.#endOf(newest)) },
-    };
+    const end = await this.#endOf(newest);
+    const alone = end.tail === undefined ? newest.snapshots.at(-1) : undefined;
+    const identity = alone && (await readIdentity(this.#archive, alone));
+    const sharing = sharingWarning(catalog);
+    return { clusterId, newest: { lastMs, lastRevision, othersMs, identity, sharing, ...end } };
+  }
+
+  async #claim({ run }: RunWriter, facts: SnapshotFacts): Promise<void> {
+    if (this.#claimed === facts) return;
+    const claim = { timeline: run.timeline, facts, identify: this.#options.identify };
+    await claimTimeline(this.#archive, await this.#readCatalog({ only: run.clusterId }), claim);
+    this.#claimed = facts;
   }
 
   async #endOf(timeline: Timeline): Promise<Pick<Newest, "needed" | "loss" | "tail">> {
@@ -201,7 +217,7 @@ export class Destination {
     // Objects are missing. The destination may have been replaced by a backup of another cluster,
     // for which `readCatalog` throws.
     const { id, clusterId } = objects.at(-1)!.run;
-    const { timelines } = await this.#readCatalog(clusterId);
+    const { timelines } = await this.#readCatalog({ writer: clusterId });
     const timeline = timelines.find(({ segments }) => segments.some(({ run }) => run.id === id));
     return { losses, snapshot: timeline?.snapshots.at(-1) };
   }
@@ -213,7 +229,7 @@ export class Destination {
     const { deleted, refusal, warning } = pruned;
     this.#warn(warning);
     if (deleted.length > 0) logger.info("deleted expired objects", { objects: deleted.length });
-    return { kind: "pruned", refusal };
+    return { kind: "pruned", refusal, sharing: sharingWarning(catalog) };
   }
 
   #pathOf({ name }: DataObject): string {

@@ -16,6 +16,7 @@ import {
   throwUndecodable,
   within,
 } from "../../client/core/index.ts";
+import type { Identity } from "../../storage/archive/index.ts";
 import { fetchSnapshot } from "./snapshot-file.ts";
 import type { Batch, Failure, SnapshotFile } from "./steps/events.ts";
 
@@ -30,6 +31,8 @@ export interface Access extends Credentials, Pick<ClientOptions, "dial"> {
 
 /** A member commits its page file before a snapshot, which may take long on a busy disk. */
 const SNAPSHOT_SILENCE_MS = 60_000;
+/** The id becomes a part of a name in the destination, so no other text is taken. */
+const DIRECTORY_ID = /^[\da-f]{16}$/;
 
 /**
  * One connection to one member. It never reconnects, so all its data comes from one member process,
@@ -42,6 +45,7 @@ export class Link {
   readonly #ended = new AbortController();
   readonly #signal: AbortSignal;
   #holders = 1;
+  #server: Identity["server"];
 
   constructor(endpoint: string, { timeoutMs, dial, ...user }: Access, signal: AbortSignal) {
     this.#timeoutMs = timeoutMs;
@@ -72,7 +76,9 @@ export class Link {
         const deadline = Deadline.in(leftMs);
         const response = await this.#wait(stream.next(), deadline, silent);
         if (response === undefined) throw new Error("the member has ended the stream");
-        const { header, revision, confirmedIndex } = response;
+        const { header, revision, confirmedIndex, directoryId: directory } = response;
+        if (DIRECTORY_ID.test(directory))
+          this.#server = { member: header.memberId.toString(16), directory };
         leftMs = confirmedIndex > 0 ? this.#timeoutMs : deadline.remainingMs!;
         settings ??= present(response.settings, backup.entries, "its settings");
         const entries = entriesOf(response);
@@ -96,9 +102,10 @@ export class Link {
    * Fetches a snapshot into a file in `directory`. The connection stays open until the snapshot has
    * arrived, even if `close` is called earlier.
    */
-  snapshot(directory: string): Promise<SnapshotFile> {
+  async snapshot(directory: string): Promise<SnapshotFile> {
     this.#holders++;
-    return fetchSnapshot(this.#snapshotPieces(), directory).finally(() => this.close());
+    const file = await fetchSnapshot(this.#snapshotPieces(), directory).finally(() => this.close());
+    return { ...file, identity: { ...file.identity, server: this.#server } };
   }
 
   close(): void {

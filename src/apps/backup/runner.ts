@@ -2,12 +2,16 @@ import { after, type Timer } from "../../common/timers/index.ts";
 import { Destination, type DestinationOptions } from "./destination.ts";
 import { followKeyFile } from "./key-file.ts";
 import { type Access, failureOf, Link } from "./link.ts";
+import type { Identify } from "./ownership.ts";
+import { identifyStored } from "./snapshot-file.ts";
 import { Backup } from "./steps/backup.ts";
 import type { Settings } from "./steps/context.ts";
 import type { Batch, Effect, Event, SnapshotFile } from "./steps/events.ts";
 import type { Status } from "./steps/status.ts";
 
-export interface RunnerOptions extends Omit<Settings, "keyId" | "newWriter">, DestinationOptions {
+export interface RunnerOptions
+  extends Omit<Settings, "keyId" | "newWriter">,
+    Omit<DestinationOptions, "identify"> {
   readonly access: Access;
   readonly tempDir: string;
 }
@@ -33,7 +37,8 @@ export class Runner {
   constructor(options: RunnerOptions) {
     this.#options = options;
     const archive = { ...options.archive, signal: this.#ended.signal };
-    const destination = (this.#destination = new Destination({ ...options, archive }));
+    const identify: Identify = (file) => identifyStored(file, options);
+    const destination = (this.#destination = new Destination({ ...options, archive, identify }));
     const newWriter = destination.newWriter.bind(destination);
     this.#backup = new Backup(
       { ...options, keyId: archive.keys[0]?.id, newWriter },

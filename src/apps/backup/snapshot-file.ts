@@ -1,10 +1,14 @@
-import { createHash, randomUUID } from "node:crypto";
+import { createHash, hash, randomUUID } from "node:crypto";
 import { type FileHandle, open, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { allocBytes, EMPTY_BYTES, equalBytes, systemErrorText } from "../../common/base/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import { type Identity, StoreError } from "../../storage/archive/index.ts";
+import type { Db } from "../../storage/bolt/index.ts";
 import { nodeFileIo, PageFile, withPages } from "../../storage/disk/index.ts";
-import { storedRevisionOf } from "../../storage/mvcc/index.ts";
+import { readMain, readSub, revisionKey, storedRevisionOf } from "../../storage/mvcc/index.ts";
 import { storedIndexOf } from "../../state/apply/index.ts";
+import { oldestTimeOf } from "../../state/times/index.ts";
 import type { SnapshotFile } from "./steps/events.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -14,6 +18,8 @@ const CACHE_BYTES = 1024 * 1024;
  * log of a member on the same disk would wait behind them.
  */
 const SYNC_BYTES = 4 * 1024 * 1024;
+/** The ratio of two sampled revisions. A billion revisions give 375 samples, and 2^53 give 700. */
+const SAMPLE_RATIO = 1.05;
 
 /**
  * Stores the pieces of a snapshot in a temporary file, and checks them against the SHA-256 in the
@@ -21,18 +27,51 @@ const SYNC_BYTES = 4 * 1024 * 1024;
  * only from the complete snapshot, and a slow destination must not keep the member from reusing
  * pages. The file is unlinked at once, so a killed process leaves no copy on the disk.
  */
-export async function fetchSnapshot(
+export function fetchSnapshot(
   pieces: AsyncIterable<Uint8Array>,
   directory: string,
 ): Promise<SnapshotFile> {
+  return keep(checked(pieces), directory);
+}
+
+/**
+ * The identity of a snapshot from the destination. Undefined, with a warning, if it is damaged or
+ * `tempDir` has no space for it: that must not keep the next snapshot from being stored.
+ */
+export async function identifyStored(
+  chunks: AsyncIterable<Uint8Array>,
+  { tempDir, logger }: { readonly tempDir: string; readonly logger: Logger },
+): Promise<Identity | undefined> {
+  try {
+    const file = await keep(chunks, tempDir);
+    await file.close();
+    return file.identity;
+  } catch (error) {
+    if (error instanceof StoreError) throw error;
+    logger.warn("cannot check whether an earlier snapshot is of this cluster", { error });
+    return undefined;
+  }
+}
+
+async function* checked(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const sum = createHash("sha256");
+  let last = EMPTY_BYTES;
+  for await (const piece of pieces) {
+    sum.update(last);
+    yield (last = piece);
+  }
+  if (!equalBytes(sum.digest(), last)) throw new Error("the snapshot has a wrong checksum");
+}
+
+async function keep(pieces: AsyncIterable<Uint8Array>, directory: string): Promise<SnapshotFile> {
   const path = join(directory, `quord-backup-${randomUUID()}`);
   let file: FileHandle | undefined;
   try {
     const opened = (file = await open(path, "wx+", 0o600));
     await unlink(path);
     const timeMs = await store(pieces, opened);
-    const position = await positionOf(path, opened);
-    return { ...position, timeMs, chunks: () => chunksOf(opened), close: () => opened.close() };
+    const facts = await factsOf(path, opened);
+    return { ...facts, timeMs, chunks: () => chunksOf(opened), close: () => opened.close() };
   } catch (error) {
     await file?.close();
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
@@ -44,39 +83,55 @@ export async function fetchSnapshot(
 }
 
 async function store(pieces: AsyncIterable<Uint8Array>, file: FileHandle): Promise<number> {
-  const hash = createHash("sha256");
   let timeMs = 0;
-  let last = EMPTY_BYTES;
   let unsynced = 0;
-  async function* hashed(): AsyncIterable<Uint8Array> {
+  async function* synced(): AsyncIterable<Uint8Array> {
     for await (const piece of pieces) {
       timeMs ||= Date.now();
-      hash.update(last);
-      yield (last = piece);
+      yield piece;
       unsynced += piece.length;
       if (unsynced < SYNC_BYTES) continue;
       await file.datasync();
       unsynced = 0;
     }
   }
-  await writeFile(file, hashed());
-  if (!equalBytes(hash.digest(), last)) throw new Error("the snapshot has a wrong checksum");
+  await writeFile(file, synced());
   return timeMs;
 }
 
-async function positionOf(
+async function factsOf(
   path: string,
   { fd }: FileHandle,
-): Promise<Pick<SnapshotFile, "index" | "revision">> {
+): Promise<Pick<SnapshotFile, "index" | "revision" | "identity">> {
   const io = { ...nodeFileIo, open: async () => fd, close: async () => {} };
   const pages = await PageFile.open(path, { io, cacheBytes: CACHE_BYTES });
   try {
     const db = await pages.openDb();
     const read = () => ({ index: storedIndexOf(db), revision: storedRevisionOf(db) });
-    return await withPages(pages, read);
+    const position = await withPages(pages, read);
+    const changes = await sampleChanges(pages, db);
+    const oldest = await withPages(pages, () => oldestTimeOf(db));
+    return { ...position, identity: { oldest, changes } };
   } finally {
     await pages.close();
   }
+}
+
+/** All snapshots are sampled at the same revisions, so that their samples can be compared. */
+async function sampleChanges(pages: PageFile, db: Db): Promise<Identity["changes"]> {
+  const changes: Record<string, string> = {};
+  const sample = (revision: number): boolean => {
+    const cursor = db.bucket("key").cursor();
+    if (!cursor.seek(revisionKey(revision, 0))) return false;
+    const at = `${readMain(cursor.key)}.${readSub(cursor.key)}`;
+    // The bump of a restore leaves an empty record, which is the same in all clusters.
+    if (cursor.value.length > 0) changes[at] ??= hash("sha256", cursor.value).slice(0, 12);
+    return true;
+  };
+  for (let next = 2; Number.isSafeInteger(next); next = Math.ceil(next * SAMPLE_RATIO)) {
+    if (!(await withPages(pages, () => sample(next)))) break;
+  }
+  return changes;
 }
 
 async function* chunksOf(file: FileHandle): AsyncIterable<Uint8Array> {

@@ -30,6 +30,8 @@ export interface ApiServerOptions {
   readonly timeText: (ms: number) => string;
   /** A random number in [0, 1). */
   readonly random: () => number;
+  /** Returns the random id of the data directory, if it has one. */
+  readonly directoryId?: (() => string | undefined) | undefined;
   readonly electionMs: number;
   /** The interval of progress notifications to idle watches that have asked for them. */
   readonly progressIntervalMs: number;

@@ -57,6 +57,8 @@ export interface ContextOptions {
   readonly logger: BasicLogger;
   readonly timeText: (ms: number) => string;
   readonly newValidator: () => SchemaPort;
+  /** Returns the random id of the data directory, if it has one. */
+  readonly directoryId?: (() => string | undefined) | undefined;
   /** Names of all gRPC services, for reflection. */
   readonly serviceNames: readonly string[];
 }
@@ -73,6 +75,7 @@ export class HandlerContext {
   readonly memory: MemoryPort;
   readonly logger: BasicLogger;
   readonly timeText: (ms: number) => string;
+  readonly directoryId: ContextOptions["directoryId"];
   readonly health: Health;
   readonly activity: Activity;
   readonly serviceNames: readonly string[];
@@ -101,6 +104,7 @@ export class HandlerContext {
     this.memory = options.memory;
     this.logger = options.logger;
     this.timeText = options.timeText;
+    this.directoryId = options.directoryId;
     this.health = new Health(options.logger);
     this.serviceNames = options.serviceNames;
     this.policies = new PolicySet(member);

@@ -86,6 +86,11 @@ export class DirectoryGuard implements Guard {
     return this.#remember(this.#known.id, this.#known.own);
   }
 
+  /** Undefined for a directory that was in use before it got an id. */
+  get directoryId(): string | undefined {
+    return this.#known.own === UNKNOWN_DIRECTORY ? undefined : this.#known.own;
+  }
+
   get text(): string {
     return directoriesToText(this.#known);
   }

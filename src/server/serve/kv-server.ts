@@ -13,6 +13,8 @@ export interface KvServerOptions
   extends Omit<BootOptions, "onRevision" | "onRestored" | "refusalOfRoot"> {
   readonly memory: MemoryPort;
   readonly credentials: CredentialsPort;
+  /** Returns the random id of the data directory, if it has one. */
+  readonly directoryId?: () => string | undefined;
   /** Takes the audit lines; by default they go to the outputs of the logger. */
   readonly audit?: AuditPort;
   /**
@@ -115,6 +117,7 @@ function newApi(member: Member, options: KvServerOptions, host: Host): ApiServer
     limits: { txnOpsMax, requestBytesMax, quotaBytes, stopsOnDefragment },
     memory,
     credentials,
+    directoryId: options.directoryId,
     newValidator: () => new Validator(),
     logger,
     audit: options.audit ?? new AuditLog(logger.sinks),

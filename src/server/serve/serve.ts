@@ -182,7 +182,8 @@ async function openServer(
   spareMemory.bytesMax = memory.spareBytes;
   const fitting = { ...config, ...memory.fit(config) };
   await guard.read(dir.wal);
-  const server = await KvServer.open(dir, { ...options, config: fitting }, machine());
+  const directoryId = (): string | undefined => guard.directoryId;
+  const server = await KvServer.open(dir, { ...options, config: fitting, directoryId }, machine());
   await guard.begin(server.member.ids.memberId, server.member.raftStatus().term);
   return server;
 }

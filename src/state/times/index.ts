@@ -6,4 +6,4 @@
  */
 export type { Origin } from "./row.ts";
 export { type Moment, revisionAges, revisionAt, revisionSince } from "./search.ts";
-export { ROW_COST, storeOrigin, Times, TIMES_BUCKET } from "./times.ts";
+export { oldestTimeOf, ROW_COST, storeOrigin, Times, TIMES_BUCKET } from "./times.ts";

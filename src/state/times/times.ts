@@ -46,6 +46,13 @@ export function storeOrigin(db: Db, revision: number, origin: Origin): void {
   db.bucket(TIMES_BUCKET).put(rowKey(revision), new RowWriter(revision, origin).value);
 }
 
+/** The first revision in a database whose time is stored, if there is one. Throws PageMiss. */
+export function oldestTimeOf(db: Db): { revision: number; timeMs: number } | undefined {
+  const cursor = db.bucket(TIMES_BUCKET).cursor();
+  const row = cursor.seek(rowKey(1)) ? readRow(copyBytes(cursor.key), cursor.value) : undefined;
+  return row && { revision: row.first, timeMs: timesIn(cursor.value)[0]! };
+}
+
 /** The origins of the store's revisions, in rows. Memory has only the bounds of each row. */
 export class Times {
   readonly #store: Store;

@@ -10,7 +10,14 @@
  */
 export { StoreError } from "../object-store/index.ts";
 export { type Archive, ARCHIVE_FLAGS, type ArchiveOptions, openArchive } from "./archive.ts";
-export { type Catalog, checkKeys, hasBackups, isListed, readCatalog } from "./catalog.ts";
+export {
+  type Catalog,
+  type CatalogOptions,
+  checkKeys,
+  hasBackups,
+  isListed,
+  readCatalog,
+} from "./catalog.ts";
 export { advancing, isSameEntry, readEntries, readLogTail, type LogTail } from "./entries.ts";
 export { ArchiveError, UnreadableError } from "./errors.ts";
 export { withFallback } from "./fallback.ts";
@@ -18,6 +25,21 @@ export { type KeyNeed, keyNeedsOf } from "./plans/key-needs.ts";
 export { type Absence, absencesOf } from "./plans/losses.ts";
 export { readKeysAgain } from "./keys.ts";
 export type { DataObject, Segment, Snapshot } from "./names.ts";
+export {
+  compareChanges,
+  type Identity,
+  type KnownOwner,
+  matchOwner,
+  NO_IDENTITY,
+} from "./plans/identity.ts";
+export {
+  FIRST_OWNER,
+  isRestoredHere,
+  ownersOf,
+  recordedOwners,
+  rootOf,
+  sharingWarning,
+} from "./plans/owners.ts";
 export { cutsAt } from "./plans/places.ts";
 export { type Now, Retention } from "./pruning.ts";
 export { writeRecord } from "./records.ts";
@@ -31,5 +53,5 @@ export { neededForLatest } from "./plans/route.ts";
 export { CLOCK_ERROR_MS_MAX } from "./plans/succession.ts";
 export { retentionText } from "./plans/retention-record.ts";
 export { RunWriter, type SegmentFacts, type SnapshotFacts } from "./run-writer.ts";
-export { hasLog, readSnapshot, type ReplaySettings } from "./snapshot.ts";
+export { hasLog, readDescription, readSnapshot, type ReplaySettings } from "./snapshot.ts";
 export type { Gap, Span, Timeline } from "./timeline.ts";

@@ -2,13 +2,21 @@ import { StoreError } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import type { Catalog } from "./catalog.ts";
 import { type DataObject, PREFIX } from "./names.ts";
-import { recordName, type RetentionRecord, rulingRetention, writeRecord } from "./records.ts";
+import {
+  type OwnerRecord,
+  recordName,
+  type RetentionRecord,
+  rulingRetention,
+  writeRecord,
+} from "./records.ts";
+import { rootOf, timelinesToPrune } from "./plans/owners.ts";
 import { planRetention } from "./plans/retention.ts";
 import {
   type RetentionOptions,
   type EffectiveRetention,
   settleRetention,
 } from "./plans/retention-record.ts";
+import { objectsOf } from "./timeline.ts";
 
 /** One instant on the machine's clock, and on one that does not jump (`performance.now()`). */
 export interface Now {
@@ -68,7 +76,10 @@ export class Retention {
     return settled;
   }
 
-  /** Deletes what has expired, and what killed uploads left. `timeline` is the caller's own. */
+  /**
+   * Deletes what has expired, and what killed uploads left. `timeline` is the caller's own, and the
+   * timelines of other owners are left alone.
+   */
   async prune(archive: Archive, catalog: Catalog, now: Now, timeline?: string): Promise<Pruned> {
     const { store, signal } = archive;
     // On a full destination, the record can be written only after the deletions have freed space.
@@ -78,10 +89,14 @@ export class Retention {
       if (!isFull) throw error;
       return this.#settle(catalog, now);
     });
-    const { keepMs } = settled;
+    const timelines = timelinesToPrune(catalog, timeline);
+    // Another owner may have shortened the recorded retention, so only a given one can be trusted.
+    const isInDoubt =
+      timelines.length < catalog.timelines.length && this.#options.keepMs === undefined;
+    const keepMs = Math.max(settled.keepMs, isInDoubt ? longestRecordedMs(catalog) : 0);
     if (keepMs === Infinity) return { ...settled, deleted: [], refusal: undefined };
     const nowMs = this.#measuredMs(now, keepMs);
-    const deleted = planRetention(catalog, { keepMs, nowMs, timeline });
+    const deleted = planRetention({ ...catalog, timelines }, { keepMs, nowMs, timeline });
     let refusal: StoreError | undefined;
     const note = (error: unknown): void => {
       if (!(error instanceof StoreError && error.problem === "refused")) throw error;
@@ -94,6 +109,8 @@ export class Retention {
       await store.delete(names, signal).catch(note);
     }
     await store.delete(outdatedRecords(catalog), signal).catch(note);
+    const gone = new Set(refusal === undefined ? deleted : []);
+    await store.delete(unusedOwnerRecords(catalog, gone, nowMs), signal).catch(note);
     await store.sweep(PREFIX, nowMs - UPLOAD_MS_MAX, signal).catch(note);
     if (isFull) await this.remember(archive, catalog, now);
     return { ...settled, deleted, refusal };
@@ -122,4 +139,23 @@ function outdatedRecords({ records }: Catalog): string[] {
   const restores = records.filter((record) => record.kind === "restore");
   const highestFirst = restores.toSorted((a, b) => b.revision - a.revision);
   return highestFirst.slice(RESTORE_RECORDS_MAX).map(recordName);
+}
+
+function longestRecordedMs({ records }: Catalog): number {
+  const retentions = records.filter((record) => record.kind === "retention");
+  return Math.max(...retentions.map(({ keepMs }) => keepMs));
+}
+
+/** The names of the owner records whose timelines are gone, or never got their first snapshot. */
+function unusedOwnerRecords(
+  { records, timelines }: Catalog,
+  gone: ReadonlySet<DataObject>,
+  nowMs: number,
+): string[] {
+  const byRoot = Map.groupBy(timelines, rootOf);
+  const isUnused = ({ timeline, sinceMs }: OwnerRecord): boolean => {
+    const objects = byRoot.get(timeline)?.flatMap(objectsOf);
+    return objects?.every((object) => gone.has(object)) ?? sinceMs < nowMs - UPLOAD_MS_MAX;
+  };
+  return records.filter((record) => record.kind === "owner" && isUnused(record)).map(recordName);
 }

@@ -5,6 +5,7 @@
  *
  *   quord-v1/retention-v1-SERIAL-{KEEP,forever}-SINCE
  *   quord-v1/restore-v1-REVISION-FOUNDING-MEMBER
+ *   quord-v1/owner-v1-TIMELINE-OWNER-SINCE
  *
  * Records have no folder of their own: if root created that folder, the backup's user could not
  * write to it.
@@ -35,9 +36,22 @@ export interface RestoreRecord {
   readonly member: bigint;
 }
 
-export type ArchiveRecord = RetentionRecord | RestoreRecord;
+/** Whose a timeline is: see `plans/owners.ts`. */
+export interface OwnerRecord {
+  readonly kind: "owner";
+  readonly timeline: string;
+  /** Up to 16 hexadecimal digits. */
+  readonly owner: string;
+  /** When the record was written, in milliseconds since 1970. */
+  readonly sinceMs: number;
+}
+
+export type ArchiveRecord = RetentionRecord | RestoreRecord | OwnerRecord;
 
 export function recordName(record: ArchiveRecord): string {
+  if (record.kind === "owner") {
+    return `quord-v1/owner-v1-${record.timeline}-${record.owner}-${record.sinceMs}`;
+  }
   if (record.kind === "restore") {
     const { revision, founding, member } = record;
     return `quord-v1/restore-v1-${revision}-${founding.toString(16)}-${member.toString(16)}`;
@@ -48,6 +62,7 @@ export function recordName(record: ArchiveRecord): string {
 
 const RETENTION = /^quord-v1\/retention-v1-(\d{1,15})-(\d{1,15}|forever)-(\d{1,15})$/;
 const LATER_RETENTION = /^quord-v1\/retention-v(?!1-)\d+-/;
+const OWNER = /^quord-v1\/owner-v1-([\da-f]{12})-([\da-f]{1,16})-(\d{1,15})$/;
 const RESTORE = /^quord-v1\/restore-v1-(\d{1,15})-([\da-f]{1,16})-([\da-f]{1,16})$/;
 
 /**
@@ -63,6 +78,8 @@ export function parseRecord(name: string): ArchiveRecord | undefined {
     const keepMs = keep === "forever" ? Infinity : Number(keep);
     return { kind: "retention", serial: Number(serial), keepMs, sinceMs: Number(since) };
   }
+  const [, timeline = "", owner, written] = OWNER.exec(name) ?? [];
+  if (owner !== undefined) return { kind: "owner", timeline, owner, sinceMs: Number(written) };
   const [, revision, founding, member] = RESTORE.exec(name) ?? [];
   if (revision === undefined) return undefined;
   const ids = { founding: BigInt(`0x${founding}`), member: BigInt(`0x${member}`) };
@@ -79,7 +96,7 @@ export function rulingRetention(records: readonly ArchiveRecord[]): RetentionRec
 /** Stores a record in the destination. Fails with a `StoreError`. */
 export function writeRecord({ store, signal }: Archive, record: ArchiveRecord): Promise<void> {
   async function* content(): AsyncIterable<Uint8Array> {
-    yield textToBytes(`quord backup: a record of a ${record.kind}; its name is its content\n`);
+    yield textToBytes(`quord backup: a record (${record.kind}); its name is its content\n`);
   }
   return store.put(recordName(record), content(), signal);
 }

@@ -16,12 +16,9 @@ import {
   snapshotName,
 } from "./names.ts";
 import { encodeSegment } from "./segment.ts";
-import { encodeSnapshot, type ReplaySettings } from "./snapshot.ts";
+import { type Description, encodeSnapshot } from "./snapshot.ts";
 
-export interface SnapshotFacts extends SnapshotPosition {
-  /** Undefined for a server that ships no log. */
-  readonly settings: ReplaySettings | undefined;
-}
+export interface SnapshotFacts extends SnapshotPosition, Description {}
 
 /** Times are whole milliseconds. For entries without a timestamp, the writer uses its own clock. */
 export type SegmentFacts = Pick<SegmentPosition, "revision" | "earliestMs" | "latestMs">;
@@ -60,7 +57,7 @@ export class RunWriter {
   /** `file` has the format of `snapshot save`. If reading it throws, no object is stored. */
   async putSnapshot(file: Chunks, facts: SnapshotFacts): Promise<Snapshot> {
     const name = snapshotName(this.run, facts);
-    return (await this.#put(name, encodeSnapshot(file, facts.settings))) as Snapshot;
+    return (await this.#put(name, encodeSnapshot(file, facts))) as Snapshot;
   }
 
   /**

@@ -2,7 +2,7 @@
  * The content of a snapshot:
  *
  *   0   u32be  length of the description
- *   4   ...    the description, JSON: { "settings": ReplaySettings }, or {} for etcd
+ *   4   ...    the description, JSON: a `Description`
  *   ... ...    the file that `snapshot save` writes
  */
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
@@ -10,6 +10,7 @@ import { ByteStream, type Chunks } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import { damaged, readObject } from "./envelope.ts";
 import type { Snapshot } from "./names.ts";
+import type { Identity } from "./plans/identity.ts";
 
 /** The flags of the member that decide what an entry does. */
 export interface ReplaySettings {
@@ -24,10 +25,17 @@ const SETTING_TYPES: Readonly<Record<keyof ReplaySettings, string>> = {
   persistCheckpoints: "boolean",
 };
 
+export interface Description {
+  /** Undefined for a server that ships no log. */
+  readonly settings?: ReplaySettings | undefined;
+  /** quord before 0.4.0 wrote none. */
+  readonly identity?: Identity | undefined;
+}
+
 const DESCRIPTION_BYTES_MAX = 64 * 1024;
 
-export async function* encodeSnapshot(file: Chunks, settings: ReplaySettings | undefined): Chunks {
-  const description = textToBytes(JSON.stringify({ settings }));
+export async function* encodeSnapshot(file: Chunks, { settings, identity }: Description): Chunks {
+  const description = textToBytes(JSON.stringify({ settings, identity }));
   const length = Buffer.alloc(4);
   length.writeUInt32BE(description.length);
   yield Buffer.concat([length, description]);
@@ -55,17 +63,22 @@ export async function readSnapshot(archive: Archive, snapshot: Snapshot): Promis
 
 /** Whether the snapshot's server sent its log, so that entries after the snapshot should exist. */
 export async function hasLog(archive: Archive, snapshot: Snapshot): Promise<boolean> {
+  return (await readDescription(archive, snapshot)).settings !== undefined;
+}
+
+/** Reads only the beginning of the snapshot. Fails with an `ArchiveError` or a `StoreError`. */
+export async function readDescription(archive: Archive, snapshot: Snapshot): Promise<Description> {
   const stream = new ByteStream(readObject(archive, snapshot));
-  const { settings } = await takeDescription(archive, snapshot, stream);
+  const description = await takeDescription(archive, snapshot, stream);
   await stream.close();
-  return settings !== undefined;
+  return description;
 }
 
 async function takeDescription(
   archive: Archive,
   snapshot: Snapshot,
   stream: ByteStream,
-): Promise<{ settings?: ReplaySettings }> {
+): Promise<Description> {
   const head = Buffer.from(await stream.take(4));
   const length = head.length === 4 ? Math.min(head.readUInt32BE(), DESCRIPTION_BYTES_MAX) : 0;
   const description = parseDescription(await stream.take(length));
@@ -74,12 +87,15 @@ async function takeDescription(
   throw damaged(archive, snapshot, "it does not begin with the description of a snapshot");
 }
 
-function parseDescription(bytes: Uint8Array): { settings?: ReplaySettings } | undefined {
+function parseDescription(bytes: Uint8Array): Description | undefined {
   try {
-    const { settings } = JSON.parse(bytesToText(bytes));
-    if (settings === undefined) return {};
+    const { settings, identity: found } = JSON.parse(bytesToText(bytes));
+    const identity = found?.changes instanceof Object ? found : undefined;
+    if (settings === undefined) return { identity };
     const types = Object.entries(SETTING_TYPES);
-    return types.every(([name, type]) => typeof settings[name] === type) ? { settings } : undefined;
+    return types.every(([name, type]) => typeof settings[name] === type)
+      ? { settings, identity }
+      : undefined;
   } catch {
     return undefined;
   }

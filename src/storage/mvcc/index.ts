@@ -26,6 +26,7 @@ export {
   isTombstone,
   RevisionError,
   readMain,
+  readSub,
   revisionKey,
 } from "./records/revision.ts";
 export { storedRevisionOf } from "./restore.ts";

@@ -66,7 +66,7 @@ test("a list begins after a name, and has the server's dates", async (t) => {
   const page = says(200, `<ListBucketResult><Contents>${row}</Contents></ListBucketResult>`);
   const { store, requests } = await scripted(t, [page]);
   const objects = await Readable.from(store.list("", undefined, "x")).toArray();
-  assert.deepEqual(objects, [{ name: "y", bytes: 1, storedMs: 2000 }]);
+  assert.deepEqual(objects, [{ name: "y", bytes: 1, storedMs: 2000, looksUnreadable: false }]);
   assert.match(requests[0]!, /start-after=p%2Fx/);
 });
 

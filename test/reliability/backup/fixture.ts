@@ -35,13 +35,13 @@ export async function setUp(t: TestContext, size = 1, options: TestOptions = {})
   return { servers, clients, fixture, put };
 }
 
-class Fixture {
+export class Fixture {
   readonly folder = freshDir();
   readonly archive: Archive = openArchive(this.folder, { flags: {}, env: {} });
   /** While it is set, uploads fail in this way. */
   outage: StoreError["problem"] | undefined;
   uploads = 0;
-  /** The uploads of retention records, which a backup repeats if the first one is slow. */
+  /** The uploads of records, which a backup repeats if the first one is slow. */
   recordUploads = 0;
   /** Milliseconds by which the test has advanced the monotonic clock of its backups. */
   skippedMs = 0;
@@ -57,7 +57,7 @@ class Fixture {
       if (this.outage) throw new StoreError(this.outage, `the store is ${this.outage}`);
       await put(...args);
       this.uploads++;
-      if (args[0].startsWith("quord-v1/retention-")) this.recordUploads++;
+      if (/^quord-v1.(retention|owner)-/.test(args[0])) this.recordUploads++;
     };
   }
 

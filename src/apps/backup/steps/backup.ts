@@ -149,9 +149,15 @@ export class Backup {
     status.lastUploadMs = Math.min(newest.lastMs, clocks.wallMs);
     status.completeMs = clocks.nowMs - (clocks.wallMs - status.lastUploadMs);
     status.revision = newest.lastRevision;
+    this.#noteSharing(newest.sharing);
     this.#checker.inherit(newest);
     this.#prunedAt = this.#checker.base;
-    if (this.#prunedAt !== undefined) this.#snapshotter.inherit(this.#prunedAt);
+    if (this.#prunedAt !== undefined) this.#snapshotter.inherit(this.#prunedAt, newest.identity);
+  }
+
+  #noteSharing(warning: string | undefined): void {
+    if (warning !== undefined && !this.status.isShared) this.#context.logger.error(warning);
+    this.status.isShared = warning !== undefined;
   }
 
   #stored(object: DataObject): void {
@@ -198,8 +204,9 @@ export class Backup {
    * `--once`, but does not stop a continuous backup. A `refusal` to delete fails neither, because a
    * store may lock its objects on purpose.
    */
-  #pruned({ error, refusal }: Omit<Extract<Event, { kind: "pruned" }>, "kind">): void {
+  #pruned({ error, refusal, sharing }: Omit<Extract<Event, { kind: "pruned" }>, "kind">): void {
     const { status, logger } = this.#context;
+    if (error === undefined) this.#noteSharing(sharing);
     if ((error ?? refusal) !== undefined) {
       status.failures++;
       logger.warn("cannot delete expired objects", { error: error ?? refusal });

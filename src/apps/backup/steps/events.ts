@@ -5,6 +5,7 @@
 import type { api, Entry } from "../../../wire/proto/index.ts";
 import type {
   DataObject,
+  Identity,
   RunWriter,
   SegmentFacts,
   Snapshot,
@@ -85,7 +86,12 @@ export type Event =
   | { readonly kind: "stored"; readonly object: DataObject }
   | { readonly kind: "probed"; readonly isThere: boolean }
   | { readonly kind: "listed"; readonly listing: Listing }
-  | { readonly kind: "pruned"; readonly error?: Error; readonly refusal?: Error | undefined }
+  | {
+      readonly kind: "pruned";
+      readonly error?: Error;
+      readonly refusal?: Error | undefined;
+      readonly sharing?: Newest["sharing"];
+    }
   | { readonly kind: "store-failed"; readonly effect: StoreEffect; readonly error: StoreError };
 
 /** One response of a member. `proto/quordpb/backup.proto` explains the fields. */
@@ -117,6 +123,7 @@ export interface SnapshotFile {
    * write made after that time.
    */
   readonly timeMs: number;
+  readonly identity: Identity;
   /** Each call begins at the first byte. */
   chunks(): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
@@ -143,6 +150,10 @@ export interface Newest {
   readonly tail: LogTail | undefined;
   /** For each other timeline, the time of its last object. */
   readonly othersMs: readonly number[];
+  /** That of the newest snapshot, if it has one and the timeline has no `tail`. */
+  readonly identity: Identity | undefined;
+  /** A warning if the destination has the backups of unrelated clusters. */
+  readonly sharing: string | undefined;
 }
 
 export interface Listing {

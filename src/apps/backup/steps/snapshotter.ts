@@ -1,6 +1,9 @@
 import { assert, backoffMs } from "../../../common/base/index.ts";
 import {
   CLOCK_ERROR_MS_MAX,
+  compareChanges,
+  type Identity,
+  NO_IDENTITY,
   type ReplaySettings,
   type RunWriter,
   type Snapshot,
@@ -52,6 +55,8 @@ export class Snapshotter {
   #repair = { dueMs: -Infinity, count: 0 };
   /** The run for snapshots without a log. */
   #writer: RunWriter | undefined;
+  /** The identity of the newest snapshot. */
+  #identity: Identity = NO_IDENTITY;
 
   constructor(context: Context, checker: Checker) {
     this.#context = context;
@@ -62,11 +67,12 @@ export class Snapshotter {
     return this.#state.kind === "idle";
   }
 
-  inherit({ timeMs }: Snapshot): void {
+  inherit({ timeMs }: Snapshot, identity: Identity = NO_IDENTITY): void {
     const { clocks, settings, status } = this.#context;
     // A stored time from a clock that was ahead must not delay the next snapshot.
     this.#dueMs = clocks.nowMs + settings.snapshotIntervalMs - Math.abs(clocks.wallMs - timeMs);
     status.lastSnapshotMs = timeMs;
+    this.#identity = identity;
   }
 
   isDueBeside(shipper: Shipper): boolean {
@@ -145,6 +151,7 @@ export class Snapshotter {
     if (isFirst) shipper?.storedFirstSnapshot(snapshot);
     if (isFirst || request.settings === undefined) this.#noteComplete(request, file);
     status.lastSnapshotMs = snapshot.timeMs;
+    this.#identity = file.identity;
     if (this.#checker.base !== undefined && this.#checker.needsSnapshot) {
       this.#repair.dueMs = nowMs + backoffMs(REPAIR_BACKOFF, this.#repair.count++);
     }
@@ -166,7 +173,9 @@ export class Snapshotter {
     const { settings, logger, keyId } = this.#context;
     const { base, needsSnapshot } = this.#checker;
     const { index, revision } = file;
-    if (index === base?.index && revision === base.revision && !needsSnapshot) {
+    // Another server may have reached the same index and revision.
+    const isRelated = compareChanges(file.identity, this.#identity).different === 0;
+    if (isRelated && index === base?.index && revision === base.revision && !needsSnapshot) {
       logger.info("nothing has changed since the last snapshot", { revision });
       this.#noteComplete(request, file);
       this.#dueMs = request.askedMs + settings.snapshotIntervalMs;
@@ -176,7 +185,7 @@ export class Snapshotter {
     const run = this.#writer?.run;
     const goesOn =
       base && run?.id === base.run.id && index >= base.index && revision >= base.revision;
-    if (run === undefined || !goesOn || run.keyId !== keyId) {
+    if (run === undefined || !goesOn || !isRelated || run.keyId !== keyId) {
       this.#writer = settings.newWriter(request.clusterId);
     }
     this.#upload(this.#writer!, { request, file, entriesMs: 0 });
@@ -197,7 +206,7 @@ export class Snapshotter {
     // previous snapshot.
     const isNear = lastMs < file.timeMs + CLOCK_ERROR_MS_MAX || index === base?.index;
     const timeMs = Math.max(file.timeMs, entriesMs, isNear ? lastMs + 1 : 0);
-    const facts = { index, revision, timeMs, settings: request.settings };
+    const facts = { index, revision, timeMs, settings: request.settings, identity: file.identity };
     this.#context.emit({ kind: "put-snapshot", writer, file, facts });
     this.#state = { kind: "uploading", request, file };
   }

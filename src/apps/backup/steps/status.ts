@@ -38,6 +38,8 @@ export class Status {
    */
   mode: "searching" | "following" | "snapshots" = "searching";
   verdict: Verdict = { kind: "none" };
+  /** Whether the destination also has the backups of an unrelated cluster. */
+  isShared = false;
   bufferedBytes = 0;
   uploadedBytes = 0;
   failures = 0;
@@ -106,6 +108,11 @@ export class Status {
         "quord_backup_restorable",
         "Whether the checks find all objects that a restore of the latest state reads.",
         this.#restoreProblemAt(nowMs) === undefined,
+      ),
+      gauge(
+        "quord_backup_destination_shared",
+        "Whether the destination has backups of unrelated clusters with the same id.",
+        this.isShared,
       ),
       gauge("quord_backup_revision", "The newest stored revision.", this.revision),
       gauge("quord_backup_following", "Whether a member sends its log.", this.mode === "following"),

@@ -2,7 +2,12 @@
 import { textToBytes } from "../../../common/base/index.ts";
 import { Logger } from "../../../common/observe/index.ts";
 import type { Entry } from "../../../wire/proto/index.ts";
-import { type DataObject, type RunWriter, StoreError } from "../../../storage/archive/index.ts";
+import {
+  type DataObject,
+  NO_IDENTITY,
+  type RunWriter,
+  StoreError,
+} from "../../../storage/archive/index.ts";
 import { Backup } from "./backup.ts";
 import type { Clocks, Settings } from "./context.ts";
 import type { Effect, Event, Failure } from "./events.ts";
@@ -121,7 +126,7 @@ export class Fixture {
       case "identify":
         return { kind: "identified", clusterId: 1n };
       case "fetch": {
-        const file = { index, revision: index, timeMs: this.#clocks.wallMs };
+        const file = { index, revision: index, timeMs: this.#clocks.wallMs, identity: NO_IDENTITY };
         return { kind: "fetched", file } as Event;
       }
       case "open":

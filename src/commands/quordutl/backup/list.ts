@@ -5,7 +5,10 @@ import {
   gapText,
   type KeyNeed,
   keyNeedsOf,
+  ownersOf,
   retentionText,
+  rootOf,
+  sharingWarning,
   type Timeline,
 } from "../../../storage/archive/index.ts";
 import { defineSub } from "../define.ts";
@@ -41,7 +44,11 @@ quordutl backup list backups`,
     if (invocation.args.length !== 1)
       throw new Exit(EXIT.badArgs, "backup list needs one destination");
     invocation.context.requireFormat("simple", "json", "table");
-    await withSource(invocation, flags, (source) => source.utl.show(viewOf(source)));
+    await withSource(invocation, flags, (source) => {
+      const warning = sharingWarning(source.catalog);
+      if (warning !== undefined) source.utl.err(`Warning: ${warning}\n`);
+      source.utl.show(viewOf(source));
+    });
   },
 });
 
@@ -65,7 +72,12 @@ function keysOf(timeline: Timeline): KeyNeed[] {
   return keyNeedsOf(timeline).filter(({ keyIds }) => keyIds.some((id) => id !== "plain"));
 }
 
-function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Source): View {
+function viewOf({ archive, catalog }: Source): View {
+  const { clusterId, timelines, retention } = catalog;
+  const owners = ownersOf(catalog);
+  const isShared = new Set(timelines.map((one) => owners.get(rootOf(one)))).size > 1;
+  const ownerOf = (one: Timeline): string | undefined =>
+    isShared ? owners.get(rootOf(one)) : undefined;
   const zone = shownZone();
   const time = ({ timeMs }: Boundary) => formatTime(timeMs, zone);
   const lineOf = ({ from, to, gap }: Period): string => {
@@ -92,6 +104,7 @@ function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Sourc
         const { id, snapshots, segments } = timeline;
         const objects = `snapshots: ${snapshots.length}, segments of the log: ${segments.length}`;
         page.line(`Timeline ${id} (${objects}, ${formatBytes(bytesOf(timeline))})`);
+        if (isShared) page.line(`  owner ${ownerOf(timeline)}`);
         for (const period of periodsOf(timeline)) page.line(lineOf(period));
         for (const need of keysOf(timeline)) page.line(keyLineOf(need));
         if (snapshots.length === 0) page.line("  nothing can be restored: its snapshot is missing");
@@ -101,7 +114,7 @@ function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Sourc
       clusterId: cluster,
       // As in `--retention`, 0 means for ever.
       retentionSeconds: retention && (retention.keepMs === Infinity ? 0 : retention.keepMs / 1000),
-      timelines: timelines.map(jsonOf),
+      timelines: timelines.map((one) => ({ ...jsonOf(one), owner: ownerOf(one) })),
     }),
     table: () => ({
       header: ["timeline", "from revision", "to revision", "from", "to", "restorable"],

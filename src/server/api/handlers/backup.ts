@@ -93,6 +93,7 @@ class EntryStream {
     const fields = encodeBriefly(api.EntriesResponse, {
       header: context.header(),
       settings: this.#isFirst ? replaySettings(context) : undefined,
+      directoryId: this.#isFirst ? onlyDirectory(context) : "",
       revision,
       confirmedIndex: this.#confirmedIndex,
     });
@@ -119,6 +120,10 @@ class EntryStream {
     if ((await member.caughtUp()) === undefined) this.#confirmedIndex = member.state.appliedIndex;
     this.#isAsking = false;
   }
+}
+
+function onlyDirectory({ state, directoryId }: HandlerContext): string {
+  return state.members.allKnown().length === 1 ? (directoryId?.() ?? "") : "";
 }
 
 function replaySettings({ state, limits: { quotaBytes } }: HandlerContext): api.ReplaySettings {

@@ -1,6 +1,7 @@
 import type { Catalog } from "../catalog.ts";
 import { ArchiveError } from "../errors.ts";
 import type { DataObject, Snapshot } from "../names.ts";
+import { rivalsOf } from "./owners.ts";
 import { endOf, type Place, placesOfRevision, placesOfTime } from "./places.ts";
 import { type Route, routeTo } from "./route.ts";
 import { olderCandidates } from "./succession.ts";
@@ -57,9 +58,13 @@ export function planRestore(
     const what = `${catalog.url} has no timeline ${timelineId}`;
     throw new ArchiveError("uncovered", `${what}, but:${listOf(catalog.timelines)}`);
   }
+  const mustChoose = timelineId === undefined;
+  if (mustChoose && target.kind === "latest") checkOwner(catalog, timelines.at(-1)!, Infinity);
   const places = placesOf(timelines, target);
   if (places.length === 0) throw uncovered(catalog.url, timelines, target);
   const { timeline } = places.at(-1)!;
+  if (mustChoose)
+    checkOwner(catalog, timeline, target.kind === "time" ? target.timeMs : beganMs(timeline));
   const planOf = (place: Place): RestorePlan => planAt(place, target, isUsable);
   const plans = places.filter((place) => place.timeline === timeline).map(planOf);
   // Branches share the objects from before their fork.
@@ -73,6 +78,20 @@ export function planRestore(
   const mayBeEarlier = timeline.spans[0]!.first.timeMs > target.timeMs;
   if (plans.length > 1 || mayBeEarlier) throw new AmbiguousTime(target.timeMs, plans, mayBeEarlier);
   return plans[0]!;
+}
+
+const beganMs = ({ spans }: Timeline): number => spans[0]!.first.timeMs;
+
+/**
+ * Throws if the user may mean another cluster than that of `timeline`. One whose backups began
+ * after `askedMs` does not count, so a moment from before a lost disk needs no question.
+ */
+function checkOwner(catalog: Catalog, timeline: Timeline, askedMs: number): void {
+  const rivals = rivalsOf(catalog, timeline).filter((rival) => beganMs(rival) <= askedMs);
+  if (rivals.length === 0) return;
+  const what = `${catalog.url} has backups of unrelated clusters with the same id`;
+  const why = "two servers share it, or one began empty";
+  throw ambiguous(`${what}: ${why}`, [...rivals, timeline]);
 }
 
 function placesOf(timelines: readonly Timeline[], target: Target): Place[] {

@@ -1,4 +1,5 @@
 /** Decides whether a timeline has taken over from another one, as after a gap or a restore. */
+import type { SnapshotPosition } from "../names.ts";
 import { isWhole, lastIndexOf, lastMsOf, objectsOf, type Timeline } from "../timeline.ts";
 
 /** Clocks that work correctly differ by less than this. */
@@ -11,11 +12,16 @@ export const CLOCK_ERROR_MS_MAX = 60_000;
  */
 const FOUNDING_ENTRIES = 3;
 
+/** Whether a snapshot has more revisions than its log can have made. */
+export function looksRestored({ revision, index }: SnapshotPosition): boolean {
+  return revision > Math.max(1, index - FOUNDING_ENTRIES);
+}
+
 /** Whether `later` may come from a cluster that lost the data of `earlier` and started empty. */
 export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
   const [first] = later.snapshots;
   if (first === undefined || earlier.lastRevision <= 1) return false;
-  if (first.revision > Math.max(1, first.index - FOUNDING_ENTRIES)) return false;
+  if (looksRestored(first)) return false;
   if (earlier.lastRevision <= first.revision && earlier.lastIndex <= first.index) return false;
   // `earlier` must have been ahead before `later` began. A timeline that was written in parallel
   // may be ahead too, but only with objects from a later time.

@@ -1327,6 +1327,7 @@ export type EntriesResponse = {
   entries: Uint8Array;
   revision: number;
   confirmedIndex: number;
+  directoryId: string;
 };
 export const EntriesResponse: Schema<EntriesResponse> = message("quordpb.EntriesResponse", {
   header: required(one(1, ResponseHeader)),
@@ -1334,6 +1335,7 @@ export const EntriesResponse: Schema<EntriesResponse> = message("quordpb.Entries
   entries: bytes(3),
   revision: int64(4),
   confirmed_index: uint64(5),
+  directory_id: string(6),
 });
 
 export type ChangesRequest = {

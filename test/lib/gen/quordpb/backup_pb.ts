@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file quordpb/backup.proto.
  */
 export const file_quordpb_backup: GenFile = /*@__PURE__*/
-  fileDesc("ChRxdW9yZHBiL2JhY2t1cC5wcm90bxIHcXVvcmRwYiIkCg5FbnRyaWVzUmVxdWVzdBISCgpmcm9tX2luZGV4GAEgASgEIqYBCg9FbnRyaWVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEikKCHNldHRpbmdzGAIgASgLMhcucXVvcmRwYi5SZXBsYXlTZXR0aW5ncxIPCgdlbnRyaWVzGAMgASgMEhAKCHJldmlzaW9uGAQgASgDEhcKD2NvbmZpcm1lZF9pbmRleBgFIAEoBCJ3Cg5SZXBsYXlTZXR0aW5ncxIdChVsZWFzZV90dGxfc2Vjb25kc19taW4YASABKAMSFAoMbGVhcm5lcnNfbWF4GAIgASgNEhsKE3BlcnNpc3RfY2hlY2twb2ludHMYAyABKAgSEwoLcXVvdGFfYnl0ZXMYBCABKAMySAoGQmFja3VwEj4KB0VudHJpZXMSFy5xdW9yZHBiLkVudHJpZXNSZXF1ZXN0GhgucXVvcmRwYi5FbnRyaWVzUmVzcG9uc2UwAWIGcHJvdG8z", [file_etcdserverpb_header]);
+  fileDesc("ChRxdW9yZHBiL2JhY2t1cC5wcm90bxIHcXVvcmRwYiIkCg5FbnRyaWVzUmVxdWVzdBISCgpmcm9tX2luZGV4GAEgASgEIrwBCg9FbnRyaWVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEikKCHNldHRpbmdzGAIgASgLMhcucXVvcmRwYi5SZXBsYXlTZXR0aW5ncxIPCgdlbnRyaWVzGAMgASgMEhAKCHJldmlzaW9uGAQgASgDEhcKD2NvbmZpcm1lZF9pbmRleBgFIAEoBBIUCgxkaXJlY3RvcnlfaWQYBiABKAkidwoOUmVwbGF5U2V0dGluZ3MSHQoVbGVhc2VfdHRsX3NlY29uZHNfbWluGAEgASgDEhQKDGxlYXJuZXJzX21heBgCIAEoDRIbChNwZXJzaXN0X2NoZWNrcG9pbnRzGAMgASgIEhMKC3F1b3RhX2J5dGVzGAQgASgDMkgKBkJhY2t1cBI+CgdFbnRyaWVzEhcucXVvcmRwYi5FbnRyaWVzUmVxdWVzdBoYLnF1b3JkcGIuRW50cmllc1Jlc3BvbnNlMAFiBnByb3RvMw", [file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.EntriesRequest
@@ -73,6 +73,14 @@ export type EntriesResponse = Message<"quordpb.EntriesResponse"> & {
    * @generated from field: uint64 confirmed_index = 5;
    */
   confirmedIndex: bigint;
+
+  /**
+   * The random id of the data directory, in hexadecimal. Only in the first response, and only if the
+   * directory has one and the cluster has no other member. Single servers often share a cluster id.
+   *
+   * @generated from field: string directory_id = 6;
+   */
+  directoryId: string;
 };
 
 /**

@@ -9,6 +9,7 @@ import {
   isRequest,
   withStamp,
 } from "../../../../src/wire/proto/index.ts";
+import type { Identity } from "../../../../src/storage/archive/index.ts";
 import type { World } from "./world.ts";
 
 export interface State {
@@ -56,10 +57,13 @@ export class Cluster {
   readonly lives: Life[] = [];
   readonly bySum = new Map<string, Moment>();
   readonly #world: World;
+  readonly #name: string;
   readonly #arena = new Arena();
 
-  constructor(world: World) {
+  /** `name` tells this cluster's entries and directories from those of an unrelated one. */
+  constructor(world: World, name = "main") {
     this.#world = world;
+    this.#name = name;
     this.begin("new");
     for (let puts = 0; puts < 5; puts++) this.put();
   }
@@ -72,16 +76,25 @@ export class Cluster {
     return this.life.moments.at(-1)!;
   }
 
+  /** What a snapshot of this member shows. Each life has a directory, which etcd does not name. */
+  identityAt({ program }: Member): Identity {
+    const { moments } = this.life;
+    const puts = moments.filter(({ stampMs }) => stampMs > 0).slice(0, 3);
+    const changes = Object.fromEntries(puts.map(({ revision, sum }) => [revision, sum]));
+    const server = { member: "1", directory: moments[0]!.sum.slice(0, 16) };
+    return program === "etcd" ? { changes } : { server, changes };
+  }
+
   begin(origin: Life["origin"]): void {
     const revision = origin === "restore" ? this.lives.length * 1_000_000 : 1;
     this.lives.push({ origin, beganMs: this.#world.nowMs, moments: [] });
-    this.#append(EMPTY_BYTES, 0, { index: 0, revision, sum: `life ${this.lives.length}` });
+    this.#append(EMPTY_BYTES, 0, { index: 0, revision, sum: `${this.#name} ${this.lives.length}` });
     for (let entries = 0; entries < 3; entries++) this.elect();
     for (const member of this.members) [member.starts, member.firstIndex] = [member.starts + 1, 1];
   }
 
   put(): void {
-    const put = { key: textToBytes("key"), value: textToBytes(`${this.bySum.size}`) };
+    const put = { key: textToBytes("key"), value: textToBytes(`${this.#name} ${this.bySum.size}`) };
     const stampMs = this.#world.clock("leader");
     const request = encodeMessage(api.InternalRaftRequest, { put });
     this.#append(withStamp(this.#arena, request, stampMs), stampMs, this.latest);

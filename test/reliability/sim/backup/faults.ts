@@ -4,7 +4,8 @@ import type { Member } from "./cluster.ts";
 import { DELAY_MS_MAX } from "./process.ts";
 import type { Run } from "./run.ts";
 import type { StoreMode, Stored } from "./store.ts";
-import type { World } from "./world.ts";
+import { shareDestination } from "./stranger.ts";
+import { World } from "./world.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -85,6 +86,13 @@ export const FAULTS = {
   },
   restore: ({ cluster }: Run) => cluster.begin("restore"),
   drill: ({ drills }: Run) => drills.fromCopy().then(() => drills.begin()),
+  /** Two unrelated servers share a destination, beside the run's own cluster and store. */
+  stranger({ world, env }: Run) {
+    const beside = new World(world.random.next());
+    return shareDestination(beside, env.archive.keys).finally(() =>
+      world.lines.push(...beside.lines),
+    );
+  },
   "lost-disk"({ cluster, judge }: Run) {
     cluster.begin("lost-disk");
     judge.mayAsk = true;

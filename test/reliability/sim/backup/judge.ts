@@ -10,10 +10,12 @@ import {
   type Catalog,
   neededForLatest,
   readCatalog,
+  sharingWarning,
   type Span,
   type Timeline,
   UnreadableError,
 } from "../../../../src/storage/archive/index.ts";
+import { timelinesToPrune } from "../../../../src/storage/archive/plans/owners.ts";
 import { lastMsOf, objectsOf } from "../../../../src/storage/archive/timeline.ts";
 import type { Moment } from "./cluster.ts";
 import { type Process, type Environment, UPLOAD_INTERVAL_MS } from "./process.ts";
@@ -66,6 +68,7 @@ export class Judge {
     if (!isGreen) this.#askingSinceMs = undefined;
     if (!isGreen || (world.nowMs < this.#noticedMs && service.lookedMs <= this.#harmedMs)) return;
     const catalog = await readCatalog(this.#restorer.archive);
+    this.#checkOneOwner(catalog);
     await this.#checkLatest(catalog, service);
     await this.#verify(catalog);
     for (const timeline of catalog.timelines) {
@@ -78,7 +81,7 @@ export class Judge {
     }
   }
 
-  async watchPruning(prune: () => Promise<Event>): Promise<Event> {
+  async watchPruning(prune: () => Promise<Event>, timeline: string | undefined): Promise<Event> {
     const { world, retentionMs } = this.#env;
     const listed = await readCatalog(this.#restorer.archive);
     const before = await this.#allReachable(listed);
@@ -88,7 +91,7 @@ export class Judge {
     await this.#verify(left);
     await this.#verifyDuringPruning(listed, left);
     const isDone = event.kind === "pruned" && event.error === undefined;
-    if (isDone && listed.retention !== undefined) this.#checkExpired(left);
+    if (isDone && listed.retention !== undefined) this.#checkExpired(left, timeline);
     const lost = before.filter((moment) => !after.has(moment));
     const recent = lost.find(({ trueMs }) => trueMs > world.nowMs - retentionMs + SLACK_MS);
     // Retention cannot know that the content of the snapshot on which it relies is damaged,
@@ -128,9 +131,22 @@ export class Judge {
     return this.#verifier.check(catalog, { isHarmed: this.wasHarmed, wasClockWrong });
   }
 
+  get #hasLostDisk(): boolean {
+    return this.#env.cluster.lives.some(({ origin }) => origin === "lost-disk");
+  }
+
+  /** Only a lost disk makes the cluster unrelated to its earlier backups. */
+  #checkOneOwner(catalog: Catalog): void {
+    if (this.#hasLostDisk) return;
+    const warning = sharingWarning(catalog);
+    if (warning !== undefined) throw new Violation(`a false alarm: ${warning}`);
+  }
+
   /** One snapshot before the window is enough. The longest pause lengthens the window. */
-  #checkExpired({ timelines }: Catalog): void {
+  #checkExpired(catalog: Catalog, timeline: string | undefined): void {
     if (this.wasClockWrong) return;
+    // The backups from before a lost disk have another owner, and stay.
+    const timelines = this.#hasLostDisk ? timelinesToPrune(catalog, timeline) : catalog.timelines;
     const times = timelines
       .flatMap(objectsOf)
       .map(lastMsOf)

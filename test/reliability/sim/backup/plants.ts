@@ -158,7 +158,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     ),
   ),
   ...under(
-    ["lost-disk"],
+    ["lost-disk", "program"],
     plant(
       "backup-empty-is-latest",
       "a cluster that began empty passes for the latest state",
@@ -323,6 +323,40 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       `${COMMANDS}/new-revision.ts`,
       "REVISIONS_PER_MS_MAX = 200",
       "REVISIONS_PER_MS_MAX = 0",
+    ),
+  ),
+  ...under(
+    ["stranger"],
+    plant(
+      "backup-stranger-is-latest",
+      "a restore takes the newer of two unrelated servers",
+      `${PLANS}/restore-plan.ts`,
+      "if (rivals.length === 0) return;",
+      "return;",
+    ),
+    plant(
+      "backup-stranger-deletes",
+      "retention deletes the timelines of an unrelated server",
+      `${PLANS}/owners.ts`,
+      "!foreign.has(timeline)",
+      "true",
+    ),
+    plant(
+      "backup-changes-not-compared",
+      "two servers of etcd pass for one",
+      `${PLANS}/identity.ts`,
+      "different > 0 || wasFoundedApart",
+      "wasFoundedApart",
+    ),
+  ),
+  ...under(
+    ["restore"],
+    plant(
+      "backup-restored-is-a-stranger",
+      "a restored cluster passes for an unrelated one",
+      `${PLANS}/identity.ts`,
+      "looksRestored(newcomer)",
+      "false",
     ),
   ),
   ...under(

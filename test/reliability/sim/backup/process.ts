@@ -39,7 +39,7 @@ export interface Environment {
   /** Unless it is 0, each step kills the process with a chance of one in this number. */
   killOneIn: number;
   /** Runs a pruning, and inspects the store before and after it. */
-  watchPruning: (prune: () => Promise<Event>) => Promise<Event>;
+  watchPruning: (prune: () => Promise<Event>, timeline: string | undefined) => Promise<Event>;
 }
 
 export interface ProcessOptions {
@@ -75,7 +75,15 @@ export class Process {
       world.note(`${options.name}: ${message} ${Object.values(fields ?? {}).join(", ")}`);
     const logger = { debug: () => {}, info: log, warn: log, error: log } as unknown as Logger;
     const clocks = (): Clocks => this.#clocks;
-    const destination = new Destination({ ...options, archive, mayShorten: false, logger, clocks });
+    const identify = async (): Promise<undefined> => undefined;
+    const destination = new Destination({
+      ...options,
+      archive,
+      mayShorten: false,
+      logger,
+      clocks,
+      identify,
+    });
     const newId = (): string => world.random.next().toString(16).padStart(12, "0");
     this.#destination = destination;
     this.#backup = new Backup(
@@ -184,6 +192,7 @@ export class Process {
       index,
       revision,
       timeMs: world.clock("writer"),
+      identity: cluster.identityAt(this.#link!.member),
       async *chunks() {
         yield textToBytes(JSON.stringify({ index, revision, sum }));
       },
@@ -209,7 +218,9 @@ export class Process {
     const waitMs = Math.max(0, env.hangsUntilMs - world.nowMs) + world.between(1, env.delayMs);
     world.after(waitMs, async () => {
       if (!this.isAlive && (!effect.kind.startsWith("put-") || world.random.oneIn(2))) return;
-      const event = await (effect.kind === "prune" ? env.watchPruning(perform) : perform());
+      const event = await (effect.kind === "prune"
+        ? env.watchPruning(perform, effect.timeline)
+        : perform());
       if (event.kind === "stored") this.timeline = event.object.run.timeline;
       // An upload that was falsely confirmed may still be unknown to a list that begins soon after.
       if (event.kind === "listed" && event.listing.losses.length === 0) {

@@ -11,6 +11,7 @@ const SAMPLE: readonly (readonly Fault[])[] = [
   ["delay", "hang", "forget", "away", "full", "stop"],
   ["clock", "by-hand", "rot", "drill", "drop", "page"],
   ["member", "program", "gap", "restore", "lost-disk"],
+  ["archive", "stranger", "stop"],
 ];
 
 for (const [seed, faults] of SAMPLE.entries()) {

@@ -60,7 +60,7 @@ export class Run {
       delayMs: 50,
       hangsUntilMs: 0,
       killOneIn: 0,
-      watchPruning: (prune) => this.judge.watchPruning(prune),
+      watchPruning: (prune, timeline) => this.judge.watchPruning(prune, timeline),
     };
     const restorer = new Restorer(this.env, this.store);
     this.judge = new Judge(this.env, restorer);
