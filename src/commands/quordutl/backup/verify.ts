@@ -7,6 +7,7 @@ import {
   readCatalog,
   type Snapshot,
   type Timeline,
+  UnreadableError,
 } from "../../../storage/archive/index.ts";
 import { differences, type Fingerprint } from "../../../server/replay/index.ts";
 import { defineSub } from "../define.ts";
@@ -111,7 +112,8 @@ async function absencesIn(source: Source, only: string | undefined): Promise<Fin
   // An unreadable snapshot is ignored here, because `examineContent` has reported it.
   const promisesLog = (snapshot: Snapshot) =>
     hasLog(source.archive, snapshot).catch((error: unknown) => {
-      if (!(error instanceof ArchiveError)) throw error;
+      const isRefused = error instanceof UnreadableError && error.problem === "refused";
+      if (!(error instanceof ArchiveError || isRefused)) throw error;
     });
   for (const timeline of chosenOf(source, only)) {
     for (const { text, isLoss, ifLogOf } of absencesOf(source.catalog, timeline, Date.now())) {
