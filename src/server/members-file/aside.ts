@@ -10,7 +10,7 @@ import { type DataDir, type FileIo, renameFile, syncDirectory } from "../../stor
 
 const UNFINISHED = /^wal\.(.+)\.unfinished$/;
 /** The files of a member in the log's directory. Other files there may be the operator's. */
-export const LOG_FILE = /\.wal(\.broken)?$|^(\d\.tmp|member-claim|directory-ids|damaged)$/;
+export const LOG_FILE = /\.wal(\.broken)?$|^(\d\.tmp|member-claim|directory-ids(\.crc)?|damaged)$/;
 
 const isLogSeparate = ({ path, wal }: DataDir): boolean =>
   !(wal + sep).startsWith(join(path, "member") + sep);

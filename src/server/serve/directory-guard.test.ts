@@ -70,3 +70,12 @@ test("a file that cannot be written gives a warning, and the member goes on", as
   await guard.saved();
   assert.match(logger.kept.join(), /^failed to write the ids.*no such file/);
 });
+
+test("a file with a wrong digit is dropped, and one that an earlier version extended is kept", async () => {
+  const dir = freshDir();
+  const extended = `${(await start(dir, 1)).text} 2=${OTHER}`;
+  writeFileSync(join(dir, "directory-ids"), `${extended}\n`);
+  assert.equal((await start(dir, 2)).text, extended);
+  writeFileSync(join(dir, "directory-ids"), `${extended.slice(0, -1)}c\n`);
+  assert.equal((await start(dir, 2)).text, "1 unknown");
+});

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { readFile, unlink } from "node:fs/promises";
+import { readFile, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { SerialQueue, systemErrorText, textToBytes } from "../../common/base/index.ts";
+import { crc32c, SerialQueue, systemErrorText, textToBytes } from "../../common/base/index.ts";
 import { nodeFileIo, renameFile, walExists, writeNewFile } from "../../storage/disk/index.ts";
 import {
   alreadyServedText,
@@ -24,6 +24,11 @@ import { startError } from "../config/index.ts";
  */
 const FILE = "directory-ids";
 const UNFINISHED = `${FILE}.tmp`;
+/**
+ * Holds `1 LENGTH CRC32C` of the file, since one wrong digit would keep a member out. Earlier
+ * versions add to the file without knowing this one, so it counts only if the length is right.
+ */
+const CHECKSUM_FILE = `${FILE}.crc`;
 
 /**
  * The term of the entries that add the founding members. Every elected leader has a higher term.
@@ -44,6 +49,7 @@ export class DirectoryGuard implements Guard {
   readonly #writes = new SerialQueue();
   #walDir = "";
   #stored: Directories | undefined;
+  #hasChecksum = false;
   #known: Witness = { id: 0n, own: UNKNOWN_DIRECTORY, served: new Map() };
   #loggedAt = Number.NEGATIVE_INFINITY;
 
@@ -57,7 +63,11 @@ export class DirectoryGuard implements Guard {
     this.#walDir = walDir;
     try {
       if (!(await walExists(nodeFileIo, walDir))) return await unlink(join(walDir, FILE));
-      this.#stored = directoriesFromText(await readFile(join(walDir, FILE), "utf8"));
+      const bytes = await readFile(join(walDir, FILE));
+      const checksum = await readFile(join(walDir, CHECKSUM_FILE), "utf8").catch(() => "");
+      this.#hasChecksum = checksum.startsWith(`1 ${bytes.length} `);
+      if (this.#hasChecksum && checksum !== checksumOf(bytes)) throw new Error("it is damaged");
+      this.#stored = directoriesFromText(bytes.toString());
       if (this.#stored === undefined) throw new Error("it is damaged, or of a later version");
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") this.#warn("read", error);
@@ -68,7 +78,7 @@ export class DirectoryGuard implements Guard {
   async begin(id: bigint, term: number): Promise<void> {
     const own = term > FIRST_TERM ? UNKNOWN_DIRECTORY : randomBytes(8).toString("hex");
     this.#known = { id, own, served: new Map(), ...this.#stored };
-    if (this.#stored === undefined) await this.#save();
+    if (this.#stored === undefined || !this.#hasChecksum) await this.#save();
   }
 
   /**
@@ -144,8 +154,11 @@ export class DirectoryGuard implements Guard {
 
   async #write(): Promise<void> {
     const directory = this.#walDir;
-    await writeNewFile(nodeFileIo, join(directory, UNFINISHED), [textToBytes(`${this.text}\n`)]);
+    const bytes = textToBytes(`${this.text}\n`);
+    await writeNewFile(nodeFileIo, join(directory, UNFINISHED), [bytes]);
     await renameFile(nodeFileIo, { directory, from: UNFINISHED, to: FILE });
+    // This needs no sync, because the next start replaces a checksum that is lost.
+    await writeFile(join(directory, CHECKSUM_FILE), checksumOf(bytes), { mode: 0o600 });
   }
 
   #warn(doing: "read" | "write", error: unknown): void {
@@ -153,3 +166,5 @@ export class DirectoryGuard implements Guard {
     this.#logger.warn(`failed to ${doing} the ids of data directories`, fields);
   }
 }
+
+const checksumOf = (bytes: Uint8Array): string => `1 ${bytes.length} ${crc32c(0, bytes)}\n`;
