@@ -1,9 +1,22 @@
 /** What the operator reads when a member meets a damaged file. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { freshDir, type Member, spawnMember, startMember } from "../../../test/lib/processes.ts";
+import { KV } from "../../../test/lib/api.ts";
+import { ctlProgram } from "../../../test/lib/binaries.ts";
+import { Cluster } from "../../../test/lib/cluster/cluster.ts";
+import type { ClusterNode } from "../../../test/lib/cluster/node.ts";
+import { Daemon } from "../../../test/lib/daemon.ts";
+import { Client } from "../../../test/lib/grpc.ts";
+import {
+  freshDir,
+  type Member,
+  run,
+  spawnMember,
+  startMember,
+} from "../../../test/lib/processes.ts";
+import { eventually, until } from "../../../test/lib/until.ts";
 
 const KEY = "the-only-key";
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
@@ -45,14 +58,70 @@ test("a start names the damaged page file, and the damaged segment of the log", 
   }
 });
 
-test("a running member that meets a damaged record names the file, and blames no client", async () => {
-  const { dir, ports } = await filledMember();
+/** Waits until the process reports damage, and returns its page `/readyz`. */
+async function reportOf({ endpoint }: { readonly endpoint: string }): Promise<string> {
+  return eventually(async () => {
+    const response = await fetch(`http://${endpoint}/readyz`);
+    const text = await response.text();
+    assert.ok(response.status === 503 && text.includes(" is damaged: "), text);
+    return text;
+  });
+}
+
+test("a running member that meets damage ends its calls, and reports it, also after a restart", async () => {
+  const { dir, ports, endpoint } = await filledMember();
   const member = await startMember("quord", { dir, ports, flags: ["--backend-cache-bytes=1"] });
+  const page = (name: string) => fetch(`http://${endpoint}/${name}`);
+  const body = JSON.stringify({ create_request: { key: base64(KEY) } });
+  const watch = await fetch(`http://${endpoint}/v3/watch`, { method: "POST", body });
   const path = join(dir, "member/snap/db");
   damage(path);
-  const request = { key: base64(KEY), serializable: true, sort_target: "VALUE", range_end: "AA==" };
-  await assert.rejects(post(member, "range", request));
-  await assertEndsNaming(member, path);
+  const client = new Client(endpoint);
+  const all = { key: Buffer.from("\0"), rangeEnd: Buffer.from("\0") };
+  await assert.rejects(client.call(KV.method.range, all), /UNAVAILABLE/);
+  client.close();
+  await assert.rejects(watch.text());
+  const report = await reportOf(member);
+  for (const text of [report, member.log(), await (await page("health")).text()]) {
+    assert.match(text, new RegExp(`${path} is damaged: .*member replace`));
+  }
+  assert.equal((await page("livez")).status, 200);
+  assert.match(
+    await (await page("metrics")).text(),
+    /^quord_member_damaged\{part="database".* 1$/m,
+  );
+  const doctor = await run(ctlProgram("quord"), [`--endpoints=${endpoint}`, "doctor"]);
+  assert.match(doctor.stdout, new RegExp(`CRITICAL .* has damaged data\\s+${path}`));
+  assert.equal((await member.stop()).signal, "SIGTERM");
+  const again = await spawnMember("quord", { dir, ports });
+  assert.equal(await reportOf(again), report);
+  await again.stop();
+});
+
+test("an older copy of a directory stops, and the command that it names replaces it", async (t) => {
+  const cluster = await Cluster.start({ programs: ["quord", "quord", "quord"] });
+  t.after(() => cluster.stop());
+  const [leader, , node] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  const ctl = (...args: string[]): string[] => [`--endpoints=${leader.endpoint}`, ...args];
+  await node.stop();
+  const copy = `${node.dir}-copy`;
+  cpSync(node.dir, copy, { recursive: true });
+  node.start("quord");
+  await node.serving();
+  await cluster.lead(leader);
+  await node.client.call(KV.method.put, { key: Buffer.from(KEY) });
+  await node.stop();
+  node.dir = copy;
+  node.start("quord");
+  const [, id] = /wal is damaged: .*tocommit.*member replace (\w+)/.exec(await reportOf(node))!;
+  assert.match((await run(ctlProgram("quord"), ctl("doctor"))).stdout, /m3 has damaged data/);
+  const replace = new Daemon(ctlProgram("quord"), ctl("member", "replace", id!));
+  await replace.until(() => replace.log.includes("ETCD_INITIAL_CLUSTER_STATE"));
+  await node.stop();
+  node.forget();
+  const initialCluster = cluster.nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
+  node.start("quord", { initialCluster, state: "existing" });
+  await until(() => replace.log.includes("one of 3 voters"));
 });
 
 test("a damaged certificate of --peer-auto-tls is named, with the way out", async () => {

@@ -124,7 +124,7 @@ async function runUnlisted(config: Config, die: (error: unknown) => never): Prom
       handleSignals();
     });
   } catch (error) {
-    if (error instanceof DamagedError && error.damage.record) return standBy(error.damage);
+    if (error instanceof DamagedError && error.damage.recordCode) return standBy(error.damage);
     throw error;
   }
   onUncaught = running.fail;

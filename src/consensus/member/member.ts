@@ -257,11 +257,12 @@ export class Member {
    * not committed. The caller must close the files.
    */
   halt(): void {
-    const { tasks, network, applier } = this.#parts;
+    const { tasks, context, network, applier } = this.#parts;
     tasks.stop();
     tasks.spawn(applier.stop());
     tasks.spawn(network.stop());
-    this.#failRequests();
+    // The caller may be in the middle of a request.
+    context.time.soon(() => this.#failRequests());
   }
 
   /** Stops the loop, commits what was applied, and closes the files. */

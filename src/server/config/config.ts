@@ -56,6 +56,8 @@ export interface Config {
   /** With a members file, `initialCluster` and the two kinds of discovery have no effect. */
   readonly membersFile: MembersFileConfig | undefined;
   readonly forceNewCluster: boolean;
+  /** The code of recorded damage on which the member starts nevertheless. Empty for none. */
+  readonly acceptedDamage: string;
   readonly checksReconfiguration: boolean;
   readonly learnersMax: number;
   /** "3.5", "3.6" or "3.7": the cluster's version does not rise above it. Empty for no limit. */
@@ -211,6 +213,7 @@ export function makeConfig(
     },
     membersFile: membersFileConfig(settings, onNote),
     forceNewCluster: settings.isOn("force-new-cluster"),
+    acceptedDamage: settings.text("accept-damage"),
     checksReconfiguration: settings.isOn("strict-reconfig-check"),
     learnersMax: settings.number("max-learners"),
     maxClusterVersion: settings.text("max-cluster-version"),

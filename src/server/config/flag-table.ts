@@ -404,6 +404,11 @@ const CHECKS = {
   ),
   "downgrade-check-time": flag("duration", "5s", "how often to see whether a downgrade is done"),
   "feature-gates": flag("gates", "", `NAME=true,... of: ${Object.keys(GATES).join(", ")}`),
+  "accept-damage": flag(
+    "string",
+    "",
+    "start on damaged data; takes the code that the error names (quord's own)",
+  ),
   "force-new-cluster": flag(
     "bool",
     false,

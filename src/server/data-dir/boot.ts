@@ -29,6 +29,7 @@ import type { Config } from "../config/index.ts";
 import { type Host, NO_NETWORK } from "../process/index.ts";
 import {
   logHangsDuring,
+  logPastDamage,
   logQuota,
   logRequestLimit,
   logStart,
@@ -120,6 +121,7 @@ async function boot(
   const { ids } = parts;
   logQuota(logger, state.quota, config.quotaBytes);
   await removeUnfinished(dir, host.io);
+  logPastDamage(logger, found.recorded, config.acceptedDamage);
   await removeRecord(host.io, dir);
   const metrics = new MemberMetrics();
   // Only a lone voter may block its event loop on the disk. Any other member must stay responsive

@@ -3,6 +3,7 @@ import { DamageError, systemErrorText } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { type DataDir, DiskError, readWalIds, type WatchedIo } from "../../storage/disk/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
+import type { Config } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 import { damageOf, pathOf } from "./damage.ts";
 import { readRecord, writeRecord } from "./damage-record.ts";
@@ -29,6 +30,7 @@ export interface DamageEvents {
 
 export interface DamageHandlerOptions {
   readonly dir: DataDir;
+  readonly config: Pick<Config, "acceptedDamage">;
   readonly host: Host;
   /** The member's own access to the files of `host`. */
   readonly files: WatchedIo;
@@ -51,19 +53,22 @@ export class DamageHandler {
 
   /**
    * The error with which a failed start rejects: a DamagedError, or `error` itself. Of all that a
-   * start finds, only a wrong checksum is recorded, since a write by etcd would erase that evidence.
-   * Each start finds the other kinds again, for as long as they last.
+   * start finds, only a wrong checksum is recorded, since a write by etcd would erase that
+   * evidence. Each start finds the other kinds again, for as long as they last.
    */
   async refusalOf(error: unknown): Promise<unknown> {
-    const { host, dir, files } = this.#options;
+    const { host, dir, files, config } = this.#options;
     const found = await this.#confirm(error);
     if (found === undefined) return error;
     files.freeze();
     await this.#inTime(files.closeAll());
     const ids = await readWalIds(host.io, dir.wal);
-    const damage = { ...((await readRecord(host.io, dir)) ?? found), ids };
+    const recorded = await readRecord(host.io, dir);
+    // If the operator has accepted the record, they need to know what has failed nevertheless.
+    const stands = recorded !== undefined && recorded.recordCode !== config.acceptedDamage;
+    const damage = { ...(stands ? recorded : found), ids };
     const cause = error instanceof DamagedError ? error.cause : error;
-    const needsRecord = damage.record === undefined && cause instanceof DamageError;
+    const needsRecord = recorded === undefined && cause instanceof DamageError;
     return new DamagedError(needsRecord ? await this.#record(damage) : damage, { cause });
   }
 

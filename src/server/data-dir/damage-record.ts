@@ -25,7 +25,7 @@ const BYTES_MAX = 64 * 1024;
 const PARTS: readonly DamagedPart[] = ["database", "log", "directory", "state"];
 
 /**
- * Writes the record, and returns the damage with its `record`. The file is written in place: even
+ * Writes the record, and returns the damage with its code. The file is written in place: even
  * an empty one counts, and a full disk may still have room for that. Throws DiskError.
  */
 export async function writeRecord(
@@ -39,7 +39,7 @@ export async function writeRecord(
   const bytes = textToBytes(`${JSON.stringify(fields)}\n`);
   await writeNewFile(io, join(dir.wal, FILE), [bytes]);
   await syncDirectory(io, dir.wal);
-  return { ...damage, record: recordOf(dir, bytes) };
+  return { ...damage, recordCode: codeOf(bytes) };
 }
 
 /**
@@ -54,7 +54,15 @@ export async function readRecord(io: FileIo, dir: DataDir): Promise<Damage | und
     path: dir.path,
     reason: "damage was found earlier, and its record is unreadable or of a later version",
   };
-  return { ...found, record: recordOf(dir, bytes) };
+  return { ...found, recordCode: codeOf(bytes) };
+}
+
+/**
+ * Whether recorded damage is over once the page file has been read without an error. That is so if
+ * the damage was in that file, and its checksum has now matched, as that of an intact copy does.
+ */
+export function isOver({ part }: Damage, database: { readonly hasChecksum: boolean }): boolean {
+  return part === "database" && database.hasChecksum;
 }
 
 /** Removes the record, if there is one. */
@@ -73,9 +81,7 @@ async function hasRecord(io: FileIo, dir: DataDir): Promise<boolean> {
   }
 }
 
-function recordOf(dir: DataDir, bytes: Uint8Array): Damage["record"] {
-  return { path: join(dir.wal, FILE), code: crc32c(0, bytes).toString(16).padStart(8, "0") };
-}
+const codeOf = (bytes: Uint8Array): string => crc32c(0, bytes).toString(16).padStart(8, "0");
 
 /** Returns no bytes if the file's block is unreadable. */
 async function readBytes(io: FileIo, path: string): Promise<Uint8Array> {

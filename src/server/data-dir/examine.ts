@@ -21,11 +21,12 @@ import type { Bootstrap } from "../bootstrap/index.ts";
 import { startError } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 import { readingPages } from "./damage.ts";
-import { readRecord } from "./damage-record.ts";
+import { isOver, readRecord } from "./damage-record.ts";
 import { auditDirectory, correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
 import {
   BootError,
+  type Damage,
   DamagedError,
   missingData,
   refuseGap,
@@ -58,6 +59,8 @@ export interface Examined extends Opened {
   readonly bootstrap: Bootstrap | undefined;
   /** The member's own page file, if `pageFile` is a newer one that a leader sent. */
   readonly outdated: PageFile | undefined;
+  /** Damage that was recorded, and is over or accepted. */
+  readonly recorded: Damage | undefined;
 }
 
 interface Opened {
@@ -82,14 +85,15 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
   const { config } = options.parts;
   const isNew = !(await walExists(host.io, dir.wal));
   const path = await pageFilePath(dir, options, { isNew });
+  const recorded = await readRecord(host.io, dir);
+  const acceptsDamage = recorded?.recordCode === config.acceptedDamage;
+  const standing = acceptsDamage ? undefined : recorded;
   let begun: Promise<Bootstrap> | undefined;
-  const own = await openPageFile(path, { config, host }, () => {
+  const own = await openPageFile(path, { config, host, acceptsDamage }, () => {
     if (isNew) begun = bootstrap();
     begun?.catch(() => {});
   });
   return closingOnRefusal(own, async () => {
-    const recorded = await readRecord(host.io, dir);
-    if (recorded !== undefined) throw new DamagedError(recorded);
     const log = isNew ? undefined : await readWal(host.io, dir.wal);
     const isAgain = log !== undefined && isEmpty(log);
     const cluster = isAgain ? await bootstrapAgain(idsOf(log), bootstrap) : await begun;
@@ -98,8 +102,8 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
     // have published its name before a crash.
     if (isNew && cluster?.hasServed) throw startError(alreadyServedText(ids.memberId));
     const received = await openNewerSnapshot(own, log?.snapshot.index ?? 0, options);
-    const common = { log, bootstrap: cluster };
-    const read = (file: PageFile) => readState(file, { dir, log, ids }, options);
+    const common = { log, bootstrap: cluster, recorded };
+    const read = (file: PageFile) => readState(file, { dir, log, ids, standing }, options);
     if (received === undefined) return { ...common, ...(await read(own)), outdated: undefined };
     const opened = await closingOnRefusal(received, () => read(received));
     return { ...common, ...opened, outdated: own };
@@ -118,19 +122,25 @@ async function closingOnRefusal<T>(file: PageFile, work: () => Promise<T>): Prom
   }
 }
 
+/** What the rest of the directory says. */
+interface Surroundings {
+  readonly dir: DataDir;
+  readonly log: WalContent | undefined;
+  readonly ids: Ids;
+  /** Damage that was recorded, and that the operator has not accepted. */
+  readonly standing: Damage | undefined;
+}
+
 async function readState(
   pageFile: PageFile,
-  {
-    dir,
-    log,
-    ids,
-  }: { readonly dir: DataDir; readonly log: WalContent | undefined; readonly ids: Ids },
+  { dir, log, ids, standing }: Surroundings,
   options: ExamineOptions,
 ): Promise<Opened> {
   const { host, snapshots, checkPeers } = options;
   const parts = { ...options.parts, ids };
   const { config, logger } = parts;
   const { db, state } = await readingPages(pageFile.path, () => openState(pageFile, parts));
+  if (standing !== undefined && !isOver(standing, db)) throw new DamagedError(standing);
   refuseVersions(state, config);
   refuseGap(state, log, { database: pageFile.path, log: dir.wal });
   const files = log && { io: host.io, walDir: dir.wal, log, snapshots };

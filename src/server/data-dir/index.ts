@@ -5,6 +5,14 @@
  */
 export { type Booted, bootIn, type BootOptions } from "./boot.ts";
 export { namingDamage } from "./damage.ts";
+export type { DamageEvents } from "./damage-handler.ts";
 export { inspectDirectory, type Inspection, refuseLostLog } from "./inspect.ts";
-export { type Damage, DamagedError, damageText, RemovedError, wayOutOf } from "./refusals.ts";
+export {
+  type Damage,
+  DamagedError,
+  damageText,
+  lastResortOf,
+  RemovedError,
+  wayOutOf,
+} from "./refusals.ts";
 export { type Verified, verifyDirectory } from "./verify.ts";

@@ -19,9 +19,11 @@ import type { ClusterMember } from "../../state/cluster/index.ts";
 import type { Config } from "../config/index.ts";
 import { machine } from "../process/index.ts";
 import { namingDamage, readingPages } from "./damage.ts";
+import { readRecord } from "./damage-record.ts";
 import { auditDirectory } from "./older-release.ts";
 import {
   BootError,
+  DamagedError,
   refuseGap,
   refuseLostMember,
   refuseMember,
@@ -92,6 +94,8 @@ async function inspect(
     const stored = state.members.roster();
     const { version } = state.members;
     found = { ...found, memberId, clusterId, version, members: stored.members };
+    const recorded = await readRecord(io, dir);
+    if (recorded !== undefined) throw new DamagedError(recorded);
     refuseVersions(state, config);
     if (!isGrowing) refuseGap(state, log, { database: path, log: dir.wal });
     const audit = await auditDirectory(state, { io, walDir: dir.wal, log, snapshots }, config);

@@ -6,6 +6,7 @@ import { type Quota, QUOTA_BYTES_ADVISED_MAX } from "../../state/apply/index.ts"
 import { idToHex } from "../../state/cluster/index.ts";
 import type { WatchedIo } from "../../storage/disk/index.ts";
 import type { TimePort } from "../../consensus/member/index.ts";
+import { type Damage, damageText } from "./refusals.ts";
 
 /** Log lines about a member's start and its disk, with etcd's texts. */
 
@@ -105,4 +106,14 @@ export async function logHangsDuring(
     if (before === undefined || before !== io.oldestCall) continue;
     logger.error("disk is stalled; the start waits", { call: before.doing, path: before.path });
   }
+}
+
+/** Says why a start goes on despite recorded damage, and when `--accept-damage` has no effect. */
+export function logPastDamage(logger: Logger, recorded: Damage | undefined, code: string): void {
+  const fields = recorded && { damage: damageText(recorded) };
+  if (recorded?.recordCode === code) {
+    return logger.warn("starting on damaged data, as --accept-damage says", fields);
+  }
+  if (recorded !== undefined) logger.warn("the database file is intact again", fields);
+  if (code !== "") logger.warn("--accept-damage names no recorded damage; remove the flag");
 }

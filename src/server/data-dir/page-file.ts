@@ -2,17 +2,24 @@ import { PageFile } from "../../storage/disk/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 
+interface OpenOptions {
+  readonly config: Config;
+  readonly host: Host;
+  readonly acceptsDamage?: boolean;
+}
+
 /**
  * Opens a page file, and creates it when it is missing. A lock keeps other processes out; taking it
  * needs a child process, and `meanwhile` runs in that time.
  */
 export function openPageFile(
   path: string,
-  { config, host }: { readonly config: Config; readonly host: Host },
+  { config, host, acceptsDamage = false }: OpenOptions,
   meanwhile = (): void => {},
 ): Promise<PageFile> {
   return PageFile.open(path, {
     io: host.io,
+    acceptsDamage,
     cacheBytes: config.pageCacheBytes,
     growthBytes: host.pageGrowthBytes,
     lock: (fd) => {

@@ -33,8 +33,8 @@ export interface Damage {
   readonly reason: string;
   /** Undefined if the log does not give them. */
   readonly ids?: Bootstrap["ids"] | undefined;
-  /** The file in which the damage is recorded, if any, and the code that identifies its content. */
-  readonly record?: { readonly path: string; readonly code: string } | undefined;
+  /** Identifies the record on the disk, for `--accept-damage`. Undefined if there is no record. */
+  readonly recordCode?: string;
 }
 
 /** The directory cannot be served because it is damaged. The message has the way out. */
@@ -50,12 +50,18 @@ export class DamagedError extends BootError {
 export const damageText = ({ path, reason }: Damage): string => `${path} is damaged: ${reason}`;
 
 /** What a person can do about a damaged member that does not repair itself. */
-export function wayOutOf({ ids }: Damage): string {
-  const id = ids === undefined ? "" : ` ${idToHex(ids.memberId)}`;
+export function wayOutOf(damage: Damage): string {
+  const id = damage.ids === undefined ? "" : ` ${idToHex(damage.ids.memberId)}`;
   return (
     `If most members work, replace this one with "quordctl member replace${id}"; otherwise ` +
-    "restore a backup or a snapshot with quordutl. See docs/guides/damage.md"
+    `restore a backup or a snapshot with quordutl.${lastResortOf(damage)} See docs/guides/damage.md`
   );
+}
+
+/** A sentence to append for a member that has the last copy. Empty if nothing can be accepted. */
+export function lastResortOf({ recordCode }: Damage): string {
+  if (recordCode === undefined) return "";
+  return ` As a last resort, --accept-damage=${recordCode} starts on the damaged data.`;
 }
 
 /**

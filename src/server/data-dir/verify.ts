@@ -16,7 +16,7 @@ import {
 import { storedRevisionOf } from "../../storage/mvcc/index.ts";
 import { storedIndexOf } from "../../state/apply/index.ts";
 import { namingDamage, readingPages } from "./damage.ts";
-import { readRecord } from "./damage-record.ts";
+import { isOver, readRecord } from "./damage-record.ts";
 import { DamagedError, refuseGap } from "./refusals.ts";
 
 /** Each page is read once, so the cache need only hold branches. */
@@ -63,7 +63,7 @@ export async function verifyDirectory(dir: DataDir, options: VerifyOptions): Pro
     const database = (isBehind && (await verifyReceived(dir, log, options))) || own;
     refuseGap(database, log, { database: database.path, log: dir.wal });
     const recorded = await readRecord(io, dir);
-    if (recorded !== undefined) throw new DamagedError(recorded);
+    if (recorded !== undefined && !isOver(recorded, database)) throw new DamagedError(recorded);
     return { database, log: { path: dir.wal, lastIndex: log.lastIndex, isTorn: log.tail.torn } };
   } catch (error) {
     throw namingDamage(error, dir);

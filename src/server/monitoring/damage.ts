@@ -1,14 +1,16 @@
 /** What a process shows about the damage that has ended its member. */
 import type { Family } from "../../common/observe/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
-import { type Damage, wayOutOf } from "../data-dir/index.ts";
+import { type Damage, lastResortOf, wayOutOf } from "../data-dir/index.ts";
 import type { Situation } from "../members-file/index.ts";
 
 /** What happens next, or what a person must do. `situation` is that of a members file. */
 export function nextStepOf(damage: Damage, situation: Situation | undefined): string {
   if (situation === undefined) return wayOutOf(damage);
   const { waiting } = situation;
-  return waiting ? `${waiting.text}; ${waiting.advice}` : "The member is being replaced";
+  if (!waiting) return "The member is being replaced";
+  const step = `${waiting.text.replace(/^./, (first) => first.toUpperCase())}. ${waiting.advice}`;
+  return waiting.reason === "no-quorum" ? step + lastResortOf(damage) : step;
 }
 
 /** The fields of the page `/damage`. */

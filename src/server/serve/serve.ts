@@ -1,6 +1,7 @@
 import { spareMemory } from "../../common/base/index.ts";
 import { Descriptor } from "../../common/command-line/index.ts";
 import type { Logger, LoopMeter } from "../../common/observe/index.ts";
+import type { CallHandler } from "../../wire/grpc/index.ts";
 import { prepareDataDir } from "../../storage/disk/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
@@ -18,6 +19,7 @@ import {
 import { cgroupLimitBytes, collectGarbage, machine, MemoryGauge } from "../process/index.ts";
 import { openAudit } from "./audit.ts";
 import { openCredentials } from "./credentials.ts";
+import { DamageListener } from "./damaged.ts";
 import type { DirectoryGuard } from "./directory-guard.ts";
 import { type Frontend, newFrontend } from "./frontend.ts";
 import { type ClientPorts, openClientPorts, type PortsByAddress } from "./client-ports.ts";
@@ -89,9 +91,7 @@ export async function serve(
   const tracer = config.tracing && (await openTracer(config.tracing, logger));
   // The member flushes replies, and needs this function before there is a gRPC server.
   let frontend: Frontend | undefined = undefined;
-  const damage = Promise.withResolvers<Damage>();
-  // A connection may be in the middle of the call that met the damage, so that call returns first.
-  const halted = (): void => queueMicrotask(() => cutOff(frontend, links));
+  const ending = new DamageListener(() => cutOff(frontend, links));
   const server = await openServer(config, links.guard, {
     logger,
     memory,
@@ -103,7 +103,7 @@ export async function serve(
     flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,
-    onDamage: { halted, damaged: damage.resolve },
+    onDamage: ending,
     onFatal,
   }).catch(async (error: unknown) => {
     // The process of a removed or damaged member may go on, and needs its ports.
@@ -116,7 +116,6 @@ export async function serve(
   await listing?.opened(member);
   memory.watch((ms, work) => member.every(ms, work));
   const traced = tracer?.around(api.serve) ?? api.serve;
-  const stderr = new Descriptor(2);
   frontend = newFrontend(server, {
     config,
     logger,
@@ -126,26 +125,23 @@ export async function serve(
     openPorts,
     tls,
     onCall: traced,
-    onGrpcCall: withHeaderLog(traced, process.env["GODEBUG"], (text) => stderr.write(text)),
+    onGrpcCall: loggingHeaders(traced),
     onError: server.fail,
   });
-  const { grpc, ports, loop } = frontend;
+  const { ports, loop } = frontend;
   await ports.listenForMetrics(config, listing?.metricsPorts);
   const unwatchFiles = watchOpenFiles(logger);
   let isClosed = false;
-  // Work that waits for the disk never ends once the member has halted.
-  const unlessDamaged = async (work: Promise<void>): Promise<void> =>
-    void (await Promise.race([work, damage.promise]));
   return {
-    ready: unlessDamaged(beReady(server, config, { ports, links, loop, logger, beforeReady })),
-    damaged: damage.promise,
+    ready: ending.race(beReady(server, config, { ports, links, loop, logger, beforeReady })),
+    damaged: ending.damage,
     fail: (error) => (isClosed ? onFatal(error) : server.fail(error)),
     removed: links.removed,
     isMemoryAmple: memory.isAmple,
     stop: async () => {
       logger.info("closing etcd server", nameFields(config));
       unwatchFiles();
-      await unlessDamaged(server.stop(() => endCalls({ grpc, ports, loop }, links)));
+      await ending.race(server.stop(() => endCalls(frontend, links)));
       cutOff(frontend, links);
       await links.guard.saved();
       await Promise.all([tracer?.close(), audit.close()]);
@@ -153,6 +149,12 @@ export async function serve(
       logger.info("closed etcd server", nameFields(config));
     },
   };
+}
+
+/** Writes the headers of calls to stderr if `GODEBUG` asks for that. */
+function loggingHeaders(onCall: CallHandler): CallHandler {
+  const stderr = new Descriptor(2);
+  return withHeaderLog(onCall, process.env["GODEBUG"], (text) => stderr.write(text));
 }
 
 async function endCalls({ grpc, ports, loop }: Frontend, links: Links): Promise<void> {
@@ -166,8 +168,9 @@ async function endCalls({ grpc, ports, loop }: Frontend, links: Links): Promise<
 /** Closes all ports and connections at once. Clients see their open calls end as unavailable. */
 function cutOff(frontend: Frontend | undefined, links: Links): void {
   frontend?.ports.stop();
-  frontend?.grpc.close();
+  // The sockets go first: after a GOAWAY, grpc-js would report an internal error.
   frontend?.ports.close();
+  frontend?.grpc.close();
   links.close();
 }
 

@@ -15,9 +15,9 @@ export interface StandbyOptions extends StandbySources {
 }
 
 /**
- * The ports of a process that may lack a member, for clients or for metrics. They stay open while its
- * members come and go, so that no probe fails. Unless a member serves a port, it has pages that say
- * why the process is not ready. It then speaks no HTTP/2, so gRPC clients use other endpoints.
+ * The ports of a process that may lack a member, for clients or for metrics. They stay open while
+ * its members come and go, so that no probe fails. Unless a member serves a port, it has pages that
+ * say why the process is not ready. It then speaks no HTTP/2, so gRPC clients use other endpoints.
  */
 export class StandbyPorts {
   /**

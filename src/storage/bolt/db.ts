@@ -5,6 +5,7 @@ import {
   type PageMiss,
   retry,
   SliceBudget,
+  DamageError,
   type Slices,
   textToBytes,
 } from "../../common/base/index.ts";
@@ -130,7 +131,12 @@ export class Db {
       yield* reading;
     } catch (error) {
       // A damaged file can mislead a reader in many ways. The walk names the cause.
-      yield* this.#finishWalk(walk, meta);
+      try {
+        yield* this.#finishWalk(walk, meta);
+      } catch (cause) {
+        // DamageError would mean that only the total is wrong, which the operator may accept.
+        throw cause instanceof DamageError ? new BoltError(cause.message, { cause: error }) : cause;
+      }
       throw error;
     } finally {
       this.#pager.onBriefRead = undefined;

@@ -1,7 +1,7 @@
 /** The alerts and the dashboard, with promtool and with a Prometheus that scrapes real members. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
+import { globSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { ctlProgram, ROOT, serverProgram } from "../../lib/binaries.ts";
@@ -68,6 +68,8 @@ export async function checkQueries(): Promise<void> {
   const [backup, prometheus] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const waiting = await startWaitingMember();
   const limited = await startLimitedMember();
+  const damaged = await startMember("quord");
+  renameSync(damaged.dir, `${damaged.dir}.moved`);
   const daemons = [
     waiting.daemon,
     new Daemon(serverProgram("quord"), [
@@ -77,7 +79,7 @@ export async function checkQueries(): Promise<void> {
       `--metrics-addr=${backup}`,
     ]),
     startPrometheus(prometheus, {
-      quord: [...members, waiting.address, limited.endpoint],
+      quord: [...members, waiting.address, limited.endpoint, damaged.endpoint],
       "quord-backup": [backup],
     }),
   ];
@@ -96,6 +98,7 @@ export async function checkQueries(): Promise<void> {
     for (const alert of [
       "QuordHasAnAlarm",
       "QuordIsNearItsQuota",
+      "QuordMemberIsDamaged",
       "QuordMemberWaits",
       "QuordCertificateExpires",
       "QuordPrefixIsNearItsKeys",
@@ -105,7 +108,7 @@ export async function checkQueries(): Promise<void> {
     say(`Prometheus has all ${metrics.size} metrics, and results for ${QUERIES.length} queries`);
   } finally {
     await Promise.all(daemons.map((daemon) => daemon.stop("SIGKILL")));
-    await Promise.all([cluster.stop(), limited.stop()]);
+    await Promise.all([cluster.stop(), limited.stop(), damaged.stop()]);
   }
 }
 
