@@ -31,6 +31,7 @@ export const SAMPLES: readonly string[] = [
   "times --quick --seed 1",
   "users --quick",
   "backup --quick --seed 1",
+  "corruption --quick --seed 1",
   "crash --rounds 12 --seed 1",
   "floods --sample",
   "bounds --sample --kind quord",

@@ -15,6 +15,8 @@ export interface ClusterOptions {
   readonly flags?: readonly string[];
   /** Returns additional options for the node with this index. */
   readonly node?: (number: number) => Partial<NodeOptions>;
+  /** Called with the value of `--initial-cluster` before the first node starts. */
+  readonly beforeStart?: (initialCluster: string) => void;
 }
 
 export class Cluster {
@@ -36,6 +38,7 @@ export class Cluster {
     }
     const cluster = new Cluster(nodes, flags);
     const bootstrap = { initialCluster: initialCluster(nodes), state: "new" } as const;
+    options.beforeStart?.(bootstrap.initialCluster);
     for (const [number, node] of nodes.entries()) node.start(options.programs[number]!, bootstrap);
     await cluster.serving();
     return cluster;

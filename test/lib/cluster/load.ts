@@ -252,6 +252,12 @@ export class Load {
     }
   }
 
+  /** Ends the load at once, also on a cluster that does not answer. */
+  abort(): void {
+    for (const timer of this.#timers) clearInterval(timer);
+    for (const observer of this.#observers) observer.close();
+  }
+
   /** One message for each watch that had not reached the newest revision at the stop. */
   readonly late: string[] = [];
 

@@ -3,7 +3,7 @@
  * periodic check, and by the hashes of compactions. Also checks that no healthy member gets an
  * alarm.
  *
- *   npm run suite -- corruption [--programs quord,etcd]    the leader's program, then the others'
+ *   npm run suite -- hash-checks [--programs quord,etcd]    the leader's program, then the others'
  */
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -22,7 +22,10 @@ const CALM_ROUNDS = 12;
 
 const args = readArguments(["programs"]);
 
-/** Changes one byte of a value in the page file. No checksum of the file covers that byte. */
+/** Where quord has its checksum in each meta page, and etcd has zeros. */
+const CHECKSUM = { offset: 80, bytes: 432 };
+
+/** Changes one byte of a value in the page file, and leaves no checksum that would show it. */
 function change(node: ClusterNode): void {
   const path = join(node.dir, "member", "snap", "db");
   const bytes = readFileSync(path);
@@ -30,6 +33,9 @@ function change(node: ClusterNode): void {
   let count = 0;
   for (let at = bytes.indexOf(VALUE); at >= 0; at = bytes.indexOf(VALUE, at + 1), count++) {
     writeSync(fd, Buffer.from("T"), 0, 1, at);
+  }
+  for (const page of [0, 4096]) {
+    writeSync(fd, new Uint8Array(CHECKSUM.bytes), 0, CHECKSUM.bytes, page + CHECKSUM.offset);
   }
   closeSync(fd);
   if (count === 0) throw new Error(`the value is not in ${path}`);
@@ -155,4 +161,4 @@ async function main(): Promise<string[]> {
   return problems;
 }
 
-await runCommand("corruption", main);
+await runCommand("hash-checks", main);
