@@ -2,12 +2,15 @@ import { fileURLToPath } from "node:url";
 import type { Plant } from "./plant.ts";
 import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 import { PROGRESS_FOCUS } from "./progress-plants.ts";
-import { failingTest, simulate } from "../cluster/processes.ts";
+import { failingTest, runScript, simulate } from "../cluster/processes.ts";
 
 /** Seeds to try before a bug counts as not found. */
 const SEEDS_MAX = 100;
 
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
+
+/** The exit code of each test file without any bug. Many bugs share a file. */
+const unplanted = new Map<string, Promise<number>>();
 
 /** Looks for the named bugs, or for all. Resolves to whether all were found. */
 export async function findPlants(names: readonly string[], jobs: number): Promise<boolean> {
@@ -21,7 +24,7 @@ export async function findPlants(names: readonly string[], jobs: number): Promis
       const told = test === undefined ? await bySimulation(plant) : await byTest(plant, test);
       if (told.isFound) found++;
       console.log(`${plant.name}: ${told.verdict}: ${plant.what}`);
-      if (told.isFound) console.log(`    ${told.what.slice(0, 300)}`);
+      if (told.what !== "") console.log(`    ${told.what.slice(0, 300)}`);
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
@@ -40,10 +43,10 @@ async function bySimulation({ name }: Plant): Promise<Finding> {
   let what = "";
   let seeds = 0;
   const kinds = PROGRESS_FOCUS.get(name) ?? FOCUS[name] ?? "kill";
-  const args = ["--first", "--seeds", `${SEEDS_MAX}`, "--kinds", kinds];
+  const args = ["--kinds", kinds];
   if (PROGRESS_FOCUS.has(name)) args.push("--progress");
   await simulate(
-    args,
+    [...args, "--first", "--seeds", `${SEEDS_MAX}`],
     (line) => {
       if (line.startsWith("seed ")) seeds++;
       if (line.includes("VIOLATION") && what === "") what = line.trim();
@@ -51,15 +54,27 @@ async function bySimulation({ name }: Plant): Promise<Finding> {
     },
     name,
   );
-  const isFound = what !== "";
-  const verdict = isFound ? `found by seed ${seeds}` : `NOT FOUND in ${seeds} seeds`;
-  return { isFound, verdict, what };
+  if (what === "") return { isFound: false, verdict: `NOT FOUND in ${seeds} seeds`, what };
+  const code = await simulate([...args, "--seed", `${seeds}`], () => {});
+  return failure({ of: `seed ${seeds}`, what, passesUnplanted: code === 0 });
 }
 
 async function byTest({ name }: Plant, file: string): Promise<Finding> {
   const what = await failingTest(`${ROOT}${file}`, name, sayUnplanted);
-  const isFound = what !== "";
-  return { isFound, verdict: `${isFound ? "found" : "NOT FOUND"} by ${file}`, what };
+  if (what === "") return { isFound: false, verdict: `NOT FOUND by ${file}`, what };
+  if (!unplanted.has(file))
+    unplanted.set(
+      file,
+      runScript([`${ROOT}${file}`], () => {}),
+    );
+  return failure({ of: file, what, passesUnplanted: (await unplanted.get(file)) === 0 });
+}
+
+/** A failure shows the bug only if the same seed or test passes without it. */
+function failure(failed: { of: string; what: string; passesUnplanted: boolean }): Finding {
+  const { of, what, passesUnplanted: isFound } = failed;
+  const verdict = isFound ? `found by ${of}` : `NOT FOUND, since ${of} also fails without it`;
+  return { isFound, verdict, what };
 }
 
 function sayUnplanted(line: string): void {
