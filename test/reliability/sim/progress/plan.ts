@@ -53,7 +53,7 @@ export function drawProgressPlan(
     const first = draw(firsts, at);
     const isJoined = OF_ONE.includes(first.kind) && seconds.length > 0 && random.oneIn(2);
     const second = isJoined ? draw(seconds, at + random.below(first.ms)) : undefined;
-    const round = second === undefined ? [first] : [first, aimed(second, first)];
+    const round = second === undefined ? [first] : aimed(first, second);
     faults.push(...round);
     at = Math.max(...round.map(endOf)) + RECOVERY_MS + random.below(1000);
   }
@@ -80,15 +80,16 @@ export function endOf({ kind, at, ms }: Fault): number {
 
 /**
  * Aims a leadership transfer at the faulty machine, at the worst time: while it cannot answer, or
- * just afterwards, when it has caught up but cannot be trusted yet.
+ * just afterwards, when it has caught up but cannot be trusted yet. A disk then hangs in all its
+ * files and for the longest time, because a member distrusts it only after the timeout of a
+ * request.
  */
-function aimed(second: Fault, first: Fault): Fault {
-  if (second.kind !== "move" || !("who" in first) || first.who === "leader") return second;
-  return {
-    ...second,
-    who: first.who,
-    at: endOf(first) + (first.kind === "hungDisk" ? 400 : -1000),
-  };
+function aimed(first: Fault, second: Fault): Fault[] {
+  if (second.kind !== "move" || !("who" in first) || first.who === "leader") return [first, second];
+  const move = { ...second, who: first.who };
+  if (first.kind !== "hungDisk") return [first, { ...move, at: endOf(first) - 1000 }];
+  const stall: Fault = { ...first, of: "all", ms: FAULT_MS.most };
+  return [stall, { ...move, at: endOf(stall) + 400 }];
 }
 
 /**
