@@ -71,6 +71,8 @@ export class SimFile {
   readonly #dirty = new Set<Cell<number> | Cell<Uint8Array>>();
   #stamp = 0;
   failedSyncs = 0;
+  /** After this many writes, one goes to another offset or nowhere. It and its sync still succeed. */
+  misplaced: { after: number; readonly to: number | "nowhere" } | undefined;
 
   constructor(size = 0) {
     this.#size = new Cell(size);
@@ -92,6 +94,11 @@ export class SimFile {
   }
 
   write(bytes: Uint8Array, position: number): Unsynced {
+    if (this.misplaced !== undefined && this.misplaced.after-- === 0) {
+      const { to } = this.misplaced;
+      this.misplaced = undefined;
+      return to === "nowhere" ? { cells: [], stamp: this.#stamp } : this.write(bytes, to);
+    }
     const stamp = ++this.#stamp;
     const written = new Uint8Array(bytes);
     const end = position + bytes.length;

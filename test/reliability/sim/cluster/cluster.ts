@@ -2,6 +2,7 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { type Config, makeConfig } from "../../../../src/server/config/config.ts";
 import { parseFlags } from "../../../../src/server/config/flags.ts";
+import type { Damage } from "../../../../src/server/data-dir/index.ts";
 import { Health } from "../progress/health.ts";
 import { Agreement } from "./agreement.ts";
 import { Clock } from "./clock.ts";
@@ -26,6 +27,8 @@ export class Cluster {
   readonly violations: string[] = [];
   readonly founding: Bootstrap;
   readonly say = (who: string, what: string): void => this.trace.say(who, what);
+  /** Takes each report of damage, see `LifeOptions.damaged`. */
+  onDamage: (machine: Machine, damage: Damage | undefined) => void = () => {};
   readonly #plan: Plan;
 
   constructor(plan: Plan) {
@@ -88,7 +91,10 @@ export class Cluster {
         afterAnyway: (ms, work) => clock.after(ms, work),
         localNow: () => life.time.now(),
         say: (what) => this.say(life.name, what),
-        sent: (message) => promises?.sent(message),
+        sent: (message) => {
+          if (life.isHalted) this.violate(`${life.name} sends a message after it has found damage`);
+          promises?.sent(message);
+        },
         removed: () => void life.stop("removed"),
       },
       inbox,

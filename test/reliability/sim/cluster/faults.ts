@@ -1,3 +1,4 @@
+import type { Damages } from "../damage/damages.ts";
 import { endOf } from "../progress/plan.ts";
 import { GOOD_NETWORK } from "./network.ts";
 import type { Fault, Place, Plan, Who } from "./plan.ts";
@@ -30,11 +31,13 @@ export class Faults {
   readonly #cluster: Cluster;
   readonly #plan: Plan;
   readonly #operator: Operator;
+  readonly #damages: Damages;
   /** Functions that end the current faults. */
   readonly #ends = new Set<() => void>();
   #isOver = false;
 
-  constructor(cluster: Cluster, plan: Plan, operator: Operator) {
+  constructor(cluster: Cluster, plan: Plan, operator: Operator, damages: Damages) {
+    this.#damages = damages;
     this.#cluster = cluster;
     this.#operator = operator;
     this.#plan = plan;
@@ -107,6 +110,13 @@ export class Faults {
       case "slowDisk":
       case "diskError":
         return this.#spoilDisk(fault);
+      case "flippedBit":
+      case "zeroedBlock":
+      case "lostWrite":
+      case "misdirectedWrite":
+      case "alteredValue":
+      case "strayRole":
+        return this.#damages.cause(fault.kind, this.#find(fault.who), ms);
       default:
         return this.#spoilNetwork(fault);
     }

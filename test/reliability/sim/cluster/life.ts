@@ -5,7 +5,7 @@ import type { ChangeList } from "../../../../src/storage/mvcc/index.ts";
 import { Logger, type LogLevel } from "../../../../src/common/observe/index.ts";
 import { fail } from "../../../../src/wire/proto/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
-import { BootError } from "../../../../src/server/data-dir/refusals.ts";
+import { BootError, type Damage, DamagedError } from "../../../../src/server/data-dir/refusals.ts";
 import type { Config } from "../../../../src/server/config/config.ts";
 import { KvServer, type KvServerOptions } from "../../../../src/server/serve/kv-server.ts";
 import { DIR, isOfDisk } from "../data-dir.ts";
@@ -20,9 +20,11 @@ import { simulatedCredentials } from "./users.ts";
 const SEGMENT_BYTES = 8 * 1024;
 const PAGE_GROWTH_BYTES = 16 * 1024;
 const FRAGMENT_BYTES = 2000;
+/** The process of a damaged member stays for this time. Then it is restarted, as a person might do. */
+const DAMAGED_MS = 1000;
 
 /** How a process ended. */
-export type End = "stopped" | "removed" | "disk failed" | "killed" | "power lost";
+export type End = "stopped" | "removed" | "disk failed" | "damaged" | "killed" | "power lost";
 
 export interface LifeOptions {
   readonly name: string;
@@ -42,6 +44,8 @@ export interface LifeOptions {
   readonly revised: (changes: ChangeList) => void;
   /** Called when a snapshot of the leader has replaced the state. */
   readonly restored: (revision: number) => void;
+  /** Called when the member has found damage; with undefined if it ended before it could say which. */
+  readonly damaged: (damage: Damage | undefined) => void;
   /** Called when the process has ended. */
   readonly ended: (end: End) => void;
   readonly broken: (error: unknown) => void;
@@ -55,6 +59,8 @@ export class Life implements Host, Peer {
   readonly calls = new Set<ClientCall>();
   readonly disk: DiskCalls;
   isAlive = true;
+  /** Whether the member has found damage while it ran. */
+  isHalted = false;
   /** Called at the file call at which the power is to fail. */
   onCut = (): void => {};
   links: PeerLinks | undefined;
@@ -62,6 +68,7 @@ export class Life implements Host, Peer {
   #inbox: PeerInbox | undefined;
   #server: KvServer | undefined;
   #isServing = false;
+  #damage: Damage | undefined;
 
   constructor(options: LifeOptions) {
     const { name, clock, seed, disk } = options;
@@ -78,7 +85,8 @@ export class Life implements Host, Peer {
       onEnd: () => this.onCut(),
       isBrief: true,
     });
-    this.#live().catch((error: unknown) => this.#died(error));
+    time.onUncaught = (error) => this.#fail(error);
+    this.#live().catch(time.onUncaught);
   }
 
   get member(): Member | undefined {
@@ -91,15 +99,15 @@ export class Life implements Host, Peer {
 
   /** Whether other members can reach this one. */
   get isReachable(): boolean {
-    return this.isAlive && this.#inbox !== undefined;
+    return this.isAlive && !this.isHalted && this.#inbox !== undefined;
   }
 
   get isServing(): boolean {
-    return this.isAlive && this.#isServing;
+    return this.isAlive && !this.isHalted && this.#isServing;
   }
 
   serve(call: ServerCall): void {
-    if (this.#isServing) this.#server!.api.serve(call);
+    if (this.isServing) this.#server!.api.serve(call);
     else call.end(fail("stopped"));
   }
 
@@ -118,26 +126,42 @@ export class Life implements Host, Peer {
     for (const call of this.calls) call.hostEnded(end === "power lost" ? "machine" : "process");
     this.calls.clear();
     this.#options.say(`ends: ${end}`);
+    if (this.isHalted && this.#damage === undefined) this.#options.damaged(undefined);
     this.#options.ended(end);
   }
 
   /** Stops the server as the process does after a signal. */
   async stop(end: "stopped" | "removed" = "stopped"): Promise<void> {
-    const endCalls = async () => {
-      this.#isServing = false;
-      for (const call of this.calls) call.end(fail("stopped"));
-    };
     try {
-      await this.#server?.stop(endCalls);
+      await this.#server?.stop(async () => this.#endCalls());
       this.end(end);
     } catch (error) {
-      this.#died(error);
+      this.#fail(error);
     }
+  }
+
+  #endCalls(): void {
+    this.#isServing = false;
+    for (const call of this.calls) call.end(fail("stopped"));
+  }
+
+  #damaged(damage: Damage): void {
+    this.#damage = damage;
+    this.#options.say(`is damaged, in its ${damage.part}: ${damage.reason}`);
+    this.#options.damaged(damage);
+    this.time.after(DAMAGED_MS, () => this.end("damaged"));
+  }
+
+  /** A server tells damage from other errors, and gives the others to `#died`. */
+  #fail(error: unknown): void {
+    if (this.#server === undefined) this.#died(error);
+    else this.#server.fail(error);
   }
 
   #died(error: unknown): void {
     if (!this.isAlive) return;
-    if (isOfDisk(error)) this.end("disk failed");
+    if (error instanceof DamagedError) this.#damaged(error.damage);
+    else if (isOfDisk(error)) this.end("disk failed");
     else if (error instanceof BootError && /was removed/.test(error.message)) this.end("removed");
     else this.#options.broken(error);
   }
@@ -158,6 +182,7 @@ export class Life implements Host, Peer {
     this.#options.begun(server.member);
     await server.checkStore();
     await server.start();
+    if (this.isHalted) return;
     this.#isServing = true;
     say("serves");
   }
@@ -184,6 +209,13 @@ export class Life implements Host, Peer {
         this.#inbox = inbox;
         this.links = links(this, inbox);
         return this.links;
+      },
+      onDamage: {
+        halted: () => {
+          this.isHalted = true;
+          this.#endCalls();
+        },
+        damaged: (damage) => this.#damaged(damage),
       },
       onFatal: (error) => this.#died(error),
     };

@@ -81,6 +81,10 @@ export class LifeTime implements TimePort, DiskTime {
   readonly #random: Prng;
   readonly #origin: number;
   isOver = false;
+  /** Takes what a timer or work from outside throws, like a handler of uncaught errors. */
+  onUncaught: (error: unknown) => void = (error) => {
+    throw error;
+  };
   /** Factor by which file calls take longer than usual. */
   diskFactor = 1;
   /** File calls that match take `leastMs` or more, and do not end before the simulated time `until`. */
@@ -137,6 +141,10 @@ export class LifeTime implements TimePort, DiskTime {
   }
 
   #live(work: () => void): void {
-    if (!this.isOver) work();
+    try {
+      if (!this.isOver) work();
+    } catch (error) {
+      this.onUncaught(error);
+    }
   }
 }

@@ -1,7 +1,8 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import type { Member } from "../../../../src/consensus/member/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
-import { drawSurvival, newDisk } from "../data-dir.ts";
+import { DIR, drawSurvival, newDisk } from "../data-dir.ts";
+import type { SimFile } from "../disk.ts";
 import type { Cluster } from "./cluster.ts";
 import { type End, Life } from "./life.ts";
 import { MachineClock } from "./machine-time.ts";
@@ -28,6 +29,8 @@ export class Machine {
   /** Number of faults that keep a process from running here. */
   #downs = 0;
   #revision = 0;
+  /** Whether the disk has the record of a wrong state, with which no member may open again. */
+  #isOutvoted = false;
   wallOffset = 0;
   /** Whether this machine is free for a new member. */
   isSpare: boolean;
@@ -54,6 +57,11 @@ export class Machine {
     return this.life?.isServing === true ? this.life : undefined;
   }
 
+  get database(): SimFile | undefined {
+    const path = `${DIR.snap}/db`;
+    return this.#disk.has(path) ? this.#disk.file(path) : undefined;
+  }
+
   get isDown(): boolean {
     return this.#downs > 0;
   }
@@ -78,6 +86,10 @@ export class Machine {
       begun: (member) => this.#begun(member),
       revised: ({ revision }) => this.#revised(revision),
       restored: (revision) => (this.#revision = revision),
+      damaged: (damage) => {
+        this.#isOutvoted ||= damage?.part === "state" && damage.record !== undefined;
+        cluster.onDamage(this, damage);
+      },
       ended: (end) => this.#ended(end),
       broken: (error) => cluster.violate(`${this.name} died: ${textOf(error)}`),
     });
@@ -92,10 +104,17 @@ export class Machine {
   /** Starts a new member of the running cluster, on an empty disk. */
   join(bootstrap: Bootstrap): void {
     this.#disk = newDisk();
+    this.#isOutvoted = false;
     this.promises = new Promises();
     this.#bootstrap = bootstrap;
     this.memberId = bootstrap.ids.memberId;
     this.boot();
+  }
+
+  /** Ends the member for good. Only `join` starts a process again. */
+  retire(): void {
+    this.#life?.end("killed");
+    this.memberId = undefined;
   }
 
   /** Ends the process or cuts the power, and starts again after `ms`. */
@@ -141,6 +160,7 @@ export class Machine {
   }
 
   #begun(member: Member): void {
+    if (this.#isOutvoted) this.#cluster.violate(`${this.name} has forgotten its damage`);
     const forgotten = this.promises.forgottenBy(member);
     if (forgotten !== undefined) this.#cluster.violate(`${this.name} had promised ${forgotten}`);
     this.#revision = member.state.store.currentRevision;
@@ -158,7 +178,9 @@ export class Machine {
     if (end !== "power lost" && this.memberId !== undefined)
       this.#cluster.gone(this, this.memberId);
     // By then all file calls of the old process have ended.
-    if (end === "disk failed") this.#cluster.clock.after(RESTART_MS, () => this.boot());
+    if (end === "disk failed" || end === "damaged") {
+      this.#cluster.clock.after(RESTART_MS, () => this.boot());
+    }
     if (end !== "removed") return;
     this.memberId = undefined;
     this.isSpare = true;

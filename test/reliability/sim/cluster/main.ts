@@ -6,11 +6,13 @@
  *   npm run suite -- sim --seed 7                 one seed again; --trace FILE keeps all of it
  *   npm run suite -- sim --seed 7 --shrink        the smallest plan that still fails, as a trace
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
+ *   npm run suite -- sim --damage                 only seeds in which members are damaged
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { drawPlan, type Fault, type Plan } from "./plan.ts";
+import { drawDamagePlan, isDamage } from "../damage/plan.ts";
 import { findPlants } from "../planted/planted.ts";
 import { drawProgressPlan } from "../progress/plan.ts";
 import { spread } from "./processes.ts";
@@ -35,15 +37,23 @@ const { values, positionals } = parseArgs({
     kinds: { type: "string" },
     /** Checks progress with each seed. Without `--kinds`, each fifth seed does anyway. */
     progress: { type: "boolean", default: false },
+    /** Damages members with each seed. Without `--kinds`, another fifth of the seeds does anyway. */
+    damage: { type: "boolean", default: false },
   },
   allowPositionals: true,
 });
 
 function planOf(seed: number): Plan {
   const kinds = values.kinds?.split(",") as Fault["kind"][] | undefined;
-  const checksProgress = values.progress || (kinds === undefined && seed % 5 === 0);
-  const plan = (checksProgress ? drawProgressPlan : drawPlan)(seed, undefined, kinds);
+  const plan = drawerOf(seed, kinds)(seed, undefined, kinds);
   return values.machines === undefined ? plan : { ...plan, machines: Number(values.machines) };
+}
+
+function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof drawDamagePlan {
+  if (values.progress) return drawProgressPlan;
+  if (values.damage || kinds?.some(isDamage)) return drawDamagePlan;
+  if (kinds !== undefined) return drawPlan;
+  return seed % 5 === 0 ? drawProgressPlan : seed % 5 === 3 ? drawDamagePlan : drawPlan;
 }
 
 /** Runs a plan and prints the result. */
@@ -52,8 +62,10 @@ async function tell(plan: Plan): Promise<boolean> {
   const outcome = await run(plan);
   const { user, system } = process.cpuUsage(begun);
   const { violations, operations, answered, revision, entries, digest, trace } = outcome;
+  const replaced = trace.filter((line) => line.includes("op has replaced")).length;
   console.log(
     `seed ${plan.seed}: ${plan.machines} machines, ${plan.faults.length} faults, ` +
+      (replaced > 0 ? `${replaced} damaged members replaced, ` : "") +
       `${answered} of ${operations} requests answered, ${entries} entries, revision ${revision}, ` +
       `trace ${digest.slice(0, 16)} of ${trace.length} lines, ` +
       `${((user + system) / 1e6).toFixed(2)} s`,
@@ -96,7 +108,7 @@ async function main(): Promise<boolean> {
   }
   const jobs = Number(values.jobs);
   if (jobs === 1 || values.first) return runSeeds(from, count);
-  const shared = (["progress", "kinds", "machines"] as const).flatMap((name) => {
+  const shared = (["progress", "damage", "kinds", "machines"] as const).flatMap((name) => {
     const value = values[name];
     return value === true ? [`--${name}`] : value ? [`--${name}`, value] : [];
   });

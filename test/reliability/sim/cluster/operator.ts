@@ -18,10 +18,12 @@ const ENABLE = 1;
 const CANCEL = 2;
 /** Time after which the operator gives up a change. */
 const TRY_MS = 12_000;
+/** The longest time until the operator sees to a damaged member, which may restart meanwhile. */
+const NOTICE_MS = 4000;
 
 /**
  * Changes the membership as an operator would: adds learners and promotes them, removes members,
- * changes their URLs and moves the leadership. Replies may get lost.
+ * replaces damaged ones, changes URLs and moves the leadership. Replies may get lost.
  */
 export class Operator {
   readonly #cluster: Cluster;
@@ -31,6 +33,8 @@ export class Operator {
   #generation = 0;
   /** Changes under way. */
   readonly #works = new Set<Promise<void>>();
+  /** Replacements take turns, or one would remove the learner that another has just added. */
+  #replacing = Promise.resolve();
 
   constructor(cluster: Cluster, seed: number) {
     this.#cluster = cluster;
@@ -50,6 +54,15 @@ export class Operator {
   join(): void {
     const spare = this.#cluster.machines.find((machine) => machine.isSpare);
     if (spare !== undefined) this.#spawn(this.#join(spare));
+  }
+
+  /** Replaces the machine's member by a new one on an empty disk. Calls `done` when that votes. */
+  replace(machine: Machine, done: () => void): void {
+    this.#cluster.clock.after(this.#random.below(NOTICE_MS), () => {
+      machine.retire();
+      this.#replacing = this.#replacing.then(() => this.#replace(machine)).then(done);
+      this.#spawn(this.#replacing);
+    });
   }
 
   downgrade(): void {
@@ -117,6 +130,20 @@ export class Operator {
     while (this.#cluster.clock.now < until && !this.#isOver) {
       await this.#cluster.clock.sleep(this.#random.below(2 * RETRY_MS));
       if ((await this.#promote(self.id)).code === 0) return;
+    }
+  }
+
+  async #replace(machine: Machine): Promise<void> {
+    for (;;) {
+      await this.#cluster.clock.sleep(RETRY_MS);
+      const members = await this.#list();
+      if (members === undefined) continue;
+      const retired = members.find(({ id }) => this.#machineOf(id) === undefined);
+      const self = members.find(({ id }) => id === machine.memberId);
+      if (retired !== undefined) await this.#remove(retired.id);
+      else if (self === undefined) await this.#join(machine);
+      else if (self.isLearner) await this.#promote(self.id);
+      else return this.#cluster.say("op", `has replaced ${machine.name}`);
     }
   }
 

@@ -1,4 +1,5 @@
 import { Prng } from "../../../../src/common/base/index.ts";
+import type { DamageKind } from "../damage/plan.ts";
 import { GOOD_NETWORK, type NetworkConditions } from "./network.ts";
 
 /** The number of a machine, or "leader" for the leader at the time of the fault. */
@@ -36,6 +37,7 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "wallJump"; readonly who: Who; readonly by: number }
   | { readonly kind: "drift"; readonly who: Who; readonly rate: number }
   | { readonly kind: "defragment"; readonly who: Who }
+  | { readonly kind: DamageKind; readonly who: Who }
   /** Changes by the operator. */
   | { readonly kind: "join" | "downgrade" }
   | { readonly kind: "leave" | "update" | "move"; readonly who: Who }
@@ -68,6 +70,8 @@ export interface Plan {
     readonly corruptCheckMs: number;
     readonly compactHashCheckMs: number;
     readonly checksInitially: boolean;
+    /** Time between two passes of the reader that checks all files. */
+    readonly verifyIntervalMs: number;
   };
   /** Length of a slice of the store, in nanoseconds. */
   readonly sliceNanoseconds: number;
@@ -81,11 +85,16 @@ export const PLAN_MS = 40_000;
 export const FASTEST = 1.25;
 const RATES = [0.8, FASTEST] as const;
 
-/** With `kinds`, the plan has three machines and many faults, all of these kinds. */
-export function drawPlan(seed: number, ms = PLAN_MS, kinds?: readonly Fault["kind"][]): Plan {
+/** With `kinds`, the plan has `size` machines and many faults, all of these kinds. */
+export function drawPlan(
+  seed: number,
+  ms = PLAN_MS,
+  kinds?: readonly Fault["kind"][],
+  size = 3,
+): Plan {
   const random = new Prng(seed);
   const drawn = [3, 3, 3, 3, 5, 1][random.below(6)]!;
-  const machines = kinds === undefined ? drawn : 3;
+  const machines = kinds === undefined ? drawn : size;
   const hasSpares = kinds === undefined ? random.oneIn(2) : kinds.includes("join");
   const spares = machines > 1 && hasSpares ? 1 + random.below(2) : 0;
   const conditions = drawConditions(random);
@@ -110,6 +119,7 @@ export function drawPlan(seed: number, ms = PLAN_MS, kinds?: readonly Fault["kin
       corruptCheckMs: [0, 2000][random.below(2)]!,
       compactHashCheckMs: 2500,
       checksInitially: random.oneIn(3),
+      verifyIntervalMs: seed % 3 === 1 ? 3000 : 3_600_000,
     },
     sliceNanoseconds: [10_000, 100_000][random.below(2)]!,
     faults: drawFaults(random, { machines, spares, kinds }, ms),

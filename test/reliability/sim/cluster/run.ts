@@ -2,6 +2,7 @@ import { SLICE } from "../../../../src/common/base/slices.ts";
 import { Prng } from "../../../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage } from "../../../../src/wire/proto/index.ts";
 import { checkHistory, type Operation } from "../../../lib/history/index.ts";
+import { Damages } from "../damage/damages.ts";
 import { Progress } from "../progress/progress.ts";
 import { Dialer } from "./dialer.ts";
 import { Client, Load } from "./client.ts";
@@ -86,7 +87,8 @@ class Run {
     const random = new Prng(this.#plan.seed ^ 0xc11e);
     cluster.boot();
     const operator = new Operator(cluster, random.next());
-    const faults = new Faults(cluster, this.#plan, operator);
+    const damages = new Damages(cluster, operator, this.#plan.seed ^ 0xda3a);
+    const faults = new Faults(cluster, this.#plan, operator, damages);
     this.#watchLeaders();
     this.#begin(random);
     const users = new Users(cluster, random.next());
@@ -98,6 +100,7 @@ class Run {
     load.isOver = true;
     faults.stop();
     cluster.say("***", "all is well");
+    await damages.finish();
     await operator.finish();
     await changing;
     await progress;

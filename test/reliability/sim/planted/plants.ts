@@ -3,6 +3,7 @@
  * of them; `npm run suite -- sim --planted` shows that it does.
  */
 
+import { DAMAGE_FOCUS, DAMAGE_PLANTS } from "./damage-plants.ts";
 import { type Plant, plant } from "./plant.ts";
 import { PROGRESS_PLANTS } from "./progress-plants.ts";
 
@@ -461,10 +462,12 @@ export const PLANTS: readonly Plant[] = [
   ...TIME_PLANTS,
   ...ROLLBACK_PLANTS,
   ...PROGRESS_PLANTS,
+  ...DAMAGE_PLANTS,
 ];
 
 /** The faults that expose each bug in the simulation. The default is kills. */
 export const FOCUS: Readonly<Record<string, string>> = {
+  ...DAMAGE_FOCUS,
   "vote-before-sync": "crashAt,isolate",
   "ack-before-sync": "crashAt",
   "pages-before-log": "slowLog,power",

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Outcome, run } from "../cluster/run.ts";
+import { type DamageKind, drawDamagePlan } from "./plan.ts";
+
+// For more seeds: npm run suite -- sim --damage
+
+/** Repeats the damage, because a single one may hit a free page. */
+function under(...kinds: DamageKind[]): Promise<Outcome> {
+  const faults = Array.from({ length: 40 }, (_, i) => ({
+    kind: kinds[i % kinds.length]!,
+    who: "leader" as const,
+    at: 2000 + 20 * i,
+    ms: 200,
+  }));
+  return run({ ...drawDamagePlan(2, 5000, kinds), faults });
+}
+
+// Runs before any test begins, because the hooks of the test runner make every promise slow.
+const outcomes = {
+  "flipped bits and zeroed blocks": await under("flippedBit", "zeroedBlock"),
+  "lost and misdirected writes": await under("lostWrite", "misdirectedWrite"),
+  "an altered value": await under("alteredValue"),
+  "a stray role": await under("strayRole"),
+};
+
+for (const [what, { violations, trace }] of Object.entries(outcomes)) {
+  test(`a leader with ${what} gives no wrong answer, and is replaced`, () => {
+    assert.deepEqual(violations, []);
+    assert.ok(trace.some((line) => line.includes("op has replaced")));
+  });
+}
