@@ -1,7 +1,8 @@
 /**
  * The checksums by which members compare their users and roles. They leave out what sound members
  * may have stored differently: etcd before 3.5 salted a password on each member, and 3.3 stored no
- * options. The order of permissions depends on Go's sort, and a replayed grant may have repeated one.
+ * options. The order of permissions depends on Go's sort, and a replayed grant may have repeated
+ * one.
  */
 import { anyTextToBytes, ChecksumTotal, crc32c } from "../../common/base/index.ts";
 import { api, encodeMessage } from "../../wire/proto/index.ts";

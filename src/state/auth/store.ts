@@ -62,8 +62,8 @@ export class AuthStore {
   }
 
   /**
-   * A 32-bit checksum of the users, the roles and whether authentication is on, which is the same on
-   * all members. It leaves out `revision`, which restarts of etcd 3.3 and 3.4 could raise.
+   * A 32-bit checksum of the users, the roles and whether authentication is on, which is the same
+   * on all members. It leaves out `revision`, which restarts of etcd 3.3 and 3.4 could raise.
    */
   get digest(): number {
     return (this.users.digest.value - this.roles.digest.value + Number(this.isEnabled)) >>> 0;

@@ -30,7 +30,7 @@ async function restartAltered(server: Server, meanwhile?: () => Promise<unknown>
   const records = server.member.db.bucket("key");
   const cursor = records.cursor();
   cursor.first();
-  records.put(cursor.key.slice(), cursor.value.with(-1, textToBytes("2")[0]!));
+  records.put(cursor.key.slice(), cursor.value.with(cursor.value.length - 1, textToBytes("2")[0]!));
   await server.stop();
   await meanwhile?.();
   await server.start();

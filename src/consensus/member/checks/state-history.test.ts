@@ -5,7 +5,7 @@ import type { StateSummary } from "../ports.ts";
 import { StateHistory } from "./state-history.ts";
 import { differences } from "./state-verdict.ts";
 
-type Requests = Parameters<Bench["setUp"]>;
+type Requests = readonly Parameters<Bench["send"]>[0][];
 
 const summaryOf = ({ state }: Bench): StateSummary => new StateHistory(state, 0).latest!;
 
@@ -47,6 +47,11 @@ for (const [what, requests, parts] of CHANGES) {
     assert.deepEqual(summaryOf(bench), summary);
   });
 }
+
+test("the digests are those of version 1; any others need a new version in SUMMARY_PATH", () => {
+  const digests = { keys: 2273214852, leases: 1841365278, auth: 2016029765 };
+  assert.deepEqual(summaryOf(benchAfter([])), { index: 8, revision: 2, ...digests });
+});
 
 test("recent indexes are all remembered, and of older ones each 1,024th", () => {
   const bench = new Bench();

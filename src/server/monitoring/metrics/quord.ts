@@ -7,12 +7,6 @@ import type { Sources } from "./metrics.ts";
 /** quord's own metrics. */
 export function quordFamilies(sources: Sources): Family[] {
   const { member, grpc, loop, memory, audit, situation, identities = [] } = sources;
-  const gauge = (name: string, help: string, value: () => number): Family => ({
-    name,
-    type: "gauge",
-    help,
-    samples: () => [[{}, value()]],
-  });
   return [
     {
       name: "quord_build_info",
@@ -52,15 +46,7 @@ export function quordFamilies(sources: Sources): Family[] {
       help: "Audit lines that were dropped because their output was stuck or failed.",
       samples: () => [[{}, audit.dropped]],
     },
-    {
-      name: "quord_state_comparison",
-      type: "gauge",
-      help: "1 for the result of the last comparison of this member's state with the voters'.",
-      samples: () => {
-        const result = member.metrics.comparison;
-        return result === undefined ? [] : [[{ result }, 1]];
-      },
-    },
+    comparisonFamily(sources),
     waitingFamily(situation),
     damagedFamily(undefined),
     {
@@ -83,4 +69,20 @@ export function quordFamilies(sources: Sources): Family[] {
       samples: () => [[{}, memory.shed]],
     },
   ];
+}
+
+function gauge(name: string, help: string, value: () => number): Family {
+  return { name, type: "gauge", help, samples: () => [[{}, value()]] };
+}
+
+function comparisonFamily({ member }: Sources): Family {
+  return {
+    name: "quord_state_comparison",
+    type: "gauge",
+    help: "1 for the result of the last comparison of this member's state with the voters'.",
+    samples: () => {
+      const result = member.metrics.comparison;
+      return result === undefined ? [] : [[{ result }, 1]];
+    },
+  };
 }
