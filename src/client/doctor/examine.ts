@@ -12,7 +12,7 @@ const TIMED_OUT = /deadline exceeded|timeout|timed out|opened in time|no answer 
 const STANDBY_TEXTS = {
   empty: "has no data",
   member: "serves no clients yet",
-  damaged: "it has damaged data",
+  damaged: "has damaged data",
   removed: "was removed",
 };
 

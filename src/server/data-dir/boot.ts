@@ -45,7 +45,7 @@ import { maybeDefragment } from "./state.ts";
 
 export interface BootOptions
   extends Pick<MemberOptions, "refusalOfRoot">,
-    Pick<ExamineOptions, "checkPeers">,
+    Pick<ExamineOptions, "checkPeers" | "admit">,
     Pick<DamageHandlerOptions, "onDamage"> {
   readonly config: Config;
   readonly logger: Logger;
@@ -114,6 +114,7 @@ async function boot(
     snapshots,
     bootstrap: options.bootstrap ?? (async () => foundByConfig(config)),
     checkPeers: options.checkPeers,
+    admit: options.admit,
   });
   // From here on, files are changed. `examine` has already refused a directory that cannot be
   // served.

@@ -16,6 +16,7 @@ import {
   idToHex,
   isBelow,
   MIN_PEER_VERSION,
+  type Roster,
 } from "../../state/cluster/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
 import { startError } from "../config/index.ts";
@@ -49,6 +50,8 @@ export interface ExamineOptions {
    * `--force-new-cluster` is set. It rejects if one of them still runs an etcd that is too old.
    */
   readonly checkPeers?: ((others: readonly ClusterMember[]) => Promise<void>) | undefined;
+  /** The last check of a directory that has a log. It rejects if the member must not start. */
+  readonly admit?: ((ids: Ids, roster: Roster) => Promise<void>) | undefined;
 }
 
 /** The contents of a data directory, read and checked. */
@@ -153,6 +156,7 @@ async function readState(
     const others = audit.latest.members.filter(({ id }) => id !== ids.memberId);
     if (!config.forceNewCluster) await checkPeers?.(others);
   }
+  if (log !== undefined) await options.admit?.(ids, roster);
   return { parts, pageFile, db, state, unsendableIndex: audit?.unsendableIndex ?? 0 };
 }
 

@@ -31,17 +31,13 @@ export class ClaimFile {
     this.#directory = walDir;
   }
 
-  /**
-   * Undefined if the file is missing or malformed: a member with entries needs no claim, and an
-   * empty process draws a new id. Throws FlagError if it cannot be read, or has another version.
-   */
+  /** Undefined if there is no file. Throws FlagError if it cannot be read. */
   async read(): Promise<StoredClaim | undefined> {
     const path = join(this.#directory, FILE);
     try {
       return claimFromJson(await readFile(path, "utf8"));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      if (error instanceof SyntaxError || error instanceof TypeError) return undefined;
       const cause = systemErrorText(error as Error);
       throw startError(`cannot read ${path}: ${cause}; delete it if it is damaged`);
     }
@@ -72,7 +68,6 @@ function claimToJson({ id, founders, start, isUsed }: StoredClaim): string {
 
 function claimFromJson(json: string): StoredClaim {
   const { version, id, founders, start, isUsed } = JSON.parse(json);
-  if (version === undefined) throw new SyntaxError("it has no version");
   if (version !== VERSION) throw new Error("it is of a later version");
   const claim = { id: BigInt(`0x${id}`), founders: membersFromJson(founders) };
   if (start === undefined) return claim;

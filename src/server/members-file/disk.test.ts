@@ -77,14 +77,3 @@ test("a vanished directory is created only by the repair, which then counts as o
   await disk.putAside("damaged-1");
   assert.equal((await disk.repairFacts()).earlier.length, 1);
 });
-
-test("a malformed claim counts as none, and one of a later version is refused", async () => {
-  const { dir, disk } = fixture(["data/member/wal/member-claim"]);
-  const read = (text: string): Promise<unknown> => {
-    writeFileSync(join(dir.wal, "member-claim"), text);
-    return disk.claims.read();
-  };
-  for (const text of ["", "null", "{}", '{"version":1,"id":"x"}', '{"version":1,"id":"1"}'])
-    assert.equal(await read(text), undefined);
-  await assert.rejects(read('{"version":2}'), /later version/);
-});

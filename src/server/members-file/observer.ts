@@ -15,7 +15,7 @@ import { routeTo } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Damage } from "../data-dir/index.ts";
 import type { ListFile } from "./list-file.ts";
-import type { LoggerPort } from "./ports.ts";
+import type { Ending, LoggerPort } from "./ports.ts";
 
 /** A round of questions ends after this time, and whoever has not answered counts as silent. */
 export const ANSWER_MS = 3000;
@@ -24,6 +24,8 @@ const PAUSES = { firstMs: 100, maxMs: 1000 };
 /** Elections and starts take a moment, so only a longer wait is logged. */
 const LOG_AFTER_MS = 2000;
 const LOG_AGAIN_MS = 60_000;
+
+const LATE: Answer = { state: "silent", reason: "it has not answered in time" };
 
 /** Returns a function that asks a peer URL who is there, with the TLS of raft's messages. */
 export function askPeer(config: Config): (url: string) => Promise<Answer> {
@@ -39,7 +41,8 @@ export function askPeer(config: Config): (url: string) => Promise<Answer> {
 /** The content of the page `/members-file`. */
 export interface Situation {
   readonly name: string;
-  readonly state: Presence["state"];
+  /** A process that stands by with its data shows as a member that is starting. */
+  readonly state: Exclude<Presence["state"], "standby">;
   /** Set from the start of a member until it serves clients. */
   readonly isStarting: boolean;
   readonly waiting: Wait | undefined;
@@ -47,6 +50,7 @@ export interface Situation {
 
 export interface ObserverOptions {
   readonly name: string;
+  readonly processId: bigint;
   readonly file: Pick<ListFile, "list" | "problem">;
   readonly ask: (url: string) => Promise<Answer>;
   readonly time: Pick<TimePort, "now" | "sleep">;
@@ -62,7 +66,7 @@ export class Observer {
   /** Set in the state "damaged". */
   damage: Damage | undefined;
   readonly #options: ObserverOptions;
-  #state: Presence["state"] = "empty";
+  #state: Situation["state"] = "empty";
   #wait: Wait | undefined;
   #rounds = 0;
   #logAt = 0;
@@ -82,7 +86,11 @@ export class Observer {
   /** What this process answers its peers. */
   get report(): Report | undefined {
     const presence = this.presence?.();
-    return presence && { ...presence, name: this.name, list: this.list };
+    return presence && this.reportOf(presence);
+  }
+
+  reportOf<P extends Presence>(presence: P): Report<P> {
+    return { ...presence, name: this.name, list: this.list, processId: this.#options.processId };
   }
 
   get situation(): Situation {
@@ -91,19 +99,28 @@ export class Observer {
   }
 
   /** Forgets the report and the wait of the last state. */
-  enter({ kind, damage }: { readonly kind: Presence["state"]; readonly damage?: Damage }): void {
-    this.#state = kind;
-    this.damage = damage;
-    this.isStarting = kind === "member";
+  enter(state: Ending | { readonly kind: "empty" | "member" }): void {
+    this.#state = state.kind === "conflict" ? "member" : state.kind;
+    this.damage = state.kind === "damaged" ? state.damage : undefined;
+    this.isStarting = this.#state === "member";
     this.presence = undefined;
     this.#wait = undefined;
   }
 
-  /** Asks all `urls` at once. For those among `ownUrls`, it takes this process's own report. */
-  async ask(urls: readonly string[], ownUrls: readonly string[]): Promise<Answers> {
+  /**
+   * Asks all `urls` at once. For those among `ownUrls`, it takes this process's own report.
+   * `limitMs` ends the round before the usual time.
+   */
+  async ask(
+    urls: readonly string[],
+    ownUrls: readonly string[],
+    limitMs?: number,
+  ): Promise<Answers> {
+    const limits =
+      limitMs === undefined ? [] : [this.#options.time.sleep(limitMs).then(() => LATE)];
     const ask = async (url: string): Promise<[string, Answer]> => {
       const own = ownUrls.includes(url) ? this.report : undefined;
-      return [url, own ?? (await this.#options.ask(url))];
+      return [url, own ?? (await Promise.race([this.#options.ask(url), ...limits]))];
     };
     return new Map(await Promise.all(urls.map(ask)));
   }

@@ -1,7 +1,13 @@
 /** What the loops need from their process. `serve/listed-host.ts` and the simulation provide it. */
 import type { Logger } from "../../common/observe/index.ts";
 import type { Members } from "../../state/cluster/index.ts";
-import type { RepairFacts, Wait, Witness } from "../../state/member-list/index.ts";
+import type {
+  Answers,
+  MemberData,
+  RepairFacts,
+  Wait,
+  Witness,
+} from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
 import type { Damage } from "../data-dir/index.ts";
@@ -17,6 +23,8 @@ export interface LoopOptions {
   readonly observer: Observer;
   readonly logger: LoggerPort;
   readonly witness: Witness;
+  /** Set by `--force-new-cluster`. */
+  readonly isForced: boolean;
   /** Returns a random member id, which is never 0. */
   readonly drawId: () => bigint;
   /** Says why the destination of backups forbids a new cluster; undefined if it does not. */
@@ -51,11 +59,26 @@ export interface HostPort {
   openPorts(): Promise<void>;
   /** Gives peers only the report of this process until `wait` has ended. */
   standBy(wait: () => Promise<void>): Promise<void>;
-  /**
-   * Serves the data directory. `start` is needed if the log has no entries. `opened` is awaited
-   * when the log exists, before the member sends or receives a message.
-   */
-  startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started>;
+  /** Serves the data directory. */
+  startMember(options: StartOptions): Promise<Started>;
+}
+
+export interface StartOptions {
+  /** Needed if the log has no entries. */
+  readonly start: Bootstrap | undefined;
+  /** Whether to force a new cluster. */
+  readonly isForced: boolean;
+  /** Awaited when an existing log was read, before it is changed. A result ends the start. */
+  readonly check: (data: MemberData) => Promise<Conflict | undefined>;
+  /** Awaited when the log exists, before the member sends or receives a message. */
+  readonly opened: () => Promise<void>;
+}
+
+/** The process must stand by with its data, because of these answers. */
+export interface Conflict {
+  readonly kind: "conflict";
+  readonly data: MemberData;
+  readonly answers: Answers;
 }
 
 interface Damaged {
@@ -64,7 +87,7 @@ interface Damaged {
 }
 
 /** Why a member does not start, or has stopped. */
-export type Ending = Damaged | { readonly kind: "removed"; readonly ids: Ids };
+export type Ending = Conflict | Damaged | { readonly kind: "removed"; readonly ids: Ids };
 
 export type Started =
   | Ending
@@ -74,7 +97,7 @@ export type Started =
       readonly hasClientPort: boolean;
       /** Resolves when clients are served, or when the member stops before that. */
       readonly ready: Promise<void>;
-      /** Resolves when the member has learned that its cluster has removed it. */
+      /** Resolves when the member's log, or a peer, says that its cluster has removed it. */
       readonly removed: Promise<void>;
       /** Resolves when the member has halted because its data is damaged. */
       readonly damaged: Promise<Damage>;

@@ -14,7 +14,7 @@ import {
   serving,
 } from "../../state/member-list/testkit.ts";
 import { Observer } from "./observer.ts";
-import type { MemberPort } from "./ports.ts";
+import type { Ending, MemberPort } from "./ports.ts";
 import { Reconciler } from "./reconciler.ts";
 
 const ROUND_MS = 500;
@@ -81,20 +81,21 @@ class Leader implements MemberPort {
     };
     const observer = new Observer({
       name: "a",
+      processId: idOf("a"),
       file: { list: listOf(list), problem: undefined },
       ask: async (url) => answersOf(...reports).get(url) ?? { state: "silent", reason: "-" },
       time: { now: () => this.#nowMs, sleep },
       logger,
     });
-    const onRemoved = (): void => {
-      this.#step = "leave";
+    const end = ({ kind }: Ending): void => {
+      this.#step = kind;
     };
     await new Reconciler({
       member: this,
       observer,
       logger,
       lastingWait: undefined,
-      onRemoved,
+      end,
     }).run();
     return steps;
   }
@@ -153,8 +154,20 @@ test("an inactive learner gives up its place after a minute", async () => {
   assert.equal(steps.indexOf("remove b") * ROUND_MS, 60_000);
 });
 
-test("an unlisted leader hands over, and a member leaves when a peer has removed it", async () => {
+test("an unlisted leader hands over, and a member leaves when its peers have removed it", async () => {
   assert.deepEqual(await new Leader().run("bc", [serving("b", "bc")]), ["transfer b"]);
-  const reports = [serving("b", "bc", { removedIds: [idOf("a")] })];
-  assert.deepEqual(await leaderWith({ leader: 0n }).run("bc", reports), ["leave"]);
+  const reports = [..."bc"].map((name) => serving(name, "bc", { removedIds: [idOf("a")] }));
+  assert.deepEqual(await leaderWith({ leader: 0n }).run("bc", reports), ["removed"]);
+});
+
+test("a member waits 15 s for a silent voter that could dispute its removal", async () => {
+  const reports = [serving("b", "abc", { removedIds: [idOf("a"), idOf("c")] })];
+  const steps = await leaderWith({ leader: 0n }).run("abc", reports, 40);
+  assert.equal(steps.indexOf("removed") * ROUND_MS, 15_000);
+});
+
+test("a running member stops when its id also runs at the URL that the cluster has for it", async () => {
+  const members = [memberOf("b", { id: idOf("a") })];
+  const reports = [serving("b", "ab", { id: idOf("a"), members })];
+  assert.deepEqual(await leaderWith({ members }).run("ab", reports), ["conflict"]);
 });

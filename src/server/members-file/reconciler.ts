@@ -1,9 +1,14 @@
 import { api, encodeMessage, REQUEST } from "../../wire/proto/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import {
+  type Answers,
   type ClusterState,
+  conflictWhileRunning,
+  type InCluster,
   isMajority,
   isSettled,
+  judgeRemoval,
+  lineOf,
   type MemberStep,
   reconcile,
   staleAlarm,
@@ -13,10 +18,12 @@ import {
 } from "../../state/member-list/index.ts";
 import { isRefused } from "../../consensus/member/index.ts";
 import type { Observer } from "./observer.ts";
-import type { LoggerPort, MemberPort } from "./ports.ts";
+import type { Ending, LoggerPort, MemberPort } from "./ports.ts";
 
 /** A learner is promoted after it has kept up with the log for this time. */
 const CAUGHT_UP_MS = 1000;
+/** How long a member waits for silent voters to dispute its removal, as when all of them reboot. */
+const DOUBT_MS = 15_000;
 
 export interface ReconcilerOptions {
   readonly member: MemberPort;
@@ -24,8 +31,8 @@ export interface ReconcilerOptions {
   readonly logger: LoggerPort;
   /** What the member shows while it waits for nothing else. */
   readonly lastingWait: Wait | undefined;
-  /** Called when a peer reports that the cluster has removed this member. */
-  readonly onRemoved: () => void;
+  /** Called when the member has to stop. */
+  readonly end: (ending: Ending) => void;
   /** A learner that has been inactive for this time gives up its place. By default a minute. */
   readonly goneMs?: number | undefined;
 }
@@ -37,6 +44,9 @@ export class Reconciler {
   #caughtUpSince: ReadonlyMap<bigint, number> = new Map();
   #inactiveSince: ReadonlyMap<bigint, number> = new Map();
   #lastCommit = Number.POSITIVE_INFINITY;
+  /** Set while a peer's refusal of this member as a removed one is not refuted. */
+  #wasRefused = false;
+  #doubtfulSince: number | undefined;
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
@@ -46,15 +56,25 @@ export class Reconciler {
   async run(): Promise<void> {
     const { member, observer, lastingWait } = this.#options;
     // A member that has halted on damage must not count toward a quorum.
-    observer.presence = () =>
-      member.isStopped
-        ? undefined
-        : { state: "member", ...factsOf(member), isStarting: observer.isStarting };
+    observer.presence = () => (member.isStopped ? undefined : this.#presence());
     while (!member.isStopped) {
       await this.#clearStaleAlarm();
       const wait = await this.#round();
       if (!member.isStopped) await observer.pause(wait ?? lastingWait);
     }
+  }
+
+  /** Call when the member's log, or a peer's transport, says that the member was removed. */
+  noteRemoval(): void {
+    const { member, end } = this.#options;
+    const { id, removedIds } = factsOf(member);
+    if (removedIds.includes(id)) end({ kind: "removed", ids: member.ids });
+    else this.#wasRefused = true;
+  }
+
+  #presence(): InCluster {
+    const { member, observer } = this.#options;
+    return { state: "member", ...factsOf(member), isStarting: observer.isStarting };
   }
 
   /** The entry is that of `alarm disarm`, which every release applies. A failure is tried again. */
@@ -72,9 +92,18 @@ export class Reconciler {
     const { member, observer } = this.#options;
     const { list } = observer;
     const before = this.#state();
-    if (isSettled(list, before)) return undefined;
-    const own = before.members.find(({ id }) => id === before.id)?.peerUrls ?? [];
+    if (isSettled(list, before) && !this.#wasRefused) {
+      this.#doubtfulSince = undefined;
+      return undefined;
+    }
+    // A stored URL that is not the one of this member's line may lead to another process.
+    const stored = before.members.find(({ id }) => id === before.id)?.peerUrls ?? [];
+    const line = lineOf(list, observer.name);
+    const own = stored.filter((url) => line === undefined || url === line.url);
     const answers = await observer.ask(urlsToAsk(list, before.members), own);
+    if (member.isStopped) return undefined;
+    const wait = this.#checkConflict(answers) ?? this.#checkRemoval(answers);
+    if (wait !== undefined) return wait;
     // A linearizable read proves that the leader has a quorum, and knows all committed changes.
     const isConfirmed =
       leads(member) && (await member.caughtUp()) === undefined && hasHeardQuorum(member);
@@ -86,10 +115,31 @@ export class Reconciler {
     return this.#take(reconcile(observer.list, { ...state, leader }, answers));
   }
 
+  #checkConflict(answers: Answers): Wait | undefined {
+    const { member, observer, logger, end } = this.#options;
+    const wait = conflictWhileRunning(observer.reportOf(this.#presence()), answers);
+    if (wait === undefined) return undefined;
+    logger.error("this member stops serving, and stands by", { why: wait.text });
+    end({ kind: "conflict", data: factsOf(member), answers });
+    return wait;
+  }
+
+  #checkRemoval(answers: Answers): Wait | undefined {
+    const { member, observer, end } = this.#options;
+    const removal = judgeRemoval(factsOf(member), answers, { wasRefused: this.#wasRefused });
+    if (removal === "refuted") this.#wasRefused = false;
+    const since = this.#doubtfulSince ?? member.now();
+    this.#doubtfulSince = removal === "doubtful" ? since : undefined;
+    if (removal === "none" || removal === "refuted") return undefined;
+    if (removal === "doubtful" && member.now() - since < DOUBT_MS)
+      return waits.doubtfulRemoval(observer.list, answers);
+    end({ kind: "removed", ids: member.ids });
+    return undefined;
+  }
+
   async #take(step: MemberStep): Promise<Wait | undefined> {
-    const { member, observer, logger, onRemoved } = this.#options;
+    const { member, observer, logger } = this.#options;
     if (step.kind === "wait") return step.wait;
-    if (step.kind === "leave") onRemoved();
     if (step.kind === "transfer") {
       const failure = await member.moveLeader(step.to);
       if (failure !== undefined) return waits.refused("the leader is not listed", failure.message);

@@ -15,17 +15,18 @@ export async function readRepairFacts(dir: DataDir): Promise<RepairFacts> {
     .filter((file) => file.startsWith("member.damaged-"))
     .map((file) => join(dir.path, file));
   const databaseBytes = (await stat(join(dir.snap, "db")).catch(ignoreMissing))?.size ?? 0;
-  const needs = [
-    { path: dir.path, neededBytes: databaseBytes + SEGMENT_BYTES },
-    { path: dir.wal, neededBytes: SEGMENT_BYTES },
-  ];
   return {
     earlier: await Promise.all(
       earlier.map(async (path) => ({ path, atMs: (await stat(path)).mtimeMs })),
     ),
-    room: await Promise.all(
-      needs.map(async (need) => ({ ...need, freeBytes: await freeBytesAt(need.path) })),
-    ),
+    room: [
+      {
+        path: dir.path,
+        freeBytes: await freeBytesAt(dir.path),
+        neededBytes: databaseBytes + SEGMENT_BYTES,
+      },
+      { path: dir.wal, freeBytes: await freeBytesAt(dir.wal), neededBytes: SEGMENT_BYTES },
+    ],
   };
 }
 

@@ -2,7 +2,7 @@
 import { systemErrorText } from "../../common/base/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import { decideDamaged, repairObstacle, type Wait, waits } from "../../state/member-list/index.ts";
-import { type Damage, damageText } from "../data-dir/index.ts";
+import { type Damage, damageText, lastResortOf } from "../data-dir/index.ts";
 import type { LoopOptions } from "./ports.ts";
 import { surveyMembers } from "./survey.ts";
 
@@ -18,7 +18,7 @@ export async function awaitRepair(damage: Damage, options: LoopOptions): Promise
     wantsReplacement,
   });
   logger.error("this member's data is damaged; it will join anew if the others have a quorum", {
-    error: damageText(damage),
+    error: `${damageText(damage)}.${lastResortOf(damage)}`,
   });
 
   /** Repeats `attempt` until it gives no reason to wait. */

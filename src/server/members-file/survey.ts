@@ -1,5 +1,5 @@
 /** The rounds of questions of a process that serves no data. */
-import { lineOf, type Survey } from "../../state/member-list/index.ts";
+import { type Answers, lineOf, type Survey, urlsToAsk } from "../../state/member-list/index.ts";
 import type { Observer } from "./observer.ts";
 
 /** Asks the listed processes. A process that is not listed asks nobody. */
@@ -13,14 +13,12 @@ export async function survey(observer: Observer): Promise<Survey> {
 /** Also asks the members that the listed ones know, because a quorum may need unlisted voters. */
 export async function surveyMembers(observer: Observer): Promise<Survey> {
   const listed = await survey(observer);
-  const members = [...listed.answers.values()].flatMap((one) =>
-    "members" in one ? one.members : [],
-  );
-  const urls = new Set(
-    members.flatMap(({ peerUrls }) => peerUrls).filter((url) => !listed.answers.has(url)),
-  );
-  return {
-    ...listed,
-    answers: new Map([...listed.answers, ...(await observer.ask([...urls], []))]),
-  };
+  const unlisted = await observer.ask(unaskedUrls(listed.answers), []);
+  return { ...listed, answers: new Map([...listed.answers, ...unlisted]) };
+}
+
+/** The URLs of members that these answers name, and that were not asked. */
+export function unaskedUrls(answers: Answers): string[] {
+  const members = [...answers.values()].flatMap((one) => ("members" in one ? one.members : []));
+  return urlsToAsk([], members).filter((url) => !answers.has(url));
 }

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import type { Logger } from "../../common/observe/index.ts";
 import { dataDirPaths } from "../../storage/disk/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
@@ -8,10 +9,13 @@ import { type Config, startError, withCerts } from "../config/index.ts";
 import { DamagedError, RemovedError } from "../data-dir/index.ts";
 import {
   askPeer,
+  type Conflict,
+  type Ending,
   type HostPort,
   type ListFile,
   Observer,
   type Started,
+  type StartOptions,
   withLine,
 } from "../members-file/index.ts";
 import { loopTime, stopInTime } from "../process/index.ts";
@@ -28,6 +32,19 @@ export interface ListedOptions {
   readonly beforeStart: (config: Config) => void;
   /** Called each time that the member begins to serve clients. */
   readonly onReady: (running: Running) => void;
+}
+
+/** A random id, which is never 0. */
+export const drawId = (): bigint => randomBytes(8).readBigUInt64BE() || 1n;
+
+/** Ends a start, which then closes its files and ports. */
+class ConflictError extends Error {
+  readonly conflict: Conflict;
+
+  constructor(conflict: Conflict) {
+    super("the member must stand by");
+    this.conflict = conflict;
+  }
 }
 
 /**
@@ -53,6 +70,7 @@ export class ListedHost implements HostPort {
     this.#options = options;
     this.observer = new Observer({
       name: config.name,
+      processId: drawId(),
       file,
       ask: (url) => this.#ask(url),
       time: loopTime,
@@ -94,9 +112,9 @@ export class ListedHost implements HostPort {
     links.close();
   }
 
-  async startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started> {
+  async startMember({ start, isForced, check, opened }: StartOptions): Promise<Started> {
     const { logger, onFatal, beforeStart, onReady } = this.#options;
-    const config = this.#config;
+    const config = { ...this.#config, forceNewCluster: isForced };
     let member!: Member;
     const listing: Listing = {
       clientPorts: this.#clients.lent,
@@ -110,6 +128,10 @@ export class ListedHost implements HostPort {
         await refuseLowHold(start, config);
         return start;
       },
+      admit: async ({ memberId: id, clusterId }, roster) => {
+        const conflict = await check({ id, clusterId, ...roster });
+        if (conflict !== undefined) throw new ConflictError(conflict);
+      },
       opened: async (booted) => {
         member = booted;
         refuseOtherCluster(member.ids, config);
@@ -117,12 +139,8 @@ export class ListedHost implements HostPort {
       },
     };
     beforeStart(config);
-    const running = await serve(config, logger, onFatal, undefined, listing).catch((error) => {
-      if (error instanceof RemovedError || error instanceof DamagedError) return error;
-      throw error;
-    });
-    if (running instanceof RemovedError) return { kind: "removed", ids: running.ids };
-    if (running instanceof DamagedError) return { kind: "damaged", damage: running.damage };
+    const running = await serve(config, logger, onFatal, undefined, listing).catch(endingOf);
+    if ("kind" in running) return running;
     this.#running = running;
     return {
       kind: "running",
@@ -141,6 +159,14 @@ export class ListedHost implements HostPort {
     this.#running = undefined;
     return this.#stopped;
   }
+}
+
+/** Throws an error of a start again, unless the process outlives it. */
+function endingOf(error: unknown): Ending {
+  if (error instanceof RemovedError) return { kind: "removed", ids: error.ids };
+  if (error instanceof DamagedError) return { kind: "damaged", damage: error.damage };
+  if (error instanceof ConflictError) return error.conflict;
+  throw error;
 }
 
 function reportOf(observer: Observer): Listing["report"] {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -303,11 +304,12 @@ test("a process does not join a cluster that is above its --max-cluster-version"
   assert.match(cluster.process("b").log(), /cannot lower a cluster/);
 });
 
-test("a member that starts without a quorum says so on its client port", async (t) => {
+test("a member that starts without a quorum says so on its client port, and needs no claim", async (t) => {
   const cluster = await Fixture.of(t, "ab");
   await cluster.start("ab");
   await cluster.voters("ab");
   await cluster.kill("ab");
+  writeFileSync(join(cluster.root, "a/member/wal/member-claim"), "damaged");
   await cluster.start("a");
   await cluster.waits("a", "no-quorum", /a has data .*; b does not answer/);
   assert.equal((await cluster.page("a", "/livez"))?.status, 200);
@@ -391,4 +393,35 @@ test("a damaged member joins anew without its alarm, and a second time needs a p
   rmSync(join(cluster.root, "c/member.damaged-unknown"), { recursive: true });
   assert.notEqual((await cluster.voters("abc", "c"))["c"], second);
   await cluster.hasKey("c");
+});
+
+test("a clone and a forced member stand by, and the majority keeps its ids", async (t) => {
+  const cluster = await Fixture.of(t, "abcd");
+  cluster.list("abc");
+  await cluster.start("abc");
+  const before = await cluster.voters("abc");
+  await cluster.process("c").stop();
+  cpSync(join(cluster.root, "c"), join(cluster.root, "d"), { recursive: true });
+  cluster.list("abcd");
+  await cluster.start("d");
+  await cluster.waits("d", "id-in-use", /has the data of c/);
+  await cluster.kill("d");
+  cluster.list("abc");
+
+  await cluster.start("c", "--force-new-cluster");
+  await cluster.waits("c", "force-refused");
+  assert.match(await (await cluster.page("c", "/readyz"))!.text(), /failed: --force-new-cluster/);
+  const { out } = await runCtl([`--endpoints=${cluster.process("a").endpoint}`, "doctor"]);
+  assert.match(`${out}`, /c waits for a restart without --force-new-cluster/);
+
+  // The flag is ignored when the member completes a quorum, and obeyed among silent peers.
+  await cluster.kill("bc");
+  await cluster.start("c", "--force-new-cluster");
+  assert.deepEqual(await cluster.voters("abc", "c"), before);
+  await cluster.kill("ac");
+  await cluster.start("c", "--force-new-cluster");
+  await cluster.voters("c");
+  await cluster.start("ab");
+  await cluster.waits("c", "two-clusters", /from a, b/);
+  assert.deepEqual(await cluster.voters("abc"), before);
 });

@@ -1,6 +1,5 @@
-import { randomBytes } from "node:crypto";
 import { backupCheck, diskOf, followList, ListFile } from "../members-file/index.ts";
-import { ListedHost, type ListedOptions } from "./listed-host.ts";
+import { drawId, ListedHost, type ListedOptions } from "./listed-host.ts";
 
 /** A process with a members file: the loops of `members-file` on the real disk and network. */
 export class ListedServer {
@@ -24,7 +23,8 @@ export class ListedServer {
       observer: this.#host.observer,
       logger,
       witness: { expectedClusterId, isExisting: config.initialClusterState === "existing" },
-      drawId: () => randomBytes(8).readBigUInt64BE() || 1n,
+      isForced: config.forceNewCluster,
+      drawId,
       backupObstacle: backupCheck(backupDestination),
       wallMs: Date.now,
       signal,

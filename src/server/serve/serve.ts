@@ -64,6 +64,7 @@ export interface Listing {
   readonly metricsPorts: PortsByAddress;
   /** Takes the place of the `--initial-*` flags. */
   readonly bootstrap: () => Promise<Bootstrap>;
+  readonly admit: KvServerOptions["admit"];
   /** Called when the log exists, before the member sends or receives a message. */
   readonly opened: (member: Member) => Promise<void>;
 }
@@ -97,9 +98,7 @@ export async function serve(
     memory,
     audit: audit.log,
     credentials: openCredentials(config, logger),
-    bootstrap:
-      listing?.bootstrap ?? (() => bootstrap(config, logger, () => links.beginBootstrap())),
-    checkPeers: async (others) => checkVersions(await askVersions(others, config), config),
+    ...questionsAtStart(config, logger, links, listing),
     flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,
@@ -148,6 +147,21 @@ export async function serve(
       isClosed = true;
       logger.info("closed etcd server", nameFields(config));
     },
+  };
+}
+
+/** What a start asks the other members. */
+function questionsAtStart(
+  config: Config,
+  logger: Logger,
+  links: Links,
+  listing: Listing | undefined,
+): Pick<KvServerOptions, "bootstrap" | "checkPeers" | "admit"> {
+  return {
+    bootstrap:
+      listing?.bootstrap ?? (() => bootstrap(config, logger, () => links.beginBootstrap())),
+    checkPeers: async (others) => checkVersions(await askVersions(others, config), config),
+    admit: listing?.admit,
   };
 }
 

@@ -3,9 +3,12 @@
  *
  * Members only ask each other who they are (`report.ts`), and no call between them changes
  * anything. From the answers, a member without a cluster decides whether to found or join one
- * (`standby.ts`), and the leader decides the next change of the members (`reconcile.ts`). Whenever
- * a step would need a guess, they wait, and `waits.ts` has the words for that.
+ * (`standby.ts`), and the leader decides the next change of the members (`reconcile.ts`). A member
+ * with data decides whether it may serve it (`conflicts.ts`), whether it was really removed
+ * (`removal.ts`), and when to give up damaged data (`repair.ts`). Whenever a step would need a
+ * guess, they wait, and `waits.ts` has the words for that.
  */
+export { conflictWhileRunning, decideStart, rememberAnswers, type StartStep } from "./conflicts.ts";
 export { type Line, lineOf, listText, type MemberList, parseList } from "./list.ts";
 export { isMajority } from "./quorum.ts";
 export {
@@ -16,10 +19,14 @@ export {
   staleAlarm,
   urlsToAsk,
 } from "./reconcile.ts";
+export { judgeRemoval } from "./removal.ts";
 export { decideDamaged, type RepairFacts, repairObstacle } from "./repair.ts";
 export {
   type Answer,
   type Answers,
+  type DataReport,
+  type InCluster,
+  type MemberData,
   type Presence,
   type Report,
   reportFromJson,

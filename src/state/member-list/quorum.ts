@@ -1,5 +1,5 @@
 import type { ClusterMember } from "../cluster/index.ts";
-import type { Answers, InCluster, Report } from "./report.ts";
+import type { Answer, InCluster, Report } from "./report.ts";
 
 export function isMajority<T>(all: readonly T[], holds: (one: T) => boolean): boolean {
   return 2 * all.filter(holds).length > all.length;
@@ -18,8 +18,8 @@ export function isQuorum(
  * The report of a leader that a majority of its voters name as theirs. The leader's own word is not
  * enough, because one that is cut off takes some time to notice.
  */
-export function leaderWithQuorum(answers: Answers): Report<InCluster> | undefined {
-  const reports = [...answers.values()].filter((one) => one.state === "member");
+export function leaderWithQuorum(answers: Iterable<Answer>): Report<InCluster> | undefined {
+  const reports = [...answers].filter((one) => one.state === "member");
   return reports.find(({ id, clusterId, leader, members }) => {
     const followers = reports.filter((one) => one.leader === id && one.clusterId === clusterId);
     return leader === id && isQuorum(members, followers);

@@ -123,8 +123,6 @@ test("a follower changes nothing, and two clusters stop the leader", () => {
   assert.equal(stepOfA({ ...story, leader: "b", reports: leading({}) }), "leader");
   const own = [serving("a", "abcd", { leader: idOf("b") })];
   assert.equal(stepOfA({ ...story, leader: "b", active: "a", reports: own }), "silent-leader");
-  const reports = leading({ removedIds: [idOf("a")] });
-  assert.equal(stepOfA({ ...story, leader: "b", reports }), "leave");
   assert.equal(stepOfA({ ...story, reports: leading({ clusterId: 2n }) }), "two-clusters");
 });
 

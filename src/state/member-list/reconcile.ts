@@ -40,9 +40,7 @@ export type MemberStep =
   /** Propose this change. `why` is for the log. */
   | { readonly kind: "change"; readonly change: Change; readonly why: string }
   /** The leader is not listed, so another voter must lead and remove it. */
-  | { readonly kind: "transfer"; readonly to: bigint }
-  /** The cluster has removed this member. */
-  | { readonly kind: "leave" };
+  | { readonly kind: "transfer"; readonly to: bigint };
 
 /** A line, with the answer at its URL and the member that it stands for, if there is one. */
 interface Slot {
@@ -107,10 +105,8 @@ export function reconcile(list: MemberList, cluster: ClusterState, answers: Answ
 }
 
 function follow(list: MemberList, cluster: ClusterState, answers: Answers): MemberStep {
-  const { id, leader } = cluster;
   const reports = servingReports(list, answers);
-  if (reports.some(({ removedIds }) => removedIds.includes(id))) return { kind: "leave" };
-  if (leader === 0n) return waitFor(waits.noQuorum(list, answers));
+  if (cluster.leader === 0n) return waitFor(waits.noQuorum(list, answers));
   // The leader may keep a learner that a person has added.
   const members = cluster.members.filter(({ isLearner }) => !isLearner);
   if (isSettled(list, { ...cluster, members })) return { kind: "settled" };
@@ -125,8 +121,10 @@ function follow(list: MemberList, cluster: ClusterState, answers: Answers): Memb
  * member that has its URL, or else its name.
  */
 function slotOf(line: Line, answer: Answer, { members }: ClusterState): Slot {
+  // A process that stands by may have a copy of another member's data.
+  const answeredId = "id" in answer && answer.state !== "standby" ? answer.id : undefined;
   const member =
-    members.find(({ id }) => "id" in answer && id === answer.id) ??
+    members.find(({ id }) => id === answeredId) ??
     memberAt(line.url, members) ??
     members.find(({ name }) => name === line.name);
   return { line, answer, member };

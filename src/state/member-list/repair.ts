@@ -47,7 +47,7 @@ export function decideDamaged(survey: Survey, { expectedClusterId }: Witness): W
   if (line === undefined) return waits.notListed(name);
   const all = new Set(clusterIdsOf(list, answers).concat(expectedClusterId ?? []));
   if (all.size > 1) return waits.twoClusters([...all], list, answers);
-  const leader = leaderWithQuorum(answers);
+  const leader = leaderWithQuorum(answers.values());
   if (leader === undefined || !all.has(leader.clusterId)) return waits.lastCopy(list, answers);
   const isRemoved = !leader.members.some((member) => standsFor(line, member));
   return obstacleAtLeader(survey, line) ?? (isRemoved ? undefined : waits.replacement(leader.name));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { answerOf, type Report, reportFromJson, reportToJson } from "./report.ts";
-import { damaged, empty, listOf, memberOf, serving, urlOf } from "./testkit.ts";
+import { damaged, empty, listOf, memberOf, serving, standby, urlOf } from "./testkit.ts";
 
 const LARGE = 2n ** 64n - 3n;
 const REPORTS: readonly Report[] = [
@@ -11,11 +11,17 @@ const REPORTS: readonly Report[] = [
   serving("a", "ab", { isStarting: true }),
   damaged("a", "ab"),
   damaged("a", "ab", { clusterId: 0n, wantsReplacement: false }),
-  { state: "removed", id: 1n, clusterId: LARGE, name: "a", list: listOf("b") },
+  { state: "removed", id: 1n, clusterId: LARGE, name: "a", list: listOf("b"), processId: LARGE },
+  standby("a", "ab"),
 ];
 
 test("a report is read as it was written, with all 64 bits of its ids", () => {
   for (const report of REPORTS) assert.deepEqual(reportFromJson(reportToJson(report)), report);
+});
+
+test("the report of an earlier release, which has no process id, is read", () => {
+  const json = reportToJson(serving("a", "a")).replace(',"processId":"61"', "");
+  assert.deepEqual(reportFromJson(json), serving("a", "a", { processId: 0n }));
 });
 
 test("a text that is not a whole report of this version is silence", () => {

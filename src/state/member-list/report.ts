@@ -10,15 +10,24 @@ interface Empty {
   readonly founders: readonly ClusterMember[];
 }
 
-/** A process that serves the data of a member, with what it has applied so far. */
-export interface InCluster {
-  readonly state: "member";
+/** Whose data a process has, and the members that it has applied so far. */
+export interface MemberData {
   readonly id: bigint;
   readonly clusterId: bigint;
-  /** 0 if it knows of no leader. */
-  readonly leader: bigint;
   readonly members: readonly ClusterMember[];
   readonly removedIds: readonly bigint[];
+}
+
+/** A process that has the data of a member, and is about to serve it or must not. */
+interface Standby extends MemberData {
+  readonly state: "standby";
+}
+
+/** A process that serves the data of a member. */
+export interface InCluster extends MemberData {
+  readonly state: "member";
+  /** 0 if it knows of no leader. */
+  readonly leader: bigint;
   /** Set until it serves clients. */
   readonly isStarting: boolean;
 }
@@ -40,13 +49,17 @@ interface Damaged {
 }
 
 /** A release that does not know a state takes the report for silence. */
-export type Presence = Empty | InCluster | Removed | Damaged;
+export type Presence = Empty | Standby | InCluster | Removed | Damaged;
 
 /** What a process with a members file says about itself: its `--name`, its list, and its state. */
 export type Report<P extends Presence = Presence> = P & {
   readonly name: string;
   readonly list: MemberList;
+  /** Drawn at random by each process. 0 from quord before 0.4.0. */
+  readonly processId: bigint;
 };
+
+export type DataReport = Report<Standby | InCluster>;
 
 /** The result of asking a URL. Silence proves nothing about the member, and its reason is for logs. */
 export type Answer = Report | { readonly state: "silent"; readonly reason: string };
@@ -67,6 +80,9 @@ export function answerOf({ name, url }: Line, answers: Answers): Answer {
   if (!isKnownByLine || lineOf(answer.list, name)?.url === url) return answer;
   return silence("its own members file does not give it this URL");
 }
+
+export const hasData = (answer: Answer): answer is DataReport =>
+  answer.state === "member" || answer.state === "standby";
 
 const silence = (reason: string): Answer => ({ state: "silent", reason });
 
@@ -105,7 +121,8 @@ export function reportFromJson(json: string): Answer {
     if (fields["version"] !== VERSION) throw new SyntaxError("it is of another version");
     const list = parseList(textIn(fields["list"]));
     if (typeof list === "string") throw new SyntaxError(list);
-    return { ...presenceIn(fields), name: textIn(fields["name"]), list };
+    const processId = idIn(fields["processId"] ?? "0");
+    return { ...presenceIn(fields), name: textIn(fields["name"]), list, processId };
   } catch (error) {
     return silence(`its answer cannot be read: ${(error as Error).message}`);
   }
@@ -122,16 +139,16 @@ function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
   if (state === "empty") return { state, id, founders: membersFromJson(textIn(founders)) };
   const clusterId = idIn(fields["clusterId"]);
   if (state === "removed") return { state, id, clusterId };
-  if (state !== "member" || !Array.isArray(removedIds)) throw new SyntaxError("unknown state");
-  return {
-    state,
+  if (!Array.isArray(removedIds)) throw new SyntaxError("unknown state");
+  const data = {
     id,
     clusterId,
-    leader: idIn(leader),
     members: membersFromJson(textIn(members)),
     removedIds: removedIds.map(idIn),
-    isStarting: isStarting === true,
   };
+  if (state === "standby") return { state, ...data };
+  if (state !== "member") throw new SyntaxError("unknown state");
+  return { state, ...data, leader: idIn(leader), isStarting: isStarting === true };
 }
 
 function textIn(value: unknown): string {

@@ -1,7 +1,7 @@
 /** Lists, members and answers for stories. A letter is a name, and its code is the member's id. */
 import type { ClusterMember } from "../cluster/index.ts";
 import type { MemberList } from "./list.ts";
-import type { Answers, Report } from "./report.ts";
+import type { Answers, DataReport, InCluster, Report } from "./report.ts";
 
 export const CLUSTER_ID = 0xc1n;
 
@@ -18,21 +18,33 @@ export function memberOf(name: string, more: Partial<ClusterMember> = {}): Clust
 
 export const membersOf = (names: string): ClusterMember[] => [...names].map((one) => memberOf(one));
 
+const processOf = (name: string, names: string): Pick<Report, "name" | "list" | "processId"> => ({
+  name,
+  list: listOf(names),
+  processId: idOf(name),
+});
+
 /** The report of an empty process that has the list `names`. */
 export function empty(name: string, names: string, more: object = {}): Report {
-  return { state: "empty", id: idOf(name), founders: [], name, list: listOf(names), ...more };
+  return { state: "empty", id: idOf(name), founders: [], ...processOf(name, names), ...more };
 }
 
 /** The report of a member that has the list `names`, and whose leader is a. */
-export function serving(name: string, names: string, more: object = {}): Report {
+export function serving(name: string, names: string, more: object = {}): Report<InCluster> {
   const cluster = { clusterId: CLUSTER_ID, leader: idOf("a"), members: [], removedIds: [] };
-  const own = { id: idOf(name), isStarting: false, name, list: listOf(names) };
+  const own = { id: idOf(name), isStarting: false, ...processOf(name, names) };
   return { state: "member", ...own, ...cluster, ...more };
+}
+
+/** The report of a process that has data with the members `names`, and does not serve it. */
+export function standby(name: string, names: string, more: object = {}): DataReport {
+  const data = { id: idOf(name), clusterId: CLUSTER_ID, members: membersOf(names), removedIds: [] };
+  return { state: "standby", ...data, ...processOf(name, names), ...more };
 }
 
 /** The report of a process with damaged data that has the list `names`. */
 export function damaged(name: string, names: string, more: object = {}): Report {
-  const own = { clusterId: CLUSTER_ID, wantsReplacement: true, name, list: listOf(names) };
+  const own = { clusterId: CLUSTER_ID, wantsReplacement: true, ...processOf(name, names) };
   return { state: "damaged", ...own, ...more };
 }
 

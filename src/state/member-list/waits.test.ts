@@ -57,6 +57,12 @@ const EXAMPLES: Record<keyof typeof waits, [Wait, RegExp]> = {
   secondRepair: [waits.secondRepair("old"), /^repair-blocked: .*a day.*delete old,/],
   noRoom: [waits.noRoom("data", 64e6), /^repair-blocked: the disk of data lacks 64 MB/],
   diskFailure: [waits.diskFailure("read-only"), /^repair-blocked: .*: read-only/],
+  idInUse: [waits.idInUse(serving("a", "a")), /^id-in-use: .*id 61: a at http:..a:2380 .*Keep one/],
+  copiedData: [waits.copiedData("a"), /^id-in-use: .*data of a,.*--name/],
+  minority: [waits.minority(list, heard), /^two-clusters: .*majority: a is empty/],
+  splitOff: [waits.splitOff(["a", "b"]), /^two-clusters: --force.* from a, b,/],
+  forcing: [waits.forcing(["a", "b"]), /^force-refused: .*: a, b Restart/],
+  doubtfulRemoval: [waits.doubtfulRemoval(list, heard), /^no-quorum: .*removed.*: a is empty/],
   noClientPort: [waits.noClientPort(), /^no-client-port: .*Restart/],
   badFile: [waits.badFile("line 2"), /^bad-file: line 2 /],
 };

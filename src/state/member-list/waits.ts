@@ -1,8 +1,8 @@
 /** The states in which a member waits, in the words of the log, `doctor` and the console. */
 import { formatBytes } from "../../common/base/index.ts";
 import { idToHex } from "../cluster/index.ts";
-import type { Line, MemberList } from "./list.ts";
-import { type Answer, type Answers, answerOf } from "./report.ts";
+import { type Line, lineOf, type MemberList } from "./list.ts";
+import { type Answer, type Answers, answerOf, type DataReport } from "./report.ts";
 
 export interface Wait {
   /** A fixed word, which is also a label of the metric `quord_members_waiting`. */
@@ -15,6 +15,7 @@ export interface Wait {
 
 const RECOVERY = "See docs/guides/recovery.md.";
 const DAMAGE = "See docs/guides/damage.md.";
+const JOIN_ANEW = "stop it, move its data away, and start it again: it joins as a new member.";
 const NOTHING = "Nothing, unless this lasts: the leader's log then says what it waits for.";
 
 function stateText(answer: Answer): string {
@@ -22,6 +23,7 @@ function stateText(answer: Answer): string {
   if (answer.state === "empty") return "is empty";
   if (answer.state === "damaged") return "has damaged data";
   const cluster = `cluster ${idToHex(answer.clusterId)}`;
+  if (answer.state === "standby") return `stands by with data of ${cluster}`;
   return answer.state === "removed" ? `was removed from ${cluster}` : `has data of ${cluster}`;
 }
 
@@ -106,7 +108,7 @@ export const waits = {
     reason: "member",
     text: `${name} is not connected at ${url}: it ${stateText(answer)}`,
     advice:
-      answer.state === "damaged"
+      answer.state === "damaged" || answer.state === "standby"
         ? `The log of ${name} says what it waits for.`
         : `Start ${name} with --members-file, or take it out of the file on all members.`,
   }),
@@ -157,6 +159,36 @@ export const waits = {
     reason: "repair-blocked",
     text: `the damaged data cannot be put aside: ${problem}`,
     advice: "Fix the disk, and the repair goes on. Or start the member on an empty disk.",
+  }),
+  idInUse: ({ id, name, list }: DataReport): Wait => ({
+    reason: "id-in-use",
+    text: `another process has this member's id ${idToHex(id)}: ${name} at ${lineOf(list, name)?.url ?? "an unlisted URL"}`,
+    advice: `A disk was copied, or a snapshot was restored separately. Keep one copy. For each other one, ${JOIN_ANEW} If the other is gone for good, restart this one.`,
+  }),
+  copiedData: (owner: string): Wait => ({
+    reason: "id-in-use",
+    text: `this process has the data of ${owner}, which has a line of its own in the members file`,
+    advice: `Correct --name or --data-dir. If this is a copy of the disk of ${owner}, ${JOIN_ANEW}`,
+  }),
+  minority: (list: MemberList, answers: Answers): Wait => ({
+    reason: "two-clusters",
+    text: `the listed members belong to different clusters, and this one is not in the majority: ${statesText(list, answers)}`,
+    advice: `Decide which cluster is right. For each member of another one, ${JOIN_ANEW} If those are gone for good, restart this one.`,
+  }),
+  splitOff: (names: readonly string[]): Wait => ({
+    reason: "two-clusters",
+    text: `--force-new-cluster has split this member from ${names.join(", ")}, which have a quorum`,
+    advice: `Remove that flag, and decide which side is right: both may have taken writes. For each member of the other side, ${JOIN_ANEW}`,
+  }),
+  forcing: (names: readonly string[]): Wait => ({
+    reason: "force-refused",
+    text: `--force-new-cluster is set, but the cluster has a quorum without this member: ${names.join(", ")}`,
+    advice: "Restart this member without the flag. To force a new cluster, stop the others first.",
+  }),
+  doubtfulRemoval: (list: MemberList, answers: Answers): Wait => ({
+    reason: "no-quorum",
+    text: `a peer says that this member was removed, but a majority may not have agreed: ${statesText(list, answers)}`,
+    advice: "Nothing, unless a peer had --force-new-cluster by mistake: then start the others now.",
   }),
   noClientPort: (): Wait => ({
     reason: "no-client-port",

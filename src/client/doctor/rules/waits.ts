@@ -14,6 +14,8 @@ interface Kind {
 /** By the reasons of `state/member-list/waits.ts`. */
 const KINDS: ReadonlyMap<string, Kind> = new Map([
   ["two-clusters", { level: "critical", what: "for a choice between two clusters" }],
+  ["id-in-use", { level: "outage", what: "for a choice between two copies of a member" }],
+  ["force-refused", { level: "outage", what: "for a restart without --force-new-cluster" }],
   ["no-quorum", { level: "outage", what: "for a quorum" }],
   ["founders", { level: "outage", what: "to found a cluster" }],
   ["cluster-existed", { level: "outage", what: "for a cluster that has existed before" }],

@@ -1,10 +1,11 @@
 /** What goes wrong in a run, and what the operator does. */
 import { ANSWER_MS } from "../../../../src/server/members-file/observer.ts";
 import { type Line, type MemberList, parseList } from "../../../../src/state/member-list/index.ts";
+import { type Mistake, MISTAKES } from "./mistakes.ts";
 import { Pod, type Site } from "./pod.ts";
 
 /** Most faults end within this time. */
-const FAULT_MS_MAX = 12_000;
+export const FAULT_MS_MAX = 12_000;
 
 const HOUR_MS = 3_600_000;
 
@@ -219,4 +220,6 @@ export const FAULTS = {
   "toggle-file": (pod) => restart(pod, () => (pod.getsFile = !pod.getsFile || !hasRun(pod))),
 } as const satisfies Record<string, (pod: Pod) => unknown>;
 
-export type Fault = keyof typeof FAULTS;
+export type Fault = keyof typeof FAULTS | Mistake;
+
+export const ALL_FAULTS = Object.keys({ ...FAULTS, ...MISTAKES }) as readonly Fault[];

@@ -6,7 +6,8 @@ import { type Change, type ClusterMember, idToHex } from "../../../../src/state/
 import type { MemberList } from "../../../../src/state/member-list/index.ts";
 import { Violation, type World } from "../backup/world.ts";
 import type { Pod } from "./pod.ts";
-import type { Log, Replica } from "./replica.ts";
+import type { Log } from "./log.ts";
+import type { Replica } from "./replica.ts";
 
 /** The run has met a combination of faults that `main.ts` lists as inherent. */
 export class Inherent extends Error {}
@@ -65,8 +66,9 @@ export class Judge {
   }
 
   /** Never two clusters. One that never gets a leader has never served, and does not count. */
-  leads({ log: { clusterId }, pod }: Replica): void {
+  leads({ log: { clusterId, isStray }, pod }: Replica): void {
     pod.note("leads");
+    if (isStray) return;
     this.clusterId ??= clusterId;
     if (clusterId === this.clusterId) return;
     const [first, second] = [this.clusterId, clusterId].map((id) => this.#foundings.get(id));
@@ -80,6 +82,7 @@ export class Judge {
   /** No id runs in a cluster without the log in which it has voted there. */
   starts({ id, log, pod }: Replica): void {
     pod.note(`runs as ${idToHex(id)} of cluster ${idToHex(log.clusterId).slice(0, 4)}`);
+    if (log.isStray) return;
     const earlier = this.#logs.get(id) ?? log;
     if (earlier !== log && earlier.clusterId === log.clusterId)
       throw new Violation(`${pod.name} runs as ${idToHex(id)}, which has had another log`);
@@ -89,7 +92,7 @@ export class Judge {
 
   /** Nothing that was acknowledged is lost or changed. */
   applies({ log, pod, members }: Replica, entry: Entry): void {
-    if (log.clusterId !== this.clusterId) return;
+    if (log.isStray || log.clusterId !== this.clusterId) return;
     const known = this.entries[entry.index];
     if (entry.index >= this.entries.length) this.members = members.allKnown();
     if (known === undefined) this.entries[entry.index] = entry;

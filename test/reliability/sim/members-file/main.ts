@@ -2,7 +2,8 @@
  * The loops and decisions of `--members-file` (`server/members-file`, `state/member-list`) over the
  * real raft and the real rules for changes of the members. `process.ts` has the ports of the loops,
  * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
- * under writes. Then the faults end, and the voters have to become the list.
+ * under writes. Then the faults end, and the voters have to become the list. Last, a person may
+ * make one of the mistakes of `mistakes.ts`, which are chosen like faults but not mixed with them.
  *
  *   npm run suite -- sim-members [--seeds 5000] [--from 1] [--faults wipe,twin]
  *   npm run suite -- sim-members --seed 7                 one seed again, with its log
@@ -19,19 +20,21 @@
  * Three combinations need a person. Such a run must keep all invariants, but need not heal:
  *
  * - "a quorum of disks was lost": no member can be elected by those whom it takes for the voters.
- *   One disk is enough while a cluster of two voters grows, shrinks or is repaired.
+ *   One disk is enough while a cluster of two voters grows, shrinks or is repaired. A damaged disk
+ *   counts as lost.
  * - "a founding was abandoned": a disk was lost, a second process answered or the list changed
  *   before all founders had started, and those that had started are left without the others.
  * - "the list named no voter with data": the listed processes cannot find the cluster.
  *
  * These faults are not injected, because the design does not cover them: a volume that goes back to
- * an earlier state or is copied for the same name, a change of the list before the cluster has
- * taken a member's new URL, a member that takes the URL of another, and half-written files on
- * several members at once. The model has no snapshots, no one-way cuts, and no backup as a witness.
+ * an earlier state or whose copy starts under the same name while the original is silent, a change
+ * of the list before the cluster has taken a member's new URL, a member that takes the URL of
+ * another, and half-written files on several members at once. The model has no snapshots, no
+ * one-way cuts, and no backup as a witness.
  */
 import { parseArgs } from "node:util";
 import { runScript } from "../cluster/processes.ts";
-import { type Fault, FAULTS } from "./faults.ts";
+import { ALL_FAULTS, type Fault } from "./faults.ts";
 import { MEMBERS_FILE_PLANTS } from "./plants.ts";
 import { simulate } from "./run.ts";
 
@@ -53,8 +56,8 @@ const { values, positionals } = parseArgs({
 
 async function runSeeds(): Promise<boolean> {
   const faults = values.faults?.split(",") as Fault[] | undefined;
-  const unknown = faults?.find((fault) => !(fault in FAULTS));
-  if (unknown !== undefined) throw new Error(`no fault ${unknown}, but ${Object.keys(FAULTS)}`);
+  const unknown = faults?.find((fault) => !ALL_FAULTS.includes(fault));
+  if (unknown !== undefined) throw new Error(`no fault ${unknown}, but ${ALL_FAULTS}`);
   const from = Number(values.seed ?? values.from);
   const count = values.seed === undefined ? Number(values.seeds) : 1;
   const ends = new Map<string, number>();

@@ -11,6 +11,8 @@ const REPORT = "state/member-list/report.ts";
 const STANDBY = "state/member-list/standby.ts";
 const RECONCILE = "state/member-list/reconcile.ts";
 const QUORUM = "state/member-list/quorum.ts";
+const CONFLICTS = "state/member-list/conflicts.ts";
+const REMOVAL = "state/member-list/removal.ts";
 const REPAIR = "state/member-list/repair.ts";
 const RECONCILER = "server/members-file/reconciler.ts";
 
@@ -87,7 +89,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
     ),
   ),
   ...under(
-    ["stale-name", "crash", "wipe"],
+    ["stale-name", "crash", "twin"],
     plant(
       "members-any-name-answers",
       "a process answers for the line whose stale name leads to it",
@@ -166,9 +168,10 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
     plant(
       "members-unknown-is-removed",
       "a member leaves because a peer that lags does not know it yet",
-      RECONCILE,
-      "({ removedIds }) => removedIds.includes(id)",
-      "({ members }) => !members.some((one) => one.id === id)",
+      REMOVAL,
+      "  if (!wasRefused &&",
+      `  if (running.some(({ members }) => members.every(({ id }) => id !== own.id))) return "certain";
+      if (!wasRefused &&`,
     ),
   ),
   ...under(
@@ -258,6 +261,106 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       REPAIR,
       "return waits.lastCopy(list, answers)",
       "return undefined",
+    ),
+  ),
+  ...under(
+    ["force-flag"],
+    plant(
+      "members-forces-beside-quorum",
+      "a forgotten flag forces a new cluster beside a quorum",
+      CONFLICTS,
+      "return isForced ?",
+      "return false ?",
+    ),
+    plant(
+      "members-forces-needlessly",
+      "a member that completes a quorum forces a new cluster",
+      CONFLICTS,
+      "completesQuorum ?",
+      "false ?",
+    ),
+    plant(
+      "members-forced-is-believed",
+      "a majority puts its data aside on the word of a forced member",
+      REMOVAL,
+      "if (own.removedIds.includes(own.id))",
+      "if (true)",
+    ),
+    plant(
+      "members-doubt-ends-at-once",
+      "a member follows a forced one without waiting for those that boot later",
+      RECONCILER,
+      "since < DOUBT_MS",
+      "since < 0",
+    ),
+    plant(
+      "members-forced-serves-on",
+      "a member that was forced among silent peers serves beside their quorum",
+      CONFLICTS,
+      "return isOldCluster &&",
+      "return false &&",
+    ),
+    plant(
+      "members-silence-ends-standby",
+      "a member that stands by starts when its peers reboot",
+      CONFLICTS,
+      "choose(earlier.get(url), now)",
+      "now",
+    ),
+  ),
+  ...under(
+    ["clone-machine"],
+    plant(
+      "members-live-id-starts",
+      "a clone starts while its id is alive elsewhere",
+      CONFLICTS,
+      "if (twin !== undefined)",
+      "if (false)",
+    ),
+    plant(
+      "members-clone-takes-id",
+      "a clone under another name takes the id of a stopped member",
+      CONFLICTS,
+      "return isOwnerListed &&",
+      "return false &&",
+    ),
+    plant(
+      "members-clone-stops-owner",
+      "a clone that stands by keeps the original from starting",
+      CONFLICTS,
+      "fitOf(one) >= fitOf(own)",
+      "true",
+    ),
+    plant(
+      "members-own-answer-is-clone",
+      "a member takes its own answer for that of a clone",
+      CONFLICTS,
+      " && other.processId !== own.processId",
+      "",
+    ),
+  ),
+  ...under(
+    ["restore-one", "restore-each"],
+    plant(
+      "members-minority-starts",
+      "a member starts although most listed ones are of another cluster",
+      CONFLICTS,
+      "answers, () => true)",
+      "answers, () => false)",
+    ),
+    plant(
+      "members-minority-serves-on",
+      "a member that has started among silent peers serves beside their cluster",
+      CONFLICTS,
+      "answers, isRival)",
+      "answers, () => false)",
+    ),
+    plant(
+      "members-restores-serve-on",
+      "equal restores that have started among silent peers all serve",
+      CONFLICTS,
+      "copyWhileRunning(own, answers) ??",
+      "",
     ),
   ),
   ...under(

@@ -5,7 +5,8 @@ import type { Line, MemberList, Witness } from "../../../../src/state/member-lis
 import type { World } from "../backup/world.ts";
 import type { Judge } from "./judge.ts";
 import { Process } from "./process.ts";
-import type { Log, Replica } from "./replica.ts";
+import type { Log } from "./log.ts";
+import type { Replica } from "./replica.ts";
 
 export interface Site {
   readonly world: World;
@@ -39,6 +40,8 @@ export class Pod {
   list: MemberList;
   /** Whether its next process gets `--members-file`. */
   getsFile = true;
+  /** Whether its next process gets `--force-new-cluster`. */
+  isForced = false;
   /** Pods reach each other if they are on the same side of a partition. */
   side = 0;
   /** A question of its process takes up to this time. */

@@ -1,6 +1,5 @@
 /** A process on a pod: the loops of `server/members-file`, with simulated ports. */
 import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
-import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
 import type { StoredClaim } from "../../../../src/server/members-file/claim-file.ts";
 import { followList } from "../../../../src/server/members-file/index.ts";
 import { ANSWER_MS, Observer } from "../../../../src/server/members-file/observer.ts";
@@ -9,10 +8,12 @@ import type {
   HostPort,
   LoggerPort,
   Started,
+  StartOptions,
 } from "../../../../src/server/members-file/ports.ts";
 import { idToHex } from "../../../../src/state/cluster/index.ts";
 import type { Answer, MemberList, Witness } from "../../../../src/state/member-list/index.ts";
 import { allSettled } from "../event-queue.ts";
+import { force } from "./log.ts";
 import { memberPort } from "./member-port.ts";
 import type { Pod } from "./pod.ts";
 import { Replica } from "./replica.ts";
@@ -62,6 +63,7 @@ export class Process {
       observer: this.#observer,
       logger: NO_LOGGER,
       witness: this.#witness,
+      isForced: this.#pod.isForced,
       drawId: () => this.#pod.site.judge.drawId(),
       backupObstacle: async () => undefined,
       wallMs: () => this.#wallMs(),
@@ -71,7 +73,12 @@ export class Process {
   }
 
   async #serveWithoutFile(): Promise<void> {
-    const started = await this.#startMember(this.#pod.disk.claim?.start, async () => {});
+    const started = await this.#startMember({
+      start: this.#pod.disk.claim?.start,
+      isForced: false,
+      check: async () => undefined,
+      opened: async () => {},
+    });
     if (started.kind === "running") await started.removed.then(started.stop);
   }
 
@@ -99,6 +106,7 @@ export class Process {
     };
     const observer = new Observer({
       name: pod.name,
+      processId: judge.drawId(),
       file: {
         get list() {
           return pod.list;
@@ -111,10 +119,10 @@ export class Process {
     });
     // The judge must know of each round, also of one in which the process asks only itself.
     const askAll = observer.ask.bind(observer);
-    observer.ask = (urls, ownUrls) => {
+    observer.ask = (...question) => {
       this.#askedList = pod.list;
       if (pod.replica !== undefined) judge.beginsRound(pod.replica);
-      return askAll(urls, ownUrls);
+      return askAll(...question);
     };
     return observer;
   }
@@ -199,18 +207,28 @@ export class Process {
     return {
       configure: () => ({ hasPeerUrl: true }),
       openPorts: async () => {},
-      standBy: async (wait) => {
-        this.#isStandingBy = true;
-        await wait();
-        this.#isStandingBy = false;
-      },
-      startMember: (start, opened) => this.#startMember(start, opened),
+      standBy: (wait) => this.#listening(wait),
+      startMember: (options) => this.#startMember(options),
     };
   }
 
-  async #startMember(start: Bootstrap | undefined, opened: () => Promise<void>): Promise<Started> {
+  async #listening<T>(wait: () => Promise<T>): Promise<T> {
+    this.#isStandingBy = true;
+    const result = await wait();
+    this.#isStandingBy = false;
+    return result;
+  }
+
+  async #startMember({ start, isForced, check, opened }: StartOptions): Promise<Started> {
     const pod = this.#pod;
     if (pod.disk.damage !== undefined) return { kind: "damaged", damage: pod.disk.damage };
+    if (pod.disk.log !== undefined) {
+      const { memberId: id, clusterId, roster = { members: [], removedIds: [] } } = pod.disk.log;
+      if (roster.removedIds.includes(id)) return { kind: "removed", ids: pod.disk.log };
+      const conflict = await this.#listening(() => check({ id, clusterId, ...roster }));
+      if (conflict !== undefined) return conflict;
+      if (isForced) force(pod.disk.log);
+    }
     const log = pod.disk.log ?? { ...start!.ids, storage: new MemoryStorage() };
     if (pod.disk.log === undefined) await this.#store({ ...pod.disk, log });
     await opened();
@@ -219,10 +237,6 @@ export class Process {
     pod.replica = replica;
     pod.site.judge.starts(replica);
     replica.run();
-    if (replica.members.isRemoved(replica.id)) {
-      pod.endMember("closed");
-      return { kind: "removed", ids: log };
-    }
     const when = (holds: () => boolean): Promise<void> =>
       new Promise((resolve) => replica.when(holds, () => this.#wakeIn(0, resolve)));
     return {

@@ -4,7 +4,6 @@ import {
   decodeConfChange,
   ENTRY_TYPE,
   type Entry,
-  type MemoryStorage,
   type Message,
   RawNode,
 } from "../../../../src/consensus/raft/index.ts";
@@ -12,6 +11,7 @@ import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
 import { changeMembers } from "../../../../src/state/apply/member-change.ts";
 import { type ClusterMember, Members, memberToJson } from "../../../../src/state/cluster/index.ts";
 import { newDb } from "../../../../src/state/cluster/testkit.ts";
+import type { Log } from "./log.ts";
 import type { Pod } from "./pod.ts";
 
 /** Coarser than in production, because heartbeats take most of a run's time. */
@@ -20,11 +20,6 @@ const ELECTION_TICKS = 5;
 /** A stream that carries nothing ends after this time. */
 const SILENCE_MS = 5000;
 const LATENCY_MS_MAX = 20;
-
-/** What a member has on its disk. It is never compacted, and each start applies all of it. */
-export interface Log extends Readonly<Bootstrap["ids"]> {
-  readonly storage: MemoryStorage;
-}
 
 interface Stream {
   readonly writer: Replica;
@@ -168,6 +163,7 @@ export class Replica {
       if (action === "on") this.alarms.add(BigInt(id!));
       else this.alarms.delete(BigInt(id!));
     }
+    this.log.roster = members.roster();
     this.pod.site.judge.applies(this, entry);
   }
 

@@ -3,8 +3,9 @@ import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
 import { type ClusterMember, idToHex } from "../../../../src/state/cluster/index.ts";
 import type { Line } from "../../../../src/state/member-list/index.ts";
 import { Violation, World } from "../backup/world.ts";
-import { destroy, type Fault, FAULTS, firstLines } from "./faults.ts";
+import { ALL_FAULTS, destroy, type Fault, FAULT_MS_MAX, FAULTS, firstLines } from "./faults.ts";
 import { Inherent, Judge } from "./judge.ts";
+import { isMistake, makeMistake } from "./mistakes.ts";
 import { Pod, type Site } from "./pod.ts";
 import type { Replica } from "./replica.ts";
 
@@ -25,7 +26,7 @@ export interface Result {
 /** Without `given`, the seed picks about a third of the kinds of faults. */
 export async function simulate(seed: number, given?: readonly Fault[]): Promise<Result> {
   const world = new World(seed);
-  const faults = given ?? (Object.keys(FAULTS) as Fault[]).filter(() => world.random.oneIn(3));
+  const faults = given ?? ALL_FAULTS.filter(() => world.random.oneIn(3));
   const site: Site = {
     world,
     judge: new Judge(world, () => site.pods),
@@ -39,8 +40,19 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
   const result = { faults, end: undefined, violation: undefined, lines: world.lines };
   try {
     begin(site, { isAdopting: faults.includes("toggle-file") && world.random.oneIn(2) });
-    await injectFaults(site, faults);
+    await injectFaults(
+      site,
+      faults.filter((fault) => !isMistake(fault)),
+    );
     await heal(site);
+    const mistake = world.pick(faults.filter(isMistake));
+    if (mistake !== undefined && site.list.length >= 3) {
+      // Timers of earlier faults must not end a partition or start a pod during the mistake.
+      await world.runUntil(world.nowMs + FAULT_MS_MAX);
+      site.judge.mayLoseQuorum = false;
+      await makeMistake(site, mistake);
+      await heal(site);
+    }
     return { ...result, end: "healed" };
   } catch (error) {
     if (error instanceof Inherent) return { ...result, end: error.message };
@@ -78,7 +90,7 @@ function begin(site: Site, { isAdopting }: { readonly isAdopting: boolean }): vo
 }
 
 /** Faults come in bursts. In half of the runs, the first burst hits the founding. */
-async function injectFaults(site: Site, faults: readonly Fault[]): Promise<void> {
+async function injectFaults(site: Site, faults: readonly (keyof typeof FAULTS)[]): Promise<void> {
   const { world } = site;
   if (world.random.oneIn(2)) await world.runUntil(7000);
   while (world.nowMs < FAULTS_MS) {

@@ -1,0 +1,143 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { conflictWhileRunning, decideStart, rememberAnswers } from "./conflicts.ts";
+import type { Answer, DataReport, Report } from "./report.ts";
+import {
+  answersOf,
+  damaged,
+  empty,
+  idOf,
+  listOf,
+  memberOf,
+  membersOf,
+  serving,
+  standby,
+  urlOf,
+} from "./testkit.ts";
+
+/** A running member of the cluster of a, b and c, which a leads. */
+const up = (name: string, more: object = {}): DataReport =>
+  serving(name, "abc", { members: membersOf("abc"), ...more });
+const idle = (name: string, more: object = {}): DataReport => standby(name, "abc", more);
+
+const alone = (name: string): object => ({ members: membersOf(name), leader: idOf(name) });
+const foreign = (name: string): object => ({ ...alone(name), clusterId: idOf(name) });
+const forced = (name: string): object => ({
+  ...alone(name),
+  removedIds: [..."abc".replace(name, "")].map(idOf),
+});
+const RESTORED = { id: idOf("x"), ...alone("x") };
+const CLONE = { id: idOf("c"), list: listOf("abcd") };
+const MOVED = { list: [...listOf("ab"), { name: "c", url: urlOf("x") }], processId: 1n };
+const AB = [up("a"), up("b")];
+
+/** The story, the own report, those of the others, and the step or the reason of the wait. */
+type Row = readonly [string, DataReport, readonly Report[], string];
+
+const STARTS: readonly Row[] = [
+  ["all peers are silent", idle("c"), [], "start"],
+  [
+    "its own process answers at two URLs",
+    idle("c"),
+    [idle("c"), { ...idle("c"), name: "x" }],
+    "start",
+  ],
+  ["it has moved", idle("c", MOVED), AB, "start"],
+  ["it has a new name and URL", idle("d", { ...CLONE, list: listOf("abd") }), AB, "start"],
+  [
+    "only its stored name is that of another line",
+    idle("c", { members: [memberOf("c", { name: "b" })] }),
+    [],
+    "start",
+  ],
+  ["it still runs at its old URL", idle("c", MOVED), [up("c")], "id-in-use"],
+  ["an earlier release runs at its URL", idle("c"), [up("c", { processId: 0n })], "id-in-use"],
+  ["it is a clone of a stopped member", idle("d", CLONE), [], "id-in-use"],
+  ["only the leader knows whose id it has", idle("d", { ...CLONE, members: [] }), AB, "id-in-use"],
+  ["its clone stands by", idle("c"), [idle("d", CLONE)], "start"],
+  ["it has moved, and its clone stands by", idle("c", MOVED), [idle("d", CLONE)], "start"],
+  ["an equal restore starts too", idle("c", RESTORED), [idle("b", RESTORED)], "id-in-use"],
+  ["the others are another cluster", idle("c", foreign("c")), AB, "two-clusters"],
+  [
+    "it is one of two separate restores",
+    idle("c", foreign("c")),
+    [idle("b", foreign("b"))],
+    "two-clusters",
+  ],
+  ["a silent member would give it the majority", idle("c"), [up("b", foreign("b"))], "start"],
+  ["its last peer is empty", idle("c"), [empty("a", "abc"), up("b", foreign("b"))], "two-clusters"],
+  ["it was forced away from a quorum", idle("c", forced("c")), AB, "two-clusters"],
+  ["it was forced, and one old member is back", idle("c", forced("c")), [up("a")], "start"],
+  [
+    "it and a peer were both forced",
+    idle("c", forced("c")),
+    [up("b", forced("b"))],
+    "two-clusters",
+  ],
+  ["it has missed the growth of its cluster", idle("c", alone("c")), AB, "start"],
+];
+
+const FORCED_STARTS: readonly Row[] = [
+  ["all peers are silent", idle("c"), [], "start"],
+  ["the others have lost their data", idle("c"), [empty("a", "abc"), damaged("b", "abc")], "start"],
+  ["the others have a leader", idle("c"), AB, "force-refused"],
+  ["the others start or elect", idle("c"), [idle("a"), up("b", { leader: 0n })], "force-refused"],
+  ["a peer was forced first", idle("c"), [up("b", forced("b"))], "force-refused"],
+  ["it completes a quorum", idle("c"), [up("a")], "unforce"],
+  ["two of five are left", standby("c", "abcde"), [standby("a", "abcde")], "start"],
+  ["it is the only voter", idle("c", alone("c")), [up("a", alone("c"))], "start"],
+];
+
+for (const [isForced, rows] of [
+  [false, STARTS],
+  [true, FORCED_STARTS],
+] as const) {
+  for (const [story, own, reports, expected] of rows) {
+    test(`a member's ${isForced ? "forced " : ""}start gives "${expected}" if ${story}`, () => {
+      const step = decideStart(own, answersOf(...reports), { isForced });
+      assert.equal(step.kind === "wait" ? step.wait.reason : step.kind, expected);
+    });
+  }
+}
+
+const STRAY = up("c", foreign("c"));
+const RUNNING: readonly Row[] = [
+  ["an equal restore runs", up("c", RESTORED), [up("b", RESTORED)], "id-in-use"],
+  ["an equal restore stands by", up("c", RESTORED), [idle("b", RESTORED)], "serve"],
+  ["its clone runs, and the others back it", up("c"), [...AB, up("d", CLONE)], "serve"],
+  ["it is that clone", up("d", CLONE), [...AB, up("c")], "id-in-use"],
+  ["the others are another cluster", STRAY, AB, "two-clusters"],
+  ["the other cluster has no leader", STRAY, [up("a", { leader: 0n }), idle("b")], "serve"],
+  ["the other cluster does not list it", STRAY, [up("a", { list: listOf("ab") })], "serve"],
+  ["it has got the file of another cluster", STRAY, [...AB, up("c")], "serve"],
+  ["it is in the majority", up("a"), [up("b"), STRAY], "serve"],
+  ["it was forced away from a quorum", up("c", forced("c")), AB, "two-clusters"],
+  ["a peer was forced away from it", up("a"), [up("c", forced("c"))], "serve"],
+];
+
+for (const [story, own, reports, expected] of RUNNING) {
+  test(`a running member's step is "${expected}" if ${story}`, () => {
+    assert.equal(
+      conflictWhileRunning(own, answersOf(own, ...reports))?.reason ?? "serve",
+      expected,
+    );
+  });
+}
+
+test("an answer about data counts until the same name reports other data, or none", () => {
+  const kept = (old: Report, now: Answer): Answer | undefined =>
+    rememberAnswers(answersOf(old), new Map([[urlOf("a"), now]])).get(urlOf("a"));
+  const silent: Answer = { state: "silent", reason: "-" };
+  for (const now of [
+    silent,
+    idle("a"),
+    up("a", { leader: 0n }),
+    damaged("a", "a"),
+    empty("b", "b"),
+  ])
+    assert.deepEqual(kept(up("a"), now), up("a"));
+  for (const now of [empty("a", "a"), up("a", { id: 7n }), up("a", { clusterId: 7n })])
+    assert.equal(kept(up("a"), now), now);
+  assert.deepEqual(kept(idle("a"), up("a")), up("a"));
+  assert.equal(rememberAnswers(answersOf(up("a")), new Map()).size, 0);
+});

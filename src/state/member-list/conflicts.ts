@@ -1,0 +1,162 @@
+/**
+ * Whether a process may serve the data that it has. It stands by if the data is a copy of another
+ * member's, if the listed members have split and it is not with the majority, or if it is to force
+ * a new cluster beside a working one. Each rule needs an answer or the member's own data as its
+ * evidence, so silence never stops a member. Stopping a running member takes more evidence than
+ * refusing a start.
+ */
+import type { ClusterMember } from "../cluster/index.ts";
+import { hasLine, type Line, lineOf, standsFor } from "./list.ts";
+import { isMajority, isQuorum, leaderWithQuorum } from "./quorum.ts";
+import {
+  type Answer,
+  type Answers,
+  answerOf,
+  type DataReport,
+  hasData,
+  leaderAmong,
+  servingReports,
+} from "./report.ts";
+import { type Wait, waits } from "./waits.ts";
+
+export type StartStep =
+  | { readonly kind: "start" }
+  /** Start without `--force-new-cluster`: the cluster has its quorum as soon as this member runs. */
+  | { readonly kind: "unforce" }
+  | { readonly kind: "wait"; readonly wait: Wait };
+
+/** The next step of a process that has data, and does not serve it. `own` is its own report. */
+export function decideStart(
+  own: DataReport,
+  answers: Answers,
+  { isForced }: { readonly isForced: boolean },
+): StartStep {
+  const peers = peersOf(own, answers);
+  const wait =
+    copyAtStart(own, peers) ?? splitOff(own, answers) ?? inMinority(own, answers, () => true);
+  if (wait !== undefined) return { kind: "wait", wait };
+  return isForced ? decideForcing(own, peers) : { kind: "start" };
+}
+
+/** Why a running member must stop and stand by, as after a start among silent peers. */
+export function conflictWhileRunning(own: DataReport, answers: Answers): Wait | undefined {
+  const line = lineOf(own.list, own.name);
+  if (line === undefined) return undefined;
+  // A file that was meant for another cluster must not stop this one.
+  const atLine = answerOf(line, answers);
+  if (hasData(atLine) && atLine.clusterId !== own.clusterId) return undefined;
+  const isRival = (other: DataReport): boolean =>
+    other.state === "member" && other.leader !== 0n && hasLine(other.list, line);
+  return (
+    copyWhileRunning(own, answers) ?? splitOff(own, answers) ?? inMinority(own, answers, isRival)
+  );
+}
+
+/**
+ * The answers by which a process that stands by decides. An answer about data counts until the same
+ * name reports that the data is gone. Otherwise a reboot or an election would let the process in.
+ */
+export function rememberAnswers(earlier: Answers, latest: Answers): Answers {
+  const choose = (old: Answer | undefined, now: Answer): Answer => {
+    if (old === undefined || !hasData(old)) return now;
+    if (now.state === "silent" || now.state === "damaged" || now.name !== old.name) return old;
+    const isSameData = hasData(now) && now.id === old.id && now.clusterId === old.clusterId;
+    return isSameData && old.state === "member" ? old : now;
+  };
+  return new Map([...latest].map(([url, now]) => [url, choose(earlier.get(url), now)]));
+}
+
+/** Whether another process has data with the same cluster id. One process may answer at two URLs. */
+const isPeer = (own: DataReport, other: Answer): other is DataReport =>
+  hasData(other) && other.clusterId === own.clusterId && other.processId !== own.processId;
+
+const peersOf = (own: DataReport, answers: Answers): DataReport[] =>
+  [...answers.values()].filter((one) => isPeer(own, one));
+
+const memberIn = (report: DataReport | undefined, id: bigint): ClusterMember | undefined =>
+  report?.members.find((member) => member.id === id);
+
+/**
+ * A copy stands by while the id runs elsewhere, or while its owner is listed under another name. Of
+ * two copies that do not run yet, one starts only if it fits the stored member better.
+ */
+function copyAtStart(own: DataReport, peers: readonly DataReport[]): Wait | undefined {
+  const leader = leaderAmong(peers.filter((one) => one.state === "member"));
+  const owner = memberIn(leader, own.id) ?? memberIn(own, own.id);
+  const fitOf = ({ name, list }: DataReport): number => {
+    if (owner?.peerUrls.some((url) => url === lineOf(list, name)?.url)) return 2;
+    return owner?.name === name ? 1 : 0;
+  };
+  const twin = peers.find(
+    (one) => one.id === own.id && (one.state === "member" || fitOf(one) >= fitOf(own)),
+  );
+  if (twin !== undefined) return waits.idInUse(twin);
+  const isOwnerListed = owner !== undefined && lineOf(own.list, owner.name) !== undefined;
+  return isOwnerListed && fitOf(own) === 0 ? waits.copiedData(owner.name) : undefined;
+}
+
+/** Of two running copies, one stays only if most listed members have the id at its URL. */
+function copyWhileRunning(own: DataReport, answers: Answers): Wait | undefined {
+  const isTwin = (one: Answer): boolean => isPeer(own, one) && one.id === own.id;
+  const ownUrl = lineOf(own.list, own.name)!.url;
+  const backsOwn = (line: Line): boolean => {
+    const answer = answerOf(line, answers);
+    if (answer.state !== "member" || isTwin(answer)) return false;
+    return memberIn(answer, own.id)?.peerUrls.includes(ownUrl) === true;
+  };
+  const twin = peersOf(own, answers).find((one) => isTwin(one) && one.state === "member");
+  return twin === undefined || isMajority(own.list, backsOwn) ? undefined : waits.idInUse(twin);
+}
+
+/**
+ * A forced cluster keeps the id of the old one. It stands by if most listed members are outside it,
+ * and have a quorum whose leader still counts on a member that the forced start has removed.
+ */
+function splitOff(own: DataReport, answers: Answers): Wait | undefined {
+  const outside = servingReports(own.list, answers).filter(
+    (one) => isPeer(own, one) && memberIn(own, one.id) === undefined,
+  );
+  const isOldCluster = leaderWithQuorum(outside)?.members.some(({ id }) =>
+    own.removedIds.includes(id),
+  );
+  const names = outside.map(({ name }) => name);
+  return isOldCluster && isMajority(own.list, ({ name }) => names.includes(name))
+    ? waits.splitOff(names)
+    : undefined;
+}
+
+/** The silent members of the own cluster count toward its majority. */
+function inMinority(
+  own: DataReport,
+  answers: Answers,
+  isRival: (other: DataReport) => boolean,
+): Wait | undefined {
+  const reports = own.list.map((line) => answerOf(line, answers)).filter(hasData);
+  if (!reports.some((one) => isOtherCluster(own, one) && isRival(one))) return undefined;
+  const isWithOwn = (line: Line): boolean => {
+    const answer = answerOf(line, answers);
+    if (line.name === own.name) return true;
+    if (answer.state === "silent") return own.members.some((member) => standsFor(line, member));
+    return hasData(answer) && !isOtherCluster(own, answer);
+  };
+  return isMajority(own.list, isWithOwn) ? undefined : waits.minority(own.list, answers);
+}
+
+/** Two members that have removed each other cannot have one history, whatever their cluster ids. */
+function isOtherCluster(a: DataReport, b: DataReport): boolean {
+  const hasRemoved = ({ id, removedIds }: DataReport, other: DataReport): boolean =>
+    removedIds.includes(other.id) && !removedIds.includes(id);
+  return a.clusterId !== b.clusterId || (hasRemoved(a, b) && hasRemoved(b, a));
+}
+
+/** A majority that is up with its data counts as a quorum, also while it starts or elects. */
+function decideForcing(own: DataReport, peers: readonly DataReport[]): StartStep {
+  const others = peers.filter(({ id }) => id !== own.id);
+  // A member that is still catching up has the members of an earlier time.
+  const voters = others.filter((one) => memberIn(one, one.id)?.isLearner === false);
+  if (voters.some(({ members }) => isQuorum(members, others)))
+    return { kind: "wait", wait: waits.forcing(voters.map(({ name }) => name)) };
+  const willing = others.filter(({ removedIds }) => !removedIds.includes(own.id));
+  const completesQuorum = !isQuorum(own.members, [own]) && isQuorum(own.members, [own, ...willing]);
+  return { kind: completesQuorum ? "unforce" : "start" };
+}
