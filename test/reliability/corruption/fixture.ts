@@ -1,4 +1,5 @@
 /** Three members with known values, under load. Those of quord have a members file and a backup. */
+import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -14,6 +15,7 @@ import { judge } from "../../lib/cluster/verdict.ts";
 import { Daemon } from "../../lib/daemon.ts";
 import { Client } from "../../lib/grpc.ts";
 import { dropDir, freshDir, run, startMember } from "../../lib/processes.ts";
+import { eventually } from "../../lib/until.ts";
 import { VALUE_MARK } from "./damages.ts";
 
 const STORED_KEYS = 150;
@@ -61,10 +63,11 @@ export class Fixture {
     for (let i = 0; i < STORED_KEYS; i++) {
       const key = `stored/${1000 + i}`;
       const value = VALUE_MARK + key.repeat(1 + random.below(random.oneIn(10) ? 1500 : 80));
-      const { failure } = await this.#load.perform(leader, { kind: "put", key, value });
-      if (failure !== undefined) throw new Error(`a put has failed before any damage: ${failure}`);
       this.#stored.push([key, value]);
     }
+    const put = async ([key, value]: [string, string]): Promise<void> =>
+      assert.ifError((await this.#load.perform(leader, { kind: "put", key, value })).failure);
+    await Promise.all(this.#stored.map((pair) => eventually(() => put(pair))));
     await this.cluster.serving();
   }
 

@@ -48,6 +48,7 @@ async function runCluster(queue: Trial[]): Promise<string[]> {
     }
     return await fixture.judge();
   } catch (error) {
+    say(`a cluster is given up: ${(error as Error).message.split("\n")[0]}`);
     return [`${(error as Error).stack}\n${fixture.cluster.logs()}`];
   } finally {
     queue.push(...trials);

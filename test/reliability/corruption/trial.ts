@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Prng } from "../../../src/common/base/index.ts";
 import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { run } from "../../lib/processes.ts";
+import { eventually } from "../../lib/until.ts";
 import { type Kind, remove } from "./damages.ts";
 import type { Fixture } from "./fixture.ts";
 
@@ -73,7 +74,7 @@ async function outcomeAt(node: ClusterNode, oldId: bigint, fixture: Fixture): Pr
     if (answer === "wrong") return "wrong answer";
     node.isServing = answer === "right";
     if (!node.isServing || performance.now() - begun < RUN_MS) continue;
-    const id = await idOf(node);
+    const id = (await node.status())?.header?.memberId;
     if (id !== undefined) return id === oldId ? "harmless" : "replaced";
   }
   return "stays down";
@@ -85,6 +86,10 @@ function forgetRepair({ dir }: ClusterNode): void {
   for (const name of aside) remove(join(dir, name));
 }
 
-async function idOf(node: ClusterNode): Promise<bigint | undefined> {
-  return (await node.status(20_000))?.header?.memberId;
+function idOf(node: ClusterNode): Promise<bigint> {
+  return eventually(async () => {
+    const status = await node.status(10_000);
+    if (status === undefined) throw new Error(`${node.name} is not damaged, but does not answer`);
+    return status.header!.memberId;
+  });
 }
