@@ -111,11 +111,13 @@ test("a bug, a full disk, a missing permission and a passing error are not damag
   }
 });
 
-test("a block that stays unreadable is damage", async () => {
+test("a block that stays unreadable is damage, also if the drive tries for half a minute", async () => {
   const fixture = new Fixture();
   const { fail } = await fixture.start();
   const path = fixture.path(SEGMENT);
   const cause = systemError("EIO", "read", path);
+  // Each time limit below half a minute ends before the read does, and no other ends at all.
+  fixture.time.sleep = (ms) => (ms < 30_000 ? fixture.time.nextTurn() : new Promise(() => {}));
   fixture.io.read = () => Promise.reject(cause);
   fail(new DiskError({ path, offset: 512, doing: "read", cause }));
   assert.partialDeepStrictEqual((await fixture.ended()).damage, { part: "log", path });
@@ -181,6 +183,16 @@ test("--accept-damage starts on the damage that it names, and on no later one", 
   await fixture.serves();
   fixture.edit(DATABASE, flipName);
   assert.deepEqual(await fixture.refusal(flag), await fixture.refusal(flag));
+});
+
+test("to accept other damage does not accept a wrong checksum of the page file", async () => {
+  const fixture = new Fixture();
+  (await fixture.start()).fail(new DamageError("log", "it is an older copy"));
+  const { damage } = await fixture.ended();
+  fixture.edit(DATABASE, flipName);
+  const next = await fixture.refusal(`--accept-damage=${damage?.recordCode}`);
+  assert.equal(next.part, "database");
+  await fixture.serves(`--accept-damage=${next.recordCode}`);
 });
 
 test("a damaged log gives the member's ids for as long as its head is readable", async () => {

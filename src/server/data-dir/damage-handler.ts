@@ -17,6 +17,8 @@ const CONFIRM_MS = 250;
 const REREAD_BYTES = 2 * 1024 * 1024;
 /** The longest wait for each step on a disk that hangs. */
 const DISK_WAIT_MS = 3000;
+/** A drive tries a bad sector for seconds, and Linux gives it 30 of them. */
+const REREAD_WAIT_MS = 40_000;
 
 export interface DamageEvents {
   /**
@@ -68,7 +70,7 @@ export class DamageHandler {
     const stands = recorded !== undefined && recorded.recordCode !== config.acceptedDamage;
     const damage = { ...(stands ? recorded : found), ids };
     const cause = error instanceof DamagedError ? error.cause : error;
-    const needsRecord = recorded === undefined && cause instanceof DamageError;
+    const needsRecord = !stands && cause instanceof DamageError;
     return new DamagedError(needsRecord ? await this.#record(damage) : damage, { cause });
   }
 
@@ -110,7 +112,8 @@ export class DamageHandler {
   /** The damage that an error shows. An I/O error counts only if the read fails a second time. */
   async #confirm(error: unknown): Promise<Damage | undefined> {
     const isIoError = error instanceof DiskError && error.isUnreadable && isEio(error.cause);
-    if (isIoError && !(await this.#inTime(this.#failsAgain(error)))) return undefined;
+    if (isIoError && !(await this.#inTime(this.#failsAgain(error), REREAD_WAIT_MS)))
+      return undefined;
     return damageOf(error, this.#options.dir);
   }
 
@@ -163,8 +166,8 @@ export class DamageHandler {
   }
 
   /** Resolves to undefined if the disk hangs. */
-  #inTime<T>(work: Promise<T>): Promise<T | undefined> {
-    const timeout = this.#options.host.time.sleep(DISK_WAIT_MS);
+  #inTime<T>(work: Promise<T>, limitMs = DISK_WAIT_MS): Promise<T | undefined> {
+    const timeout = this.#options.host.time.sleep(limitMs);
     return Promise.race([work, timeout.then(() => undefined)]);
   }
 }

@@ -24,7 +24,7 @@ import type { Host } from "../process/index.ts";
 import { readingPages } from "./damage.ts";
 import { isOver, readRecord } from "./damage-record.ts";
 import { auditDirectory, correctMembers } from "./older-release.ts";
-import { openPageFile } from "./page-file.ts";
+import { type OpenOptions, openPageFile } from "./page-file.ts";
 import {
   BootError,
   type Damage,
@@ -84,15 +84,16 @@ interface Opened {
  * directory is changed; only a directory without any data may have got an empty page file.
  */
 export async function examine(dir: DataDir, options: ExamineOptions): Promise<Examined> {
-  const { host, bootstrap } = options;
+  const { host, snapshots, bootstrap } = options;
   const { config } = options.parts;
   const isNew = !(await walExists(host.io, dir.wal));
   const path = await pageFilePath(dir, options, { isNew });
   const recorded = await readRecord(host.io, dir);
-  const acceptsDamage = recorded?.recordCode === config.acceptedDamage;
-  const standing = acceptsDamage ? undefined : recorded;
+  const isAccepted = recorded?.recordCode === config.acceptedDamage;
+  const standing = isAccepted ? undefined : recorded;
+  const opening = { config, host, acceptsDamage: isAccepted && recorded.part === "database" };
   let begun: Promise<Bootstrap> | undefined;
-  const own = await openPageFile(path, { config, host, acceptsDamage }, () => {
+  const own = await openPageFile(path, opening, () => {
     if (isNew) begun = bootstrap();
     begun?.catch(() => {});
   });
@@ -104,7 +105,7 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
     // Only a member without any log is refused. One with an empty log still has its votes, and may
     // have published its name before a crash.
     if (isNew && cluster?.hasServed) throw startError(alreadyServedText(ids.memberId));
-    const received = await openNewerSnapshot(own, log?.snapshot.index ?? 0, options);
+    const received = await openNewerSnapshot(own, log?.snapshot.index ?? 0, snapshots, opening);
     const common = { log, bootstrap: cluster, recorded };
     const read = (file: PageFile) => readState(file, { dir, log, ids, standing }, options);
     if (received === undefined) return { ...common, ...(await read(own)), outdated: undefined };
@@ -187,14 +188,15 @@ async function pageFilePath(
 async function openNewerSnapshot(
   own: PageFile,
   snapshotIndex: number,
-  { parts: { config }, host, snapshots }: ExamineOptions,
+  snapshots: SnapshotFiles,
+  opening: OpenOptions,
 ): Promise<PageFile | undefined> {
   if (snapshotIndex === 0 || own.path === snapshots.databasePath(snapshotIndex)) return undefined;
   const isBlank = await own.isBlank();
   const stored = isBlank ? 0 : await readingPages(own.path, () => storedIndexIn(own));
   if (stored >= snapshotIndex) return undefined;
   if (await snapshots.hasDatabase(snapshotIndex)) {
-    return openPageFile(snapshots.databasePath(snapshotIndex), { config, host });
+    return openPageFile(snapshots.databasePath(snapshotIndex), opening);
   }
   throw missingData(own.path, stored, snapshotIndex);
 }

@@ -2,7 +2,7 @@ import { PageFile } from "../../storage/disk/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 
-interface OpenOptions {
+export interface OpenOptions {
   readonly config: Config;
   readonly host: Host;
   readonly acceptsDamage?: boolean;
