@@ -58,7 +58,10 @@ export function waitFindings(
   situations: readonly Situation[],
   members: readonly ExaminedMember[] = [],
 ): Finding[] {
-  const waiters = situations.filter((one): one is Waiter => one.waiting !== undefined);
+  // The wait of a damaged process is the next step of the finding on its damage.
+  const waiters = situations.filter(
+    (one): one is Waiter => one.waiting !== undefined && one.state !== "damaged",
+  );
   const groups = Map.groupBy(waiters, ({ waiting }) => `${waiting.reason} ${waiting.advice}`);
   const outage = members.some(isVoterWithLeader) ? "warning" : "critical";
   const findings = [...groups.values()].map((group): Finding => {
