@@ -147,7 +147,11 @@ function runListed(
     config,
     logger,
     onFatal: die,
-    beforeStart,
+    beforeStart: (own) => {
+      // The handler of the former member would keep its whole store in memory.
+      onUncaught = die;
+      beforeStart(own);
+    },
     onReady: ({ isMemoryAmple, fail }) => {
       onUncaught = fail;
       if (wasReady) return;
