@@ -13,7 +13,7 @@ import type { Fixture } from "./fixture.ts";
 const RUN_MS = 1500;
 const POLL_MS = 300;
 const BACK_MS_MAX = 120_000;
-/** A process that ends is started again this often, as a service manager would. */
+/** etcd is started again this often, as by a service manager. A process of quord must not end. */
 const RESTARTS_MAX = 2;
 
 export interface Trial {
@@ -67,7 +67,7 @@ async function outcomeAt(node: ClusterNode, oldId: bigint, fixture: Fixture): Pr
   const begun = performance.now();
   for (let restarts = 0; performance.now() - begun < BACK_MS_MAX; await sleep(POLL_MS)) {
     if (!node.isRunning) {
-      if (++restarts > RESTARTS_MAX) break;
+      if (node.program === "quord" || ++restarts > RESTARTS_MAX) break;
       node.start(node.program);
     }
     const answer = await fixture.read(node);
