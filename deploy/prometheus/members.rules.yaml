@@ -34,6 +34,16 @@ groups:
             With a members file it replaces itself, if the others have a leader. Otherwise run `quordctl member replace`.
             `quordctl doctor` gives the next step. A restart does not help. Check the machine's disk.
 
+      # `increase` would miss a new pod whose first sample is already 1.
+      - alert: QuordMemberWasRepaired
+        expr: quord_member_repairs_total > 0 unless quord_member_repairs_total == quord_member_repairs_total offset 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has replaced its damaged data."
+          description: >-
+            The member's log names the damaged file. Check the machine's disk, and then delete the folder member.damaged-* in the
+            data directory.
+
       - alert: QuordMemberWaits
         expr: quord_members_waiting == 1
         for: 10m

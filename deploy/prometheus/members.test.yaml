@@ -53,6 +53,19 @@ tests:
         eval_time: 1m
         exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
 
+  - name: a repair alerts for an hour, also if it came before the first scrape
+    interval: 1m
+    input_series:
+      - { series: 'quord_member_repairs_total{job="quord", instance="m1"}', values: 0 1x70 }
+      - { series: 'quord_member_repairs_total{job="quord", instance="m2"}', values: _ 1x70 }
+    alert_rule_test:
+      - { alertname: QuordMemberWasRepaired, eval_time: 0m, exp_alerts: [] }
+      - { alertname: QuordMemberWasRepaired, eval_time: 65m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="QuordMemberWasRepaired", alertstate="firing"})
+        eval_time: 55m
+        exp_samples: [{ labels: "{}", value: 2 }]
+
   - name: a member that waits for long alerts
     interval: 1m
     input_series:

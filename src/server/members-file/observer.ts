@@ -46,6 +46,8 @@ export interface Situation {
   /** Set from the start of a member until it serves clients. */
   readonly isStarting: boolean;
   readonly waiting: Wait | undefined;
+  /** How often this process has given up damaged data. */
+  readonly repairs: number;
 }
 
 export interface ObserverOptions {
@@ -68,6 +70,7 @@ export class Observer {
   readonly #options: ObserverOptions;
   #state: Situation["state"] = "empty";
   #wait: Wait | undefined;
+  #repairs = 0;
   #rounds = 0;
   #logAt = 0;
 
@@ -95,11 +98,12 @@ export class Observer {
 
   get situation(): Situation {
     const { name, isStarting } = this;
-    return { name, state: this.#state, isStarting, waiting: this.#wait };
+    return { name, state: this.#state, isStarting, waiting: this.#wait, repairs: this.#repairs };
   }
 
   /** Forgets the report and the wait of the last state. */
   enter(state: Ending | { readonly kind: "empty" | "member" }): void {
+    if (this.#state === "damaged" && state.kind === "empty") this.#repairs++;
     this.#state = state.kind === "conflict" ? "member" : state.kind;
     this.damage = state.kind === "damaged" ? state.damage : undefined;
     this.isStarting = this.#state === "member";

@@ -24,3 +24,13 @@ export function waitingFamily(situation: (() => Situation) | undefined): Family 
     },
   };
 }
+
+/** A repair may begin and end between two scrapes, and then only this shows the damage. */
+export function repairsFamily(situation: (() => Situation) | undefined): Family {
+  return {
+    name: "quord_member_repairs_total",
+    type: "counter",
+    help: "How often this process has given up damaged data to join anew.",
+    samples: () => [[{}, situation?.().repairs ?? 0]],
+  };
+}

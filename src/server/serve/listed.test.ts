@@ -384,6 +384,8 @@ test("a damaged member joins anew without its alarm, and a second time needs a p
   assert.notEqual(second, first);
   await cluster.hasKey("c");
   assert.ok(existsSync(join(wal, "wal.damaged-unknown", segment)));
+  const metrics = await (await cluster.page("c", "/metrics"))!.text();
+  assert.match(metrics, /^quord_member_repairs_total 1$/m);
 
   rmSync(join(cluster.root, "c/member"), { recursive: true });
   await cluster.waits("c", "repair-blocked", /within a day/);

@@ -1,7 +1,7 @@
 import { QUORD_VERSION } from "../../../common/command-line/index.ts";
 import type { Family, Sample } from "../../../common/observe/index.ts";
 import { damagedFamily } from "../damage.ts";
-import { waitingFamily } from "../members-file.ts";
+import { repairsFamily, waitingFamily } from "../members-file.ts";
 import type { Sources } from "./metrics.ts";
 
 /** quord's own metrics. */
@@ -48,6 +48,7 @@ export function quordFamilies(sources: Sources): Family[] {
     },
     comparisonFamily(sources),
     waitingFamily(situation),
+    repairsFamily(situation),
     damagedFamily(undefined),
     {
       name: "quord_certificate_expiry_timestamp_seconds",
