@@ -87,7 +87,7 @@ export class Machine {
       revised: ({ revision }) => this.#revised(revision),
       restored: (revision) => (this.#revision = revision),
       damaged: (damage) => {
-        this.#isOutvoted ||= damage?.part === "state" && damage.record !== undefined;
+        this.#isOutvoted ||= damage?.part === "state" && damage.recordCode !== undefined;
         cluster.onDamage(this, damage);
       },
       ended: (end) => this.#ended(end),
