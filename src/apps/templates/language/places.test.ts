@@ -87,10 +87,16 @@ test("JSON escapes Terraform's directives, unless the expression has that syntax
     [VALUE, '"5% \\u0025{a}"'],
     ['{{ keys.x | replace: "%{", "%%{" | json }}', '"5% %%{a}"'],
     ['{% assign a = keys.x | replace: "%{", "%%{" | json %}{{ a }}', '"5% %%{a}"'],
+    ['{{ keys.x | replace: "${", "$${" | json }}', '"5% \\u0025{a}"'],
     ['{{ keys.y | default: "${var.y}" | json }}', '"${var.y}"'],
   ] as const) {
     assert.equal(await render(source, { x: "5% %{a}" }, [], { target: "a.tf" }), wanted);
   }
+});
+
+test("an expression that escapes Terraform's directives still gets no interpolation", async () => {
+  const source = '{{ keys.x | replace: "%{", "%%{" | json }}';
+  assert.equal(await render(source, { x: "${a}" }, [], { target: "a.tf" }), '"\\u0024{a}"');
 });
 
 test("a here-document of cat without an end line reaches to the end of the file", async () => {

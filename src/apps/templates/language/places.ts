@@ -22,7 +22,6 @@ export type Places = ReadonlyMap<Token, readonly Place[]>;
 
 const IN_DOUBLE_QUOTES = /`|\$[\w{([@*#?$!-]/;
 const IN_HERE_DOCUMENT = /`|\$[\w{([@*#?$!-]|\\[\\$\n]/;
-const IN_TERRAFORM = /[$%]\{/;
 /** After `NAME=`, or after a word and a space, the reader is unlikely to decode JSON's escapes. */
 const BEFORE_WORD = /(?:\w=|[\w"')][ \t]{1,80})$/;
 /** These filters leave a quoted value as it is. */
@@ -93,8 +92,9 @@ function placeOf(
     return escape(hereDocument === "expanding" ? /['$`\\]/ : isInScript ? /['$`]/ : /'/);
   }
   if (/\.(?:tf|tfvars|hcl)$/.test(target) && !isInScript) {
-    // An expression that has this syntax itself either means it, or escapes it with `replace`.
-    return IN_TERRAFORM.test(source.token.getText()) ? undefined : escape(IN_TERRAFORM);
+    // An expression that has `${` or `%{` itself either means it, or escapes it with `replace`.
+    const signs = ["$", "%"].filter((sign) => !source.token.getText().includes(`${sign}{`));
+    return escape(new RegExp(`[${signs.join("")}]\\{`));
   }
   if (hereDocument === "expanding") {
     const isDecoded = isJson && (filter === "yaml" || isRaw || !BEFORE_WORD.test(before));
