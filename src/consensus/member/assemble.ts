@@ -169,7 +169,8 @@ export function assemble(options: MemberOptions): Parts {
   });
   const base = { ...context, network, leadership, elections, diskMonitor, health };
   const writes = newWriteParts(base);
-  const storage = newStorageParts(base, writes);
+  const checks = newCheckParts(base);
+  const storage = newStorageParts(base, writes, checks);
   const parts: Parts = {
     context,
     tasks,
@@ -184,7 +185,7 @@ export function assemble(options: MemberOptions): Parts {
     ...storage,
     ...newClusterParts(base, writes, storage),
     ...newLeaseParts(base, writes),
-    ...newCheckParts(base),
+    ...checks,
   };
   return parts;
 }
@@ -258,7 +259,11 @@ function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableRead
   });
 }
 
-function newStorageParts(base: Base, { applier, logWriter }: WriteParts): StorageParts {
+function newStorageParts(
+  base: Base,
+  { applier, logWriter }: WriteParts,
+  { comparer }: CheckParts,
+): StorageParts {
   const { node, state, ownSlicer: slicer } = base;
   const pages = new PageCommitter({ ...base, slicer, logged: () => logWriter.appended });
   const storageLogger = new StorageLogger(base);
@@ -272,6 +277,7 @@ function newStorageParts(base: Base, { applier, logWriter }: WriteParts): Storag
   });
   const sentSnapshots = new SentSnapshots({
     ...base,
+    comparer,
     durable: () => pages.durable,
     matchOf: (to) => node.status().progress.get(to)?.match ?? 0,
     failed: (to) => node.reportSnapshot(to, "failed"),

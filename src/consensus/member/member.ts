@@ -163,6 +163,11 @@ export class Member {
     return this.#parts.tasks.isStopped();
   }
 
+  /** Whether a majority has another state. The member then runs only to wait for an alarm. */
+  get isOutvoted(): boolean {
+    return this.metrics.comparison === "outvoted";
+  }
+
   // ---- time and work of its own
 
   now(): number {

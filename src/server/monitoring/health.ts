@@ -70,6 +70,7 @@ export class Health {
  * reported here too, without a read, so that the health pages list the same checks as etcd's.
  */
 export async function readProblem(member: Member): Promise<string | undefined> {
+  if (member.isOutvoted) return "the state of this member differs from the majority's";
   const failure = member.disk.isStalled ? undefined : await member.caughtUp();
   return member.disk.problem ?? failure?.message;
 }

@@ -64,6 +64,15 @@ async function alarmed(node: ClusterNode): Promise<bigint[]> {
   }
 }
 
+/** Waits for a status, because an outvoted member of quord answers no read. */
+async function started(node: ClusterNode): Promise<void> {
+  const until = performance.now() + FOUND_MS_MAX;
+  while ((await node.status()) === undefined) {
+    if (performance.now() > until) throw new Error(`${node.name} does not start`);
+    await sleep(50);
+  }
+}
+
 async function idOf(node: ClusterNode): Promise<bigint> {
   return (await node.status(5_000))!.header!.memberId;
 }
@@ -87,7 +96,7 @@ async function findOut(way: Way, programs: readonly Program[]): Promise<string[]
     change(damaged);
     damaged.start(damaged.program);
     if (way === "at the start") return await refuses(damaged);
-    await damaged.serving();
+    await started(damaged);
     await cluster.lead(leader);
     if (way === "by compactions") await leader.client.call(KV.method.compact, { revision });
     const found = await alarmed(leader);

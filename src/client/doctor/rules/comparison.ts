@@ -11,7 +11,7 @@ export function comparison(examination: Examination): Finding[] {
       level: "critical",
       title: "The members' data differ, and no majority tells which is right",
       detail: `The comparison of the state at ${namesOf(disputed)} has found a voter with other data after the same entry. Nobody is stopped, so clients may get different answers.`,
-      next: "Start the voters that are down, so that a majority decides. If all run, compare their keys, and use `quordctl member replace` on the member that is wrong.",
+      next: "Start the voters that are down, so that a majority decides. If that does not help, compare the keys, stop the member that is wrong, and use `quordctl member replace` on it. Do not restart the others before that.",
     },
   ];
 }

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
-import { clusterTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import {
+  type Cluster,
+  clusterTest,
+  testWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { DamageError, textToBytes } from "../../../common/base/index.ts";
-import { MESSAGE_TYPE } from "../../../wire/proto/index.ts";
+import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
 
 const ROUND_MS = 2100;
 
@@ -114,25 +118,138 @@ clusterTest("an idle cluster sends no requests", async ({ servers, sleep }) => {
   assert.deepEqual([requests, ...servers.map(resultOf)], [0, "agreed", "agreed", "agreed"]);
 });
 
-testWith({ size: 3, flags: ["--corrupt-check-time=1s"] })(
-  "a frequent check of etcd raises its alarm before the member stops",
-  async ({ leader, follower, sleep }) => {
+const snapshotTest = testWith({
+  size: 3,
+  flags: ["--snapshot-count=5", "--snapshot-catchup-entries=1"],
+});
+
+/** Keeps a follower behind until it needs a snapshot. */
+async function leaveBehind({ leader, sleep }: Cluster, follower: Server): Promise<void> {
+  follower.drops = () => true;
+  for (let i = 0; i < 20; i++) await leader.put("k");
+  await sleep(200);
+  follower.drops = () => false;
+}
+
+snapshotTest("a leader that can be outvoted does not win by a snapshot", async (cluster) => {
+  const { leader, follower, sleep } = cluster;
+  const damages = diverge(leader);
+  await follower.put("k");
+  await leaveBehind(cluster, follower);
+  await sleep(5 * ROUND_MS);
+  assert.deepEqual([damages.length, follower.member.state.lessor.get(99n)], [1, undefined]);
+  // A real member closes its ports when it stops.
+  cluster.isolate(leader);
+  await follower.put("k");
+});
+
+snapshotTest(
+  "no snapshot decides a dispute, but stopping the wrong member does",
+  async (cluster) => {
+    const { leader, follower, sleep } = cluster;
+    diverge(leader);
+    await leaveBehind(cluster, follower);
+    await sleep(5 * ROUND_MS);
+    assert.deepEqual(follower.logged("applied snapshot"), []);
+    await leader.stop();
+    await sleep(5 * ROUND_MS);
+    await follower.put("k");
+    assert.equal(follower.member.state.lessor.get(99n), undefined);
+  },
+);
+
+snapshotTest(
+  "a voter that alone disputes gets the snapshot that a quorum needs",
+  async (cluster) => {
+    const { leader, follower, followers } = cluster;
+    diverge(follower);
+    await follower.put("k");
+    await leaveBehind(cluster, follower);
+    cluster.isolate(followers[1]!);
+    await leader.put("k");
+    assert.equal(follower.logged("applied snapshot").length, 1);
+  },
+);
+
+const checkedTest = testWith({ size: 3, flags: ["--corrupt-check-time=1s"] });
+
+checkedTest("a member waits for a frequent check's alarm, and serves no data", async (cluster) => {
+  const { follower, sleep } = cluster;
+  const damages = damagesOf(follower);
+  await restartAltered(follower);
+  const read = { key: textToBytes("k"), serializable: true };
+  assert.match(await follower.outcome(RPC.KV.Range, read), /stopped/);
+  assert.match(await follower.outcome(RPC.Maintenance.Snapshot, {}), /stopped/);
+  await sleep(ROUND_MS);
+  const { alarms } = await follower.call(RPC.Maintenance.Alarm, {});
+  assert.deepEqual([alarms.map(({ memberID }) => memberID), damages], [[follower.id], []]);
+  await sleep(10_000);
+  assert.equal(damages.length, 1);
+});
+
+checkedTest("a member that already serves waits for no alarm", async ({ follower, sleep }) => {
+  const damages = diverge(follower);
+  await follower.put("k");
+  await sleep(ROUND_MS);
+  assert.equal(damages.length, 1);
+});
+
+checkedTest("a member with other users waits for no alarm", async (cluster) => {
+  const { follower, enableAuth, sleep } = cluster;
+  await enableAuth();
+  const damages = damagesOf(follower);
+  follower.member.db.bucket("auth").delete(textToBytes("authEnabled"));
+  void restartAltered(follower);
+  await sleep(500);
+  assert.match(damages.join(), /in: keys, auth$/);
+});
+
+testWith({ size: 3, flags: ["--corrupt-check-time=1h", "--feature-gates=CompactHashCheck=true"] })(
+  "rare checks of etcd are not waited for",
+  async ({ follower, sleep }) => {
     const damages = damagesOf(follower);
-    await restartAltered(follower);
-    await sleep(ROUND_MS);
-    const alarmed = leader.member.state.alarms.list().map(({ memberID }) => memberID);
-    assert.deepEqual([alarmed, damages], [[follower.id], []]);
-    await sleep(10_000);
+    void restartAltered(follower);
+    await sleep(500);
     assert.equal(damages.length, 1);
   },
 );
 
-testWith({ size: 3, flags: ["--corrupt-check-time=1h", "--feature-gates=CompactHashCheck=true"] })(
-  "rare checks of etcd are not waited for",
-  async ({ leader, follower, sleep }) => {
-    const damages = diverge(follower);
-    await leader.put("k");
-    await sleep(ROUND_MS);
-    assert.equal(damages.length, 1);
-  },
-);
+clusterTest("a member whose file has skipped an entry stops (etcd#13766)", async (cluster) => {
+  const { leader, follower, sleep } = cluster;
+  const damages = damagesOf(follower);
+  await follower.put("k");
+  const records = follower.member.db.bucket("key");
+  const cursor = records.cursor();
+  cursor.last();
+  records.delete(cursor.key.slice());
+  await follower.stop();
+  await leader.put("other");
+  void follower.start();
+  await sleep(500);
+  assert.match(damages.join(), /in: revision, keys$/);
+});
+
+testWith({
+  size: 3,
+  flags: [
+    ...["--compaction-batch-limit=1", "--compaction-sleep-interval=100ms"],
+    ...["--feature-gates=CompactHashCheck=true", "--compact-hash-check-time=1s"],
+    "--corrupt-check-time=1s",
+  ],
+})("restarts within a compaction raise no alarm (etcd#15919)", async (cluster) => {
+  const { leader, follower, servers, sleep } = cluster;
+  for (let i = 0; i < 40; i++) {
+    await leader.put(`k${i % 7}`);
+    if (i % 3 === 0) await leader.call(RPC.KV.DeleteRange, { key: textToBytes(`k${i % 5}`) });
+  }
+  await leader.call(RPC.KV.Compact, { revision: await leader.put("k") });
+  for (let i = 0; i < 4; i++) {
+    await sleep(500);
+    assert.equal(follower.member.state.store.compactionsPending, 1);
+    await follower.stop();
+    await follower.start();
+  }
+  await sleep(5 * ROUND_MS);
+  assert.deepEqual(servers.map(resultOf), ["agreed", "agreed", "agreed"]);
+  assert.deepEqual(leader.member.state.alarms.list(), []);
+});

@@ -1,5 +1,5 @@
 import { DamageError, deferred } from "../../../common/base/index.ts";
-import { otherVoters, type VoterOptions } from "../leader/voters.ts";
+import { connected, otherVoters, type VoterOptions } from "../leader/voters.ts";
 import type { MemberConfig } from "../options.ts";
 import type { ErrorLogger, NetworkPort, StateSummary, TimePort } from "../ports.ts";
 import type { MemberMetrics } from "./metrics.ts";
@@ -9,8 +9,8 @@ import { differences, isDecided, judgeState, type StateVerdict } from "./state-v
 /** How often a member compares its state, if that has changed since a majority agreed with it. */
 const COMPARE_MS = 2000;
 
-/** Silent voters delay the start of a member by this many election timeouts at most. */
-const START_TIMEOUTS = 2;
+/** Silent voters delay a start or a snapshot by this many election timeouts at most. */
+const WAIT_TIMEOUTS = 2;
 
 /** The longest interval of etcd's checks that a member waits for, and their time for the alarm. */
 const ALARM_MS = 10_000;
@@ -50,6 +50,7 @@ export class StateComparer {
   readonly #initial: StateSummary | undefined;
   #agreedIndex = 0;
   #running = 0;
+  #isServing = false;
 
   constructor(options: StateComparerOptions) {
     this.#options = options;
@@ -69,15 +70,38 @@ export class StateComparer {
    * it may not have done at `start`.
    */
   async beforeServing(): Promise<void> {
-    const { history, time, electionMs } = this.#options;
-    const compared = Promise.all([this.#compare(this.#initial), this.#compare(history.latest)]);
-    await Promise.race([compared, time.sleep(START_TIMEOUTS * electionMs)]);
+    const { latest } = this.#options.history;
+    await this.#inTime(Promise.all([this.#compare(this.#initial), this.#compare(latest)]));
+    this.#isServing = true;
   }
 
-  async #compare(own: StateSummary | undefined): Promise<void> {
+  /**
+   * Compares now, and resolves to false if this member's state is in doubt. The receiver of a
+   * snapshot becomes a vote for that state, so a wrong leader would outvote a sound member.
+   */
+  async maySendSnapshot(to: bigint): Promise<boolean> {
+    const { history, metrics } = this.#options;
+    const voters = connected(otherVoters(this.#options), this.#options);
+    await this.#inTime(this.#compare(history.latest, voters));
+    if (metrics.comparison !== "disputed") return metrics.comparison !== "outvoted";
+    // A dispute with the receiver alone does not count, because a quorum may need that member.
+    const others = voters.filter((id) => id !== to);
+    const { kind } = await this.#judge(history.latest, others);
+    return kind === "agreed" || kind === "unanswered";
+  }
+
+  #inTime(comparing: Promise<unknown>): Promise<unknown> {
+    const { time, electionMs } = this.#options;
+    return Promise.race([comparing, time.sleep(WAIT_TIMEOUTS * electionMs)]);
+  }
+
+  async #compare(
+    own: StateSummary | undefined,
+    voters: readonly bigint[] = otherVoters(this.#options),
+  ): Promise<void> {
     if (own === undefined || own.index === this.#agreedIndex) return;
     this.#running++;
-    const verdict = await this.#judge(own);
+    const verdict = await this.#judge(own, voters);
     this.#running--;
     // The comparisons of a start overlap, and a later one may have been decided meanwhile.
     const isStale = !isDecided(verdict) && own.index <= this.#agreedIndex;
@@ -85,14 +109,13 @@ export class StateComparer {
   }
 
   /** Asks at the index of `latest`. If voters lag, goes back to the indexes that they have named. */
-  async #judge(latest: StateSummary): Promise<StateVerdict> {
-    const voters = otherVoters(this.#options);
-    let own: StateSummary | undefined = latest;
+  async #judge(latest: StateSummary | undefined, voters: readonly bigint[]): Promise<StateVerdict> {
+    let own = latest;
     let asked = voters;
     let dispute: StateVerdict | undefined;
     for (let round = 0; round <= voters.length && own !== undefined; round++) {
       const { index }: StateSummary = own;
-      const { verdict, answers }: Round = await this.#ask(own, asked, voters.length);
+      const { verdict, answers }: Round = await this.#ask(own, asked);
       if (verdict.kind === "outvoted") return verdict;
       if (verdict.kind === "disputed") dispute ??= verdict;
       if (verdict.kind === "agreed") {
@@ -107,19 +130,22 @@ export class StateComparer {
   }
 
   /** Resolves as soon as the answers decide, so that a silent minority delays nothing. */
-  async #ask(own: StateSummary, asked: readonly bigint[], others: number): Promise<Round> {
+  async #ask(own: StateSummary, asked: readonly bigint[]): Promise<Round> {
     const { network, state, memberId } = this.#options;
-    const isVoter = state.members.list().some(({ id, isLearner }) => id === memberId && !isLearner);
-    const voters = others + Number(isVoter);
+    const voters = state.members.list().filter(({ isLearner }) => !isLearner);
+    const isVoter = voters.some(({ id }) => id === memberId);
     const answers = new Map<bigint, StateSummary>();
     const judge = (): StateVerdict =>
-      judgeState({ own, isVoter, voters, answers: [...answers.values()] });
+      judgeState({ own, isVoter, voters: voters.length, answers: [...answers.values()] });
     const decided = deferred<void>();
-    const calls = asked.map(async (id) => {
-      const reply = await network.stateSummary(id, own.index);
-      if (reply.kind === "value" && reply.value !== undefined) answers.set(id, reply.value);
-      if (isDecided(judge())) decided.resolve();
-    });
+    // A voter may have been removed since the last round.
+    const calls = voters
+      .filter(({ id }) => asked.includes(id))
+      .map(async ({ id }) => {
+        const reply = await network.stateSummary(id, own.index);
+        if (reply.kind === "value" && reply.value !== undefined) answers.set(id, reply.value);
+        if (isDecided(judge())) decided.resolve();
+      });
     await Promise.race([decided.promise, Promise.all(calls)]);
     return { verdict: judge(), answers };
   }
@@ -137,14 +163,16 @@ export class StateComparer {
       return;
     }
     logger.error("a majority of the voters has another state than this member", fields);
-    const parts = differences(own, other).join(", ");
-    const found = `the state after entry ${own.index} differs from the majority's in: ${parts}`;
-    spawn(this.#stop(new DamageError("state", found)));
+    spawn(this.#stop(own.index, differences(own, other)));
   }
 
-  async #stop(damage: DamageError): Promise<void> {
+  async #stop(index: number, parts: readonly string[]): Promise<void> {
     const { time, isStopped, stopProcess } = this.#options;
-    const waitMs = alarmWaitMs(this.#options);
+    const found = `the state after entry ${index} differs from the majority's in: ${parts.join(", ")}`;
+    const damage = new DamageError("state", found);
+    // Open streams would get wrong data during a wait, and wrong users could let anybody compact.
+    const mayWait = !this.#isServing && !parts.includes("auth");
+    const waitMs = mayWait ? alarmWaitMs(this.#options) : 0;
     if (waitMs > 0) await time.sleep(waitMs);
     if (!isStopped()) stopProcess(damage);
   }
@@ -153,7 +181,7 @@ export class StateComparer {
 /**
  * For how long an outvoted member runs on. Whoever turns on one of etcd's checks expects the alarm
  * CORRUPT, which the leader can raise only while the member answers. A rare check is not waited
- * for, because the member serves meanwhile.
+ * for, because the member votes meanwhile.
  */
 function alarmWaitMs(checks: EtcdChecks): number {
   const compactMs = checks.checksCompactHashes ? checks.compactHashCheckMs : 0;

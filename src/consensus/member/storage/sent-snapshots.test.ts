@@ -71,6 +71,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     logger: { info: () => {}, warn: (_, fields) => void warnings.push(fields) },
     snapshotData: (members, version) => Uint8Array.of(members.length, version.length),
     heldEntriesBytesMax,
+    comparer: { maySendSnapshot: async () => true },
     committed: async () => {},
     durable: () => world.position,
     isStopped: () => world.isStopped,

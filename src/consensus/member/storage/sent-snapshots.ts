@@ -2,6 +2,7 @@ import type { Message } from "../../../wire/proto/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { confStateOf, idToHex } from "../../../state/cluster/index.ts";
+import type { StateComparer } from "../checks/state-comparer.ts";
 import { PinnedImage } from "./image.ts";
 import type { LogSize } from "./log-size.ts";
 import type { SnapshotData } from "./log-snapshotter.ts";
@@ -19,6 +20,8 @@ const STALLED = { ms: 30_000, checkMs: 1000 };
  * from ever catching up.
  */
 const HELD = { bytes: 256 * 1024 * 1024, share: 1 / 16 };
+/** The pause before raft learns that a snapshot was withheld, since it tries again at once. */
+const WITHHELD_MS = 2000;
 
 export interface SentSnapshotsOptions {
   readonly db: Db;
@@ -28,6 +31,7 @@ export interface SentSnapshotsOptions {
   readonly time: TimePort;
   readonly logger: BasicLogger;
   readonly snapshotData: SnapshotData;
+  readonly comparer: Pick<StateComparer, "maySendSnapshot">;
   /** What the memory limit leaves for the entries that are kept, even if `HELD` allows more. */
   readonly heldEntriesBytesMax?: number | undefined;
   /** Resolves when everything applied before the call is in the durable page file. */
@@ -104,6 +108,9 @@ export class SentSnapshots {
   async #send(message: Message, sending: Sending): Promise<void> {
     const { db, pageFile, network, snapshotData, committed, isStopped, failed } = this.#options;
     const { to } = message;
+    const maySend = await this.#options.comparer.maySendSnapshot(to);
+    if (isStopped()) return;
+    if (!maySend) return this.#withhold(to, sending);
     await committed();
     if (isStopped()) return;
     const { index, term, members, version, removedIds } = this.#options.durable();
@@ -117,6 +124,16 @@ export class SentSnapshots {
     const meta = { index, term, confState: confStateOf(members) };
     const data = snapshotData(members, version, removedIds);
     network.sendSnapshot({ ...message, snapshot: { meta, data } }, image);
+  }
+
+  async #withhold(to: bigint, sending: Sending): Promise<void> {
+    const { logger, time, failed } = this.#options;
+    logger.warn("sending no snapshot while a voter has another state than this member", {
+      "remote-peer-id": idToHex(to),
+    });
+    this.#release(to, sending);
+    await time.sleep(WITHHELD_MS);
+    failed(to);
   }
 
   /** Called when sending has ended. After a failure, no entries are kept for the member. */
