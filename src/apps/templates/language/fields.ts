@@ -13,7 +13,7 @@ const COMPUTED_INDEX = /\[(?<=([\p{L}\p{N}_-]+|\])\[)(?!\s*["'\d-])/gu;
  */
 export function indexedIn(text: string): Set<string> {
   const tags = new Tokenizer(text).readTopLevelTokens().filter((it) => !TypeGuards.isHTMLToken(it));
-  const matches = tags.flatMap((tag) => tag.getText().matchAll(COMPUTED_INDEX).toArray());
+  const matches = tags.flatMap((tag) => Array.from(tag.getText().matchAll(COMPUTED_INDEX)));
   return new Set(matches.map((match) => match[1]!));
 }
 
