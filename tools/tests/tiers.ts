@@ -12,6 +12,7 @@ const CORE: readonly string[] = [
   "src/consensus",
   "src/server/members-file",
   "test/reliability/sim/cluster",
+  "test/reliability/sim/damage",
   "test/reliability/sim/member",
   "test/reliability/sim/members-file",
   "test/compatibility/story",
