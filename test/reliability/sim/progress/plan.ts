@@ -61,9 +61,17 @@ export function drawProgressPlan(
   const plan = drawPlan(seed, ms);
   // A commit of the page file waits for the log. With tiny commits, entries would soon wait, too.
   const hasSlowLog = faults.some(({ kind }) => kind === "slowLog");
+  // A stalled member refuses snapshots, so only entries can make it fit for a move of the lead.
+  const movesAfterHang = faults.some(
+    ({ kind }, i) => kind === "move" && faults[i - 1]?.kind === "hungDisk",
+  );
   return {
     ...plan,
-    settings: { ...plan.settings, ...(hasSlowLog && { batchOperations: 10_000 }) },
+    settings: {
+      ...plan.settings,
+      ...(hasSlowLog && { batchOperations: 10_000 }),
+      ...(movesAfterHang && { snapshotCatchUpEntries: 10_000 }),
+    },
     ...quiet,
     machines,
     conditions: GOOD_NETWORK,
