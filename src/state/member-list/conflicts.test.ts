@@ -30,6 +30,9 @@ const RESTORED = { id: idOf("x"), ...alone("x") };
 const CLONE = { id: idOf("c"), list: listOf("abcd") };
 const MOVED = { list: [...listOf("ab"), { name: "c", url: urlOf("x") }], processId: 1n };
 const AB = [up("a"), up("b")];
+const GROWING = { list: listOf("abcdef") };
+const LEFTOVER = { ...foreign("d"), ...GROWING };
+const PAIR = { clusterId: 7n, members: membersOf("de") };
 
 /** The story, the own report, those of the others, and the step or the reason of the wait. */
 type Row = readonly [string, DataReport, readonly Report[], string];
@@ -74,6 +77,14 @@ const STARTS: readonly Row[] = [
     [up("b", forced("b"))],
     "two-clusters",
   ],
+  ["one of three new machines has data", idle("c", GROWING), [...AB, idle("d", LEFTOVER)], "start"],
+  ["it is that machine", idle("d", LEFTOVER), [up("a")], "two-clusters"],
+  [
+    "a silent member makes the other cluster as large",
+    idle("c", { ...GROWING, members: membersOf("bc") }),
+    [idle("d", PAIR)],
+    "two-clusters",
+  ],
   ["it has missed the growth of its cluster", idle("c", alone("c")), AB, "start"],
 ];
 
@@ -84,6 +95,12 @@ const FORCED_STARTS: readonly Row[] = [
   ["the others start or elect", idle("c"), [idle("a"), up("b", { leader: 0n })], "force-refused"],
   ["a peer was forced first", idle("c"), [up("b", forced("b"))], "force-refused"],
   ["it completes a quorum", idle("c"), [up("a")], "unforce"],
+  [
+    "it completes a quorum with a member that has joined in its absence",
+    idle("c", { members: membersOf("bcx") }),
+    [up("a")],
+    "unforce",
+  ],
   ["two of five are left", standby("c", "abcde"), [standby("a", "abcde")], "start"],
   ["it is the only voter", idle("c", alone("c")), [up("a", alone("c"))], "start"],
 ];
@@ -112,6 +129,14 @@ const RUNNING: readonly Row[] = [
   ["it has got the file of another cluster", STRAY, [...AB, up("c")], "serve"],
   ["it is in the majority", up("a"), [up("b"), STRAY], "serve"],
   ["it was forced away from a quorum", up("c", forced("c")), AB, "two-clusters"],
+  [
+    "one of three new machines serves other data",
+    up("c", GROWING),
+    [...AB, up("d", LEFTOVER), empty("e", "abcdef")],
+    "serve",
+  ],
+  ["it leads alone beside a quorum", up("c", alone("c")), AB, "two-clusters"],
+  ["it replays the time when it was alone", up("c", { members: membersOf("c") }), AB, "serve"],
   ["a peer was forced away from it", up("a"), [up("c", forced("c"))], "serve"],
 ];
 
@@ -123,6 +148,12 @@ for (const [story, own, reports, expected] of RUNNING) {
     );
   });
 }
+
+test("a member that has led alone beside a quorum does not start again", () => {
+  const own = idle("c", alone("c"));
+  const answers = rememberAnswers(answersOf(up("c", alone("c")), ...AB), answersOf(own, ...AB));
+  assert.equal(decideStart(own, answers, { isForced: false }).kind, "wait");
+});
 
 test("an answer about data counts until the same name reports other data, or none", () => {
   const kept = (old: Report, now: Answer): Answer | undefined =>

@@ -109,37 +109,46 @@ function copyWhileRunning(own: DataReport, answers: Answers): Wait | undefined {
 }
 
 /**
- * A forced cluster keeps the id of the old one. It stands by if most listed members are outside it,
- * and have a quorum whose leader still counts on a member that the forced start has removed.
+ * A forced cluster keeps the id of the old one, and so may a repeated restore. It stands by if most
+ * listed members are outside it, and have a quorum. To differ from a member that only lags, it must
+ * have removed one of their members, or this process must have led alone.
  */
 function splitOff(own: DataReport, answers: Answers): Wait | undefined {
-  const outside = servingReports(own.list, answers).filter(
-    (one) => isPeer(own, one) && memberIn(own, one.id) === undefined,
-  );
-  const isOldCluster = leaderWithQuorum(outside)?.members.some(({ id }) =>
-    own.removedIds.includes(id),
-  );
+  const reports = servingReports(own.list, answers);
+  const outside = reports.filter((one) => isPeer(own, one) && memberIn(own, one.id) === undefined);
+  const ownReports = reports.filter(({ processId }) => processId === own.processId);
+  const hasLedAlone = leaderWithQuorum(ownReports) !== undefined;
+  const leader = leaderWithQuorum(outside);
+  const isOldCluster =
+    leader !== undefined &&
+    (hasLedAlone || leader.members.some(({ id }) => own.removedIds.includes(id)));
   const names = outside.map(({ name }) => name);
   return isOldCluster && isMajority(own.list, ({ name }) => names.includes(name))
     ? waits.splitOff(names)
     : undefined;
 }
 
-/** The silent members of the own cluster count toward its majority. */
+/**
+ * Only lines with data count, so that new lines do not cost a cluster its majority. A silent line
+ * counts for the cluster that has it as a member, and for the own one if both have.
+ */
 function inMinority(
   own: DataReport,
   answers: Answers,
   isRival: (other: DataReport) => boolean,
 ): Wait | undefined {
   const reports = own.list.map((line) => answerOf(line, answers)).filter(hasData);
-  if (!reports.some((one) => isOtherCluster(own, one) && isRival(one))) return undefined;
-  const isWithOwn = (line: Line): boolean => {
-    const answer = answerOf(line, answers);
-    if (line.name === own.name) return true;
-    if (answer.state === "silent") return own.members.some((member) => standsFor(line, member));
-    return hasData(answer) && !isOtherCluster(own, answer);
-  };
-  return isMajority(own.list, isWithOwn) ? undefined : waits.minority(own.list, answers);
+  const strangers = reports.filter((one) => isOtherCluster(own, one));
+  if (!strangers.some(isRival)) return undefined;
+  const sides = own.list.flatMap((line): DataReport | [] => {
+    const answer = line.name === own.name ? own : answerOf(line, answers);
+    if (answer.state !== "silent") return hasData(answer) ? answer : [];
+    const knowsLine = ({ members }: DataReport): boolean =>
+      members.some((member) => standsFor(line, member));
+    return [own, ...strangers].find(knowsLine) ?? [];
+  });
+  const isWithOwn = (side: DataReport): boolean => !isOtherCluster(own, side);
+  return isMajority(sides, isWithOwn) ? undefined : waits.minority(own.list, answers);
 }
 
 /** Two members that have removed each other cannot have one history, whatever their cluster ids. */
@@ -157,6 +166,8 @@ function decideForcing(own: DataReport, peers: readonly DataReport[]): StartStep
   if (voters.some(({ members }) => isQuorum(members, others)))
     return { kind: "wait", wait: waits.forcing(voters.map(({ name }) => name)) };
   const willing = others.filter(({ removedIds }) => !removedIds.includes(own.id));
-  const completesQuorum = !isQuorum(own.members, [own]) && isQuorum(own.members, [own, ...willing]);
+  const completesQuorum = [own, ...voters].some(
+    ({ members }) => !isQuorum(members, [own]) && isQuorum(members, [own, ...willing]),
+  );
   return { kind: completesQuorum ? "unforce" : "start" };
 }

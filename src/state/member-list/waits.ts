@@ -177,8 +177,8 @@ export const waits = {
   }),
   splitOff: (names: readonly string[]): Wait => ({
     reason: "two-clusters",
-    text: `--force-new-cluster has split this member from ${names.join(", ")}, which have a quorum`,
-    advice: `Remove that flag, and decide which side is right: both may have taken writes. For each member of the other side, ${JOIN_ANEW}`,
+    text: `--force-new-cluster, a restore or an older disk has split this member from ${names.join(", ")}, which have a quorum`,
+    advice: `Remove that flag if it is set, and decide which side is right: both may have taken writes. For each member of the other side, ${JOIN_ANEW}`,
   }),
   forcing: (names: readonly string[]): Wait => ({
     reason: "force-refused",
