@@ -27,6 +27,7 @@ import { type Damage, DamagedError, namingDamage } from "../../server/data-dir/i
 import { startFields } from "../../server/monitoring/index.ts";
 import {
   checkMachine,
+  extendSystemdStart,
   notifySystemd,
   settleEngine,
   stopInTime,
@@ -147,6 +148,10 @@ function runListed(
     config,
     logger,
     onFatal: die,
+    // A restart forgets the conflict, and would let the member in once its peers are silent.
+    onConflict: () => {
+      if (!wasReady) extendSystemdStart(process.env, logger);
+    },
     beforeStart: (own) => {
       // The handler of the former member would keep its whole store in memory.
       onUncaught = die;

@@ -25,6 +25,8 @@ export interface LoopOptions {
   readonly witness: Witness;
   /** Set by `--force-new-cluster`. */
   readonly isForced: boolean;
+  /** Called each time that the process begins to stand by with its data. */
+  readonly onConflict?: () => void;
   /** Returns a random member id, which is never 0. */
   readonly drawId: () => bigint;
   /** Says why the destination of backups forbids a new cluster; undefined if it does not. */

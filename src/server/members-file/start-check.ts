@@ -37,7 +37,8 @@ export class StartCheck {
 
   /** Waits until neither its answers nor later ones forbid a start, or until `signal` aborts. */
   async standBy(conflict: Conflict): Promise<void> {
-    const { observer, signal } = this.#options;
+    const { observer, signal, onConflict } = this.#options;
+    onConflict?.();
     for (let known = conflict.answers; !signal.aborted; ) {
       const { step, answers } = await this.#round(conflict.data, known);
       await observer.pause(step.kind === "wait" ? step.wait : undefined);

@@ -8,7 +8,7 @@ export { commandPath, serverArguments } from "./installation.ts";
 export { checkMachine } from "./machine-checks.ts";
 export { cgroupLimitBytes, MemoryGauge } from "./memory.ts";
 export { NO_NETWORK } from "./no-network.ts";
-export { notifySystemd } from "./notify.ts";
+export { extendSystemdStart, notifySystemd } from "./notify.ts";
 export { fileLimit, memoryUsage, openFiles } from "./process-usage.ts";
 export { stopInTime, stopOnSignals } from "./signals.ts";
 export { loopTime } from "./time.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdirSync, symlinkSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { serverProgram } from "../../../test/lib/binaries.ts";
-import { freePort, freshDir } from "../../../test/lib/processes.ts";
+import { freePort, freePortPair, freshDir } from "../../../test/lib/processes.ts";
 
 /** In place of systemd: starts a program, prints each message, and whether the program sent it. */
 const SYSTEMD = `
@@ -15,10 +15,12 @@ path = os.environ["NOTIFY_SOCKET"]
 s.bind("\\0" + path[1:] if path[0] == "@" else path)
 s.settimeout(30)
 p = subprocess.Popen(sys.argv[1:], stderr=subprocess.DEVNULL)
-text, extra, _, _ = s.recvmsg(4096, 1024)
-print(text.decode(), struct.unpack("3i", extra[0][2][:12])[0] == p.pid)
-p.terminate()
-p.wait()`;
+try:
+  text, extra, _, _ = s.recvmsg(4096, 1024)
+  print(text.decode(), struct.unpack("3i", extra[0][2][:12])[0] == p.pid)
+finally:
+  p.terminate()
+  p.wait()`;
 
 const python = spawnSync("python3", ["-c", "import sys; print(sys.executable)"]);
 const skip = python.status !== 0 || process.platform !== "linux";
@@ -49,3 +51,20 @@ for (const helper of ["perl", "python3"]) {
     assert.equal(said, "READY=1 True\n");
   });
 }
+
+test("a member that stands by with its data keeps systemd from restarting it", {
+  skip,
+}, async () => {
+  const dir = freshDir();
+  const file = join(dir, "members");
+  const firstMessageOf = (name: string): string => {
+    const flags = [`--name=${name}`, `--data-dir=${join(dir, "data")}`, `--members-file=${file}`];
+    const args = ["-c", SYSTEMD, serverProgram("quord"), ...flags];
+    const env = { PATH: process.env["PATH"], NOTIFY_SOCKET: join(dir, name) };
+    return execFileSync("python3", args, { env, encoding: "utf8" });
+  };
+  writeFileSync(file, `a=http://127.0.0.1:${(await freePortPair()) + 1}\n`);
+  assert.equal(firstMessageOf("a"), "READY=1 True\n");
+  writeFileSync(file, `b=http://127.0.0.1:${(await freePortPair()) + 1}\n`, { flag: "a" });
+  assert.match(firstMessageOf("b"), /^EXTEND_TIMEOUT_USEC=\d{15} True/);
+});

@@ -30,6 +30,8 @@ export interface ListedOptions {
   readonly onFatal: (error: unknown) => void;
   /** Called with the settings before each start of the member. */
   readonly beforeStart: (config: Config) => void;
+  /** Called each time that the process begins to stand by with its data. */
+  readonly onConflict: () => void;
   /** Called each time that the member begins to serve clients. */
   readonly onReady: (running: Running) => void;
 }

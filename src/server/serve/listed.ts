@@ -13,7 +13,7 @@ export class ListedServer {
 
   /** Runs until `stop`. Rejects if the process cannot go on, as `serve` does. */
   async run(): Promise<void> {
-    const { config, logger } = this.#options;
+    const { config, logger, onConflict } = this.#options;
     const { path, expectedClusterId, backupDestination } = config.membersFile!;
     const { signal } = this.#stopping;
     this.#host = new ListedHost(this.#options, await ListFile.follow(path, logger), signal);
@@ -24,6 +24,7 @@ export class ListedServer {
       logger,
       witness: { expectedClusterId, isExisting: config.initialClusterState === "existing" },
       isForced: config.forceNewCluster,
+      onConflict,
       drawId,
       backupObstacle: backupCheck(backupDestination),
       wallMs: Date.now,
