@@ -96,7 +96,8 @@ function damage(pod: Pod): void {
   pod.disk = { ...pod.disk, damage: { part: "log", path: "-", reason: "-", ids } };
   pod.isDiskFull = world.random.oneIn(6);
   pod.clockMs += world.pick([0, 0, -HOUR_MS, HOUR_MS])!;
-  world.pick(pods)!.replica?.write(`alarm on ${log!.memberId}`);
+  const { replica } = world.pick(pods)!;
+  if (replica?.log.clusterId === log!.clusterId) replica.write(`alarm on ${log!.memberId}`);
 }
 
 const copiedClaims = new WeakSet<object>();

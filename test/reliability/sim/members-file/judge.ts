@@ -107,7 +107,13 @@ export class Judge {
     if (isRepair && pod.isDiskFull) throw new Violation(`${pod.name} repairs on a full disk`);
     if (isRepair && pod.repairedAtMs !== undefined)
       throw new Violation(`${pod.name} repairs itself twice without a person`);
-    if (clusterId !== this.clusterId || this.members.some(({ id }) => id === memberId))
+    // Nobody can tell that damaged data without ids is of another cluster. And a damaged member
+    // that the cluster knows by neither its name nor its URL is removed later, as an unlisted one.
+    const isForeign =
+      clusterId !== this.clusterId && (!isRepair || pod.disk.damage?.ids !== undefined);
+    const isItsMember = ({ id, name, peerUrls }: ClusterMember): boolean =>
+      id === memberId && (!isRepair || name === pod.name || peerUrls.includes(pod.url));
+    if (this.clusterId === undefined || isForeign || this.members.some(isItsMember))
       throw new Violation(`${pod.name} puts the data of a member aside`);
   }
 
