@@ -2,7 +2,6 @@ import { unreachable } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import {
   type Archive,
-  ArchiveError,
   type Catalog,
   type CatalogOptions,
   checkKeys,
@@ -17,10 +16,9 @@ import {
   type SnapshotFacts,
   StoreError,
   type Timeline,
-  UnreadableError,
 } from "../../storage/archive/index.ts";
 import { claimTimeline, type Identify, readIdentity } from "./ownership.ts";
-import { checkStoreAnswers, ReadCheck, SEGMENT_READS } from "./read-check.ts";
+import { ReadCheck, SEGMENT_READS, tryRead } from "./read-check.ts";
 import type { Clocks, Parent } from "./steps/context.ts";
 import type { Event, Found, Listing, Newest, StoreEffect } from "./steps/events.ts";
 
@@ -121,11 +119,8 @@ export class Destination {
 
   /** The backup goes on without the folders that another user has left. */
   async #readCatalog(options: CatalogOptions = {}): Promise<Catalog> {
-    let error: StoreError | undefined;
-    const catalog = await readCatalog(this.#archive, {
-      ...options,
-      onRefusal: (one) => (error ??= one),
-    });
+    const catalog = await readCatalog(this.#archive, { ...options, skipsRefused: true });
+    const error = catalog.refusal;
     if (error !== undefined)
       this.#options.logger.warn("a part of the destination cannot be read", { error });
     return catalog;
@@ -164,16 +159,13 @@ export class Destination {
     if (empty !== undefined) return lost(`${this.#pathOf(empty)} is empty`);
     const unreadable = await this.#reads.lossAmong(needed, SEGMENT_READS.atStart);
     if (unreadable !== undefined) return lost(unreadable);
-    try {
-      return { needed, loss: undefined, tail: await readLogTail(this.#archive, timeline) };
-    } catch (error) {
-      if (error instanceof UnreadableError) await checkStoreAnswers(this.#archive, error.object);
-      else if (!(error instanceof ArchiveError)) throw error;
-      const isNeeded = needed.some(({ name }) => name === error.object?.name);
-      if (isNeeded && error.problem !== "key") return lost(error.message);
-      this.#options.logger.warn("cannot continue the newest timeline", { error });
-      return { needed, loss: undefined, tail: undefined };
-    }
+    const archive = this.#archive;
+    const result = await tryRead(archive, needed.at(-1)!, () => readLogTail(archive, timeline));
+    if (!(result instanceof Error)) return { needed, loss: undefined, tail: result };
+    const isNeeded = needed.some(({ name }) => name === result.object?.name);
+    if (isNeeded && result.problem !== "key") return lost(result.message);
+    this.#options.logger.warn("cannot continue the newest timeline", { error: result });
+    return { needed, loss: undefined, tail: undefined };
   }
 
   async #remember(): Promise<Event> {

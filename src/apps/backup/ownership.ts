@@ -1,7 +1,6 @@
 /** Finds out whose data a new timeline continues, and records that in the destination. */
 import {
   type Archive,
-  ArchiveError,
   type Catalog,
   FIRST_OWNER,
   type Identity,
@@ -16,10 +15,9 @@ import {
   rootOf,
   type Snapshot,
   type SnapshotFacts,
-  UnreadableError,
   writeRecord,
 } from "../../storage/archive/index.ts";
-import { checkStoreAnswers } from "./read-check.ts";
+import { tryRead } from "./read-check.ts";
 
 /** If so many of an owner's newest snapshots cannot be read, nothing is known about it. */
 const SNAPSHOTS_TRIED_MAX = 3;
@@ -90,12 +88,9 @@ export async function readIdentity(
   snapshot: Snapshot,
   identify?: Identify,
 ): Promise<Identity | undefined> {
-  try {
+  const result = await tryRead(archive, snapshot, async () => {
     const { identity } = await readDescription(archive, snapshot);
     return identity ?? (await identify?.((await readSnapshot(archive, snapshot)).file));
-  } catch (error) {
-    if (error instanceof UnreadableError) await checkStoreAnswers(archive, snapshot);
-    else if (!(error instanceof ArchiveError)) throw error;
-    return undefined;
-  }
+  });
+  return result instanceof Error ? undefined : result;
 }

@@ -35,3 +35,12 @@ test("a store that is away has lost nothing", async () => {
   [store.peek, store.sizeOf] = [away, away];
   await assert.rejects(check.lossAmong(objects, 3), /away/);
 });
+
+test("a read that fails for a moment is no loss, but one that keeps failing is", async (t) => {
+  const { store, objects, check } = await setUp();
+  const fail = (): Promise<never> => Promise.reject(new StoreError("unavailable", "I/O error"));
+  t.mock.method(store, "peek", fail, { times: 1 });
+  assert.equal(await check.lossAmong(objects, 3), undefined);
+  store.peek = fail;
+  assert.equal(await check.lossAmong(objects, 3), "I/O error");
+});

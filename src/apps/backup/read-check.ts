@@ -1,4 +1,10 @@
-import { type Archive, type DataObject, StoreError } from "../../storage/archive/index.ts";
+import {
+  type Archive,
+  ArchiveError,
+  type DataObject,
+  StoreError,
+  UnreadableError,
+} from "../../storage/archive/index.ts";
 
 /** How many segments a check reads. Each costs one request to S3. */
 export const SEGMENT_READS = { atStart: 100, periodic: 3 };
@@ -29,24 +35,34 @@ export class ReadCheck {
     const offset = this.#checks++;
     const chosen = [snapshots, suspects, segments].flatMap((all) => spread(all, { count, offset }));
     for (const object of new Set(chosen)) {
-      try {
-        await store.peek(object.name, signal);
-      } catch (error) {
-        if (!(error instanceof StoreError)) throw error;
-        await checkStoreAnswers(this.#archive, object);
-        return error.message;
-      }
+      const result = await tryRead(this.#archive, object, () => store.peek(object.name, signal));
+      if (result instanceof Error) return result.message;
     }
     return undefined;
   }
 }
 
-/** Rejects if a read has failed because of the store as a whole, and not because of this object. */
-export async function checkStoreAnswers(
+/**
+ * Resolves to the result of `read`, or to its error if an object is the cause. Rejects with a
+ * `StoreError` if the store fails as a whole, so that it cannot even look `object` up.
+ */
+export async function tryRead<T>(
   { store, signal }: Archive,
-  { name }: DataObject,
-): Promise<void> {
-  await store.sizeOf(name, signal);
+  object: DataObject,
+  read: () => Promise<T>,
+): Promise<T | ArchiveError | UnreadableError> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await read();
+    } catch (error) {
+      if (error instanceof ArchiveError) return error;
+      if (!(error instanceof StoreError)) throw error;
+      await store.sizeOf(object.name, signal);
+      // The store may have been away during the read, and have come back since.
+      if (error.problem === "unavailable" && tries === 1) continue;
+      return error instanceof UnreadableError ? error : new UnreadableError(error, object);
+    }
+  }
 }
 
 /** At most `count` of the objects, at even distances. */

@@ -24,6 +24,8 @@ export interface Catalog {
    * The retention record that is in force. Undefined if there is none: earlier versions wrote none.
    */
   readonly retention: RetentionRecord | undefined;
+  /** Why a folder was left out, if one was: see `skipsRefused`. */
+  readonly refusal?: StoreError | undefined;
 }
 
 export interface CatalogOptions {
@@ -32,10 +34,10 @@ export interface CatalogOptions {
   /** The cluster that is about to write. Objects of any other one are an error. */
   readonly writer?: bigint | undefined;
   /**
-   * With this, folders that the user may not read are reported and left out. A restore must not do
-   * that, since they may have the latest state.
+   * Leaves out the folders that the user may not read. A restore must not do that, since they may
+   * have the latest state.
    */
-  readonly onRefusal?: (error: StoreError) => void;
+  readonly skipsRefused?: boolean;
 }
 
 /**
@@ -46,12 +48,16 @@ export interface CatalogOptions {
  */
 export async function readCatalog(
   archive: Archive,
-  { only, writer, onRefusal }: CatalogOptions = {},
+  { only, writer, skipsRefused }: CatalogOptions = {},
 ): Promise<Catalog> {
   const { store, signal } = archive;
   const runs = new Map<string, Run | undefined>();
   const objects: DataObject[] = [];
   const records: ArchiveRecord[] = [];
+  let refusal: StoreError | undefined;
+  const onRefusal = skipsRefused
+    ? (error: StoreError): void => void (refusal ??= error)
+    : undefined;
   for await (const stored of store.list(PREFIX, signal, "", onRefusal)) {
     const object = parseName(stored, runs);
     const record = object === undefined ? parseRecord(stored.name) : undefined;
@@ -71,6 +77,7 @@ export async function readCatalog(
     timelines: timelines.toSorted((a, b) => writtenMsOf(a) - writtenMsOf(b)),
     records,
     retention: rulingRetention(records),
+    refusal,
   };
 }
 

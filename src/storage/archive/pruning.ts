@@ -148,10 +148,12 @@ function longestRecordedMs({ records }: Catalog): number {
 
 /** The names of the owner records whose timelines are gone, or never got their first snapshot. */
 function unusedOwnerRecords(
-  { records, timelines }: Catalog,
+  { records, timelines, refusal }: Catalog,
   gone: ReadonlySet<DataObject>,
   nowMs: number,
 ): string[] {
+  // A timeline that seems to be gone may lie in a folder that could not be read.
+  if (refusal !== undefined) return [];
   const byRoot = Map.groupBy(timelines, rootOf);
   const isUnused = ({ timeline, sinceMs }: OwnerRecord): boolean => {
     const objects = byRoot.get(timeline)?.flatMap(objectsOf);
