@@ -60,14 +60,15 @@ export class Fixture {
   async #fill(random: Prng): Promise<void> {
     this.#load.start();
     const leader = await this.cluster.leader();
-    for (let i = 0; i < STORED_KEYS; i++) {
-      const key = `stored/${1000 + i}`;
-      const value = VALUE_MARK + key.repeat(1 + random.below(random.oneIn(10) ? 1500 : 80));
-      this.#stored.push([key, value]);
-    }
-    const put = async ([key, value]: [string, string]): Promise<void> =>
+    const put = async (at: number): Promise<void> => {
+      const key = `stored/${1000 + at}`;
+      const filling = key.repeat(1 + random.below(random.oneIn(10) ? 1500 : 80));
+      // The history tells writes apart by their values, so each attempt needs its own.
+      const value = `${VALUE_MARK}${this.#load.count} ${filling}`;
       assert.ifError((await this.#load.perform(leader, { kind: "put", key, value })).failure);
-    await Promise.all(this.#stored.map((pair) => eventually(() => put(pair))));
+      this.#stored[at] = [key, value];
+    };
+    await Promise.all(Array.from({ length: STORED_KEYS }, (_, at) => eventually(() => put(at))));
     await this.cluster.serving();
   }
 
