@@ -203,7 +203,7 @@ const REFUSALS: readonly Refusal[] = [
       const bytes = readFileSync(join(dataDir, PAGES));
       writeFileSync(join(dataDir, PAGES), bytes.fill(7, 2 * 4096));
     },
-    says: /snap\/db is damaged: page \d+ at offset \d+ of .* claims \d+ bytes, beyond the file/,
+    says: /snap\/db is damaged: page \d+ at offset \d+ of .* claims \d+ bytes, which is too many/,
   },
   {
     what: "a page file that a leader sent, with a newer storage version",

@@ -38,6 +38,6 @@ test("an idle member has one timer for each tick of raft, and no other", async (
   const server = await TestServer.start(freshDir(), [], host);
   t.after(() => server.stop());
   await time.pass(100);
-  // One timer remains from the start: the one that would have reported a hang.
-  assert.equal(await time.pass(10_000), 100 + 1);
+  // Two timers remain from the start: the limits for a hang and for the first comparison.
+  assert.equal(await time.pass(10_000), 100 + 2);
 });

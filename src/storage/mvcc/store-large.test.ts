@@ -205,7 +205,7 @@ test("a compaction gives the memory of deleted keys back, and changes no answer"
   const keys = keyPacks!.calls[0]!.this as KeyTable;
   assert.deepEqual(keysOf(file.run(unfinished)), expected);
   const rows = rowPacks!.calls[0]!.this as RowSlab;
-  assert.deepEqual([keys.byteLength, rows.byteLength], [1024 * 1024, 44 * 32_768]);
+  assert.deepEqual([keys.byteLength, rows.byteLength], [1024 * 1024, 48 * 32_768]);
   const counted = file.run(store.range({ ...ALL, revision, countOnly: true })) as RangeResult;
   assert.equal(counted.count, expected.length);
   for (const name of expected) {

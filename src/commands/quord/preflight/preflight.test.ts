@@ -125,7 +125,7 @@ test("a running member must not stop while the majority needs it; files stay as 
   assert.match(await checkFirst(), /^0 /);
   assert.deepEqual(files(), before);
   const withoutLog = [`--data-dir=${dir}`, `--wal-dir=${freshDir()}`];
-  assert.match(await check(withoutLog), /^1 .*stop +the page file .* is ahead of the log/s);
+  assert.match(await check(withoutLog), /^1 .*stop .* is ahead of the log.*--wal-dir is wrong/s);
   writeFileSync(join(dir, "member/snap/db"), "damaged".repeat(4096));
   assert.match(await checkFirst(), /^1 .*directory\n +stop/s);
 });

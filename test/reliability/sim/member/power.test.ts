@@ -93,7 +93,7 @@ test("a page file that is older than the log catches up", async () => {
       await examine({ disk, ledger: whole.ledger.fork(), seed: nth });
       caughtUp++;
     } catch (error) {
-      assert.match((error as Error).message, /^the page file .* ends at entry \d+, before the log/);
+      assert.match((error as Error).message, /db is damaged: it ends at entry \d+, before the log/);
     }
   }
   assert.ok(caughtUp > 3, `${caughtUp} times`);
@@ -108,7 +108,7 @@ test("a page file that is ahead of the log is refused, for good", async () => {
         assert.ok(error instanceof BootError, error.message);
         assert.match(
           error.message,
-          /^the page file \(\/data\/member\/snap\/db\) is ahead of the log: it h/,
+          /wal is damaged: the page file \(\/data\/member\/snap\/db\) is ahead of the log/,
         );
         return true;
       });
