@@ -383,20 +383,29 @@ export class WalFiles {
   async #save(jobs: readonly Job[]): Promise<void> {
     let mustSync = false;
     for (const job of jobs) {
-      this.#encode(job);
-      mustSync ||= job.batch.mustSync;
-      // Entries after a leader's snapshot leave a gap in the log, which is valid only if the
-      // snapshot is committed before.
-      if (job.snapshot !== undefined && job.batch.hardState !== undefined) {
-        await this.#writeTail();
-        assert(this.#writtenCommit >= job.snapshot.index, "the snapshot is committed");
-      }
+      const { batch, snapshot } = job;
+      mustSync ||= batch.mustSync;
+      if (snapshot !== undefined && batch.hardState !== undefined) await this.#install(job);
+      else this.#encode(job);
     }
     if (mustSync) {
       await this.#writeTail();
       this.#maybeBookmark();
     }
     if (this.#tail.position >= this.#segmentBytes / 2) this.#next ??= this.#prepareNext();
+  }
+
+  /**
+   * Writes the position of a leader's snapshot, and then the hard state that commits it. If one
+   * write had both and lost only the position, it would look like damage. Later entries leave a gap
+   * in the log, which is valid only if the snapshot is committed before.
+   */
+  async #install({ batch, snapshot }: Job): Promise<void> {
+    this.#encode({ batch: SYNC_ONLY, snapshot });
+    await this.#writeTail();
+    this.#encode({ batch, snapshot: undefined });
+    await this.#writeTail();
+    assert(this.#writtenCommit >= snapshot!.index, "the snapshot is committed");
   }
 
   /**
@@ -412,7 +421,7 @@ export class WalFiles {
     if (this.#bookmarks.length > BOOKMARKS.kept) this.#bookmarks.shift();
   }
 
-  #encode({ batch, snapshot }: Job): void {
+  #encode({ batch, snapshot }: Omit<Job, "done">): void {
     const { entries, hardState } = batch;
     const encoder = this.#encoder;
     if (snapshot !== undefined) {

@@ -265,7 +265,9 @@ async function replaySegment(
   }
   const rest = await file.readRange(offset);
   const intact = findIntactRecord(rest, 8);
-  const { nextIndex: index, commit } = replay;
+  const { commit } = replay;
+  // After a leader's snapshot, the next entry follows that, and not the last one of the log.
+  const index = Math.max(replay.nextIndex, commit + 1);
   const isTorn =
     intact < 0 ? lacksPart(rest, offset) : isOneTornWrite(rest, { offset, intact, index, commit });
   if (intact >= 0 && !isTorn) {

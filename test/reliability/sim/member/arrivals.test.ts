@@ -146,8 +146,10 @@ test("a disk that is full while a snapshot arrives is the sender's trouble alone
   assert.deepEqual(left, []);
 });
 
-test("reads that are under way end in the old state, and watches hear of the new one", async () => {
+test("reads that are under way end in the old state, and watches hear of the new one", async (t) => {
   let restored = 0;
+  const { nanoseconds } = SLICE;
+  t.after(() => (SLICE.nanoseconds = nanoseconds));
   SLICE.nanoseconds = 5000;
   const work = async (follower: Follower) => {
     const { member } = follower;
