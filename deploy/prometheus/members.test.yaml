@@ -45,7 +45,10 @@ tests:
   - name: a damaged member alerts at once
     interval: 1m
     input_series:
-      - { series: 'quord_member_damaged{job="quord", instance="m1", part="log", path="/wal"}', values: _ 1 }
+      - {
+          series: 'quord_member_damaged{job="quord", instance="m1", part="log", path="/wal"}',
+          values: _ 1,
+        }
     alert_rule_test:
       - { alertname: QuordMemberIsDamaged, eval_time: 0m, exp_alerts: [] }
     promql_expr_test:

@@ -29,7 +29,7 @@ export interface LogPort {
   saveSnapshot(meta: SnapshotMeta, v2json: Uint8Array): Promise<void>;
   /**
    * Like `saveSnapshot`, for a received snapshot whose page file is already on disk. Also writes
-   * the hard state that commits the snapshot. After a crash, the log has both or neither.
+   * the hard state that commits the snapshot. After a crash, the snapshot counts only with it.
    */
   installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void>;
   /**

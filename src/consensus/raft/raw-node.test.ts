@@ -406,8 +406,8 @@ test("a log that ends before what was said to be committed stops the member", ()
 test("only a current leader that disagrees on what is committed contradicts the log", () => {
   const { node } = member([1n, 2n, 3n]);
   const append = (index: number, logTerm: number, ...terms: number[]): Message => {
-    const entry = { type: ENTRY_TYPE.normal, data: bytes("") };
-    const entries = terms.map((term, i) => ({ ...entry, term, index: index + 1 + i }));
+    const [type, data] = [ENTRY_TYPE.normal, bytes("")];
+    const entries = terms.map((term, i) => ({ type, data, term, index: index + 1 + i }));
     return message({ type: MESSAGE_TYPE.app, from: 2n, to: 1n, term: 3, index, logTerm, entries });
   };
   const heartbeat = (commit: number, term = 3): Message =>

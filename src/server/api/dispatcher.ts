@@ -21,11 +21,11 @@ import { RemoteCall, TimedCall } from "./unary-call.ts";
 const LEADERLESS_MAX = 3;
 
 /** What an outvoted member still serves: the calls that cause or show the alarm CORRUPT. */
-const ALARM_PATHS: readonly string[] = [
+const ALARM_PATHS: ReadonlySet<string> = new Set([
   "/etcdserverpb.KV/Compact",
   "/etcdserverpb.Maintenance/Alarm",
   "/etcdserverpb.Maintenance/Status",
-];
+]);
 
 /** Takes each call to the handler of its method, and refuses calls that cannot be served. */
 export class Dispatcher {
@@ -62,7 +62,7 @@ export class Dispatcher {
   serve(call: ServerCall): void {
     const method = METHODS.get(call.path)!;
     const { isLearner, member, authorizer } = this.#context;
-    if (member.isOutvoted && !ALARM_PATHS.includes(call.path)) return call.end(fail("stopped"));
+    if (member.isOutvoted && !ALARM_PATHS.has(call.path)) return call.end(fail("stopped"));
     if (isLearner && !("learner" in method)) return call.end(fail("notSupportedForLearner"));
     this.requests.count(method.kind === "stream" ? "stream" : "unary", call.metadata);
     const needsLeader = call.metadata.get("hasleader") === "true";

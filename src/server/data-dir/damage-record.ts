@@ -22,7 +22,7 @@ import type { Damage } from "./refusals.ts";
 const FILE = "damaged";
 const VERSION = 1;
 const BYTES_MAX = 64 * 1024;
-const PARTS: readonly DamagedPart[] = ["database", "log", "directory", "state"];
+const PARTS: ReadonlySet<DamagedPart> = new Set(["database", "log", "directory", "state"]);
 
 /**
  * Writes the record, and returns the damage with its code. The file is written in place: even
@@ -95,7 +95,7 @@ async function readBytes(io: FileIo, path: string): Promise<Uint8Array> {
 function parse(bytes: Uint8Array): Damage | undefined {
   try {
     const { version, part, path, reason } = JSON.parse(bytesToText(bytes));
-    if (version !== VERSION || !PARTS.includes(part)) return undefined;
+    if (version !== VERSION || !PARTS.has(part)) return undefined;
     return { part, path: String(path), reason: String(reason) };
   } catch {
     return undefined;

@@ -28,8 +28,8 @@ export class DurableLog {
   }
 
   /**
-   * Saves a snapshot that the leader sent, together with the hard state that commits it: a crash
-   * leaves both or neither.
+   * Saves a snapshot that the leader sent, and then the hard state that commits it. After a crash,
+   * the snapshot counts only if both are there.
    */
   async installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void> {
     await this.#snapshots.save(snapshot);

@@ -232,8 +232,10 @@ clusterTest("a member whose file has skipped an entry stops (etcd#13766)", async
 testWith({
   size: 3,
   flags: [
-    ...["--compaction-batch-limit=1", "--compaction-sleep-interval=100ms"],
-    ...["--feature-gates=CompactHashCheck=true", "--compact-hash-check-time=1s"],
+    "--compaction-batch-limit=1",
+    "--compaction-sleep-interval=100ms",
+    "--feature-gates=CompactHashCheck=true",
+    "--compact-hash-check-time=1s",
     "--corrupt-check-time=1s",
   ],
 })("restarts within a compaction raise no alarm (etcd#15919)", async (cluster) => {
