@@ -93,8 +93,9 @@ function placeOf(
   }
   if (/\.(?:tf|tfvars|hcl)$/.test(target) && !isInScript) {
     // An expression that has `${` or `%{` itself either means it, or escapes it with `replace`.
-    const signs = ["$", "%"].filter((sign) => !source.token.getText().includes(`${sign}{`));
-    return escape(new RegExp(`[${signs.join("")}]\\{`));
+    const text = source.token.getText();
+    if (text.includes("${")) return text.includes("%{") ? undefined : escape(/%\{/);
+    return escape(text.includes("%{") ? /\$\{/ : /[$%]\{/);
   }
   if (hereDocument === "expanding") {
     const isDecoded = isJson && (filter === "yaml" || isRaw || !BEFORE_WORD.test(before));
