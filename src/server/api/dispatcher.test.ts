@@ -13,7 +13,13 @@ const authorizer = { prepare: () => undefined, refusal: () => undefined };
 
 /** The parts of the context that the dispatcher itself uses. A request that reaches a handler fails. */
 function dispatcherOf({ isLearner = false, hasLeader = true }) {
-  const member = { hasLeader, disk: {}, requestLog: { shouldLog: () => false }, now: () => 0 };
+  const member = {
+    leadership: { isExpected: false },
+    hasLeader,
+    disk: {},
+    requestLog: { shouldLog: () => false },
+    now: () => 0,
+  };
   const notHere = () => assert.fail("served");
   const watches = { serve: () => {} };
   const context = {

@@ -66,7 +66,10 @@ export class Dispatcher {
     if (isLearner && !("learner" in method)) return call.end(fail("notSupportedForLearner"));
     this.requests.count(method.kind === "stream" ? "stream" : "unary", call.metadata);
     const needsLeader = call.metadata.get("hasleader") === "true";
-    if (needsLeader && !member.hasLeader) return call.end(fail("noLeader"));
+    // The streams of a leader that has ended arrive during the election of its successor. etcd
+    // takes them, and its clients give a refused watch up.
+    const isLed = member.hasLeader || (method.kind === "stream" && member.leadership.isExpected);
+    if (needsLeader && !isLed) return call.end(fail("noLeader"));
     if (method.waitsFor !== undefined && !this.diskDependent.admit(call, method)) return;
     if (needsLeader && method.kind === "stream") this.#needLeader.add(call);
     const prepared = authorizer.prepare(call, method.needs);

@@ -89,12 +89,14 @@ export class Elections {
   /** The process of a member has ended. If it was the leader, an early election begins. */
   gone(id: bigint): void {
     if (id !== this.#options.leadership.leader) return;
+    this.#options.leadership.left();
     this.#leaderLost(id, "the leader's process is gone", 0);
   }
 
   /** A member was removed from the cluster. If it was the leader, an early election begins. */
   removed(id: bigint): void {
     if (id !== this.#options.leadership.leader) return;
+    this.#options.leadership.left();
     this.#leaderLost(id, "the leader was removed", 0);
   }
 

@@ -35,6 +35,7 @@ export class Leadership {
   isBacked = false;
   /** When this member first heard of the most recent leader. */
   #ledSince: number | undefined;
+  #expectedUntil = Number.NEGATIVE_INFINITY;
   #tickedAt = 0;
   /** How many times the process has stood still for `PAUSE_TICKS` or longer. */
   #pauses = 0;
@@ -47,6 +48,16 @@ export class Leadership {
 
   get isKnown(): boolean {
     return this.leader !== NONE;
+  }
+
+  /** Whether a leader is known, or the last one has left less than an election timeout ago. */
+  get isExpected(): boolean {
+    return this.isKnown || this.#options.time.now() < this.#expectedUntil;
+  }
+
+  /** The leader's process has ended, or it was removed. etcd notices an election timeout later. */
+  left(): void {
+    this.#expectedUntil = this.#options.time.now() + this.#options.electionMs;
   }
 
   get isOwn(): boolean {
