@@ -16,6 +16,8 @@ export const KNOWN_FAILURES: ReadonlyMap<string, number> = new Map([
   ["14 etcdserver: request timed out, possibly due to connection lost", 5],
   ["14 etcdserver: request timed out, possibly due to previous leader failure", 8],
   ["14 etcdserver: server stopped", 2],
+  // A watcher seldom reaches a learner. etcd refuses it, too (v3rpc/interceptor.go).
+  ["watch: 9 etcdserver: rpc not supported for learner", 0],
   // What the driver's own client says about connections.
   ["14 Connection dropped", 8],
   ["14 Stream refused by server", 2],
