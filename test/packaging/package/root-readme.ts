@@ -36,7 +36,7 @@ if (!hasCurl || !(await hasNamespaces())) skip("needs curl, ip and namespaces");
 for (const name of Object.keys(process.env)) if (name.startsWith("npm_")) delete process.env[name];
 
 const steps = blocksOf(join(ROOT, "README.md")).flatMap(stepsOf);
-const output = await runBlocks(builtClone(), [sh(PRELUDE), ...steps]);
+const output = await runBlocks(builtClone(), [sh(PRELUDE), ...steps, sh("ctrl_c $server")]);
 console.log(`${output}readme: the commands of README.md work`);
 
 /** What a reader does with a block, including the waits and the Ctrl-C that the prose asks for. */
@@ -60,7 +60,6 @@ function stepsOf(block: Block): Block[] {
       sh(SUGGESTED_COMMAND),
       text("OK"),
     ];
-  if (code.includes("npm test")) return [sh("ctrl_c $server"), block];
   return [block];
 }
 
