@@ -1,5 +1,6 @@
 import { systemErrorText } from "../base/index.ts";
 import { FlagSet, type Flags, type FlagValues, UsageError } from "./flags.ts";
+import { editDistance } from "./people/suggestions.ts";
 import { type HelpStyle, helpText, usageText } from "./usage.ts";
 import { buildText } from "./version.ts";
 
@@ -284,20 +285,6 @@ function unknownCommand<C>(path: Path<C>, rest: readonly string[]): string | und
  */
 function isNear(command: Command<never>, typed: string): boolean {
   const name = nameOf(command);
-  if (command.isExtra === true) return distance(typed, name) <= 1;
-  return distance(typed, name) <= 2 || name.startsWith(typed);
-}
-
-/** Levenshtein distance: the number of letters to change, add or drop. */
-function distance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      const change = row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1);
-      next.push(Math.min(change, row[j]! + 1, next[j - 1]! + 1));
-    }
-    row = next;
-  }
-  return row[b.length]!;
+  if (command.isExtra === true) return editDistance(typed, name) <= 1;
+  return editDistance(typed, name) <= 2 || name.startsWith(typed);
 }

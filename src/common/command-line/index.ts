@@ -61,6 +61,8 @@ export {
   userEnvironment,
 } from "./launched.ts";
 export { Page } from "./page.ts";
+export { type Colors, colorsOf, isPersonReading } from "./people/audience.ts";
+export { COMMAND_NAMES, nearestNames, suggestCommands } from "./people/suggestions.ts";
 export { Progress } from "./progress.ts";
 export { argBytes, bytesAsText, rawArgs, rawEnv } from "./raw-args.ts";
 export { shellWord } from "./shell-word.ts";
