@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 
 const ROOT = join(import.meta.dirname, "..");
-const PAGE = "docs/guides/monitoring.md";
+const PAGE = "docs/reference/metrics.md";
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 
@@ -15,7 +15,7 @@ const source = globSync("src/**/*.ts", { cwd: ROOT, exclude: ["**/*.test.ts", "*
   .map(read)
   .join("\n");
 
-test("the guide to monitoring has a row for each quord_* metric, and for no other", () => {
+test("the page of metrics has a row for each quord_* metric, and for no other", () => {
   const defined = namesIn(source, /"(quord_\w+)"/g);
   assert.ok(defined.includes("quord_build_info"));
   assert.deepEqual(namesIn(read(PAGE), /^\| `(quord_\w+)` \|/gm), defined);
