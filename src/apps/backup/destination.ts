@@ -8,6 +8,7 @@ import {
   gapText,
   neededForLatest,
   type DataObject,
+  type OwnerRecord,
   readCatalog,
   readLogTail,
   Retention,
@@ -16,8 +17,9 @@ import {
   type SnapshotFacts,
   StoreError,
   type Timeline,
+  writeRecord,
 } from "../../storage/archive/index.ts";
-import { claimTimeline, type Identify, readIdentity } from "./ownership.ts";
+import { type Identify, missingOwnerRecords, readIdentity } from "./ownership.ts";
 import { ReadCheck, SEGMENT_READS, tryRead } from "./read-check.ts";
 import type { Clocks, Parent } from "./steps/context.ts";
 import type { Event, Found, Listing, Newest, StoreEffect } from "./steps/events.ts";
@@ -53,6 +55,8 @@ export class Destination {
   #warning: string | undefined;
   /** The snapshot whose timeline was claimed last, so that a repeated upload lists nothing. */
   #claimed: SnapshotFacts | undefined;
+  /** Retention goes by these records, too, because a full destination cannot store them. */
+  #unwritten: readonly OwnerRecord[] = [];
 
   constructor(options: DestinationOptions) {
     const { archive, retentionMs: keepMs, mayShorten, isOnce } = options;
@@ -144,7 +148,10 @@ export class Destination {
   async #claim({ run }: RunWriter, facts: SnapshotFacts): Promise<void> {
     if (this.#claimed === facts) return;
     const claim = { timeline: run.timeline, facts, identify: this.#options.identify };
-    await claimTimeline(this.#archive, await this.#readCatalog({ only: run.clusterId }), claim);
+    const catalog = await this.#readCatalog({ only: run.clusterId });
+    this.#unwritten = await missingOwnerRecords(this.#archive, catalog, claim);
+    for (const record of this.#unwritten) await writeRecord(this.#archive, record);
+    this.#unwritten = [];
     this.#claimed = facts;
   }
 
@@ -216,7 +223,9 @@ export class Destination {
 
   async #prune(timeline: string | undefined): Promise<Event> {
     const { logger } = this.#options;
-    const catalog = await this.#readCatalog();
+    const unwritten = this.#unwritten;
+    const listed = await this.#readCatalog();
+    const catalog = { ...listed, records: [...listed.records, ...unwritten] };
     const pruned = await this.#retention.prune(this.#archive, catalog, this.#now, timeline);
     const { deleted, refusal, warning } = pruned;
     this.#warn(warning);

@@ -1,4 +1,4 @@
-/** Finds out whose data a new timeline continues, and records that in the destination. */
+/** Finds out whose data a new timeline continues. */
 import {
   type Archive,
   type Catalog,
@@ -8,6 +8,7 @@ import {
   type KnownOwner,
   matchOwner,
   NO_IDENTITY,
+  type OwnerRecord,
   ownersOf,
   readDescription,
   readSnapshot,
@@ -15,7 +16,6 @@ import {
   rootOf,
   type Snapshot,
   type SnapshotFacts,
-  writeRecord,
 } from "../../storage/archive/index.ts";
 import { tryRead } from "./read-check.ts";
 
@@ -32,26 +32,31 @@ export interface Claim {
   readonly identify: Identify;
 }
 
-/** Gives the timeline a record of its owner, unless it has one. Fails with a `StoreError`. */
-export async function claimTimeline(
+/**
+ * The records that give the timeline an owner, in the order in which to write them; none if it has
+ * one. Fails with a `StoreError`.
+ */
+export async function missingOwnerRecords(
   archive: Archive,
   catalog: Catalog,
   claim: Claim,
-): Promise<void> {
+): Promise<OwnerRecord[]> {
   const recorded = recordedOwners(catalog);
-  if (recorded.has(claim.timeline)) return;
+  if (recorded.has(claim.timeline)) return [];
   const owners = ownersOf(catalog);
   const roots = new Set(catalog.timelines.filter(({ spans }) => spans.length > 0).map(rootOf));
   const own = roots.has(claim.timeline)
     ? owners.get(claim.timeline)!
     : await findOwner(archive, catalog, claim);
-  const record = (timeline: string, owner: string): Promise<void> =>
-    writeRecord(archive, { kind: "owner", timeline, owner, sinceMs: claim.facts.timeMs });
+  const record = (timeline: string, owner: string): OwnerRecord => ({
+    kind: "owner",
+    timeline,
+    owner,
+    sinceMs: claim.facts.timeMs,
+  });
   // The timelines of others get their records first, or they would pass for this owner's.
-  for (const root of roots) {
-    if (!recorded.has(root) && owners.get(root) !== own) await record(root, owners.get(root)!);
-  }
-  await record(claim.timeline, own);
+  const others = [...roots].filter((root) => !recorded.has(root) && owners.get(root) !== own);
+  return [...others.map((root) => record(root, owners.get(root)!)), record(claim.timeline, own)];
 }
 
 async function findOwner(

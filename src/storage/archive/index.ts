@@ -42,7 +42,7 @@ export {
 } from "./plans/owners.ts";
 export { cutsAt } from "./plans/places.ts";
 export { type Now, Retention } from "./pruning.ts";
-export { writeRecord } from "./records.ts";
+export { type OwnerRecord, writeRecord } from "./records.ts";
 export {
   AmbiguousTime,
   gapText,

@@ -107,3 +107,23 @@ for (const bump of [0, 1000]) {
     );
   });
 }
+
+test("a full destination is pruned for its owner, and not for an unrelated server", async (t) => {
+  const { production, fixture } = await setUp(t, { isEmpty: false });
+  for (let runs = 0; runs < 3; runs++) {
+    await production.put("later");
+    await fixture.once({ snapshotIntervalMs: 1 });
+  }
+  const snapshots = async (): Promise<number> => (await fixture.timelines())[0]!.snapshots.length;
+  const before = await snapshots();
+  fixture.outage = "full";
+
+  const { endpoints, put } = await serve(t);
+  await put("staging");
+  await assert.rejects(fixture.once({ endpoints, ...NO_RETENTION }), /full/);
+  assert.equal(await snapshots(), before);
+
+  await production.put("last");
+  await assert.rejects(fixture.once(NO_RETENTION), /full/);
+  assert.ok((await snapshots()) < before);
+});

@@ -146,8 +146,9 @@ test("--once lets the retention make room, although a second upload fails meanwh
   fixture.hanging.add("remember").add("put-snapshot").add("prune");
   fixture.pass(SECOND);
   const error = new StoreError("full", "the store is full");
-  for (const kind of ["remember", "put-snapshot"]) {
-    fixture.step({ kind: "store-failed", effect: { kind } as StoreEffect, error });
+  for (const kind of ["remember", "put-snapshot", "put-segment"]) {
+    const writer = { run: { timeline: "own" } };
+    fixture.step({ kind: "store-failed", effect: { kind, writer } as StoreEffect, error });
   }
   assert.deepEqual([fixture.count("prune"), fixture.count("end")], [1, 0]);
   fixture.step({ kind: "pruned" });

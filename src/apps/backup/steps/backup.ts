@@ -44,6 +44,8 @@ export class Backup {
   #pruning: Pruning = "idle";
   /** The snapshot that was newest at the start, or when expired objects were last deleted. */
   #prunedAt: Snapshot | undefined;
+  /** The timeline whose upload has found the destination full, until uploads work again. */
+  #fullAt: string | undefined;
 
   constructor(settings: Settings, clocks: Clocks) {
     const context = (this.#context = new Context(settings, clocks));
@@ -164,6 +166,7 @@ export class Backup {
     const { status, logger, clocks } = this.#context;
     const { name, bytes, revision } = object;
     this.#retries.succeeded({ isUpload: true });
+    if (!status.problems.has("destination")) this.#fullAt = undefined;
     status.lastUploadMs = clocks.wallMs;
     status.uploadedBytes += bytes;
     if (object.kind === "snapshot") {
@@ -194,7 +197,8 @@ export class Backup {
   #prune(): void {
     // Retention must spare a timeline whose log may still be continued, even if newer snapshots
     // were taken without a log.
-    const timeline = this.#source.shipper?.timeline ?? this.#checker.base?.run.timeline;
+    const timeline =
+      this.#source.shipper?.timeline ?? this.#fullAt ?? this.#checker.base?.run.timeline;
     if (this.#pruning === "idle") this.#context.emit({ kind: "prune", timeline });
     this.#pruning = this.#pruning === "idle" ? "running" : "running-and-due";
   }
@@ -222,10 +226,15 @@ export class Backup {
     if (effect.kind === "prune") return this.#pruned({ error });
     if (effect.kind === "probe") return this.#checker.probed({ isThere: false });
     if (effect.kind === "list") return isOnce ? this.#end(error) : this.#checker.listFailed(error);
+    const isFull = error.problem === "full";
+    // `--once` ends with a deletion of expired objects, which stores the retention as well.
+    if (isFull && isOnce && effect.kind === "remember") return;
     // Expired objects are normally deleted after a new snapshot, but a full destination has no
-    // space for one. So they are deleted now.
-    const isNewlyFull = error.problem === "full" && !this.status.problems.has("destination");
-    if (isNewlyFull) this.#prune();
+    // space for one. So they are deleted now. Only an upload shows whose objects may go.
+    if (isFull && "writer" in effect && this.#fullAt === undefined) {
+      this.#fullAt = effect.writer.run.timeline;
+      this.#prune();
+    }
     if (this.#retries.failed(effect, error) === "again") return;
     // If a deletion of expired objects is running, `--once` lets it finish before it fails.
     if (isOnce && this.#pruning !== "idle") this.#phase = { kind: "finishing", error };
