@@ -1,4 +1,3 @@
-import { constants } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { DamageError, systemErrorText } from "../../common/base/index.ts";
@@ -13,6 +12,7 @@ import {
   lockFile,
   nodeFileIo,
   PageFile,
+  readOnlyFileIo,
   runSlices,
 } from "../../storage/disk/index.ts";
 import { RevisionError, StoreError } from "../../storage/mvcc/index.ts";
@@ -45,7 +45,7 @@ export async function readDatabase<T>(
 ): Promise<T> {
   await checkExists(path);
   const { io, bytesRead } = countingIo();
-  const options = { io: { ...io, open: openToRead }, cacheBytes: CACHE_BYTES };
+  const options = { io: { ...io, open: readOnlyFileIo.open }, cacheBytes: CACHE_BYTES };
   const status = lock === undefined ? EXIT.error : CANNOT_OPEN;
   const file = await openFile(path, lock === undefined ? options : { ...options, lock }, status);
   return withFile(file, async () => {
@@ -53,8 +53,6 @@ export async function readDatabase<T>(
     return use({ file, db: await openDb(file, status), bytesRead });
   });
 }
-
-const openToRead = (path: string) => nodeFileIo.open(path, constants.O_RDONLY, 0);
 
 function countingIo(): { readonly io: FileIo; readonly bytesRead: () => number } {
   let total = 0;

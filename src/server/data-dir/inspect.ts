@@ -1,13 +1,12 @@
-import { constants, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import { Logger } from "../../common/observe/index.ts";
 import {
   type DataDir,
   dataDirPaths,
-  type FileIo,
-  nodeFileIo,
   PageFile,
+  readOnlyFileIo as io,
   readWal,
   runSlices,
   SnapshotFiles,
@@ -53,8 +52,6 @@ export interface Inspection {
 const ATTEMPTS = { strict: 2, max: 6 };
 
 const NO_IDS = { memberId: 0n, clusterId: 0n };
-
-const io: FileIo = { ...nodeFileIo, open: (path) => nodeFileIo.open(path, constants.O_RDONLY, 0) };
 
 /**
  * Judges a data directory as a start does, except that it does not read keys and leases. Takes no

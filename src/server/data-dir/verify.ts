@@ -4,9 +4,8 @@ import { DamageError } from "../../common/base/index.ts";
 import type { Progress } from "../../common/command-line/index.ts";
 import {
   type DataDir,
-  type FileIo,
-  nodeFileIo,
   PageFile,
+  readOnlyFileIo as io,
   readWal,
   runSlices,
   SnapshotFiles,
@@ -42,8 +41,6 @@ export interface VerifyOptions {
   /** Begins to show the progress through a file of this size. */
   readonly progress: (bytes: number) => Pick<Progress, "update" | "clear">;
 }
-
-const io: FileIo = { ...nodeFileIo, open: (path) => nodeFileIo.open(path, constants.O_RDONLY, 0) };
 
 /**
  * Checks the files that a start would read, and writes nothing. Throws DamagedError for damage,

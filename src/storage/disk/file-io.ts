@@ -72,6 +72,12 @@ export const nodeFileIo: FileIo = {
     }).then((stats) => stats.ino),
 };
 
+/** Opens every file for reading only, whatever flags the caller gives. */
+export const readOnlyFileIo: FileIo = {
+  ...nodeFileIo,
+  open: (path) => nodeFileIo.open(path, fs.constants.O_RDONLY, 0),
+};
+
 type Done<T> = (error: NodeJS.ErrnoException | null, value?: T) => void;
 
 function call<T>(start: (done: Done<T>) => void): Promise<T> {

@@ -16,6 +16,7 @@ export {
   DiskError,
   type FileIo,
   nodeFileIo,
+  readOnlyFileIo,
   renameFile,
   syncDirectory,
   writeNewFile,
