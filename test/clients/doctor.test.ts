@@ -58,9 +58,20 @@ async function checkStorage(kind: Kind, t: TestContext): Promise<void> {
   t.after(() => member.kill());
   const { endpoint } = member;
   const fresh = await ctl(endpoint, "doctor");
-  assert.deepEqual(
-    [fresh.status, String(fresh.out)],
-    [0, "The cluster is healthy. Members that answer: 1 of 1.\n"],
+  assert.equal(fresh.status, 0);
+  assert.match(
+    String(fresh.out),
+    /^BACKUP {4}No backup is known.*\n(?: .*\n)+\nThe cluster is healthy. Members that answer: 1 of 1.\n$/,
+  );
+
+  const folder = mkdtempSync(join(tmpdir(), "doctor-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  await ctl(endpoint, "snapshot", "save", join(folder, "snapshot.db"));
+  const { backup } = await doctor(endpoint);
+  assert.equal(backup.state, "read");
+  assert.match(
+    backup.text,
+    kind === "etcd" ? /^m has sent 1 snapshot / : /^A snapshot was last read from m /,
   );
 
   const put = writer(t, member);

@@ -354,8 +354,45 @@ test("members that differ without a majority are critical, and too few answers a
     const page = `etcd_server_id{server_id="1"} 1\nquord_state_comparison{result="${result}"} 1`;
     return [member(1, { metrics: { comparison: parseMetrics(page).comparison } }), m2, m3];
   };
-  assert.deepEqual(of(after("agreed")), { verdict: "healthy", findings: [], unchecked: [] });
+  const { backup: _backup, ...agreed } = of(after("agreed"));
+  assert.deepEqual(agreed, { verdict: "healthy", findings: [], unchecked: [] });
   assert.equal(brief(after("disputed")), "critical comparison");
   const { verdict, unchecked } = of(after("unanswered"));
   assert.deepEqual([verdict, unchecked.map(({ what }) => what)], ["healthy", ["The data of m1"]]);
+});
+
+const readBy = (id: number, continuous: number, snapshot: number, startedAtMs = NOW - 7 * DAY) =>
+  member(id, {
+    metrics: {
+      quordVersion: "0.5.0",
+      startedAtMs,
+      backupReads: [
+        { kind: "continuous", atMs: continuous },
+        { kind: "snapshot", atMs: snapshot },
+      ],
+    },
+  });
+
+test("the latest read of any member is the last backup", () => {
+  assert.deepEqual(of([readBy(1, 0, NOW - DAY), readBy(2, NOW, NOW - 2 * DAY)]).backup, {
+    state: "read",
+    last: { time: "2030-01-01T00:00:00.000Z", kind: "continuous", member: "m2" },
+    text: "A continuous backup last read from m2 less than a minute ago (2030-01-01 00:00 UTC).",
+  });
+});
+
+test("the report on backups says what the members may have missed", () => {
+  // biome-ignore format: a table
+  const cases: [members: ExaminedMember[], state: string, text: RegExp][] = [
+    [[readBy(1, 0, 0)], "none", /^No backup .* since its start, and m1 started 7 days ago\.$/],
+    [[readBy(1, 0, NOW - 3 * DAY), readBy(2, 0, 0, NOW - DAY)], "read", /3 days ago.* m2 started 24 hours/],
+    [[readBy(1, 0, 0), ...away(2)], "none", /Reads from m2 could not be checked/],
+    [[member(1, { metrics: { snapshotsSent: 2 } })], "read", /^m1 has sent 2 snapshots .* not record when/],
+    [[member(1, { metrics: { quordVersion: "0.4.0" } })], "none", /\(m1\) does not report continuous/],
+    [away(1), "unknown", /^No member has said/],
+  ];
+  for (const [members, state, text] of cases) {
+    assert.equal(of(members).backup.state, state);
+    assert.match(of(members).backup.text, text);
+  }
 });

@@ -1,4 +1,5 @@
 import type { Examination, ExaminedMember } from "./examine.ts";
+import { type BackupReport, backupReport } from "./rules/backup.ts";
 import { certificates } from "./rules/certificates.ts";
 import { damages } from "./rules/damage.ts";
 import { comparison, uncheckedComparison } from "./rules/comparison.ts";
@@ -19,6 +20,7 @@ export interface Diagnosis {
   /** The findings, sorted by level with the worst first. */
   readonly findings: readonly Finding[];
   readonly unchecked: readonly Unchecked[];
+  readonly backup: BackupReport;
 }
 
 /** Among findings of one level, this order puts causes before their effects. */
@@ -51,10 +53,11 @@ export function diagnose(examination: Examination): Diagnosis {
     ...uncheckedComparison(examination),
     ...uncheckedPolicies(examination),
   ];
+  const report = { findings, unchecked, backup: backupReport(examination) };
   const worst = findings[0]?.level ?? "note";
   const isSeen = examination.members.some(({ status }) => status !== undefined);
-  if (!isSeen && worst !== "critical") return { verdict: "unknown", findings, unchecked };
-  return { verdict: worst === "note" ? "healthy" : worst, findings, unchecked };
+  if (!isSeen && worst !== "critical") return { verdict: "unknown", ...report };
+  return { verdict: worst === "note" ? "healthy" : worst, ...report };
 }
 
 function uncheckedOf({ members, failedEndpoints, largest }: Examination): Unchecked[] {

@@ -8,6 +8,9 @@ export interface Buckets {
   readonly total: number;
 }
 
+const BACKUP_KINDS = ["continuous", "snapshot"] as const;
+export type BackupKind = (typeof BACKUP_KINDS)[number];
+
 /** Counters and histograms begin at the member's start. */
 export interface Metrics {
   /** The member's id, in hexadecimal. */
@@ -26,6 +29,13 @@ export interface Metrics {
   readonly compactedRevision: number;
   /** The time of the last compaction; 0 if there was none since the member's start. */
   readonly compactedAtMs: number;
+  /**
+   * The time of the last read by each kind of backup; 0 if there was none since the member's start.
+   * The list is empty for etcd, and for quord before 0.5.0.
+   */
+  readonly backupReads: readonly { readonly kind: BackupKind; readonly atMs: number }[];
+  /** The snapshots that were sent whole to clients. */
+  readonly snapshotsSent: number;
   readonly reads: number;
   /** Puts and deletes. Each member applies all of them. */
   readonly writes: number;
@@ -57,6 +67,11 @@ export function parseMetrics(page: string): Metrics {
     keys: sum("etcd_debugging_mvcc_keys_total"),
     compactedRevision: Math.max(0, sum("etcd_debugging_mvcc_compact_revision")),
     compactedAtMs: sum("etcd_debugging_mvcc_db_compaction_last") * 1000,
+    backupReads: samplesOf(lines, "quord_last_backup_read_timestamp_seconds").flatMap((sample) => {
+      const kind = BACKUP_KINDS.find((each) => each === labelOf(sample, "kind"));
+      return kind === undefined ? [] : { kind, atMs: new Date(sample.value * 1000).getTime() || 0 };
+    }),
+    snapshotsSent: samplesOf(lines, "grpc_server_handled_total").find(isSentSnapshot)?.value ?? 0,
     reads: sum("etcd_mvcc_range_total"),
     writes: sum("etcd_mvcc_put_total") + sum("etcd_mvcc_delete_total"),
     sentBytes: sum("etcd_network_client_grpc_sent_bytes_total"),
@@ -85,6 +100,9 @@ function samplesOf(lines: readonly string[], name: string): Sample[] {
 function labelOf({ labels }: Sample, name: string): string {
   return `,${labels}`.split(`,${name}="`)[1]?.split('"')[0] ?? "";
 }
+
+const isSentSnapshot = (sample: Sample): boolean =>
+  labelOf(sample, "grpc_method") === "Snapshot" && labelOf(sample, "grpc_code") === "OK";
 
 /** Adds up all series of a histogram. */
 function bucketsOf(lines: readonly string[], name: string): Buckets {

@@ -1,6 +1,6 @@
 /** Findings on certificates that expire. */
 import type { CertificateFacts, Examination } from "../examine.ts";
-import { DAY_MS, type Finding, namesOf, spanOf } from "./finding.ts";
+import { DAY_MS, type Finding, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
 
 /**
  * A certificate is reported when less than `ms` of its validity is left. A short-lived one is
@@ -57,13 +57,12 @@ function expiry(
     return leftMs < (lifeMs < SHORT_LIFE_MS ? lifeMs * share : ms);
   });
   if (level === undefined) return [];
-  const end = `${new Date(notAfterMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
   return [
     {
       check: "certificate",
       level,
       title: `${subject} ${leftMs < 0 ? "has expired" : `expires in ${spanOf(leftMs)}`}`,
-      detail: `From ${end} on, no new connection that depends on it can be opened.`,
+      detail: `From ${utcMinuteOf(notAfterMs)} on, no new connection that depends on it can be opened.`,
       next,
     },
   ];

@@ -73,4 +73,8 @@ export function spanOf(ms: number): string {
   return counted(Math.floor(ms / 60_000), "minute");
 }
 
+/** `2030-01-01 12:30 UTC`. */
+export const utcMinuteOf = (ms: number): string =>
+  `${new Date(ms).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+
 export const percentOf = (share: number): string => `${Math.floor(share * 100)}%`;

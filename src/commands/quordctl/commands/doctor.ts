@@ -17,7 +17,8 @@ next: members that are down or behind, no leader, alarms, a quota nearly
 reached, no compaction, a slow disk, certificates that expire, an even number
 of voters, learners, mixed versions, what members with a members file wait for,
 and policies that are broken, near a limit or not enforced. When the store
-fills, it names the largest prefix. It changes nothing.
+fills, it names the largest prefix. It also says when a backup last read from
+the cluster. It changes nothing.
 
 The exit status is 0 if all is well, 1 for warnings, 2 if something is critical,
 and 3 if the members refused to tell anything.`,
@@ -57,7 +58,7 @@ const SUMMARY = {
   unknown: "The cluster could not be checked.",
 };
 
-function print(page: Page, { findings, unchecked }: Diagnosis): Page {
+function print(page: Page, { findings, unchecked, backup }: Diagnosis): Page {
   const paragraph = (label: string, text: string): Page => {
     for (const [i, line] of wrap(readableText(text), COLUMNS - INDENT).entries()) {
       page.line((i === 0 ? label : "").padEnd(INDENT), line);
@@ -70,5 +71,6 @@ function print(page: Page, { findings, unchecked }: Diagnosis): Page {
     paragraph("", `Next: ${next}`).line();
   }
   for (const { what, cause } of unchecked) paragraph("UNCHECKED", `${what}: ${cause}.`).line();
+  if (backup.state !== "unknown") paragraph("BACKUP", backup.text).line();
   return page;
 }

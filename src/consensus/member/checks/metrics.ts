@@ -58,6 +58,11 @@ export class StorageMetrics {
   readonly defragment = new Histogram(exponentialBounds(0.1, 2, 13));
   /** Sending snapshots to clients. */
   readonly snapshotSend = new Histogram(exponentialBounds(0.01, 2, 17));
+  /**
+   * When a client last had all applied entries, and when one last got a whole snapshot. The times are
+   * in milliseconds since 1970, or 0.
+   */
+  readonly backupReadAtMs = { continuous: 0, snapshot: 0 };
   /** Snapshots of leaders that are being installed. */
   snapshotsApplying = 0;
   readonly snapshotSave = new Histogram(FROM_1_MS);

@@ -62,6 +62,18 @@ test("entries come in order from the files, from memory, and as they are applied
   assert.ok(stream.call.sent.every((bytes) => bytes.length < 300_000));
 });
 
+test("only a stream that asks for entries counts as the read of a backup", async (t) => {
+  const server = await start(t);
+  const times = server.member.metrics.storage.backupReadAtMs;
+  const probe = follow(server, 0);
+  await until(() => probe.responses().length > 1);
+  assert.equal(times.continuous, 0);
+  const stream = follow(server, 1);
+  await until(() => times.continuous > 0);
+  assert.ok(stream.entries().length > 0);
+  assert.equal(times.snapshot, 0);
+});
+
 test("a stream without entries tells the settings once, and how far the log goes", async (t) => {
   const server = await start(t, ["--max-learners=3", "--election-timeout=3000"]);
   const stream = follow(server, 0);

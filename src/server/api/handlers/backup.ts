@@ -58,6 +58,10 @@ class EntryStream {
         if (!(error instanceof UnreadableLog)) throw error;
         if (this.#call.isOpen) this.#call.end({ code: CODE.unavailable, message: error.message });
       });
+      // A stream without entries only probes the member, and backs up nothing.
+      if (this.#call.isOpen && first !== Infinity) {
+        member.metrics.storage.backupReadAtMs.continuous = member.wallMs();
+      }
       const fittingMs = (roundMs * ROUND_ENTRIES) / (this.#next - first || 1);
       roundMs = Math.min(ROUND_MS, Math.max(ROUND_MS_MIN, fittingMs));
       await whileOpen(this.#call, member.sleep(roundMs));

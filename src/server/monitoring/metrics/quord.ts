@@ -46,6 +46,7 @@ export function quordFamilies(sources: Sources): Family[] {
       help: "Audit lines that were dropped because their output was stuck or failed.",
       samples: () => [[{}, audit.dropped]],
     },
+    backupReadFamily(sources),
     comparisonFamily(sources),
     waitingFamily(situation),
     repairsFamily(situation),
@@ -74,6 +75,18 @@ export function quordFamilies(sources: Sources): Family[] {
 
 function gauge(name: string, help: string, value: () => number): Family {
   return { name, type: "gauge", help, samples: () => [[{}, value()]] };
+}
+
+function backupReadFamily({ member }: Sources): Family {
+  return {
+    name: "quord_last_backup_read_timestamp_seconds",
+    type: "gauge",
+    help: "Unix time at which a backup last read from this member; 0 if none has since its start.",
+    samples: () =>
+      Object.entries(member.metrics.storage.backupReadAtMs).map(
+        ([kind, ms]): Sample => [{ kind }, ms / 1000],
+      ),
+  };
 }
 
 function comparisonFamily({ member }: Sources): Family {

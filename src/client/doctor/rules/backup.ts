@@ -1,0 +1,81 @@
+/** What the members know of backups. */
+import type { Examination, ExaminedMember } from "../examine.ts";
+import type { BackupKind } from "../metrics.ts";
+import { counted, nameOf, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
+
+/**
+ * `doctor -w json` prints this object. It is no finding: a member sees that a backup reads, but not
+ * whether the backup is stored, and it forgets the reads when it restarts.
+ */
+export interface BackupReport {
+  /** "none" if the members that have given their metrics know of no read; "unknown" if none has. */
+  readonly state: "read" | "none" | "unknown";
+  /** The latest read whose time is known. `time` is by RFC 3339, and by that member's clock. */
+  readonly last?: { readonly time: string; readonly kind: BackupKind; readonly member: string };
+  /** Sentences on what is known, and on what the members may have missed. */
+  readonly text: string;
+}
+
+interface BackupRead {
+  readonly kind: BackupKind;
+  readonly atMs: number;
+  readonly member: string;
+}
+
+export function backupReport({ members, nowMs }: Examination): BackupReport {
+  const known = members.filter(({ metrics }) => metrics !== undefined);
+  if (known.length === 0) {
+    return { state: "unknown", text: "No member has said when a backup last read from it." };
+  }
+  const [last] = known.flatMap(readsOf).sort((a, b) => b.atMs - a.atMs);
+  const untimed = known.filter(({ metrics }) => metrics!.backupReads.length === 0);
+  const senders = untimed.filter(({ metrics }) => metrics!.snapshotsSent > 0);
+  const state = last !== undefined || senders.length > 0 ? "read" : "none";
+  const sentences = [
+    ...(state === "none" ? ["No backup is known to have read from the cluster."] : []),
+    ...(last ? [sentenceOn(last, nowMs)] : []),
+    ...senders.map(
+      (member) =>
+        `${nameOf(member)} has sent ${counted(member.metrics!.snapshotsSent, "snapshot")} since it started, and does not record when.`,
+    ),
+    ...gapsAfter(last?.atMs ?? 0, members, nowMs),
+  ];
+  const text = sentences.join(" ");
+  if (last === undefined) return { state, text };
+  const { atMs, kind, member } = last;
+  return { state, last: { time: new Date(atMs).toISOString(), kind, member }, text };
+}
+
+function readsOf(member: ExaminedMember): BackupRead[] {
+  return member
+    .metrics!.backupReads.filter(({ atMs }) => atMs > 0)
+    .map(({ kind, atMs }) => ({ kind, atMs, member: nameOf(member) }));
+}
+
+function sentenceOn({ kind, atMs, member }: BackupRead, nowMs: number): string {
+  const what = kind === "snapshot" ? "A snapshot was last read" : "A continuous backup last read";
+  return `${what} from ${member} ${agoOf(nowMs - atMs)} (${utcMinuteOf(atMs)}).`;
+}
+
+/** Sentences on why a read after `lastMs` may have gone unseen. */
+function gapsAfter(lastMs: number, members: readonly ExaminedMember[], nowMs: number): string[] {
+  const startOf = ({ metrics }: ExaminedMember): number => metrics?.startedAtMs ?? 0;
+  const youngest = members.reduce((a, b) => (startOf(b) > startOf(a) ? b : a));
+  const older = members.filter(
+    ({ metrics }) => metrics?.quordVersion && metrics.backupReads.length === 0,
+  );
+  const silent = members.filter(({ metrics }) => metrics === undefined);
+  const gaps: string[] = [];
+  if (startOf(youngest) > lastMs) {
+    const start = `${nameOf(youngest)} started ${agoOf(nowMs - startOf(youngest))}`;
+    gaps.push(`A member knows only of reads since its start, and ${start}.`);
+  }
+  if (older.length > 0) {
+    gaps.push(`quord before 0.5.0 (${namesOf(older)}) does not report continuous backups.`);
+  }
+  if (silent.length > 0) gaps.push(`Reads from ${namesOf(silent)} could not be checked.`);
+  return gaps;
+}
+
+/** `ms` is negative if the member's clock is ahead of this machine's. */
+const agoOf = (ms: number): string => `${ms < 60_000 ? "less than a minute" : spanOf(ms)} ago`;
