@@ -144,6 +144,55 @@ async function checkUsers(): Promise<void> {
   assert.equal(await out("diff 5.. a --user=u:p"), "");
 }
 
+async function checkFolders(): Promise<void> {
+  const puts = [
+    "s/db/host a",
+    "s/debug 1",
+    "s/same 1",
+    "sx 1",
+    "live/db/host b",
+    "live/same 1",
+    "live/tls on",
+  ];
+  const txn = await out("txn -w json", `\n${puts.map((put) => `put ${put}\n`).join("")}\n\n`);
+  const { revision } = JSON.parse(txn).header;
+  const run = await ctl("diff s/ live/");
+  assert.equal(
+    String(run.out) + run.err,
+    `db/host  (different)
+  - a
+  + b
+debug  (only in s/)
+  - 1
+tls  (only in live/)
+  + on
+Revision ${revision}: 1 different, 1 only in s/, 1 only in live/, 1 equal
+`,
+  );
+  await out("put live/debug 1");
+  assert.equal(
+    await out("diff s live --keys-only"),
+    "db/host  (different)\ntls  (only in live/)\n",
+  );
+  assert.equal(await out(`diff s/ live/ --prefix --at ${revision}`), String(run.out));
+  const {
+    name,
+    change,
+    before: pair,
+  } = JSON.parse(await out("diff s/db live/db --keys-only -w json"));
+  assert.deepEqual(
+    [atob(name), change, atob(pair.key), pair.value],
+    ["host", "changed", "s/db/host", undefined],
+  );
+  assert.match((await ctl("diff 1..2/ s/")).err, /no key begins with "1..2\/"/);
+  assert.equal(await out(`diff ${revision}.. live/ s/ --keys-only`), "added   live/debug\n");
+  await assertRefused(ctl, [
+    ["diff 5 9", 128, 'bad revisions "5": expected FROM..TO or FROM.., as in 5..9 or 10:05..'],
+    ["diff 5..9 --at 7", 128, "--at is for two folders, and not for two revisions"],
+    ["diff s/ live/ --from-key", 128, "--from-key is for revisions, and not for two folders"],
+  ]);
+}
+
 for (const kind of ["quord", "etcd"] as const) {
   describe(`against ${kind}`, { skip: kind === "etcd" && peer("etcd") === undefined }, () => {
     before(async () => (member = await startMember(kind, { flags: FLAGS })));
@@ -153,6 +202,7 @@ for (const kind of ["quord", "etcd"] as const) {
     test("errors name the revision or the flag that is at fault", checkRefusals);
     test("get --human shows the age if the server knows it, and the lease", checkHuman);
     test("top prints reports as JSON, with slow requests but without their values", checkReports);
+    test("diff compares two folders at one revision", checkFolders);
     if (kind === "etcd") return;
     test("top gives the terminal back", checkTerminal);
     test("top is for root, the others for any user who may read the keys", checkUsers);

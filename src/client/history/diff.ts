@@ -84,7 +84,7 @@ export async function comparePage(
   const ends = [olds, news].filter(({ more }) => more).map(({ kvs }) => lastKeyOf(kvs));
   const [last] = ends.toSorted(compareBytes);
   const changes: KeyChange[] = [];
-  for (const change of merged(olds.kvs, news.kvs)) {
+  for (const change of matchedPairs(olds.kvs, news.kvs)) {
     const { before, after } = change;
     if (last !== undefined && compareBytes((after ?? before)!.key, last) > 0) break;
     if (before?.modRevision !== after?.modRevision) changes.push(change);
@@ -92,15 +92,26 @@ export async function comparePage(
   return { changes, last };
 }
 
-function* merged(olds: api.KeyValue[], news: api.KeyValue[]): Generator<KeyChange> {
+/**
+ * Joins two sorted lists by their keys. `skipped` says how many bytes at the start of each list's keys
+ * do not count.
+ */
+export function* matchedPairs(
+  olds: readonly api.KeyValue[],
+  news: readonly api.KeyValue[],
+  skipped: { readonly before: number; readonly after: number } = { before: 0, after: 0 },
+): Generator<KeyChange> {
   for (let i = 0, j = 0; i < olds.length || j < news.length; ) {
-    const order = keyOrder(olds[i], news[j]);
+    const order = keyOrder(
+      olds[i]?.key.subarray(skipped.before),
+      news[j]?.key.subarray(skipped.after),
+    );
     yield { before: order <= 0 ? olds[i++] : undefined, after: order >= 0 ? news[j++] : undefined };
   }
 }
 
 /** Undefined stands for the end of a list, and sorts after all keys. */
-function keyOrder(a: api.KeyValue | undefined, b: api.KeyValue | undefined): number {
+function keyOrder(a: Uint8Array | undefined, b: Uint8Array | undefined): number {
   if (a === undefined) return 1;
-  return b === undefined ? -1 : compareBytes(a.key, b.key);
+  return b === undefined ? -1 : compareBytes(a, b);
 }

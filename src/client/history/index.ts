@@ -24,6 +24,7 @@ export {
   keyOf,
   kindOf,
   leaseOf,
+  matchedPairs,
   type Read,
   withValues,
 } from "./diff.ts";

@@ -2,10 +2,12 @@
  * Moves the keys of a prefix out of a cluster and into it, for quordctl and the console.
  * `listing.ts` reads them at one revision; `import-plan.ts` finds what a file would change, and
  * makes those changes in one transaction. The module `key-files` has the formats.
+ * `folder-diff.ts` compares two prefixes.
  * `rollback-plan.ts` compares a range with a state from elsewhere, and keeps the differences in a
  * `change-file.ts`; `rollback-parts.ts` writes more of them than one transaction takes.
  */
 export { ChangeFile } from "./change-file.ts";
+export { compareFolders, type Folder, type FolderDifference, readFolders } from "./folder-diff.ts";
 export {
   commitImport,
   countsOf,

@@ -7,5 +7,5 @@
 export { compactionNote } from "./compaction.ts";
 export { HISTORY_FLAGS, type HistoryQuery, historyQuery, pointOf } from "./history-flags.ts";
 export { HistoryPrinter } from "./history-printer.ts";
-export { changeView } from "./key-change.ts";
+export { changeJson, changeView, valueDiff } from "./key-change.ts";
 export { valueLines } from "./value-lines.ts";

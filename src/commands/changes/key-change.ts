@@ -23,7 +23,7 @@ export interface ChangeStyle {
 
 /** A change as lines for people, or as one JSON object with pairs in the form of `get`. */
 export function changeView(change: KeyChange, style: ChangeStyle): View {
-  const { before, after } = change;
+  const { after } = change;
   return {
     simple: (page) => {
       const title = `${kindOf(change).padEnd(7)} ${readableKey(keyOf(change))}`;
@@ -33,11 +33,16 @@ export function changeView(change: KeyChange, style: ChangeStyle): View {
       page.line(title, after?.modRevision ? `  (revision ${after.modRevision})` : "", lease);
       for (const line of changeLines(change, style.hex)) page.line(`  ${line}`);
     },
-    json: () => ({
-      change: kindOf(change),
-      before: before && messageJson(api.KeyValue, before),
-      after: after && messageJson(api.KeyValue, after),
-    }),
+    json: () => changeJson(change),
+  };
+}
+
+export function changeJson(change: KeyChange): object {
+  const { before, after } = change;
+  return {
+    change: kindOf(change),
+    before: before && messageJson(api.KeyValue, before),
+    after: after && messageJson(api.KeyValue, after),
   };
 }
 
@@ -54,7 +59,8 @@ function leaseLines({ before, after }: KeyChange): string[] {
   return [`(lease ${from} -> ${to})`];
 }
 
-function valueDiff({ before, after }: KeyChange, hex: boolean): string[] {
+/** The lines of the old value, marked with `-`, and those of the new one, marked with `+`. */
+export function valueDiff({ before, after }: KeyChange, hex: boolean): string[] {
   if (before === undefined || after === undefined) {
     const lines = valueLines((after ?? before)!.value, { hex, whole: hex });
     return marked(after === undefined ? "-" : "+", lines);

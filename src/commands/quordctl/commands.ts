@@ -176,7 +176,7 @@ const EXTRA_ROWS: readonly Row[] = [
   [
     KEYS,
     "diff",
-    "Show what changed between two revisions or times",
+    "Compare two revisions, two times or two folders",
     () => import("./commands/diff.ts").then((m) => m.diff),
   ],
   [

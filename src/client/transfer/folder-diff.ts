@@ -1,0 +1,50 @@
+/** Compares two folders, such as `staging/` and `production/`. */
+import { equalBytes } from "../../common/base/index.ts";
+import { type api, prefixRange } from "../../wire/proto/index.ts";
+import { type KeyChange, matchedPairs, type Read } from "../history/index.ts";
+import { list } from "./listing.ts";
+
+export interface Folder {
+  readonly prefix: Uint8Array;
+  /** The pairs whose keys begin with `prefix`, in key order. */
+  readonly pairs: readonly api.KeyValue[];
+}
+
+/** `before` is the pair in the first folder, and `after` that in the second. */
+export interface FolderDifference extends KeyChange {
+  /** The key without its folder's prefix. */
+  readonly name: Uint8Array;
+}
+
+/**
+ * The names that only one folder has or whose values differ, in byte order, and the number of the
+ * other names. Leases and revisions are not compared.
+ */
+export function compareFolders(
+  from: Folder,
+  to: Folder,
+): { differences: FolderDifference[]; equal: number } {
+  const skipped = { before: from.prefix.length, after: to.prefix.length };
+  const differences: FolderDifference[] = [];
+  let equal = 0;
+  for (const { before, after } of matchedPairs(from.pairs, to.pairs, skipped)) {
+    const name = before?.key.subarray(skipped.before) ?? after!.key.subarray(skipped.after);
+    if (before && after && equalBytes(before.value, after.value)) equal++;
+    else differences.push({ name, before, after });
+  }
+  return { differences, equal };
+}
+
+/** Reads all pairs of two prefixes at one revision: by default the latest. Rejects as `read` does. */
+export async function readFolders(
+  read: Read,
+  wanted: { readonly from: Uint8Array; readonly to: Uint8Array; readonly revision?: number },
+): Promise<{ revision: number; from: Folder; to: Folder }> {
+  const first = await list(read, prefixRange(wanted.from), wanted.revision);
+  const second = await list(read, prefixRange(wanted.to), first.revision);
+  return {
+    revision: first.revision,
+    from: { prefix: wanted.from, pairs: first.pairs },
+    to: { prefix: wanted.to, pairs: second.pairs },
+  };
+}
