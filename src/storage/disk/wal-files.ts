@@ -401,8 +401,10 @@ export class WalFiles {
    * in the log, which is valid only if the snapshot is committed before.
    */
   async #install({ batch, snapshot }: Job): Promise<void> {
+    // The position is the last record of its write, so that a start can cut it off after a crash.
+    this.#encodeState();
     this.#encode({ batch: SYNC_ONLY, snapshot });
-    await this.#writeTail();
+    await this.#write(this.#tail);
     this.#encode({ batch, snapshot: undefined });
     await this.#writeTail();
     assert(this.#writtenCommit >= snapshot!.index, "the snapshot is committed");

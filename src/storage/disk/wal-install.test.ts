@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY_CONF_STATE, type Entry } from "../../wire/proto/index.ts";
+import { EMPTY_CONF_STATE, type Entry, type HardState } from "../../wire/proto/index.ts";
 import { writeNewFile } from "./file-io.ts";
 import { MemoryFiles } from "./memory-files.ts";
-import { createWal } from "./wal-files.ts";
+import { createWal, openWal, type WalFiles } from "./wal-files.ts";
 import { readWal } from "./wal-reader.ts";
 
 const SEGMENT = "/wal/0000000000000000-0000000000000000.wal";
@@ -46,4 +46,26 @@ test("a write that a power loss tears around a leader's snapshot is no damage", 
       assert.equal(snapshot.index, hardState?.commit === 90 ? 90 : 0);
     }
   }
+});
+
+test("later entries do not commit a snapshot whose installation a crash has ended", async () => {
+  const io = new MemoryFiles();
+  const written: Uint8Array[] = [];
+  const wrote = (): void => void written.push(Uint8Array.from(io.contents(SEGMENT)));
+  const options = { io, directory: "/wal", segmentBytes: 8192, wrote };
+  const state = (commit: number): HardState => ({ term: 1, vote: 7n, commit });
+  const append = (wal: WalFiles, index: number): Promise<void> =>
+    wal.append({ entries: [entry(index, 10)], hardState: state(index), mustSync: true });
+  const first = await createWal(options, { nodeId: 7n, clusterId: 8n });
+  for (const index of [1, 2]) await append(first, index);
+  await first.installSnapshot({ index: 4, term: 1, confState: EMPTY_CONF_STATE }, state(4));
+  await first.close();
+  await writeNewFile(io, SEGMENT, [written.at(-2)!]);
+
+  const { wal, hardState } = await openWal(options);
+  assert.deepEqual(hardState, state(2));
+  for (const index of [3, 4, 5]) await append(wal, index);
+  await wal.close();
+  const { snapshot, lastIndex } = await readWal(io, "/wal");
+  assert.deepEqual([snapshot.index, lastIndex], [0, 5]);
 });

@@ -245,7 +245,10 @@ async function replaySegments(
       await file.close();
     }
   }
-  return tail!;
+  // A crash has ended the installation of a leader's snapshot, whose page file the start deletes.
+  // If its position stayed, later entries would commit it, and the next start would miss that file.
+  const { unfinished } = replay;
+  return unfinished === undefined ? tail! : { ...tail!, ...unfinished, torn: true };
 }
 
 async function replaySegment(

@@ -53,6 +53,11 @@ const SEGMENT_STEP = 2 ** 40;
 export class Replay {
   /** The running checksum. */
   crc = 0;
+  /**
+   * Set if the last record is a snapshot position that is not committed: its offset in the segment,
+   * and the running checksum before it.
+   */
+  unfinished: { readonly offset: number; readonly crc: number } | undefined;
   readonly #segments: SegmentName[] = [];
   #recordsInSegment = 0;
   #metadata: Uint8Array | undefined;
@@ -112,6 +117,7 @@ export class Replay {
    * checksum is right but the record is not allowed here.
    */
   accept(frame: Frame, bytes: Uint8Array, offset: number): boolean {
+    const { crc } = this;
     if (!this.#checksumHolds(frame, bytes)) return false;
     const place = (this.#segments.length - 1) * SEGMENT_STEP + offset;
     try {
@@ -121,6 +127,8 @@ export class Replay {
       throw error;
     }
     this.#recordsInSegment++;
+    const isAhead = frame.type === RECORD.snapshot && this.#snapshots.at(-1)!.index > this.commit;
+    this.unfinished = isAhead ? { offset, crc } : undefined;
     return true;
   }
 
