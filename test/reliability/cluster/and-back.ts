@@ -53,6 +53,11 @@ async function verify({ dir }: ClusterNode): Promise<string> {
   return stdout + stderr;
 }
 
+/** Runs after each round trip, because a node keeps only the end of its log. */
+function assertNoAlarm(): void {
+  for (const { log } of cluster.nodes) assert.doesNotMatch(log, /is damaged|has another state/);
+}
+
 void write();
 for (const other of ["etcd", "quord-645cba7c"] as const) {
   for (const [at, node] of cluster.nodes.entries()) {
@@ -64,10 +69,11 @@ for (const other of ["etcd", "quord-645cba7c"] as const) {
     assert.match(await verify(node), /db is well-formed/);
     await serveWith(node, "quord");
     await until(() => VERIFIED.test(lastLog(node)));
+    assertNoAlarm();
   }
 }
 await cluster.serving();
-for (const { log } of cluster.nodes) assert.doesNotMatch(log, /is damaged/);
+assertNoAlarm();
 client.close();
 await cluster.stop();
 console.log(`and-back: no alarm in 6 round trips, with ${puts} puts`);

@@ -28,6 +28,8 @@ export interface Target {
 export interface Kind {
   readonly name: string;
   readonly needsCopy?: boolean;
+  /** Set if the member can do without the file, so that its replacement is a false alarm. */
+  readonly isHarmless?: boolean;
   readonly apply: (target: Target) => void;
 }
 
@@ -47,7 +49,7 @@ export const COMMON_KINDS: readonly Kind[] = [
   inFile("database: a bit of a meta page", database, flipInMeta),
   ...kindsOfFile("database", database),
   ...kindsOfFile("log", segment),
-  inFile(".snap: any bit", snapshot, flipAny),
+  { ...inFile(".snap: any bit", snapshot, flipAny), isHarmless: true },
   { name: "directory: deleted", apply: ({ dir }) => remove(dir) },
   {
     name: "directory: an older copy",
@@ -61,8 +63,8 @@ export const COMMON_KINDS: readonly Kind[] = [
 
 export const KINDS: readonly Kind[] = [
   ...COMMON_KINDS,
-  inFile("directory-ids: any bit", directoryIds, flipAny),
-  inFile("member-claim: any bit", claim, flipAny),
+  { ...inFile("directory-ids: any bit", directoryIds, flipAny), isHarmless: true },
+  { ...inFile("member-claim: any bit", claim, flipAny), isHarmless: true },
 ];
 
 function kindsOfFile(name: string, locate: Locate): Kind[] {

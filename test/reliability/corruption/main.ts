@@ -61,6 +61,13 @@ function tally(some: typeof outcomes): string {
   return [...groups].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ");
 }
 
+/** A damage that changes nothing passes as harmless. Over all kinds, about a quarter is harmless. */
+function isTooMild(): boolean {
+  const hasAllKinds = KINDS.every((kind) => outcomes.some(({ trial }) => trial.kind === kind));
+  const harmless = outcomes.filter(({ outcome }) => outcome === "harmless");
+  return hasAllKinds && harmless.length > outcomes.length / 2;
+}
+
 async function main(): Promise<string[]> {
   say(`seed ${args.seed}`);
   const queue = drawTrials(args.number("damages", { full: 200, quick: 4 }), new Prng(args.seed));
@@ -74,6 +81,7 @@ async function main(): Promise<string[]> {
     if (some.length > 0) console.log(`| ${kind.name} | ${tally(some)} |`);
   }
   say(`${outcomes.length} damages to ${program}: ${tally(outcomes)}`);
+  if (isTooMild()) problems.push("most damages had no effect, so the run proves too little");
   return blame([program], problems);
 }
 

@@ -48,6 +48,7 @@ export async function runTrial(fixture: Fixture, trial: Trial): Promise<Outcome>
     victim.start(victim.program);
     outcome = await outcomeAt(victim, id!, fixture);
   }
+  if (outcome === "replaced" && kind.isHarmless) return "false alarm";
   if (outcome === "replaced") forgetRepair(victim);
   const idsNow = await Promise.all(others.map(idOf));
   return idsNow.join() === otherIds.join() ? outcome : "false alarm";
