@@ -1,5 +1,5 @@
 /** The files that archives, packages and images have in common. */
-import { readdirSync } from "node:fs";
+import { globSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 import type { Pair } from "./blobs.ts";
@@ -33,11 +33,13 @@ export function licenses(nodeLicense: Buffer): Tree {
   };
 }
 
-/** The README and the pages that it links to. */
+/** The README, the pages that it links to, and the files that the guide to monitoring installs. */
 export function manual(): Tree {
   const pages = readdirSync(join(ROOT, "docs"), { recursive: true, encoding: "utf8" })
     .filter((path) => /\.(md|png|svg)$/.test(path))
     .map((path) => `docs/${path}`);
-  const paths = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", ...pages];
+  const monitoring = globSync("deploy/{prometheus/*.rules.yaml,grafana/*.json}", { cwd: ROOT });
+  const front = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"];
+  const paths = [...front, ...pages, ...monitoring];
   return Object.fromEntries(paths.map((path) => [path, ownFile(`../../${path}`)]));
 }

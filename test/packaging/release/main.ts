@@ -10,6 +10,7 @@ import { HOST, releaseName } from "../../../tools/release/platforms.ts";
 import { needPackages } from "../../../tools/release/system.ts";
 import { EXIT_SKIPPED, ROOT } from "../../lib/binaries.ts";
 import { freshDir } from "../../lib/processes.ts";
+import { needProgram } from "../../lib/system-programs.ts";
 
 /** The checks use the default ports, and none of their processes may outlive them. */
 const NAMESPACES = ["--net", "--pid", "--mount-proc", "--fork", "--kill-child"];
@@ -29,6 +30,8 @@ if (
   console.log("skipped: release-check needs Debian for x64, root and namespaces");
   process.exit(EXIT_SKIPPED);
 }
+needProgram("curl");
+needProgram("prometheus");
 needPackages(["adduser", "iproute2", "openssl", "systemd", "umoci"]);
 const dir = resolve(positionals[0] ?? freshDir());
 if (positionals.length === 0) {

@@ -1,0 +1,239 @@
+/**
+ * Types the guides from docs/guides/cluster.md to recovery.md, in their order, on one cluster. Then
+ * it empties the machines, and types the variant of cluster-by-hand.md. The test changes only what
+ * a reader is told to change: the member's name, and the cluster's id.
+ */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { guideCommands } from "../../lib/manual/commands.ts";
+import { eventually } from "../../lib/until.ts";
+import { bootSite, type Machine, MEMBERS, type Shell } from "./site.ts";
+
+const cluster = guideCommands("docs/guides/cluster.md");
+const CLUSTER = cluster("A secure cluster on three machines", ["certify", "start", "check"]);
+const USERS = guideCommands("docs/guides/users.md")("Users", ["add", "try"]);
+
+const monitoring = guideCommands("docs/guides/monitoring.md");
+const METRICS = monitoring("Collecting metrics", ["start", "query"]);
+const HEALTH = monitoring("Health checks", ["ask"]);
+
+const backups = guideCommands("docs/guides/backups.md");
+const BACKUP = backups("Start the backup", ["copy", "start", "check"]);
+const ENCRYPTION = backups("Encryption", ["start", "changeKey"]);
+const PIN = guideCommands("docs/guides/production.md")("Pin the cluster id", ["print", "set"]);
+
+const recovery = guideCommands("docs/guides/recovery.md");
+const BEGIN = recovery("Before you begin", ["variables"]);
+const DELETED = recovery("Keys were deleted or overwritten", ["rollback"]);
+const COMPACTED = recovery("The history is compacted", ["rollback", "import"]);
+const MAJORITY = recovery("A majority is left", ["startEmpty"]);
+const ONE = recovery("One member is left", ["stop", "force"]);
+const RESTORE = recovery("Restoring a backup", ["stop", "restore", "start"]);
+const SNAPSHOT = recovery("Restoring a snapshot", ["restore"]);
+const AFTER = recovery("After a restore", ["backUp"]);
+
+const variant = guideCommands("docs/guides/cluster-by-hand.md");
+const BY_HAND = {
+  ...variant("1. Make the certificates", ["authorities", "certify"]),
+  ...variant("2. Start the members", ["start"]),
+  ...variant("3. Check the cluster", ["guard"]),
+  ...variant("Replace a member", ["replace"]),
+  ...variant("Recovery", ["list", "add"]),
+};
+
+/** The guides keep one shell on the workstation, which has the variables of this line. */
+const [EXPORTS] = CLUSTER.check.split("\n");
+const LOSE_DISK = "systemctl stop quord; rm -r /var/lib/quord/default";
+
+let on: Shell;
+
+const atWorkstation = (script: string) => on("workstation", `${EXPORTS}\n${script}`);
+const inRecovery = (member: Machine, script: string) => on(member, `${BEGIN.variables}\n${script}`);
+const onAll = (script: string) => Promise.all(MEMBERS.map((member) => inRecovery(member, script)));
+
+const STEPS: Readonly<Record<string, () => Promise<void>>> = {
+  async "systemd finds no mistake in the units"() {
+    const units = "quord.service quord-backup.service quord-agent.service";
+    assert.equal(await on("m1", `systemd-analyze verify --man=no ${units} 2>&1`), "");
+  },
+
+  "three machines found a cluster": () => setUp(CLUSTER.certify, CLUSTER.start),
+
+  "the application gets only its keys": addUsers,
+
+  async "Prometheus starts with the alerts, and a member answers a health check"() {
+    await atWorkstation(METRICS.start);
+    await prints("curl localhost:9090/api/v1/rules", /QuordBackupIsOld.*QuordMemberIsDown/);
+    assert.match(await atWorkstation(HEALTH.ask), /"health":"true"/);
+  },
+
+  async "the backup has the application's key"() {
+    await atWorkstation(BACKUP.copy);
+    await on("m1", BACKUP.start);
+    await backupHas("blue");
+  },
+
+  "the members restart with the cluster's id": pinClusterId,
+
+  async "deleted keys are rolled back"() {
+    await atWorkstation(`
+      until quordctl put other 1 -w fields | grep -q '"Revision" : 41$'; do :; done
+      quordctl del /app/ --prefix`);
+    assert.match(await inRecovery("m1", DELETED.rollback), /^revision 42 .*\n +deleted \/app/);
+    await allServe("blue");
+  },
+
+  async "they come from the backup after a compaction"() {
+    await atWorkstation("quordctl put /app/colour wrong; quordctl compact 44");
+    await backupHas("wrong");
+    assert.match(await inRecovery("m1", COMPACTED.rollback), /^revision 42 .*\n +deleted \/app/m);
+    await allServe("blue");
+    await atWorkstation("quordctl del /app/colour");
+    await inRecovery("m1", COMPACTED.import);
+    await allServe("blue");
+  },
+
+  // Prometheus has had the time of the steps above for its first scrapes.
+  "Prometheus has scraped the members and the backup": () =>
+    prints(`${METRICS.query} | grep -c '=> 1 '`, /^4$/),
+
+  async "a member that has lost its disk joins under a new id"() {
+    const idOfThird = () => atWorkstation("quordctl member list | grep m3, | cut -d, -f1");
+    const before = await idOfThird();
+    await inRecovery("m3", MAJORITY.startEmpty);
+    await allServe("blue");
+    await eventually(() => atWorkstation("quordctl doctor"));
+    assert.notEqual(await idOfThird(), before);
+  },
+
+  async "one member goes on alone, and the others join it"() {
+    await goOnWithThird();
+    await inRecovery("m1", MAJORITY.startEmpty);
+    await inRecovery("m2", MAJORITY.startEmpty);
+    await finishRestore("blue");
+  },
+
+  async "the backup is restored"() {
+    await atWorkstation("quordctl put /app/colour green");
+    await backupHas("green");
+    await restore(RESTORE.restore);
+    await finishRestore("green");
+  },
+
+  async "a snapshot is restored"() {
+    await atWorkstation(`
+      ETCDCTL_ENDPOINTS=m1.example:2379 quordctl snapshot save /mnt/backups/snapshot.db
+      quordctl put /app/colour lost`);
+    await restore(SNAPSHOT.restore);
+    await finishRestore("green");
+  },
+
+  async "the backup is encrypted, and its key is changed"() {
+    await on("m1", ENCRYPTION.start);
+    await on("m1", `cp /etc/quord/backup-encryption.key old.key\n${ENCRYPTION.changeKey}`);
+    const withOldKey = `export QUORD_BACKUP_KEY_FILE=old.key\n${BACKUP.check}`;
+    await eventually(() => assert.rejects(on("m1", withOldKey), /encrypted/));
+    await backupHas("green");
+  },
+
+  async "by hand: three machines found a cluster, which takes the same users"() {
+    await onAll("systemctl stop quord quord-backup; rm -r /var/lib/quord/* /etc/quord");
+    await atWorkstation("systemctl stop prometheus; rm -r certs");
+    await setUp(`${BY_HAND.authorities}\n${BY_HAND.certify}`, BY_HAND.start);
+    await onAll(BY_HAND.guard);
+    await addUsers();
+  },
+
+  async "by hand: a member is replaced"() {
+    await on("m3", LOSE_DISK);
+    await replace(BY_HAND.replace, "m3", MAJORITY.startEmpty);
+    await allServe("blue");
+  },
+
+  async "by hand: one member goes on alone, and gets a second one"() {
+    await onAll(BY_HAND.list);
+    await goOnWithThird();
+    const append = "grep -o 'ETCD_.*' /mnt/printed >> /etc/default/quord";
+    await replace(BY_HAND.add, "m2", `${append}\n${MAJORITY.startEmpty}`);
+    await serves("m2", "blue");
+  },
+};
+
+test("the guides work as they are typed", async (t) => {
+  const shell = await bootSite(t);
+  if (shell === undefined) return t.skip("systemd needs control groups of version 2");
+  on = shell;
+  for (const [claim, step] of Object.entries(STEPS)) {
+    // Each step needs those before it, so the first failure ends the test.
+    const done = step();
+    await t.test(claim, () => done);
+    await done;
+  }
+});
+
+async function setUp(certify: string, start: string): Promise<void> {
+  await on("workstation", certify);
+  for (const member of MEMBERS) await on(member, start.replace("NAME=m1", `NAME=${member}`));
+  await prints(CLUSTER.check, /^OK\n/);
+}
+
+async function addUsers(): Promise<void> {
+  await atWorkstation(USERS.add);
+  const printed = await atWorkstation(`set +e; exec 2>&1\n${USERS.try}\ntrue`);
+  assert.match(printed, /^OK\n.*permission denied$/s);
+}
+
+async function pinClusterId(): Promise<void> {
+  const id = (await atWorkstation(PIN.print)).split(" ").at(-1);
+  for (const member of MEMBERS) await on(member, PIN.set.replace(/^ID=\w+/, `ID=${id}`));
+}
+
+async function goOnWithThird(): Promise<void> {
+  await Promise.all([on("m1", LOSE_DISK), on("m2", LOSE_DISK)]);
+  await onAll(ONE.stop);
+  await inRecovery("m3", ONE.force);
+  await prints("quordctl get greeting -w fields", /"Revision" : 10000000\d\d/);
+  await on("m3", "! grep FORCE /etc/default/quord");
+}
+
+async function restore(command: string): Promise<void> {
+  await onAll(RESTORE.stop);
+  for (const member of MEMBERS) await inRecovery(member, command);
+  await onAll(RESTORE.start);
+}
+
+async function finishRestore(colour: string): Promise<void> {
+  await allServe(colour);
+  await pinClusterId();
+  await inRecovery("m1", AFTER.backUp);
+  await backupHas(colour);
+}
+
+/** Runs `member replace`, and starts the member when the command has printed its settings. */
+async function replace(command: string, member: Machine, start: string): Promise<void> {
+  await atWorkstation("rm -f /mnt/printed");
+  await Promise.all([
+    atWorkstation(`${command} > /mnt/printed`),
+    prints("cat /mnt/printed", /CLUSTER_STATE=/).then(() => on(member, start)),
+  ]);
+}
+
+/** Repeats a script on the workstation until it prints what is expected. */
+function prints(script: string, expected: RegExp): Promise<void> {
+  return eventually(async () => assert.match(await atWorkstation(script), expected));
+}
+
+function serves(member: Machine, colour: string): Promise<void> {
+  const get = `ETCDCTL_ENDPOINTS=${member}.example:2379 quordctl get /app/colour`;
+  return prints(get, new RegExp(`\n${colour}$`));
+}
+
+async function allServe(colour: string): Promise<void> {
+  await Promise.all(MEMBERS.map((member) => serves(member, colour)));
+}
+
+function backupHas(colour: string): Promise<void> {
+  return eventually(async () => {
+    assert.match(await inRecovery("m1", BACKUP.check), new RegExp(`colour: ${colour}$`));
+  });
+}

@@ -1,0 +1,58 @@
+/** The machines that the guides speak of: m1.example to m3.example, and a workstation. */
+import { readFileSync } from "node:fs";
+import type { TestContext } from "node:test";
+import { run, writeTree } from "../../../tools/release/system.ts";
+import { type Box, RELEASE } from "./box.ts";
+import { boot, makeGroup, shellOn, UNITS } from "./systemd.ts";
+
+export const MEMBERS = ["m1", "m2", "m3"] as const;
+const MACHINES = [...MEMBERS, "workstation"] as const;
+
+export type Machine = (typeof MACHINES)[number];
+
+/** Runs a script in root's home on a machine. See `shellOn`. */
+export type Shell = (machine: Machine, script: string) => Promise<string>;
+
+const addressOf = (machine: Machine): string => `192.0.2.${MACHINES.indexOf(machine) + 1}`;
+const HOSTS = MACHINES.map((machine) => `${addressOf(machine)} ${machine}.example`).join("\n");
+
+/** Each member's home is a folder of the workstation's home, so `cp` can take scp's arguments. */
+const homeOf = (machine: Machine): string =>
+  machine === "workstation" ? "/mnt" : `/mnt/root@${machine}.example:`;
+const SCP = 'scp() { cp "$@"; }';
+
+/** Debian's unit without its sandbox, which systemd cannot set up in these machines. */
+const PROMETHEUS_UNIT = "[Service]\nUser=prometheus\nExecStart=/usr/bin/prometheus\n";
+
+/**
+ * Boots the machines, each with systemd, the package and its own address. They share /mnt. Resolves
+ * to undefined without control groups of version 2.
+ */
+export async function bootSite(t: TestContext): Promise<Shell | undefined> {
+  const shared = writeTree({
+    ...UNITS,
+    "units/prometheus.service": PROMETHEUS_UNIT,
+    "quord.deb": readFileSync(`${RELEASE}.deb`),
+  });
+  const ip = (words: string) => run(["ip", ...words.split(" ")]);
+  const boxes = new Map<Machine, Box>();
+  // main.ts has given the checks a network of their own.
+  ip("link add machines up type bridge");
+  t.after(() => ip("link delete machines"));
+  for (const machine of MACHINES) {
+    const group = makeGroup();
+    if (group === undefined) return undefined;
+    const box = await boot(t, shared, group, ["--net"]);
+    ip(`link add ${machine} master machines up type veth peer name eth0 netns ${box.pid}`);
+    await shellOn(
+      box,
+      `ip address add ${addressOf(machine)}/24 dev eth0; ip link set eth0 up; ip link set lo up
+      echo "${HOSTS}" >> /etc/hosts; chmod 755 /mnt; mkdir -p ${homeOf(machine)}`,
+    );
+    boxes.set(machine, box);
+  }
+  const shell: Shell = (machine, script) =>
+    shellOn(boxes.get(machine)!, `cd ${homeOf(machine)}; ${SCP}\n${script}`);
+  await Promise.all(MACHINES.map((machine) => shell(machine, "dpkg -i /mnt/quord.deb")));
+  return shell;
+}
