@@ -153,7 +153,7 @@ const CLUSTER = {
   "discovery-keepalive-time": flag(
     "duration",
     "2s",
-    "silence after which to ping the discovery cluster",
+    "silence after which to ping the discovery cluster; 10s at least",
   ),
   "discovery-keepalive-timeout": flag(
     "duration",

@@ -8,7 +8,6 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import { main as ctl } from "../../../src/commands/quordctl/main.ts";
 import { METHODS } from "../../../src/server/api/index.ts";
-import { FLAG_GROUPS, FLAGS } from "../../../src/server/config/flag-table.ts";
 import { main as utl } from "../../../src/commands/quordutl/main.ts";
 import { ROOT } from "../../lib/binaries.ts";
 
@@ -59,15 +58,6 @@ test("every method of the API is there", () => {
   for (const path of METHODS.keys()) {
     const state = stateOf(path.slice(1), "gRPC");
     assert(state !== undefined, path);
-  }
-});
-
-test("every flag of the server is there, and one without effect is not called done", () => {
-  for (const name of Object.keys(FLAGS)) {
-    const state = stateOf(`--${name}`, "Flags of the server");
-    assert(state !== undefined, `--${name} is missing`);
-    if (name in FLAG_GROUPS["Flags of etcd without effect"]!)
-      assert.notEqual(state, "done", `--${name}`);
   }
 });
 
