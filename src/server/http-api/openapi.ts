@@ -144,7 +144,7 @@ const SCHEMAS = {
     "previous?": schema("Pair"),
   }),
   History: object({
-    hasTimes: about(FLAG, "False in front of etcd or quord before 0.1.0"),
+    hasTimes: about(FLAG, "False in front of etcd"),
     compactRevision: about(COUNT, "Up to this revision, only the last values are left"),
     changes: listOf(schema("Change")),
     ...NEXT,

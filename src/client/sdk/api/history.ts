@@ -41,7 +41,7 @@ export type Change = WatchEvent & {
 
 /** Changes, newest first. Its fields have their final values when the loop has ended. */
 export interface History extends AsyncIterable<Change> {
-  /** Whether the server records times and authors. etcd and quord before 0.1.0 do not. */
+  /** Whether the server records times and authors. etcd does not. */
   readonly hasTimes: boolean;
   /**
    * The revision of the last compaction. Of the changes up to it, only those that wrote a key's
