@@ -121,7 +121,7 @@ export const SUITES: Groups = {
     ["examples", "package/main.ts", 2, "root", "examples, types, pnpm, three Node.js"],
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
     ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],
-    ["pods", "deploy/pods/main.ts", 25, "micromamba, root", "the chart's pods through 200 events"],
+    ["pods", "deploy/pods/main.ts", 16, "micromamba, root", "the chart's pods through 200 events"],
   ]),
 };
 
