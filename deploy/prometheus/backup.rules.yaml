@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: "The backup {{ $labels.job }} lacks the writes of the last {{ $value | humanizeDuration }}."
           description: >-
-            The process cannot read from the cluster, or cannot write to the destination; its /health and its log say which. Mend
+            The process cannot read from the cluster, or cannot write to the destination; its /health and its log say which. Fix
             that, and it catches up by itself. An idle cluster does not raise this alert.
 
       # With several clusters, repeat this rule for each, with its job.
@@ -41,7 +41,7 @@ groups:
           summary: "The latest state cannot be restored from the backup {{ $labels.job }}."
           description: >-
             The destination does not answer, or lacks an object, and no new snapshot has repaired that. Read /health for the cause.
-            Until it is mended, save a copy with `quordctl snapshot save`.
+            Until it is fixed, save a copy with `quordctl snapshot save`.
 
       - alert: QuordBackupHasLostObjects
         expr: increase(quord_backup_losses_total[1h]) > 0

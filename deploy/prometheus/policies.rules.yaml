@@ -31,7 +31,7 @@ groups:
         annotations:
           summary: "The policy {{ $labels.policy }} keeps refusing requests by its rule {{ $labels.rule }}."
           description: >-
-            Some program cannot write. `quordctl top` names the clients, and their errors give the figure and the way out. Mend the
+            Some program cannot write. `quordctl top` names the clients, and their errors give the figure and the way out. Fix the
             program, or change the rule with `quordctl policy set`.
 
       - alert: QuordPolicyIsBroken

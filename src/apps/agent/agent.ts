@@ -143,4 +143,4 @@ export class Agent implements AgentContext {
 }
 
 const NOT_RELOADED = "failed to reload the file; its previous contents stay in force";
-const NOT_RESTORED = "a part that the reload has stopped does not start again; reload once more";
+const NOT_RESTORED = "a part that the reload has stopped does not start again; reload again";

@@ -68,7 +68,7 @@ export function partsOfList(list: Setting, partOf: (item: Setting) => Part): Par
   const names = new Set<string>();
   return list.list().map((item) => {
     const part = partOf(item);
-    if (names.has(part.name)) item.fail(`${part.name} occurs twice`);
+    if (names.has(part.name)) item.fail(`${part.name} is a duplicate`);
     names.add(part.name);
     return part;
   });

@@ -137,7 +137,7 @@ export class Setting {
       // Without a space after the colon, YAML takes `password:secret` for one key. Hide the secret.
       const shown = name.replace(/:.+/s, ":…");
       const child = this.#child(value, this.#key === "" ? shown : `${this.#key}.${shown}`, key);
-      if (entries.has(name)) child.fail("this key occurs twice");
+      if (entries.has(name)) child.fail("duplicate key");
       entries.set(name, child);
     }
     return entries;

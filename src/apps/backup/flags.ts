@@ -38,7 +38,7 @@ export const FLAGS = {
   "upload-interval": durationFlag("time between two uploads of new entries", 1_000),
   "snapshot-interval": durationFlag("time between two snapshots", 6 * HOUR_MS),
   retention: durationFlag(
-    "how far back every moment stays restorable, unless the destination keeps more; 0 is for ever",
+    "how far back every moment stays restorable, unless the destination keeps more; 0 is forever",
     72 * HOUR_MS,
   ),
   "shorten-retention": boolFlag("let --retention be shorter than the destination remembers"),

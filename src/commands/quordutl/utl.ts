@@ -18,7 +18,7 @@ type Level = "info" | "warn" | "error";
 
 /** The flags of every command. */
 export const globalFlags = {
-  timeout: durationFlag("how long to wait for a file that is in use; 0 is for ever", 10_000),
+  timeout: durationFlag("how long to wait for a file that is in use; 0 is forever", 10_000),
   "write-out": offering(
     FORMATS.toSorted(),
     stringFlag("how to print answers: fields, json, simple or table", "simple", "w"),

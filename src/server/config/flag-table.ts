@@ -454,7 +454,7 @@ const WITHOUT_EFFECT = {
     "listen on a port that was just given up; quord always can",
   ),
   "v2-deprecation": {
-    ...flag("choices", "write-only", "the default always counts"),
+    ...flag("choices", "write-only", "the default always applies"),
     valid: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
     deprecated:
       "--v2-deprecation is deprecated and scheduled for removal in v3.8. " +

@@ -129,7 +129,7 @@ export async function refuseLostLog({ snap, wal }: DataDir): Promise<void> {
 async function readPageFile(path: string, config: Config): Promise<State> {
   const file = await PageFile.open(path, { io });
   try {
-    if (await file.isBlank()) throw new BootError(`the page file ${path} is empty`);
+    if (await file.isBlank()) throw new BootError(`the database file ${path} is empty`);
     const logger = new Logger({ level: "fatal" });
     const parts = { config, logger, ids: NO_IDS, time: machine().time, onRevision: () => {} };
     return await readingPages(path, async () => {

@@ -139,7 +139,7 @@ export function missingData(path: string, storedIndex: number, snapshotIndex: nu
 
 function missingEntries(paths: Paths, storedIndex: number, lastIndex: number): BootError {
   const reason =
-    `the page file (${paths.database}) is ahead of the log: it holds entry ${storedIndex}, ` +
+    `the database file (${paths.database}) is ahead of the log: it holds entry ${storedIndex}, ` +
     `the log ends at ${lastIndex}. ${lastIndex === 0 ? "Unless --wal-dir is wrong, the" : "The"} ` +
     "log has lost entries, and a member without them would ignore as many new writes";
   return new DamagedError({ part: "log", path: paths.log, reason });

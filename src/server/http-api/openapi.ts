@@ -173,7 +173,7 @@ const SCHEMAS = {
   Instance: object({ service: TEXT, address: TEXT, ...DESCRIPTION, health: HEALTH, reason: TEXT }),
   Instances: object({
     revision: REVISION,
-    "stale?": about(FLAG, "The cluster is away, and this is the agent's last state"),
+    "stale?": about(FLAG, "The cluster is unreachable, and this is the agent's last state"),
     instances: listOf(schema("Instance")),
   }),
   Registration: {
@@ -231,7 +231,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   422: "The server does not know the times or authors that the request needs, or a stored policy is not valid",
   429: "The member has too much to do",
   501: "The cluster is etcd or an older quord, which lacks the call",
-  503: "The cluster is away, and nothing was changed",
+  503: "The cluster is unreachable, and nothing was changed",
   504: "The cluster has not answered, and the write may have happened",
   507: "The database is full, or the prefix of a policy is",
 };

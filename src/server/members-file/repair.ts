@@ -17,7 +17,7 @@ export async function awaitRepair(damage: Damage, options: LoopOptions): Promise
     clusterId: ids?.clusterId ?? 0n,
     wantsReplacement,
   });
-  logger.error("this member's data is damaged; it will join anew if the others have a quorum", {
+  logger.error("this member's data is damaged; it will rejoin if the others have a quorum", {
     error: `${damageText(damage)}.${lastResortOf(damage)}`,
   });
 

@@ -30,7 +30,7 @@ export function repairsFamily(situation: (() => Situation) | undefined): Family 
   return {
     name: "quord_member_repairs_total",
     type: "counter",
-    help: "How often this process has given up damaged data to join anew.",
+    help: "How often this process has given up damaged data to rejoin.",
     samples: () => [[{}, situation?.().repairs ?? 0]],
   };
 }

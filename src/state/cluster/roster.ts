@@ -38,20 +38,20 @@ export function faultsOf(stored: Roster, { members }: Roster): string[] {
   const report = (id: bigint, text: string) => faults.push(`member ${idToHex(id)} ${text}`);
   for (const { id } of stored.members) {
     if (members.some((member) => member.id === id)) continue;
-    report(id, "is in the page file, but not in the cluster");
+    report(id, "is in the database file, but not in the cluster");
   }
   for (const member of members) {
     const { id, peerUrls } = member;
     const copy = stored.members.find((other) => other.id === id);
     if (copy === undefined) {
-      report(id, "is in the cluster, but not in the page file");
+      report(id, "is in the cluster, but not in the database file");
       continue;
     }
     if (copy.isLearner !== member.isLearner) {
-      report(id, `is a ${roleOf(member)}, but a ${roleOf(copy)} in the page file`);
+      report(id, `is a ${roleOf(member)}, but a ${roleOf(copy)} in the database file`);
     }
     if (copy.peerUrls.join() !== peerUrls.join()) {
-      report(id, `is at ${peerUrls.join()}, but at ${copy.peerUrls.join()} in the page file`);
+      report(id, `is at ${peerUrls.join()}, but at ${copy.peerUrls.join()} in the database file`);
     }
   }
   return faults;

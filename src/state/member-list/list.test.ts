@@ -26,8 +26,8 @@ test("a wrong file is refused whole, with its line and the cause", () => {
     ["a=http://a", /^line 1: .*http:\/\/a/],
     ["a=http://a:65536", /^line 1: .*65536/],
     ["a=http://a:2380/raft", /^line 1: .*raft/],
-    ["a=http://a:2380\na=http://b:2380", /^line 2: the name "a" stands twice$/],
-    ["a=http://a:2380\nb=http://a:2380/", /^line 2: the URL http:\/\/a:2380 stands twice$/],
+    ["a=http://a:2380\na=http://b:2380", /^line 2: duplicate name "a"$/],
+    ["a=http://a:2380\nb=http://a:2380/", /^line 2: duplicate URL http:\/\/a:2380$/],
     ["a\0=\0", /^line 1: a NUL byte/],
     [many, /^it names more than 50 members$/],
   ] as const)

@@ -46,8 +46,8 @@ function parseLine(entry: string, earlier: MemberList): Line | string {
   if (!(port > 1 && port < 65_536)) {
     return urlProblem(url) ?? `${quoteText(url)} does not have the form https://HOST:PORT`;
   }
-  if (lineOf(earlier, name) !== undefined) return `the name ${quoteText(name)} stands twice`;
-  if (earlier.some((line) => line.url === url)) return `the URL ${url} stands twice`;
+  if (lineOf(earlier, name) !== undefined) return `duplicate name ${quoteText(name)}`;
+  if (earlier.some((line) => line.url === url)) return `duplicate URL ${url}`;
   return { name, url };
 }
 

@@ -40,7 +40,7 @@ export const waits = {
   removed: (name: string): Wait => ({
     reason: "not-listed",
     text: `${name} was removed from its cluster, and the members file has no line for it`,
-    advice: "Stop this member. If it is listed again, it puts its data aside and joins anew.",
+    advice: "Stop this member. If it is listed again, it puts its data aside and rejoins.",
   }),
   founders: (list: MemberList, answers: Answers): Wait => ({
     reason: "founders",
@@ -55,17 +55,17 @@ export const waits = {
   expectedCluster: (id: bigint, list: MemberList, answers: Answers): Wait => ({
     reason: "cluster-existed",
     text: `no member of the expected cluster ${idToHex(id)} answers: ${statesText(list, answers)}`,
-    advice: `Bring back its members, or restore a backup. To begin anew, drop --expected-cluster-id. ${RECOVERY}`,
+    advice: `Bring back its members, or restore a backup. To start over, drop --expected-cluster-id. ${RECOVERY}`,
   }),
   existing: (list: MemberList, answers: Answers): Wait => ({
     reason: "cluster-existed",
     text: `--initial-cluster-state=existing says that a cluster has existed, but none of its members answers: ${statesText(list, answers)}`,
-    advice: `Bring back its members, or restore a backup. To begin anew, drop that flag. ${RECOVERY}`,
+    advice: `Bring back its members, or restore a backup. To start over, drop that flag. ${RECOVERY}`,
   }),
   backupExists: (destination: string): Wait => ({
     reason: "cluster-existed",
     text: `all members are empty, but ${destination} has a backup, so a cluster has existed`,
-    advice: `Restore the backup. To begin anew, give --backup-destination a new place. ${RECOVERY}`,
+    advice: `Restore the backup. To start over, give --backup-destination a new place. ${RECOVERY}`,
   }),
   backupUnknown: (problem: string): Wait => ({
     reason: "backup-unreadable",
@@ -134,7 +134,7 @@ export const waits = {
   }),
   replacement: (leader: string): Wait => ({
     reason: "damaged",
-    text: `this member joins anew when the leader ${leader} has removed its old id`,
+    text: `this member rejoins when the leader ${leader} has removed its old id`,
     advice:
       "Nothing, unless this lasts, as under a leader before 0.4.0: then remove the old id with " +
       "quordctl member remove.",
@@ -198,6 +198,6 @@ export const waits = {
   badFile: (problem: string): Wait => ({
     reason: "bad-file",
     text: problem,
-    advice: "Mend the file. Until then, the list that was read last counts.",
+    advice: "Fix the file. Until then, the last valid list applies.",
   }),
 } as const;

@@ -113,7 +113,9 @@ function bucketAt(endpoint: string, bucket: string, isInHost: boolean): string {
   const path = url.pathname.endsWith("/") ? url.pathname.slice(0, -1) : url.pathname;
   if (!isInHost) return `${url.origin}${path}/${bucket}`;
   const named = `${url.protocol}//${bucket}.${url.host}${path}`;
-  return URL.canParse(named) ? named : refuse(`a bucket cannot stand before the host ${url.host}`);
+  return URL.canParse(named)
+    ? named
+    : refuse(`a bucket cannot be a subdomain of the host ${url.host}`);
 }
 
 function fixedCredentials(env: Variables): () => Promise<Credentials> {

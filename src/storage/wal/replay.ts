@@ -214,7 +214,7 @@ export class Replay {
       this.#refuse(`entry ${index} has no data`, place);
     }
     if (index <= this.#replacedTo) {
-      this.#refuse(`entry ${index} stands after entry ${this.#firstIndex}`, place);
+      this.#refuse(`entry ${index} comes after entry ${this.#firstIndex}`, place);
     }
     this.#receivedIndex = NO_INDEX;
     const at = index - this.#firstIndex;

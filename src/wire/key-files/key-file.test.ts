@@ -131,7 +131,7 @@ const BAD_FILES: readonly (readonly [KeyFileFormat, file: string | Uint8Array, e
   ["yaml", "a: &a [*a]", 'line 1, column 8: no anchor "a" ends before its alias'],
   ["yaml", "a: {<<: 1}", "line 1, column 5: << merges only maps"],
   ["yaml", "a: [!!binary /w==]", "line 1, column 14: a list is stored as JSON"],
-  ["yaml", `a: &a x\n${BOMB}`, "line 7, column 29: the aliases stand for more than 1000000"],
+  ["yaml", `a: &a x\n${BOMB}`, "line 7, column 29: the aliases expand to more than 1000000"],
   ["yaml", `a: ${"[".repeat(200)}${"]".repeat(200)}`, "line 1, column 104: maps and lists nest"],
   ["env", "A=1\nexport A=2", 'line 2, column 1: "A" is set in line 1 already'],
   ["env", "# quord-key: a\nA=1\na=2", 'line 3, column 1: "a" is set in line 2 already'],
@@ -184,7 +184,7 @@ test("a no-break space in place of a space is named, with its place", () => {
     for (const file of PASTED[format]) {
       const lines = file.split("~")[0]!.split("\n");
       const place = `line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
-      const message = `${place}: a no-break space (U+00A0) stands in place of a space`;
+      const message = `${place}: a no-break space (U+00A0) is used in place of a space`;
       assert.throws(() => read(file.replace("~", "\u00a0"), format), { message }, file);
     }
   }

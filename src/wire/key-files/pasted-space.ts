@@ -28,7 +28,7 @@ export function pastedSpaceProblem(text: string, at: number): string | undefined
   const code = text.charCodeAt(at).toString(16).toUpperCase().padStart(4, "0");
   return /\p{Cf}/u.test(text[at]!)
     ? `an invisible character (U+${code}) does not belong here`
-    : `a no-break space (U+${code}) stands in place of a space`;
+    : `a no-break space (U+${code}) is used in place of a space`;
 }
 
 /**

@@ -83,7 +83,7 @@ class YamlReader {
     this.#nodes += anchor.nodes;
     this.#aliasedNodes += anchor.nodes;
     if (this.#aliasedNodes <= ALIASED_NODES_MAX) return anchor.tree;
-    return source.fail(at, `the aliases stand for more than ${ALIASED_NODES_MAX} values`);
+    return source.fail(at, `the aliases expand to more than ${ALIASED_NODES_MAX} values`);
   }
 
   #scalar({ source: text, type, tag = "" }: Scalar.Parsed, at: number): Tree {

@@ -54,6 +54,6 @@ test("a password that is set anew during a check fails all later checks", async 
   };
   t.mock.method(client, "call").mock.mockImplementationOnce(changeFirst, 1);
   await check.run();
-  await assert.rejects(check.run(), /set anew/);
-  await assert.rejects(check.run(), /set anew/);
+  await assert.rejects(check.run(), /was reset/);
+  await assert.rejects(check.run(), /was reset/);
 });

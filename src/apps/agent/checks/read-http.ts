@@ -54,7 +54,7 @@ function readUrl(setting: Setting, scheme: string, own: HostPort): URL {
 
 function readHeaders(setting: Setting): Record<string, string> {
   for (const [name, value] of setting.entries()) {
-    if (!HEADER_NAME.test(name)) value.fail("this is no name of a header");
+    if (!HEADER_NAME.test(name)) value.fail("this is not a valid header name");
     if (!HEADER_VALUE.test(value.text())) value.fail("a header is one line of printable ASCII");
   }
   return setting.textsByName();

@@ -40,7 +40,7 @@ function readAddress(setting: Setting): Address {
   const path = resolve(setting.folder, name);
   // Listening would delete an existing file at this path.
   const found = setting.blame(() => lstatSync(path, { throwIfNoEntry: false }));
-  if (found?.isSocket() === false) setting.fail(`${path} exists, and is no socket`);
+  if (found?.isSocket() === false) setting.fail(`${path} exists, and is not a socket`);
   return { kind: "unix", secure: false, path };
 }
 

@@ -25,7 +25,7 @@ export const read: Section = (list) => {
   const all = list.list().map((setting) => {
     const options = readOptions(setting);
     const loaded = setting.blame(() => loadTemplate(options));
-    if (targets.has(options.target)) setting.fail(`${nameOf([options.target])} occurs twice`);
+    if (targets.has(options.target)) setting.fail(`${nameOf([options.target])} is a duplicate`);
     targets.add(options.target);
     const { group, reload } = options;
     if (group === undefined) return loaded;

@@ -180,7 +180,7 @@ export class Checker {
     const { status, logger } = this.#context;
     if (status.verdict.kind !== "lost") {
       status.losses++;
-      logger.error("the latest state cannot be restored; a new snapshot will mend that", { cause });
+      logger.error("the latest state cannot be restored; a new snapshot will fix that", { cause });
     }
     status.verdict = { kind: "lost", cause };
   }

@@ -21,7 +21,7 @@ const PROBE = { key: Uint8Array.of(0), countOnly: true };
 
 const REVOKED = new StatusError(
   CODE.unauthenticated,
-  "the password was set anew, or the user was deleted",
+  "the password was reset, or the user was deleted",
 );
 
 export interface AuthStatus {

@@ -59,7 +59,7 @@ export function absences(examination: Examination): Finding[] {
   const spare = left - majorityOf(voters.length);
   const margin =
     spare < 0
-      ? "That is no majority."
+      ? "That is not a majority."
       : spare === 0
         ? "One more failure stops the cluster."
         : `The cluster survives ${counted(spare, "more failure")}.`;

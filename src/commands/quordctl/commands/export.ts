@@ -48,7 +48,7 @@ quordctl export shop/ --format env`,
     "keep-case": keepCaseFlag,
   },
   run: async ({ args, context: ctl }, flags) => {
-    if (args.length !== 1) badArgs("export command needs one prefix; '' stands for all keys");
+    if (args.length !== 1) badArgs("export command needs one prefix; '' means all keys");
     const format = formatOf(flags.format);
     if (format !== "env" && flags.allow !== allowFlag.fallback)
       badArgs("--allow is only for --format=env");

@@ -42,7 +42,7 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run
 quordctl import shop.yaml --prefix shop/ --prune
 quordctl export shop/ | quordctl import - --prefix staging/shop/`,
   flags: {
-    prefix: required(stringFlag("what stands before each name of the file; '' is nothing")),
+    prefix: required(stringFlag("the prefix for each name in the file; '' is none")),
     format: offering(KEY_FILE_FORMATS, stringFlag("json, yaml or env, if the name does not tell")),
     document: uintFlag("which document of a YAML file with several, from 1 on"),
     "dry-run": boolFlag("show the differences, and change nothing"),

@@ -59,7 +59,7 @@ quordctl policy list`,
     const { policies, isEnforced } = await withCaller(ctl, listPolicies, ["table"]);
     ctl.show(policiesView(policies, isEnforced));
     if (!isEnforced)
-      warn(ctl, ["the member that answered enforces no policies, and counts no use"]);
+      warn(ctl, ["the member that answered enforces no policies, and does not measure usage"]);
     for (const { name, problems } of policies)
       warn(
         ctl,
@@ -126,7 +126,7 @@ function missing(name: string): never {
 async function readFields(ctl: Ctl, file: string): Promise<unknown> {
   const where = file === "-" ? "standard input" : readableText(file);
   const refuse = (problem: string): never => {
-    throw new Exit(EXIT.invalidInput, `${where} is no valid policy: ${readableText(problem)}`);
+    throw new Exit(EXIT.invalidInput, `${where} is not a valid policy: ${readableText(problem)}`);
   };
   const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
   if (bytes.length > FILE_BYTES_MAX) refuse(`it has more than ${FILE_BYTES_MAX} bytes`);

@@ -16,7 +16,7 @@ export const serviceRun = defineSub({
 The program gets quordctl's input, output and signals, and quordctl ends with
 its status. SIGTERM and SIGINT withdraw the instance first.
 
-The program goes on while the cluster is away. Nothing checks its health:
+The program goes on if the cluster is unreachable. Nothing checks its health:
 "quord agent" does that. An address such as :8080 gets this machine's address on
 its default route.`,
   example: `

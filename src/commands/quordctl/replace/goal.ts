@@ -51,7 +51,7 @@ export function goalOf(args: ReplaceArgs, members: readonly Member[]): Goal {
     throw new Refusal(`--initial-cluster cannot hold the name ${quoteText(name)}: give a --name`);
   }
   if (peerUrls === undefined) {
-    throw new Refusal(`${quoteText(args.old)} is no member any more: give --peer-urls`);
+    throw new Refusal(`${quoteText(args.old)} is no longer a member: give --peer-urls`);
   }
   const goal = { oldId: old?.id, name, peerUrls };
   for (const member of members) if (member !== old) checkNoConflict(member, goal);

@@ -20,7 +20,7 @@ export const get = defineSub({
   short: "Print a key or a prefix as it was, for quordctl import",
   long: `
 Prints keys as "quordctl export" does. Their names begin after the last slash
-of <key>, so what stands before it is the --prefix of "quordctl import". YAML
+of <key>, so what comes before it is the --prefix of "quordctl import". YAML
 holds any bytes; JSON only text. Needs space for the database in TMPDIR.`,
   example: `
 quordutl backup get backups shop/ --prefix --at '15m ago' > shop.yaml

@@ -43,11 +43,9 @@ test("oddities that etcd accepts give a warning", async () => {
   const warnings = async (text: string) => (await readYaml(Buffer.from(text))).warnings;
   assert.deepEqual(await warnings("# nothing\n"), ["the file is empty"]);
   assert.deepEqual(await warnings("a: 1\n---\nb: 2\n"), [
-    "only the first document in the file counts",
+    "only the first document in the file is used",
   ]);
-  assert.deepEqual(await warnings("a: 1\nb: 2\na: 3\n"), [
-    "the key a occurs twice; the last one counts",
-  ]);
+  assert.deepEqual(await warnings("a: 1\nb: 2\na: 3\n"), ["duplicate key a; the last one is used"]);
 });
 
 // The values are those of sigs.k8s.io/yaml 1.6.0.

@@ -31,14 +31,14 @@ export async function readYaml(bytes: Uint8Array): Promise<YamlFile> {
     // Equal keys are allowed, with a warning.
     uniqueKeys: (a, b) => {
       if (isScalar(a) && isScalar(b) && a.value === b.value) {
-        warnings.push(`the key ${String(a)} occurs twice; the last one counts`);
+        warnings.push(`duplicate key ${String(a)}; the last one is used`);
       }
       return false;
     },
   }) as Document.Parsed[];
   if (first === undefined) return { content: null, warnings: ["the file is empty"] };
   check(first, (offset) => lineCounter.linePos(offset).line);
-  if (second !== undefined) warnings.push("only the first document in the file counts");
+  if (second !== undefined) warnings.push("only the first document in the file is used");
   return { content: valueOf(first), warnings };
 }
 

@@ -108,7 +108,7 @@ test("a page file that is ahead of the log is refused, for good", async () => {
         assert.ok(error instanceof BootError, error.message);
         assert.match(
           error.message,
-          /wal is damaged: the page file \(\/data\/member\/snap\/db\) is ahead of the log/,
+          /wal is damaged: the database file \(\/data\/member\/snap\/db\) is ahead of the log/,
         );
         return true;
       });

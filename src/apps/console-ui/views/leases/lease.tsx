@@ -57,7 +57,7 @@ function Lease({ lease }: { lease: Timed<LeaseDetails> }) {
         title="There is no such lease"
         action={<LinkButton href={href("/leases")}>All leases</LinkButton>}
       >
-        It has run out or was revoked, and its keys were deleted with it.
+        It has expired or was revoked, and its keys were deleted with it.
       </Empty>
     );
   }

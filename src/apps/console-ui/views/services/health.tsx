@@ -68,7 +68,7 @@ export function BrokenNotice({ broken: { count, messages } }: { broken: BrokenRe
     <Notice tone="warning">
       <details>
         <summary>
-          {counted(count, "broken record is", "broken records are")} left out. Mend or delete the
+          {counted(count, "broken record is", "broken records are")} left out. Fix or delete the
           keys.
         </summary>
         <ul>
