@@ -39,7 +39,7 @@ export function manual(): Tree {
     .filter((path) => /\.(md|png|svg)$/.test(path))
     .map((path) => `docs/${path}`);
   const monitoring = globSync("deploy/{prometheus/*.rules.yaml,grafana/*.json}", { cwd: ROOT });
-  const front = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"];
+  const front = ["README.md", "README.zh-CN.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"];
   const paths = [...front, ...pages, ...monitoring];
   return Object.fromEntries(paths.map((path) => [path, ownFile(`../../${path}`)]));
 }

@@ -117,7 +117,7 @@ export const SUITES: Groups = {
   ]),
   "Does it work as it is shipped?": table("test/packaging", [
     ["install-check", "install.ts", 1, "", "installation from git and from a package"],
-    ["readme", "package/root-readme.ts", 1, "curl, root", "the commands of README.md"],
+    ["readme", "package/root-readme.ts", 1, "curl, root", "the commands of the READMEs"],
     ["examples", "package/main.ts", 2, "root", "examples, types, pnpm, three Node.js"],
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
     ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],

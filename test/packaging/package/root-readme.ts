@@ -1,5 +1,7 @@
 /**
- * `npm run suite -- readme`: runs quord's own README from top to bottom, in a network namespace.
+ * `npm run suite -- readme`: runs both READMEs and the recipes for users of ZooKeeper and Consul
+ * from top to bottom, in a network namespace.
+ *
  * It types each `sh` block, runs each `ts` block as `main.mjs`, and expects the lines of each `text`
  * block in the output. Only `npm ci` and `npm test` do nothing here, because `.ci/run` runs them.
  */
@@ -35,9 +37,19 @@ if (!hasCurl || !(await hasNamespaces())) skip("needs curl, ip and namespaces");
 // The commands get the shell of a user, without the settings of this `npm run`.
 for (const name of Object.keys(process.env)) if (name.startsWith("npm_")) delete process.env[name];
 
-const steps = blocksOf(join(ROOT, "README.md")).flatMap(stepsOf);
-const output = await runBlocks(builtClone(), [sh(PRELUDE), ...steps, sh("ctrl_c $server")]);
-console.log(`${output}readme: the commands of README.md work`);
+await typePage("README.md");
+await typePage("README.zh-CN.md");
+await typePage("docs/guides/zookeeper-and-consul.md", [
+  sh("PATH=$PWD/bin:$PATH"),
+  sh("npm start\n"),
+]);
+
+/** Types a page in a new clone, after the blocks that it takes for granted. */
+async function typePage(page: string, before: readonly Block[] = []): Promise<void> {
+  const steps = [...before, ...blocksOf(join(ROOT, page))].flatMap(stepsOf);
+  const output = await runBlocks(builtClone(), [sh(PRELUDE), ...steps, sh("ctrl_c $server")]);
+  console.log(`${output}readme: the commands of ${page} work`);
+}
 
 /** What a reader does with a block, including the waits and the Ctrl-C that the prose asks for. */
 function stepsOf(block: Block): Block[] {
