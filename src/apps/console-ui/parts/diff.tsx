@@ -2,10 +2,13 @@ import { useMemo } from "preact/hooks";
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import { formatNumber } from "./bytes.tsx";
 import { diffRows, type Row } from "./diff-rows.ts";
+import { SecretBlock } from "./secret.tsx";
 import { Text, trailingBlanksOf } from "./text.tsx";
 import "../styles/diff.css";
 
 interface Props {
+  /** The key. If it looks like that of a secret, the diff is masked. */
+  readonly name: Uint8Array;
   /** Undefined if the key is missing on that side. */
   readonly before: Uint8Array | undefined;
   readonly after: Uint8Array | undefined;
@@ -17,7 +20,7 @@ const SIGNS = { same: "", removed: "−", added: "+" };
 const LAYOUTS = { text: "", json: "JSON, shown indented", hex: "shown in hex" };
 
 /** How two values differ: by lines, with the changed part of each line marked. */
-export function Diff({ before = EMPTY_BYTES, after = EMPTY_BYTES, title }: Props) {
+export function Diff({ name, before = EMPTY_BYTES, after = EMPTY_BYTES, title }: Props) {
   const { rows, layout, added, removed } = useMemo(() => diffRows(before, after), [before, after]);
   const nothing = after.length === 0 ? "The value is empty." : "The value is the same.";
   return (
@@ -31,9 +34,11 @@ export function Diff({ before = EMPTY_BYTES, after = EMPTY_BYTES, title }: Props
         </div>
       )}
       {rows.length === 0 && <div class="diff-gap">{nothing}</div>}
-      {rows.map((row, at) => (
-        <DiffRow key={at} row={row} />
-      ))}
+      <SecretBlock name={name}>
+        {rows.map((row, at) => (
+          <DiffRow key={at} row={row} />
+        ))}
+      </SecretBlock>
     </div>
   );
 }

@@ -44,7 +44,7 @@ export function KeyChange({ kind, name, before, after, label = kind, children }:
             : "The value is the same, but the lease differs."}
         </p>
       ) : (
-        <Diff before={old} after={now} />
+        <Diff name={name} before={old} after={now} />
       )}
     </div>
   );

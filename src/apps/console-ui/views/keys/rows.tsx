@@ -4,6 +4,8 @@ import { useEffect, useId, useMemo, useState } from "preact/hooks";
 import { bytesToAnyText, equalBytes } from "../../../../common/base/index.ts";
 import { counted } from "../../parts/bytes.tsx";
 import { Icon, type IconName } from "../../parts/icons.tsx";
+import { looksSecret } from "../../parts/secret-names.ts";
+import { Mask } from "../../parts/secret.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { startsWith, valueOf } from "../../shell/bytes.ts";
 import { type Route, useRoute } from "../../shell/router.ts";
@@ -90,7 +92,7 @@ function KeyRow({ entry, route, level, from, isMarked }: RowProps) {
         <span class="tree-twist" />
         <Icon name="file" />
         <Name bytes={entry.bytes.subarray(from)} />
-        {entry.excerpt && <Excerpt {...entry.excerpt} />}
+        {entry.excerpt && <Excerpt name={entry.bytes} {...entry.excerpt} />}
         {entry.lease !== undefined && (
           <span class="tree-lease" role="img" aria-label="has a lease" title="Has a lease">
             <Icon name="timer" />
@@ -181,11 +183,17 @@ function Indent({ level }: { level: number }) {
   );
 }
 
-function Excerpt({ isAtStart, isAtEnd, ...json }: NonNullable<Entry["excerpt"]>) {
+type ExcerptProps = NonNullable<Entry["excerpt"]> & { readonly name: Uint8Array };
+
+function Excerpt({ name, isAtStart, isAtEnd, ...json }: ExcerptProps) {
   const text = bytesToAnyText(valueOf(json)).replaceAll(/\s+/g, " ").trim();
   return (
     <span class="tree-excerpt truncate mono muted">
-      <Text value={`${isAtStart ? "" : "…"}${text}${isAtEnd ? "" : "…"}`} />
+      {looksSecret(name) ? (
+        <Mask />
+      ) : (
+        <Text value={`${isAtStart ? "" : "…"}${text}${isAtEnd ? "" : "…"}`} />
+      )}
     </span>
   );
 }

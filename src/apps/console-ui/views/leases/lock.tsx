@@ -3,6 +3,7 @@ import type { Contender, Lock, LockAnswer } from "../../../console/api/leases-ty
 import { Badge } from "../../parts/badge.tsx";
 import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { Card, Facts, Page } from "../../parts/page.tsx";
+import { Secret } from "../../parts/secret.tsx";
 import { Empty, Loaded, Notice } from "../../parts/states.tsx";
 import { type Column, Table } from "../../parts/table.tsx";
 import { Text } from "../../parts/text.tsx";
@@ -111,7 +112,7 @@ function LeaseLink({ id }: { id: string }) {
  * An election candidate is named by its value. A lock's key has no value, so its lease is shown.
  */
 export function ContenderName({
-  contender: { value, isValueCut, lease },
+  contender: { key, value, isValueCut, lease },
 }: {
   contender: Contender;
 }) {
@@ -119,8 +120,10 @@ export function ContenderName({
   if (bytes.length === 0) return lease ? <LeaseLink id={lease.id} /> : null;
   return (
     <span>
-      <Text value={bytes} />
-      {isValueCut && "…"}
+      <Secret name={keyOf(key)}>
+        <Text value={bytes} />
+        {isValueCut && "…"}
+      </Secret>
     </span>
   );
 }

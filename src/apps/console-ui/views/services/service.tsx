@@ -9,6 +9,7 @@ import { Button } from "../../parts/button.tsx";
 import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { Page } from "../../parts/page.tsx";
 import { Filter, Pager } from "../../parts/pager.tsx";
+import { Secret } from "../../parts/secret.tsx";
 import { Empty, Loaded, Notice } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
 import { Text } from "../../parts/text.tsx";
@@ -163,7 +164,9 @@ function Instance({ instance, onChoose }: Chooser & { instance: InstanceDetails 
         {Object.entries(metadata).map(([field, value]) => (
           <span key={field} class="instance-field">
             <Text class="muted" value={field} charactersMax={60} />{" "}
-            <Text value={value} charactersMax={200} />
+            <Secret name={field}>
+              <Text value={value} charactersMax={200} />
+            </Secret>
           </span>
         ))}
         {lease && (

@@ -69,7 +69,7 @@ export function DeleteKeyDialog({
           <Notice tone="warning">
             <Author of={seen} /> has just changed it, so it was not deleted.
           </Notice>
-          <Diff before={first.value} after={seen.value} />
+          <Diff name={key} before={first.value} after={seen.value} />
         </>
       )}
       <p class="muted">Its history keeps the value until a compaction.</p>

@@ -92,6 +92,7 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
       {step.kind === "conflict" && (
         <ConflictDialog
           {...step}
+          keyBytes={keyBytes}
           base={base}
           onClose={back}
           onDiscard={onDone}

@@ -170,7 +170,7 @@ function Change({ change, opens }: { change: ImportChange; opens: boolean }) {
       </summary>
       {isOpen &&
         (before || after ? (
-          <Diff before={before} after={after} />
+          <Diff name={keyOf(change)} before={before} after={after} />
         ) : (
           <p class="muted">The preview is too large to include this value.</p>
         ))}

@@ -19,13 +19,13 @@ import { SchemaVerdict } from "./verdict.tsx";
 const ATTEMPTS_MAX = 3;
 
 interface Sides {
+  readonly keyBytes: Uint8Array;
   readonly base: Stored;
   readonly mine: Uint8Array;
   readonly onClose: () => void;
 }
 
 interface ReviewProps extends Sides {
-  readonly keyBytes: Uint8Array;
   readonly language: Language;
   readonly onConflict: (theirs: Stored) => void;
   readonly onDone: () => void;
@@ -89,6 +89,7 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
         </Notice>
       )}
       <Diff
+        name={key}
         title={base.pair ? `Changes to revision ${base.revision}` : "A new key, without a lease"}
         before={base.value}
         after={mine}
@@ -105,6 +106,7 @@ interface ConflictProps extends Sides {
 }
 
 export function ConflictDialog({
+  keyBytes: key,
   base,
   mine,
   theirs,
@@ -146,8 +148,8 @@ export function ConflictDialog({
             : "You have changed different lines, so a merge keeps both changes.")}
       </Notice>
       <div class="grid value-sides">
-        <Diff title="Their change" before={base.value} after={theirs.value} />
-        <Diff title="Your change" before={base.value} after={mine} />
+        <Diff name={key} title="Their change" before={base.value} after={theirs.value} />
+        <Diff name={key} title="Your change" before={base.value} after={mine} />
       </div>
     </Dialog>
   );

@@ -4,6 +4,7 @@ import { bytesToAnyText, hexDump, indentJson, isJson } from "../../../../common/
 import { Badge } from "../../parts/badge.tsx";
 import { Button, CopyButton } from "../../parts/button.tsx";
 import { wholeAt } from "../../parts/diff-rows.ts";
+import { SecretBlock } from "../../parts/secret.tsx";
 import { Loaded } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
 import { Text, trailingBlanksOf } from "../../parts/text.tsx";
@@ -62,17 +63,25 @@ export function Viewer({ name, value, prefersHex }: Props) {
           onClick={download}
         />
       </div>
-      <div key={form} class="value-content" role="tabpanel" aria-label={TITLES[form]} tabIndex={0}>
-        {value.length === 0 ? (
-          <p class="value-more muted">The value is empty.</p>
-        ) : form === "hex" ? (
-          <Dump value={value} />
-        ) : form === "yaml" && language === "json" ? (
-          <JsonAsYaml json={text} />
-        ) : (
-          <Lines text={indented} language={form} showsEnd={form === "text"} />
-        )}
-      </div>
+      <SecretBlock name={name}>
+        <div
+          key={form}
+          class="value-content"
+          role="tabpanel"
+          aria-label={TITLES[form]}
+          tabIndex={0}
+        >
+          {value.length === 0 ? (
+            <p class="value-more muted">The value is empty.</p>
+          ) : form === "hex" ? (
+            <Dump value={value} />
+          ) : form === "yaml" && language === "json" ? (
+            <JsonAsYaml json={text} />
+          ) : (
+            <Lines text={indented} language={form} showsEnd={form === "text"} />
+          )}
+        </div>
+      </SecretBlock>
     </div>
   );
 }

@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { looksSecret } from "./secret-names.ts";
+
+test("the usual names of secrets are recognized, in any spelling", () => {
+  const names = [
+    ["db/password", "DB_PASS", "PGPASSWORD", "db.password2", "clientSecretOld", "APIKey"],
+    ["STRIPE_KEY", "tls.key", "server.p12", "sentry-dsn", "aws/credentials.json", "数据库密码"],
+    ["/registry/secrets/shop/web", "api-keys/stripe", "tokens/4f2a", "secrets/", "tls/key"],
+  ].flat();
+  for (const name of names) assert.ok(looksSecret(name), name);
+  assert.ok(looksSecret(Buffer.from("\xff/token", "latin1")));
+});
+
+test("names that only contain the letters of such a word are not", () => {
+  const names = ["", "bypass", "passengers", "tokenizer", "secretary", "monkey", "keys/a", "key"];
+  for (const name of [...names, "token-service/port", "cache/key-prefix", "demo/key"])
+    assert.ok(!looksSecret(name), name);
+});
