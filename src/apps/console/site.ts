@@ -158,10 +158,10 @@ export class ConsoleSite {
   #reword(problem: Problem, principal: Principal | undefined): Problem {
     const { authenticator } = this.#options;
     const isRefused = problem.status === 401 && principal !== undefined;
-    const { status, message, fields } = isRefused
-      ? authenticator.refusal(principal, problem.message)
-      : problem;
+    const refusal = isRefused ? authenticator.refusal(principal, problem.message) : problem;
+    const { status, message, fields } = refusal;
     if (status === 401) return new SignInProblem(message, authenticator.isTeam);
+    if (!message.includes(CERTIFICATE_HINT)) return refusal;
     return new Problem(status, message.replace(CERTIFICATE_HINT, ""), fields);
   }
 }

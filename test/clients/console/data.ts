@@ -1,7 +1,7 @@
 /** What the fixture's cluster holds: a small shop, as its team would keep it. */
 import { kv } from "../../../src/client/core/index.ts";
 import { drain, type Offer, storeTxn } from "../../../src/client/directory/index.ts";
-import type { Client } from "../../../src/client/sdk/index.ts";
+import { type Client, op } from "../../../src/client/sdk/index.ts";
 import { Space } from "../../../src/client/sdk/space.ts";
 
 /** A text that would run a script, hide or reverse itself if a page did not escape it. */
@@ -154,6 +154,21 @@ export async function fill(fixture: { client: Client; clientOf(name: string): Cl
   }
   await each([...authors.values()], (author) => author.close());
   await Promise.all([addServices(client), addLocks(client)]);
+}
+
+/** Puts `count` keys, a multiple of 100, each with the value "v". */
+export async function putAll(client: Client, count: number, keyOf: (at: number) => string) {
+  const txns = Array.from({ length: count / 100 }, (_, txn) =>
+    Array.from({ length: 100 }, (_, at) => op.put(keyOf(txn * 100 + at), "v")),
+  );
+  await Promise.all(
+    txns.map((puts) =>
+      client
+        .txn()
+        .do(...puts)
+        .commit(),
+    ),
+  );
 }
 
 async function addServices(client: Client): Promise<void> {

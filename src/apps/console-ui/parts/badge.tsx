@@ -3,6 +3,8 @@ import { Icon, type IconName } from "./icons.tsx";
 
 export type Tone = "neutral" | "accent" | "success" | "warning" | "danger";
 
+export const CHANGE_TONES = { added: "success", changed: "accent", deleted: "danger" } as const;
+
 interface Props {
   readonly tone?: Tone;
   readonly icon?: IconName;

@@ -21,6 +21,13 @@ export interface View {
 const VIEWS: readonly View[] = [
   { path: "/keys", title: "Keys", icon: "key", group: "Data", load: async () => KeysView },
   {
+    path: "/compare",
+    title: "Compare",
+    icon: "swap",
+    group: "Data",
+    load: async () => (await import("../views/folder/compare.tsx")).CompareView,
+  },
+  {
     path: "/history",
     title: "History",
     icon: "history",

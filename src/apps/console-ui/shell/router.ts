@@ -45,13 +45,17 @@ export function navigate(target: string, { replace = false } = {}): void {
   current.set(readRoute());
 }
 
-/** While `hasChanges`, asks before the tab closes, or the path, `key` or `rev` changes. */
-export function useLeaveGuard(hasChanges: boolean): void {
+/**
+ * While `hasChanges`, asks before the tab closes, or the path, `key`, `rev` or one of the
+ * parameters `more` changes.
+ */
+export function useLeaveGuard(hasChanges: boolean, more: readonly string[] = []): void {
   useLayoutEffect(() => {
     if (!hasChanges) return undefined;
     const place = ({ pathname, search }: URL | Location) => {
       const query = parseQuery(search);
-      return href(pathname, { key: query.get("key"), rev: query.get("rev") });
+      const names = ["key", "rev", ...more];
+      return href(pathname, Object.fromEntries(names.map((name) => [name, query.get(name)])));
     };
     const here = place(location);
     const guard = (url: URL) => place(url) === here || confirm("Discard your unsaved changes?");

@@ -6,9 +6,9 @@
 import {
   anyTextToBytes,
   bytesToAnyText,
-  bytesToKey,
   concatBytes,
   EMPTY_BYTES,
+  equalBytes,
   formatBytes,
 } from "../../../common/base/index.ts";
 import {
@@ -67,7 +67,7 @@ import type {
 
 const SAMPLE_KEYS = 8;
 /**
- * An export or an import holds its range in memory. For larger ranges, the user must use quordctl.
+ * An export, an import and a comparison hold their keys in memory. Larger ranges need quordctl.
  */
 const READ_MAX = { keys: 200_000, bytes: 32_000_000, keysPerCall: 250 };
 const PREVIEW_MAX = { changes: 200, bytes: 4_000_000 };
@@ -101,8 +101,7 @@ export async function deletePrefix({ client, query, context }: ApiRequest): Prom
 export async function renamePrefix(request: ApiRequest): Promise<Written> {
   const { client, query, context } = request;
   const [from, to] = [prefixIn(query), query.bytes("to") ?? EMPTY_BYTES];
-  const [fromText, toText] = [bytesToKey(from), bytesToKey(to)];
-  if (fromText.startsWith(toText) || toText.startsWith(fromText)) {
+  if (overlap(from, to)) {
     throw new Problem(400, "the new name must lie outside the folder, and the folder outside it");
   }
   const [range, target] = [prefixRange(from), prefixRange(to)];
@@ -228,8 +227,13 @@ function formatIn(query: Query): KeyFileFormat | undefined {
   throw new Problem(400, `the name ${shown(name)} shows no format: choose JSON, YAML or .env`);
 }
 
-function folderIn(query: Query): Uint8Array {
-  return anyTextToBytes(folderPrefix(bytesToAnyText(query.bytes("prefix") ?? EMPTY_BYTES)));
+/** Whether one of two prefixes contains the other. */
+export function overlap(a: Uint8Array, b: Uint8Array): boolean {
+  return equalBytes(a.subarray(0, b.length), b.subarray(0, a.length));
+}
+
+export function folderIn(query: Query, parameter = "prefix"): Uint8Array {
+  return anyTextToBytes(folderPrefix(bytesToAnyText(query.bytes(parameter) ?? EMPTY_BYTES)));
 }
 
 function prefixIn(query: Query): Uint8Array {
@@ -265,7 +269,7 @@ const conflict = (): Problem =>
  * A reader that enforces `READ_MAX`. The API can limit a read only by its number of keys, so the
  * connection is told to refuse a response that exceeds the remaining bytes.
  */
-function boundedReader({ client, context }: ApiRequest, command: string): Read {
+export function boundedReader({ client, context }: ApiRequest, command: string): Read {
   const bound = `${READ_MAX.keys.toLocaleString("en")} keys or ${formatBytes(READ_MAX.bytes)}`;
   const refusal = new Problem(413, `the range has more than ${bound}: use quordctl ${command}`);
   let bytesLeft = READ_MAX.bytes;

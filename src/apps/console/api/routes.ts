@@ -10,6 +10,8 @@ import {
   showService,
   undrainInstance,
 } from "./coordination/services.ts";
+import { saveEdits } from "./folder/edits.ts";
+import { getComparison, listFolder } from "./folder/rows.ts";
 import { readPoint } from "./point.ts";
 import { getPolicies, getUsage, postCheck, postTrial } from "./policies.ts";
 import {
@@ -56,6 +58,9 @@ export const ROUTES: Readonly<
   "POST /api/policies/check": { handler: postCheck, parameters: ["key"], takesBytes: true },
   "GET /api/usage": { handler: getUsage, parameters: ["prefix"] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
+  "GET /api/folder": { handler: listFolder, parameters: ["prefix", "after", "rev"] },
+  "GET /api/compare": { handler: getComparison, parameters: ["from", "to", "offset"] },
+  "POST /api/edits": { handler: saveEdits, parameters: [] },
   "POST /api/rename": { handler: renameKey, parameters: ["key", "to", "seen"] },
   "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },
   "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen", "guard"] },

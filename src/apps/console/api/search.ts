@@ -1,7 +1,13 @@
 /** Finds keys by a part of their name, or of their value. */
 import { bytesToBase64, EMPTY_BYTES, equalBytes, keyAfter } from "../../../common/base/index.ts";
 import { asStatusError, kv, lastKeyOf, prefixRange } from "../../../client/core/index.ts";
-import { keyJson, pairJson, Problem, problemOf } from "../../../server/http-api/index.ts";
+import {
+  keyJson,
+  pairJson,
+  Problem,
+  problemOf,
+  type Query,
+} from "../../../server/http-api/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
 import type { ApiRequest } from "./request.ts";
 import type { Match, Matches } from "./search-types.ts";
@@ -22,10 +28,7 @@ const EXCERPT = { before: 12, after: 60 };
 export async function searchKeys(request: ApiRequest): Promise<Matches> {
   const { query } = request;
   const prefix = query.bytes("prefix") ?? EMPTY_BYTES;
-  const after = query.bytes("after");
-  if (after !== undefined && !startsWith(after, prefix)) {
-    throw new Problem(400, "after must begin with the prefix");
-  }
+  const after = afterIn(query, prefix);
   const keysOnly = query.choice("in", ["names", "values"]) === "names";
   const wanted = lowerCase(query.bytes("q") ?? EMPTY_BYTES);
   const except = query.bytes("except");
@@ -57,11 +60,20 @@ export async function searchKeys(request: ApiRequest): Promise<Matches> {
   }
 }
 
+/** The key after which a page begins; undefined for the first page. */
+export function afterIn(query: Query, prefix: Uint8Array): Uint8Array | undefined {
+  const after = query.bytes("after");
+  if (after !== undefined && !startsWith(after, prefix)) {
+    throw new Problem(400, "after must begin with the prefix");
+  }
+  return after;
+}
+
 /**
  * Large values may follow small ones, and make a response too large. The connection refuses such a
  * response unread, and the read is repeated with fewer keys.
  */
-async function readBounded(
+export async function readBounded(
   request: ApiRequest,
   read: Init<api.RangeRequest> & { readonly limit: number },
 ): Promise<api.RangeResponse> {

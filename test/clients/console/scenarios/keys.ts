@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
-import { type Client, op } from "../../../../src/client/sdk/index.ts";
 import { eventually } from "../../../lib/until.ts";
+import { putAll } from "../data.ts";
 import type { Scenarios } from "../scenario.ts";
 
 const row = (page: Page, name: string | RegExp) =>
@@ -12,20 +12,6 @@ const row = (page: Page, name: string | RegExp) =>
 function expectRows(page: Page, names: readonly string[]): Promise<void> {
   return eventually(async () =>
     assert.deepEqual(await page.getByRole("treeitem").allTextContents(), names),
-  );
-}
-
-async function putAll(client: Client, count: number, keyOf: (at: number) => string) {
-  const txns = Array.from({ length: count / 100 }, (_, txn) =>
-    Array.from({ length: 100 }, (_, at) => op.put(keyOf(txn * 100 + at), "v")),
-  );
-  await Promise.all(
-    txns.map((puts) =>
-      client
-        .txn()
-        .do(...puts)
-        .commit(),
-    ),
   );
 }
 

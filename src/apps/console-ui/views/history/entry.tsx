@@ -1,5 +1,5 @@
 /** One transaction on the timeline. */
-import { Badge } from "../../parts/badge.tsx";
+import { Badge, CHANGE_TONES } from "../../parts/badge.tsx";
 import { Button, LinkButton } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
 import { Icon } from "../../parts/icons.tsx";
@@ -8,7 +8,7 @@ import { Time } from "../../parts/time.tsx";
 import { href, keyOf } from "../../shell/bytes.ts";
 import { useRoute } from "../../shell/router.ts";
 import { type ChangeJson, type Entry, kindOf } from "./entries.ts";
-import { KeyChange, More, TONES, treeAt } from "./key-change.tsx";
+import { KeyChange, More, treeAt } from "./key-change.tsx";
 import type { Rollback } from "./rollback.tsx";
 import { type Scope, scopeOfKeys } from "./scope.ts";
 
@@ -154,7 +154,7 @@ function Mark({ entry }: { entry: Entry }) {
     );
   const verb = verbOf(entry);
   return (
-    <span class={`entry-mark tone-${TONES[verb]}`}>
+    <span class={`entry-mark tone-${CHANGE_TONES[verb]}`}>
       <Icon name={ICONS[verb]} />
     </span>
   );

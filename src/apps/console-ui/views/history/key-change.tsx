@@ -1,7 +1,7 @@
 /** The display of one key's change, shared by the timeline, comparisons and previews. */
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { Badge } from "../../parts/badge.tsx";
+import { Badge, CHANGE_TONES } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Text } from "../../parts/text.tsx";
@@ -9,10 +9,8 @@ import { href, type PairJson, type ValueJson, valueOf } from "../../shell/bytes.
 import type { Scope } from "./scope.ts";
 import "./history.css";
 
-export const TONES = { added: "success", changed: "accent", deleted: "danger" } as const;
-
 interface Props {
-  readonly kind: keyof typeof TONES;
+  readonly kind: keyof typeof CHANGE_TONES;
   readonly name: Uint8Array;
   readonly before: Partial<PairJson> | undefined;
   readonly after: Partial<PairJson> | undefined;
@@ -31,7 +29,7 @@ export function KeyChange({ kind, name, before, after, label = kind, children }:
   return (
     <div class="key-change">
       <div class="key-change-head">
-        <Badge tone={TONES[kind]}>{label}</Badge>
+        <Badge tone={CHANGE_TONES[kind]}>{label}</Badge>
         <a class="mono grow" href={href("/history", { key: name })} title="The history of this key">
           <Text value={name} charactersMax={300} />
         </a>

@@ -1,12 +1,13 @@
-/** The view Keys: the tree at the left; at the right the chosen key, and what changes. */
+/** The view Keys: the tree at the left; at the right the folder or a key, and what changes. */
 import "./keys.css";
 import { useState } from "preact/hooks";
 import { bytesToKey, EMPTY_BYTES } from "../../../../common/base/index.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
-import { Empty } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { href, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
+import { FolderTable } from "../folder/folder-table.tsx";
+import { UnsavedBar } from "../folder/unsaved.tsx";
 import {
   CreateDialog,
   DeletePrefixDialog,
@@ -48,22 +49,22 @@ export function KeysView() {
         <Browser prefix={prefix} rev={rev} />
         <div class="keys-value">
           {key === undefined ? (
-            <Empty icon="key" title="Choose a key">
-              <kbd>/</kbd> searches, the arrow keys move in the tree, and <kbd>Enter</kbd> opens.
-            </Empty>
+            <FolderTable key={href("", { prefix, rev })} prefix={prefix} rev={rev} />
           ) : (
             <>
               <LinkButton
                 class="keys-back"
+                isSmall
                 kind="quiet"
                 icon="arrow-left"
                 href={route.with({ key: undefined })}
               >
-                Back to the tree
+                Back to the folder
               </LinkButton>
               <ValuePane keyBytes={key} revision={rev} />
             </>
           )}
+          {rev === undefined && <UnsavedBar />}
         </div>
         {rev === undefined && <Feed key={bytesToKey(prefix)} prefix={prefix} />}
       </div>

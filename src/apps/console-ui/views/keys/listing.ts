@@ -8,7 +8,7 @@ import { type Batch, type Change, useLive } from "../../shell/live.ts";
 import type { Entry, Page, Source } from "./sources.ts";
 
 /** A page is read again at most so often, whatever the rate of changes. */
-const RELOAD_MS = 1000;
+export const RELOAD_MS = 1000;
 const MARK_MS = 4000;
 /** With more highlighted entries than this, the oldest highlights end early. */
 const MARKS_MAX = 2000;
@@ -58,7 +58,8 @@ export function useListing(source: Source): Listing {
   };
 }
 
-const comesOrGoes = ({ type, version }: Change): boolean => type === "delete" || version === 1;
+export const comesOrGoes = ({ type, version }: Change): boolean =>
+  type === "delete" || version === 1;
 
 /**
  * Returns a function that calls `act` at most once in `pauseMs`: at once, or when the pause ends.

@@ -174,7 +174,7 @@ const NOTATIONS = [
   { id: "hex", title: "Hex" },
 ] as const;
 
-function DraftBar({
+export function DraftBar({
   draft,
   isValid,
   onChange,

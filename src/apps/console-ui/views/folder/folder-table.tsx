@@ -1,0 +1,181 @@
+/** The keys of a folder and of its subfolders with their values, one page at a time. */
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { bytesToKey, compareBytes } from "../../../../common/base/index.ts";
+import type { FolderPage } from "../../../console/api/folder/types.ts";
+import { Button, LinkButton } from "../../parts/button.tsx";
+import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { useLastLoaded } from "../../parts/pager.tsx";
+import { Empty, Loaded } from "../../parts/states.tsx";
+import { getJson, type Load, useLoad } from "../../shell/api.ts";
+import { href, keyOf, startsWith } from "../../shell/bytes.ts";
+import { type Change, useLive } from "../../shell/live.ts";
+import { useSession } from "../../shell/session.ts";
+import { useStore } from "../../shell/store.ts";
+import { comesOrGoes, RELOAD_MS, useThrottled } from "../keys/listing.ts";
+import { folderOf } from "../keys/paths.ts";
+import { moveInColumn } from "./cells.tsx";
+import { AddDialog, EditDialog } from "./dialogs.tsx";
+import { type KeyEdit, kindOf, NO_EDITS } from "./edits.ts";
+import { Row } from "./row.tsx";
+import { unsaved } from "./unsaved.tsx";
+
+interface Props {
+  readonly prefix: Uint8Array;
+  /** If set, the keys are shown as of this revision, read-only. */
+  readonly rev: number | undefined;
+}
+
+/** Where a page begins: after which key, and after how many. */
+interface Start {
+  readonly after?: Uint8Array;
+  readonly offset: number;
+}
+
+type Page = FolderPage & Pick<Start, "offset">;
+
+/** Give it a Preact `key` of its props, so that another folder begins at its first page. */
+export function FolderTable({ prefix, rev }: Props): VNode {
+  const canWrite = !useSession().isReadOnly && rev === undefined;
+  const [trail, setTrail] = useState<readonly Start[]>([{ offset: 0 }]);
+  const load = usePage({ prefix, rev }, trail.at(-1)!);
+  const [isAdding, setAdding] = useState(false);
+  const [opened, setOpened] = useState<KeyEdit | undefined>(undefined);
+  const page = load.data;
+  if (load.problem?.status === 403) {
+    return (
+      <Empty icon="key" title="Choose a folder or a key">
+        <kbd>/</kbd> searches, the arrow keys move in the tree, and <kbd>Enter</kbd> opens.
+      </Empty>
+    );
+  }
+  return (
+    <section class="folder" aria-label="Keys and values">
+      <div class="folder-bar">
+        <h2>{page ? counted(page.offset + page.count, "key") : "Keys"}</h2>
+        {page && <Pages page={page} trail={trail} onChange={setTrail} />}
+        <span class="grow" />
+        {prefix.length > 0 && rev === undefined && (
+          <LinkButton icon="swap" href={href("/compare", { from: prefix })}>
+            Compare with…
+          </LinkButton>
+        )}
+        {canWrite && (
+          <Button icon="plus" onClick={() => setAdding(true)}>
+            Add row
+          </Button>
+        )}
+      </div>
+      <Loaded load={load}>
+        {({ offset, rows }) => (
+          <Rows key={offset} {...{ prefix, rows, canWrite }} onOpen={setOpened} />
+        )}
+      </Loaded>
+      {isAdding && <AddDialog prefix={prefix} onClose={() => setAdding(false)} />}
+      {opened && <EditDialog edit={opened} onClose={() => setOpened(undefined)} />}
+    </section>
+  );
+}
+
+function usePage({ prefix, rev }: Props, { after, offset }: Start): Load<Page> {
+  const read = async (signal: AbortSignal): Promise<Page> => ({
+    ...(await getJson<FolderPage>("/api/folder", { prefix, rev, after }, signal)),
+    offset,
+  });
+  const load = useLastLoaded(useLoad(read, [after]));
+  const reloadSoon = useThrottled(load.reload, RELOAD_MS);
+  useLive(rev === undefined ? prefix : undefined, ({ changes, hasGap }) => {
+    const ids = new Set(load.data?.rows.map((row) => bytesToKey(keyOf(row))));
+    const matters = (change: Change) => comesOrGoes(change) || ids.has(bytesToKey(change.key));
+    if (hasGap || load.isLoading || changes.some(matters)) reloadSoon();
+  });
+  // After a save, the old values would otherwise show again until the change is reported.
+  useEffect(() => unsaved.listen(() => unsaved.value === NO_EDITS && load.reload()), []);
+  return load;
+}
+
+interface PagesProps {
+  readonly page: Page;
+  /** The starts of all pages up to the wanted one, which may still be loading. */
+  readonly trail: readonly Start[];
+  readonly onChange: (trail: readonly Start[]) => void;
+}
+
+function Pages({ page: { offset, rows, count }, trail, onChange }: PagesProps): VNode | null {
+  const isLast = rows.length === count;
+  if (offset === 0 && isLast) return null;
+  const end = offset + rows.length;
+  const before = (limit: number) => trail.filter((start) => start.offset < limit);
+  const next = () => onChange([...before(end), { after: keyOf(rows.at(-1)!), offset: end }]);
+  return (
+    <nav class="row" aria-label="Pages">
+      <Button
+        kind="quiet"
+        icon="chevron-left"
+        label="Previous page"
+        disabled={offset === 0}
+        onClick={() => onChange(before(offset))}
+      />
+      <span class="muted number">
+        {formatNumber(Math.min(offset + 1, end))}–{formatNumber(end)}
+      </span>
+      <Button
+        kind="quiet"
+        icon="chevron-right"
+        label="Next page"
+        disabled={isLast}
+        onClick={next}
+      />
+    </nav>
+  );
+}
+
+interface RowsProps extends Pick<Props, "prefix">, Pick<Page, "rows"> {
+  readonly canWrite: boolean;
+  readonly onOpen: (edit: KeyEdit) => void;
+}
+
+/** Added keys come first on every page, so that a new row is always in sight. */
+function Rows({ prefix, rows, canWrite, onOpen }: RowsProps): VNode {
+  const all = useStore(unsaved);
+  const edits = canWrite ? all : NO_EDITS;
+  const stored = new Map(rows.map((row) => [bytesToKey(keyOf(row)), row]));
+  const added = [...edits]
+    .filter(([id, edit]) => kindOf(edit) === "added" && !stored.has(id))
+    .map(([, { key }]) => key)
+    .filter((key) => startsWith(key, prefix));
+  const keys = [...added.sort(compareBytes), ...rows.map(keyOf)];
+  if (keys.length === 0) return <Empty icon="key" title="No values to show" />;
+  const shared = { from: folderOf(prefix).length, canWrite, onOpen };
+  return (
+    <div class="table sheet">
+      <table aria-label="Keys and values" onKeyDown={moveInColumn}>
+        <thead>
+          <tr>
+            <th scope="col" class="sheet-name">
+              Key
+            </th>
+            <th scope="col">Value</th>
+            <th scope="col" class="sheet-end">
+              <span class="unseen">Actions</span>
+            </th>
+          </tr>
+        </thead>
+        <tbody>
+          {keys.map((key) => {
+            const id = bytesToKey(key);
+            return (
+              <Row
+                key={id}
+                keyBytes={key}
+                stored={stored.get(id)}
+                edit={edits.get(id)}
+                {...shared}
+              />
+            );
+          })}
+        </tbody>
+      </table>
+    </div>
+  );
+}
