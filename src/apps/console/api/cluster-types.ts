@@ -6,6 +6,8 @@ export interface ClusterInfo {
   readonly verdict: "healthy" | "warning" | "critical" | "unknown";
   readonly findings: readonly FindingInfo[];
   readonly unchecked: readonly { readonly what: string; readonly cause: string }[];
+  /** When a backup last read from the cluster, in sentences. Missing if no member was asked. */
+  readonly backup?: { readonly state: "read" | "none" | "unknown"; readonly text: string };
   readonly members: readonly MemberInfo[];
   readonly alarms: readonly { readonly type: string; readonly member: string }[];
 }

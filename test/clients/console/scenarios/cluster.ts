@@ -131,6 +131,9 @@ async function snapshot({ page, goto, expectAccessible, screenshot }: ScenarioCo
   const file = readFileSync(await (await downloaded).path());
   assert.ok(file.includes("shop/workers"));
   assert.deepEqual(file.subarray(-32), hash("sha256", file.subarray(0, -32), "buffer"));
+  await goto("/cluster");
+  await page.getByText(/A snapshot was last read|has sent \d+ snapshot/).waitFor();
+  await screenshot("cluster-backup");
 }
 
 async function withoutRoot({ fixture, newTab, kind }: ScenarioContext) {
@@ -169,6 +172,7 @@ async function findings({ page, goto, client, member, api, expectAccessible, scr
   await page.getByRole("heading", { name: /The database is at \d+% of its quota/ }).waitFor();
   await page.getByRole("heading", { name: "The history has never been compacted" }).waitFor();
   await expectAccessible();
+  await page.getByText("No backup is known").waitFor();
   await screenshot("cluster-findings");
   const words = [`--endpoints=${member.endpoint}`, "--command-timeout=1m", "doctor", "-w", "json"];
   await eventually(async () => {
@@ -204,7 +208,7 @@ async function largeStore({ page, goto, client, member, api, expectAccessible, s
 export const scenarios: Scenarios = {
   "a healthy cluster has no warning, and its charts and busy prefixes show the traffic": health,
   "the view names a leader that was killed, and the next one": leaderKilled,
-  "a snapshot arrives whole": snapshot,
+  "a snapshot arrives whole, and counts as a backup": snapshot,
   "what needs root, or a console that may write, is explained": withoutRoot,
   "the findings are those of quordctl doctor": (scenario) =>
     withOwnMember(scenario, ["--quota-backend-bytes=8000000"], findings),

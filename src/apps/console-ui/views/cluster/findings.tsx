@@ -19,7 +19,7 @@ const LEVELS = {
 } as const;
 
 export function Findings({
-  info: { verdict, findings, unchecked, members },
+  info: { verdict, findings, unchecked, backup, members },
 }: {
   info: ClusterInfo;
 }) {
@@ -40,21 +40,27 @@ export function Findings({
           In scripts: <code>quordctl doctor</code>
         </p>
       </div>
-      {findings.length + unchecked.length > 0 && (
-        <ul>
-          {findings.map((finding, at) => (
-            <Finding key={at} finding={finding} />
-          ))}
-          {unchecked.map(({ what, cause }) => (
-            <li key={what}>
-              <Badge>Not checked</Badge>
-              <p class="muted">
-                <Sentence text={`${what}: ${cause}.`} />
-              </p>
-            </li>
-          ))}
-        </ul>
-      )}
+      <ul>
+        {findings.map((finding, at) => (
+          <Finding key={at} finding={finding} />
+        ))}
+        {unchecked.map(({ what, cause }) => (
+          <li key={what}>
+            <Badge>Not checked</Badge>
+            <p class="muted">
+              <Sentence text={`${what}: ${cause}.`} />
+            </p>
+          </li>
+        ))}
+        {backup && (
+          <li>
+            <Badge tone={backup.state === "none" ? "warning" : "neutral"}>Backup</Badge>
+            <p>
+              <Sentence text={backup.text} />
+            </p>
+          </li>
+        )}
+      </ul>
     </section>
   );
 }
