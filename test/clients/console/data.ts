@@ -161,14 +161,13 @@ export async function putAll(client: Client, count: number, keyOf: (at: number) 
   const txns = Array.from({ length: count / 100 }, (_, txn) =>
     Array.from({ length: 100 }, (_, at) => op.put(keyOf(txn * 100 + at), "v")),
   );
-  await Promise.all(
-    txns.map((puts) =>
+  while (txns.length > 0)
+    await each(txns.splice(0, 100), (puts) =>
       client
         .txn()
         .do(...puts)
         .commit(),
-    ),
-  );
+    );
 }
 
 async function addServices(client: Client): Promise<void> {

@@ -1,4 +1,4 @@
-/** The console's search in values, and its rename, against a real member. */
+/** The console's search in values, its rename and its table, against a real member. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import type { Match, Matches } from "../../../src/apps/console/api/search-types.ts";
@@ -101,4 +101,35 @@ test("a folder is renamed whole or not at all, also beyond one transaction's 128
   assert.equal((await caller.ask(`GET /v1/keys/new/149?rev=${seen + 1}`)).text, "149");
   await lease.revoke();
   assert.deepEqual([await keysOf("old/"), await keysOf("new/")], [0, 149]);
+});
+
+test("a save with a malformed edit names the mistake, and writes none of the edits", async (t) => {
+  const { caller, client } = await opened(t);
+  const good = { keyBase64: btoa("a"), seen: 0, valueBase64: "" };
+  const other = { ...good, keyBase64: btoa("b") };
+  const table = [
+    [null, 400, "edits[1].keyBase64"],
+    [{ ...other, valueBase64: undefined }, 400, "edits[1].valueBase64"],
+    [{ ...other, seen: 1.5 }, 400, "edits[1].seen"],
+    [{ ...other, lease: "x" }, 400, "edits[1].lease"],
+    [good, 400, "duplicate key"],
+    [{ ...other, lease: "7b" }, 409, "the lease of a key has ended"],
+    [{ ...other, seen: 1 }, 409, '"changed":[{"key":"b"}]'],
+  ] as const;
+  for (const [bad, status, message] of table) {
+    const body = JSON.stringify({ edits: [good, bad] });
+    const answer = await caller.ask("POST /api/edits", { body });
+    assert.equal(answer.status, status, answer.text);
+    assert.ok(answer.text.includes(message), answer.text);
+  }
+  assert.equal(await client.get("a"), undefined);
+});
+
+test("a page of large values has fewer rows, and only the start of each value", async (t) => {
+  const { caller, client } = await opened(t);
+  for (const name of "abcdef") await client.put(`big/${name}`, name.repeat(1_000_000));
+  const { rows, count } = JSON.parse((await caller.ask("GET /api/folder?prefix=big/")).text);
+  assert.deepEqual([rows.length, count], [4, 6]);
+  assert.deepEqual([rows[0].value, rows[0].size], ["a".repeat(1024), 1_000_000]);
+  assert.equal(await caller.status("GET /api/folder?prefix=big/&after=a"), 400);
 });

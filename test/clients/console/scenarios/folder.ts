@@ -191,6 +191,9 @@ export const scenarios: Scenarios = {
     await cell(page, name(52)).getByText("live").waitFor();
     assert.equal(await page.locator("tbody tr").count(), 50);
     await screenshot("folder-large");
+    await page.getByLabel("Filter by prefix").fill("00987");
+    await page.getByRole("heading", { name: "10 keys" }).waitFor();
+    await cell(page, name(9870)).waitFor();
     await press(page, "Control+s", "Enter");
     await page.getByText("Saved 2 keys").waitFor();
     const all = page.getByLabel("Choose the source's keys");
@@ -214,6 +217,10 @@ export const scenarios: Scenarios = {
     await store(client, "large/c/", { x: "x".repeat(900_000), y: "y".repeat(900_000) });
     await goto("/compare?from=large/c/&to=large/d/");
     await expectRefusal(/1.8 MB do not fit .* --max-request-bytes/);
+    await press(page, "Escape");
+    await client.delete("large/c/x");
+    await button(page, /to the target/).click();
+    await page.getByText("large/c/x was deleted meanwhile").waitFor();
     assert.deepEqual(await stored(client, "large/d/"), {});
     await client.delete({ prefix: "large/" });
   },

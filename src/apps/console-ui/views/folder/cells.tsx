@@ -14,6 +14,9 @@ export function Name({ bytes }: { bytes: Uint8Array }): VNode {
   return <Text class="mono" value={bytes} charactersMax={CHARACTERS_MAX} />;
 }
 
+/** The NUL also catches protobuf that is mostly text, such as the objects of Kubernetes. */
+export const prefersHex = (value: Uint8Array): boolean => isBinary(value) || value.includes(0);
+
 interface PreviewProps {
   /** The value, or its start. */
   readonly value: Uint8Array;
@@ -25,7 +28,7 @@ interface PreviewProps {
 export function Preview({ value, size, isMasked }: PreviewProps): VNode {
   if (isMasked) return <Mask />;
   if (size === 0) return <i class="muted">empty</i>;
-  if (isBinary(value) || value.includes(0)) return <i class="muted">binary, {formatBytes(size)}</i>;
+  if (prefersHex(value)) return <i class="muted">binary, {formatBytes(size)}</i>;
   const text = bytesToAnyText(value.subarray(0, 4 * CHARACTERS_MAX));
   // A single line keeps its blanks and its line end, since those are often a mistake.
   const line = text.trimEnd().includes("\n") ? text.replaceAll(/\s+/g, " ").trim() : text;
@@ -46,7 +49,7 @@ export function moveInColumn(event: KeyboardEvent): void {
   const step = STEPS[event.key];
   const target = event.target as HTMLElement;
   const cell = target.closest("td");
-  if (step === undefined || cell === null || target.closest("dialog, [type=text]")) return;
+  if (step === undefined || cell === null || target.closest("[type=text]")) return;
   const column = (event.currentTarget as Element).querySelectorAll(
     `td:nth-child(${cell.cellIndex + 1}):not([colspan])`,
   );

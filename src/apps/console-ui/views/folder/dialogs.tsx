@@ -6,7 +6,6 @@ import { Button } from "../../parts/button.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
-import { isBinary } from "../../parts/value-kind.ts";
 import { Problem, useAction } from "../../shell/api.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
 import { bytesOf, hexDraft, problemOf, textDraft } from "../value/draft.ts";
@@ -15,6 +14,7 @@ import { Editor } from "../value/editor.tsx";
 import { KeyField, useTypedKey } from "../value/key-field.tsx";
 import { languageOf } from "../value/syntax.ts";
 import { SchemaVerdict } from "../value/verdict.tsx";
+import { prefersHex } from "./cells.tsx";
 import { type KeyEdit, startOf } from "./edits.ts";
 import { readVersion } from "./requests.ts";
 import { stage, unsaved } from "./unsaved.tsx";
@@ -49,7 +49,7 @@ export function AddDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: ()
 
 export function EditDialog({ edit, onClose }: { edit: KeyEdit; onClose: () => void }): VNode {
   const start = startOf(edit);
-  const first = useMemo(() => (isBinary(start) ? hexDraft : textDraft)(start), []);
+  const first = useMemo(() => (prefersHex(start) ? hexDraft : textDraft)(start), []);
   const language = useMemo(() => languageOf(bytesToAnyText(edit.key), bytesToAnyText(start)), []);
   const [draft, setDraft] = useState(first);
   const problem = useMemo(() => problemOf(draft), [draft]);

@@ -10,7 +10,7 @@ import { looksSecret } from "../../parts/secret-names.ts";
 import { useSecrecy } from "../../parts/secret.tsx";
 import { Loaded } from "../../parts/states.tsx";
 import { visibleText } from "../../parts/text.tsx";
-import { useLoad } from "../../shell/api.ts";
+import { Problem, useLoad } from "../../shell/api.ts";
 import { href, keyOf, valueOf } from "../../shell/bytes.ts";
 import { useSession } from "../../shell/session.ts";
 import { moveInColumn, Name, Preview } from "./cells.tsx";
@@ -30,11 +30,15 @@ const idOf = ({ name }: Difference): string => bytesToKey(keyOf(name));
 
 /** The edit that makes the target's key equal to the source's. */
 export async function copyOf(difference: Difference, comparison: Comparison): Promise<KeyEdit> {
-  const [{ value }, base] = await Promise.all([
+  const [{ value, lease }, base] = await Promise.all([
     versionOf(difference.from),
     versionOf(difference.to),
   ]);
-  return { ...keysOf(difference, comparison), base, value };
+  const { source, key } = keysOf(difference, comparison);
+  // A long value is read again. If its key is gone by now, the copy must not become a deletion.
+  if (difference.from && value === undefined)
+    throw new Problem(409, `${visibleText(source)} was deleted meanwhile. Compare again.`);
+  return { key, base, value, source: { key: source, hasLease: lease !== undefined } };
 }
 
 function keysOf(

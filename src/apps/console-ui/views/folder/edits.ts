@@ -26,7 +26,7 @@ export interface KeyEdit {
   /** Undefined deletes the key. */
   readonly value: Uint8Array | undefined;
   /** The key from which the value is copied. */
-  readonly source?: Uint8Array;
+  readonly source?: { readonly key: Uint8Array; readonly hasLease: boolean };
   /** What somebody else has stored since `base`. The user must choose a side before a save. */
   readonly theirs?: Version | undefined;
 }

@@ -1,7 +1,12 @@
 /** The keys of a folder and of its subfolders with their values, one page at a time. */
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { bytesToKey, compareBytes } from "../../../../common/base/index.ts";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import {
+  anyTextToBytes,
+  bytesToKey,
+  compareBytes,
+  concatBytes,
+} from "../../../../common/base/index.ts";
 import type { FolderPage } from "../../../console/api/folder/types.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
 import { counted, formatNumber } from "../../parts/bytes.tsx";
@@ -38,7 +43,9 @@ type Page = FolderPage & Pick<Start, "offset">;
 export function FolderTable({ prefix, rev }: Props): VNode {
   const canWrite = !useSession().isReadOnly && rev === undefined;
   const [trail, setTrail] = useState<readonly Start[]>([{ offset: 0 }]);
-  const load = usePage({ prefix, rev }, trail.at(-1)!);
+  const [filter, setFilter] = useState("");
+  const filtered = useMemo(() => concatBytes([prefix, anyTextToBytes(filter)]), [filter]);
+  const load = usePage({ prefix: filtered, rev }, trail.at(-1)!);
   const [isAdding, setAdding] = useState(false);
   const [opened, setOpened] = useState<KeyEdit | undefined>(undefined);
   const page = load.data;
@@ -54,7 +61,18 @@ export function FolderTable({ prefix, rev }: Props): VNode {
       <div class="folder-bar">
         <h2>{page ? counted(page.offset + page.count, "key") : "Keys"}</h2>
         {page && <Pages page={page} trail={trail} onChange={setTrail} />}
-        <span class="grow" />
+        <input
+          class="folder-filter"
+          aria-label="Filter by prefix"
+          placeholder="Filter by prefix"
+          autocapitalize="off"
+          spellcheck={false}
+          value={filter}
+          onInput={(event) => {
+            setFilter(event.currentTarget.value);
+            setTrail(trail.slice(0, 1));
+          }}
+        />
         {prefix.length > 0 && rev === undefined && (
           <LinkButton icon="swap" href={href("/compare", { from: prefix })}>
             Compare with…
@@ -82,7 +100,7 @@ function usePage({ prefix, rev }: Props, { after, offset }: Start): Load<Page> {
     ...(await getJson<FolderPage>("/api/folder", { prefix, rev, after }, signal)),
     offset,
   });
-  const load = useLastLoaded(useLoad(read, [after]));
+  const load = useLastLoaded(useLoad(read, [prefix, after]));
   const reloadSoon = useThrottled(load.reload, RELOAD_MS);
   useLive(rev === undefined ? prefix : undefined, ({ changes, hasGap }) => {
     const ids = new Set(load.data?.rows.map((row) => bytesToKey(keyOf(row))));
