@@ -166,7 +166,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports:
         "base timers command-line points proto sockets tls key-files policy core recipes history transfer directory doctor policies archive console-loader keys changes quordutl",
-      folders: "printers top replace program rollback commands",
+      folders: "printers people top replace program rollback commands",
     },
   },
 };

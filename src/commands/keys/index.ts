@@ -3,5 +3,6 @@
  * and `json.ts` writes messages as etcd's client does. Short commands load this module, so it is
  * small.
  */
+export { folderHint, folderMeant, singleKey } from "./folder-hint.ts";
 export { messageJson } from "./json.ts";
 export { keyRange, type RangeFlags } from "./key-range.ts";

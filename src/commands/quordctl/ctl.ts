@@ -22,9 +22,10 @@ import type {
 } from "../../client/core/index.ts";
 import { applyEnvironment } from "./environment.ts";
 import { type GlobalFlags, globalFlags } from "./global-flags.ts";
-import { logLine } from "./log-line.ts";
+import { type LogEntry, logLine } from "./log-line.ts";
 import { LineReader } from "./line-reader.ts";
 import { askPassword } from "./password.ts";
+import type { Narrator } from "./people/narrator.ts";
 import { AnswerLines } from "./printers/fields.ts";
 import type { AnswerView } from "./printers/view.ts";
 
@@ -82,6 +83,8 @@ export class Ctl {
    * another program. Prompts then go to standard error.
    */
   isOutputData = false;
+  /** Set if a person reads standard error. */
+  narrator: Narrator | undefined;
   #lines: LineReader | undefined;
   /** Passwords that the user has typed, by their prompts. */
   readonly #asked = new Map<string, Promise<string>>();
@@ -115,11 +118,24 @@ export class Ctl {
   }
 
   out(text: string | Uint8Array): void {
+    this.narrator?.noteOutput();
     this.io.stdout.write(text);
   }
 
   err(text: string): void {
     this.io.stderr.write(text);
+  }
+
+  /** Writes a line of etcdctl's log or, for a person, the line's advice. */
+  log(entry: LogEntry): void {
+    if (this.narrator === undefined) return this.err(logLine(entry));
+    if (entry.advice)
+      this.narrator.say(entry.level === "fatal" ? "Error" : "Warning", entry.advice);
+  }
+
+  /** Whether a person reads the result, too. A script that captures it gets no notes on it. */
+  get isResultSeen(): boolean {
+    return this.narrator !== undefined && this.io.stdout.isTTY === true;
   }
 
   /** The output for prompts: standard error if a program may be reading standard output. */
@@ -153,6 +169,7 @@ export class Ctl {
 
   /** Shows the progress of work. `total` is in bytes, unless `show` turns amounts into text. */
   progress(what: string, total: number, show?: (amount: number) => string): Progress {
+    this.narrator?.noteProgress();
     return new Progress({ out: this.io.stderr, format: this.format, what, total, show });
   }
 
@@ -160,7 +177,7 @@ export class Ctl {
   configure(): void {
     if (this.#configured) return;
     this.#configured = true;
-    const log = (line: string) => this.err(line);
+    const log = (entry: LogEntry): void => this.log(entry);
     applyEnvironment(this.#flagSet, this.env, { watch: this.#watch, log });
     if (this.flags.debug) this.#listFlags();
     for (const flag of ["certs", "cert", "key", "cacert"] as const) {
@@ -217,10 +234,12 @@ export class Ctl {
       throw new Exit(status, "etcdclient: no available endpoints");
     }
     const report = failureReport(targets[0]!, options.logger ?? "etcd-client");
+    const observer = this.narrator && new (await import("./people/observer.ts")).Observer();
+    const open = observer?.dial.bind(observer) ?? dial;
     let hasMissedLeader = false;
     const client = new Client({
       endpoints: targets,
-      dial: async (endpoint, limits) => dial(endpoint, { ...limits, tls: await tls?.fresh() }),
+      dial: async (endpoint, limits) => open(endpoint, { ...limits, tls: await tls?.fresh() }),
       ...credentials,
       ...this.#limits(status),
       tls: undefined,
@@ -229,9 +248,11 @@ export class Ctl {
       onFailedAttempt: (failed) => {
         const waits = options.waitsForLeader === true && failed.error.is("noLeader");
         hasMissedLeader ||= waits;
-        if (!options.isQuiet && !(waits && failed.attempt > 0)) this.err(report(failed));
+        if (this.narrator) this.narrator.noteError(failed.error.withCode);
+        else if (!options.isQuiet && !(waits && failed.attempt > 0)) this.err(report(failed));
       },
     });
+    if (observer) this.narrator?.follow(client, observer);
     const deadline = Deadline.within(client.dialTimeoutMs);
     try {
       if (options.signsInLater !== true) await client.authenticate(deadline);

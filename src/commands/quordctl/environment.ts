@@ -3,10 +3,11 @@ import {
   EXIT,
   type FlagSet,
   GoTextError,
+  nearestNames,
   variableOf,
 } from "../../common/command-line/index.ts";
 import { globalFlags } from "./global-flags.ts";
-import { type LogEntry, logLine } from "./log-line.ts";
+import type { LogEntry } from "./log-line.ts";
 
 const PREFIX = "ETCDCTL_";
 /** Only the command `watch` reads these. Other commands report them as unknown variables. */
@@ -20,7 +21,7 @@ const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 export function applyEnvironment(
   flags: FlagSet,
   env: NodeJS.ProcessEnv,
-  options: { readonly watch: boolean; readonly log: (line: string) => void },
+  options: { readonly watch: boolean; readonly log: (entry: LogEntry) => void },
 ): void {
   const used = new Set(options.watch ? WATCH_VARIABLES : []);
   const shadowed = new Set<string>();
@@ -33,7 +34,7 @@ export function applyEnvironment(
       setOrIgnore(flags, name, value);
     }
   }
-  const log = (entry: LogEntry) => options.log(logLine(entry));
+  const { log } = options;
   for (const variable of Object.keys(env)) {
     if (used.has(variable)) continue;
     if (shadowed.has(variable)) {
@@ -52,12 +53,20 @@ function setOrIgnore(flags: FlagSet, name: string, value: string): void {
   }
 }
 
+const flagOf = (variable: string): string =>
+  variable.slice(PREFIX.length).toLowerCase().replaceAll("_", "-");
+
 const SHADOWED = (variable: string): LogEntry => ({
   level: "fatal",
   caller: "flags/flag.go:86",
   msg:
     "conflicting environment variable is shadowed by corresponding command-line flag (either " +
     "unset environment variable or disable flag))",
+  advice: [
+    `Both the flag --${flagOf(variable)} and the variable ${variable} are set.`,
+    "Leave the flag out, or remove the variable:",
+    `$ unset ${variable}`,
+  ],
   fields: { "environment-variable": variable },
 });
 
@@ -66,5 +75,11 @@ const UNRECOGNIZED = (variable: string): LogEntry => ({
   level: "warn",
   caller: "flags/flag.go:94",
   msg: "unrecognized environment variable",
+  advice: [
+    `The variable ${variable} has no effect.`,
+    ...nearestNames(flagOf(variable), Object.keys(globalFlags))
+      .map(variableOf)
+      .map((near) => (near === variable ? "It is empty." : `Did you mean ${near}?`)),
+  ],
   fields: { "environment-variable": variable },
 });

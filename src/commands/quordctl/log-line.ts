@@ -1,3 +1,5 @@
+import type { Advice } from "../../common/command-line/index.ts";
+
 /** One line of the client's log, in the format of etcd's Go client, which tools read. */
 export interface LogEntry {
   readonly level: "info" | "warn" | "error" | "fatal";
@@ -6,6 +8,8 @@ export interface LogEntry {
   readonly caller: string;
   readonly msg: string;
   readonly fields?: Readonly<Record<string, unknown>>;
+  /** What a person is told in place of the line. Without it, a person is told nothing. */
+  readonly advice?: Advice;
 }
 
 export function logLine({ level, logger, caller, msg, fields }: LogEntry): string {

@@ -1,13 +1,18 @@
 import {
+  adviceText,
   calledName,
+  type Failure,
+  hasWriteOut,
   helpCommand,
   type Io,
+  isPersonReading,
   nameOf,
   type Program,
   rawArgs,
   rawEnv,
   runIfMain,
   runProgram,
+  usageAdvice,
 } from "../../common/command-line/index.ts";
 import { commands, groups, OTHERS } from "./commands.ts";
 import type { Ctl } from "./ctl.ts";
@@ -23,6 +28,8 @@ export async function main(
   io: Io,
 ): Promise<number> {
   const name = calledName(env, "quordctl");
+  const hasFormat = hasWriteOut(argv) || Boolean(env["ETCDCTL_WRITE_OUT"]);
+  const isForPerson = (): boolean => isPersonReading({ out: io.stderr, env, hasFormat });
   let ctl: Ctl | undefined;
   const program: Program<Ctl> = {
     root: {
@@ -43,8 +50,16 @@ quordctl get greeting`,
     context: async (flags, path) => {
       const { Ctl } = await import("./ctl.ts");
       ctl = new Ctl(flags, rawEnv(env), io, { watch: nameOf(path.at(-1)!) === "watch" });
+      if (isForPerson()) {
+        const { Narrator } = await import("./people/narrator.ts");
+        ctl.narrator = new Narrator(ctl, path.slice(1).map(nameOf).join(" "), flags);
+        ctl.narrator.prompt();
+      }
       return ctl;
     },
+    explain: async (failure) =>
+      isForPerson() &&
+      ((await ctl?.narrator?.explain(failure.message)) || explainUsage(failure, env, io)),
     out: (text) => io.stdout.write(text),
     err: (text) => io.stderr.write(text),
   };
@@ -53,6 +68,17 @@ quordctl get greeting`,
   } finally {
     ctl?.close();
   }
+}
+
+async function explainUsage(failure: Failure, env: NodeJS.ProcessEnv, io: Io): Promise<boolean> {
+  if (failure.message === "" && failure.unknownWord === undefined) return false;
+  const { HABITS } = await import("./people/habits.ts");
+  // `snapshot restore` and `snapshot status` are quordutl's commands, with its errors.
+  const isOnFiles = failure.path.map(nameOf)[1] === "snapshot";
+  const utl = isOnFiles ? await import("../quordutl/index.ts") : undefined;
+  const advice = utl?.fileAdvice(failure.message) ?? usageAdvice(failure, "quordctl", HABITS);
+  io.stderr.write(adviceText("Error", advice, { out: io.stderr, env }));
+  return true;
 }
 
 void runIfMain(import.meta.filename, main, rawArgs(process.argv.slice(2)));

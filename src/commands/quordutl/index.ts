@@ -2,6 +2,7 @@
  * quordutl works on backups and on the files of a stopped member. It begins in `main.ts`; quordctl
  * reuses two of its commands, and its code for reading a backup.
  */
+export { fileAdvice } from "./advice.ts";
 export { restore, statusOf35 } from "./commands/snapshot.ts";
 export { globalFlags, Utl } from "./utl.ts";
 

@@ -1,15 +1,24 @@
+import { after } from "../../common/timers/index.ts";
 import {
+  adviceText,
   calledName,
   type FlagValues,
+  hasWriteOut,
   helpCommand,
   type Io,
+  isPersonReading,
   lazy,
   type Program,
   rawArgs,
   runIfMain,
   runProgram,
+  usageAdvice,
 } from "../../common/command-line/index.ts";
+import { fileAdvice, HABITS } from "./advice.ts";
 import { globalFlags, Utl } from "./utl.ts";
+
+/** A person is told of work that has been silent for this long. */
+const QUIET_MS = 1_500;
 
 /**
  * `quordutl`: works on a member's files while the member is not running, as etcdutl does. Returns
@@ -17,6 +26,7 @@ import { globalFlags, Utl } from "./utl.ts";
  */
 export function main(argv: readonly string[], env: NodeJS.ProcessEnv, io: Io): Promise<number> {
   const name = calledName(env, "quordutl");
+  const isForPerson = isPersonReading({ out: io.stderr, env, hasFormat: hasWriteOut(argv) });
   const program: Program<Utl> = {
     root: {
       use: name,
@@ -62,7 +72,17 @@ quordutl snapshot status backup.db`,
     rootFlagsShown: true,
     helpFooter: "",
     repeatsUsageErrors: true,
-    context: (flags) => new Utl(flags.values as FlagValues<typeof globalFlags>, io, env),
+    context: (flags) => {
+      const utl = new Utl(flags.values as FlagValues<typeof globalFlags>, io, env, { isForPerson });
+      after(QUIET_MS, () => utl.noteSlowWork()).unref();
+      return utl;
+    },
+    explain: async (failure) => {
+      if (!isForPerson || (failure.message === "" && !failure.unknownWord)) return false;
+      const advice = fileAdvice(failure.message) ?? usageAdvice(failure, "quordutl", HABITS);
+      io.stderr.write(adviceText("Error", advice, { out: io.stderr, env }));
+      return true;
+    },
     out: (text) => io.stdout.write(text),
     err: (text) => io.stderr.write(text),
   };

@@ -1,4 +1,6 @@
 import {
+  type Advice,
+  adviceText,
   durationFlag,
   EXIT,
   Exit,
@@ -10,9 +12,11 @@ import {
   offering,
   Progress,
   render,
+  type Severity,
   stringFlag,
   type View,
 } from "../../common/command-line/index.ts";
+import { logAdvice } from "./advice.ts";
 
 type Level = "info" | "warn" | "error";
 
@@ -30,23 +34,44 @@ export class Utl {
   readonly flags: FlagValues<typeof globalFlags>;
   readonly env: NodeJS.ProcessEnv;
   readonly #io: Io;
+  readonly #isForPerson: boolean;
+  /** Whether the command has neither printed anything nor begun to show progress. */
+  #isSilent = true;
 
-  constructor(flags: FlagValues<typeof globalFlags>, io: Io, env: NodeJS.ProcessEnv = {}) {
+  constructor(
+    flags: FlagValues<typeof globalFlags>,
+    io: Io,
+    env: NodeJS.ProcessEnv = {},
+    { isForPerson } = { isForPerson: false },
+  ) {
     this.flags = flags;
     this.env = env;
     this.#io = io;
+    this.#isForPerson = isForPerson;
   }
 
   get #format(): Format {
     return this.flags["write-out"] as Format;
   }
 
-  out(text: string): void {
+  out(text: string | Uint8Array): void {
+    this.#isSilent = false;
     this.#io.stdout.write(text);
   }
 
   err(text: string): void {
+    this.#isSilent = false;
     this.#io.stderr.write(text);
+  }
+
+  /** Tells a person that the command is at work, unless it has shown that by itself. */
+  noteSlowWork(): void {
+    if (!this.#isForPerson || !this.#isSilent) return;
+    this.#say("Note", ["Still reading the files. Large or remote ones take a while."]);
+  }
+
+  #say(severity: Severity, advice: Advice): void {
+    this.err(adviceText(severity, advice, { out: this.#io.stderr, env: this.env }));
   }
 
   /**
@@ -72,7 +97,7 @@ export class Utl {
   }
 
   show(view: View): void {
-    this.#io.stdout.write(render(view, this.#format, (page) => new FieldLines(page)));
+    this.out(render(view, this.#format, (page) => new FieldLines(page)));
   }
 
   /** Writes a line of the log. `caller` is the place in etcdutl that writes the same line. */
@@ -94,6 +119,11 @@ export class Utl {
     msg: string,
     fields: Readonly<Record<string, unknown>> | undefined,
   ): void {
+    if (this.#isForPerson) {
+      const advice = logAdvice(msg, fields);
+      if (advice !== undefined) this.#say(level === "info" ? "Note" : "Warning", advice);
+      return;
+    }
     const parts = [localTime(), level, caller, msg];
     if (fields !== undefined) parts.push(spaced(fields));
     this.#io.stderr.write(`${parts.join("\t")}\n`);
@@ -101,6 +131,7 @@ export class Utl {
 
   /** Shows the progress of work; `total` is in bytes. */
   progress(what: string, total: number): Progress {
+    this.#isSilent = false;
     return new Progress({ out: this.#io.stderr, format: this.#format, what, total });
   }
 
@@ -109,6 +140,7 @@ export class Utl {
    * standard error is not a terminal.
    */
   longProgress(what: string, total?: number, show?: (amount: number) => string): Progress {
+    this.#isSilent = false;
     const out = this.#io.stderr;
     return new Progress({ out, format: this.#format, what, total, show, isLogged: true });
   }

@@ -94,12 +94,27 @@ export function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);
 }
 
+/** Why a command line was refused, or its command has failed. */
+export interface Failure {
+  readonly path: Path<never>;
+  readonly argv: readonly string[];
+  /** The error in the words of etcd's tools. It is empty if the command has printed its own. */
+  readonly message: string;
+  readonly status: number;
+  /** Whether the command line could not be read. */
+  readonly isUsage?: boolean;
+  /** The word that stands where a command of `path` is expected. */
+  readonly unknownWord?: string | undefined;
+}
+
 export interface Program<C> extends HelpStyle {
   readonly root: Command<C>;
   /** Repeats the reason after the usage text, when a command line cannot be read. */
   readonly repeatsUsageErrors: boolean;
   /** Makes the context of a command that is about to run. */
   context(flags: FlagSet, path: readonly Command<C>[]): Promise<C> | C;
+  /** Explains a failure if a person is reading. After false, it is printed as by etcd's tools. */
+  explain?(failure: Failure): Promise<boolean>;
   out(text: string): void;
   err(text: string): void;
 }
@@ -137,30 +152,44 @@ export async function runProgram<C>(program: Program<C>, argv: readonly string[]
   }
   const { path, rest } = await find([program.root], argv);
   const unknown = unknownCommand(path, rest);
+  const explains = async (failure: Omit<Failure, "path" | "argv">): Promise<boolean> =>
+    (await program.explain?.({ path, argv, ...failure })) === true;
   if (unknown !== undefined) {
+    const unknownWord = rest[firstArgument(rest, flagsOf(path))]!;
+    if (await explains({ message: unknown, status: EXIT.error, unknownWord })) return EXIT.error;
     return refuse(program, unknown, `Run '${nameOf(program.root)} --help' for usage.`);
   }
   const flags = new FlagSet(flagsOf(path));
   const command = path.at(-1)!;
+  const strayWord = (): string | undefined =>
+    command.run || flags.values.help ? undefined : flags.args[0];
   try {
     flags.parse(rest);
+    // etcd's tools answer an unknown subcommand with the group's help, and with the status 0.
+    const unknownWord = strayWord();
+    if (unknownWord && (await explains({ message: "", status: EXIT.ok, unknownWord })))
+      return EXIT.ok;
     if (flags.values.help === true || command.run === undefined) return showHelp(program, path);
     flags.checkRequired();
     const context = await program.context(flags, path);
     await command.run({ args: flags.args, context, argv }, flags.values);
     return EXIT.ok;
   } catch (error) {
-    if (error instanceof UsageError) {
-      return refuse(program, error.message, usageText(path, program));
-    }
-    if ((error as NodeJS.ErrnoException).syscall !== undefined) {
-      program.err(`Error: ${systemErrorText(error as Error)}\n`);
-      return EXIT.error;
-    }
-    if (!(error instanceof Exit)) throw error;
-    if (error.message !== "") program.err(`Error: ${error.message}\n`);
-    return error.status;
+    const failure = failureOf(error);
+    if (await explains({ ...failure, unknownWord: strayWord() })) return failure.status;
+    if (failure.isUsage) return refuse(program, failure.message, usageText(path, program));
+    if (failure.message !== "") program.err(`Error: ${failure.message}\n`);
+    return failure.status;
   }
+}
+
+/** Throws the error again if it is a bug. */
+function failureOf(error: unknown): Omit<Failure, "path" | "argv"> {
+  if (error instanceof UsageError)
+    return { message: error.message, status: EXIT.error, isUsage: true };
+  if (error instanceof Exit) return { message: error.message, status: error.status };
+  if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+  return { message: systemErrorText(error as Error), status: EXIT.error };
 }
 
 function refuse<C>(program: Program<C>, reason: string, hint: string): number {

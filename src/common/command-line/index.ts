@@ -12,6 +12,7 @@ export {
   command,
   EXIT,
   Exit,
+  type Failure,
   findCommand,
   flagsOf,
   helpCommand,
@@ -61,8 +62,10 @@ export {
   userEnvironment,
 } from "./launched.ts";
 export { Page } from "./page.ts";
-export { type Colors, colorsOf, isPersonReading } from "./people/audience.ts";
+export { type Advice, adviceText, type Severity } from "./people/advice.ts";
+export { type Colors, colorsOf, hasWriteOut, isPersonReading } from "./people/audience.ts";
 export { COMMAND_NAMES, nearestNames, suggestCommands } from "./people/suggestions.ts";
+export { type Habits, usageAdvice } from "./people/usage-advice.ts";
 export { Progress } from "./progress.ts";
 export { argBytes, bytesAsText, rawArgs, rawEnv } from "./raw-args.ts";
 export { shellWord } from "./shell-word.ts";

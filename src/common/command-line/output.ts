@@ -31,7 +31,7 @@ export class Descriptor implements Output {
   }
 
   get isTTY(): boolean {
-    return this.#nodeStream().isTTY === true;
+    return process.getBuiltinModule("node:tty").isatty(this.#fd);
   }
 
   get columns(): number {

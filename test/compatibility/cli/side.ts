@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isRunnable } from "../../lib/cpu.ts";
 import { endWithUs, freshDir, type Member } from "../../lib/processes.ts";
-import { atTerminal, textOfTerminal } from "../../lib/terminal.ts";
+import { atTerminal, textOfTerminal, underName } from "../../lib/terminal.ts";
 import { candidateNames, helpOutline } from "./help-outline.ts";
 
 /** Lines of help and of completion with the commands and flags that only quord's tools have. */
@@ -197,7 +197,9 @@ export class Side {
     const env = { ...process.env, CTL, ...entry.env };
     const words = this.#words(line);
     const [program, args] =
-      terminal === true ? atTerminal(this.#program, words) : [this.#program, words];
+      terminal === true
+        ? atTerminal(underName("etcdctl", this.#program), words)
+        : [this.#program, words];
     const child = spawn(program, args, { env });
     endWithUs(child);
     const shown = { stdout: "", stderr: "" };

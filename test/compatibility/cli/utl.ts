@@ -10,7 +10,7 @@ import { cpSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from
 import { join } from "node:path";
 import { ROOT, utlProgram } from "../../lib/binaries.ts";
 import { endWithUs, freshDir } from "../../lib/processes.ts";
-import { atTerminal, textOfTerminal } from "../../lib/terminal.ts";
+import { atTerminal, textOfTerminal, underName } from "../../lib/terminal.ts";
 import { comparable, type Shown } from "./side.ts";
 import { UTL_SCENARIOS, type UtlLine } from "./utl-lines.ts";
 
@@ -55,7 +55,8 @@ async function run(program: string, dir: string, entry: UtlLine): Promise<Shown>
   const words = (line.match(/'[^']*'|\S+/g) ?? []).map((word) =>
     word.replaceAll("{dir}", dir).replace(/^'(.*)'$/s, "$1"),
   );
-  const [command, args] = terminal === true ? atTerminal(program, words) : [program, words];
+  const [command, args] =
+    terminal === true ? atTerminal(underName("etcdutl", program), words) : [program, words];
   const child = spawn(command, args, { stdio: ["ignore", "pipe", "pipe"] });
   endWithUs(child);
   const shown = { stdout: "", stderr: "" };

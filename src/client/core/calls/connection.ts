@@ -20,6 +20,8 @@ export interface ClientConnection {
    * alive. Probes are sent only if `DialOptions.silenceMs` is set.
    */
   readonly isSuspect?: boolean;
+  /** True while a unary call waits for its answer. */
+  readonly isWaiting?: boolean;
   readonly peer: ConnectionInfo;
   close(): void;
   /** Closes the connection after its last call has ended. */

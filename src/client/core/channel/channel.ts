@@ -123,6 +123,10 @@ export class Channel implements ClientConnection {
     return !this.#grpc.http.canOpen;
   }
 
+  get isWaiting(): boolean {
+    return this.#unaryCalls > 0;
+  }
+
   get isSuspect(): boolean {
     return this.#silence?.isSuspect ?? false;
   }

@@ -23,6 +23,7 @@ quordctl auth enable`,
     const deadline = await commandDeadline(ctl);
     await enableWithRoot(await ctl.connect(), deadline);
     ctl.out("Authentication Enabled\n");
+    ctl.narrator?.say("Note", ["From now on, commands need a user, such as --user root."]);
   },
 });
 

@@ -32,13 +32,17 @@ quordctl del greeting`,
     const request = await deleteRequest(args, flags, ctl);
     const deadline = await commandDeadline(ctl);
     const { kv } = await import("../../../client/core/index.ts");
-    const answer = await callOrExit(await ctl.connect(), kv.deleteRange, request, { deadline });
+    const client = await ctl.connect();
+    const answer = await callOrExit(client, kv.deleteRange, request, { deadline });
     ctl.show(
       messageView(api.DeleteRangeResponse, answer, {
         simple: (page) => deleteLines(page, answer, { hex: ctl.flags.hex }),
         fields: (lines) => deleteFields(lines, answer),
       }),
     );
+    if (!ctl.isResultSeen) return;
+    const { hintAtKeys } = await import("../people/folder-hint.ts");
+    await hintAtKeys(ctl, client, request, answer.deleted);
   },
 });
 

@@ -6,6 +6,7 @@ import { changedKeys, changedPairs, kindOf } from "../../../client/history/index
 import { keyRange } from "../../keys/index.ts";
 import { changeView, pointOf } from "../../changes/index.ts";
 import { badArgs, define } from "../define.ts";
+import { hintAtFolder, keysAt } from "../people/folder-hint.ts";
 import { revisionOf } from "../points.ts";
 import { diffFolders, isFolder } from "./diff-folders.ts";
 import { reader } from "./stored-keys.ts";
@@ -62,6 +63,8 @@ quordctl diff staging/ production/`,
     }
     const sums = Object.entries(counts).map(([kind, count]) => `${count} ${kind}`);
     if (ctl.format === "simple") ctl.err(`Revisions ${from}..${to}: ${sums.join(", ")}\n`);
+    const isEmpty = Object.values(counts).every((count) => count === 0);
+    await hintAtFolder(ctl, { range, isEmpty, finds: keysAt(ctl, client, from, to) });
   },
 });
 

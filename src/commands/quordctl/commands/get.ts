@@ -77,6 +77,10 @@ quordctl get greeting --human`,
     if (flags["print-value-only"] && ctl.format !== "simple") {
       badArgs("print-value-only is only for `--write-out=simple`");
     }
+    if (ctl.isResultSeen || flags.human || findRevision) {
+      const { hintAtKeys } = await import("../people/folder-hint.ts");
+      await hintAtKeys(ctl, client, request, answer.count);
+    }
     if (!flags.human) return showRange(ctl, answer, { valueOnly: flags["print-value-only"] });
     const { showHuman } = await import("./get-human.ts");
     await showHuman(ctl, client, answer, flags);

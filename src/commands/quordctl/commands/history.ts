@@ -16,6 +16,7 @@ import {
 } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { define } from "../define.ts";
+import { hintAtFolder } from "../people/folder-hint.ts";
 import { historyOf, reasonOf, revisionOf } from "../points.ts";
 
 const NO_TIMES = "Times and authors are unknown: the server is etcd, or an older quord.\n";
@@ -71,9 +72,19 @@ async function showHistory(ctl: Ctl, source: Source, query: ChangesQuery): Promi
   }
   const { cursor, compactRevision } = last!;
   if (count === 0 && ctl.format === "simple") ctl.err("No change was found.\n");
+  const finds = (range: ChangesQuery["range"]): Promise<boolean> =>
+    hasChanges(source, { ...query, range });
+  await hintAtFolder(ctl, { range: query.range, isEmpty: count === 0, finds });
   if (cursor !== undefined) return;
   const compactedMs = () => timeOf(source, compactRevision);
   const note = await compactionNote(query.since, compactRevision, compactedMs);
   if (note !== undefined)
     ctl.err(`${note}\nA backup may have the other changes: see "quordutl backup history".\n`);
+}
+
+async function hasChanges(source: Source, query: ChangesQuery): Promise<boolean> {
+  for await (const page of changePages(source, { ...query, limit: 1, keysOnly: true })) {
+    if (page.changes.length > 0) return true;
+  }
+  return false;
 }

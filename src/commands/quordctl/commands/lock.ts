@@ -1,3 +1,4 @@
+import { after } from "../../../common/timers/index.ts";
 import {
   argBytes,
   bytesAsText,
@@ -12,11 +13,13 @@ import { runChild } from "../child.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define, orExit } from "../define.ts";
 import { aborted, interrupts } from "../interrupts.ts";
-import { logLine } from "../log-line.ts";
 import { showRange } from "../printers/range.ts";
 
 /** The TTL of a session if the given one is not positive. */
 const TTL_SECONDS = 60;
+
+/** A person is told of a wait for the lock that lasts this long. */
+const QUIET_MS = 1_500;
 
 export const lock = define({
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
@@ -41,7 +44,10 @@ quordctl lock backup -- sh -c 'echo "holding $ETCD_LOCK_KEY"'`,
     const session = await orExit(() => Session.open(client, ttlOf(ctl, flags.ttl)));
     const signal = interrupts();
     const mutex = new Mutex(session, argBytes(args[0]!));
-    const revision = await lockOrExit(mutex, signal);
+    const waiting = after(QUIET_MS, () =>
+      ctl.narrator?.say("Note", ["Waiting until the lock is free. Ctrl-C gives up."]),
+    );
+    const revision = await lockOrExit(mutex, signal).finally(() => waiting.stop());
     const command = args.slice(1);
     if (command.length > 0) return runLocked(mutex, revision, command);
     await holdUntil(ctl, client, session, mutex, signal);
@@ -63,15 +69,14 @@ export async function lockOrExit(mutex: Mutex, signal: AbortSignal): Promise<num
 
 function ttlOf(ctl: Ctl, ttl: number): number {
   if (ttl > 0) return ttl;
-  ctl.err(
-    logLine({
-      level: "warn",
-      logger: "etcd-client",
-      caller: "concurrency/session.go:133",
-      msg: "WithTTL(): TTL should be > 0, preserving current TTL",
-      fields: { "current-session-ttl": TTL_SECONDS },
-    }),
-  );
+  ctl.log({
+    level: "warn",
+    logger: "etcd-client",
+    caller: "concurrency/session.go:133",
+    msg: "WithTTL(): TTL should be > 0, preserving current TTL",
+    fields: { "current-session-ttl": TTL_SECONDS },
+    advice: [`--ttl must be above 0, so the lock uses ${TTL_SECONDS} seconds.`],
+  });
   return TTL_SECONDS;
 }
 

@@ -8,6 +8,7 @@ import {
 import { keyRange } from "../../keys/index.ts";
 import { pointOf } from "../../changes/index.ts";
 import { badArgs, define, refuseEmpty } from "../define.ts";
+import { keysAt } from "../people/folder-hint.ts";
 import { historyOf, revisionOf } from "../points.ts";
 import { BACKUP_FLAGS } from "../rollback/backup-flags.ts";
 import { Dialogue } from "../rollback/dialogue.ts";
@@ -64,7 +65,9 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     const source = historyOf(ctl, client);
     const to = await revisionOf(ctl, client, point, resolveTarget);
     const preview = await previewRollback(source, { range, to }).catch(refuse);
-    if (!(await dialogue.show(preview, rollbackChanges(source, preview)).catch(refuse))) return;
+    const goesOn = await dialogue.show(preview, rollbackChanges(source, preview)).catch(refuse);
+    await dialogue.hint(preview, { range, finds: keysAt(ctl, client, to, preview.seen) });
+    if (!goesOn) return;
     await dialogue.confirm(preview);
     await dialogue.finish(preview, await rollBack(source, preview).catch(explain));
   },

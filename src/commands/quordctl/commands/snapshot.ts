@@ -11,7 +11,7 @@ import type { api } from "../../../wire/proto/index.ts";
 import type { Client, Deadline, MessageStream } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define, defineSub } from "../define.ts";
-import { type LogEntry, logLine } from "../log-line.ts";
+import type { LogEntry } from "../log-line.ts";
 
 const SHA256_BYTES = 32;
 const SECTOR_BYTES = 512;
@@ -200,7 +200,7 @@ class Download {
 
   #log(entry: Omit<LogEntry, "level"> & { readonly level?: LogEntry["level"] }): void {
     this.#progress?.clear();
-    this.#ctl.err(logLine({ level: "info", ...entry }));
+    this.#ctl.log({ level: "info", ...entry });
   }
 }
 
@@ -225,6 +225,8 @@ function borrowed(name: string, exported: "restore" | "statusOf35", short: strin
         const utl = new Utl(
           { timeout: globalFlags.timeout.fallback, "write-out": ctl.format },
           ctl.io,
+          ctl.env,
+          { isForPerson: ctl.narrator !== undefined },
         );
         return run!({ ...call, context: utl }, flags);
       },

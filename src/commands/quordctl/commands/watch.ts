@@ -159,7 +159,10 @@ async function printAnswers(
   command: readonly string[],
 ): Promise<void> {
   for await (const answer of watcher.watch(request)) {
-    if (answer.error !== undefined) ctl.err(`watch was canceled (${answer.error})\n`);
+    if (answer.error !== undefined) {
+      ctl.err(`watch was canceled (${answer.error})\n`);
+      ctl.narrator?.noteError(answer.error);
+    }
     if (isProgress(answer)) ctl.out(`progress notify: ${answer.header?.revision}\n`);
     showAnswer(ctl, answer);
     if (command.length > 0) {

@@ -4,6 +4,7 @@ import { type KeyChange, leaseOf, type RollbackCounts } from "../../../client/hi
 import { changeView } from "../../changes/index.ts";
 import type { RangeFlags } from "../../keys/index.ts";
 import type { Ctl } from "../ctl.ts";
+import { hintAtFolder, type Search } from "../people/folder-hint.ts";
 import { undoLine } from "./undo-line.ts";
 
 export interface DialogueFlags extends RangeFlags {
@@ -61,6 +62,11 @@ export class Dialogue {
     if (!isIdle && !this.#flags["dry-run"]) return true;
     this.#report(isIdle ? "Nothing to do" : "Dry run", preview, preview);
     return false;
+  }
+
+  /** Names `--prefix` if the key seems to be a folder. */
+  async hint({ added, changed, deleted }: Preview, search: Omit<Search, "isEmpty">): Promise<void> {
+    await hintAtFolder(this.#ctl, { ...search, isEmpty: added + changed + deleted === 0 });
   }
 
   /**

@@ -54,6 +54,8 @@ export async function rollBackFromBackup(
     const { plan, preview } = planned;
     const isAtomic = mayBeAtomic(plan);
     const goesOn = await dialogue.show(preview, plan.writes());
+    // Looking for keys below this one would take another replay, so the hint is given unchecked.
+    await dialogue.hint(preview, { range, finds: async () => true });
     const differs = preview.added + preview.changed + preview.deleted > 0;
     if (differs && !isAtomic && !flags["in-parts"]) {
       if (goesOn) throw new Exit(EXIT.error, `nothing was rolled back: ${TOO_LARGE}; ${IN_PARTS}`);

@@ -9,6 +9,7 @@ import {
 } from "../../../common/command-line/index.ts";
 import { type Entry, KeyFileError, writeKeyFile } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../wire/proto/index.ts";
+import { folderHint } from "../../keys/index.ts";
 import { defineSub } from "../define.ts";
 import { atMoment, MOMENT_FLAGS, momentQueryOf } from "./moment.ts";
 import { SOURCE_FLAGS, withSource } from "./source.ts";
@@ -48,6 +49,8 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
     await withSource(invocation, flags, (source) =>
       atMoment(source, query, async (replay, moment) => {
         const pairs = await replay.read(flags.prefix ? prefixRange(key) : { key });
+        const mayBeFolder = !flags.prefix && (pairs.length === 0 || text === folder);
+        if (mayBeFolder && utl.flags["write-out"] === "simple") utl.err(folderHint(text!));
         if (pairs.length === 0) {
           const what = flags.prefix ? "no key begins with" : "there is no key";
           throw new Exit(EXIT.error, `${what} ${quoteBytes(key)} at ${moment.text}`);

@@ -6,6 +6,7 @@ import {
   type HistoryQuery,
   historyQuery,
 } from "../../changes/index.ts";
+import { folderHint, singleKey } from "../../keys/index.ts";
 import { defineSub } from "../define.ts";
 import type { Utl } from "../utl.ts";
 import { changesIn, type Finding } from "./changes.ts";
@@ -79,5 +80,9 @@ async function show(utl: Utl, findings: AsyncIterable<Finding>, style: Style): P
     }
   }
   if (failures > 0) throw new Exit(EXIT.error, "the list may lack changes: see the warnings");
-  if (count === 0 && utl.flags["write-out"] === "simple") utl.err("No change was found.\n");
+  if (utl.flags["write-out"] !== "simple") return;
+  if (count === 0) utl.err("No change was found.\n");
+  // Looking for keys below this one would take another replay, so the hint is given unchecked.
+  const key = singleKey(style.range);
+  if (key !== undefined && (count === 0 || key.endsWith("/"))) utl.err(folderHint(key));
 }

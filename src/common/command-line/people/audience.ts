@@ -29,3 +29,12 @@ export function colorsOf(out: Pick<Output, "isTTY">, env: NodeJS.ProcessEnv): Co
     hasColors ? `\x1b[${code}m${text}\x1b[0m` : text;
   return { bold: style(1), dim: style(2), red: style(31), green: style(32), yellow: style(33) };
 }
+
+/**
+ * Whether a command line has `--write-out`. Parsed flags could not say so for a wrong command line,
+ * because parsing stops at the first mistake.
+ */
+export function hasWriteOut(argv: readonly string[]): boolean {
+  const first = argv.find((arg) => /^(--$|--write-out(=|$)|-i?w)/.test(arg));
+  return first !== undefined && first !== "--";
+}

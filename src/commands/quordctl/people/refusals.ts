@@ -1,0 +1,269 @@
+/** Advice on the errors with which commands end. */
+import type { Advice } from "../../../common/command-line/index.ts";
+import { type ErrorName, fail } from "../../../wire/proto/index.ts";
+import { NO_LEADER } from "./obstacles.ts";
+
+/** An error of the server or a pattern, the advice, and the commands that the row is limited to. */
+type Row = readonly [error: ErrorName | RegExp, advice: Advice, commands?: RegExp];
+
+const REVISION = "$ quordctl endpoint status -w fields | grep Revision";
+const MEMBERS = "$ quordctl member list -w table";
+const DOCTOR = "$ quordctl doctor";
+const LEASES = [
+  "To list the leases, or to get a new one for 60 seconds:",
+  "$ quordctl lease list",
+  "$ quordctl lease grant 60",
+];
+
+/** Matches the errors that say only that no answer came. */
+export const NO_ANSWER =
+  /deadline ?exceeded|request timed out|code = Unavailable|dial (tcp|unix)|preface|handshake/i;
+
+const ACCESS: readonly Row[] = [
+  [
+    "userEmpty",
+    [
+      "This cluster needs a user, and the command has none.",
+      "Add --user NAME, and type the password when asked. The administrator's name is root.",
+    ],
+  ],
+  [
+    "authFailed",
+    [
+      "The user's name or the password is wrong.",
+      "Write only --user NAME to be asked for the password. The administrator can set a new one:",
+      "$ quordctl user passwd NAME --user root",
+    ],
+  ],
+  [
+    "passwordNotUsed",
+    [
+      "This user has no password.",
+      "Leave out --user, and sign in with --cert FILE and --key FILE.",
+    ],
+  ],
+  [
+    "invalidAuthToken",
+    ["The token is wrong or has expired.", "Get a new one, or sign in with --user NAME."],
+  ],
+  [
+    "permissionDenied",
+    ["Only an administrator may do this.", "Run the command with --user root."],
+    /^(user|role|auth|member|snapshot|defrag|alarm|compaction|move-leader|downgrade|top|endpoint)/,
+  ],
+  [
+    "permissionDenied",
+    [
+      "This user has no permission for these keys.",
+      "Users get permissions through roles. The administrator can see the user's roles, let a role use a folder, and give the user that role:",
+      "$ quordctl user get NAME --detail --user root",
+      "$ quordctl role grant-permission ROLE readwrite FOLDER/ --prefix --user root",
+      "$ quordctl user grant-role NAME ROLE --user root",
+    ],
+  ],
+  [
+    "rootUserNotExist",
+    [
+      "Authentication needs an administrator named root.",
+      "Add that user, and try again:",
+      "$ quordctl user add root",
+    ],
+  ],
+  [
+    "userNotFound",
+    [
+      "There is no such user.",
+      "To list the users, or to add one:",
+      "$ quordctl user list",
+      "$ quordctl user add NAME",
+    ],
+  ],
+  [
+    "roleNotFound",
+    [
+      "There is no such role.",
+      "To list the roles, or to add one:",
+      "$ quordctl role list",
+      "$ quordctl role add ROLE",
+    ],
+  ],
+  [
+    "userAlreadyExist",
+    ["This user exists already.", "To change the password:", "$ quordctl user passwd NAME"],
+  ],
+  [
+    "roleAlreadyExist",
+    ["This role exists already.", "To see its permissions:", "$ quordctl role get ROLE"],
+  ],
+  [
+    /^invalid permission type/,
+    [
+      "After the role's name comes read, write or readwrite, and then the key.",
+      "$ quordctl role grant-permission ROLE readwrite FOLDER/ --prefix",
+    ],
+  ],
+  [
+    /^KeyFile and CertFile must both/,
+    ["--cert and --key need each other.", "Give both files, or their folder with --certs FOLDER."],
+  ],
+  [
+    /^tls: /,
+    [
+      "The files for TLS cannot be used.",
+      "--cert takes NAME.crt, --key the NAME.key of the same name, and --cacert takes ca.crt.",
+    ],
+  ],
+];
+
+const KEYS: readonly Row[] = [
+  [
+    "noSpace",
+    [
+      "The store is full, and refuses writes until its alarm is cleared.",
+      "See what fills it, and delete the keys that you do not need:",
+      "$ quordctl usage",
+      "Then find the current revision, discard all history before it, and clear the alarm:",
+      REVISION,
+      "$ quordctl compaction REVISION --physical",
+      "$ quordctl defrag --cluster",
+      "$ quordctl alarm disarm",
+      "Or restart the servers with a larger --quota-backend-bytes, and clear the alarm.",
+    ],
+  ],
+  [
+    "compacted",
+    [
+      "The history up to this revision is compacted already.",
+      "To discard more, name a later revision. The current one:",
+      REVISION,
+    ],
+    /^compaction/,
+  ],
+  [
+    "compacted",
+    [
+      "This revision is gone: a compaction has discarded the old history.",
+      'Name a later revision, or none. A backup may have the old values ("quordutl backup get"). To see the revisions that are left:',
+      "$ quordctl history --keys-only --limit 20",
+    ],
+  ],
+  [
+    "futureRev",
+    [
+      "This revision does not exist yet.",
+      "A revision counts the writes to the whole store. To see the current one:",
+      REVISION,
+    ],
+  ],
+  [
+    /^strconv/,
+    ["A revision is a whole number.", "To see the current one:", REVISION],
+    /^compaction/,
+  ],
+  [
+    "leaseNotFound",
+    [
+      "There is no lease with this ID.",
+      "It has expired, or the number is not an ID that the server gave out.",
+      ...LEASES,
+    ],
+  ],
+  [/^bad lease ID/, ["A lease is named by its ID, such as 694d77aa9e38260f.", ...LEASES]],
+  [
+    /^bad TTL/,
+    ["The time of a lease is a number of seconds, without a unit.", "$ quordctl lease grant 60"],
+  ],
+  [
+    /request is too large|trying to send message larger|received message larger/,
+    [
+      "The value is too large.",
+      "By default a request holds 1.5 MiB. Split or compress the value, or keep it elsewhere and store its address. To raise the limit, give --max-request-bytes to the servers and to this command.",
+    ],
+    /^(put|txn)/,
+  ],
+  [
+    "tooManyOps",
+    [
+      "The transaction has too many operations.",
+      "Split it, or start the servers with a larger --max-txn-ops.",
+    ],
+    /^txn/,
+  ],
+  [
+    "emptyKey",
+    [
+      "The key is empty.",
+      "If it comes from a shell variable, check that. To list all keys:",
+      "$ quordctl get '' --prefix --keys-only",
+    ],
+  ],
+  [
+    /^get command needs/,
+    [
+      "get needs a key.",
+      "To read one key, or all keys:",
+      "$ quordctl get KEY",
+      "$ quordctl get '' --prefix",
+    ],
+  ],
+  [
+    "keyNotFound",
+    ["The key does not exist.", "Store it first, without --ignore-value and --ignore-lease."],
+  ],
+];
+
+const CLUSTER: readonly Row[] = [
+  ["noLeader", NO_LEADER],
+  [
+    /member not found|^bad member ID|^strconv/,
+    ["No member has this ID.", "Use the ID from the first column, and not the name:", MEMBERS],
+    /^(member|move-leader)/,
+  ],
+  [
+    /^no leader endpoint given/,
+    [
+      "This command must be sent to the leader.",
+      "Name all members in --endpoints. To see their client addresses:",
+      MEMBERS,
+    ],
+  ],
+  [
+    /^snapshot must be requested to one/,
+    ["A snapshot comes from one member.", "Name only one in --endpoints."],
+  ],
+  [
+    "notSupportedForLearner",
+    [
+      "This member is a learner, and does not serve this request.",
+      "Name another member in --endpoints.",
+    ],
+  ],
+  [
+    "learnerNotReady",
+    ["The learner does not have all data yet.", "Check that it runs, and try again in a moment."],
+  ],
+  [
+    /unhealthy cluster|not enough started members|corrupt cluster/,
+    ["The cluster is not healthy.", "To see why, and what to do:", DOCTOR],
+  ],
+  [
+    NO_ANSWER,
+    [
+      "No answer came in time. A write may have been applied all the same.",
+      "For long work or a slow server, add --command-timeout 1m (for signing in, --dial-timeout 1m). To check the cluster:",
+      DOCTOR,
+    ],
+  ],
+];
+
+/**
+ * The advice for an error of a command such as "lease grant", if there is any. It ends with the
+ * error itself, which may say how far the command has come.
+ */
+export function refusalAdvice(command: string, message: string): Advice | undefined {
+  const fits = ([error, , commands]: Row): boolean =>
+    (commands?.test(command) ?? true) &&
+    (typeof error === "string" ? message.includes(fail(error).message) : error.test(message));
+  const advice = [...ACCESS, ...KEYS, ...CLUSTER].find(fits)?.[1];
+  return advice && [...advice, `Details: ${message}`];
+}

@@ -1,0 +1,102 @@
+/** What quordutl tells a person in place of etcdutl's errors and log lines. */
+import { type Advice, type Habits, shellWord } from "../../common/command-line/index.ts";
+
+export const HABITS: Habits = [
+  [
+    /^(snapshot |backup )?(save|create)$/,
+    "A backup is taken from a running server:",
+    "$ quordctl snapshot save backup.db",
+  ],
+  [
+    /^restore$/,
+    "Did you mean:",
+    "$ quordutl snapshot restore FILE --data-dir NEW-FOLDER",
+    "$ quordutl backup restore DESTINATION --data-dir NEW-FOLDER",
+  ],
+  [
+    /^status$/,
+    "To check a backup, or a running cluster:",
+    "$ quordutl snapshot status FILE",
+    "$ quordctl doctor",
+  ],
+  [/^verify --data-dir$/, "The directory is its argument:", "$ quordutl verify DATA-DIR"],
+  [/(^| )--endpoints?$/, "quordutl works on files. Use quordctl for a running server."],
+];
+
+const WHILE_RUNNING =
+  "Stop that server first. For one that runs, use quordctl: " +
+  '"quordctl defrag", "quordctl endpoint hashkv", "quordctl doctor" or "quordctl snapshot save".';
+const SNAPSHOT = 'The command takes the file that "quordctl snapshot save FILE" writes.';
+
+const ERRORS: readonly (readonly [RegExp, Advice])[] = [
+  [/another process is using it/, ["A running server is using these files.", WHILE_RUNNING]],
+  [
+    /^data-dir .* not empty|^wal-dir .* exists/,
+    [
+      "The target directory is in use, and a restore never overwrites data.",
+      "Name a new one with --data-dir NEW-FOLDER (and --wal-dir, if you use it). Or stop its server, and move the old directory aside.",
+    ],
+  ],
+  [
+    /member\/snap\/db: no|is not a data directory/,
+    [
+      "This is not a data directory.",
+      'Name the folder that the server has as --data-dir, such as default.etcd. It holds the folder "member". For a backup file, use "quordutl snapshot status FILE".',
+    ],
+  ],
+  [
+    /^read .*: is a directory/,
+    [
+      "This is a folder, and not a snapshot file.",
+      SNAPSHOT,
+      'For the folder of "quord backup", use "quordutl backup". For a data directory, use "quordutl verify".',
+    ],
+  ],
+  [
+    /^snapshot missing hash/,
+    [
+      "This file is not a whole snapshot: it does not end with a checksum.",
+      SNAPSHOT,
+      "If it is member/snap/db from a data directory, add --skip-hash-check.",
+    ],
+  ],
+  [/^invalid database/, ["This file is not a snapshot, or it is damaged.", SNAPSHOT]],
+  [
+    / has no backups$/,
+    [
+      "No backup is stored there.",
+      'Name the destination of "quord backup". For a single file, use "quordutl snapshot".',
+    ],
+  ],
+];
+
+/** The advice for an error, if there is any. It ends with the error itself, which has the path. */
+export function fileAdvice(message: string): Advice | undefined {
+  const advice = ERRORS.find(([pattern]) => pattern.test(message))?.[1];
+  return advice && [...advice, `Details: ${message}`];
+}
+
+/** A line of etcdutl's log as a sentence; undefined for a step that a person need not know. */
+export function logAdvice(
+  msg: string,
+  fields: Readonly<Record<string, unknown>> = {},
+): Advice | undefined {
+  const { path, "data-dir": dataDir, "current-db-size": size } = fields;
+  switch (msg) {
+    case "waiting for the lock on the db file":
+      return [`Waiting for ${path}, which a running server is using.`, WHILE_RUNNING];
+    case "restoring snapshot":
+      return [`Restoring ${path} into ${dataDir}.`];
+    case "Trimming membership information from the backend...":
+    case "added member":
+      return undefined;
+    case "restored snapshot":
+      return [`Restored. Start the server with --data-dir=${shellWord(String(dataDir))}`];
+    case "defragmenting":
+      return [`Defragmenting ${path}, which has ${size}.`];
+    case "finished defragmenting directory":
+      return [`Done. The file has ${size} now.`];
+    default:
+      return [msg, ...Object.entries(fields).map(([name, value]) => `${name}: ${value}`)];
+  }
+}
