@@ -71,7 +71,7 @@ async function ctl(line: string, { isTTY }: { isTTY: boolean }): Promise<[number
 const WRONG_LINES: readonly (readonly [line: string, advice: RegExp])[] = [
   ["gte a", /quordctl get\n/],
   ["certs", /quordutl certs/],
-  ["ls /", /--keys-only/],
+  ["ls /", /quordctl tree/],
   ["kv get a", /Leave "kv" out/],
   ["\x1b[2J", /no command "\\x1b\[2J"/],
   ["member ls", /quordctl member list/],

@@ -71,6 +71,6 @@ export async function hintAtKeys(
   ctl.narrator?.say("Note", [
     key === undefined ? "No key matches." : `There is no key ${quoteText(key)}.`,
     "Names are exact: case and a leading slash count, and * is no wildcard. To list keys:",
-    "$ quordctl get '' --prefix --keys-only --limit 50",
+    "$ quordctl tree --keys-only",
   ]);
 }

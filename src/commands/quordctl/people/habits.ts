@@ -1,6 +1,6 @@
 import type { Habits } from "../../../common/command-line/index.ts";
 
-const LIST = "$ quordctl get '' --prefix --keys-only";
+const LIST = "$ quordctl tree";
 const PUT = "$ quordctl put KEY VALUE";
 const GET = "$ quordctl get KEY";
 const DEL = "$ quordctl del KEY";
@@ -8,10 +8,10 @@ const DEL = "$ quordctl del KEY";
 /** The commands and flags of etcd 2, ZooKeeper, Consul, Redis and the shell. */
 export const HABITS: Habits = [
   [
-    /^(ls2?|list|keys|dir|scan|find|tree|get --all)$/,
+    /^(ls2?|list|keys|dir|scan|find|get --all|get --tree)$/,
     "To list all keys, or those of a folder:",
     LIST,
-    "$ quordctl get FOLDER/ --prefix --keys-only",
+    "$ quordctl tree FOLDER/",
   ],
   [/^(set|mk|create|add|update|write|edit)$/, "To create or change a key:", PUT],
   [/^(cat|read|show|stat|exists)$/, "To read a key:", `${GET} --human`],
@@ -61,7 +61,7 @@ export const HABITS: Habits = [
     /^(get|del|watch|history|rollback|diff) (-[rRp]|-rf|--?recurs(e|ive)|--dir|--all)$/,
     "Write --prefix for all keys that begin with the given name.",
   ],
-  [/^(export|usage) --prefix$/, "Leave it out: this command always takes the whole folder."],
+  [/^(export|usage|tree) --prefix$/, "Leave it out: this command always takes the whole folder."],
   [/^lease grant --ttl$/, "The seconds are its argument:", "$ quordctl lease grant 60"],
   [/^put (-f|--file)$/, "To store a file:", "$ quordctl put KEY < FILE"],
   [/^put --value$/, "The key and the value are arguments:", PUT],

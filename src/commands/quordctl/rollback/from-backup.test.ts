@@ -90,6 +90,7 @@ async function checkAtomic(): Promise<void> {
   assert.ok(done.includes(`\nRevision ${revision + 1}: 1 added, 1 changed, 1 deleted\n`), done);
   assert.deepEqual(await contents("shop"), ["/changed=good", "/gone=good", "/same=good", "0=bad"]);
   assert.match(await said(`${back("shop/", to)} --yes`), /Nothing to do/);
+  assert.match(await said(`${back("shop", to).replace(" --prefix", "")} --yes`), /shop\/ --prefix/);
 
   await client.put("shop/changed", "bad");
   for (const change of [() => client.put("shop/new", ""), () => client.delete("shop/same")]) {

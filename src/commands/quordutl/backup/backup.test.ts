@@ -225,6 +225,9 @@ test("get prints keys below the last slash, in a file that holds any bytes", asy
     (await run("get", "shop/k3", "--at=2")).err,
     /there is no key "shop\/k3" at revision 2/,
   );
+  for (const command of ["get", "history"]) {
+    assert.match((await run(command, "shop")).err, /write: shop\/ --prefix/);
+  }
   const value = Uint8Array.from({ length: 256 }, (_, byte) => byte);
   original.put("bin/x", value);
   original.request(REQUEST.compaction, api.CompactionRequest, { revision: original.revision });
