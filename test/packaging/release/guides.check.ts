@@ -1,7 +1,7 @@
 /**
  * Types the guides from docs/guides/cluster.md to recovery.md, in their order, on one cluster. Then
  * it empties the machines, and types the variant of cluster-by-hand.md. The test changes only what
- * a reader is told to change: the member's name, and the cluster's id.
+ * a reader is told to change: a member's name, the cluster's id, and a revision.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -76,26 +76,24 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
   "the members restart with the cluster's id": pinClusterId,
 
   async "deleted keys are rolled back"() {
-    await atWorkstation(`
-      until quordctl put other 1 -w fields | grep -q '"Revision" : 41$'; do :; done
-      quordctl del /app/ --prefix`);
-    assert.match(await inRecovery("m1", DELETED.rollback), /^revision 42 .*\n +deleted \/app/);
+    const before = await revision();
+    await atWorkstation("quordctl del /app/ --prefix");
+    const printed = await inRecovery("m1", DELETED.rollback.replaceAll("41", before));
+    assert.match(printed, /^revision .* by root\n +deleted \/app/);
     await allServe("blue");
   },
 
   async "they come from the backup after a compaction"() {
-    await atWorkstation("quordctl put /app/colour wrong; quordctl compact 44");
+    const before = await revision();
+    await atWorkstation(`quordctl put /app/colour wrong; quordctl compact $((${before} + 1))`);
     await backupHas("wrong");
-    assert.match(await inRecovery("m1", COMPACTED.rollback), /^revision 42 .*\n +deleted \/app/m);
+    const printed = await inRecovery("m1", COMPACTED.rollback.replaceAll("41", before));
+    assert.match(printed, /^revision .* by root\n +deleted \/app/m);
     await allServe("blue");
-    await atWorkstation("quordctl del /app/colour");
-    await inRecovery("m1", COMPACTED.import);
+    await atWorkstation("quordctl put /app/colour wrong");
+    await inRecovery("m1", COMPACTED.import.replace("41", before));
     await allServe("blue");
   },
-
-  // Prometheus has had the time of the steps above for its first scrapes.
-  "Prometheus has scraped the members and the backup": () =>
-    prints(`${METRICS.query} | grep -c '=> 1 '`, /^4$/),
 
   async "a member that has lost its disk joins under a new id"() {
     const idOfThird = () => atWorkstation("quordctl member list | grep m3, | cut -d, -f1");
@@ -105,6 +103,10 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
     await eventually(() => atWorkstation("quordctl doctor"));
     assert.notEqual(await idOfThird(), before);
   },
+
+  // Prometheus has had the time of the steps above for its first scrapes.
+  "Prometheus has scraped the members and the backup": () =>
+    prints(`${METRICS.query} | grep -c '=> 1 '`, /^4$/),
 
   async "one member goes on alone, and the others join it"() {
     await goOnWithThird();
@@ -129,11 +131,16 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
   },
 
   async "the backup is encrypted, and its key is changed"() {
-    await on("m1", ENCRYPTION.start);
-    await on("m1", `cp /etc/quord/backup-encryption.key old.key\n${ENCRYPTION.changeKey}`);
-    const withOldKey = `export QUORD_BACKUP_KEY_FILE=old.key\n${BACKUP.check}`;
-    await eventually(() => assert.rejects(on("m1", withOldKey), /encrypted/));
-    await backupHas("green");
+    await on("m1", `${ENCRYPTION.start}\n${ENCRYPTION.changeKey}\nhead -1 $KEY > new.key`);
+    await atWorkstation("quordctl put /app/colour secret");
+    const get = 'quordutl backup get "$BACKUP" /app/ --prefix';
+    await eventually(async () => {
+      assert.equal(
+        await inRecovery("m1", `${get} --encryption-key-file new.key`),
+        "colour: secret",
+      );
+    });
+    await assert.rejects(inRecovery("m1", get), /encrypted/);
   },
 
   async "by hand: three machines found a cluster, which takes the same users"() {
@@ -183,6 +190,10 @@ async function addUsers(): Promise<void> {
   assert.match(printed, /^OK\n.*permission denied$/s);
 }
 
+async function revision(): Promise<string> {
+  return String(JSON.parse(await atWorkstation("quordctl get greeting -w json")).header.revision);
+}
+
 async function pinClusterId(): Promise<void> {
   const id = (await atWorkstation(PIN.print)).split(" ").at(-1);
   for (const member of MEMBERS) await on(member, PIN.set.replace(/^ID=\w+/, `ID=${id}`));
@@ -192,7 +203,7 @@ async function goOnWithThird(): Promise<void> {
   await Promise.all([on("m1", LOSE_DISK), on("m2", LOSE_DISK)]);
   await onAll(ONE.stop);
   await inRecovery("m3", ONE.force);
-  await prints("quordctl get greeting -w fields", /"Revision" : 10000000\d\d/);
+  assert.match(await eventually(revision), /^10000000\d\d$/);
   await on("m3", "! grep FORCE /etc/default/quord");
 }
 

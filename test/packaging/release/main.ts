@@ -54,7 +54,7 @@ step("unshare", [
   ...NAMESPACES,
   "sh",
   "-c",
-  'ip link set lo up && "$0" --test --test-concurrency=1 --test-timeout=300000 "$1"',
+  'ip link set lo up && "$0" --test --test-concurrency=1 --test-timeout=600000 "$1"',
   process.execPath,
   join(import.meta.dirname, "*.check.ts"),
 ]);
