@@ -273,6 +273,21 @@ test("draining does not wait for calls beyond its limit", async (t) => {
   assert.equal((await answer).status.code, 14);
 });
 
+test("the end of a drain does not reset a connection whose client is sending", async (t) => {
+  useVirtualTime(t);
+  const { promise: arrived, resolve } = Promise.withResolvers<ServerCall>();
+  const { grpc, listener } = await serve(resolve);
+  const client = new Client(listener);
+  client.socket.allowHalfOpen = true;
+  void client.unary(new Uint8Array(1));
+  (await arrived).onClose = () => client.socket.write("unread at the close");
+  const drained = grpc.drain(100);
+  await once(client.socket, "end");
+  // After a reset, a write fails.
+  assert.ifError(await new Promise((done) => client.socket.write("later", done)));
+  await drained;
+});
+
 test("a connection that is closed for a mistake hears why before it is closed", async () => {
   const { listener } = await serve(echo);
   const socket = connect(listener.port, "127.0.0.1");

@@ -23,6 +23,8 @@ const PONG_MS = 10;
 const TICK_MS = 1000;
 /** How long a client may take to read the last bytes of a closed connection. */
 const LINGER_MS = 1000;
+/** How long `drain` waits for clients to close their side, after it has closed its own. */
+const HALF_CLOSED_MS = 250;
 
 /** The methods whose requests carry values. */
 const WRITE_METHODS: ReadonlySet<string> = new Set([
@@ -137,12 +139,16 @@ export class GrpcServer {
 
   /**
    * Asks the clients to disconnect, lets open calls finish for `graceMs`, then closes all
-   * connections.
+   * connections, which may take `HALF_CLOSED_MS` more.
    */
   async drain(graceMs: number): Promise<void> {
     for (const connection of this.#connections) connection.grpc.drain();
     this.flushAll();
     if (this.#connections.size > 0) await this.#emptied(graceMs);
+    // TCP resets a socket that is destroyed with unread input. After a GOAWAY, grpc-js reports that
+    // as an internal error, which its callers do not retry. So the sockets are half-closed first.
+    for (const connection of this.#connections) connection.halfClose();
+    if (this.#connections.size > 0) await this.#emptied(HALF_CLOSED_MS);
     this.close();
   }
 
@@ -269,9 +275,14 @@ class SocketConnection implements Worker {
     this.#contained(() => this.grpc.tick(nowMs));
   }
 
-  close(): void {
+  /** Ends all calls and the output. Further input is read and dropped. */
+  halfClose(): void {
     this.grpc.close("");
     this.flush();
+  }
+
+  close(): void {
+    this.halfClose();
     this.#socket.destroy();
   }
 
