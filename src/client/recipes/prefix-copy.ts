@@ -42,6 +42,7 @@ export class PrefixCopy {
   readonly #onChange: () => void;
   /** The prefixes that lie within no other. */
   readonly #prefixes: readonly string[];
+  readonly #followers: ReadonlyMap<string, RangeFollower>;
   readonly #stale: Set<string>;
   #failures = new Map<string, string>();
   #pairs = new Map<string, TextPair>();
@@ -58,7 +59,8 @@ export class PrefixCopy {
     const isInner = (one: string): boolean => all.some((it) => it !== one && one.startsWith(it));
     this.#prefixes = [...new Set(all)].filter((one) => !isInner(one));
     this.#stale = new Set(this.#prefixes);
-    for (const prefix of this.#prefixes) void this.#followerOf(prefix).run();
+    this.#followers = new Map(this.#prefixes.map((prefix) => [prefix, this.#followerOf(prefix)]));
+    for (const follower of this.#followers.values()) void follower.run();
   }
 
   /** True before the first read of a prefix, and while the cluster is unreachable. */
@@ -117,6 +119,8 @@ export class PrefixCopy {
         const isRefused = error instanceof StatusError && error.code === CODE.permissionDenied;
         if (!isRefused || prefix === own) throw error;
         refusals.set(prefix, error.message);
+        // A watch outlives the right to read, so its follower would not notice that right's return.
+        this.#followers.get(prefix)!.restart();
       }
     }
     [this.#pairs, this.#listedRevision, this.#failures] = [pairs, revision, refusals];
@@ -133,7 +137,7 @@ export class PrefixCopy {
         else this.#pairs.set(pair.key, pair);
       }
       this.#onChange();
-    } else if (events.at(-1)!.kv.modRevision > this.#listedRevision || this.#failures.has(prefix)) {
+    } else if (events.at(-1)!.kv.modRevision > this.#listedRevision) {
       await this.#list(prefix);
       await sleep(READ_PAUSE_MS, this.#signal);
     }

@@ -200,6 +200,13 @@ describe("files that share only their reload", () => {
     await until(() => read("loaded") === "cert\n");
     await root.ctl("role grant-permission agent read closed/ --prefix");
     await until(() => read("loaded") === "cert\ncert key\n");
+
+    // The watch of closed/ outlives the right, so only a read for open/ notices the loss.
+    await root.ctl("role revoke-permission agent closed/ --prefix");
+    await root.client.put("open/pem", "next");
+    await until(() => read("loaded").endsWith("next key\n"));
+    await root.ctl("role grant-permission agent read closed/ --prefix");
+    await agent.logs(/the file is up to date.*key\.pem/);
   });
 
   test("go on beside one with a word that has no effect, which fails --check", async (t) => {
