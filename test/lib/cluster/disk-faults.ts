@@ -1,7 +1,9 @@
 /** Faults of the disk of a running process, which strace injects into its system calls. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { endWithUs } from "../processes.ts";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { endWithUs, freshDir } from "../processes.ts";
 
 export const WRITES = "pwrite64,pwritev,pwritev2";
 export const SYNCS = "fsync,fdatasync,sync_file_range";
@@ -44,12 +46,29 @@ export async function inject(pid: number, injection: Injection): Promise<Heal> {
   };
 }
 
-/** Delays each write and each sync of these files, or of all, by `delayMs`. */
-export function slowDisk(pid: number, delayMs: number, paths?: readonly string[]): Promise<Heal> {
-  return inject(pid, { calls: `${WRITES},${SYNCS}`, effect: `delay_enter=${delayMs}ms`, paths });
+/**
+ * Delays each write and each sync of these files, or of all, by `delayMs`. Healing rejects if no
+ * call was delayed, because a program that the fault has missed would pass any check.
+ */
+export async function slowDisk(
+  pid: number,
+  delayMs: number,
+  paths?: readonly string[],
+): Promise<Heal> {
+  const record = join(freshDir(), "calls");
+  const heal = await inject(pid, { ...delayOf(delayMs), paths, record });
+  return async () => {
+    await heal();
+    if (/write|sync/.test(readFileSync(record, "latin1"))) return;
+    throw new Error(`the slow disk has delayed no call of process ${pid}`);
+  };
 }
 
 /** No write and no sync of a file returns until the disk is healed. Reads go on. */
 export function hangDisk(pid: number): Promise<Heal> {
-  return slowDisk(pid, HANG_MS);
+  return inject(pid, delayOf(HANG_MS));
+}
+
+function delayOf(ms: number): Injection {
+  return { calls: `${WRITES},${SYNCS}`, effect: `delay_enter=${ms}ms` };
 }
