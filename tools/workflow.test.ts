@@ -41,6 +41,7 @@ test("the files that the workflows name exist", () => {
 test("the nightly runs are the suites without a sample, and the planted bugs", () => {
   const runs = nightlyRuns();
   const planted = ["sim", "sim-backup", "sim-members", "recipes"].map((it) => `${it} --planted`);
-  for (const run of ["e2e", "mixed", ...planted]) assert.ok(runs.includes(run), run);
+  for (const run of ["e2e", "mixed", "bounds", "failover", ...planted])
+    assert.ok(runs.includes(run), run);
   for (const run of ["oracle", "sim", "soak --planted"]) assert.ok(!runs.includes(run), run);
 });

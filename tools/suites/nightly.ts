@@ -8,8 +8,8 @@ import { ROOT } from "../../test/lib/binaries.ts";
 import { SAMPLES } from "./samples.ts";
 import { type Suite, SUITES } from "./table.ts";
 
-/** The samples of these suites leave out whole parts: the older releases, and the slow disks. */
-const BEYOND_SAMPLES: readonly string[] = ["releases", "failover --faults disk-sweep"];
+/** The samples of these suites leave out whole parts: older releases, most faults, most bursts. */
+const BEYOND_SAMPLES: readonly string[] = ["releases", "failover", "bounds"];
 
 /** The arguments of `npm run suite` for what no sample covers, and for each `--planted`. */
 export function nightlyRuns(): string[] {
