@@ -32,8 +32,9 @@ export async function render(
     const { stderr } = await run(build.quord, ["agent", "--config", file, "--once"], {
       timeoutMs: 600_000,
     });
+    if (stderr === "") break;
     const left = templates.filter(({ source }) => !stderr.includes(`${source}:`));
-    assert.ok(left.length < templates.length || stderr === "", stderr);
+    assert.ok(left.length < templates.length, stderr);
     [templates, said] = [left, said + stderr];
   }
   const lines = said.split("\n");
