@@ -39,4 +39,4 @@ const what = `${values.program}, others ${values.others}`;
 console.log(
   `common: ${what}: ${count("PASS")} passed, ${count("FAIL")} failed, ${count("SKIP")} skipped`,
 );
-process.exit(code);
+process.exit(code === 0 && count("PASS") > 0 ? 0 : 1);

@@ -63,4 +63,4 @@ for (const name of listed.match(/^Test\w+/gm) ?? []) {
   console.log(`${outcome}: ${name} (${reason ?? `${seconds} s`})`);
 }
 console.log(`e2e: ${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
-process.exit(counts.failed === 0 ? 0 : 1);
+process.exit(counts.failed === 0 && counts.passed > 0 ? 0 : 1);

@@ -16,7 +16,7 @@ import { type Difference, differencesOf, unaccepted, unusedRows } from "./compar
 import { setUpNetwork } from "./network.ts";
 import type { Options, Part } from "./part.ts";
 import { PARTS, QUICK_PARTS } from "./parts.ts";
-import { buildOf, isSince, RELEASES } from "./releases.ts";
+import { buildOf, isSince, type Release, RELEASES } from "./releases.ts";
 
 const { values } = parseArgs({
   options: {
@@ -43,6 +43,7 @@ if (!isWithin()) {
 }
 
 await runCommand("releases", async () => {
+  if (parts.flatMap(releasesWith).length === 0) return ["no chosen release has a chosen part"];
   setUpNetwork();
   say(`seed ${options.seed}`);
   const problems: string[] = [];
@@ -53,10 +54,13 @@ await runCommand("releases", async () => {
   return problems;
 });
 
+function releasesWith({ since }: Part): Release[] {
+  return releases.filter((release) => isSince(release, since) && isSince(after.name, release));
+}
+
 async function problemsOf(part: Part): Promise<string[]> {
   const differences: Difference[] = [];
-  for (const release of releases) {
-    if (!isSince(release, part.since) || !isSince(after.name, release)) continue;
+  for (const release of releasesWith(part)) {
     const results = await part.run({ before: buildOf(release), after }, options);
     if (results.before.size === 0) throw new Error(`${release} gave no results`);
     const found = differencesOf(release, results);

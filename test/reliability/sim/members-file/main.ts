@@ -72,7 +72,7 @@ async function runSeeds(): Promise<boolean> {
   }
   for (const [end, times] of ends) console.log(`${`${times}`.padStart(7)} ${end}`);
   console.log(`sim-members: ${seed - from} seeds, ${violations} violations`);
-  return violations === 0;
+  return violations === 0 && seed > from;
 }
 
 async function findPlants(): Promise<boolean> {
