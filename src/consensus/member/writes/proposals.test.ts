@@ -76,7 +76,7 @@ test("a request above the size limit is refused before it is proposed", () => {
   assert.ok(!proposals.hasGathered);
 });
 
-test("the 20,001st waiting proposal is refused, and capacity comes back with answers", () => {
+test("the 100,001st waiting proposal is refused, and capacity comes back with answers", () => {
   const proposals = newProposals();
   const request = textToBytes("p");
   for (let i = 0; i < 100_000; i++) proposals.add(REQUEST.put, request, recorder(), 0);
