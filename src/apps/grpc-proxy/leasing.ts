@@ -11,6 +11,7 @@ import {
   api,
   encodeMessage,
   type Init,
+  isOpenEnd,
   type KeyRange,
   type RangeRequest,
 } from "../../wire/proto/index.ts";
@@ -194,7 +195,7 @@ export class Leasing {
     const prefix = this.#prefix;
     const first = { key: concatBytes([prefix, key]) };
     if (rangeEnd.length === 0) return first;
-    const isOpen = equalBytes(rangeEnd, FROM_KEY);
+    const isOpen = isOpenEnd(rangeEnd);
     return { ...first, rangeEnd: isOpen ? prefixEnd(prefix) : concatBytes([prefix, rangeEnd]) };
   }
 }

@@ -2,7 +2,6 @@ import {
   compareRegions,
   concatBytes,
   EMPTY_BYTES,
-  equalBytes,
   SliceBudget,
   type Slices,
 } from "../../common/base/index.ts";
@@ -10,7 +9,7 @@ import {
   api,
   BYTES,
   type FieldInfo,
-  FROM_KEY,
+  isOpenEnd,
   prefixEnd,
   ProtoError,
   Reader,
@@ -71,7 +70,7 @@ export class Namespace {
 
   #entering(schema: Schema<unknown>, request: Uint8Array): Slices<Uint8Array> {
     return renameKeys(schema, request, (key, { name }) =>
-      name === "rangeEnd" && equalBytes(key, FROM_KEY)
+      name === "rangeEnd" && isOpenEnd(key)
         ? prefixEnd(this.prefix)
         : concatBytes([this.prefix, key]),
     );

@@ -1,6 +1,6 @@
 /** The changes of keys in a replayed state, in the form in which a member reports them. */
 import { compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
-import { api, FROM_KEY, type KeyRange } from "../../wire/proto/index.ts";
+import { api, isOpenEnd, type KeyRange } from "../../wire/proto/index.ts";
 import { type ChangeList, decodeKeyValue, type PastChange } from "../../storage/mvcc/index.ts";
 import type { State } from "../../state/apply/index.ts";
 
@@ -30,5 +30,5 @@ export function described({ store, times }: State, change: PastChange): api.Chan
 function isWithin(key: Uint8Array, { key: first, rangeEnd = EMPTY_BYTES }: KeyRange): boolean {
   if (rangeEnd.length === 0) return equalBytes(key, first);
   if (compareBytes(key, first) < 0) return false;
-  return equalBytes(rangeEnd, FROM_KEY) || compareBytes(key, rangeEnd) < 0;
+  return isOpenEnd(rangeEnd) || compareBytes(key, rangeEnd) < 0;
 }

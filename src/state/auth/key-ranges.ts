@@ -1,5 +1,5 @@
 import { compareBytes, keyAfter } from "../../common/base/index.ts";
-import type { KeyRange } from "../../wire/proto/index.ts";
+import { isOpenEnd, type KeyRange } from "../../wire/proto/index.ts";
 import {
   endsBefore,
   type Interval,
@@ -58,10 +58,6 @@ export class KeyRanges {
 export function isValidRange(range: KeyRange): boolean {
   const end = endOf(range);
   return range.key.length > 0 && (end === undefined || compareBytes(range.key, end) < 0);
-}
-
-function isOpenEnd(rangeEnd: Uint8Array): boolean {
-  return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
 function endOf({ key, rangeEnd }: KeyRange): Uint8Array | undefined {

@@ -60,7 +60,7 @@ export { FILE_DESCRIPTORS, type FileDescriptor } from "./gen/descriptors.ts";
 export { RPC } from "./gen/methods.ts";
 export { messageToJson } from "./json.ts";
 export { jsonToProtobuf } from "./json-read.ts";
-export { FROM_KEY, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
+export { FROM_KEY, isOpenEnd, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 export { decodeForLog, entryText, messageText, putText, txnText } from "./text.ts";
 export {
   decodeMessage,

@@ -10,6 +10,11 @@ export interface KeyRange {
 /** As `rangeEnd`: everything from the key on. */
 export const FROM_KEY: Uint8Array = Uint8Array.of(0);
 
+/** Whether a `rangeEnd` is `FROM_KEY`. */
+export function isOpenEnd(rangeEnd: Uint8Array): boolean {
+  return rangeEnd.length === 1 && rangeEnd[0] === 0;
+}
+
 /** The `rangeEnd` that selects exactly the keys with this prefix. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return endOfPrefix(prefix) ?? FROM_KEY;

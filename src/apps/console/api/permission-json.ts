@@ -1,6 +1,6 @@
 /** Permissions as etcd stores them, and as people speak of them: a key, a prefix or a range. */
 import { base64ToBytes, EMPTY_BYTES, equalBytes, textToBytes } from "../../../common/base/index.ts";
-import { api, type KeyRange } from "../../../wire/proto/index.ts";
+import { api, isOpenEnd, type KeyRange } from "../../../wire/proto/index.ts";
 import { FROM_KEY, prefixEnd, prefixRange } from "../../../client/core/index.ts";
 import { isValidRange } from "../../../state/auth/index.ts";
 import { keyJson, Problem } from "../../../server/http-api/index.ts";
@@ -20,7 +20,7 @@ export function permissionJson(permission: api.Permission): PermissionJson {
 export function keysJson({ key, rangeEnd = EMPTY_BYTES }: KeyRange): KeysJson {
   const start = keyJson(key);
   if (rangeEnd.length === 0) return { kind: "key", ...start };
-  if (equalBytes(rangeEnd, FROM_KEY))
+  if (isOpenEnd(rangeEnd))
     return equalBytes(key, FROM_KEY) ? { kind: "all" } : { kind: "from", ...start };
   if (equalBytes(rangeEnd, prefixEnd(key))) return { kind: "prefix", ...start };
   return { kind: "range", ...start, end: keyJson(rangeEnd) };

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { equalBytes } from "../../../common/base/index.ts";
-import { type api, fail } from "../../../wire/proto/index.ts";
+import { type api, fail, isOpenEnd } from "../../../wire/proto/index.ts";
 import { auth, FROM_KEY, prefixEnd } from "../../core/index.ts";
 import type { Auth, Permission, Roles, Users } from "../api/admin.ts";
 import { QuordError } from "../api/errors.ts";
@@ -100,7 +100,7 @@ function keysOf({ key, rangeEnd }: api.Permission): Keys {
   const from = readable(key);
   if (rangeEnd.length === 0) return from;
   if (equalBytes(rangeEnd, prefixEnd(key))) return { prefix: from };
-  if (!equalBytes(rangeEnd, FROM_KEY)) return { from, to: readable(rangeEnd) };
+  if (!isOpenEnd(rangeEnd)) return { from, to: readable(rangeEnd) };
   return equalBytes(key, FROM_KEY) ? { prefix: "" } : { from };
 }
 

@@ -1,4 +1,4 @@
-import { compareBytes, EMPTY_BYTES, equalBytes } from "../../../common/base/index.ts";
+import { compareBytes, EMPTY_BYTES } from "../../../common/base/index.ts";
 import {
   type Caller,
   type CallObserver,
@@ -8,7 +8,7 @@ import {
   type ServerCall,
 } from "../../../wire/grpc/index.ts";
 import { isPolicyKey } from "../../../wire/policy/index.ts";
-import { FROM_KEY, ProtoError } from "../../../wire/proto/index.ts";
+import { isOpenEnd, ProtoError } from "../../../wire/proto/index.ts";
 import type { HandlerContext } from "../context.ts";
 import type { Method } from "../methods.ts";
 import type { EnforcedPolicy } from "../policies/policy-set.ts";
@@ -107,7 +107,7 @@ export class Auditor {
       const enforced = isPolicyKey(key) ? this.#context.policies.get(key)?.enforced : undefined;
       return enforced?.policy.audit === undefined ? [] : [enforced];
     }
-    const isOpen = equalBytes(rangeEnd, FROM_KEY);
+    const isOpen = isOpenEnd(rangeEnd);
     return this.#context.policies.auditing
       .filter(
         (one) => compareBytes(key, one.key) <= 0 && (isOpen || compareBytes(one.key, rangeEnd) < 0),

@@ -9,9 +9,10 @@ import {
 } from "../../../common/base/index.ts";
 import { isPolicyKey } from "../../../wire/policy/index.ts";
 import {
+  isOpenEnd,
   type KeyRange,
-  type PutRequest,
   prefixRange,
+  type PutRequest,
   type RequestOp,
 } from "../../../wire/proto/index.ts";
 import type { Store } from "../../../storage/mvcc/index.ts";
@@ -141,11 +142,11 @@ export class DemandFinder {
     for (const range of sorted) {
       yield* this.#countDeleted(named, range);
       const rangeEnd = range.rangeEnd.length === 0 ? keyAfter(range.key) : range.rangeEnd;
-      if (reached === undefined || (!isOpen(rangeEnd) && compareBytes(rangeEnd, reached) <= 0))
+      if (reached === undefined || (!isOpenEnd(rangeEnd) && compareBytes(rangeEnd, reached) <= 0))
         continue;
       const key = compareBytes(range.key, reached) < 0 ? reached : range.key;
       yield* this.#countDeleted(distinct, { key, rangeEnd });
-      reached = isOpen(rangeEnd) ? undefined : rangeEnd;
+      reached = isOpenEnd(rangeEnd) ? undefined : rangeEnd;
     }
     for (const [policy, demand] of demands) {
       const { deleted } = demandOf(distinct, policy);
@@ -184,10 +185,6 @@ function within(
 ): [key: Uint8Array, rangeEnd: Uint8Array] {
   if (rangeEnd.length === 0) return [key, rangeEnd];
   const end = prefixRange(prefix).rangeEnd;
-  const endsFirst = !isOpen(end) && (isOpen(rangeEnd) || compareBytes(end, rangeEnd) < 0);
+  const endsFirst = !isOpenEnd(end) && (isOpenEnd(rangeEnd) || compareBytes(end, rangeEnd) < 0);
   return [compareBytes(prefix, key) > 0 ? prefix : key, endsFirst ? end : rangeEnd];
-}
-
-function isOpen(rangeEnd: Uint8Array): boolean {
-  return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }

@@ -1,4 +1,5 @@
 import { compareBytes } from "../../../common/base/index.ts";
+import { isOpenEnd } from "../../../wire/proto/index.ts";
 
 const NONE: readonly never[] = [];
 
@@ -27,7 +28,7 @@ export class PrefixIndex<T extends { readonly prefix: Uint8Array }> {
   /** The items that cover at least one key of a request's range. */
   overlapping(key: Uint8Array, rangeEnd: Uint8Array): readonly T[] {
     if (rangeEnd.length === 0) return this.covering(key);
-    const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
+    const isOpen = isOpenEnd(rangeEnd);
     if (!isOpen && compareBytes(rangeEnd, key) <= 0) return NONE;
     const inside = this.#sorted
       .slice(this.#countUpTo(key), isOpen ? undefined : this.#countUpTo(rangeEnd))

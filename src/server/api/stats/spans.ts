@@ -4,12 +4,13 @@
  */
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { Attributes, Span } from "../../../wire/grpc/index.ts";
-import type {
-  DeleteRangeRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
-  WatchCreateRequest,
+import {
+  type DeleteRangeRequest,
+  isOpenEnd,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+  type WatchCreateRequest,
 } from "../../../wire/proto/index.ts";
 import { isReadOnly } from "../../../state/apply/index.ts";
 import type { ProposalWaiter } from "../../../consensus/member/index.ts";
@@ -53,7 +54,7 @@ function keyOf(op: RequestOp): Uint8Array {
 
 export function watchSpan(parent: Span, request: WatchCreateRequest): Span {
   const { key, rangeEnd } = request;
-  const isOpenEnded = rangeEnd.length === 1 && rangeEnd[0] === 0;
+  const isOpenEnded = isOpenEnd(rangeEnd);
   return parent.child("watch", {
     key,
     range_end: isOpenEnded ? "" : rangeEnd,

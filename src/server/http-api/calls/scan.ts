@@ -1,6 +1,6 @@
-import { compareBytes, equalBytes, keyAfter } from "../../../common/base/index.ts";
-import { FROM_KEY, kv, lastKeyOf } from "../../../client/core/index.ts";
-import type { api, KeyRange } from "../../../wire/proto/index.ts";
+import { compareBytes, keyAfter } from "../../../common/base/index.ts";
+import { kv, lastKeyOf } from "../../../client/core/index.ts";
+import { type api, isOpenEnd, type KeyRange } from "../../../wire/proto/index.ts";
 import type { Session } from "./session.ts";
 
 /**
@@ -54,7 +54,7 @@ export class Scan {
   /** Skips the keys before `key`, or all remaining keys if `key` is undefined. */
   skipTo(key: Uint8Array | undefined): void {
     const end = this.#rangeEnd!;
-    if (key === undefined || (!equalBytes(end, FROM_KEY) && compareBytes(key, end) >= 0)) {
+    if (key === undefined || (!isOpenEnd(end) && compareBytes(key, end) >= 0)) {
       this.isDone = true;
     } else if (compareBytes(key, this.#from) > 0) {
       this.#from = key;

@@ -1,4 +1,5 @@
 import { allocBytes, EMPTY_BYTES, keyAfter } from "../../../common/base/index.ts";
+import { isOpenEnd } from "../../../wire/proto/index.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { NO_SLOT } from "./key-table.ts";
 import { TreeCursor } from "./key-tree.ts";
@@ -12,7 +13,7 @@ export interface KeyRange {
 /** The range of a request. An empty range end means only `key`, "\0" all keys from `key` on. */
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyRange {
   if (rangeEnd === undefined || rangeEnd.length === 0) return { from: key, to: keyAfter(key) };
-  const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
+  const isOpen = isOpenEnd(rangeEnd);
   return { from: key, to: isOpen ? undefined : rangeEnd };
 }
 

@@ -1,4 +1,5 @@
 import { bytesToKey, compareBytes, copyBytes } from "../../../common/base/index.ts";
+import { isOpenEnd } from "../../../wire/proto/index.ts";
 import { IntervalTree } from "./interval-tree.ts";
 import type { Backlog } from "./backlog.ts";
 import type { Watcher } from "./watcher.ts";
@@ -16,7 +17,7 @@ export type WatchRange =
 export function watchRange(key: Uint8Array, rangeEnd: Uint8Array): WatchRange | undefined {
   const from = copyBytes(key);
   if (rangeEnd.length === 0) return { kind: "key", key: from };
-  if (rangeEnd.length === 1 && rangeEnd[0] === 0) return { kind: "span", from, to: undefined };
+  if (isOpenEnd(rangeEnd)) return { kind: "span", from, to: undefined };
   if (compareBytes(from, rangeEnd) >= 0) return undefined;
   return { kind: "span", from, to: copyBytes(rangeEnd) };
 }
