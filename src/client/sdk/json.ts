@@ -1,19 +1,16 @@
 import { isUtf8 } from "node:buffer";
-import { bytesToText } from "../../common/base/index.ts";
+import { bytesToText, parseJsonWith } from "../../common/base/index.ts";
 import { CODE } from "../../wire/proto/index.ts";
 import { ValidationError } from "./api/errors.ts";
 import type { Issue, Schema } from "./api/schema.ts";
 import { Ambiguous, checkReadings, pathOf } from "./readings.ts";
-
-/** Only a text with a long number or a long exponent needs the slower parse with a reviver. */
-const MAY_NOT_FIT = /\d{16}|\de[+-]?\d{3}/i;
 
 /**
  * Like `JSON.parse`, but a number that would lose digits is returned as text. Every number that
  * `JSON.stringify` writes is still read back as that number. Throws SyntaxError.
  */
 export function parseJson(text: string): unknown {
-  return parseWith(text, (value, source) => (String(value) === source ? value : source));
+  return parseJsonWith(text, ({ value, source, printsSame }) => (printsSame ? value : source));
 }
 
 /**
@@ -21,32 +18,10 @@ export function parseJson(text: string): unknown {
  * value, so that the schema can take it as a number or as text.
  */
 export function parseReadings(text: string): unknown {
-  return parseWith(text, (value, source) => {
-    const printsSame = String(value) === source;
-    const isExact = Number.isFinite(value) && String(BigInt(value)) === source;
+  return parseJsonWith(text, ({ value, source, printsSame, isExact }) => {
     if (printsSame && isExact) return new Ambiguous(value, source);
     return printsSame || isExact ? new Ambiguous(source, value) : source;
   });
-}
-
-function parseWith(text: string, onMisfit: (value: number, source: string) => unknown): unknown {
-  // Editors on Windows put a byte order mark before JSON.
-  const json = text.replace(/^\uFEFF/, "");
-  if (!MAY_NOT_FIT.test(json)) return JSON.parse(json);
-  return JSON.parse(
-    json,
-    (_key, value: unknown, { source = String(value) }: { source?: string } = {}) =>
-      typeof value !== "number" || fits(value, source) ? value : onMisfit(value, source),
-  );
-}
-
-/**
- * Whether the number `value` is close enough to its JSON text `source`. An integer must be a safe
- * one. A fraction may be rounded, but not to infinity or to zero.
- */
-function fits(value: number, source: string): boolean {
-  if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
-  return value === 0 ? !/^[-0.]*[1-9]/.test(source) : Number.isFinite(value);
 }
 
 /**

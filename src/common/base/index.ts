@@ -36,7 +36,7 @@ export { Heap } from "./heap.ts";
 export { formatBytes } from "./go-bytes.ts";
 export { exponentialBounds, Histogram } from "./histogram.ts";
 export { IdMap } from "./id-map.ts";
-export { jsonNumber } from "./json-number.ts";
+export { jsonNumber, parseJsonWith } from "./json-number.ts";
 export { Prng } from "./prng.ts";
 export { parseProblem, urlProblem } from "./go-url.ts";
 export {

@@ -221,11 +221,19 @@ test("const and enum compare objects whatever the names of their properties", ()
 
 test("a number that would lose digits is only text, as it is for watchConfig", () => {
   const schema = compiled(z.toJSONSchema(z.object({ id: z.string(), size: z.number() })));
-  for (const long of ["12345678901234567891", "1e-999", "1e999"]) {
+  for (const long of ["12345678901234567891", "1e-999", "1e999", `0.${"0".repeat(400)}1`]) {
     assert.match(problemOf(schema, "size", long), /must be number/, long);
     assert.match(problemOf(schema, "", `{"id":"a","size":${long}}`), /must be number/, long);
     assert.equal(problemOf(schema, "id", long), "", long);
     assert.equal(problemOf(schema, "", `{"id":${long},"size":100000000000000000000}`), "", long);
+  }
+  for (const kept of [
+    "0.30000000000000004",
+    "0.00000000000000000001",
+    "1e100",
+    "9007199254740992",
+  ]) {
+    assert.equal(problemOf(schema, "size", kept), "", kept);
   }
   assert.equal(problemOf(schema, "", '{"id":100000000000000000000,"size":1}'), "");
 });
