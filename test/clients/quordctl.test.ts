@@ -193,6 +193,21 @@ Revision ${revision}: 1 different, 1 only in s/, 1 only in live/, 1 equal
   ]);
 }
 
+async function checkTtl(): Promise<void> {
+  for (const ttl of ["600", "10m"]) {
+    assert.equal(await out(`put brief v --ttl ${ttl}`), "OK\n");
+    assert.match(await out("get brief --human"), /of 10m left/);
+  }
+  const leases = await out("lease list");
+  assert.match((await ctl("put missing --ignore-value --ttl 600")).err, /key not found/);
+  assert.match((await ctl("put large --ttl 600", "x".repeat(1_700_000))).err, /too large/);
+  assert.equal((await ctl("put larger --ttl 600", "x".repeat(3_000_000))).status, 1);
+  for (const flags of ["0", "-1", "1500ms", "soon", "", "5 --lease=1", "5 --ignore-lease"]) {
+    assert.match((await ctl(`put brief v --ttl=${flags}`)).err, /^Error: --ttl m/, flags);
+  }
+  assert.equal(await out("lease list"), leases);
+}
+
 for (const kind of ["quord", "etcd"] as const) {
   describe(`against ${kind}`, { skip: kind === "etcd" && peer("etcd") === undefined }, () => {
     before(async () => (member = await startMember(kind, { flags: FLAGS })));
@@ -203,6 +218,7 @@ for (const kind of ["quord", "etcd"] as const) {
     test("get --human shows the age if the server knows it, and the lease", checkHuman);
     test("top prints reports as JSON, with slow requests but without their values", checkReports);
     test("diff compares two folders at one revision", checkFolders);
+    test("put --ttl makes a lease, and leaves none if the put is refused", checkTtl);
     if (kind === "etcd") return;
     test("top gives the terminal back", checkTerminal);
     test("top is for root, the others for any user who may read the keys", checkUsers);

@@ -5,11 +5,13 @@ import {
   GoTextError,
   type Io,
   type Page,
+  parseDurationMs,
   parseInt64,
   readAll,
   stringFlag,
 } from "../../../common/command-line/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
+import type { Client, Deadline } from "../../../client/core/index.ts";
 import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
 import type { AnswerLines } from "../printers/fields.ts";
 import { keyValueLines, type KeyValueStyle } from "../printers/simple.ts";
@@ -26,16 +28,27 @@ export const put = define({
   use: "put [options] <key> <value> (<value> can also be given from stdin)",
   long: `
 Without <value>, the command reads the value from standard input. Write --
-before a key or a value that begins with a dash.`,
+before a key or a value that begins with a dash.
+
+With --ttl, the key gets a new lease of its own, and is deleted when that ends.`,
   example: `
 quordctl put greeting hello
+quordctl put maintenance on --ttl 10m
 date | quordctl put started`,
-  flags: putFlags,
+  flags: {
+    ...putFlags,
+    ttl: stringFlag("delete the key after this time: seconds, or a duration such as 5m"),
+  },
   run: async ({ args, context: ctl }, flags) => {
+    const ttlSeconds = ctl.given("ttl") ? ttlOf(flags) : undefined;
     const request = await putRequest(args, flags, ctl.io);
     const deadline = await commandDeadline(ctl);
     const { kv } = await import("../../../client/core/index.ts");
-    const answer = await callOrExit(await ctl.connect(), kv.put, request, { deadline });
+    const client = await ctl.connect();
+    const answer =
+      ttlSeconds === undefined
+        ? await callOrExit(client, kv.put, request, { deadline })
+        : await putWithTtl(client, request, ttlSeconds, deadline);
     ctl.show(
       messageView(api.PutResponse, answer, {
         simple: (page) => putLines(page, answer, { hex: ctl.flags.hex }),
@@ -44,6 +57,43 @@ date | quordctl put started`,
     );
   },
 });
+
+/** Puts a key on a new lease, and revokes the lease if the put is refused. Throws `Exit`. */
+async function putWithTtl(
+  client: Client,
+  request: Init<api.PutRequest>,
+  ttlSeconds: number,
+  deadline: Deadline,
+): Promise<api.PutResponse> {
+  const { kv, lease, StatusError } = await import("../../../client/core/index.ts");
+  const { ID } = await callOrExit(client, lease.grant, { TTL: ttlSeconds }, { deadline });
+  let isRefused = false;
+  const describe = (reason: string, error: Error): string => {
+    // In an outage the put may still be applied, and a revocation would then delete the key.
+    isRefused = error instanceof StatusError && !error.isOutage;
+    return reason;
+  };
+  try {
+    return await callOrExit(client, kv.put, { ...request, lease: ID }, { deadline, describe });
+  } finally {
+    // If the revocation fails too, the empty lease expires by itself.
+    if (isRefused) await client.call(lease.revoke, { ID }, { deadline }).catch(() => undefined);
+  }
+}
+
+/** The seconds of `--ttl`. Throws `Exit`. */
+function ttlOf(flags: FlagValues<typeof putFlags> & { readonly ttl: string }): number {
+  if (leaseOf(flags.lease) !== 0n || flags["ignore-lease"]) {
+    badArgs("--ttl makes a new lease, so it cannot be used with --lease or --ignore-lease");
+  }
+  try {
+    const seconds = /^\d+$/.test(flags.ttl) ? Number(flags.ttl) : parseDurationMs(flags.ttl) / 1000;
+    if (Number.isSafeInteger(seconds) && seconds > 0) return seconds;
+  } catch (error) {
+    if (!(error instanceof GoTextError)) throw error;
+  }
+  return badArgs("--ttl must be whole seconds above 0, such as 30, 90s, 5m or 24h");
+}
 
 export function putLines(
   page: Page,
