@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import * as v from "valibot";
 import { z } from "zod";
-import { StatusError } from "../core/index.ts";
+import { lease as leaseCalls, StatusError } from "../core/index.ts";
 import {
   ClosedError,
   CompactedError,
@@ -341,6 +341,12 @@ test("more watches than a member permits on one connection block nothing", async
   const watchers = Array.from({ length: 12 }, () => client.watch("k", { fromRevision: 1 }));
   await client.put("k", "1");
   for (const watcher of watchers.toReversed()) assert.equal((await take(watcher, 1)).length, 1);
+});
+
+test("a refused put with a ttl leaves no lease", async (t) => {
+  const client = clientOf(t, await oneMember());
+  await assert.rejects(client.put("k", "x".repeat(1_700_000), { ttl: 600 }), /too large/);
+  assert.deepEqual((await Space.coreOf(client).call(leaseCalls.leases, {}, {})).leases, []);
 });
 
 test("errors are classes with etcd's codes and texts", async (t) => {

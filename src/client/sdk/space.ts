@@ -1,7 +1,9 @@
 import { bytesToText } from "../../common/base/index.ts";
+import type { api, Init } from "../../wire/proto/index.ts";
 import { kv, lease } from "../core/index.ts";
 import { oldestOf, queueOf } from "../recipes/index.ts";
 import type { KeySpace } from "./api/client.ts";
+import { QuordError, UnavailableError } from "./api/errors.ts";
 import type {
   Diff,
   DiffOptions,
@@ -98,14 +100,27 @@ export class Space implements KeySpace {
 
   async put(key: Bytes, value: Bytes, options: PutOptions & KeepLease = {}): Promise<PutResult> {
     checkOptions(options, ...PUT_OPTIONS);
-    let request = putRequest(key, value, options);
-    if (options.ttl !== undefined) {
-      const TTL = wholeNumber(options.ttl, "ttl", 1);
-      const { ID } = await this.#core.call(lease.grant, { TTL }, options);
-      request = { ...request, lease: ID };
-    }
-    const response = await this.#core.call(kv.put, request, options);
+    const request = putRequest(key, value, options);
+    const response = await (options.ttl === undefined
+      ? this.#core.call(kv.put, request, options)
+      : this.#putOnNewLease(request, wholeNumber(options.ttl, "ttl", 1), options));
     return putResult(response, response.header.revision);
+  }
+
+  async #putOnNewLease(
+    request: Init<api.PutRequest>,
+    TTL: number,
+    options: CallOptions,
+  ): Promise<api.PutResponse> {
+    const { ID } = await this.#core.call(lease.grant, { TTL }, options);
+    try {
+      return await this.#core.call(kv.put, { ...request, lease: ID }, options);
+    } catch (error) {
+      // In an outage the put may still be applied, and a revocation would then delete the key.
+      const isRefused = error instanceof QuordError && !(error instanceof UnavailableError);
+      if (isRefused) await this.#core.call(lease.revoke, { ID }, options).catch(() => undefined);
+      throw error;
+    }
   }
 
   async putJson(
