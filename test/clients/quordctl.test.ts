@@ -208,6 +208,33 @@ async function checkTtl(): Promise<void> {
   assert.equal(await out("lease list"), leases);
 }
 
+async function checkTree(): Promise<void> {
+  const puts = ["/ ", "//x 1", "/db 2", "/db.x a\nb", '/db/pool/hosts ["a"]', "/db/port \udcff"];
+  for (const put of [...puts, `/\x1b\udcff/long ${"x".repeat(61)}`, "wig 3"])
+    await out(`put /t${put}`);
+  assert.equal(
+    await out("tree /t"),
+    `/t/ = ""
+├── "\\x1b\\xff/"
+│   └── long  (61 B)
+├── /
+│   └── x = 1
+├── db = 2
+├── db.x = a\\nb
+└── db/
+    ├── pool/
+    │   └── hosts = ["a"]
+    └── port = "\\xff"
+`,
+  );
+  assert.equal(await out("tree / --depth 1 --keys-only"), "/\n├── t/  (6 keys)\n└── twig\n");
+  assert.match(
+    await out("tree --depth 1"),
+    /^\.\n├── \/ {2}\(8 keys\)\n.* p\/ {2}\(5000 keys\)\n/s,
+  );
+  assert.equal((await ctl("tree none")).err, 'No key begins with "none/".\n');
+}
+
 for (const kind of ["quord", "etcd"] as const) {
   describe(`against ${kind}`, { skip: kind === "etcd" && peer("etcd") === undefined }, () => {
     before(async () => (member = await startMember(kind, { flags: FLAGS })));
@@ -219,6 +246,7 @@ for (const kind of ["quord", "etcd"] as const) {
     test("top prints reports as JSON, with slow requests but without their values", checkReports);
     test("diff compares two folders at one revision", checkFolders);
     test("put --ttl makes a lease, and leaves none if the put is refused", checkTtl);
+    test("tree draws any keys, over several pages", checkTree);
     if (kind === "etcd") return;
     test("top gives the terminal back", checkTerminal);
     test("top is for root, the others for any user who may read the keys", checkUsers);

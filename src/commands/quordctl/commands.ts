@@ -175,6 +175,12 @@ const EXTRA_ROWS: readonly Row[] = [
   ],
   [
     KEYS,
+    "tree",
+    "Show the keys of a prefix as a tree",
+    () => import("./commands/tree.ts").then((m) => m.tree),
+  ],
+  [
+    KEYS,
     "diff",
     "Compare two revisions, two times or two folders",
     () => import("./commands/diff.ts").then((m) => m.diff),

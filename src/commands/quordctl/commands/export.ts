@@ -12,7 +12,6 @@ import { fail } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
-import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import {
   allowFlag,
@@ -21,12 +20,11 @@ import {
   formatOf,
   keepCaseFlag,
   orInvalid,
+  printLines,
   respelledKeys,
   warnOfNewNames,
 } from "./folders.ts";
 import { reader } from "./stored-keys.ts";
-
-const LINES_PER_WRITE = 100;
 
 export const exportKeys = define({
   use: "export [options] <prefix>",
@@ -61,7 +59,7 @@ quordctl export shop/ --format env`,
     const { revision, pairs } = await list(read, prefixRange(folder), flags.rev);
     await refuseKeyOutside(read, { key: argBytes(args[0]!), folder, revision });
     const entries = entriesOf(folder, pairs);
-    await print(
+    await printLines(
       ctl,
       orInvalid(below(folder), () => writeKeyFile(entries, format, naming)),
     );
@@ -90,11 +88,4 @@ async function refuseKeyOutside(
   if (!answer?.count) return;
   const advice = `export ${quoteBytes(folder)} to leave it out, or a shorter prefix`;
   throw new Exit(EXIT.invalidInput, `the key ${quoteBytes(key)} is the prefix itself: ${advice}`);
-}
-
-async function print(ctl: Ctl, lines: readonly string[]): Promise<void> {
-  for (let at = 0; at < lines.length; at += LINES_PER_WRITE) {
-    ctl.out(`${lines.slice(at, at + LINES_PER_WRITE).join("\n")}\n`);
-    await ctl.io.stdout.flushed?.();
-  }
 }

@@ -1,4 +1,4 @@
-/** How `export`, `import` and `run` map a prefix to the names in a file or an environment. */
+/** What the commands on a folder of keys share, such as `export`, `import` and `run`. */
 import { folderPrefix } from "../../../client/core/index.ts";
 import { bytesToAnyText, quoteBytes } from "../../../common/base/index.ts";
 import { argBytes, boolFlag, EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
@@ -65,5 +65,15 @@ export function orInvalid<T>(where: string, work: () => T): T {
   } catch (error) {
     if (!(error instanceof KeyFileError)) throw error;
     throw new Exit(EXIT.invalidInput, `${where} ${error.message}`);
+  }
+}
+
+const LINES_PER_WRITE = 100;
+
+/** Prints no faster than the reader of the output reads. */
+export async function printLines(ctl: Ctl, lines: readonly string[]): Promise<void> {
+  for (let at = 0; at < lines.length; at += LINES_PER_WRITE) {
+    ctl.out(`${lines.slice(at, at + LINES_PER_WRITE).join("\n")}\n`);
+    await ctl.io.stdout.flushed?.();
   }
 }
