@@ -87,6 +87,8 @@ async function checkRoundTrip(): Promise<void> {
   assert.deepEqual(await contents(), stored);
   assert.match(await refusal("export odd/"), /^3 Error: below "odd\/", the key "\\xff\/\\x00" or/);
   assert.match(await refusal("export odd/a"), /^3 Error: the key "odd\/a" is the prefix itself/);
+  for (const put of ["zk ", "zk/ ", "zk/db ", "zk/db/port 1"]) await out(`put ${put}`);
+  assert.match(await out("export zk --format=env"), /^# quord-key: db\/port\nDB_PORT=.*\n$/);
 }
 
 async function checkChanges(): Promise<void> {

@@ -238,6 +238,36 @@ test("a folder's marker is no key, and explode refuses a key that is also a fold
   await assert.rejects(render("{{ keys | explode }}", { a: "1", ...marked }), /a is both a key/);
 });
 
+test("markers change no list of keys, and an empty parent leads to its folder", async () => {
+  const keys = { "a/b/c": "1", "a/e": "" };
+  const slashed = { ...keys, "": "", "a/": "", "a/b/": "" };
+  const parents = { ...keys, a: "", "a/b": "" };
+  const ofFolders = [
+    "keys | explode",
+    "keys.a | explode",
+    "keys.a.b | names",
+    "keys.a.b.c",
+    "keys.a.b.x | default: 2",
+    'keys["a/b"] | size',
+  ];
+  const ofLists = ["keys", "keys | size", "keys.a", 'keys | under: "a/"'];
+  for (const [marked, expressions] of [
+    [slashed, [...ofFolders, ...ofLists]],
+    [parents, ofFolders],
+  ] as const) {
+    for (const source of expressions.map((each) => `{{ ${each} | json }}`)) {
+      const [file, wanted] = [await render(source, marked), await render(source, keys)];
+      assert.deepEqual(JSON.parse(file), JSON.parse(wanted), source);
+    }
+  }
+  assert.equal(await render("{% for pair in keys.a.b %}{{ pair[0] }}{% endfor %}", parents), "c");
+  const asText =
+    '{{ keys.a }}{{ keys.a | json }}{{ keys.a | default: "d" }}{% if keys.a == "" %}!{% endif %}';
+  assert.equal(await render(asText, parents), '""d!');
+  const unused = '{{ keys | under: "a/" | lsdir | json }}{{ keys["a/b/"] | json }}';
+  assert.equal(await render(unused, { "a/b/": "" }), '{"b":{}}""');
+});
+
 claim("instances and services are chosen by tag", {
   'services.api | tagged: "x" | map: "host" | join': "a",
   'services.api | where: "tags", "x" | map: "host" | join': "a",

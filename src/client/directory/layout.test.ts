@@ -59,6 +59,7 @@ test("records of other programs are instances, with their metadata as text", asy
   await fixture.client.put("services/api/b:1", '{"Addr":"b:1","Metadata":"blue"}');
   await fixture.client.put("services/api/twice", '{"Addr":"b:1"}');
   await fixture.client.put("services/api/junk", "?");
+  await fixture.client.put("services/api/", "");
   await fixture.client.put("services/api-admin/c:1", '{"Addr":"c:1"}');
   const errors: Error[] = [];
   const answer = await fixture.rpc.call(kv.txn, readTxn("api"));

@@ -86,6 +86,8 @@ export class Table {
   }
 
   #decode(key: string, parts: KeyParts, value: Uint8Array): Instance | Drain | undefined {
+    // An empty key such as `services/api/` only marks a folder.
+    if (parts.id === "" && value.length === 0) return undefined;
     try {
       if (parts.root === "mark") return decodeMark(parts, value);
       const instance = decodeRecord(parts, value);

@@ -17,6 +17,19 @@ const Pool = z
   .refine(({ min, max }) => min <= max, "min > max");
 const Settings = z.object({ name: z.string().default("none"), pool: Pool });
 
+test("folder markers are no values, but other empty keys are", async (t) => {
+  const client = clientOf(t, member);
+  for (const key of ["zk", "zk/", "zk/db", "zk/db/", "zk/db/password", "zk/unused/"])
+    await client.put(key, "");
+  const whole = { db: { password: "" } };
+  const values = { zk: whole, "zk/": whole, "zk/unused/": {}, "zk/db/password": "" };
+  for (const [prefix, value] of Object.entries(values)) {
+    const config = await watchConfig(client, prefix, z.unknown());
+    await config.close();
+    assert.deepEqual(config.value, value, prefix);
+  }
+});
+
 test("a configuration changes atomically, and only to valid states", async (t) => {
   const client = clientOf(t, member);
   const set = (min: number, max: number) =>

@@ -36,6 +36,7 @@ export { Heap } from "./heap.ts";
 export { formatBytes } from "./go-bytes.ts";
 export { exponentialBounds, Histogram } from "./histogram.ts";
 export { IdMap } from "./id-map.ts";
+export { withoutFolderMarkers } from "./folder-markers.ts";
 export { jsonNumber, parseJsonWith } from "./json-number.ts";
 export { Prng } from "./prng.ts";
 export { parseProblem, urlProblem } from "./go-url.ts";

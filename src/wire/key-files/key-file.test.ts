@@ -278,7 +278,7 @@ const BAD_KEYS: readonly (readonly [KeyFileFormat, Texts, error: RegExp])[] = [
   ["env", { random: "a[$(id)]" }, /^the key "random" would set RANDOM/],
   ["env", { lines: "path[$(id)]" }, /^the key "lines" would set LINES/],
   ["env", { "a;id": "" }, /^the key "a;id" makes no variable/],
-  ["env", { "": "" }, /^the key "" makes no variable/],
+  ["env", { "": "a" }, /^the key "" makes no variable/],
   ["env", { a: "\0" }, /^the key "a" has a NUL byte/],
   ["env", { a: "\xff" }, /^the key "a" has a value that is not UTF-8/],
   ["env", { a: "b\r\n" }, /^the key "a" has a value with a control character/],
@@ -297,4 +297,12 @@ test("a list of allowed names leaves the others out, and allows PATH only in ful
   assert.deepEqual(names(["DB_*"]), ["DB_PORT"]);
   assert.deepEqual(names(["DB_*", "PATH"]), ["DB_PORT", "PATH"]);
   assert.throws(() => names(["P*"]), /would set PATH/);
+});
+
+test("folder markers set no variable, but other empty keys do", () => {
+  const markers = { "": "", "/": "", "2024/": "", path: "", "path/": "", "path/to": "" };
+  const keys = { ...markers, "path-b": "", "path/to/a": "1", pa: "", db: "2", "db/": "" };
+  const names = variablesOf(entriesOf(keys)).map(({ name }) => name);
+  assert.deepEqual(names, ["PATH_B", "PATH_TO_A", "PA", "DB"]);
+  assert.deepEqual(read(written(keys, "json")), keys);
 });

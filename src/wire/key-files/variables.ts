@@ -1,4 +1,4 @@
-import { bytesToAnyText, quoteBytes } from "../../common/base/index.ts";
+import { bytesToAnyText, quoteBytes, withoutFolderMarkers } from "../../common/base/index.ts";
 import { type Entry, refuseKey } from "./entry.ts";
 
 /**
@@ -58,12 +58,14 @@ export function variableName(key: string, { keepsCase = false }: Naming = {}): s
 /**
  * Turns keys into variables. A dangerous name such as `PATH` or `http_proxy` must be listed exactly
  * in `allowed`. Throws `KeyFileError` if it is not, if two keys get the same name, or if a key or a
- * value is not valid for a variable.
+ * value is not valid for a variable. Folder markers set no variable.
  */
 export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Variable[] {
   const { allowed = ["*"] } = naming;
   const variables = new Map<string, Variable>();
-  for (const entry of entries) {
+  // The slash stands for the prefix, whose own key has the empty name.
+  const keyOf = ({ name }: Entry): string => `/${bytesToAnyText(name)}`;
+  for (const entry of withoutFolderMarkers(entries, keyOf, ({ value }) => value.length === 0)) {
     const name = variableName(bytesToAnyText(entry.name), naming);
     if (!matches(allowed, name)) continue;
     if (!/^[A-Za-z_]\w*$/.test(name))

@@ -12,6 +12,7 @@ import {
   allMetadata,
   type Dictionary,
   dictionary,
+  entriesUnder,
   FolderOrEmpty,
   foldersOf,
   isDictionary,
@@ -126,9 +127,7 @@ export const FILTERS: Record<string, Handler> = {
   values: (map) => Object.values(mapOf(map)),
   under(value, path) {
     const map = mapOf(value);
-    const prefix = relativeTo(map, raw(path));
-    const pairs = Object.entries(map).filter(([name]) => name.startsWith(prefix));
-    return dictionary(pairs.map(([name, entry]) => [name.slice(prefix.length), entry]));
+    return entriesUnder(map, relativeTo(map, raw(path)));
   },
   ls: (map) => dictionary(Object.entries(mapOf(map)).filter(([name]) => /^[^/]+$/.test(name))),
   lsdir: (map) => foldersOf(mapOf(map)),

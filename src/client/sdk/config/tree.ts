@@ -1,3 +1,4 @@
+import { withoutFolderMarkers } from "../../../common/base/index.ts";
 import { invalid, parseReadings } from "../json.ts";
 import { Ambiguous } from "../readings.ts";
 
@@ -31,9 +32,9 @@ export function leafOf(name: string, text: string | undefined, values?: "json" |
 /**
  * Nests values by the slashes in their names: `db/port` becomes `{ db: { port } }`. The empty name
  * is the whole value. Throws `ValidationError` if one place would get two values, or for a value
- * that is not in UTF-8.
+ * that is not in UTF-8. Folder markers are left out.
  */
-export function treeOf(subject: string, all: Leaves): unknown {
+export function treeOf(subject: string, all: Leaves, prefix = ""): unknown {
   const nest = (leaves: readonly Leaf[], depth: number): unknown => {
     const whole = leaves.find(({ path }) => path.length === depth);
     if (whole !== undefined) {
@@ -50,7 +51,15 @@ export function treeOf(subject: string, all: Leaves): unknown {
       Array.from(branches, ([name, each]) => [name, nest(each, depth + 1)]),
     );
   };
-  return nest([...all.values()], 0);
+  const kept = withoutFolderMarkers(
+    [...all],
+    ([name]) => prefix + name,
+    ([, { text }]) => text === "",
+  );
+  return nest(
+    kept.map(([, leaf]) => leaf),
+    0,
+  );
 }
 
 /**

@@ -225,7 +225,7 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     if (isNew) {
       await new Promise(setImmediate);
       const subject = `the ${isCached ? "cached " : ""}configuration ${this.#prefix}`;
-      const value = await validate(subject, treeOf(subject, leaves), this.#schema);
+      const value = await validate(subject, treeOf(subject, leaves, this.#prefix), this.#schema);
       if (this.life.signal.aborted) return;
       this.value = deepFreeze(value);
       if (this.#starting === undefined) notify(this.#options.onChange, value, revision);

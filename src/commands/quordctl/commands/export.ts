@@ -73,7 +73,8 @@ quordctl export shop/ --format env`,
 
 /**
  * `export shop` exports the folder `shop/`, whose file cannot hold the key `shop` itself. If that
- * key exists, the export is refused instead of silently leaving it out.
+ * key has a value, the export is refused instead of silently leaving it out. If it is empty, it only
+ * marks the folder.
  */
 async function refuseKeyOutside(
   read: Read,
@@ -82,10 +83,10 @@ async function refuseKeyOutside(
   if (equalBytes(key, folder)) return;
   // A user who may read the folder but not this key cannot have meant the key, so the export goes
   // on after "permission denied".
-  const answer = await read({ key, revision, countOnly: true }).catch((error: Exit) => {
+  const answer = await read({ key, revision }).catch((error: Exit) => {
     if (error.message !== fail("permissionDenied").message) throw error;
   });
-  if (!answer?.count) return;
+  if (!answer?.kvs[0]?.value.length) return;
   const advice = `export ${quoteBytes(folder)} to leave it out, or a shorter prefix`;
   throw new Exit(EXIT.invalidInput, `the key ${quoteBytes(key)} is the prefix itself: ${advice}`);
 }
