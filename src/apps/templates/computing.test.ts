@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { parse as parseYaml } from "yaml";
+import { readKeyFile } from "../../wire/key-files/index.ts";
 import { FILTERS } from "./language/filters.ts";
 import { dictionary } from "./language/values.ts";
 import { instance, render } from "./testkit.ts";
@@ -266,6 +268,37 @@ test("markers change no list of keys, and an empty parent leads to its folder", 
   assert.equal(await render(asText, parents), '""d!');
   const unused = '{{ keys | under: "a/" | lsdir | json }}{{ keys["a/b/"] | json }}';
   assert.equal(await render(unused, { "a/b/": "" }), '{"b":{}}""');
+});
+
+test("typed gives imported values their types back, and changes no digits", async () => {
+  const settings = {
+    db: { port: 5432, ratio: -0.25, tls: false, proxy: null, options: {} },
+    hosts: ["a", "80", 80, { on: true }],
+    texts: {
+      version: "1.10",
+      zip: "007",
+      id: "12345678901234567890",
+      hash: "1e3",
+      no: "no",
+      empty: "",
+      open: "[a",
+    },
+  };
+  const entries = readKeyFile(Buffer.from(JSON.stringify(settings)));
+  const keys = Object.fromEntries(entries.map(({ name, value }) => [`${name}`, `${value}`]));
+  assert.deepEqual(JSON.parse(await render("{{ keys | explode | typed | json }}", keys)), settings);
+  assert.deepEqual(
+    parseYaml(await render("{{ keys | explode | typed | yaml: 2 }}", keys)),
+    settings,
+  );
+});
+
+claim("typed takes one value or a list, and quotes nothing", {
+  "{{ keys.ten | typed | yaml }} {{ keys.tls | typed | json }} {{ keys.ten | json }}":
+    '10 false "10"',
+  "keys.app | typed | json": KEYS.app,
+  '"1,a" | split: "," | typed | json': '[1,"a"]',
+  "keys.password | typed": /the value contains "\$"/,
 });
 
 claim("instances and services are chosen by tag", {

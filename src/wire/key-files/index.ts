@@ -20,4 +20,4 @@ export {
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
 export { type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
-export { writeValueFile } from "./write-tree.ts";
+export { isExactScalar, writeValueFile } from "./write-tree.ts";

@@ -108,8 +108,7 @@ function* yamlLines(branches: readonly Branch[], indent: string): Generator<stri
  * undefined if the value needs quotes.
  */
 function asJson(text: string): string | undefined {
-  if (/^(true|false|null|\{\})$/.test(text)) return text;
-  if (/^-?\d+(\.\d+)?$/.test(text)) return String(Number(text)) === text ? text : undefined;
+  if (text === "{}" || isExactScalar(text)) return text;
   if (!text.startsWith("[") || /\\ud[89a-f]/.test(text)) return undefined;
   try {
     const list: unknown = JSON.parse(text);
@@ -117,6 +116,12 @@ function asJson(text: string): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Whether a text is `true`, `false`, `null`, or a number that a reader would write the same again. */
+export function isExactScalar(text: string): boolean {
+  if (/^(true|false|null)$/.test(text)) return true;
+  return /^-?\d+(\.\d+)?$/.test(text) && String(Number(text)) === text;
 }
 
 function isShallow(value: unknown, level: number): boolean {

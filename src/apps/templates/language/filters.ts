@@ -2,6 +2,7 @@
 import { type FilterImplOptions, filters, type Token, toValue, TypeGuards } from "liquidjs";
 import { RE2JS } from "re2js";
 import { parseDurationMs } from "../../../common/command-line/index.ts";
+import { isExactScalar } from "../../../wire/key-files/index.ts";
 import { ARITHMETIC } from "./arithmetic.ts";
 import type { Names } from "./names.ts";
 import { exact, isNumeric, numberOf } from "./numbers.ts";
@@ -132,6 +133,7 @@ export const FILTERS: Record<string, Handler> = {
   ls: (map) => dictionary(Object.entries(mapOf(map)).filter(([name]) => /^[^/]+$/.test(name))),
   lsdir: (map) => foldersOf(mapOf(map)),
   explode: (map) => exploded(mapOf(map)),
+  typed,
   tagged: (from, tag) => tagged(from, raw(tag)),
   by_tag: byTag,
 };
@@ -230,6 +232,19 @@ function exploded(map: Dictionary): Dictionary {
   if (clash !== undefined) throw new Error(`${clash[0]} is both a key and a folder`);
   const inner = folders.map(([name, folder]) => [name, exploded(folder as Dictionary)] as const);
   return dictionary([...Object.entries(tree), ...inner]);
+}
+
+/**
+ * Gives each text in a value the type that it spells. A text that holds JSON has its types already, so
+ * the strings in it stay strings.
+ */
+function typed(value: unknown): unknown {
+  if (typeof value === "string")
+    return isExactScalar(value) ? parseJson(value) : structureOf(value);
+  const structure = structureOf(value);
+  if (Array.isArray(structure)) return structure.map(typed);
+  if (!isDictionary(structure)) return value;
+  return dictionary(Object.entries(structure).map(([name, entry]) => [name, typed(entry)]));
 }
 
 /** The instances with a tag; of a map of services, those services that have such instances. */
