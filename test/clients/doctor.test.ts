@@ -143,6 +143,7 @@ async function checkAccess(kind: Kind, t: TestContext): Promise<void> {
 
   const usual = await doctor(url, ...lasting);
   assert.deepEqual([usual.brief, usual.unchecked], ["warning certificate", []]);
+  assert.doesNotMatch(usual.text, /"cors"/);
   assert.match(usual.text, /The certificate of m expires in 20 days/);
   const ending = await doctor(url, ...pki.clientFlags("ending"));
   assert.match(
@@ -168,11 +169,30 @@ async function checkAccess(kind: Kind, t: TestContext): Promise<void> {
 }
 
 async function checkOrigins(kind: Kind, t: TestContext): Promise<void> {
-  const member = await startMember(kind);
+  const secure = `https://127.0.0.1:${await freePort()}`;
+  const ports = { client: await freePort(), peer: await freePort() };
+  const urls = `--listen-client-urls=http://127.0.0.1:${ports.client},${secure}`;
+  const member = await startMember(kind, { ports, flags: [urls, "--auto-tls", "--bcrypt-cost=4"] });
   t.after(() => member.kill());
-  const { findings } = await doctor(member.endpoint);
-  const note = findings.find(({ check }) => check === "cors");
-  assert.deepEqual([note?.level, note?.title], ["note", "Any web page may call m"]);
+  const notes = async (endpoint: string, ...flags: string[]): Promise<string[]> => {
+    const { findings } = await doctor(endpoint, ...flags);
+    return findings.flatMap(({ check, level, title }) =>
+      check === "cors" ? `${level}: ${title}` : [],
+    );
+  };
+  const open = ["note: Any web page may call m"];
+  assert.deepEqual(await notes(member.endpoint), open);
+  // A certificate or a user for which the member does not ask protects nothing.
+  const pki = new Pki();
+  pki.issue("unasked");
+  assert.deepEqual(
+    await notes(secure, ...pki.clientFlags("unasked"), "--insecure-skip-tls-verify"),
+    open,
+  );
+  await ctl(member.endpoint, "user", "add", "root:r");
+  assert.deepEqual(await notes(member.endpoint, "--user=root:r"), open);
+  await ctl(member.endpoint, "auth", "enable");
+  assert.deepEqual(await notes(member.endpoint, "--user=root:r"), []);
 }
 
 /** Three members. `flagsOf` gets the client URL of one. */
@@ -323,7 +343,9 @@ for (const kind of ["quord", "etcd"] as const) {
   }, () => {
     test("no compaction, a quota nearly reached, and the alarm", (t) => checkStorage(kind, t));
     test("two voters, a learner, a member down, and no leader", (t) => checkMembers(kind, t));
-    test("the default of --cors", (t) => checkOrigins(kind, t));
+    test("the default of --cors, without and with users", lacks("openssl", "version"), (t) =>
+      checkOrigins(kind, t),
+    );
     test("a tunnel, a proxy and a balancer, without root", (t) => checkWays(kind, t));
     test("only the second advertised URL works", (t) => checkUrls(kind, t));
     test("certificates that expire, and users", lacks("openssl", "version"), (t) =>

@@ -92,6 +92,11 @@ export class Client {
     return this.#balancer.isClosed;
   }
 
+  /** Whether calls carry a token. A sign-in gives none while authentication is off. */
+  get hasToken(): boolean {
+    return Boolean(this.#login.token);
+  }
+
   get hasNamespace(): boolean {
     return this.#namespace.prefix.length > 0;
   }

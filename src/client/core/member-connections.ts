@@ -51,6 +51,10 @@ export class MemberConnections {
     return this.#connections.get(endpoint)?.client.isConnected === true;
   }
 
+  hasToken(endpoint: string): boolean {
+    return this.#connections.get(endpoint)?.client.hasToken === true;
+  }
+
   /** Closes the connections to all endpoints except `kept`. A later call connects again. */
   close(kept: readonly string[] = []): void {
     for (const [endpoint, { client }] of this.#connections) {

@@ -117,6 +117,9 @@ const CASES: readonly (readonly [story: string, members: ExaminedMember[], findi
   ["a balancer lets one member tell its status, and another its peers",
     [m1, sees(silent(2, "stranger"), 1), silent(3, "stranger")], "warning member"],
   ["all origins are allowed", [{ ...m1, allowsAllOrigins: true }], "note cors"],
+  ["all origins are allowed, but no strangers", [{ ...m1, allowsAllOrigins: true, demandsIdentity: true }], ""],
+  ["old values within a long retention", store(1e6, { compactsAutomatically: true, ...weekOld }), ""],
+  ["a retention that fills the store", store(1e6, { compactsAutomatically: true }, QUOTA / 4), "warning compaction"],
   ["a sign-in without a leader", [silent(1, "leaderless")], "critical leader"],
   ["a stalled disk", [m1, m2, member(3, { status: { errors: [`${STALLED}: write /wal`] } })],
     "critical disk"],
@@ -395,4 +398,17 @@ test("the report on backups says what the members may have missed", () => {
     assert.equal(of(members).backup.state, state);
     assert.match(of(members).backup.text, text);
   }
+});
+
+test("the certificates between members are unchecked only if a member does not report them", () => {
+  const withDaysLeft = (...days: number[]): string[] => {
+    const certificateFiles = days.map((left) => ({ path: "p.crt", notAfterMs: NOW + left * DAY }));
+    const one = { ...member(1, { metrics: { certificateFiles } }), peerUrls: ["https://m1:2"] };
+    const { verdict, findings, unchecked } = of([one]);
+    assert.equal(verdict, "healthy");
+    return [...findings.map(({ title }) => title), ...unchecked.map(({ what }) => what)];
+  };
+  assert.deepEqual(withDaysLeft(), ["The certificates between members"]);
+  assert.deepEqual(withDaysLeft(300), []);
+  assert.deepEqual(withDaysLeft(3), ["The certificate in p.crt of m1 expires in 3 days"]);
 });

@@ -84,7 +84,10 @@ function uncheckedOf({ members, failedEndpoints, largest }: Examination): Unchec
       cause: "no endpoint has returned the list of members",
     });
   }
-  if (peerUrls.some((url) => /^(https|unixs):/.test(url))) {
+  const hidesFiles = members.some(
+    ({ status, metrics }) => status && !metrics?.certificateFiles.length,
+  );
+  if (hidesFiles && peerUrls.some((url) => /^(https|unixs):/.test(url))) {
     const cause = "they are not shown on the client port; read the files of `--peer-cert-file`";
     unchecked.push({ what: "The certificates between members", cause });
   }

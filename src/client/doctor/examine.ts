@@ -49,6 +49,8 @@ export interface ExaminedMember extends Reading, Situated {
   readonly peers?: readonly bigint[] | undefined;
   /** Whether its client port lets the scripts of all web pages read its answers. */
   readonly allowsAllOrigins?: boolean;
+  /** Whether this client has shown it a token, or a certificate that it has asked for. */
+  readonly demandsIdentity?: boolean;
   /** The certificate of its client port, then those of the authorities. */
   readonly certificates: readonly CertificateFacts[];
 }
@@ -146,7 +148,7 @@ async function examineMember(
   if (status === undefined && error?.kind !== "denied") return { member: bare, connections: [] };
   const [reported, page] = await Promise.all([
     survey.connections(endpoint),
-    readMetrics(endpoint, options, survey.timeoutMs),
+    readMetrics(endpoint, options, survey),
   ]);
   const { metrics, certificates } = page;
   const connections = [reported ?? [], metrics ? connectionsIn(metrics) : []].flat();
@@ -166,19 +168,26 @@ const connectionsIn = ({ memberId, connectedPeers }: Metrics): Connections => ({
 async function readMetrics(
   endpoint: string,
   { tls, metricsRefusal }: ExamineOptions,
-  timeoutMs: number,
-): Promise<Pick<ExaminedMember, "metrics" | "metricsError" | "certificates" | "allowsAllOrigins">> {
+  survey: Survey,
+): Promise<
+  Pick<
+    ExaminedMember,
+    "metrics" | "metricsError" | "certificates" | "allowsAllOrigins" | "demandsIdentity"
+  >
+> {
   let certificates: CertificateFacts[] = [];
   let allowsAllOrigins = false;
+  let demandsIdentity = survey.hasToken(endpoint);
   if (metricsRefusal) return { certificates, metricsError: metricsRefusal };
   try {
     const page = await fetchPage(endpoint, "/metrics", {
       tls,
-      timeoutMs,
+      timeoutMs: survey.timeoutMs,
+      onCertificateRequest: () => (demandsIdentity ||= Boolean(tls?.certificate)),
       onCertificates: (chain) => (certificates = chain.flatMap(factsOf)),
       onHeaders: (headers) => (allowsAllOrigins = headers["access-control-allow-origin"] === "*"),
     });
-    return { certificates, allowsAllOrigins, metrics: parseMetrics(page) };
+    return { certificates, allowsAllOrigins, demandsIdentity, metrics: parseMetrics(page) };
   } catch (error) {
     const metricsError = `the client port gave no metrics (${(error as Error).message})`;
     return { certificates, metricsError };

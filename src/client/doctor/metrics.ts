@@ -29,6 +29,10 @@ export interface Metrics {
   readonly compactedRevision: number;
   /** The time of the last compaction; 0 if there was none since the member's start. */
   readonly compactedAtMs: number;
+  /** Whether the member reports an `--auto-compaction-retention`, as quord does since 0.5.0. */
+  readonly compactsAutomatically: boolean;
+  /** The files of certificates for the ports of clients and of peers. etcd reports none. */
+  readonly certificateFiles: readonly { readonly path: string; readonly notAfterMs: number }[];
   /**
    * The time of the last read by each kind of backup; 0 if there was none since the member's start.
    * The list is empty for etcd, and for quord before 0.5.0.
@@ -67,9 +71,13 @@ export function parseMetrics(page: string): Metrics {
     keys: sum("etcd_debugging_mvcc_keys_total"),
     compactedRevision: Math.max(0, sum("etcd_debugging_mvcc_compact_revision")),
     compactedAtMs: sum("etcd_debugging_mvcc_db_compaction_last") * 1000,
+    compactsAutomatically: sum("quord_auto_compaction_enabled") > 0,
+    certificateFiles: samplesOf(lines, "quord_certificate_expiry_timestamp_seconds").map(
+      (sample) => ({ path: labelOf(sample, "file"), notAfterMs: timeOf(sample) }),
+    ),
     backupReads: samplesOf(lines, "quord_last_backup_read_timestamp_seconds").flatMap((sample) => {
       const kind = BACKUP_KINDS.find((each) => each === labelOf(sample, "kind"));
-      return kind === undefined ? [] : { kind, atMs: new Date(sample.value * 1000).getTime() || 0 };
+      return kind === undefined ? [] : { kind, atMs: timeOf(sample) };
     }),
     snapshotsSent: samplesOf(lines, "grpc_server_handled_total").find(isSentSnapshot)?.value ?? 0,
     reads: sum("etcd_mvcc_range_total"),
@@ -100,6 +108,9 @@ function samplesOf(lines: readonly string[], name: string): Sample[] {
 function labelOf({ labels }: Sample, name: string): string {
   return `,${labels}`.split(`,${name}="`)[1]?.split('"')[0] ?? "";
 }
+
+/** A Unix time in milliseconds; 0 if no `Date` can hold it. */
+const timeOf = ({ value }: Sample): number => new Date(value * 1000).getTime() || 0;
 
 const isSentSnapshot = (sample: Sample): boolean =>
   labelOf(sample, "grpc_method") === "Snapshot" && labelOf(sample, "grpc_code") === "OK";

@@ -165,6 +165,11 @@ export class Survey {
     return this.#connections.call(endpoint, method, request, this.timeoutMs).catch(asStatusError);
   }
 
+  /** Whether the calls to an endpoint carry a user's token. */
+  hasToken(endpoint: string): boolean {
+    return this.#connections.hasToken(endpoint);
+  }
+
   get #hasList(): boolean {
     return this.#advertised.size > 0;
   }

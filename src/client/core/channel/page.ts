@@ -13,6 +13,8 @@ interface PageOptions {
   readonly timeoutMs: number;
   /** Gets the server's certificate and those of its authorities, in DER, if TLS is used. */
   readonly onCertificates?: (chain: readonly Buffer[]) => void;
+  /** Called if the server has asked for a client certificate. */
+  readonly onCertificateRequest?: () => void;
   /** Gets the header fields of the response, whatever its status. */
   readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
 }
@@ -24,7 +26,7 @@ interface PageOptions {
 export async function fetchPage(
   endpoint: string,
   path: string,
-  { tls, timeoutMs, onCertificates, onHeaders }: PageOptions,
+  { tls, timeoutMs, onCertificates, onCertificateRequest, onHeaders }: PageOptions,
 ): Promise<string> {
   const address = parseEndpoint(endpoint);
   const until = performance.now() + timeoutMs;
@@ -34,7 +36,12 @@ export async function fetchPage(
   });
   const timer = after(until - performance.now(), () => socket.destroy());
   try {
-    if ("encrypted" in socket) onCertificates?.(linkedCertificates(socket as TLSSocket));
+    if ("encrypted" in socket) {
+      const secure = socket as TLSSocket;
+      onCertificates?.(linkedCertificates(secure));
+      // A client learns the server's signature algorithms only from its request for a certificate.
+      if (secure.getSharedSigalgs().length > 0) onCertificateRequest?.();
+    }
     const request = { path, headers: { host: address.serverName }, createConnection: () => socket };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       process.getBuiltinModule("node:http").get(request, resolve).on("error", reject);

@@ -1,6 +1,6 @@
 /** Findings on certificates that expire. */
-import type { CertificateFacts, Examination } from "../examine.ts";
-import { DAY_MS, type Finding, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
+import type { CertificateFacts, Examination, ExaminedMember } from "../examine.ts";
+import { DAY_MS, type Finding, nameOf, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
 
 /**
  * A certificate is reported when less than `ms` of its validity is left. A short-lived one is
@@ -19,6 +19,7 @@ const SHORT_LIFE_MS = 7 * DAY_MS;
 const NEXT = {
   member:
     "Put a new certificate and key into the files of `--cert-file` and `--key-file`. Members read them again without a restart.",
+  file: "Put a new certificate into that file, unless a program renews it.",
   client: "Get a new certificate for `--cert`. Other clients' may be of the same age.",
   authority:
     "Make a new authority, let members and clients trust both, and then replace every certificate that the old one has signed.",
@@ -43,11 +44,27 @@ export function certificates({ members, ownCertificates, nowMs }: Examination): 
     const subject = `The certificate of the authority ${signer.name}`;
     return expiry(signer, nowMs, { subject, next: NEXT.authority });
   });
-  return [...authorities, ...leaves, ...own].flat();
+  const files = members.map((member) => otherFiles(member, nowMs));
+  return [...authorities, ...leaves, ...own, ...files].flat();
+}
+
+/**
+ * Findings on the files that a member reports but its client port does not show, such as those for
+ * peers. They are notes, since without its lifetime a short-lived certificate looks always due.
+ */
+function otherFiles(member: ExaminedMember, nowMs: number): Finding[] {
+  const shownEnds = new Set(member.certificates.map(({ notAfterMs }) => notAfterMs));
+  return (member.metrics?.certificateFiles ?? [])
+    .filter(({ notAfterMs }) => !shownEnds.has(notAfterMs))
+    .flatMap(({ path, notAfterMs }) => {
+      const subject = `The certificate in ${path} of ${nameOf(member)}`;
+      const [due] = expiry({ notBeforeMs: 0, notAfterMs }, nowMs, { subject, next: NEXT.file });
+      return due === undefined ? [] : { ...due, level: "note" };
+    });
 }
 
 function expiry(
-  { notBeforeMs, notAfterMs }: CertificateFacts,
+  { notBeforeMs, notAfterMs }: Pick<CertificateFacts, "notBeforeMs" | "notAfterMs">,
   nowMs: number,
   { subject, next }: { readonly subject: string; readonly next: string },
 ): Finding[] {

@@ -4,7 +4,9 @@ import { type Finding, namesOf } from "./finding.ts";
 
 /** Allowing all origins is etcd's default, so the finding is only a note. */
 export function origins({ members }: Examination): Finding[] {
-  const open = members.filter(({ allowsAllOrigins }) => allowsAllOrigins);
+  const open = members.filter(
+    ({ allowsAllOrigins, demandsIdentity }) => allowsAllOrigins && !demandsIdentity,
+  );
   if (open.length === 0) return [];
   return [
     {
@@ -12,8 +14,8 @@ export function origins({ members }: Examination): Finding[] {
       level: "note",
       title: `Any web page may call ${namesOf(open)}`,
       detail:
-        "`--cors` allows all origins, as it does by default. Unless the members demand a user or a client certificate, a page in any browser that reaches them can read and write all keys.",
-      next: "If they demand neither, make them do so. Also name the origins of your own pages in `--cors`, or `https://none.invalid:443` if you have none.",
+        "`--cors` allows all origins, as it does by default, and this check needed neither a user nor a client certificate. Without these, a page in any browser that reaches a member can read and write all keys.",
+      next: "Turn on authentication or client certificates. Or name the origins of your own pages in `--cors`, or `https://none.invalid:443` if you have none.",
     },
   ];
 }

@@ -148,6 +148,12 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
   if (compactedRevision > 0 && quietMs < DAY_MS) return [];
   const { dbSizeInUse } = member.status!;
   const isLarge = dbSizeInUse >= (quotaOf(member) ?? Infinity) * UNCOMPACTED_QUOTA_SHARE;
+  // The first automatic compaction comes only after a whole retention, which may be days.
+  const isAutomatic = known.every(({ metrics }) => metrics!.compactsAutomatically);
+  if (isAutomatic && !isLarge) return [];
+  const setting = isAutomatic
+    ? "Shorten the members' `--auto-compaction-retention`"
+    : "Start the members with `--auto-compaction-retention`, such as `24h`";
   // Even a few values can fill a database if they are large. That is reported if most are old.
   if (oldValues < OLD_VALUES.note && !(isLarge && oldValues > keys)) return [];
   const isOld = oldValues >= OLD_VALUES.warning && quietMs >= DAY_MS;
@@ -160,7 +166,7 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
           ? "The history has never been compacted"
           : `The history has not been compacted for ${spanOf(quietMs)}`,
       detail: `The database holds ${formatBytes(dbSizeInUse)}, with at least ${counted(oldValues, "old value")}. Without compaction it grows with every write, up to its quota.`,
-      next: `Start the members with \`--auto-compaction-retention\`, such as \`24h\`, or run ${COMPACT}. History and rollback reach back only to the last compaction.`,
+      next: `${setting}, or run ${COMPACT}. History and rollback reach back only to the last compaction.`,
     },
   ];
 }

@@ -61,6 +61,11 @@ export function quordFamilies(sources: Sources): Family[] {
         return [...new Map(all)].map(([file, ms]): Sample => [{ file }, ms / 1000]);
       },
     },
+    gauge(
+      "quord_auto_compaction_enabled",
+      "1 if the member compacts the history while it leads.",
+      () => Number(sources.config.autoCompactionRetention > 0),
+    ),
     gauge("quord_leases", "Leases that exist.", () => member.state.lessor.size),
     gauge("quord_client_connections", "HTTP/2 connections of clients.", () => grpc.connections),
     gauge("quord_open_calls", "gRPC calls that are open.", () => grpc.openCalls),
