@@ -77,15 +77,13 @@ async function health({ page, goto, client, kind, expectAccessible, screenshot }
         .getByRole("img", { name: new RegExp(`^${chart} .*: at most [\\d.]*[1-9]`) })
         .waitFor();
     }
-    // The members have the default of `--cors`, which is a note.
-    await page.getByRole("heading", { name: "Any web page may call" }).waitFor();
     // A busy machine may make a disk slow.
     const titles = await page
       .getByRole("region", { name: "Findings" })
       .locator("h3")
       .allInnerTexts();
     assert.deepEqual(
-      titles.filter((title) => !/disk|compacted|Any web page/.test(title)),
+      titles.filter((title) => !/disk|compacted/.test(title)),
       [],
     );
     await expectAccessible();
