@@ -388,10 +388,13 @@ test("the report on backups says what the members may have missed", () => {
   // biome-ignore format: a table
   const cases: [members: ExaminedMember[], state: string, text: RegExp][] = [
     [[readBy(1, 0, 0)], "none", /^No backup .* since its start, and m1 started 7 days ago\.$/],
-    [[readBy(1, 0, NOW - 3 * DAY), readBy(2, 0, 0, NOW - DAY)], "read", /3 days ago.* m2 started 24 hours/],
+    [[readBy(1, 0, NOW - 3 * DAY), readBy(2, 0, 0, NOW - DAY)], "read",
+      /3 days ago.* m2 started 24 hours/],
     [[readBy(1, 0, 0), ...away(2)], "none", /Reads from m2 could not be checked/],
-    [[member(1, { metrics: { snapshotsSent: 2 } })], "read", /^m1 has sent 2 snapshots .* not record when/],
-    [[member(1, { metrics: { quordVersion: "0.4.0" } })], "none", /\(m1\) does not report continuous/],
+    [[member(1, { metrics: { snapshotsSent: 2 } })], "read",
+      /^m1 has sent 2 snapshots .* not record when/],
+    [[member(1, { metrics: { quordVersion: "0.4.0" } })], "none",
+      /\(m1\) does not report continuous/],
     [away(1), "unknown", /^No member has said/],
   ];
   for (const [members, state, text] of cases) {

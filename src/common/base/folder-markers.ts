@@ -1,6 +1,7 @@
 /**
  * Leaves out the keys that only mark a folder. A marker has an empty value, and either ends with a
- * slash, as in Consul, or has other keys below it, as a parent has in ZooKeeper. Keys must be unique.
+ * slash, as in Consul, or has other keys below it, as a parent has in ZooKeeper. Keys must be
+ * unique.
  */
 export function withoutFolderMarkers<T>(
   items: readonly T[],

@@ -19,8 +19,8 @@ export interface UnsafeNumber {
 }
 
 /**
- * Only a text with a long integer part, many zeros after a point, or a long exponent needs the slower
- * parse with a reviver.
+ * Only a text with a long integer part, many zeros after a point, or a long exponent needs the
+ * slower parse with a reviver.
  */
 const MAY_BE_UNSAFE = /(?<![\d.])\d{16}|\.0{16}|\de[+-]?\d{3}/i;
 

@@ -235,8 +235,8 @@ function exploded(map: Dictionary): Dictionary {
 }
 
 /**
- * Gives each text in a value the type that it spells. A text that holds JSON has its types already, so
- * the strings in it stay strings.
+ * Gives each text in a value the type that it spells. A text that holds JSON has its types already,
+ * so the strings in it stay strings.
  */
 function typed(value: unknown): unknown {
   if (typeof value === "string")

@@ -180,8 +180,8 @@ function entryOf(map: Dictionary, path: readonly unknown[]): [value: unknown, co
 }
 
 /**
- * The value of an empty key. If it has keys below it, as a parent has in ZooKeeper, then loops and the
- * filters of maps get these.
+ * The value of an empty key. If it has keys below it, as a parent has in ZooKeeper, then loops and
+ * the filters of maps get these.
  */
 function parentOrEmpty(map: Dictionary, path: readonly unknown[]): FolderOrEmpty | "" {
   const folder = folderAt(map, relativeTo(map, path.map(toValue).join("/")));

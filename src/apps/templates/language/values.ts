@@ -15,8 +15,8 @@ export function isDictionary(value: unknown): value is Dictionary {
 }
 
 /**
- * Adds a stored key to a map. A folder's marker, such as an empty `db/`, is not enumerable: it makes
- * its folder exist and can be read by its name, but loops and filters pass over it.
+ * Adds a stored key to a map. A folder's marker, such as an empty `db/`, is not enumerable: it
+ * makes its folder exist and can be read by its name, but loops and filters pass over it.
  */
 export function addKey(map: Dictionary, name: string, value: unknown): void {
   if (name !== "" && !name.endsWith("/")) map[name] = value;

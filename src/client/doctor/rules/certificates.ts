@@ -59,7 +59,7 @@ function otherFiles(member: ExaminedMember, nowMs: number): Finding[] {
     .flatMap(({ path, notAfterMs }) => {
       const subject = `The certificate in ${path} of ${nameOf(member)}`;
       const [due] = expiry({ notBeforeMs: 0, notAfterMs }, nowMs, { subject, next: NEXT.file });
-      return due === undefined ? [] : { ...due, level: "note" };
+      return due === undefined ? [] : Object.assign(due, { level: "note" } as const);
     });
 }
 

@@ -73,8 +73,8 @@ quordctl export shop/ --format env`,
 
 /**
  * `export shop` exports the folder `shop/`, whose file cannot hold the key `shop` itself. If that
- * key has a value, the export is refused instead of silently leaving it out. If it is empty, it only
- * marks the folder.
+ * key has a value, the export is refused instead of silently leaving it out. If it is empty, it
+ * only marks the folder.
  */
 async function refuseKeyOutside(
   read: Read,

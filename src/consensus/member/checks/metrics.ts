@@ -59,8 +59,8 @@ export class StorageMetrics {
   /** Sending snapshots to clients. */
   readonly snapshotSend = new Histogram(exponentialBounds(0.01, 2, 17));
   /**
-   * When a client last had all applied entries, and when one last got a whole snapshot. The times are
-   * in milliseconds since 1970, or 0.
+   * When a client last had all applied entries, and when one last got a whole snapshot. The times
+   * are in milliseconds since 1970, or 0.
    */
   readonly backupReadAtMs = { continuous: 0, snapshot: 0 };
   /** Snapshots of leaders that are being installed. */

@@ -6,7 +6,7 @@ import type { Sources } from "./metrics.ts";
 
 /** quord's own metrics. */
 export function quordFamilies(sources: Sources): Family[] {
-  const { member, grpc, loop, memory, audit, situation, identities = [] } = sources;
+  const { member, grpc, loop, memory, audit, situation } = sources;
   return [
     {
       name: "quord_build_info",
@@ -51,16 +51,7 @@ export function quordFamilies(sources: Sources): Family[] {
     waitingFamily(situation),
     repairsFamily(situation),
     damagedFamily(undefined),
-    {
-      name: "quord_certificate_expiry_timestamp_seconds",
-      type: "gauge",
-      help: "Unix time at which the certificates that the member has read from a file expire.",
-      samples: () => {
-        // The ports may share a file. The earliest time comes last, so the map keeps it.
-        const all = identities.flatMap((one) => one.expiries()).sort(([, a], [, b]) => b - a);
-        return [...new Map(all)].map(([file, ms]): Sample => [{ file }, ms / 1000]);
-      },
-    },
+    expiryFamily(sources),
     gauge(
       "quord_auto_compaction_enabled",
       "1 if the member compacts the history while it leads.",
@@ -102,6 +93,19 @@ function comparisonFamily({ member }: Sources): Family {
     samples: () => {
       const result = member.metrics.comparison;
       return result === undefined ? [] : [[{ result }, 1]];
+    },
+  };
+}
+
+function expiryFamily({ identities = [] }: Sources): Family {
+  return {
+    name: "quord_certificate_expiry_timestamp_seconds",
+    type: "gauge",
+    help: "Unix time at which the certificates that the member has read from a file expire.",
+    samples: () => {
+      // The ports may share a file. The earliest time comes last, so the map keeps it.
+      const all = identities.flatMap((one) => one.expiries()).sort(([, a], [, b]) => b - a);
+      return [...new Map(all)].map(([file, ms]): Sample => [{ file }, ms / 1000]);
     },
   };
 }
