@@ -75,7 +75,7 @@ test("the log decides about members, roles and URLs", () => {
   assert.deepEqual(audit.correction.roster.members, [moved, member(2n), learner(3n)]);
   assert.deepEqual(audit.faults, [
     "member 9 is in the database file, but not in the cluster",
-    "member 1 is at http://new:1, but at http://m1:2380 in the page file",
+    "member 1 is at http://new:1, but at http://m1:2380 in the database file",
     "member 2 is a voter, but a learner in the database file",
     "member 3 is in the cluster, but not in the database file",
   ]);

@@ -36,7 +36,7 @@ test("a stored member is faulty by its role or its URLs, but not by its name", (
   for (const [stored, faults] of [
     [{ name: "a" }, []],
     [{ isLearner: true }, ["member 1 is a voter, but a learner in the database file"]],
-    [{ peerUrls: ["u"] }, ["member 1 is at http://m1:2380, but at u in the page file"]],
+    [{ peerUrls: ["u"] }, ["member 1 is at http://m1:2380, but at u in the database file"]],
   ] as const)
     assert.deepEqual(faultsOf({ ...roster, members: [member(1n, stored)] }, roster), faults);
 });
