@@ -126,10 +126,15 @@ const LICENSES = {
 /** What esbuild has read for each bundle. */
 const metafiles: Metafile[] = [];
 
+/** One step for each command, one for the other bundles, and one for the rest. */
+const STEPS = Object.keys(COMMANDS).length + 2;
+let stepsBegun = 0;
+
 const sources = digestOfSources(root);
 rmSync(`${root}dist`, { recursive: true, force: true });
 const start = await startOfProcess();
 for (const [name, entry] of Object.entries(COMMANDS)) {
+  beginStep(name);
   await bundleWith({
     entryPoints: [entry],
     outfile: `dist/${name}.main.cjs`,
@@ -148,6 +153,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   // lack the right to write the cache.
   execFileSync(process.execPath, [loader, "--help"], { stdio: "ignore" });
 }
+beginStep("the threads and the console");
 copyFileSync(`${root}src/server/process/notify-socket.sh`, `${root}dist/notify-socket.sh`);
 await bundleWith({
   entryPoints: ["src/server/credentials/bcrypt-thread.ts"],
@@ -162,10 +168,21 @@ await bundleWith({ entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap:
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
 }
+beginStep("the web page, the libraries and the start-up snapshot");
 const [page] = await Promise.all([buildConsolePage(), buildLibraries(), buildSnapshot()]);
 const packages = bundledPackages(root, [...metafiles, page]);
 writeFileSync(`${root}${BUNDLED_FILE}`, `${JSON.stringify(packages, undefined, 2)}\n`);
 recordBuild(root, sources);
+tell(`Built in ${process.uptime().toFixed(1)} s. "npm start" starts a server.`);
+
+function beginStep(what: string): void {
+  tell(`[${++stepsBegun}/${STEPS}] Building ${what}`);
+}
+
+/** Shows progress at a terminal. Standard output stays free, since `npm pack` prints its result there. */
+function tell(text: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`${text}\n`);
+}
 
 /** Builds a bundle for Node with the common options and these, and records what is in it. */
 async function bundleWith(options: BuildOptions): Promise<void> {
