@@ -26,8 +26,35 @@ const builtins: Plugin = {
   },
 };
 
+/** The settings with which a bundle runs on Node.js 20. */
+export const FOR_NODE_20 = {
+  target: "node20.16",
+  inject: [join(import.meta.dirname, "node20.ts")],
+};
+
+interface Runtime {
+  readonly target: string;
+  readonly inject: readonly string[];
+  /** The versions of Node.js that the library supports, for the error on others. */
+  readonly needs: string;
+  /** An expression that is false on a runtime that is too old. */
+  readonly check: string;
+}
+
+/** The checks ask for functions, because the versions that Bun and Deno report say little. */
+const RUNTIMES: Readonly<Record<string, Runtime>> = {
+  client: { ...FOR_NODE_20, needs: "20.16+ or 22.3+", check: "process.getBuiltinModule" },
+  testing: {
+    target: "node22.18",
+    inject: [],
+    needs: "22.18 or newer",
+    check: "process.getBuiltinModule && Promise.withResolvers",
+  },
+};
+
 export async function buildLibraries(): Promise<void> {
-  await Promise.all([writeTypes(join(ROOT, "dist/types")), bundle()]);
+  const bundles = Object.entries(LIBRARIES).map(([name, module]) => bundle(name, module));
+  await Promise.all([writeTypes(join(ROOT, "dist/types")), ...bundles]);
   for (const [name, module] of Object.entries(LIBRARIES)) {
     const names = Object.keys(createRequire(import.meta.url)(join(ROOT, `dist/${name}.cjs`)));
     write(`${name}.mjs`, [`export { ${names.join(", ")} } from "./${name}.cjs";`]);
@@ -37,21 +64,21 @@ export async function buildLibraries(): Promise<void> {
 }
 
 /** The bundles are not minified: their lines appear in the stack traces of other programs. */
-async function bundle(): Promise<void> {
+async function bundle(name: string, module: string): Promise<void> {
+  const { target, inject, needs, check } = RUNTIMES[name]!;
+  const message = `"quord/${name} needs Node.js ${needs}, this is " + process.versions.node`;
   await build({
     absWorkingDir: ROOT,
-    entryPoints: Object.entries(LIBRARIES).map(([out, module]) => ({
-      in: `./src/${module}/index.ts`,
-      out,
-    })),
-    outdir: "dist",
-    outExtension: { ".js": ".cjs" },
+    entryPoints: [`./src/${module}/index.ts`],
+    outfile: `dist/${name}.cjs`,
+    // The directive counts only as the first statement.
+    banner: { js: `"use strict";\nif (!(${check}))\n  throw new Error(${message});` },
     bundle: true,
     platform: "node",
     format: "cjs",
-    target: "node22.18",
+    target,
     define: { "import.meta.filename": "__filename", "import.meta.dirname": "__dirname" },
-    inject: [join(import.meta.dirname, "globals.ts")],
+    inject: [join(import.meta.dirname, "globals.ts"), ...inject],
     plugins: [builtins],
     logLevel: "warning",
   });

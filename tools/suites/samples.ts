@@ -18,6 +18,7 @@ export const SAMPLES: readonly string[] = [
   "releases --quick --seed 1",
   "endpoints",
   "install-check",
+  "old-node",
   "pods --quick --seed 1",
   "sim --seeds 10",
   "sim-member --rounds 10 --seed 1",

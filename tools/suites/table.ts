@@ -119,6 +119,7 @@ export const SUITES: Groups = {
     ["install-check", "install.ts", 1, "", "installation from git and from a package"],
     ["readme", "package/root-readme.ts", 1, "curl, root", "the commands of the READMEs"],
     ["examples", "package/main.ts", 2, "root", "examples, types, pnpm, three Node.js"],
+    ["old-node", "package/old-node.ts", 1, "", "the libraries on Node.js 18 and 20"],
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
     ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],
     ["pods", "deploy/pods/main.ts", 16, "micromamba, root", "the chart's pods through 200 events"],

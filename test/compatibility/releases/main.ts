@@ -11,7 +11,7 @@
 import { parseArgs } from "node:util";
 import { runCommand, say, skip } from "../../lib/cluster/command.ts";
 import { isWithin, runWithin } from "../../lib/machine.ts";
-import { runtimeProgram } from "./client/runtimes.ts";
+import { runtimeProgram } from "../../lib/clients/runtimes.ts";
 import { type Difference, differencesOf, unaccepted, unusedRows } from "./compare.ts";
 import { setUpNetwork } from "./network.ts";
 import type { Options, Part } from "./part.ts";

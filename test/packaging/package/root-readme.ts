@@ -6,10 +6,11 @@
  * block in the output. Only `npm ci` and `npm test` do nothing here, because `.ci/run` runs them.
  */
 import { cpSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { ROOT } from "../../lib/binaries.ts";
 import { skip } from "../../lib/cluster/command.ts";
 import { freshDir, run } from "../../lib/processes.ts";
+import { runtimeProgram } from "../../lib/clients/runtimes.ts";
 import { type Block, blocksOf, hasNamespaces, quoted, runBlocks } from "./readme.ts";
 
 /**
@@ -36,6 +37,8 @@ const hasCurl = (await run("curl", ["--version"]).catch(() => undefined))?.code 
 if (!hasCurl || !(await hasNamespaces())) skip("needs curl, ip and namespaces");
 // The commands get the shell of a user, without the settings of this `npm run`.
 for (const name of Object.keys(process.env)) if (name.startsWith("npm_")) delete process.env[name];
+// The user's own Node.js is the oldest one that the README allows.
+process.env["PATH"] = `${dirname(runtimeProgram("node20"))}:${process.env["PATH"]}`;
 
 await typePage("README.md");
 await typePage("README.zh-CN.md");

@@ -11,7 +11,7 @@ import { Fixture } from "../fixture.ts";
 import { type Accepted, onEachBuild, type Part, type Results } from "../part.ts";
 import { type Build, type ByRelease, inputsFor } from "../releases.ts";
 import { installPrograms } from "./install.ts";
-import { runtimeProgram } from "./runtimes.ts";
+import { runtimeProgram } from "../../../lib/clients/runtimes.ts";
 
 const PROGRAMS: ByRelease<string> = {
   "349ef9c": ["keys.mjs", "recipes.mjs", "endpoints.mjs", "test-server.mjs", "exports.cjs"],

@@ -1,0 +1,75 @@
+/**
+ * `npm run suite -- old-node`: the tests of the SDK pass on the oldest Node.js that `quord/client`
+ * supports, and on older ones the libraries name the version that they need.
+ */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { test } from "node:test";
+import { build, type Plugin } from "esbuild";
+import { FOR_NODE_20 } from "../../../tools/library/build.ts";
+import { ROOT } from "../../lib/binaries.ts";
+import { freshDir, run } from "../../lib/processes.ts";
+import { runtimeProgram } from "../../lib/clients/runtimes.ts";
+
+const [node18, node20] = [runtimeProgram("node18"), runtimeProgram("node20")];
+
+/** All that a script prints. It runs in the checkout, where it finds the built libraries. */
+function outputOf(node: string, script: string): string {
+  const { stdout, stderr } = spawnSync(node, ["-e", script], { cwd: ROOT, encoding: "utf8" });
+  return stdout + stderr;
+}
+
+for (const load of ["require", "import"]) {
+  test(`${load} of a library on a Node.js that is too old names the version that it needs`, () => {
+    const [client, testing] = [`${load}("quord/client")`, `${load}("quord/testing")`];
+    assert.match(outputOf(node18, client), /^Error: quord\/client needs Node.js 20.16.* is 18\./m);
+    assert.match(outputOf(node18, testing), /^Error: quord\/testing needs Node.js 22.18.* 18\./m);
+    assert.match(outputOf(node20, testing), /^Error: quord\/testing needs Node.js 22.18.* 20\./m);
+  });
+}
+
+test("the client changes no globals on Node.js 20", () => {
+  const script = `const { parse } = JSON; require("quord/client");
+    console.log(Promise.withResolvers, Map.groupBy, parse === JSON.parse)`;
+  assert.equal(outputOf(node20, script), "undefined undefined true\n");
+});
+
+/** The helpers of the tests find the checkout by their own paths, which a bundle would lose. */
+const ownPaths: Plugin = {
+  name: "own-paths",
+  setup({ onLoad }) {
+    onLoad({ filter: /\.ts$/ }, ({ path }) => ({
+      loader: "ts",
+      contents: readFileSync(path, "utf8")
+        .replaceAll("import.meta.dirname", JSON.stringify(dirname(path)))
+        .replaceAll("import.meta.filename", JSON.stringify(path)),
+    }));
+  },
+};
+
+/** Bundled packages in CommonJS need `require`, which an ES module lacks. */
+const REQUIRE =
+  'const require = process.getBuiltinModule("module").createRequire(import.meta.url);';
+
+// Node.js 20 cannot run TypeScript, so each file is bundled, with the settings of the library.
+for (const file of globSync(join(ROOT, "src/client/sdk/**/*.test.ts"))) {
+  test(`${basename(file)} passes on Node.js 20`, async () => {
+    const outfile = join(freshDir(), "test.mjs");
+    await build({
+      ...FOR_NODE_20,
+      entryPoints: [file],
+      outfile,
+      bundle: true,
+      platform: "node",
+      format: "esm",
+      banner: { js: REQUIRE },
+      plugins: [ownPaths],
+    });
+    const args = ["--test-force-exit", "--test-reporter=tap", outfile];
+    const { code, stdout, stderr } = await run(node20, args, { timeoutMs: 300_000 });
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, /^# pass [1-9]/m);
+  });
+}
