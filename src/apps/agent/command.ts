@@ -78,7 +78,7 @@ async function serve(file: string): Promise<void> {
     ),
   );
   const plan = await readPlan(file);
-  const logger = openLog(plan.logLevel);
+  const logger = openLog("info", plan.logLevel);
   warned(plan, logger);
   // Unless the agent runs the proxy, V8 is tuned for low memory instead of speed. This is done
   // before the agent reads the cached catalog, because with its default settings V8 would never

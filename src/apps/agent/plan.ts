@@ -22,7 +22,7 @@ export interface Plan {
   readonly cluster: ClusterSettings;
   /** The directory in which the catalog of services is cached across restarts. */
   readonly stateDir: string | undefined;
-  readonly logLevel: LogLevel;
+  readonly logLevel: LogLevel | undefined;
   readonly parts: readonly Part[];
 }
 
@@ -69,7 +69,7 @@ async function planOf(root: Setting): Promise<Plan> {
     cluster,
     // systemd sets the variable for a unit with `StateDirectory=`.
     stateDir: keys["state-dir"]?.path() ?? process.env["STATE_DIRECTORY"]?.split(":")[0],
-    logLevel: keys["log-level"]?.oneOf(LOG_LEVELS.slice(0, 4)) ?? "info",
+    logLevel: keys["log-level"]?.oneOf(LOG_LEVELS.slice(0, 4)),
     parts,
   };
 }

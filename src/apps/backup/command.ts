@@ -43,7 +43,8 @@ docs/guides/backups.md says more.`,
 
 async function run(set: FlagSet, stdout: Output): Promise<void> {
   const flags = set.values as Flags;
-  const logger = openLog(flags["log-level"] as LogLevel);
+  const level = set.given.has("log-level") ? (flags["log-level"] as LogLevel) : undefined;
+  const logger = openLog("info", level);
   const options = await optionsOf(set, { env: process.env, logger });
   const { url } = options.archive.store;
   const backup = new Runner(options);

@@ -1,6 +1,13 @@
 /** What the agent and the two proxies have in common as processes. */
 import { isIP } from "node:net";
-import { Logger, type LogLevel } from "../../common/observe/index.ts";
+import { isatty } from "node:tty";
+import { colorsOf, isPersonReading } from "../../common/command-line/index.ts";
+import {
+  Logger,
+  type LogLevel,
+  openTerminalLogger,
+  readableLine,
+} from "../../common/observe/index.ts";
 import { type HostPort, Port, systemLookUp } from "../../wire/sockets/index.ts";
 import { notifySystemd, stopOnSignals } from "../../server/process/index.ts";
 
@@ -10,8 +17,20 @@ export async function addressesOf(host: string): Promise<string[]> {
   return (await systemLookUp(host).catch(() => [])).map(({ address }) => address);
 }
 
-export function openLog(level: LogLevel): Logger {
-  const logger = new Logger({ level });
+/** Lines that etcd's proxies log, and that tell a person nothing. */
+const NEEDLESS = /^Running: | init daemon$/;
+
+/**
+ * Opens the log on standard error, at the level that the user has `chosen`, or else at `usual`. It
+ * has sentences for a person at a terminal who has chosen no level, and JSON otherwise.
+ */
+export function openLog(usual: LogLevel, chosen?: LogLevel): Logger {
+  const [out, env] = [{ isTTY: isatty(2) }, process.env];
+  const logger = isPersonReading({ out, env, hasFormat: chosen !== undefined })
+    ? openTerminalLogger(usual, (entry) =>
+        NEEDLESS.test(entry.message) ? "" : readableLine(entry, colorsOf(out, env)),
+      )
+    : new Logger({ level: chosen ?? usual });
   process.on("exit", () => logger.flush());
   return logger;
 }

@@ -7,11 +7,20 @@ import {
   completionCommand,
   Descriptor,
   EXIT,
+  type Failure,
   lazy,
   type Output,
   runProgram,
   stringFlag,
+  usageAdvice,
 } from "../../common/command-line/index.ts";
+import { errorText, isForPerson } from "./terminal/audience.ts";
+
+/** The next steps after failures that all these commands can have, by a part of the error. */
+const NEXT_STEPS = {
+  "connection refused": "Nothing listens there. Start the server, or correct the endpoints.",
+  "address already in use": "Another program uses that port. Stop it, or choose another port.",
+};
 
 function group(
   use: string,
@@ -49,18 +58,54 @@ async function withServer(root: Command<Output>): Promise<Command<Output>> {
   const flags = Object.values(FLAG_GROUPS)
     .flatMap((group) => Object.entries(group))
     .map(([name, { kind, help }]) => [name, kind === "bool" ? boolFlag(help) : stringFlag(help)]);
+  return { ...withAllCommands(root), flags: Object.fromEntries(flags) };
+}
+
+/** Adds the commands that `main.ts` and `server.ts` handle, so that they can be listed. */
+function withAllCommands(root: Command<Output>): Command<Output> {
   const commands = [
     { use: "dev", short: "Start a cluster on this machine", flags: {} },
     { use: "preflight", short: "Say whether a member of etcd can move", flags: {} },
     { use: "shims", short: "Make links with the names of etcd's programs", flags: {} },
+    { use: "help", short: "Explain a command", flags: {} },
+    { use: "version", short: "Print the version", flags: {} },
   ];
-  return { ...root, flags: Object.fromEntries(flags), commands: [...root.commands!, ...commands] };
+  return { ...root, commands: [...root.commands!, ...commands] };
+}
+
+/** Explains a failure if a person is reading, and returns whether it did. */
+function explain(failure: Failure, stderr: Output): boolean {
+  const { message, unknownWord, argv } = failure;
+  if ((message === "" && unknownWord === undefined) || !isForPerson(argv, [])) return false;
+  const steps = Object.entries(NEXT_STEPS).flatMap(([part, step]) =>
+    message.includes(part) ? [step] : [],
+  );
+  stderr.write(errorText([...usageAdvice(failure, "quord", []), ...steps]));
+  return true;
+}
+
+/** What `quord help` prints. */
+function overview({ use: name, commands = [] }: Command<Output>): string {
+  const list = commands.map(({ use, short }) => `  ${use.padEnd(12)}${short}`).toSorted();
+  return `Without a command, ${name} runs a member of the key-value store. By default it
+serves clients at 127.0.0.1:2379, and keeps the data in default.etcd.
+
+Usage:
+  ${name} [flags]
+  ${name} COMMAND [flags]
+
+Commands:
+${list.join("\n")}
+
+"${name} --help" lists the flags of a member, and "${name} help COMMAND" explains a command.
+quordctl reads and writes keys. quordutl works on data files, backups and certificates.
+`;
 }
 
 /**
- * Runs `quord agent`, `backup`, `gateway`, `grpc-proxy`, or shell completion. Ends the process if
- * the command fails. Otherwise it returns, and a service that has started keeps running until a
- * signal ends it.
+ * Runs `quord agent`, `backup`, `gateway`, `grpc-proxy`, `help`, or shell completion. Ends the
+ * process if the command fails. Otherwise it returns, and a service that has started keeps running
+ * until a signal ends it.
  */
 export async function runApp(argv: readonly string[]): Promise<void> {
   const [stdout, stderr] = [new Descriptor(1), new Descriptor(2)];
@@ -71,6 +116,7 @@ export async function runApp(argv: readonly string[]): Promise<void> {
     flags: {},
     commands: commandsOf(name),
   };
+  if (argv[0] === "help") return stdout.write(overview(withAllCommands(root)));
   const program = {
     root: argv[0]!.startsWith("__complete") ? await withServer(root) : root,
     ownName: "quord",
@@ -80,11 +126,13 @@ export async function runApp(argv: readonly string[]): Promise<void> {
     // etcd's gateway and grpc-proxy print a usage error twice, so quord's do too.
     repeatsUsageErrors: argv[0] !== "agent" && argv[0] !== "backup",
     context: () => stdout,
+    explain: async (failure: Failure) => explain(failure, stderr),
     out: (text: string) => stdout.write(text),
     err: (text: string) => stderr.write(text),
   };
   const status = await runProgram<Output>(program, argv).catch((error: Error) => {
-    stderr.write(`${systemErrorText(error)}\n`);
+    const failure = { path: [root], argv, message: systemErrorText(error), status: EXIT.error };
+    if (!explain(failure, stderr)) stderr.write(`${failure.message}\n`);
     return EXIT.error;
   });
   if (status === EXIT.ok) return;

@@ -43,24 +43,47 @@ import {
   standByDamaged,
 } from "../../server/serve/index.ts";
 import { writeShims } from "./shims.ts";
+import { isForPerson, LOG_FLAGS } from "./terminal/audience.ts";
+import type { GivenFlags } from "./terminal/failures.ts";
+import { MemberDisplay } from "./terminal/member-display.ts";
+import { printFailure } from "./terminal/print-failure.ts";
 
 /** Logs with default options until the flags are read. */
 let logger = new Logger({ level: "info" });
 process.on("exit", () => logger.flush());
+
+/** Set while a person reads the log, at a terminal. `logger` is then the logger of this display. */
+let display: MemberDisplay | undefined;
+
+/** The flags that have been read so far. The explanation of a failure names them. */
+let given: GivenFlags = new Map();
 
 /** An uncaught error goes to the member once one serves, because it may show damage. */
 let onUncaught: (error: unknown) => void;
 
 /** Runs a member, or one of the commands around members: `dev`, `preflight` and `shims`. */
 export function runServer(argv: readonly string[]): void {
+  if (isForPerson(argv, LOG_FLAGS)) {
+    display = new MemberDisplay();
+    logger = display.logger;
+  }
   main(argv).catch((error: unknown) => {
     if (error instanceof HelpRequest) {
       new Descriptor(2).write(hint(ownName()));
       new Descriptor(1).write(usage(ownName()));
       return;
     }
+    if (isExplained(error, argv)) process.exit(printFailure(asError(error), given));
     process.exit(reportFailure(error, logger, argv));
   });
+}
+
+/** Whether a failure is explained to a person, and not reported as etcd does. */
+function isExplained(error: unknown, argv: readonly string[]): boolean {
+  const style = error instanceof FlagError ? error.reportStyle : undefined;
+  // These failures never go to the log, so its level and its outputs do not matter.
+  if (style === "usage" || style === "panic") return isForPerson(argv, ["log-format"]);
+  return style !== "text" && display !== undefined;
 }
 
 async function main(argv: readonly string[]): Promise<void> {
@@ -81,8 +104,10 @@ async function main(argv: readonly string[]): Promise<void> {
   await checkMachine(config);
   const dir = dataDirPaths(config);
   const isInitialized = await walExists(nodeFileIo, dir.wal).catch(() => false);
-  const logStart = (own: Config): void =>
+  const logStart = (own: Config): void => {
     logger.info("starting an etcd server", startFields(own, { isInitialized }));
+    display?.starting({ config: own, isInitialized });
+  };
   const die = (error: unknown): never => {
     logger.fatal("stopping: the member cannot continue safely", {
       error: asError(namingDamage(error, dir)),
@@ -133,6 +158,7 @@ async function runUnlisted(config: Config, die: (error: unknown) => never): Prom
   void running.removed.then(() => endRemoved(running, { wasReady }, die));
   await running.ready;
   if (!wasReady) return;
+  display?.ready({ isAuthEnabled: running.isAuthEnabled() });
   notifySystemd(process.env, logger);
   settleEngine({ isMemoryAmple: running.isMemoryAmple });
 }
@@ -157,8 +183,9 @@ function runListed(
       onUncaught = die;
       beforeStart(own);
     },
-    onReady: ({ isMemoryAmple, fail }) => {
+    onReady: ({ isMemoryAmple, isAuthEnabled, fail }) => {
       onUncaught = fail;
+      display?.ready({ isAuthEnabled: isAuthEnabled() });
       if (wasReady) return;
       wasReady = true;
       notifySystemd(process.env, logger);
@@ -185,6 +212,7 @@ async function orText<T>(name: string, work: Promise<T>): Promise<T> {
 /** Reads all settings and opens the log. Undefined after `--version`, which starts no server. */
 async function configure(argv: readonly string[]): Promise<Config | undefined> {
   const line = parseFlags(argv, process.env, onNote);
+  given = line.values;
   if (parseBool(line.values.get("version") ?? "false")) {
     new Descriptor(1).write(`etcd Version: ${SERVER_VERSION}\n${buildText()}`);
     return undefined;
@@ -194,6 +222,8 @@ async function configure(argv: readonly string[]): Promise<Config | undefined> {
   const { flags, opened } = openLog(withoutRefusedLeftovers(file ?? line));
   logger.flush();
   logger = opened;
+  if (logger !== display?.logger) display = undefined;
+  given = flags.values;
   const config = makeConfig(flags, { onNote, defaultHost });
   if (file !== undefined) {
     logger.info(LOADED, { path });
@@ -220,6 +250,9 @@ const LOADED =
  */
 function openLog(flags: ParsedFlags): { flags: ParsedFlags; opened: Logger } {
   const options = logOptions(flags);
+  // A configuration file, or a flag of an older etcd, may also ask for etcd's log.
+  const isAsked = LOG_FLAGS.some((name) => flags.values.has(name));
+  if (display !== undefined && !isAsked) return { flags, opened: display.logger };
   try {
     return { flags, opened: openLogger(options) };
   } catch (error) {

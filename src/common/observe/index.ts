@@ -8,5 +8,6 @@ export { type Family, formatNumber, type Labels, metricsPage, type Sample } from
 export { at } from "./caller.ts";
 export { timestamp, wallMs } from "./log-line.ts";
 export { LOG_LEVELS, type LogFormat, Logger, type LogLevel } from "./log.ts";
-export { type LogOptions, openLogger } from "./open-log.ts";
+export { type LogOptions, openLogger, openTerminalLogger } from "./open-log.ts";
+export { type ReadableEntry, readableLine } from "./readable-log.ts";
 export { ROTATION_DEFAULTS, type Rotation } from "./rotation.ts";

@@ -41,7 +41,7 @@ function spaced(fields: object): string {
  * Converts values for JSON: bigints, which are ids, to hexadecimal, and errors to their messages
  * without Node's codes.
  */
-function plain(_key: string, value: unknown): unknown {
+export function plain(_key: string, value: unknown): unknown {
   if (typeof value === "bigint") return value.toString(16);
   return value instanceof Error ? systemErrorText(value) : value;
 }

@@ -10,12 +10,15 @@ export type LogLevel = (typeof LOG_LEVELS)[number];
 
 export type LogFormat = "json" | "console";
 
+const FORMATS = { json: jsonLine, console: consoleLine };
+
 type Written = Exclude<LogLevel, "dpanic" | "panic">;
 
 export interface LoggerOptions {
   /** Lines of lower levels are not written. */
   readonly level: LogLevel;
-  readonly format?: LogFormat;
+  /** A function returns the text of an entry with its line break, or "" to leave the entry out. */
+  readonly format?: LogFormat | ((entry: LogEntry) => string);
   /** Standard error when not given. */
   readonly sinks?: readonly Sink[];
   /** The value of `logger` in each line. */
@@ -44,7 +47,7 @@ export class Logger {
     this.#options = options;
     this.#destination = destination ?? {
       least: LOG_LEVELS.indexOf(level),
-      toLine: format === "json" ? jsonLine : consoleLine,
+      toLine: typeof format === "string" ? FORMATS[format] : format,
       sampler: new Sampler(),
       sinks: undefined,
     };
@@ -120,6 +123,7 @@ export class Logger {
       stack: hasStack ? stackOf(fields, from) : undefined,
     };
     const line = toLine(entry);
+    if (line === "") return;
     for (const sink of this.sinks) sink.write(line, level);
   }
 }

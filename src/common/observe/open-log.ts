@@ -3,6 +3,7 @@ import { isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseProblem, quoteText, systemErrorText } from "../base/index.ts";
 import { type LogFormat, Logger, type LogLevel } from "./log.ts";
+import { escapingBatches, type ReadableEntry } from "./readable-log.ts";
 import { type Rotation, RotatingFile } from "./rotation.ts";
 import { FileSink, PlainFile } from "./file-sink.ts";
 import { type Sink, standardSink, streamSink } from "./sinks.ts";
@@ -24,6 +25,14 @@ export function openLogger({ level, format, outputs, rotation }: LogOptions): Lo
   const isSilent = paths.includes("/dev/null");
   const sinks = isSilent ? [] : [...new Set(paths)].map((path) => openSink(path, rotation));
   return new Logger({ level, format, sinks });
+}
+
+/** Opens a log on standard error, which is a terminal. `format` must escape control characters. */
+export function openTerminalLogger(
+  level: LogLevel,
+  format: (entry: ReadableEntry) => string,
+): Logger {
+  return new Logger({ level, format, sinks: [escapingBatches(standardSink(2))] });
 }
 
 function openSink(path: string, rotation: Rotation | undefined): Sink {

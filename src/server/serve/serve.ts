@@ -51,6 +51,7 @@ export interface Running {
   readonly fail: (error: unknown) => void;
   /** Whether the memory limit is high enough to let more garbage pile up between collections. */
   readonly isMemoryAmple: boolean;
+  isAuthEnabled(): boolean;
   stop(): Promise<void>;
 }
 
@@ -137,6 +138,7 @@ export async function serve(
     fail: (error) => (isClosed ? onFatal(error) : server.fail(error)),
     removed: links.removed,
     isMemoryAmple: memory.isAmple,
+    isAuthEnabled: () => member.state.auth.isEnabled,
     stop: async () => {
       logger.info("closing etcd server", nameFields(config));
       unwatchFiles();

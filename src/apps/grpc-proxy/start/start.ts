@@ -55,7 +55,7 @@ with the same token share watches, renewals of leases and serializable reads.`,
   flags: proxyFlags,
   run: async (_, flags) => {
     checkProxyFlags(flags);
-    const logger = openLog(flags.debug ? "debug" : "info");
+    const logger = openLog("info", flags.debug ? "debug" : undefined);
     const proxy = await openGrpcProxy(flags, logger);
     await proxy.serving;
     runUntilSignal(logger, proxy.close);

@@ -2,14 +2,16 @@
  * `quord dev`: starts a cluster on this machine, each member as a process of its own. Commands
  * kill, stop and restart members by name, to try out what a cluster survives.
  */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Descriptor, ignoredSignals } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
-import { commandPath } from "../../../server/process/index.ts";
+import { after } from "../../../common/timers/index.ts";
 import { type RunningConsole, startConsole } from "../../../apps/console-loader/index.ts";
+import { isForPerson } from "../terminal/audience.ts";
+import { typedCommand } from "../typed-command.ts";
 import { DevMember, print } from "./member.ts";
 import { DevError, type Options, readOptions, SHAPE_FILE, USAGE } from "./options.ts";
 
@@ -21,6 +23,9 @@ status        show which members run, and which one leads
 console       print a new link to the console; each link works once
 quit          stop all members
 `;
+
+/** A start that takes longer than this says what it waits for. */
+const SILENT_MS = 2_000;
 
 /** Runs until a signal or `quit`. Resolves with the exit code of the process. */
 export async function runDev(argv: readonly string[]): Promise<number> {
@@ -86,13 +91,18 @@ class Dev {
     if (this.#isStopping) return this.#stopped.promise;
     for (const member of this.#members) member.start();
     const ready = Promise.all(this.#members.map((member) => member.ready()));
-    ready.then(
-      () => this.#greet(),
-      (error: Error) => {
-        if (!this.#isStopping) print(error.message);
-        this.#stop(1);
-      },
-    );
+    const progress = after(SILENT_MS, () => {
+      if (isForPerson([], [])) process.stderr.write("waiting for the members to elect a leader\n");
+    });
+    ready
+      .finally(() => progress.stop())
+      .then(
+        () => this.#greet(),
+        (error: Error) => {
+          if (!this.#isStopping) print(error.message);
+          this.#stop(1);
+        },
+      );
     return this.#stopped.promise;
   }
 
@@ -116,7 +126,7 @@ class Dev {
     }
     const endpoints = this.#members.map(({ client }) => client).join(",");
     print(`data and logs are in ${dir}; from another terminal:\n`);
-    print(`  ${clientCommand()} --endpoints ${endpoints} put greeting hello`);
+    print(`  ${typedCommand("quordctl")} --endpoints ${endpoints} put greeting hello`);
     print(`  kill -9 $(cat ${join(dir, "m1.pid")})\n`);
     print(
       `here: ${HELP.split("\n")
@@ -219,16 +229,6 @@ const ACTIONS: Readonly<Record<string, (member: DevMember) => unknown>> = {
   pause: (member) => member.signal("SIGSTOP"),
   resume: (member) => member.signal("SIGCONT"),
 };
-
-/**
- * How the user can call quordctl: by its relative path if it is below the working directory,
- * otherwise by its name.
- */
-function clientCommand(): string {
-  const path = relative(process.cwd(), commandPath("quordctl"));
-  if (!existsSync(path) || path.startsWith("..")) return "quordctl";
-  return path.includes("/") ? path : `./${path}`;
-}
 
 /** Whether the process with the id in the file runs. */
 function isAlive(pidFile: string): boolean {

@@ -3,6 +3,8 @@ import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { after, sleep } from "../../../common/timers/index.ts";
 import { serverArguments } from "../../../server/process/index.ts";
+import { errorText, isForPerson, LOG_FLAGS } from "../terminal/audience.ts";
+import { explainFailure } from "../terminal/failures.ts";
 import { DevError, type Options } from "./options.ts";
 
 /** A member that is not healthy after this time counts as failed to start. */
@@ -82,18 +84,25 @@ export class DevMember {
   }
 
   /**
-   * Resolves when the member is healthy. Rejects with the end of its log if it ends or takes too
-   * long.
+   * Resolves when the member is healthy. Rejects with the reason from its log if it ends or takes
+   * too long.
    */
   async ready(): Promise<void> {
     const until = performance.now() + READY_MS_MAX;
     while (!(await this.#isHealthy())) {
       if (this.#child === undefined || performance.now() > until) {
-        const tail = readFileSync(this.#log, "utf8").slice(-LOG_TAIL_CHARS);
-        throw new DevError(`${this.name} did not start; the end of ${this.#log}:\n${tail}`);
+        throw new DevError(`${this.name} did not start; ${this.#whyNot()}`);
       }
       await sleep(READY_POLL_MS);
     }
+  }
+
+  #whyNot(): string {
+    const log = readFileSync(this.#log, "utf8");
+    const isRead = process.stdout.isTTY && isForPerson(this.#options.flags, LOG_FLAGS);
+    const reason = isRead ? lastReason(log) : undefined;
+    if (reason === undefined) return `the end of ${this.#log}:\n${log.slice(-LOG_TAIL_CHARS)}`;
+    return `its log is ${this.#log}\n${errorText(explainFailure(reason, new Map())).trimEnd()}`;
   }
 
   async #isHealthy(): Promise<boolean> {
@@ -141,6 +150,18 @@ export class DevMember {
     } catch {
       return `${who}  does not answer`;
     }
+  }
+}
+
+/** The error that a log ends with: in a line of JSON, or as text before the indented usage. */
+function lastReason(log: string): string | undefined {
+  const lines = log.trimEnd().split("\n");
+  const last = lines.findLastIndex((line) => /^\S/.test(line));
+  if (lines[last] === "Usage:") return lines[last - 1];
+  try {
+    return (JSON.parse(lines[last]!) as { readonly error?: string }).error;
+  } catch {
+    return undefined;
   }
 }
 

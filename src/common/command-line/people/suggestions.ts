@@ -7,7 +7,7 @@ export type ProgramName = "quord" | "quordctl" | "quordutl";
  * others. `test/clients/command-names.test.ts` compares these lists with the programs.
  */
 export const COMMAND_NAMES: Readonly<Record<ProgramName, string>> = {
-  quord: "agent backup completion dev gateway grpc-proxy preflight shims",
+  quord: "agent backup completion dev gateway grpc-proxy help preflight shims version",
   quordctl:
     "alarm auth check compaction completion console defrag del diff doctor downgrade elect " +
     "endpoint export get help history import lease lock make-mirror member move-leader options " +

@@ -1,0 +1,18 @@
+import { existsSync } from "node:fs";
+import { relative } from "node:path";
+import { commandPath } from "../../server/process/index.ts";
+
+/**
+ * How the user can call one of the three programs: by its relative path if it is below the working
+ * directory, otherwise by its name.
+ */
+export function typedCommand(program: string): string {
+  try {
+    const path = relative(process.cwd(), commandPath(program));
+    if (!existsSync(path) || path.startsWith("..")) return program;
+    return path.includes("/") ? path : `./${path}`;
+  } catch {
+    // The working directory was deleted, which must not end a member.
+    return program;
+  }
+}
