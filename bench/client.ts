@@ -4,7 +4,6 @@
  *   npm run bench -- client [--rounds 7] [--quick]
  *
  * Each client has a process of its own.
- * The full run writes its section of docs/reference/benchmarks.md.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -13,7 +12,7 @@ import { readArguments } from "../test/lib/cluster/command.ts";
 import { median } from "../test/lib/figures.ts";
 import { endWithUs, startMember } from "../test/lib/processes.ts";
 import type { Order } from "./client-load.ts";
-import { CORES, writeSection } from "./lib/sections.ts";
+import { CORES } from "./lib/report.ts";
 
 const ORDERS: readonly Order[] = [
   { call: "put", atOnce: 100, total: 10_000 },
@@ -44,14 +43,11 @@ for (const order of ORDERS) {
   const cells = [ours.toFixed(0), theirs.toFixed(0), (ours / theirs).toFixed(2)];
   rows.push(`| ${order.call}, ${order.atOnce} at a time | ${cells.join(" | ")} |`);
 }
-const section = `Written by \`npm run bench -- client\`.
-
-CPU time of the client's process for one call with a value of 256 bytes. Client and member
+const section = `CPU time of the client's process for one call with a value of 256 bytes. Client and member
 share ${CORES}. Medians over ${rounds} alternating rounds.
 
 | call | quord/client, µs | etcd3 1.1.2, µs | ratio |
 | --- | ---: | ---: | ---: |
 ${rows.join("\n")}`;
 console.log(section);
-if (!given.isQuick) writeSection("The client for Node.js", section);
 process.exit(0);

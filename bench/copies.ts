@@ -3,7 +3,6 @@
  *
  *   npm run bench -- copies [--quick]
  *
- * The full run writes its section of docs/reference/benchmarks.md.
  * Exits with 1 if consumers make any call at rest.
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,7 +11,7 @@ import { connect, discover, op, register, watchConfig } from "../src/client/sdk/
 import { readArguments } from "../test/lib/cluster/command.ts";
 import { metrics } from "../test/lib/cluster/metrics.ts";
 import { startMember } from "../test/lib/processes.ts";
-import { CORES, writeSection } from "./lib/sections.ts";
+import { CORES } from "./lib/report.ts";
 
 const { isQuick } = readArguments([]);
 const REST_SECONDS = isQuick ? 2 : 20;
@@ -78,7 +77,7 @@ const rows = [
   await burst("texts of digits, which are checked twice", z.string()),
 ];
 const atRest = await requestsAtRest();
-const section = `Written by \`npm run bench -- copies\`. Client and member share ${CORES}.
+const section = `Client and member share ${CORES}.
 
 In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest} requests.
 Each consumer has a client of its own, which tests its quiet connection with HTTP/2 frames.
@@ -89,5 +88,4 @@ Each consumer has a client of its own, which tests its quiet connection with HTT
 | --- | ---: | ---: |
 ${rows.join("\n")}`;
 console.log(section);
-if (!isQuick) writeSection("Configurations and services", section);
 process.exit(atRest === 0 ? 0 : 1);

@@ -17,11 +17,10 @@ import { Client } from "../test/lib/grpc.ts";
 import { metric } from "../test/lib/cluster/metrics.ts";
 import { setPolicy } from "../test/lib/cluster/policies.ts";
 import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
-import { loopFigures, spread } from "./calm/loop.ts";
+import { loopFigures, spread } from "./lib/loop.ts";
 import { fill, shuffled } from "./lib/data.ts";
 import { clientOf, putSmall, WARM_UP_PUTS } from "./lib/in-turn.ts";
-import { table } from "./lib/report.ts";
-import { CORES } from "./lib/sections.ts";
+import { CORES, table } from "./lib/report.ts";
 import { Wire } from "./lib/wire.ts";
 
 const EARLIER = "ba19e3f6";

@@ -2,21 +2,17 @@
  * Measures quord's grpc-proxy beside etcd's, both in front of one member of quord.
  *
  *   npm run bench -- proxy [--rounds 5] [--quick]
- *
- * The full run writes its section of docs/reference/benchmarks.md.
- * --quick is one round that writes nothing.
  */
 import { readArguments } from "../test/lib/cluster/command.ts";
 import { ctlProgram } from "../test/lib/binaries.ts";
 import { run, startMember } from "../test/lib/processes.ts";
 import { startProxy } from "../test/lib/proxy.ts";
 import { LOADS, READ_KEY } from "./lib/loads.ts";
-import { comparisonTable } from "./lib/report.ts";
-import { CORES, writeSection } from "./lib/sections.ts";
+import { CORES, comparisonTable } from "./lib/report.ts";
 import { measure, samplesIn, type Series, warmUp } from "./lib/series.ts";
 
 const SECONDS = 2;
-const loads = LOADS.filter(({ name }) => /^(put|\w+ get), 100 clients/.test(name));
+const loads = [LOADS["put-100"], LOADS.linearizable, LOADS.serializable];
 const given = readArguments(["rounds"]);
 const rounds = given.number("rounds", { full: 5, quick: 1 });
 
@@ -30,13 +26,10 @@ for (const kind of ["quord", "etcd"] as const) {
     all.push(await warmUp(kind, { ...load, warmup: 30_000 }, target, SECONDS));
 }
 await measure(all, rounds);
-const section = `Written by \`npm run bench -- proxy\`.
-
-The grpc-proxies of quord and of etcd 3.7.3 in turn, in front of one member of quord.
+const section = `The grpc-proxies of quord and of etcd 3.7.3 in turn, in front of one member of quord.
 CPU time is the proxy's alone. Generator, proxy and member share ${CORES}.
 Medians over ${rounds} rounds of about ${SECONDS} s.
 
 ${comparisonTable(loads, samplesIn(all))}`;
 console.log(`\n${section}`);
-if (!given.isQuick) writeSection("Through a proxy", section);
 process.exit(0);

@@ -78,7 +78,11 @@ const replay = await restore(await record());
 print("replay", replay);
 if (values.value === LIVE_VALUE) {
   const member = await startMember("quord");
-  const live = await measure({ endpoints: [member.endpoint], pids: [member.pid] }, LOADS[0]!, 3);
+  const live = await measure(
+    { endpoints: [member.endpoint], pids: [member.pid] },
+    LOADS["put-100"],
+    3,
+  );
   await member.stop();
   print("live", live);
   console.log(`ratio: ${(replay.perSecond / live.perSecond).toFixed(1)}`);

@@ -3,8 +3,6 @@
  * long this takes, the longest turns of the leader's event loop, and the latency of the writes.
  *
  *   npm run bench -- snapshot [--mb 1000] [--value 16384] [--kinds quord,etcd]
- *
- * The full size, with both kinds, writes its section of docs/reference/benchmarks.md.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -18,7 +16,6 @@ import { metric, metrics } from "../test/lib/cluster/metrics.ts";
 import type { ClusterNode } from "../test/lib/cluster/node.ts";
 import { equalHashes } from "../test/lib/cluster/verdict.ts";
 import { table } from "./lib/report.ts";
-import { CORES, writeSection } from "./lib/sections.ts";
 
 const FLAGS = ["--snapshot-count", "500", "--snapshot-catchup-entries", "100"];
 const WRITERS = 16;
@@ -148,18 +145,7 @@ function report(results: ReadonlyMap<Kind, Result>): string {
 
 const results = new Map<Kind, Result>();
 for (const kind of values.kinds.split(",") as Kind[]) results.set(kind, await measure(kind));
-const text = report(results);
-console.log(text);
-if (results.size === 2 && Number(values.mb) >= 1_000) {
-  writeSection(
-    "A snapshot to an empty member",
-    `Written by \`npm run bench -- snapshot\`: an empty learner joins a leader with values of
-${values.value} bytes, while ${PUTS_PER_SECOND} small puts a second go on. Seconds run from the
-start of adding it until it has everything. Both servers and the writers share ${CORES}.
-
-${text}`,
-  );
-}
+console.log(report(results));
 const long = results.get("quord")?.turns?.[2] ?? 0;
 console.log(`bench-snapshot: ${long} turns of the leader over 20 ms of CPU`);
 process.exit(long === 0 ? 0 : 1);

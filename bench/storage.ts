@@ -1,7 +1,6 @@
 /**
  * Measures the page file: how it shrinks by itself, how fast a member restarts, and how much memory
- * big values take. Each step prints one line. `shrink` writes its figures into
- * docs/reference/benchmarks.md, unless it gets other sizes.
+ * big values take. Each step prints one line.
  *
  *   npm run bench -- storage shrink  [--mb 1000] [--value 1024] [--kind quord]
  *   npm run bench -- storage restart [--mb 256]  [--value 256]  [--kind quord]
@@ -19,8 +18,6 @@ import { memoryMib } from "../test/lib/memory.ts";
 import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
 import { ALL, COMPACT, keyOf, PUT, RANGE_STREAM, rangeRequest, SNAPSHOT, TXN } from "./lib/data.ts";
 import { Wire } from "./lib/wire.ts";
-import { table } from "./lib/report.ts";
-import { CORES, writeSection } from "./lib/sections.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -217,24 +214,6 @@ async function shrink(): Promise<void> {
   }
   await puts.stop();
   await member.stop();
-  if (values.mb !== undefined || values.value !== undefined || what.kind !== "quord") return;
-  writeSection(
-    "A file that shrinks",
-    `Written by \`npm run bench -- storage shrink\` on ${CORES}.
-
-${what.keys.toLocaleString("en")} keys with values of ${what.valueBytes} bytes; nine of ten are
-deleted, the history is compacted, and nothing else is asked. ${PUTS_PER_SECOND} puts a second go
-on all the time. After ${seconds} s the file has ${after} instead of ${before} MiB.
-
-${table(
-  ["puts, ms", "p50", "p99", "p99.9", "slowest"],
-  [
-    ["before", idle.p50, idle.p99, idle.p999, idle.max],
-    ["meanwhile", busy.p50, busy.p99, busy.p999, busy.max],
-  ],
-)}
-`,
-  );
 }
 
 async function restart(): Promise<void> {

@@ -2,9 +2,6 @@
  * Measures quord beside real etcd, both with TLS and client certificates, with and without users.
  *
  *   npm run bench -- tls [--rounds 9] [--seconds 3] [--quick]
- *
- * The full run writes its section of docs/reference/benchmarks.md.
- * --quick is one round that writes nothing.
  */
 import { readArguments } from "../test/lib/cluster/command.ts";
 import { type Kind, needPeer } from "../test/lib/binaries.ts";
@@ -13,12 +10,11 @@ import { Pki } from "../test/lib/pki.ts";
 import { freePort, type Member, run, startMember } from "../test/lib/processes.ts";
 import type { Target } from "./lib/generate.ts";
 import { type Load, LOADS, READ_KEY } from "./lib/loads.ts";
-import { comparisonTable, times } from "./lib/report.ts";
-import { CORES, writeSection } from "./lib/sections.ts";
+import { CORES, comparisonTable, times } from "./lib/report.ts";
 import { measure, samplesIn, type Series, warmUp } from "./lib/series.ts";
 
-const PUT = LOADS.find(({ name }) => name === "put, 100 clients")!;
-const GET = LOADS.find(({ name }) => name === "linearizable get, 100 clients")!;
+const PUT: Load = LOADS["put-100"];
+const GET: Load = LOADS.linearizable;
 const USER_PUT: Load = { ...PUT, name: `${PUT.name}, as a user` };
 const KINDS = ["quord", "etcd"] as const;
 
@@ -58,9 +54,7 @@ function section(all: readonly Series[]): string {
   const cpu = (kind: Kind, { name }: Load): number =>
     median(samplesOf(kind, name).map(({ cpuMicros }) => cpuMicros));
   const costs = KINDS.map((kind) => times(cpu(kind, USER_PUT) / cpu(kind, PUT)));
-  return `Written by \`npm run bench -- tls\`.
-
-One member of quord and one of etcd 3.7.3 in turn, on the same ${CORES}
+  return `One member of quord and one of etcd 3.7.3 in turn, on the same ${CORES}
 that the generator uses. Both have TLS 1.3 with client certificates, and gRPC and HTTP on one
 port, as kubeadm sets them up. The user has a simple token and one role, on a second member with
 authentication on and \`--bcrypt-cost=4\`. Medians over ${rounds} rounds of about ${seconds} s for each load;
@@ -85,4 +79,3 @@ for (const kind of KINDS) {
 await measure(all, rounds);
 await Promise.all(members.map((member) => member.kill()));
 console.log(`\n${section(all)}`);
-if (!given.isQuick) writeSection("With TLS", section(all));

@@ -4,8 +4,8 @@
  *
  *   npm run bench -- dns [--quick] [--rounds N]
  *
- * The full run writes its section of docs/reference/benchmarks.md. Exits with 1 if the agent needs
- * more than a third of the time of a rival without its cache, or more than 80 MiB.
+ * Exits with 1 if the agent needs more than a third of the time of a rival without its cache, or
+ * more than 80 MiB.
  */
 import { connect } from "../../src/client/sdk/index.ts";
 import { readArguments, runCommand, say, skip } from "../../test/lib/cluster/command.ts";
@@ -17,8 +17,7 @@ import { isWithin, must, runWithin } from "../../test/lib/machine.ts";
 import { memoryMib } from "../../test/lib/memory.ts";
 import { run, startMember } from "../../test/lib/processes.ts";
 import { needProgram } from "../../test/lib/system-programs.ts";
-import { table, times } from "../lib/report.ts";
-import { CORES, writeSection } from "../lib/sections.ts";
+import { CORES, table, times } from "../lib/report.ts";
 import {
   DOMAIN,
   fillStore,
@@ -132,7 +131,7 @@ function section(servers: readonly NameServer[], costs: readonly (readonly Cost[
     });
     return [name, ...cells, memoryMib(pid).peak.toFixed(0)];
   });
-  return `Written by \`npm run bench -- dns\`. dnsperf asks over UDP with EDNS, 20 queries at a
+  return `dnsperf asks over UDP with EDNS, 20 queries at a
 time, for 1,000 services of ${INSTANCES} instances. All share ${CORES}.
 The agent and CoreDNS use the same etcd 3.7.3; Consul is one server in memory. Both rivals are the
 newest builds of conda-forge, and years old.
@@ -149,9 +148,7 @@ await runCommand("dns", async () => {
   const servers = await startAll();
   const costs: Cost[][] = [];
   for (const load of LOADS) costs.push(await compare(servers, load));
-  const text = section(servers, costs);
-  console.log(text);
-  if (!given.isQuick) writeSection("DNS", text);
+  console.log(section(servers, costs));
   const { peak } = memoryMib(servers[0]!.pid);
   const problems = peak > MIB_MAX ? [`the agent has held ${peak.toFixed(1)} MiB`] : [];
   for (const [i, [agent, consul, coreDns]] of costs.entries()) {

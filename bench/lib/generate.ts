@@ -5,6 +5,9 @@ import { childrenCpuSeconds, cpuSeconds } from "../../test/lib/cpu.ts";
 import { run } from "../../test/lib/processes.ts";
 import { generatorArgs, type Load, type Sample } from "./loads.ts";
 
+/** With too few requests, the generator prints no 99th percentile. */
+const REQUESTS_MIN = 200;
+
 /** All members of a cluster. */
 export interface Target {
   readonly endpoints: readonly string[];
@@ -44,7 +47,8 @@ export async function generate(target: Target, load: Load, total: number): Promi
 /** The first run warms the servers up and shows how many requests fill the wanted time. */
 export async function measure(target: Target, load: Load, seconds: number): Promise<Sample> {
   const warm = await generate(target, load, load.warmup);
-  return generate(target, load, Math.max(load.clients, Math.round(warm.perSecond * seconds)));
+  const total = Math.max(REQUESTS_MIN, load.clients, Math.round(warm.perSecond * seconds));
+  return generate(target, load, total);
 }
 
 /** The line that a benchmark prints after each load. */

@@ -1,4 +1,4 @@
-/** The loads of `npm run bench -- load`, and the types of their figures. */
+/** The loads of etcd's load generator, and the types of their figures. */
 
 /** A load: the arguments of the generator, and how many requests warm the server up. */
 export interface Load {
@@ -20,67 +20,54 @@ export interface Sample {
   readonly busy: number;
 }
 
-/** Time of a start, from the execution of the program to the first answer. */
-export interface Start {
-  readonly wallMs: number;
-  readonly cpuMs: number;
-}
-
-/** All figures of one server in one round. */
-export interface Round {
-  readonly samples: ReadonlyMap<string, Sample>;
-  /** Starts on empty directories. etcd waits for a random time, so there are several. */
-  readonly firstStarts: readonly Start[];
-  /** Start on the directory that the loads have filled. */
-  readonly restart: Start;
-  readonly peakMib: number;
-}
-
-/** etcd runs twice: the difference between both runs shows how much is chance. */
-export type Contender = "quord" | "etcd" | "etcd again";
-
 const VALUE_AND_KEYS = ["--val-size=256", "--key-space-size=100000"];
 /** The key that gets read. */
 export const READ_KEY = "bench/key";
 
 /**
  * The loads in their order. Puts come first, so that reads find a filled store. The first load has
- * the longest warm-up, until every key exists and the code is compiled.
+ * the longest warm-up, until the code is compiled.
  */
-export const LOADS: readonly Load[] = [
-  { name: "put, 100 clients", conns: 10, clients: 100, args: ["put"], warmup: 100_000 },
-  { name: "put, 1000 clients", conns: 100, clients: 1_000, args: ["put"], warmup: 8_000 },
+export const LOADS = {
+  "put-100": { name: "put, 100 clients", conns: 10, clients: 100, args: ["put"], warmup: 50_000 },
+  "put-1000": {
+    name: "put, 1000 clients",
+    conns: 100,
+    clients: 1_000,
+    args: ["put"],
+    warmup: 8_000,
+  },
   // Single requests use other code than many at a time, and V8 compiles that code late.
-  { name: "put, 1 client", conns: 1, clients: 1, args: ["put"], warmup: 20_000 },
-  {
+  "put-alone": { name: "put, 1 client", conns: 1, clients: 1, args: ["put"], warmup: 4_000 },
+  txn: {
     name: "txn of 4 puts, 100 clients",
     conns: 10,
     clients: 100,
     args: ["txn-put", "--txn-ops=4"],
     warmup: 3_000,
   },
-  {
+  linearizable: {
     name: "linearizable get, 100 clients",
     conns: 10,
     clients: 100,
     args: ["range", READ_KEY],
     warmup: 10_000,
   },
-  {
+  serializable: {
     name: "serializable get, 100 clients",
     conns: 10,
     clients: 100,
     args: ["range", READ_KEY, "--consistency=s"],
     warmup: 10_000,
   },
-  {
+  keepalive: {
     name: "lease keepalive, 100 clients",
     conns: 10,
     clients: 100,
     args: ["lease-keepalive"],
     warmup: 10_000,
   },
-];
+} as const satisfies Record<string, Load>;
 
 /** Arguments of the generator for a load, without the endpoint. */
 export function generatorArgs(load: Load, total: number): string[] {

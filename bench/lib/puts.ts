@@ -19,14 +19,14 @@ interface Job {
   readonly perSecond?: number;
   /** Number of puts. Without a number, puts go on until `stop`. */
   readonly count?: number;
+  /** A put that the member times out counts with its duration, and is no failure. */
+  readonly mayTimeOut?: boolean;
 }
 
 /** The results of the puts. */
 export interface Puts {
   /** Milliseconds of each put, in the order in which they were sent. */
   readonly latenciesMs: readonly number[];
-  /** When each put was sent, in milliseconds of Unix time. */
-  readonly sentAtMs: readonly number[];
 }
 
 /** A running series of puts. */
@@ -68,11 +68,11 @@ async function work(job: Job): Promise<void> {
   for (let i = 0; i < WARM_UP; i++) await wire.unary(PUT, putRequest(UNWATCHED, value));
   parentPort!.postMessage("begun", []);
   const latenciesMs: number[] = [];
-  const sentAtMs: number[] = [];
   const put = async (i: number) => {
     const sentAt = performance.now();
-    sentAtMs[i] = performance.timeOrigin + sentAt;
-    await wire.unary(PUT, putRequest(key(i), value));
+    await wire.unary(PUT, putRequest(key(i), value)).catch((error: Error) => {
+      if (!(job.mayTimeOut && error.message.includes("request timed out"))) throw error;
+    });
     latenciesMs[i] = performance.now() - sentAt;
   };
   const underWay: Promise<void>[] = [];
@@ -86,7 +86,7 @@ async function work(job: Job): Promise<void> {
     }
   }
   await Promise.all(underWay);
-  parentPort!.postMessage({ latenciesMs, sentAtMs } satisfies Puts, []);
+  parentPort!.postMessage({ latenciesMs } satisfies Puts, []);
   parentPort!.close();
   wire.close();
 }

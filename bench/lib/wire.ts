@@ -105,15 +105,6 @@ export class Wire {
     };
   }
 
-  /** Stops reading from the socket, so that the server cannot write any more. */
-  pause(): void {
-    this.#socket.pause();
-  }
-
-  resume(): void {
-    this.#socket.resume();
-  }
-
   close(): void {
     this.#socket.destroy();
   }

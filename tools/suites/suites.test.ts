@@ -27,7 +27,7 @@ test("each row has its file, each main.ts has its row, and each sample its suite
 test("without a name the command lists what there is, and a wrong name is an error", () => {
   const listed = run(["bench"]);
   assert.equal(listed.status, 0);
-  assert.match(listed.stdout, /^ {2}load +\d+ min .* etcd$/m);
+  assert.match(listed.stdout, /^ {2}figures +\d+ min .* etcd$/m);
   const wrong = run(["suite", "orakel"]);
   assert.equal(wrong.status, 2);
   assert.match(wrong.stderr, /There is no "orakel"/);

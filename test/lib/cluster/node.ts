@@ -12,12 +12,10 @@ import { Client } from "../grpc.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../processes.ts";
 import { Cluster as ClusterApi, KV, Maintenance, type StatusResponse } from "../api.ts";
 
-/** A server program that a node can run. */
+/** A server program that a node can run. `quord-HASH` is the build of that commit. */
 export type Program =
   | "quord"
-  | "quord-349ef9c"
-  | "quord-41e0e260"
-  | "quord-645cba7c"
+  | `quord-${string}`
   | "etcd"
   | "etcd-3.6"
   | "etcd-3.5"
@@ -60,10 +58,13 @@ export interface Bootstrap {
   readonly state: "new" | "existing";
 }
 
+function isEarlierQuord(program: Program): program is `quord-${string}` {
+  return program.startsWith("quord-");
+}
+
 export function pathOf(program: Program): string | undefined {
   if (program === "quord" || program === "etcd") return serverProgram(program);
-  if (program === "quord-349ef9c" || program === "quord-41e0e260" || program === "quord-645cba7c")
-    return join(earlierQuord(program.slice("quord-".length)), "quord");
+  if (isEarlierQuord(program)) return join(earlierQuord(program.slice("quord-".length)), "quord");
   if (program === "etcd-3.5" || program === "etcd-3.6") return peer(program);
   return join(debianEtcd(DEBIAN[program]), "etcd");
 }

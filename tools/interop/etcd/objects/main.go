@@ -1,6 +1,6 @@
 // Objects runs one load on a store of objects in namespaces, as Kubernetes keeps them, through
 // etcd's own client. It checks the answers, and prints the seconds that the load took.
-// `npm run bench -- objects` runs it.
+// `npm run bench -- figures` runs it.
 //
 //	objects -endpoints URLS [-count N] [-size BYTES] [-cacert F -cert F -key F] LOAD
 package main

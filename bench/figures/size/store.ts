@@ -1,10 +1,9 @@
-/** A member with a large directory, which can outlive the benchmark. */
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+/** A member with a large directory, and for some steps a second one. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Client, cluster, kv, maintenance } from "../../src/client/core/index.ts";
-import type { Kind } from "../../test/lib/binaries.ts";
-import { answers } from "../../test/lib/probe.ts";
+import { type Client, cluster, kv, maintenance } from "../../../src/client/core/index.ts";
+import type { Kind } from "../../../test/lib/binaries.ts";
+import { answers } from "../../../test/lib/probe.ts";
 import {
   dropDir,
   freePort,
@@ -12,10 +11,10 @@ import {
   type Member,
   type Ports,
   spawnMember,
-} from "../../test/lib/processes.ts";
-import { eventually, until } from "../../test/lib/until.ts";
-import { clientOf } from "../lib/in-turn.ts";
-import { Wire } from "../lib/wire.ts";
+} from "../../../test/lib/processes.ts";
+import { eventually, until } from "../../../test/lib/until.ts";
+import { clientOf } from "../../lib/in-turn.ts";
+import { Wire } from "../../lib/wire.ts";
 import { ALL_OBJECTS, putObjects } from "./objects.ts";
 
 /** This limit only turns a hang into a failure. */
@@ -58,30 +57,12 @@ export class Store {
     this.client = clientOf(this);
   }
 
-  static isFilled(folder: string): boolean {
-    return existsSync(join(folder, "filled")) && existsSync(join(folder, "data"));
-  }
-
-  /** Starts a member, and fills it with `count` objects unless an earlier run has. */
+  /** Starts a member, and fills it with `count` objects. */
   static async open(kind: Kind, count: number, folders: Folders): Promise<Store> {
     const store = new Store(kind, count, folders, await freePorts());
-    await (Store.isFilled(folders.data) ? store.#reuse() : store.#fill());
+    await store.start();
+    await store.put(numbersBelow(count));
     return store;
-  }
-
-  async #fill(): Promise<void> {
-    rmSync(this.dataDir, { recursive: true, force: true });
-    await this.start();
-    await this.put(numbersBelow(this.count));
-    writeFileSync(join(this.folder, "filled"), "");
-  }
-
-  /** The earlier run had other ports, and may have ended while it had a second member. */
-  async #reuse(): Promise<void> {
-    await this.start(["--force-new-cluster"]);
-    const { header } = await this.status();
-    const peerURLs = [this.peerUrl];
-    await this.client.call(cluster.memberUpdate, { ID: header!.memberId, peerURLs });
   }
 
   get peerUrl(): string {
@@ -94,9 +75,9 @@ export class Store {
   }
 
   /** Resolves at the first answer to a linearizable read. */
-  async start(flags: readonly string[] = []): Promise<void> {
-    const allFlags = [...FLAGS, ...this.logFlags("m"), ...flags];
-    const options = { dir: this.dataDir, ports: this.#ports, flags: allFlags };
+  async start(): Promise<void> {
+    const flags = [...FLAGS, ...this.logFlags("m")];
+    const options = { dir: this.dataDir, ports: this.#ports, flags };
     this.member = await spawnMember(this.kind, options);
     await answering(this.member);
   }

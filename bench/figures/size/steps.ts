@@ -1,22 +1,23 @@
-/** The steps of the benchmark `size`. Each one throws if an answer is wrong or missing. */
+/** The steps of a large store. Each one throws if an answer is wrong or missing. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { kv } from "../../src/client/core/index.ts";
-import { bytesToText, EMPTY_BYTES, keyAfter } from "../../src/common/base/index.ts";
-import { api, decodeMessage, encodeMessage } from "../../src/wire/proto/index.ts";
-import { Caller } from "../../test/clients/console/caller.ts";
-import { ConsoleProcess } from "../../test/clients/console/process.ts";
-import { ctlProgram, serverProgram, utlProgram } from "../../test/lib/binaries.ts";
-import { metric } from "../../test/lib/cluster/metrics.ts";
-import { run } from "../../test/lib/processes.ts";
-import { RANGE, shuffled, SNAPSHOT, WATCH } from "../lib/data.ts";
-import { Wire } from "../lib/wire.ts";
+import { kv } from "../../../src/client/core/index.ts";
+import { bytesToText, EMPTY_BYTES, keyAfter } from "../../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage } from "../../../src/wire/proto/index.ts";
+import { Caller } from "../../../test/clients/console/caller.ts";
+import { ConsoleProcess } from "../../../test/clients/console/process.ts";
+import { ctlProgram, serverProgram, utlProgram } from "../../../test/lib/binaries.ts";
+import { metric } from "../../../test/lib/cluster/metrics.ts";
+import { run } from "../../../test/lib/processes.ts";
+import { RANGE, shuffled, SNAPSHOT, WATCH } from "../../lib/data.ts";
+import { Wire } from "../../lib/wire.ts";
+import type { LoadName } from "../labels.ts";
 import { ALL_OBJECTS, keyOf, namespace, NAMESPACES } from "./objects.ts";
 import { STEP_MS_MAX, type Store } from "./store.ts";
 
 export interface Step {
-  readonly title: string;
+  readonly name: LoadName;
   /** Work before the measurement. */
   readonly prepare?: (store: Store) => Promise<unknown>;
   readonly run: (store: Store) => Promise<unknown>;
@@ -31,34 +32,25 @@ const LISTED = 100_000;
 const UPDATED = 50_000;
 const PAGE = 500;
 
-/** In the order in which they run. The second member votes from `catch-up` until `snapshot`. */
-export const STEPS: Readonly<Record<string, Step>> = {
-  start: {
-    title: "start after `kill -9`, to the first answer",
+/** In the order in which they run. The second member votes from `join` until `snapshot`. */
+export const STEPS: readonly Step[] = [
+  {
+    name: "start",
     prepare: (store) => update(store).then(() => store.member.kill()),
     run: (store) => store.start(),
     isOffline: true,
   },
-  "catch-up": { title: "a new member catches up", run: (store) => store.addSecond() },
-  pages: { title: "list 100,000 objects in pages of 500", run: pages },
-  watches: { title: "50,000 updates with 200 watchers, then 200 that catch up", run: watches },
-  history: { title: "`quordctl history`, 4 times", run: history, isQuordOnly: true },
-  console: { title: "the console, 9 requests", run: consoleRequests, isQuordOnly: true },
-  usage: { title: "`quordctl usage`", run: usage, isQuordOnly: true },
-  compaction: { title: "compaction", prepare: beforeCompaction, run: compaction },
-  snapshot: {
-    title: "a snapshot that is not stored on this disk",
-    prepare: (store) => store.removeSecond(),
-    run: snapshot,
-  },
-  backup: { title: "backup to this disk", prepare: (store) => store.removeSecond(), run: backup },
-  restore: {
-    title: "restore, and the start after it",
-    prepare: lose,
-    run: restore,
-    isOffline: true,
-  },
-};
+  { name: "join", run: (store) => store.addSecond() },
+  { name: "pages", run: pages },
+  { name: "watches", run: watches },
+  { name: "history", run: history, isQuordOnly: true },
+  { name: "console", run: consoleRequests, isQuordOnly: true },
+  { name: "usage", run: usage, isQuordOnly: true },
+  { name: "compaction", prepare: beforeCompaction, run: compaction },
+  { name: "snapshot", prepare: (store) => store.removeSecond(), run: snapshot },
+  { name: "backup", prepare: (store) => store.removeSecond(), run: backup },
+  { name: "restore", prepare: lose, run: restore, isOffline: true },
+];
 
 function expect(what: string, actual: number, wanted: number): void {
   if (actual !== wanted) throw new Error(`${what}: ${actual} instead of ${wanted}`);
@@ -188,7 +180,7 @@ async function snapshot(store: Store): Promise<void> {
   wire.close();
 }
 
-export const backupOf = ({ folder }: Store): string => join(folder, "backup");
+const backupOf = ({ folder }: Store): string => join(folder, "backup");
 
 function backup(store: Store): Promise<string> {
   const to = backupOf(store);

@@ -1,0 +1,75 @@
+/** The parts of the published figures. docs/reference/benchmarks.md describes their sizes. */
+import type { Kind } from "../../test/lib/binaries.ts";
+import { emptyMember, idleMembers } from "./at-rest.ts";
+import type { LoadName, PartName } from "./labels.ts";
+import { millionKeys } from "./million.ts";
+import { objects } from "./objects.ts";
+import type { Round } from "./results.ts";
+import { largeStore } from "./size/measure.ts";
+import { oneMember, threeMembers } from "./small-values.ts";
+import { manyWatchers } from "./watchers.ts";
+
+/** Measures one round on fresh members. `scale` is 1, or a small fraction for a quick run. */
+export type Measure = (kind: Kind, scale: number) => Promise<Round>;
+
+interface Part {
+  readonly measure: Measure;
+  readonly rounds?: number;
+  /** The part takes long, and runs only when it is named. */
+  readonly isOptional?: boolean;
+  readonly isQuordOnly?: boolean;
+}
+
+const WRITES: readonly LoadName[] = ["create", "update", "catch-up"];
+const ALL_LOADS: readonly LoadName[] = [
+  ...WRITES,
+  "get",
+  "list-namespaces",
+  "list-500",
+  "list-10000",
+  "list-json",
+  "snapshot",
+  "hash",
+  "put-large",
+  "get-large",
+  "txns",
+  "put-alone",
+  "renew",
+  "connect-grpc",
+  "connect-json",
+  "clear",
+];
+
+const SINGLE_RUN = { rounds: 1, isOptional: true } as const;
+
+/** The parts run in this order. The README's table needs the first four. */
+export const PARTS: Readonly<Record<PartName, Part>> = {
+  one: { measure: oneMember },
+  three: { measure: threeMembers },
+  empty: { measure: emptyMember },
+  million: { measure: millionKeys },
+  objects: { measure: objects({ count: 20_000, bytes: 4096 }, ALL_LOADS) },
+  backup: { measure: largeStore({ gb: 0.2, steps: ["backup", "restore"] }) },
+  "cold-one": { measure: objects({ count: 1000, bytes: 256 }, ["create", "txns"]) },
+  "cold-three": { measure: objects({ count: 10_000, bytes: 256, members: 3 }, WRITES) },
+  large: {
+    measure: objects({ count: 100, bytes: 1e6, members: 3, hasTls: true }, [
+      ...WRITES,
+      "connect-grpc",
+    ]),
+  },
+  watchers: { measure: manyWatchers },
+  burst: {
+    measure: objects({ count: 100_000, bytes: 4096 }, ["create", "burst", "calm"]),
+    isOptional: true,
+  },
+  idle: { measure: idleMembers, isOptional: true },
+  "8gb": { measure: largeStore({ gb: 8 }), ...SINGLE_RUN },
+  // etcd advises no more than 8 GB.
+  "20gb": { measure: largeStore({ gb: 20 }), ...SINGLE_RUN, isQuordOnly: true },
+  "20gb-wal": {
+    measure: largeStore({ gb: 20, steps: ["join", "compaction", "backup"], walDir: "/dev/shm" }),
+    ...SINGLE_RUN,
+    isQuordOnly: true,
+  },
+};

@@ -1,0 +1,131 @@
+/** Turns results into Markdown: a table for each part, and the two blocks of the README. */
+import { table } from "../lib/report.ts";
+import {
+  type Label,
+  label,
+  type Language,
+  LOAD_LABELS,
+  type LoadName,
+  type Metric,
+  METRIC_LABELS,
+  METRICS,
+  PART_LABELS,
+  type PartName,
+} from "./labels.ts";
+import { type Figure, leadOfEtcd, type Result, type Results } from "./results.ts";
+
+export const BENCHMARKS_PAGE = "docs/reference/benchmarks.md";
+const COMMAND = "npm run bench -- figures";
+
+const HEADLINES: readonly (readonly [PartName, LoadName, Metric, Label])[] = [
+  ["one", "put-100", "perSecond", label("Puts a second, one member", "每秒写入，单成员")],
+  ["three", "put-100", "perSecond", label("Puts a second, three members", "每秒写入，三成员")],
+  ["three", "linearizable", "perSecond", label("Gets a second, three members", "每秒读取，三成员")],
+  [
+    "million",
+    "defragment",
+    "longestPutMs",
+    label("Slowest put while a million keys are defragmented", "整理一百万个键的碎片时最慢的写入"),
+  ],
+  ["empty", "rest", "memoryMib", label("Memory of an empty member", "空成员的内存")],
+  ["million", "rest", "memoryMib", label("Memory with a million keys", "一百万个键的内存")],
+];
+
+const WORDS = {
+  figure: label("figure", "指标"),
+  missing: label(`\`${COMMAND}\` has not measured this yet.`, `\`${COMMAND}\` 尚未测量此项。`),
+  wins: label(
+    "etcd wins these loads, by the factor in brackets. With ≈, the difference may be chance.",
+    "etcd 在以下负载中胜出，括号内为倍数。≈ 表示差异可能出于偶然。",
+  ),
+  colon: label(": ", "："),
+  semicolon: label("; ", "；"),
+} as const;
+
+/** The text of a block: "headline", "etcd-wins" or the name of a part. Throws for another name. */
+export function renderBlock(name: string, results: Results, language: Language): string {
+  if (name === "headline") return headline(results, language);
+  if (name === "etcd-wins") return winsOfEtcd(results, language);
+  if (!Object.hasOwn(PART_LABELS, name)) throw new Error(`there are no figures named "${name}"`);
+  const result = results[name as PartName];
+  if (result === undefined) return WORDS.missing.en;
+  return `${partTable(result.figures)}\n\n\`${COMMAND} ${name}\`: ${caption(result).en}`;
+}
+
+function partTable(figures: readonly Figure[]): string {
+  const metrics = METRICS.filter((metric) => figures.some((one) => one.metric === metric));
+  const row = (load: LoadName): string[] => [
+    LOAD_LABELS[load].en,
+    ...metrics.map((metric) => cell(find(figures, load, metric))),
+  ];
+  const heads = metrics.map((one) => `${METRIC_LABELS[one].en}, ${METRIC_LABELS[one].unit}`);
+  const loads = new Set(figures.map(({ load }) => load));
+  return table([hasEtcd(figures) ? "quord / etcd" : "quord", ...heads], [...loads].map(row));
+}
+
+function cell(figure: Figure | undefined): string {
+  if (figure === undefined) return "";
+  if (figure.etcd === undefined) return number(figure.quord);
+  const bold = leadOfEtcd(figure) === undefined ? "" : "**";
+  return `${number(figure.quord)} / ${bold}${number(figure.etcd)}${bold}${closeMark(figure)}`;
+}
+
+function headline(results: Results, language: Language): string {
+  const captions = new Set<string>();
+  const rows: string[][] = [];
+  for (const [part, load, metric, title] of HEADLINES) {
+    const result = results[part];
+    if (result === undefined) continue;
+    const { quord, etcd } = find(result.figures, load, metric)!;
+    const unit = metric === "perSecond" ? "" : ` ${METRIC_LABELS[metric].unit}`;
+    rows.push([link(title[language], part), number(etcd!) + unit, number(quord) + unit]);
+    captions.add(caption(result)[language]);
+  }
+  if (rows.length === 0) return WORDS.missing[language];
+  const source = `\`${COMMAND}\`${WORDS.colon[language]}${[...captions].join("\n")}`;
+  return `${table([WORDS.figure[language], "etcd", "quord"], rows)}\n\n${source}`;
+}
+
+/** A load is named once, with the first of the metrics in which etcd is better. */
+function winsOfEtcd(results: Results, language: Language): string {
+  const describe = (figure: Figure): string => {
+    const lead = `×${number(leadOfEtcd(figure)!)}${closeMark(figure)}`;
+    const metric = METRIC_LABELS[figure.metric][language];
+    return `${LOAD_LABELS[figure.load][language]} (${metric} ${lead})`;
+  };
+  const lines = (Object.keys(PART_LABELS) as PartName[]).flatMap((part) => {
+    const won = results[part]?.figures.filter((one) => leadOfEtcd(one) !== undefined) ?? [];
+    const loads = won.filter((one, at) => one.load !== won[at - 1]?.load).map(describe);
+    if (loads.length === 0) return [];
+    const title = link(PART_LABELS[part][language], part);
+    return `- ${title}${WORDS.colon[language]}${loads.join(WORDS.semicolon[language])}`;
+  });
+  return [WORDS.wins[language], "", ...lines].join("\n");
+}
+
+function caption(result: Result): Label {
+  const { quordVersion, etcdVersion, cores, processor, date, rounds, figures } = result;
+  const programs = [`quord ${quordVersion}`, ...(hasEtcd(figures) ? [`etcd ${etcdVersion}`] : [])];
+  const basis =
+    rounds === 1
+      ? label("a single run", "单次运行")
+      : label(`medians of ${rounds} rounds`, `${rounds} 轮的中位数`);
+  return label(
+    `${programs.join(" and ")} on ${cores} cores (${processor}), ${date}, ${basis.en}.`,
+    `${programs.join(" 与 ")}，${cores} 核（${processor}），${date}，${basis.zh}。`,
+  );
+}
+
+function link(text: string, part: PartName): string {
+  const anchor = PART_LABELS[part].en.toLowerCase().replaceAll(" ", "-");
+  return `[${text}](${BENCHMARKS_PAGE}#${anchor})`;
+}
+
+function find(figures: readonly Figure[], load: LoadName, metric: Metric): Figure | undefined {
+  return figures.find((one) => one.load === load && one.metric === metric);
+}
+
+const hasEtcd = (figures: readonly Figure[]): boolean => figures.some((one) => "etcd" in one);
+const closeMark = ({ isClose }: Figure): string => (isClose ? " ≈" : "");
+const number = (value: number): string =>
+  value.toLocaleString("en", { maximumSignificantDigits: 3 });

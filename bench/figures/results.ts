@@ -1,0 +1,63 @@
+/** What a part measures, and how its rounds become the figures of results.json. */
+import type { Kind } from "../../test/lib/binaries.ts";
+import { median } from "../../test/lib/figures.ts";
+import { type LoadName, type Metric, METRICS, type PartName } from "./labels.ts";
+
+export type Values = Partial<Record<Metric, number>>;
+/** What one program did in one round, in the order of the loads. */
+export type Round = Partial<Record<LoadName, Values>>;
+
+/** The medians of one metric of one load, with three significant digits. */
+export interface Figure {
+  readonly load: LoadName;
+  readonly metric: Metric;
+  readonly quord: number;
+  /** Absent if etcd did not run the load. */
+  readonly etcd?: number;
+  /** The rounds of the two programs overlap, so the difference may be chance. */
+  readonly isClose?: boolean;
+}
+
+export interface Result {
+  readonly quordVersion: string;
+  readonly etcdVersion: string;
+  readonly processor: string;
+  readonly cores: number;
+  /** The day in UTC, as YYYY-MM-DD. */
+  readonly date: string;
+  readonly rounds: number;
+  readonly figures: readonly Figure[];
+}
+
+export type Results = Partial<Record<PartName, Result>>;
+
+/** Throws if a value is not a finite number. */
+export function figuresOf(rounds: Readonly<Record<Kind, readonly Round[]>>): Figure[] {
+  const loads = Object.keys(rounds.quord[0]!) as LoadName[];
+  return loads.flatMap((load) =>
+    METRICS.flatMap((metric): Figure[] => {
+      const of = (kind: Kind): number[] => rounds[kind].flatMap((one) => one[load]?.[metric] ?? []);
+      const [ours, theirs] = [of("quord"), of("etcd")];
+      if (![...ours, ...theirs].every(Number.isFinite)) throw new Error(`${load} has no ${metric}`);
+      if (ours.length === 0) return [];
+      const figure = { load, metric, quord: roundedMedian(ours) };
+      if (theirs.length === 0) return [figure];
+      return [{ ...figure, etcd: roundedMedian(theirs), isClose: overlap(ours, theirs) }];
+    }),
+  );
+}
+
+/** The factor by which etcd is better, or undefined if it is not. */
+export function leadOfEtcd({ metric, quord, etcd }: Figure): number | undefined {
+  if (etcd === undefined) return undefined;
+  const factor = metric === "perSecond" ? etcd / quord : quord / etcd;
+  return factor > 1 ? factor : undefined;
+}
+
+function roundedMedian(values: readonly number[]): number {
+  return Number(median(values).toPrecision(3));
+}
+
+function overlap(a: readonly number[], b: readonly number[]): boolean {
+  return Math.min(...a) <= Math.max(...b) && Math.min(...b) <= Math.max(...a);
+}
