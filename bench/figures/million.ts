@@ -43,7 +43,7 @@ export async function millionKeys(kind: Kind, scale: number): Promise<Round> {
   const member = await startMember(kind, options);
   const wire = await Wire.connect(member.endpoint);
   await fill(wire, shuffled(KEYS * scale));
-  await fill(wire, shuffled(KEYS * scale).take(REWRITTEN * scale));
+  await fill(wire, [...shuffled(KEYS * scale)].slice(0, REWRITTEN * scale).values());
   await sleep(REST_MS * scale);
   const round = await requests({ member, wire });
   wire.close();
