@@ -174,7 +174,7 @@ const refusals: [string, Write[], RegExp][] = [
   [
     "an entry behind the first",
     [entry(1), state(1), snapshot(9), state(9), entry(10), entry(2)],
-    /entry 2 stands/,
+    /entry 2 comes after/,
   ],
 ];
 
