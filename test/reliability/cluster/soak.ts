@@ -36,7 +36,8 @@ const MINUTE = 60_000;
 /** The resident size of a process in MiB; undefined when it is gone. */
 function residentMib(pid: number): number | undefined {
   try {
-    return memoryMib(pid).rss;
+    // A process that is exiting gives NaN, which would break the sorting for the median.
+    return memoryMib(pid).rss || undefined;
   } catch {
     return undefined;
   }
