@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { EMPTY_BYTES, formatBytes } from "../../../../common/base/index.ts";
-import type { Comparison, Difference } from "../../../console/api/folder/types.ts";
+import type { Comparison, Difference } from "../../../console/api/folder/folder-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { counted, formatNumber } from "../../parts/bytes.tsx";

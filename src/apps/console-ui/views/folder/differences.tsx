@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import { bytesToKey, concatBytes } from "../../../../common/base/index.ts";
-import type { Comparison, Difference, RowJson } from "../../../console/api/folder/types.ts";
+import type { Comparison, Difference, RowJson } from "../../../console/api/folder/folder-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { Diff } from "../../parts/diff.tsx";

@@ -5,7 +5,7 @@ import {
   EMPTY_BYTES,
   equalBytes,
 } from "../../../../common/base/index.ts";
-import type { EditJson } from "../../../console/api/folder/types.ts";
+import type { EditJson } from "../../../console/api/folder/folder-types.ts";
 
 /** A key as it was read. */
 export interface Version {

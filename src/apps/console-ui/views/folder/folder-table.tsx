@@ -7,7 +7,7 @@ import {
   compareBytes,
   concatBytes,
 } from "../../../../common/base/index.ts";
-import type { FolderPage } from "../../../console/api/folder/types.ts";
+import type { FolderPage } from "../../../console/api/folder/folder-types.ts";
 import { Button, LinkButton } from "../../parts/button.tsx";
 import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { useLastLoaded } from "../../parts/pager.tsx";

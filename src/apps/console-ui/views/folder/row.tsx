@@ -2,7 +2,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { anyTextToBytes, bytesToAnyText } from "../../../../common/base/index.ts";
-import type { RowJson } from "../../../console/api/folder/types.ts";
+import type { RowJson } from "../../../console/api/folder/folder-types.ts";
 import { Badge, CHANGE_TONES } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { useSecrecy } from "../../parts/secret.tsx";

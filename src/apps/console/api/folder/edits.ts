@@ -5,7 +5,7 @@ import { isTooLarge } from "../../../../client/recipes/index.ts";
 import { keyJson, Problem, shown } from "../../../../server/http-api/index.ts";
 import { api, encodeMessage, type Init } from "../../../../wire/proto/index.ts";
 import type { ApiRequest } from "../request.ts";
-import type { EditJson, Saved } from "./types.ts";
+import type { EditJson, Saved } from "./folder-types.ts";
 
 interface Edit {
   readonly key: Uint8Array;

@@ -14,7 +14,7 @@ import { boundedReader, folderIn, overlap } from "../prefix.ts";
 import type { ApiRequest } from "../request.ts";
 import { afterIn, readBounded } from "../search.ts";
 import type { PairJson } from "../value-types.ts";
-import type { Comparison, Difference, FolderPage, RowJson } from "./types.ts";
+import type { Comparison, Difference, FolderPage, RowJson } from "./folder-types.ts";
 
 const PAGE_ROWS = 50;
 /** A whole page can be copied with the default `--max-txn-ops` of 128. */
