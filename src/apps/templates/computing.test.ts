@@ -240,34 +240,21 @@ test("a folder's marker is no key, and explode refuses a key that is also a fold
   await assert.rejects(render("{{ keys | explode }}", { a: "1", ...marked }), /a is both a key/);
 });
 
-test("markers change no list of keys, and an empty parent leads to its folder", async () => {
-  const keys = { "a/b/c": "1", "a/e": "" };
-  const slashed = { ...keys, "": "", "a/": "", "a/b/": "" };
-  const parents = { ...keys, a: "", "a/b": "" };
-  const ofFolders = [
-    "keys | explode",
-    "keys.a | explode",
-    "keys.a.b | names",
-    "keys.a.b.c",
-    "keys.a.b.x | default: 2",
-    'keys["a/b"] | size',
-  ];
-  const ofLists = ["keys", "keys | size", "keys.a", 'keys | under: "a/"'];
-  for (const [marked, expressions] of [
-    [slashed, [...ofFolders, ...ofLists]],
-    [parents, ofFolders],
-  ] as const) {
-    for (const source of expressions.map((each) => `{{ ${each} | json }}`)) {
-      const [file, wanted] = [await render(source, marked), await render(source, keys)];
-      assert.deepEqual(JSON.parse(file), JSON.parse(wanted), source);
-    }
-  }
-  assert.equal(await render("{% for pair in keys.a.b %}{{ pair[0] }}{% endfor %}", parents), "c");
-  const asText =
-    '{{ keys.a }}{{ keys.a | json }}{{ keys.a | default: "d" }}{% if keys.a == "" %}!{% endif %}';
-  assert.equal(await render(asText, parents), '""d!');
-  const unused = '{{ keys | under: "a/" | lsdir | json }}{{ keys["a/b/"] | json }}';
-  assert.equal(await render(unused, { "a/b/": "" }), '{"b":{}}""');
+test("explode passes over markers of all kinds", async () => {
+  const keys = { "": "", a: "", "a/": "", "a/b": "", "a/b/c": "1", "a/e": "" };
+  const inner = '{"b":{"c":"1"},"e":""}';
+  assert.equal(await render("{{ keys | explode | json }}", keys), `{"a":${inner}}`);
+  assert.equal(await render('{{ keys | under: "a/" | explode | json }}', keys), inner);
+});
+
+test("loops keep keys that look like markers, since a set of paths has such keys", async () => {
+  const source = "{% for it in keys.open %}/{{ it[0] }} {% endfor %}{{ keys | size }}";
+  assert.equal(await render(source, { "open/api/": "", "open/ping": "" }), "/api/ /ping 2");
+});
+
+test("a setting that looks like a marker is empty text", async () => {
+  const source = "{{ keys.proxy | size }}{% for it in keys.proxy %}!{% endfor %}";
+  assert.equal(await render(source, { proxy: "", "proxy/port": "1" }), "0");
 });
 
 test("typed gives imported values their types back, and changes no digits", async () => {

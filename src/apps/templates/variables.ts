@@ -4,7 +4,7 @@ import { hostPortOf, type Instance } from "../../client/directory/index.ts";
 import type { TextPair } from "../../client/recipes/index.ts";
 import { type Slices, sortInSlices } from "../../common/base/index.ts";
 import type { Texts } from "./files.ts";
-import { addKey, allMetadata, type Dictionary, dictionary } from "./language/values.ts";
+import { allMetadata, type Dictionary, dictionary } from "./language/values.ts";
 
 /** What a template sees of an instance. */
 export type Listed = Pick<Instance, "address" | "tags" | "metadata">;
@@ -40,7 +40,7 @@ export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   }
   // The sort is stable, so of two equal keys the one of the later prefix is added last.
   const sorted = yield* sortInSlices(all, (a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
-  yield* each(sorted, ({ name, value }) => addKey(keys, name, value));
+  yield* each(sorted, ({ name, value }) => (keys[name] = value));
   for (const [name, instances] of snapshot.services) {
     const list: object[] = (services[name] = []);
     yield* each(instances, (instance) => list.push(variableOf(instance)));

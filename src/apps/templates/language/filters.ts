@@ -13,7 +13,6 @@ import {
   allMetadata,
   type Dictionary,
   dictionary,
-  entriesUnder,
   FolderOrEmpty,
   foldersOf,
   isDictionary,
@@ -128,7 +127,9 @@ export const FILTERS: Record<string, Handler> = {
   values: (map) => Object.values(mapOf(map)),
   under(value, path) {
     const map = mapOf(value);
-    return entriesUnder(map, relativeTo(map, raw(path)));
+    const prefix = relativeTo(map, raw(path));
+    const pairs = Object.entries(map).filter(([name]) => name.startsWith(prefix));
+    return dictionary(pairs.map(([name, entry]) => [name.slice(prefix.length), entry]));
   },
   ls: (map) => dictionary(Object.entries(mapOf(map)).filter(([name]) => /^[^/]+$/.test(name))),
   lsdir: (map) => foldersOf(mapOf(map)),
@@ -227,6 +228,8 @@ function mapOf(value: unknown): Dictionary {
 
 function exploded(map: Dictionary): Dictionary {
   const tree = dictionary(Object.entries(map).filter(([name]) => !name.includes("/")));
+  // An empty key without a name only marks the map's own folder.
+  if (tree[""] === "") delete tree[""];
   const folders = Object.entries(foldersOf(map));
   const clash = folders.find(([name]) => (tree[name] ?? "") !== "");
   if (clash !== undefined) throw new Error(`${clash[0]} is both a key and a folder`);

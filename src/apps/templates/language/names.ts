@@ -80,9 +80,6 @@ export class Names extends Context {
         const isAsked = this.isInCondition && at + count === names.length;
         if (isAsked && allFolders.has(value as object) && !this.#readsAsMap(names)) return null;
       }
-      if (value === "" && isDictionary(outer) && !this.isInCondition) {
-        value = parentOrEmpty(outer, names.slice(at, at + count));
-      }
       if (names[at] === 0) this.noteEnd(text, 0, value);
       if (names[at] === "size" && isJsonText(text) && !isKey) this.doubt("json");
       const problem = value === undefined && fieldProblem(outer, `${toValue(names[at])}`, parent);
@@ -173,25 +170,11 @@ function entryOf(map: Dictionary, path: readonly unknown[]): [value: unknown, co
     const value = map[slashed] ?? map[dotted];
     const isUsable = count === names.length || structureOf(value) !== value;
     if (value !== undefined && isUsable) return [value, count];
-    const folder = folderAt(map, dotted);
+    let folder: unknown = map;
+    for (const name of dotted.split("/")) folder &&= foldersOf(folder as Dictionary)[name];
     if ((folder ?? value) !== undefined) return [folder ?? value, count];
   }
   return [undefined, 1];
-}
-
-/**
- * The value of an empty key. If it has keys below it, as a parent has in ZooKeeper, then loops and
- * the filters of maps get these.
- */
-function parentOrEmpty(map: Dictionary, path: readonly unknown[]): FolderOrEmpty | "" {
-  const folder = folderAt(map, relativeTo(map, path.map(toValue).join("/")));
-  return folder === undefined ? "" : Object.assign(new FolderOrEmpty(), { folder });
-}
-
-function folderAt(map: Dictionary, path: string): unknown {
-  let folder: unknown = map;
-  for (const name of path.split("/")) folder &&= foldersOf(folder as Dictionary)[name];
-  return folder;
 }
 
 function shown(names: readonly unknown[], count: number): string {

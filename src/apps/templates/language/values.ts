@@ -14,29 +14,6 @@ export function isDictionary(value: unknown): value is Dictionary {
   return typeof value === "object" && value !== null && Object.getPrototypeOf(value) === null;
 }
 
-/**
- * Adds a stored key to a map. A folder's marker, such as an empty `db/`, is not enumerable: it
- * makes its folder exist and can be read by its name, but loops and filters pass over it.
- */
-export function addKey(map: Dictionary, name: string, value: unknown): void {
-  if (name !== "" && !name.endsWith("/")) map[name] = value;
-  else Object.defineProperty(map, name, { value, enumerable: value !== "", configurable: true });
-}
-
-/** The entries whose names begin with `prefix`, named without it. Markers stay markers. */
-export function entriesUnder(map: Dictionary, prefix: string): Dictionary {
-  const part = dictionary();
-  for (const name of Object.getOwnPropertyNames(map)) {
-    if (name.startsWith(prefix)) copyEntry(map, name, part, name.slice(prefix.length));
-  }
-  return part;
-}
-
-function copyEntry(from: Dictionary, name: string, to: Dictionary, newName: string): void {
-  if (Object.prototype.propertyIsEnumerable.call(from, name)) to[newName] = from[name];
-  else addKey(to, newName, from[name]);
-}
-
 const foldersByMap = new WeakMap<Dictionary, Dictionary>();
 /** The maps that stand for folders of keys, and not for JSON. */
 export const allFolders = new WeakSet<object>();
@@ -50,14 +27,14 @@ export const allJsonLists = new WeakSet<object>();
 export function foldersOf(map: Dictionary): Dictionary {
   if (foldersByMap.has(map)) return foldersByMap.get(map)!;
   const folders = dictionary();
-  for (const name of Object.getOwnPropertyNames(map)) {
+  for (const name of Object.keys(map)) {
     const at = name.indexOf("/");
     if (at < 0) continue;
     const [first, rest] = [name.slice(0, at), name.slice(at + 1)];
     const folder = (folders[first] ??= dictionary()) as Dictionary;
     allFolders.add(folder);
     // Some tools mark a folder with an empty key such as `db/`.
-    if (rest !== "" || map[name] !== "") copyEntry(map, name, folder, rest);
+    if (rest !== "" || map[name] !== "") folder[rest] = map[name];
   }
   foldersByMap.set(map, folders);
   return folders;
@@ -75,7 +52,7 @@ function jsonNumber(value: number, text: string): number | Drop {
   return Object.assign(Object.create(Drop.prototype) as Drop, { valueOf: () => text, toJSON });
 }
 
-/** Empty text, in which `structureOf` finds a folder. `default: ""` makes it of a folder. */
+/** What `default: ""` makes of a folder: empty text, in which `structureOf` finds the folder. */
 export class FolderOrEmpty extends Drop {
   folder: unknown;
   override valueOf = (): string => "";
