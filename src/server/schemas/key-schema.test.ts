@@ -221,7 +221,7 @@ test("const and enum compare objects whatever the names of their properties", ()
 
 test("a number that would lose digits is only text, as it is for watchConfig", () => {
   const schema = compiled(z.toJSONSchema(z.object({ id: z.string(), size: z.number() })));
-  for (const long of ["12345678901234567891", "1e-999", "1e999", `0.${"0".repeat(400)}1`]) {
+  for (const long of ["12345678901234567891", "1e-999", "1e999"]) {
     assert.match(problemOf(schema, "size", long), /must be number/, long);
     assert.match(problemOf(schema, "", `{"id":"a","size":${long}}`), /must be number/, long);
     assert.equal(problemOf(schema, "id", long), "", long);
@@ -230,6 +230,7 @@ test("a number that would lose digits is only text, as it is for watchConfig", (
   for (const kept of [
     "0.30000000000000004",
     "0.00000000000000000001",
+    `0.${"0".repeat(400)}1`,
     "1e100",
     "9007199254740992",
   ]) {

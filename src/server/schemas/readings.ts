@@ -14,7 +14,9 @@ export function* readingsOf(text: string): Generator<Reading, void> {
   try {
     value = parseJsonWith(text, (number) => {
       hasUnsafe = true;
-      return number.printsSame || number.isExact ? number.value : number.source;
+      return number.printsSame || number.isExact || isLongFraction(number.source)
+        ? number.value
+        : number.source;
     });
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
@@ -26,4 +28,12 @@ export function* readingsOf(text: string): Generator<Reading, void> {
     yield { value: parseJsonWith(text, ({ source }) => source), isFallback: false };
   }
   yield { value: text, isFallback: true };
+}
+
+/**
+ * Whether an unsafe number becomes 0 by its hundreds of zeros, and not by its exponent. Stored
+ * policies accept it as a number, although `watchConfig` reads it as text.
+ */
+function isLongFraction(source: string): boolean {
+  return /^-?0\.\d+(?:e[+-]?\d\d?)?$/i.test(source);
 }
