@@ -1,4 +1,4 @@
-import { type ErrorName, errorNames, fail } from "../../wire/proto/index.ts";
+import { CODE, type ErrorName, errorNames, fail } from "../../wire/proto/index.ts";
 import { UNREACHABLE } from "./balancer.ts";
 import type { StatusError } from "./calls/connection.ts";
 
@@ -18,4 +18,19 @@ export function wasRefused(error: StatusError): boolean {
   const name = errorNameOf(error);
   const isRefusal = name === "noLeader" || name === "proposalDropped" || name === "diskStalled";
   return isRefusal || error.message.startsWith(UNREACHABLE);
+}
+
+const REJECTIONS: ReadonlySet<number> = new Set([
+  CODE.invalidArgument,
+  CODE.permissionDenied,
+  CODE.resourceExhausted,
+  CODE.failedPrecondition,
+]);
+
+/**
+ * Whether a put was rejected, and has surely not happened. etcd may report a timeout as `Unknown`,
+ * and the put that exceeds the quota may be applied although it fails.
+ */
+export function wasRejected({ code, message }: { code: number; message: string }): boolean {
+  return REJECTIONS.has(code) && message !== fail("noSpace").message;
 }

@@ -1,9 +1,9 @@
 import { bytesToText } from "../../common/base/index.ts";
 import type { api, Init } from "../../wire/proto/index.ts";
-import { kv, lease } from "../core/index.ts";
+import { kv, lease, wasRejected } from "../core/index.ts";
 import { oldestOf, queueOf } from "../recipes/index.ts";
 import type { KeySpace } from "./api/client.ts";
-import { QuordError, UnavailableError } from "./api/errors.ts";
+import { QuordError } from "./api/errors.ts";
 import type {
   Diff,
   DiffOptions,
@@ -116,8 +116,8 @@ export class Space implements KeySpace {
     try {
       return await this.#core.call(kv.put, { ...request, lease: ID }, options);
     } catch (error) {
-      // In an outage the put may still be applied, and a revocation would then delete the key.
-      const isRefused = error instanceof QuordError && !(error instanceof UnavailableError);
+      // After other failures the put may be applied, and a revocation would delete the key.
+      const isRefused = error instanceof QuordError && wasRejected(error);
       if (isRefused) await this.#core.call(lease.revoke, { ID }, options).catch(() => undefined);
       throw error;
     }

@@ -65,12 +65,12 @@ async function putWithTtl(
   ttlSeconds: number,
   deadline: Deadline,
 ): Promise<api.PutResponse> {
-  const { kv, lease, StatusError } = await import("../../../client/core/index.ts");
+  const { kv, lease, StatusError, wasRejected } = await import("../../../client/core/index.ts");
   const { ID } = await callOrExit(client, lease.grant, { TTL: ttlSeconds }, { deadline });
   let isRefused = false;
   const describe = (reason: string, error: Error): string => {
-    // In an outage the put may still be applied, and a revocation would then delete the key.
-    isRefused = error instanceof StatusError && !error.isOutage;
+    // After other failures the put may be applied, and a revocation would delete the key.
+    isRefused = error instanceof StatusError && wasRejected(error);
     return reason;
   };
   try {
