@@ -88,7 +88,7 @@ async function checkRoundTrip(): Promise<void> {
   assert.match(await refusal("export odd/"), /^3 Error: below "odd\/", the key "\\xff\/\\x00" or/);
   assert.match(await refusal("export odd/a"), /^3 Error: the key "odd\/a" is the prefix itself/);
   for (const put of ["zk ", "zk/ ", "zk/db ", "zk/db/port 1"]) await out(`put ${put}`);
-  assert.match(await out("export zk --format=env"), /^# quord-key: db\/port\nDB_PORT=.*\n$/);
+  assert.match(await out("export zk --format=env"), /^DB=.*\n# quord-key: db\/port\nDB_PORT=/m);
 }
 
 async function checkChanges(): Promise<void> {
@@ -231,6 +231,9 @@ async function checkVariables(): Promise<void> {
     /^0 .*took options after "echo" for its own/,
   );
   assert.equal(await sh("run --env app -- echo -w json"), "0 -w json");
+  for (const key of ["", "user/", "proxy", "proxy/port"]) await out(`put marked/${key} `);
+  const marked = "export USER=u PROXY=p; run --env marked -- sh -c 'echo $USER,${PROXY-unset}'";
+  assert.equal(await sh(marked), "0 u,");
   await out(`put long/a ${"x".repeat(128 * 1024)}`);
   for (const [line, error] of [
     ["common/ true", /^3 Error: below "common\/", the key "path" would set PATH/],

@@ -22,12 +22,21 @@ test("folder markers are no values, but other empty keys are", async (t) => {
   for (const key of ["zk", "zk/", "zk/db", "zk/db/", "zk/db/password", "zk/unused/"])
     await client.put(key, "");
   const whole = { db: { password: "" } };
-  const values = { zk: whole, "zk/": whole, "zk/unused/": {}, "zk/db/password": "" };
+  const values = { zk: whole, "zk/": whole, "zk/db/password": "" };
   for (const [prefix, value] of Object.entries(values)) {
     const config = await watchConfig(client, prefix, z.unknown());
     await config.close();
     assert.deepEqual(config.value, value, prefix);
   }
+});
+
+test("the schema decides whether an empty key with a last slash is a marker", async (t) => {
+  const client = clientOf(t, member);
+  await client.put("paths/api/", "");
+  const paths = await watchConfig(client, "paths/", z.record(z.string(), z.string()));
+  const pools = await watchConfig(client, "paths/", z.record(z.string(), Pool));
+  await Promise.all([paths.close(), pools.close()]);
+  assert.deepEqual([paths.value, pools.value], [{ api: "" }, {}]);
 });
 
 test("a configuration changes atomically, and only to valid states", async (t) => {

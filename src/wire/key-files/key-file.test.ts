@@ -299,10 +299,10 @@ test("a list of allowed names leaves the others out, and allows PATH only in ful
   assert.throws(() => names(["P*"]), /would set PATH/);
 });
 
-test("folder markers set no variable, but other empty keys do", () => {
+test("folder markers are left out only where other keys are refused", () => {
   const markers = { "": "", "/": "", "2024/": "", path: "", "path/": "", "path/to": "" };
   const keys = { ...markers, "path-b": "", "path/to/a": "1", pa: "", db: "2", "db/": "" };
   const names = variablesOf(entriesOf(keys)).map(({ name }) => name);
-  assert.deepEqual(names, ["PATH_B", "PATH_TO_A", "PA", "DB"]);
+  assert.deepEqual(names, ["PATH_TO", "PATH_B", "PATH_TO_A", "PA", "DB"]);
   assert.deepEqual(read(written(keys, "json")), keys);
 });

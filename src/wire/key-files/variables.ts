@@ -58,20 +58,22 @@ export function variableName(key: string, { keepsCase = false }: Naming = {}): s
 /**
  * Turns keys into variables. A dangerous name such as `PATH` or `http_proxy` must be listed exactly
  * in `allowed`. Throws `KeyFileError` if it is not, if two keys get the same name, or if a key or a
- * value is not valid for a variable. Folder markers set no variable.
+ * value is not valid for a variable. An empty key that may be a folder marker is left out instead.
  */
 export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Variable[] {
   const { allowed = ["*"] } = naming;
   const variables = new Map<string, Variable>();
   // The slash stands for the prefix, whose own key has the empty name.
   const keyOf = ({ name }: Entry): string => `/${bytesToAnyText(name)}`;
-  for (const entry of withoutFolderMarkers(entries, keyOf, ({ value }) => value.length === 0)) {
-    const name = variableName(bytesToAnyText(entry.name), naming);
+  const nameOf = ({ name }: Entry): string => variableName(bytesToAnyText(name), naming);
+  const settings = new Set(withoutFolderMarkers(entries, keyOf, ({ value }) => value.length === 0));
+  const taken = new Set(Array.from(settings, nameOf));
+  for (const entry of entries) {
+    const name = nameOf(entry);
     if (!matches(allowed, name)) continue;
-    if (!/^[A-Za-z_]\w*$/.test(name))
-      refuseKey(entry, "makes no variable: it may have letters, _ - . / and, not first, digits");
-    if (matches(DANGEROUS, name.toUpperCase()) && !allowed.includes(name))
-      refuseKey(entry, `would set ${name}, which can take over a program and is not allowed`);
+    const problem = nameProblem(name, allowed);
+    if (!settings.has(entry) && (problem || taken.has(name) || variables.has(name))) continue;
+    if (problem) refuseKey(entry, problem);
     const other = variables.get(name)?.entry.name;
     if (other !== undefined) refuseKey(entry, `and the key ${quoteBytes(other)} both set ${name}`);
     const value = bytesToAnyText(entry.value);
@@ -81,6 +83,14 @@ export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Var
     variables.set(name, { name, value, entry });
   }
   return [...variables.values()];
+}
+
+function nameProblem(name: string, allowed: readonly string[]): string | undefined {
+  if (!/^[A-Za-z_]\w*$/.test(name))
+    return "makes no variable: it may have letters, _ - . / and, not first, digits";
+  if (matches(DANGEROUS, name.toUpperCase()) && !allowed.includes(name))
+    return `would set ${name}, which can take over a program and is not allowed`;
+  return undefined;
 }
 
 function matches(patterns: readonly string[], name: string): boolean {

@@ -1,4 +1,3 @@
-import { withoutFolderMarkers } from "../../../common/base/index.ts";
 import { invalid, parseReadings } from "../json.ts";
 import { Ambiguous } from "../readings.ts";
 
@@ -32,9 +31,9 @@ export function leafOf(name: string, text: string | undefined, values?: "json" |
 /**
  * Nests values by the slashes in their names: `db/port` becomes `{ db: { port } }`. The empty name
  * is the whole value. Throws `ValidationError` if one place would get two values, or for a value
- * that is not in UTF-8. Folder markers are left out.
+ * that is not in UTF-8.
  */
-export function treeOf(subject: string, all: Leaves, prefix = ""): unknown {
+export function treeOf(subject: string, all: Leaves): unknown {
   const nest = (leaves: readonly Leaf[], depth: number): unknown => {
     const whole = leaves.find(({ path }) => path.length === depth);
     if (whole !== undefined) {
@@ -51,15 +50,7 @@ export function treeOf(subject: string, all: Leaves, prefix = ""): unknown {
       Array.from(branches, ([name, each]) => [name, nest(each, depth + 1)]),
     );
   };
-  const kept = withoutFolderMarkers(
-    [...all],
-    ([name]) => prefix + name,
-    ([, { text }]) => text === "",
-  );
-  return nest(
-    kept.map(([, leaf]) => leaf),
-    0,
-  );
+  return nest([...all.values()], 0);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { bytesToHex } from "../../../common/base/index.ts";
+import { bytesToHex, withoutFolderMarkers } from "../../../common/base/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import type { LiveCopy } from "../api/copies.ts";
 import { UnavailableError, ValidationError } from "../api/errors.ts";
@@ -225,7 +225,7 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     if (isNew) {
       await new Promise(setImmediate);
       const subject = `the ${isCached ? "cached " : ""}configuration ${this.#prefix}`;
-      const value = await validate(subject, treeOf(subject, leaves, this.#prefix), this.#schema);
+      const value = await this.#validate(subject, leaves);
       if (this.life.signal.aborted) return;
       this.value = deepFreeze(value);
       if (this.#starting === undefined) notify(this.#options.onChange, value, revision);
@@ -235,6 +235,21 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     this.#adopted = leaves;
     this.revision = revision;
     this.isCached = isCached;
+  }
+
+  /** A key that looks like a folder marker may be a setting, so it is left out only if need be. */
+  async #validate(subject: string, leaves: Leaves): Promise<T> {
+    try {
+      return await validate(subject, treeOf(subject, leaves), this.#schema);
+    } catch (error) {
+      const kept = withoutFolderMarkers(
+        [...leaves],
+        ([name]) => this.#prefix + name,
+        ([, { text }]) => text === "",
+      );
+      if (kept.length === leaves.size) throw error;
+      return validate(subject, treeOf(subject, new Map(kept)), this.#schema);
+    }
   }
 
   #fail(error: Error, revision: number): void {

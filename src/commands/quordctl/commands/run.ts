@@ -1,4 +1,4 @@
-import { quoteBytes } from "../../../common/base/index.ts";
+import { bytesToKey, quoteBytes } from "../../../common/base/index.ts";
 import {
   boolFlag,
   durationFlag,
@@ -8,7 +8,7 @@ import {
   required,
   stringsFlag,
 } from "../../../common/command-line/index.ts";
-import { type Naming, variablesOf } from "../../../wire/key-files/index.ts";
+import { type Naming, type Variable, variablesOf } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
@@ -107,7 +107,7 @@ async function readVariables(
     const listing = await list(read, prefixRange(folder), revision);
     revision = listing.revision;
     const entries = entriesOf(folder, listing.pairs);
-    const found = orInvalid(below(folder), () => variablesOf(entries, naming));
+    const found = orInvalid(below(folder), () => variablesOf(entries, naming)).filter(isSetting);
     if (found.length === 0) unused.push(folder);
     for (const key of respelledKeys(found, naming)) respelled.push(key);
     for (const { name, value } of found) variables.set(name, value);
@@ -115,6 +115,11 @@ async function readVariables(
   // A typing mistake, or a store that was wiped, must not start a program without its settings.
   if (variables.size === 0) throw new Exit(EXIT.error, noVariables(folders));
   return { variables, unused, respelled };
+}
+
+/** An empty key `user/` only marks a folder, and must not empty the caller's `USER`. */
+function isSetting({ entry, value }: Variable): boolean {
+  return value !== "" || !bytesToKey(entry.name).endsWith("/");
 }
 
 function noVariables(folders: readonly Uint8Array[]): string {
