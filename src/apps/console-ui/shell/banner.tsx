@@ -27,7 +27,7 @@ export function Banner() {
         <p class="banner">
           <Icon name="unplugged" />
           <span>
-            <b>The {what} does not answer.</b>{" "}
+            <b>The {what} is unreachable.</b>{" "}
             {what === "console" && !isTeam
               ? "Does it still run in your terminal?"
               : "What you see may be out of date."}{" "}

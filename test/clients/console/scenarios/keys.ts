@@ -172,14 +172,14 @@ export const scenarios: Scenarios = {
     await link.click();
     await row(page, "workers").waitFor();
     await at.stop();
-    await page.getByText("The console does not answer.").waitFor();
+    await page.getByText("The console is unreachable.").waitFor();
   },
 
   "a lost cluster is told, and the page recovers": async (scenario) => {
     const { page, goto, client, fixture, screenshot } = scenario;
     await goto("/keys?prefix=back/");
     await page.getByText("live", { exact: true }).waitFor();
-    const banner = page.getByText("The cluster does not answer.");
+    const banner = page.getByText("The cluster is unreachable.");
     for (const node of fixture.cluster.nodes) node.pause();
     try {
       await banner.waitFor();

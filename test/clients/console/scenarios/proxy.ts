@@ -71,7 +71,7 @@ export const browserScenarios: Scenarios = {
     assert.deepEqual(outside, []);
 
     await process.stop();
-    await page.getByText("The console does not answer.").waitFor();
+    await page.getByText("The console is unreachable.").waitFor();
   },
 
   "other set-ups of a proxy work, or tell what to set": async ({ page, fixture, screenshot }) => {

@@ -74,7 +74,7 @@ function Finding({ finding: { level, title, detail, next } }: { finding: Finding
           <Text value={title} />
         </h3>
         <p class="muted">
-          <Text value={detail} />
+          <Sentence text={detail} />
         </p>
         <p>
           <b>Next:</b> <Sentence text={next} />
