@@ -170,8 +170,10 @@ export const scenarios: Scenarios = {
       ...copied,
       region: "eu-west",
     });
+    await button(page, "Undo").click();
+    await page.getByText("4 different").waitFor();
     await button(page, "Swap the folders").click();
-    await page.getByText("1 only in source").waitFor();
+    await page.getByText("2 only in source").waitFor();
     await goto("/compare?from=web/&to=web/staging/");
     await page.getByText("neither contains the other").waitFor();
     await client.delete({ prefix: "web/" });

@@ -19,6 +19,7 @@ import { folderSource } from "../keys/sources.ts";
 import { type TypedKey, useTypedKey } from "../value/key-field.tsx";
 import { type Chosen, copyOf, Differences, KINDS } from "./differences.tsx";
 import { type Edits, NO_EDITS, withEdit } from "./edits.ts";
+import { lastUndo } from "./requests.ts";
 import { Review } from "./review.tsx";
 
 /** The page holds both values of each chosen key for the review. A larger choice is refused. */
@@ -113,6 +114,7 @@ function Result({ from, to, onStale }: Folders & { onStale: () => void }): VNode
       [offset],
     ),
   );
+  useLayoutEffect(() => lastUndo.listen(onStale), [onStale]);
   const [chosen, setChosen] = useState<Chosen>(new Map());
   const [edits, setEdits] = useState(NO_EDITS);
   const change = (next: Edits) => (next.size === 0 ? onStale() : setEdits(next));

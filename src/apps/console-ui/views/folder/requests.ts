@@ -5,6 +5,7 @@ import { counted } from "../../parts/bytes.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { Problem, problemOf, send } from "../../shell/api.ts";
 import { type KeyJson, keyOf, valueOf } from "../../shell/bytes.ts";
+import { Store } from "../../shell/store.ts";
 import { readKey } from "../value/stored.ts";
 import { offerUndo } from "../value/undo.ts";
 import {
@@ -21,6 +22,9 @@ import {
 
 /** A save is retried if its keys were only put again with the same values. */
 const ATTEMPTS_MAX = 3;
+
+/** The latest undo of a save, for views that do not follow changes. */
+export const lastUndo = new Store<Saved | undefined>(undefined);
 
 export async function readVersion(key: Uint8Array): Promise<Version> {
   const { pair, value, revision, author } = await readKey(key);
@@ -57,7 +61,8 @@ async function commit(edits: Edits): Promise<Uint8Array[] | undefined> {
   const all = [...edits.values()];
   try {
     const { revision } = await post(all.map(editJson));
-    const undo = async () => void (await post(all.map((edit) => undoJson(edit, revision))));
+    const undo = async () =>
+      void lastUndo.set(await post(all.map((edit) => undoJson(edit, revision))));
     offerUndo(`Saved ${counted(all.length, "key")} as revision ${revision}`, undo);
     return undefined;
   } catch (error) {
