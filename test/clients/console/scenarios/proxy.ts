@@ -123,7 +123,7 @@ export const browserScenarios: Scenarios = {
     await page.goto(`${site}/told`);
     await signIn(page, "root");
     assert.equal(page.url(), `${site}/told/keys`);
-    await page.getByRole("link", { name: "Cluster" }).click();
+    await page.getByRole("link", { name: "Cluster", exact: true }).click();
     // This location speaks HTTP/1.0 to the console, so a cut file would arrive without an error.
     const body = (await downloadSnapshot(page)).subarray(0, -32);
     await page.route("**/api/cluster/snapshot", (route) => route.fulfill({ body }));

@@ -11,18 +11,18 @@ export const scenarios: Scenarios = {
     const blank = () => newTab(fixture.console, { isSignedIn: false });
     const [first, second] = [await blank(), await blank()];
     await first.page.goto(link);
-    await first.page.getByRole("link", { name: "Services" }).waitFor();
+    await first.page.getByRole("link", { name: "Services", exact: true }).waitFor();
     assert.doesNotMatch(first.page.url(), /code/);
     assert.deepEqual(await first.page.context().cookies(), []);
     await first.page.reload();
-    await first.page.getByRole("link", { name: "Services" }).waitFor();
+    await first.page.getByRole("link", { name: "Services", exact: true }).waitFor();
 
     await second.page.goto(link);
     await second.page.getByRole("heading", { name: /new link/ }).waitFor();
     await second.expectAccessible();
     await second.screenshot("used-link");
     await second.page.goto(await fixture.console.link());
-    await second.page.getByRole("link", { name: "Services" }).waitFor();
+    await second.page.getByRole("link", { name: "Services", exact: true }).waitFor();
 
     const caller = await Caller.of(await fixture.console.link());
     assert.equal(JSON.parse((await caller.ask("GET /api/session")).text).server, kind);

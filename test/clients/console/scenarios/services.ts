@@ -13,7 +13,7 @@ export const scenarios: Scenarios = {
   "the failing instance is two clicks away, and its reason stays text": async (scenario) => {
     const { page, client, kind } = scenario;
     await scenario.goto("/leases");
-    await page.getByRole("link", { name: "Services" }).click();
+    await page.getByRole("link", { name: "Services", exact: true }).click();
     const names = page.getByRole("table").getByRole("link");
     await names.first().waitFor();
     assert.deepEqual(await names.allTextContents(), ["search", "checkout", "web", "cart"]);
