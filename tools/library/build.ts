@@ -15,7 +15,7 @@ import { LIBRARIES, ROOT, writeTypes } from "./types.ts";
 const HEAD = '/// <reference lib="es2020" />\n/// <reference lib="esnext.disposable" />';
 
 /** Loads Node's modules without `require`, which a program that is bundled as an ES module lacks. */
-const builtins: Plugin = {
+export const builtins: Plugin = {
   name: "builtins",
   setup({ onResolve, onLoad }) {
     const namespace = "builtin";

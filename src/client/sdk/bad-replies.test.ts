@@ -49,6 +49,6 @@ test("a transaction whose responses are missing may have been applied", async (t
 test("a watcher throws a public error at an event without its pair", async (t) => {
   const reply = encodeMessage(api.WatchResponse, { header, events: [{}] });
   const { client } = await lyingAbout(t, RPC.Watch.Watch, reply);
-  const events = Array.fromAsync(client.watch("a", { fromRevision: 1 }));
+  const events = client.watch("a", { fromRevision: 1 })[Symbol.asyncIterator]().next();
   await assert.rejects(events, { name: "UnavailableError", message: /Watch\/Watch lacks .*kv$/ });
 });

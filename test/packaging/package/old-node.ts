@@ -8,7 +8,7 @@ import { globSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { test } from "node:test";
 import { build, type Plugin } from "esbuild";
-import { FOR_NODE_20 } from "../../../tools/library/build.ts";
+import { builtins, FOR_NODE_20 } from "../../../tools/library/build.ts";
 import { ROOT } from "../../lib/binaries.ts";
 import { freshDir, run } from "../../lib/processes.ts";
 import { runtimeProgram } from "../../lib/clients/runtimes.ts";
@@ -49,9 +49,12 @@ const ownPaths: Plugin = {
   },
 };
 
-/** Bundled packages in CommonJS need `require`, which an ES module lacks. */
-const REQUIRE =
-  'const require = process.getBuiltinModule("module").createRequire(import.meta.url);';
+/** Some tests run members in their own process, which use this function for numbers in the log. */
+const FOR_MEMBERS = "JSON.rawJSON = Number;";
+
+test("the client does not use what only the members of these tests are given", () => {
+  assert.ok(!readFileSync(join(ROOT, "dist/client.cjs"), "utf8").includes("rawJSON"));
+});
 
 // Node.js 20 cannot run TypeScript, so each file is bundled, with the settings of the library.
 for (const file of globSync(join(ROOT, "src/client/sdk/**/*.test.ts"))) {
@@ -64,8 +67,8 @@ for (const file of globSync(join(ROOT, "src/client/sdk/**/*.test.ts"))) {
       bundle: true,
       platform: "node",
       format: "esm",
-      banner: { js: REQUIRE },
-      plugins: [ownPaths],
+      banner: { js: FOR_MEMBERS },
+      plugins: [builtins, ownPaths],
     });
     const args = ["--test-force-exit", "--test-reporter=tap", outfile];
     const { code, stdout, stderr } = await run(node20, args, { timeoutMs: 300_000 });
