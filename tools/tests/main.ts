@@ -47,7 +47,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abor
 // The run has failed unless its closing summary says otherwise.
 process.exitCode = 1;
 run({
-  files: groupTests(files, read).map(scriptOf),
+  // node:test filters a suite by name before its file has loaded, and would drop all of its tests.
+  files: flags.name.length > 0 ? files : groupTests(files, read).map(scriptOf),
   cwd: ROOT,
   concurrency: PROCESSES,
   signal: stop.signal,
