@@ -44,7 +44,7 @@ export function membersFileConfig(
   };
 }
 
-/** Logs show ids in hexadecimal, and JSON shows them in decimal, with more than 16 digits. */
+/** Logs show ids in hexadecimal, and JSON in decimal. `withExpected` matches short decimal ones. */
 function clusterIdIn(text: string): bigint | undefined {
   if (text === "") return undefined;
   if (/^(0x)?[\da-f]{1,16}$/i.test(text)) return BigInt(`0x${text.replace(/^0x/i, "")}`);

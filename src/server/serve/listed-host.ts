@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import type { Logger } from "../../common/observe/index.ts";
 import { dataDirPaths } from "../../storage/disk/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
-import { lineOf, reportToJson } from "../../state/member-list/index.ts";
+import { lineOf, reportToJson, withExpected } from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { askVersions, type Bootstrap, checkVersions } from "../bootstrap/index.ts";
 import { type Config, startError, withCerts } from "../config/index.ts";
@@ -180,7 +180,7 @@ function reportOf(observer: Observer): Listing["report"] {
 
 function refuseOtherCluster({ clusterId }: Member["ids"], { membersFile, dataDir }: Config): void {
   const expected = membersFile?.expectedClusterId ?? clusterId;
-  if (expected === clusterId) return;
+  if (withExpected([clusterId], expected).size === 1) return;
   throw startError(
     `${dataDir} has data of cluster ${idToHex(clusterId)}, but --expected-cluster-id is ` +
       `${idToHex(expected)}; after a restore, give the flag the new id`,

@@ -38,6 +38,7 @@ export {
   decideRemoved,
   type EmptyStep,
   type Survey,
+  withExpected,
   type Witness,
 } from "./standby.ts";
 export { type Wait, waits } from "./waits.ts";

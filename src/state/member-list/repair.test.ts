@@ -58,6 +58,8 @@ test("a damaged member needs its line, and goes only to the expected cluster", (
     answers: answersOf(...cluster("ab", "ab"), UNREADABLE),
   };
   assert.equal(decideDamaged(survey, { expectedClusterId: 7n })?.reason, "two-clusters");
+  // 193 is the id of the cluster, in decimal.
+  assert.equal(decideDamaged(survey, { expectedClusterId: 0x193n }), undefined);
   assert.equal(decideDamaged({ ...survey, list: listOf("ab") }, {})?.reason, "not-listed");
 });
 

@@ -8,7 +8,7 @@
 import { lineOf, standsFor } from "./list.ts";
 import { leaderWithQuorum } from "./quorum.ts";
 import { clusterIdsOf } from "./report.ts";
-import { obstacleAtLeader, type Survey, type Witness } from "./standby.ts";
+import { obstacleAtLeader, type Survey, withExpected, type Witness } from "./standby.ts";
 import { type Wait, waits } from "./waits.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -45,7 +45,7 @@ export function decideDamaged(survey: Survey, { expectedClusterId }: Witness): W
   const { name, list, answers } = survey;
   const line = lineOf(list, name);
   if (line === undefined) return waits.notListed(name);
-  const all = new Set(clusterIdsOf(list, answers).concat(expectedClusterId ?? []));
+  const all = withExpected(clusterIdsOf(list, answers), expectedClusterId);
   if (all.size > 1) return waits.twoClusters([...all], list, answers);
   const leader = leaderWithQuorum(answers.values());
   if (leader === undefined || !all.has(leader.clusterId)) return waits.lastCopy(list, answers);

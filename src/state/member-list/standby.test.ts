@@ -92,3 +92,11 @@ test("one report that names the id among others decides, although another member
   assert.equal(stepWith({ members: membersOf("abc") }), "join");
   assert.equal(stepWith({ removedIds: [7n, idOf("c")] }), "redraw");
 });
+
+test("an expected id whose few decimal digits were read as hexadecimal names its cluster", () => {
+  const adding = serving("a", "abc", { members: [memberOf("c", { name: "" })] });
+  const witness = { expectedClusterId: BigInt(`0x${CLUSTER_ID}`) };
+  assert.equal(stepOfC([adding, empty("b", "abc")], {}, witness), "join");
+  const other = serving("b", "abc", { clusterId: witness.expectedClusterId });
+  assert.equal(stepOfC([adding, other], {}, witness), "two-clusters");
+});

@@ -9,7 +9,7 @@
  * two clusters never share a founder, even if two processes answer to one name. A process that has
  * to take its promise back draws a new id.
  */
-import { type ClusterMember, membersToJson } from "../cluster/index.ts";
+import { type ClusterMember, idToHex, membersToJson } from "../cluster/index.ts";
 import { hasLine, isSameList, type Line, lineOf, type MemberList, standsFor } from "./list.ts";
 import { type Answers, answerOf, clusterIdsOf, leaderAmong, servingReports } from "./report.ts";
 import { type Wait, waits } from "./waits.ts";
@@ -53,6 +53,15 @@ export type EmptyStep =
 
 const waitFor = (wait: Wait): EmptyStep => ({ kind: "wait", wait });
 
+/**
+ * The ids that were seen, and the expected one unless it is among them. The flag reads up to 16
+ * digits as hexadecimal, but one id in 1,800 is that short in decimal, so either form matches.
+ */
+export function withExpected(seen: readonly bigint[], expected: bigint | undefined): Set<bigint> {
+  if (expected === undefined || seen.map(String).includes(idToHex(expected))) return new Set(seen);
+  return new Set([expected, ...seen]);
+}
+
 /** The next step of an empty process. */
 export function decideEmpty(survey: Survey, claim: Claim, witness: Witness): EmptyStep {
   const { name, list, answers } = survey;
@@ -60,7 +69,7 @@ export function decideEmpty(survey: Survey, claim: Claim, witness: Witness): Emp
   const line = lineOf(list, name);
   if (line === undefined) return waitFor(waits.notListed(name));
   const seen = clusterIdsOf(list, answers);
-  const all = new Set(expectedClusterId === undefined ? seen : [expectedClusterId, ...seen]);
+  const all = withExpected(seen, expectedClusterId);
   if (all.size > 1) return waitFor(waits.twoClusters([...all], list, answers));
   if (seen.length > 0) return decideJoining(survey, line, claim);
   if (expectedClusterId !== undefined)
