@@ -12,26 +12,32 @@ import { startMember } from "../../test/lib/processes.ts";
 import { secondsOf } from "../lib/usage.ts";
 import type { Round, Values } from "./results.ts";
 
-const REST_MS = 2_000;
+/** An empty quord gives the memory of its start back after 20 to 30 s. */
+const REST_MS = 35_000;
 const COMMANDS = 9;
 /** V8 compiles the code of a tick, and gives free memory back, in a member's first minute. */
 const SETTLE_MS = 60_000;
 const IDLE_MS = 32_000;
 
-export async function emptyMember(kind: Kind, scale: number): Promise<Round> {
+export async function firstStart(kind: Kind): Promise<Round> {
   const member = await startMember(kind, { isTimed: true });
   const seconds = (performance.now() - member.startedAt) / 1000;
   const start = { seconds, cpuSeconds: cpuSeconds(member.pid) };
-  await sleep(REST_MS * scale);
-  const { rss, anonymous } = memoryMib(member.pid);
   const args = [`--endpoints=${member.endpoint}`, "get", "key"];
   const gets: number[] = [];
   while (gets.length < COMMANDS) {
     gets.push(await secondsOf(() => promisify(execFile)(ctlProgram(kind), args)));
   }
   await member.kill();
-  const rest = { memoryMib: rss, heldMib: anonymous };
-  return { "first-start": start, rest, ctl: { seconds: median(gets) } };
+  return { "first-start": start, ctl: { seconds: median(gets) } };
+}
+
+export async function emptyMember(kind: Kind, scale: number): Promise<Round> {
+  const member = await startMember(kind);
+  await sleep(REST_MS * scale);
+  const { rss, anonymous } = memoryMib(member.pid);
+  await member.kill();
+  return { rest: { memoryMib: rss, heldMib: anonymous } };
 }
 
 export async function idleMembers(kind: Kind, scale: number): Promise<Round> {

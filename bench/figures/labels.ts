@@ -7,18 +7,19 @@ export const label = (en: string, zh: string): Label => ({ en, zh });
 
 /** The English label is also the part's heading in docs/reference/benchmarks.md. */
 export const PART_LABELS = {
-  one: label("Small values on one member", "单成员，小值"),
-  three: label("Small values on three members", "三成员，小值"),
-  empty: label("An empty member", "空成员"),
+  one: label("Small values on one member", "单节点，小 value"),
+  three: label("Small values on three members", "三节点，小 value"),
+  startup: label("Startup", "启动"),
+  empty: label("An empty member", "空节点"),
   million: label("A million keys", "一百万个键"),
   objects: label("Kubernetes objects", "Kubernetes 对象"),
   backup: label("Backup and restore", "备份与恢复"),
-  "cold-one": label("One member just after its start", "刚启动的单成员"),
-  "cold-three": label("Three members just after their start", "刚启动的三成员"),
-  large: label("Large values on three members with TLS", "三成员，TLS，大值"),
+  "cold-one": label("One member just after its start", "刚启动的单节点"),
+  "cold-three": label("Three members just after their start", "刚启动的三节点集群"),
+  large: label("Large values on three members with TLS", "三节点，TLS，大 value"),
   watchers: label("Many watchers", "大量 watcher"),
   burst: label("After a burst", "突发负载之后"),
-  idle: label("Idle members", "空闲成员"),
+  idle: label("Idle members", "空闲节点"),
   "8gb": label("A store of 8 GB", "8 GB 数据"),
   "20gb": label("A store of 20 GB", "20 GB 数据"),
   "20gb-wal": label("With the log on another disk", "日志位于另一块磁盘"),
@@ -37,7 +38,7 @@ export const LOAD_LABELS = {
   peak: label("peak over all loads", "所有负载中的峰值"),
 
   "first-start": label("first start", "首次启动"),
-  rest: label("at rest", "静置"),
+  rest: label("at rest", "空闲时"),
   ctl: label("`quordctl get` or `etcdctl get`", "`quordctl get` 或 `etcdctl get`"),
   leader: label("the leader", "leader"),
   follower: label("a follower", "follower"),
@@ -71,9 +72,9 @@ export const LOAD_LABELS = {
   calm: label("the 15 s after the burst", "突发之后的 15 秒"),
   clear: label("delete all, compact and defragment", "全部删除、压缩并整理碎片"),
 
-  file: label("the filled store", "写满数据后"),
+  file: label("the filled store", "写入全部数据后"),
   start: label("start after `kill -9`", "`kill -9` 之后启动"),
-  join: label("a new member catches up", "新成员追上集群"),
+  join: label("a new member catches up", "新节点追上集群"),
   pages: label("list 100,000 objects in pages of 500", "列出 100,000 个对象，每页 500 个"),
   watches: label("50,000 updates, watched live and again later", "50,000 次更新，实时监听并重放"),
   history: label("`quordctl history`, 4 times", "`quordctl history`，4 次"),
@@ -83,6 +84,28 @@ export const LOAD_LABELS = {
   restore: label("restore and start", "恢复并启动"),
 } as const;
 export type LoadName = keyof typeof LOAD_LABELS;
+
+/** The README's list has these in place of the longer labels. */
+export const SHORT_LOAD_LABELS: Readonly<Partial<Record<LoadName, Label>>> = {
+  peak: label("peak", "峰值"),
+  ctl: label("command line", "命令行"),
+  range: label("Range", "Range"),
+  stream: label("RangeStream", "RangeStream"),
+  update: label("update", "更新"),
+  "catch-up": label("watch catch-up", "watch 追赶历史"),
+  "list-namespaces": label("lists", "列表查询"),
+  "list-500": label("small pages", "小分页查询"),
+  "list-10000": label("large pages", "大分页查询"),
+  "list-json": label("JSON lists", "JSON 列表查询"),
+  "put-large": label("1 MB puts", "1 MB 写入"),
+  "get-large": label("1 MB gets", "1 MB 读取"),
+  txns: label("transactions", "事务"),
+  renew: label("lease renewals", "租约续期"),
+  "connect-grpc": label("new gRPC connections", "新建 gRPC 连接"),
+  "connect-json": label("new HTTP connections", "新建 HTTP 连接"),
+  clear: label("delete all", "全部删除"),
+  restore: label("restore", "恢复"),
+};
 
 /** The columns of a table have this order. Less is better for all but `perSecond`. */
 export const METRIC_LABELS = {

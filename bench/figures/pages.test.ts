@@ -42,7 +42,7 @@ test("the README's rows have the medians, the versions, the processor and the da
   const english = renderBlock("headline", results, "en");
   assert.match(english, /one-member\) \| 8,000 \| 20,000 \|/);
   assert.match(english, /quord 1.2.3 and etcd 3.7.0 on 4 cores \(Z80\), 2030-01-02, medians of 3/);
-  assert.match(renderBlock("headline", results, "zh"), /每秒写入，单成员.* 8,000 \| 20,000 \|/);
+  assert.match(renderBlock("headline", results, "zh"), /每秒写入，单节点.* 8,000 \| 20,000 \|/);
 });
 
 test("etcd wins a load with a higher rate, or with less of anything else", () => {
@@ -52,6 +52,7 @@ test("etcd wins a load with a higher rate, or with less of anything else", () =>
     backup: { seconds: 3, cpuSeconds: 9 },
     restore: { seconds: 1, memoryMib: 101 },
     hash: { seconds: 1 },
+    range: { cpuSeconds: 0.01 },
     usage: { seconds: 9 },
   };
   const etcd: Round = {
@@ -60,11 +61,12 @@ test("etcd wins a load with a higher rate, or with less of anything else", () =>
     backup: { seconds: 2, cpuSeconds: 1 },
     restore: { seconds: 2, memoryMib: 100 },
     hash: { seconds: 1 },
+    range: { cpuSeconds: 0 },
   };
   const list = renderBlock("etcd-wins", { "8gb": resultOf([quord], [etcd]) }, "en");
   assert.equal(
     list.split("#a-store-of-8-gb): ")[1],
-    "put, 100 clients (rate ×2); backup (time ×1.5); restore and start (memory ×1.01)",
+    "put, 100 clients; backup; restore (memory); Range (CPU time)",
   );
 });
 

@@ -1,6 +1,6 @@
 /** The parts of the published figures. docs/reference/benchmarks.md describes their sizes. */
 import type { Kind } from "../../test/lib/binaries.ts";
-import { emptyMember, idleMembers } from "./at-rest.ts";
+import { emptyMember, firstStart, idleMembers } from "./at-rest.ts";
 import type { LoadName, PartName } from "./labels.ts";
 import { millionKeys } from "./million.ts";
 import { objects } from "./objects.ts";
@@ -42,11 +42,11 @@ const ALL_LOADS: readonly LoadName[] = [
 
 const SINGLE_RUN = { rounds: 1, isOptional: true } as const;
 
-/** The parts run in this order. The README's table needs the first four. */
+/** The parts run in this order. `empty` is late, because it mostly waits and times nothing. */
 export const PARTS: Readonly<Record<PartName, Part>> = {
   one: { measure: oneMember },
   three: { measure: threeMembers },
-  empty: { measure: emptyMember },
+  startup: { measure: firstStart },
   million: { measure: millionKeys },
   objects: { measure: objects({ count: 20_000, bytes: 4096 }, ALL_LOADS) },
   backup: { measure: largeStore({ gb: 0.2, steps: ["backup", "restore"] }) },
@@ -59,6 +59,7 @@ export const PARTS: Readonly<Record<PartName, Part>> = {
     ]),
   },
   watchers: { measure: manyWatchers },
+  empty: { measure: emptyMember },
   burst: {
     measure: objects({ count: 100_000, bytes: 4096 }, ["create", "burst", "calm"]),
     isOptional: true,

@@ -11,32 +11,37 @@ import {
   METRICS,
   PART_LABELS,
   type PartName,
+  SHORT_LOAD_LABELS,
 } from "./labels.ts";
-import { type Figure, leadOfEtcd, type Result, type Results } from "./results.ts";
+import { type Figure, isWinOfEtcd, type Result, type Results } from "./results.ts";
 
 export const BENCHMARKS_PAGE = "docs/reference/benchmarks.md";
 const COMMAND = "npm run bench -- figures";
 
 const HEADLINES: readonly (readonly [PartName, LoadName, Metric, Label])[] = [
-  ["one", "put-100", "perSecond", label("Puts a second, one member", "每秒写入，单成员")],
-  ["three", "put-100", "perSecond", label("Puts a second, three members", "每秒写入，三成员")],
-  ["three", "linearizable", "perSecond", label("Gets a second, three members", "每秒读取，三成员")],
+  ["one", "put-100", "perSecond", label("Puts a second, one member", "每秒写入，单节点")],
+  ["three", "put-100", "perSecond", label("Puts a second, three members", "每秒写入，三节点")],
+  ["three", "linearizable", "perSecond", label("Gets a second, three members", "每秒读取，三节点")],
   [
     "million",
     "defragment",
     "longestPutMs",
-    label("Slowest put while a million keys are defragmented", "整理一百万个键的碎片时最慢的写入"),
+    label("Slowest put while a million keys are defragmented", "百万键碎片整理期间的最大写入延迟"),
   ],
-  ["empty", "rest", "memoryMib", label("Memory of an empty member", "空成员的内存")],
-  ["million", "rest", "memoryMib", label("Memory with a million keys", "一百万个键的内存")],
+  ["empty", "rest", "memoryMib", label("Memory of an empty member", "空节点的内存占用")],
+  ["million", "rest", "memoryMib", label("Memory with a million keys", "百万键的内存占用")],
 ];
 
 const WORDS = {
   figure: label("figure", "指标"),
   missing: label(`\`${COMMAND}\` has not measured this yet.`, `\`${COMMAND}\` 尚未测量此项。`),
+  setup: label(
+    "The rates are for 100 clients and values of 256 bytes. Clients and members share one machine.",
+    "吞吐量测试使用 100 个客户端和 256 字节的 value，客户端与所有节点运行在同一台机器上。",
+  ),
   wins: label(
-    "etcd wins these loads, by the factor in brackets. With ≈, the difference may be chance.",
-    "etcd 在以下负载中胜出，括号内为倍数。≈ 表示差异可能出于偶然。",
+    "etcd is faster at these loads, or better in what the brackets name. Narrow wins count, too.",
+    "etcd 在以下负载中更快，或在括号内的指标上更优（差距很小的也一并列出）：",
   ),
   colon: label(": ", "："),
   semicolon: label("; ", "；"),
@@ -66,7 +71,7 @@ function partTable(figures: readonly Figure[]): string {
 function cell(figure: Figure | undefined): string {
   if (figure === undefined) return "";
   if (figure.etcd === undefined) return number(figure.quord);
-  const bold = leadOfEtcd(figure) === undefined ? "" : "**";
+  const bold = isWinOfEtcd(figure) ? "**" : "";
   return `${number(figure.quord)} / ${bold}${number(figure.etcd)}${bold}${closeMark(figure)}`;
 }
 
@@ -83,18 +88,19 @@ function headline(results: Results, language: Language): string {
   }
   if (rows.length === 0) return WORDS.missing[language];
   const source = `\`${COMMAND}\`${WORDS.colon[language]}${[...captions].join("\n")}`;
-  return `${table([WORDS.figure[language], "etcd", "quord"], rows)}\n\n${source}`;
+  return `${table([WORDS.figure[language], "etcd", "quord"], rows)}\n\n${WORDS.setup[language]}\n${source}`;
 }
 
-/** A load is named once, with the first of the metrics in which etcd is better. */
+/** A load is named once. Unless etcd is faster, the first metric in which it is better follows. */
 function winsOfEtcd(results: Results, language: Language): string {
-  const describe = (figure: Figure): string => {
-    const lead = `×${number(leadOfEtcd(figure)!)}${closeMark(figure)}`;
-    const metric = METRIC_LABELS[figure.metric][language];
-    return `${LOAD_LABELS[figure.load][language]} (${metric} ${lead})`;
+  const describe = ({ load, metric }: Figure): string => {
+    const name = SHORT_LOAD_LABELS[load] ?? LOAD_LABELS[load];
+    if (metric === "perSecond" || metric === "seconds") return name[language];
+    const { en, zh } = METRIC_LABELS[metric];
+    return label(`${name.en} (${en})`, `${name.zh}（${zh}）`)[language];
   };
   const lines = (Object.keys(PART_LABELS) as PartName[]).flatMap((part) => {
-    const won = results[part]?.figures.filter((one) => leadOfEtcd(one) !== undefined) ?? [];
+    const won = results[part]?.figures.filter(isWinOfEtcd) ?? [];
     const loads = won.filter((one, at) => one.load !== won[at - 1]?.load).map(describe);
     if (loads.length === 0) return [];
     const title = link(PART_LABELS[part][language], part);

@@ -47,11 +47,9 @@ export function figuresOf(rounds: Readonly<Record<Kind, readonly Round[]>>): Fig
   );
 }
 
-/** The factor by which etcd is better, or undefined if it is not. */
-export function leadOfEtcd({ metric, quord, etcd }: Figure): number | undefined {
-  if (etcd === undefined) return undefined;
-  const factor = metric === "perSecond" ? etcd / quord : quord / etcd;
-  return factor > 1 ? factor : undefined;
+export function isWinOfEtcd({ metric, quord, etcd }: Figure): boolean {
+  if (etcd === undefined) return false;
+  return metric === "perSecond" ? etcd > quord : etcd < quord;
 }
 
 function roundedMedian(values: readonly number[]): number {

@@ -78,7 +78,8 @@ async function untilDiskIsCalm(folder: string): Promise<void> {
 async function offline(step: Step, store: Store): Promise<Values> {
   const seconds = await secondsOf(() => step.run(store));
   const { pid } = store.member;
-  return { seconds, cpuSeconds: cpuSeconds(pid), memoryMib: memoryMib(pid).peak };
+  const { peak, anonymous } = memoryMib(pid);
+  return { seconds, cpuSeconds: cpuSeconds(pid), memoryMib: peak, heldMib: anonymous };
 }
 
 async function online(step: Step, store: Store): Promise<Values> {
