@@ -66,7 +66,7 @@ function setUp() {
 const range = (first: number, last: number, step = 1): number[] =>
   Array.from({ length: (last - first) / step + 1 }, (_, i) => first + i * step);
 
-test("a destination remembers its retention, also for ever, until it is shortened on purpose", async () => {
+test("a destination remembers its retention, also forever, until it is shortened on purpose", async () => {
   for (const hours of [720, Infinity]) {
     const { write, process, left } = setUp();
     await process(hours).start(0);
@@ -74,7 +74,7 @@ test("a destination remembers its retention, also for ever, until it is shortene
     // A job without a retention flag expects the default, and must be warned that nothing is
     // deleted.
     const { warning } = await process(undefined).prune(200);
-    if (hours === Infinity) assert.match(warning!, /for ever.*--retention 0.*--shorten-retention/);
+    if (hours === Infinity) assert.match(warning!, /forever.*--retention 0.*--shorten-retention/);
     else assert.equal(warning, undefined);
     assert.equal((await process(hours).prune(200)).warning, undefined);
     assert.match((await process(20).prune(200)).warning!, /keeps its .* --shorten-retention/);

@@ -170,7 +170,7 @@ describe("a backup", { concurrency: true }, () => {
     await fixture.once({ retentionMs: Infinity });
     await until(async () => {
       await put("key");
-      return lines.some((line) => line.includes("keeps its backups for ever"));
+      return lines.some((line) => line.includes("keeps its backups forever"));
     });
   });
 

@@ -32,7 +32,7 @@ spec:
           {{- include "quord.backupCredentials" . | nindent 10 }}
           ports:
             - { name: metrics, containerPort: 2382 }
-          # /health fails while the destination is away, which a restart does not mend.
+          # /health fails while the destination is unreachable, which a restart does not fix.
           readinessProbe:
             httpGet: { path: /health, port: metrics }
             timeoutSeconds: 5

@@ -109,7 +109,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 900
-          # A lost quorum and a full database do not fail /livez, because a restart mends neither.
+          # A lost quorum and a full database do not fail /livez, because a restart fixes neither.
           livenessProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 10

@@ -6,12 +6,12 @@ import type { RetentionRecord } from "../records.ts";
 export const RETENTION_MS_DEFAULT = 72 * 3600 * 1000;
 
 const KEPT_FOR_EVER =
-  "nothing is deleted, because the destination keeps its backups for ever; confirm that with " +
+  "nothing is deleted, because the destination keeps its backups forever; confirm that with " +
   "--retention 0, or name another one, and add --shorten-retention once";
 
 /** The retention flags of a backup process. */
 export interface RetentionOptions {
-  /** How long backups are kept. Undefined if no retention was given; Infinity means for ever. */
+  /** How long backups are kept. Undefined if no retention was given; Infinity means forever. */
   readonly keepMs: number | undefined;
   readonly mayShorten: boolean;
   readonly isOnce: boolean;
@@ -30,7 +30,7 @@ export interface EffectiveRetention {
 }
 
 export const retentionText = (keepMs: number): string =>
-  keepMs === Infinity ? "for ever" : `for ${formatDuration(keepMs)}`;
+  keepMs === Infinity ? "forever" : `for ${formatDuration(keepMs)}`;
 
 /**
  * Decides which retention this process applies. Without an option, it takes the destination's
