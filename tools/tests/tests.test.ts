@@ -109,9 +109,10 @@ test("a unit test that starts a program fails, also if it catches the error", ()
   assert.match(output, /file0\.mjs is a unit test, and may not start true/);
 });
 
-test("--name finds a test of a file that would share its process", () => {
-  const file = join(import.meta.dirname, "../../src/common/command-line/go-text.test.ts");
-  const args = [join(import.meta.dirname, "main.ts"), file, "--name", "^booleans"];
+test("--name finds tests in all files that would share a process", () => {
+  const folder = join(import.meta.dirname, "../../src/common/command-line");
+  const files = ["go-text.test.ts", "view.test.ts"].map((name) => join(folder, name));
+  const args = [join(import.meta.dirname, "main.ts"), ...files, "--name", "^booleans|^a table"];
   const options = { env: {}, encoding: "utf8", timeout: 120_000 } as const;
-  assert.match(spawnSync(process.execPath, args, options).stdout, /✔ booleans/);
+  assert.match(spawnSync(process.execPath, args, options).stdout, /✔ booleans.*✔ a table/s);
 });
