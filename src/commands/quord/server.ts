@@ -73,7 +73,7 @@ export function runServer(argv: readonly string[]): void {
       new Descriptor(1).write(usage(ownName()));
       return;
     }
-    if (isExplained(error, argv)) process.exit(printFailure(asError(error), given));
+    if (isExplained(error, argv)) process.exit(printFailure(asError(error), given, argv));
     process.exit(reportFailure(error, logger, argv));
   });
 }

@@ -31,7 +31,7 @@ const RULES: readonly Rule[] = [
     /^--advertise-client-urls is required/,
     (_, given) => [
       "Add the URL at which clients reach this member:",
-      `$ --advertise-client-urls ${given.get("listen-client-urls")?.replace("0.0.0.0", "HOST") ?? "URL"}`,
+      `$ --advertise-client-urls ${given.get("listen-client-urls")?.replace("//0.0.0.0", "//HOST") ?? "URL"}`,
     ],
   ],
   [
@@ -88,11 +88,19 @@ const RULES: readonly Rule[] = [
 ];
 
 /** Lines for a person: the first says what happened, and the others what to do. */
-export function explainFailure(text: string, given: GivenFlags): Advice {
+export function explainFailure(
+  text: string,
+  given: GivenFlags,
+  argv: readonly string[] = [],
+): Advice {
   const word = /^"(.*)" is not a valid flag$/.exec(text)?.[1];
   if (word !== undefined) return unknownWord(word);
   const flag = /^flag provided but not defined: -(.*)/s.exec(text)?.[1];
-  if (flag !== undefined) return [`quord has no flag --${flag}.`, ...flagsLike(flag), ALL_FLAGS];
+  if (flag !== undefined) {
+    const isAddress = /^(p|port|host|bind|addr|address)$/.test(flag);
+    const lines = isAddress ? addressAsUrl(argv.join(" ")) : flagsLike(flag);
+    return [`quord has no flag --${flag}.`, ...lines, ALL_FLAGS];
+  }
   const happened = `quord cannot start: ${text}`.split("\n") as [string, ...string[]];
   for (const [pattern, advise] of RULES) {
     const match = pattern.exec(text);
@@ -114,10 +122,28 @@ function unknownWord(word: string): Advice {
   return [...lines, "quord help lists the commands."];
 }
 
+function addressAsUrl(line: string): string[] {
+  const [, host, hostPort] = /-(?:host|bind|addr|address)[ =]([\w.-]*)(?::(\d+))?/.exec(line) ?? [];
+  const port = Number(/-(?:p|port)[ =](\d+)/.exec(line)?.[1] ?? hostPort ?? 2379);
+  return [
+    "Give the address as a URL:",
+    `$ quord ${clientFlags(`http://${host || "localhost"}:${port}`)}`,
+    "If another server runs on this machine, also add:",
+    `$ ${secondServerFlags(port)}`,
+  ];
+}
+
+function clientFlags(url: string): string {
+  return `--listen-client-urls ${url} --advertise-client-urls ${url.replace("//0.0.0.0", "//HOST")}`;
+}
+
+/** With a name of its own, a member derives `--initial-cluster` from its peer URL. */
+function secondServerFlags(clientPort: number): string {
+  const [name, peer] = [`port${clientPort}`, `http://localhost:${clientPort + 1}`];
+  return `--name ${name} --data-dir ${name}.etcd --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}`;
+}
+
 function flagsLike(typed: string): string[] {
-  if (/^(p|port|host|bind|addr|address)$/.test(typed)) {
-    return ["Give the address as a URL, to both --listen-client-urls and --advertise-client-urls."];
-  }
   if (/^endpoints?$/.test(typed)) return ["quord is the server. The client is quordctl."];
   if (typed === "members") return didYouMean(["quord dev --members", "--members-file"]);
   if (/^v$/i.test(typed)) return didYouMean(["--version"]);
@@ -138,12 +164,11 @@ function describeFlag(name: string): string[] {
 function portInUse(port: string): string[] {
   // The suggested ports must differ from the one that is taken.
   const client = port === "12379" || port === "12380" ? 22_379 : 12_379;
-  const [clientUrl, peerUrl] = [client, client + 1].map((it) => `http://localhost:${it}`);
   return [
     `Another program uses port ${port}, probably a quord or an etcd that runs already.`,
-    `Stop it (lsof -i :${port} names it), or start a separate server with these flags:`,
-    `$ --data-dir port${client}.etcd --listen-peer-urls ${peerUrl} \\`,
-    `$ --listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl}`,
+    `Stop it (lsof -i :${port} names it), or start a separate server:`,
+    `$ quord ${clientFlags(`http://localhost:${client}`)} \\`,
+    `$ ${secondServerFlags(client)}`,
   ];
 }
 

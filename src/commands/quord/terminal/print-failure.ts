@@ -5,8 +5,8 @@ import { errorText } from "./audience.ts";
 import { explainFailure, type GivenFlags } from "./failures.ts";
 
 /** Tells a person why the start failed. Returns the same exit status as `reportFailure`. */
-export function printFailure(error: Error, given: GivenFlags): number {
-  new Descriptor(2).write(errorText(explainFailure(textOf(error), given)));
+export function printFailure(error: Error, given: GivenFlags, argv: readonly string[]): number {
+  new Descriptor(2).write(errorText(explainFailure(textOf(error), given, argv)));
   return error instanceof FlagError ? error.exitCode : 1;
 }
 
