@@ -131,10 +131,28 @@ test("a full store and its files in use say how to go on", async (t) => {
   await check("put a 1", /^1 .*store is full.*alarm disarm/s);
   const file = join(freshDir(), "backup.db");
   await check(`snapshot save ${file}`, /^0 .*Snapshot saved/s);
+  await check("alarm disarm", /^0 .*NOSPACE.*cleared/s);
+  const asSnapshot = /^1 .*snapshot restore \S+backup\.db/s;
+  await check(`rollback a --to=2 --from-backup=${file}`, asSnapshot);
+  assert.match(await shown(`backup get ${file} a`, utlProgram("quord")), asSnapshot);
   const utl = (line: string): Promise<string> =>
     shown(`${line} --data-dir=${member.dir}`, utlProgram("quord"));
   assert.match(await utl("defrag --timeout=1ms"), /^2 .*Stop that server first/s);
   assert.match(await utl(`snapshot restore ${file}`), /^1 .*--data-dir NEW-FOLDER/s);
+});
+
+test("a command that writes is never told to take other keys along", async (t) => {
+  const { piped, check } = await start(t);
+  await piped("put user10 a");
+  await check("get user1", /user1 --prefix/);
+  for (const line of ["del user1", "del *", "rollback user1 --to=1 --yes"])
+    await check(line, /^0 (?!.*--prefix)/s);
+});
+
+test("a time before the history leads to the key's revisions", async (t) => {
+  const { piped, check } = await start(t);
+  await piped("put a 1");
+  await check("rollback a --to=2020-01-01T00:00:00Z", /history a\n.*rollback a --to REVISION/);
 });
 
 test("a folder without --prefix gets a hint, from quord's own commands also in a pipe", async (t) => {

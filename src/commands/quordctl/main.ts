@@ -73,10 +73,14 @@ quordctl get greeting`,
 async function explainUsage(failure: Failure, env: NodeJS.ProcessEnv, io: Io): Promise<boolean> {
   if (failure.message === "" && failure.unknownWord === undefined) return false;
   const { HABITS } = await import("./people/habits.ts");
-  // `snapshot restore` and `snapshot status` are quordutl's commands, with its errors.
-  const isOnFiles = failure.path.map(nameOf)[1] === "snapshot";
+  const { addressAdvice } = await import("./people/address-advice.ts");
+  // These commands read backups with quordutl's code, and have its errors.
+  const isOnFiles = ["snapshot", "rollback"].includes(failure.path.map(nameOf)[1] ?? "");
   const utl = isOnFiles ? await import("../quordutl/index.ts") : undefined;
-  const advice = utl?.fileAdvice(failure.message) ?? usageAdvice(failure, "quordctl", HABITS);
+  const advice =
+    utl?.fileAdvice(failure.message) ??
+    addressAdvice(failure) ??
+    usageAdvice(failure, "quordctl", HABITS);
   io.stderr.write(adviceText("Error", advice, { out: io.stderr, env }));
   return true;
 }

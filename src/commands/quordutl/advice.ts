@@ -49,7 +49,9 @@ const ERRORS: readonly (readonly [RegExp, Advice])[] = [
     [
       "This is a folder, and not a snapshot file.",
       SNAPSHOT,
-      'For the folder of "quord backup", use "quordutl backup". For a data directory, use "quordutl verify".',
+      'For a data directory, use "quordutl verify". For the folder of "quord backup":',
+      "$ quordutl backup get FOLDER KEY",
+      "$ quordutl backup restore FOLDER --data-dir NEW-FOLDER",
     ],
   ],
   [
@@ -72,8 +74,23 @@ const ERRORS: readonly (readonly [RegExp, Advice])[] = [
 
 /** The advice for an error, if there is any. It ends with the error itself, which has the path. */
 export function fileAdvice(message: string): Advice | undefined {
-  const advice = ERRORS.find(([pattern]) => pattern.test(message))?.[1];
+  const file = /^cannot list .*: open (.*): not a directory$/.exec(message)?.[1];
+  const advice = file
+    ? snapshotAdvice(file)
+    : ERRORS.find(([pattern]) => pattern.test(message))?.[1];
   return advice && [...advice, `Details: ${message}`];
+}
+
+function snapshotAdvice(file: string): Advice {
+  const [client, peer] = ["http://127.0.0.1:32379", "http://127.0.0.1:32380"];
+  return [
+    'This is a file, and the command takes the folder of "quord backup".',
+    "If it is a snapshot, restore it into a new folder, and serve that on a spare port:",
+    `$ quordutl snapshot restore ${shellWord(file)} --data-dir restored.etcd`,
+    `$ quord --data-dir restored.etcd --listen-peer-urls ${peer} --listen-client-urls ${client} --advertise-client-urls ${client}`,
+    "Then read its keys in another terminal:",
+    `$ quordctl --endpoints ${client} get KEY`,
+  ];
 }
 
 /** A line of etcdutl's log as a sentence; undefined for a step that a person need not know. */

@@ -165,11 +165,13 @@ export async function runProgram<C>(program: Program<C>, argv: readonly string[]
     command.run || flags.values.help ? undefined : flags.args[0];
   try {
     flags.parse(rest);
-    // etcd's tools answer an unknown subcommand with the group's help, and with the status 0.
-    const unknownWord = strayWord();
-    if (unknownWord && (await explains({ message: "", status: EXIT.ok, unknownWord })))
+    if (flags.values.help === true || command.run === undefined) {
+      // etcd's tools answer an unknown subcommand with the group's help, and with the status 0.
+      showHelp(program, path);
+      const unknownWord = strayWord();
+      if (unknownWord) await explains({ message: "", status: EXIT.ok, unknownWord });
       return EXIT.ok;
-    if (flags.values.help === true || command.run === undefined) return showHelp(program, path);
+    }
     flags.checkRequired();
     const context = await program.context(flags, path);
     await command.run({ args: flags.args, context, argv }, flags.values);
@@ -198,9 +200,8 @@ function refuse<C>(program: Program<C>, reason: string, hint: string): number {
   return EXIT.error;
 }
 
-function showHelp<C>(program: Program<C>, path: Path<C>): number {
+function showHelp<C>(program: Program<C>, path: Path<C>): void {
   program.out(helpText(path, program));
-  return EXIT.ok;
 }
 
 /** The command `help`, which explains the command that its arguments name. */
@@ -225,6 +226,8 @@ export function helpCommand<C>(program: () => Program<C>, group?: string): Comma
         showHelp(program(), path);
         return;
       }
+      const failure = { path, argv: args, message: "", status: EXIT.ok, unknownWord: rest[0] };
+      if (await program().explain?.(failure)) return;
       const topic = args.map((arg) => `\`${arg}\``).join(" ");
       err(`Unknown help topic [${topic}]\n${usageText([root], program())}`);
     },

@@ -62,7 +62,13 @@ export {
   userEnvironment,
 } from "./launched.ts";
 export { Page } from "./page.ts";
-export { type Advice, adviceText, type Severity } from "./people/advice.ts";
+export {
+  type Advice,
+  adviceText,
+  mayRepeatValue,
+  withOperands,
+  type Severity,
+} from "./people/advice.ts";
 export { type Colors, colorsOf, hasWriteOut, isPersonReading } from "./people/audience.ts";
 export { COMMAND_NAMES, nearestNames, suggestCommands } from "./people/suggestions.ts";
 export { type Habits, usageAdvice } from "./people/usage-advice.ts";

@@ -36,6 +36,8 @@ Remove the cause first, or the alarm comes back.`,
     }
     // This answer is made from several, so it has no header.
     showAlarms(ctl, { header: undefined, alarms: disarmed });
+    const note = disarmed.length > 0 ? "These alarms are now cleared." : "No alarm was raised.";
+    if (ctl.isResultSeen) ctl.narrator?.say("Note", [note]);
   },
 });
 

@@ -42,7 +42,7 @@ quordctl del greeting`,
     );
     if (!ctl.isResultSeen) return;
     const { hintAtKeys } = await import("../people/folder-hint.ts");
-    await hintAtKeys(ctl, client, request, answer.deleted);
+    await hintAtKeys(ctl, client, request, { count: answer.deleted, isWrite: true });
   },
 });
 

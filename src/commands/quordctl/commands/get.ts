@@ -68,6 +68,7 @@ quordctl get greeting --human`,
     const client = await ctl.connect(undefined, { isQuiet: flags.human || flags.at !== "" });
     if (findRevision) request = { ...request, revision: await findRevision(ctl, client) };
     const reading = (flags.stream ? readStream : range)(client, request, deadline);
+    if (flags.stream) ctl.narrator?.noteWait(reading, "Waiting for the server to send the keys.");
     const answer = await (findRevision
       ? reading.catch((error) => addHint(error, request))
       : reading);
@@ -79,7 +80,7 @@ quordctl get greeting --human`,
     }
     if (ctl.isResultSeen || flags.human || findRevision) {
       const { hintAtKeys } = await import("../people/folder-hint.ts");
-      await hintAtKeys(ctl, client, request, answer.count);
+      await hintAtKeys(ctl, client, request, { count: answer.count });
     }
     if (!flags.human) return showRange(ctl, answer, { valueOnly: flags["print-value-only"] });
     const { showHuman } = await import("./get-human.ts");

@@ -1,4 +1,3 @@
-import { after } from "../../../common/timers/index.ts";
 import {
   argBytes,
   bytesAsText,
@@ -17,9 +16,6 @@ import { showRange } from "../printers/range.ts";
 
 /** The TTL of a session if the given one is not positive. */
 const TTL_SECONDS = 60;
-
-/** A person is told of a wait for the lock that lasts this long. */
-const QUIET_MS = 1_500;
 
 export const lock = define({
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
@@ -44,10 +40,9 @@ quordctl lock backup -- sh -c 'echo "holding $ETCD_LOCK_KEY"'`,
     const session = await orExit(() => Session.open(client, ttlOf(ctl, flags.ttl)));
     const signal = interrupts();
     const mutex = new Mutex(session, argBytes(args[0]!));
-    const waiting = after(QUIET_MS, () =>
-      ctl.narrator?.say("Note", ["Waiting until the lock is free. Ctrl-C gives up."]),
-    );
-    const revision = await lockOrExit(mutex, signal).finally(() => waiting.stop());
+    const locking = lockOrExit(mutex, signal);
+    ctl.narrator?.noteWait(locking, "Waiting until the lock is free. Ctrl-C gives up.");
+    const revision = await locking;
     const command = args.slice(1);
     if (command.length > 0) return runLocked(mutex, revision, command);
     await holdUntil(ctl, client, session, mutex, signal);

@@ -157,8 +157,9 @@ class Download {
   async #first(stream: Snapshot): Promise<api.SnapshotResponse> {
     const { StatusError } = await import("../../../client/core/index.ts");
     try {
-      const first = await stream.next();
-      return first ?? refuse("EOF");
+      const first = stream.next();
+      this.#ctl.narrator?.noteWait(first, "Waiting for the server to begin the snapshot.");
+      return (await first) ?? refuse("EOF");
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       this.#logBroken(error.withCode);

@@ -35,6 +35,7 @@ test("a refusal gets the advice for its command, and keeps its own text", () => 
     ["rollback", `stopped after 5 of 9 keys: ${fail("noSpace").message}`, /alarm disarm/],
     ["put", "trying to send message larger than max (3 vs. 2)", /too large/],
     ["put", "context deadline exceeded", /may have been applied/],
+    ["get", fail("permissionDenied").message, /role add ROLE.*grant-permission/],
   ];
   for (const [command, message, expected] of rows) {
     const advice = refusalAdvice(command, message)!;
@@ -42,6 +43,27 @@ test("a refusal gets the advice for its command, and keeps its own text", () => 
     assert.equal(advice.at(-1), `Details: ${message}`);
   }
   assert.equal(refusalAdvice("import", "open a.json: permission denied"), undefined);
+});
+
+test("a file's name is not taken for a failed connection", () => {
+  assert.equal(refusalAdvice("import", "open preface/handshake: is a directory"), undefined);
+});
+
+test("put says what becomes of the words after its value, and repeats no secret", () => {
+  const note = (line: string): string =>
+    startNote("put", { args: line.split(" "), values: {} })!.join(" ");
+  assert.match(note("k hello big world"), /only "hello".*'hello big world'/);
+  assert.match(note("session abc EX 90"), /NOT expire.*put session abc --ttl 90$/);
+  assert.match(note("session abc NX px 1500"), /--ttl 2$/);
+  for (const rest of ["more", "EX 5"]) assert.doesNotMatch(note(`db/password abc ${rest}`), /abc/);
+});
+
+test("an unknown subcommand leaves standard output as it is for a script", async () => {
+  let help = "";
+  const stdout = { write: (chunk: unknown) => (help += chunk) };
+  const stderr = { isTTY: true, write: () => {} };
+  await main(["member", "ls"], {}, { stdin: Readable.from([]), stdout, stderr });
+  assert.equal(help, (await ctl("member ls", { isTTY: false }))[1]);
 });
 
 test("only a command line that may surprise gets a note", () => {
@@ -70,6 +92,19 @@ async function ctl(line: string, { isTTY }: { isTTY: boolean }): Promise<[number
 
 const WRONG_LINES: readonly (readonly [line: string, advice: RegExp])[] = [
   ["gte a", /quordctl get\n/],
+  ["help gte", /Did you mean:\s+quordctl get\n/],
+  ["get a -w yaml", /json, protobuf, simple or table/],
+  ["history a --write-out=yaml", /json, protobuf, simple or table/],
+  ["-p 7000 get k", /quordctl --endpoints 127.0.0.1:7000 get k\n/],
+  ["-h db -p 7000 get k", /quordctl --endpoints db:7000 get k\n/],
+  ["get k --host=db", /quordctl --endpoints db:2379 get k\n/],
+  ["user add ann:secret --port 7000", /--endpoints 127.0.0.1:7000 COMMAND/],
+  ["get -p shop/", /Write --prefix/],
+  ["undo k", /history k\n.*rollback k --to REVISION/],
+  ["set k $(id)", /quordctl put k '\$\(id\)'\n/],
+  ["set k", /quordctl put KEY VALUE/],
+  ["rm k --endpoints=db:1", /quordctl del KEY/],
+  ["rollback", /^(?!.*--yes).*For example/s],
   ["certs", /quordutl certs/],
   ["ls /", /quordctl tree/],
   ["kv get a", /Leave "kv" out/],

@@ -11,6 +11,8 @@ export interface Search {
   readonly range: Init<KeyRange>;
   /** Whether the command has found nothing. */
   readonly isEmpty: boolean;
+  /** Whether the command changes the keys that it finds. */
+  readonly isWrite?: boolean;
   /** Whether the command would have found something in another range. */
   readonly finds: (range: KeyRange) => Promise<boolean>;
 }
@@ -31,9 +33,15 @@ export async function hintAtFolder(ctl: Ctl, search: Search): Promise<boolean> {
   return folder !== undefined;
 }
 
-async function folderWithKeys(key: string, { finds }: Search): Promise<string | undefined> {
+async function folderWithKeys(
+  key: string,
+  { finds, isWrite }: Search,
+): Promise<string | undefined> {
+  if (isWrite && key === "*") return undefined;
   if (key.endsWith("*")) return folderMeant(key);
-  for (const folder of new Set([folderMeant(key), key])) {
+  // `del user1 --prefix` would delete `user10`, so a write needs a separator at the prefix's end.
+  const mayBePrefix = !isWrite || /[.:_-]$/.test(key);
+  for (const folder of mayBePrefix ? [folderMeant(key), key] : [folderMeant(key)]) {
     const below = { key: argBytes(`${folder}\0`), rangeEnd: prefixEnd(argBytes(folder)) };
     if (await finds(below).catch(noHint)) return folder;
   }
@@ -63,10 +71,11 @@ export async function hintAtKeys(
   ctl: Ctl,
   client: Client,
   range: Init<api.RangeRequest>,
-  count: number,
+  { count, isWrite = false }: { readonly count: number; readonly isWrite?: boolean },
 ): Promise<void> {
   const finds = keysAt(ctl, client, range.revision ?? 0);
-  if ((await hintAtFolder(ctl, { range, isEmpty: count === 0, finds })) || count > 0) return;
+  if ((await hintAtFolder(ctl, { range, isEmpty: count === 0, isWrite, finds })) || count > 0)
+    return;
   const key = singleKey(range);
   ctl.narrator?.say("Note", [
     key === undefined ? "No key matches." : `There is no key ${quoteText(key)}.`,

@@ -5,6 +5,12 @@ const PUT = "$ quordctl put KEY VALUE";
 const GET = "$ quordctl get KEY";
 const DEL = "$ quordctl del KEY";
 
+export const ROLLBACK: readonly string[] = [
+  "Find the revision that has the value you want, and go back to it:",
+  "$ quordctl history {KEY}",
+  "$ quordctl rollback {KEY} --to REVISION",
+];
+
 /** The commands and flags of etcd 2, ZooKeeper, Consul, Redis and the shell. */
 export const HABITS: Habits = [
   [
@@ -13,12 +19,16 @@ export const HABITS: Habits = [
     LIST,
     "$ quordctl tree FOLDER/",
   ],
-  [/^(set|mk|create|add|update|write|edit)$/, "To create or change a key:", PUT],
-  [/^(cat|read|show|stat|exists)$/, "To read a key:", `${GET} --human`],
+  [
+    /^(set|mk|create|add|update|write|edit)$/,
+    "To create or change a key:",
+    "$ quordctl put {KEY} {VALUE}",
+  ],
+  [/^(cat|read|show|stat|exists)$/, "To read a key:", "$ quordctl get {KEY} --human"],
   [
     /^(rm|rmr|rmdir|remove|delete|deleteall|unset)$/,
     "To delete a key, or a folder with all its keys:",
-    DEL,
+    "$ quordctl del {KEY}",
     "$ quordctl del FOLDER/ --prefix",
   ],
   [
@@ -37,7 +47,7 @@ export const HABITS: Habits = [
   [/^leader$/, "To see the leader:", "$ quordctl endpoint status --cluster -w table"],
   [/^(start|serve|server)$/, "The server is another program:", "$ quord"],
   [/^(log|logs)$/, "To list the changes of keys:", "$ quordctl history"],
-  [/^(undo|revert)$/, "To get an earlier value back:", "$ quordctl rollback KEY --to '5m ago'"],
+  [/^(undo|revert)$/, ...ROLLBACK],
   [/^(ttl|expire|setex)$/, "To let a key expire after 60 seconds:", `${PUT} --ttl 60`],
   [/^(ui|web)$/, "To see the keys in a browser:", "$ quordctl console"],
   [/^catalog$/, "To list the services:", "$ quordctl service list"],

@@ -1,4 +1,4 @@
-import { every } from "../../../common/timers/index.ts";
+import { after, every } from "../../../common/timers/index.ts";
 import {
   type Advice,
   adviceText,
@@ -83,6 +83,14 @@ export class Narrator {
     this.#hasOwnDisplay = true;
   }
 
+  /** Reports a long wait on a stream. `follow` cannot tell such a wait from an idle watch. */
+  noteWait(work: Promise<unknown>, note: string): void {
+    const timer = after(QUIET_TICKS * TICK_MS, () => {
+      if (this.#warnings.size === 0) this.say("Note", [note]);
+    });
+    void Promise.allSettled([work]).then(() => timer.stop());
+  }
+
   /** Reports the waits of a client until it is closed. */
   follow(client: Client, observer: Observer): void {
     this.#observers.push(observer);
@@ -126,7 +134,7 @@ export class Narrator {
     const obstacle = NO_ANSWER.test(reason) ? await this.#obstacle() : undefined;
     const advice: Advice | undefined = obstacle
       ? [...obstacle, ...(/^(context|rpc error)/.test(reason) ? [] : [`Details: ${reason}`])]
-      : refusalAdvice(this.#command, reason);
+      : refusalAdvice(this.#command, reason, this.#line.args);
     if (advice !== undefined) this.say("Error", advice);
     return advice !== undefined;
   }

@@ -1,6 +1,12 @@
 /** Notes on commands that are valid, but wait or do something else than a newcomer expects. */
 import { quoteText } from "../../../common/base/index.ts";
-import { type Advice, type FlagSet, shellWord } from "../../../common/command-line/index.ts";
+import {
+  type Advice,
+  type FlagSet,
+  mayRepeatValue,
+  shellWord,
+  withOperands,
+} from "../../../common/command-line/index.ts";
 
 type Line = Pick<FlagSet, "args" | "values">;
 
@@ -29,13 +35,7 @@ export function inputNote(command: string, { args, values }: Line): Advice | und
 /** What to say when the command begins to connect. */
 export function startNote(command: string, { args, values }: Line): Advice | undefined {
   const isRange = values["prefix"] === true || values["from-key"] === true;
-  if (command === "put" && args.length > 2) {
-    return [
-      "put stores only the first word after the key.",
-      "Write quotes around a value with spaces:",
-      "$ quordctl put KEY 'two words'",
-    ];
-  }
+  if (command === "put" && args.length > 2) return surplusNote(args);
   if (command === "get" && args.length > 1) {
     return ["Two keys mean a range: from the first up to, but without, the second."];
   }
@@ -66,6 +66,28 @@ export function startNote(command: string, { args, values }: Line): Advice | und
   if (command === "make-mirror")
     return ["Copying keys until Ctrl-C. Their count follows every 30 s."];
   return undefined;
+}
+
+/** As in etcdctl, `put` ignores the words after its value. Redis has the expiry there. */
+function surplusNote([key = "", value = "", ...rest]: readonly string[]): Advice {
+  const [, unit, amount] =
+    /^(?:[nx]x )?(ex|px|ttl)[ =](\d+)\b/.exec(rest.join(" ").toLowerCase()) ?? [];
+  if (amount !== undefined) {
+    const seconds = unit === "px" ? Math.ceil(Number(amount) / 1000) : amount;
+    return [
+      "The key will NOT expire: put ignores the words after the value.",
+      "To let it expire:",
+      withOperands(`$ quordctl put {KEY} {VALUE} --ttl ${seconds}`, [key, value]),
+    ];
+  }
+  const [stored, whole] = mayRepeatValue(key)
+    ? [quoteText(value), [value, ...rest].join(" ")]
+    : ["the first word", "two words"];
+  return [
+    `put stores only ${stored}, and ignores the words after it.`,
+    "Run it again with quotes around the value:",
+    `$ ${shellWord(whole)}`,
+  ];
 }
 
 const WORK: Readonly<Record<string, string>> = {

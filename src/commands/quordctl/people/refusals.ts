@@ -1,6 +1,7 @@
 /** Advice on the errors with which commands end. */
-import type { Advice } from "../../../common/command-line/index.ts";
+import { type Advice, withOperands } from "../../../common/command-line/index.ts";
 import { type ErrorName, fail } from "../../../wire/proto/index.ts";
+import { ROLLBACK } from "./habits.ts";
 import { NO_LEADER } from "./obstacles.ts";
 
 /** An error of the server or a pattern, the advice, and the commands that the row is limited to. */
@@ -17,7 +18,7 @@ const LEASES = [
 
 /** Matches the errors that say only that no answer came. */
 export const NO_ANSWER =
-  /deadline ?exceeded|request timed out|code = Unavailable|dial (tcp|unix)|preface|handshake/i;
+  /deadline ?exceeded|request timed out|code = Unavailable|dial (tcp|unix)|server preface|handshake failed/i;
 
 const ACCESS: readonly Row[] = [
   [
@@ -55,8 +56,9 @@ const ACCESS: readonly Row[] = [
     "permissionDenied",
     [
       "This user has no permission for these keys.",
-      "Users get permissions through roles. The administrator can see the user's roles, let a role use a folder, and give the user that role:",
+      "Users get permissions through roles. The administrator can see the user's roles, make a role, let it use a folder, and give the user that role:",
       "$ quordctl user get NAME --detail --user root",
+      "$ quordctl role add ROLE --user root",
       "$ quordctl role grant-permission ROLE readwrite FOLDER/ --prefix --user root",
       "$ quordctl user grant-role NAME ROLE --user root",
     ],
@@ -147,6 +149,7 @@ const KEYS: readonly Row[] = [
       "$ quordctl history --keys-only --limit 20",
     ],
   ],
+  [/the history begins later/, ["The history begins after that time.", ...ROLLBACK], /^rollback/],
   [
     "futureRev",
     [
@@ -260,10 +263,16 @@ const CLUSTER: readonly Row[] = [
  * The advice for an error of a command such as "lease grant", if there is any. It ends with the
  * error itself, which may say how far the command has come.
  */
-export function refusalAdvice(command: string, message: string): Advice | undefined {
+export function refusalAdvice(
+  command: string,
+  message: string,
+  args: readonly string[] = [],
+): Advice | undefined {
   const fits = ([error, , commands]: Row): boolean =>
     (commands?.test(command) ?? true) &&
     (typeof error === "string" ? message.includes(fail(error).message) : error.test(message));
   const advice = [...ACCESS, ...KEYS, ...CLUSTER].find(fits)?.[1];
-  return advice && [...advice, `Details: ${message}`];
+  if (advice === undefined) return undefined;
+  const [what, ...lines] = advice;
+  return [what, ...lines.map((line) => withOperands(line, args)), `Details: ${message}`];
 }

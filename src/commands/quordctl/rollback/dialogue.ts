@@ -66,7 +66,11 @@ export class Dialogue {
 
   /** Names `--prefix` if the key seems to be a folder. */
   async hint({ added, changed, deleted }: Preview, search: Omit<Search, "isEmpty">): Promise<void> {
-    await hintAtFolder(this.#ctl, { ...search, isEmpty: added + changed + deleted === 0 });
+    await hintAtFolder(this.#ctl, {
+      ...search,
+      isWrite: true,
+      isEmpty: added + changed + deleted === 0,
+    });
   }
 
   /**

@@ -1,6 +1,7 @@
 import { readableText } from "../../base/index.ts";
 import { wrap } from "../flags.ts";
 import type { Output } from "../output.ts";
+import { shellWord } from "../shell-word.ts";
 import { colorsOf } from "./audience.ts";
 
 /**
@@ -12,6 +13,25 @@ export type Advice = readonly [what: string, ...lines: string[]];
 export type Severity = "Error" | "Warning" | "Note";
 
 const COLUMNS = 80;
+
+/** Whether advice may repeat the value of this key, which may have come from a shell variable. */
+export const mayRepeatValue = (key: string): boolean =>
+  !/pass|pw|secret|token|credential|private|.key$/i.test(key);
+
+/**
+ * Puts a key, or a key and its value, in the places `{KEY}` and `{VALUE}` of a command. It fills
+ * all places or none, because a pasted `put a VALUE` would overwrite a real key.
+ */
+export function withOperands(line: string, operands: readonly string[]): string {
+  const places = /\{(KEY|VALUE)\}/g;
+  const fits =
+    line.match(places)?.length === operands.length &&
+    !operands.some((word) => word.startsWith("-")) &&
+    (operands.length === 1 || mayRepeatValue(operands[0]!));
+  return line.replace(places, (_, name: string) =>
+    fits ? shellWord(operands[name === "KEY" ? 0 : 1]!) : name,
+  );
+}
 
 /** Lays advice out for a terminal. Control characters are escaped, and commands are not wrapped. */
 export function adviceText(

@@ -1,5 +1,6 @@
 import { calledName } from "../called-name.ts";
 import type { Output } from "../output.ts";
+import { FORMATS } from "../view.ts";
 
 export interface Audience {
   /** The output that the text goes to. */
@@ -31,10 +32,13 @@ export function colorsOf(out: Pick<Output, "isTTY">, env: NodeJS.ProcessEnv): Co
 }
 
 /**
- * Whether a command line has `--write-out`. Parsed flags could not say so for a wrong command line,
- * because parsing stops at the first mistake.
+ * Whether a command line has `--write-out` with a format that exists. Parsed flags could not say so
+ * for a wrong command line, because parsing stops at the first mistake.
  */
 export function hasWriteOut(argv: readonly string[]): boolean {
-  const first = argv.find((arg) => /^(--$|--write-out(=|$)|-i?w)/.test(arg));
-  return first !== undefined && first !== "--";
+  const words = argv.includes("--") ? argv.slice(0, argv.indexOf("--")) : argv;
+  return words.some((word, at) => {
+    const attached = /^(?:--write-out|-i?w)=?(.*)/.exec(word)?.[1];
+    return attached !== undefined && FORMATS.includes(attached || (words[at + 1] ?? ""));
+  });
 }

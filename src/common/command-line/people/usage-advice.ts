@@ -1,15 +1,15 @@
 /**
- * Advice on a wrong command line. It repeats the names of commands and flags, but never the rest of
- * the line, which may hold a password.
+ * Advice on a wrong command line. It never repeats the values of flags, which may be passwords.
  */
 import { quoteText } from "../../base/index.ts";
 import { EXIT, type Failure, flagsOf, nameOf, type Path } from "../command.ts";
-import type { Advice } from "./advice.ts";
+import { type Advice, withOperands } from "./advice.ts";
 import { nearestNames, type ProgramName, suggestCommands } from "./suggestions.ts";
 
 /**
  * Words that people bring from other tools, with the advice for each. A pattern is matched against
- * the command's names and the unknown word: `ls`, `lease ttl` or `get --recursive`.
+ * the command's names and the unknown word: `ls`, `lease ttl` or `get --recursive`. The lines for
+ * an unknown command go through `withOperands`.
  */
 export type Habits = readonly (readonly [pattern: RegExp, ...lines: string[]])[];
 
@@ -55,6 +55,8 @@ export function usageAdvice(failure: Failure, program: ProgramName, habits: Habi
       "Check the path, that its folder exists, and that you may use it. A relative path begins in the current folder.",
     ];
   }
+  const formats = flagsOf(path)["write-out"]?.usage;
+  if (formats && message.endsWith("output format")) return [...lines, `--write-out: ${formats}`];
   // The status of a program that the command has run says nothing about the command line.
   if (message.startsWith("exit status")) return lines;
   const isUsage = failure.isUsage || failure.status === EXIT.badArgs;
@@ -71,7 +73,11 @@ function unknownCommand(
 ): Advice {
   const what = `${fullName(path)} has no command ${quoteText(word)}.`;
   const habit = habitOf(habits, path, word);
-  if (habit !== undefined) return [what, ...habit];
+  if (habit !== undefined) {
+    // A line with flags keeps the placeholders, because the flags may name another cluster.
+    const operands = argv[0] === word ? argv.slice(1) : [];
+    return [what, ...habit.map((line) => withOperands(line, operands))];
+  }
   const names = path.at(-1)!.commands!.map(nameOf);
   const near =
     path.length === 1
@@ -135,9 +141,10 @@ function usageLines(path: Path<never>): readonly string[] {
   const { use, example } = path.at(-1)!;
   // The other lines of an example prepare its keys, and would overwrite or delete the user's.
   const examples = example?.split("\n").filter((line) => line.includes(fullName(path))) ?? [];
+  const asking = examples.map((line) => `$ ${line.replace(" --yes", "")}`);
   return [
     `Usage: ${fullName(path.slice(0, -1))} ${use}`,
-    ...(examples.length > 0 ? ["For example:", ...examples.map((line) => `$ ${line}`)] : []),
+    ...(examples.length > 0 ? ["For example:", ...asking] : []),
     helpLine(path),
   ];
 }
