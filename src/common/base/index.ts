@@ -69,7 +69,7 @@ export {
   systemErrorText,
 } from "./system-error.ts";
 export { trimEnd } from "./trim.ts";
-export { hexDump, indentJson, isJson } from "./value-layout.ts";
+export { hexDump, holdsPassword, indentJson, isJson } from "./value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";
 export { SerialQueue } from "./tasks/serial-queue.ts";
 export { backoffMs } from "./tasks/backoff.ts";

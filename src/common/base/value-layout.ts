@@ -57,3 +57,12 @@ export function hexDump(value: Uint8Array): string[] {
   }
   return lines;
 }
+
+const PASSWORD_IN_URL = /:\/\/[^\s/:"]*:[^\s/@"]+@/;
+/** A field whose value is empty or an object, as in a schema, holds no password. */
+const PASSWORD_FIELD = /passw(?:or)?d["']? *[:=] *["']?[^\s"'{]/i;
+
+/** Whether a text has a URL with a password, or a field of that name, and so should be masked. */
+export function holdsPassword(text: string): boolean {
+  return PASSWORD_IN_URL.test(text) || PASSWORD_FIELD.test(text);
+}

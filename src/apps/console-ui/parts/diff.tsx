@@ -7,7 +7,7 @@ import { Text, trailingBlanksOf } from "./text.tsx";
 import "../styles/diff.css";
 
 interface Props {
-  /** The key. If it looks like that of a secret, the diff is masked. */
+  /** The key. If it or a value looks like a secret, the diff is masked. */
   readonly name: Uint8Array;
   /** Undefined if the key is missing on that side. */
   readonly before: Uint8Array | undefined;
@@ -34,7 +34,7 @@ export function Diff({ name, before = EMPTY_BYTES, after = EMPTY_BYTES, title }:
         </div>
       )}
       {rows.length === 0 && <div class="diff-gap">{nothing}</div>}
-      <SecretBlock name={name}>
+      <SecretBlock name={name} values={[before, after]}>
         {rows.map((row, at) => (
           <DiffRow key={at} row={row} />
         ))}

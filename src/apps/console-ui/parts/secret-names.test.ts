@@ -7,6 +7,7 @@ test("the usual names of secrets are recognized, in any spelling", () => {
     ["db/password", "DB_PASS", "PGPASSWORD", "db.password2", "clientSecretOld", "APIKey"],
     ["STRIPE_KEY", "tls.key", "server.p12", "sentry-dsn", "aws/credentials.json", "数据库密码"],
     ["/registry/secrets/shop/web", "api-keys/stripe", "tokens/4f2a", "secrets/", "tls/key"],
+    ["SSHKey", "DBPass"],
   ].flat();
   for (const name of names) assert.ok(looksSecret(name), name);
   assert.ok(looksSecret(Buffer.from("\xff/token", "latin1")));

@@ -21,7 +21,7 @@ export function looksSecret(name: Uint8Array | string): boolean {
 }
 
 function wordsOf(part: string): string[] {
-  const spaced = part.replaceAll(/(?<=[a-z])(?=[A-Z])/g, " ");
+  const spaced = part.replaceAll(/(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, " ");
   return spaced.toLowerCase().match(/p12|\p{L}+/gu) ?? [];
 }
 

@@ -1,6 +1,7 @@
 /** Masks values against onlookers. This is no access control: the page has received the value. */
 import type { ComponentChildren, VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
+import { bytesToText, holdsPassword } from "../../../common/base/index.ts";
 import { Button } from "./button.tsx";
 import { looksSecret } from "./secret-names.ts";
 import { visibleText } from "./text.tsx";
@@ -12,12 +13,20 @@ export interface Secrecy {
   readonly toggle: VNode | undefined;
 }
 
-/** Whether one component masks the value of `name`. Another name is masked again. */
-export function useSecrecy(name: Uint8Array | string): Secrecy {
+/** The versions of a value that one component shows; undefined where the key is missing. */
+type Values = readonly (Uint8Array | string | undefined)[];
+
+function hasPassword(value: Uint8Array | string = ""): boolean {
+  return holdsPassword(typeof value === "string" ? value : bytesToText(value));
+}
+
+/** Whether one component masks the values of `name`. Another name is masked again. */
+export function useSecrecy(name: Uint8Array | string, values: Values): Secrecy {
   const text = visibleText(name);
   const [shown, setShown] = useState<string | undefined>(undefined);
   const show = () => setShown(text);
-  if (!looksSecret(name)) return { isMasked: false, show, toggle: undefined };
+  const isSecret = useMemo(() => looksSecret(name) || values.some(hasPassword), [text, ...values]);
+  if (!isSecret) return { isMasked: false, show, toggle: undefined };
   const isMasked = shown !== text;
   const toggle = (
     <Button
@@ -42,12 +51,13 @@ export function Mask(): VNode {
 
 interface Props {
   readonly name: Uint8Array | string;
+  readonly values: Values;
   readonly children: ComponentChildren;
 }
 
-/** A value within a line, masked if its name looks like that of a secret. */
-export function Secret({ name, children }: Props): VNode {
-  const { isMasked, toggle } = useSecrecy(name);
+/** A value within a line, masked if it looks like a secret. */
+export function Secret({ name, values, children }: Props): VNode {
+  const { isMasked, toggle } = useSecrecy(name, values);
   return (
     <>
       {isMasked ? <Mask /> : children}
@@ -57,15 +67,15 @@ export function Secret({ name, children }: Props): VNode {
 }
 
 /** As `Secret`, for a value or a diff of several lines. */
-export function SecretBlock({ name, children }: Props): VNode {
-  const { isMasked, toggle } = useSecrecy(name);
+export function SecretBlock({ name, values, children }: Props): VNode {
+  const { isMasked, toggle } = useSecrecy(name, values);
   return (
     <>
       {toggle && (
         <div class="secret-bar">
           {toggle}
           {isMasked && <Mask />}
-          <span class="muted small">The name suggests a secret.</span>
+          <span class="muted small">This looks like a secret.</span>
         </div>
       )}
       {!isMasked && children}

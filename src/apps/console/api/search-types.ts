@@ -7,7 +7,13 @@ export interface Match extends Key {
   readonly lease?: string;
   /** With `in=values`: the first match in the value, and some bytes around it. */
   readonly excerpt?:
-    | { readonly valueBase64: string; readonly isAtStart: boolean; readonly isAtEnd: boolean }
+    | {
+        readonly valueBase64: string;
+        readonly isAtStart: boolean;
+        readonly isAtEnd: boolean;
+        /** Whether the whole value has one; the excerpt may have too little of it to tell. */
+        readonly hasPassword: boolean;
+      }
     | undefined;
 }
 

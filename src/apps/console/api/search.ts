@@ -1,5 +1,12 @@
 /** Finds keys by a part of their name, or of their value. */
-import { bytesToBase64, EMPTY_BYTES, equalBytes, keyAfter } from "../../../common/base/index.ts";
+import {
+  bytesToBase64,
+  bytesToText,
+  EMPTY_BYTES,
+  equalBytes,
+  holdsPassword,
+  keyAfter,
+} from "../../../common/base/index.ts";
 import { asStatusError, kv, lastKeyOf, prefixRange } from "../../../client/core/index.ts";
 import {
   keyJson,
@@ -109,7 +116,8 @@ function excerptOf(value: Uint8Array, from: number, to: number): Match["excerpt"
   while (start > 0 && start < from && isInside(start)) start++;
   while (end > to && isInside(end)) end--;
   const valueBase64 = bytesToBase64(value.subarray(start, end));
-  return { valueBase64, isAtStart: start === 0, isAtEnd: end === value.length };
+  const hasPassword = holdsPassword(bytesToText(value));
+  return { valueBase64, isAtStart: start === 0, isAtEnd: end === value.length, hasPassword };
 }
 
 const startsWith = (bytes: Uint8Array, prefix: Uint8Array): boolean =>

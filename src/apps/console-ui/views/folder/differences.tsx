@@ -123,7 +123,7 @@ function Row(props: RowProps): VNode {
   const name = keyOf(difference.name);
   const { source, key } = keysOf(difference, comparison);
   const maskedAs = looksSecret(source) ? source : key;
-  const { isMasked, toggle } = useSecrecy(maskedAs);
+  const { isMasked, toggle } = useSecrecy(maskedAs, [from && valueOf(from), to && valueOf(to)]);
   const [isOpen, setOpen] = useState(false);
   const label = visibleText(key);
   const side = (row: RowJson | undefined) => (

@@ -80,10 +80,10 @@ function withCurrent({ keyBytes: key, stored, edit }: Props, act: (edit: KeyEdit
 
 function ValueCell(props: Props): VNode {
   const { keyBytes: key, stored, edit, canWrite, onOpen } = props;
-  const { isMasked, show, toggle } = useSecrecy(key);
+  const value = edit?.value ?? valueOf(stored!);
+  const { isMasked, show, toggle } = useSecrecy(key, [value]);
   const [typing, setTyping] = useState<KeyEdit | undefined>(undefined);
   const button = useRef<HTMLButtonElement>(null);
-  const value = edit?.value ?? valueOf(stored!);
   const preview = (
     <Preview value={value} size={edit?.value?.length ?? stored!.size} isMasked={isMasked} />
   );

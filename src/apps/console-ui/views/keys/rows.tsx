@@ -185,11 +185,11 @@ function Indent({ level }: { level: number }) {
 
 type ExcerptProps = NonNullable<Entry["excerpt"]> & { readonly name: Uint8Array };
 
-function Excerpt({ name, isAtStart, isAtEnd, ...json }: ExcerptProps) {
+function Excerpt({ name, isAtStart, isAtEnd, hasPassword, ...json }: ExcerptProps) {
   const text = bytesToAnyText(valueOf(json)).replaceAll(/\s+/g, " ").trim();
   return (
     <span class="tree-excerpt truncate mono muted">
-      {looksSecret(name) ? (
+      {hasPassword || looksSecret(name) ? (
         <Mask />
       ) : (
         <Text value={`${isAtStart ? "" : "…"}${text}${isAtEnd ? "" : "…"}`} />

@@ -120,7 +120,7 @@ export function ContenderName({
   if (bytes.length === 0) return lease ? <LeaseLink id={lease.id} /> : null;
   return (
     <span>
-      <Secret name={keyOf(key)}>
+      <Secret name={keyOf(key)} values={[bytes]}>
         <Text value={bytes} />
         {isValueCut && "…"}
       </Secret>

@@ -164,7 +164,7 @@ function Instance({ instance, onChoose }: Chooser & { instance: InstanceDetails 
         {Object.entries(metadata).map(([field, value]) => (
           <span key={field} class="instance-field">
             <Text class="muted" value={field} charactersMax={60} />{" "}
-            <Secret name={field}>
+            <Secret name={field} values={[value]}>
               <Text value={value} charactersMax={200} />
             </Secret>
           </span>

@@ -63,7 +63,7 @@ export function Viewer({ name, value, prefersHex }: Props) {
           onClick={download}
         />
       </div>
-      <SecretBlock name={name}>
+      <SecretBlock name={name} values={[text]}>
         <div
           key={form}
           class="value-content"
