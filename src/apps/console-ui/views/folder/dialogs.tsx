@@ -9,7 +9,7 @@ import { Text } from "../../parts/text.tsx";
 import { Problem, useAction } from "../../shell/api.ts";
 import { useLeaveGuard } from "../../shell/router.ts";
 import { bytesOf, hexDraft, problemOf, textDraft } from "../value/draft.ts";
-import { DraftBar } from "../value/editing.tsx";
+import { DraftBar, KubernetesWarning } from "../value/editing.tsx";
 import { Editor } from "../value/editor.tsx";
 import { KeyField, useTypedKey } from "../value/key-field.tsx";
 import { languageOf } from "../value/syntax.ts";
@@ -64,6 +64,7 @@ export function EditDialog({ edit, onClose }: { edit: KeyEdit; onClose: () => vo
   const footer = <Footer title="Apply" isReady={!problem} onCancel={cancel} />;
   return (
     <Dialog isWide title={title} footer={footer} onClose={cancel} onSubmit={apply}>
+      {edit.base.isKubernetes && <KubernetesWarning />}
       <div class="value-frame folder-editor">
         <DraftBar draft={draft} isValid={!problem} onChange={setDraft} />
         <Editor

@@ -15,6 +15,7 @@ export interface Version {
   readonly revision: number;
   readonly lease?: string | undefined;
   readonly author?: string | undefined;
+  readonly isKubernetes?: boolean;
 }
 
 export const MISSING: Version = { value: undefined, revision: 0 };
@@ -63,10 +64,12 @@ export function rebased(edit: KeyEdit, base: Version): KeyEdit {
 
 /**
  * The edit after its key was found at `latest`. Two writes are no conflict: one of the old value,
- * as by a heartbeat, and one of the new value, as by a save whose answer was lost.
+ * as by a heartbeat, and one of the new value, as by a save whose answer was lost. The old value
+ * with another lease is a conflict, since the key may have a new owner.
  */
 export function reconciled(edit: KeyEdit, latest: Version): KeyEdit {
-  const isHarmless = isSame(latest.value, edit.base.value) || isSame(latest.value, edit.value);
+  const isUnchanged = isSame(latest.value, edit.base.value) && latest.lease === edit.base.lease;
+  const isHarmless = isUnchanged || isSame(latest.value, edit.value);
   return isHarmless ? rebased(edit, latest) : { ...edit, theirs: latest };
 }
 

@@ -27,8 +27,9 @@ const ATTEMPTS_MAX = 3;
 export const lastUndo = new Store<Saved | undefined>(undefined);
 
 export async function readVersion(key: Uint8Array): Promise<Version> {
-  const { pair, value, revision, author } = await readKey(key);
-  return pair ? { value, revision, lease: pair.lease, author } : MISSING;
+  const { pair, value, revision, author, kubernetes } = await readKey(key);
+  const isKubernetes = kubernetes !== undefined;
+  return pair ? { value, revision, lease: pair.lease, author, isKubernetes } : MISSING;
 }
 
 /** The version that a row shows. If the row has only the start of its value, the key is read. */
@@ -36,7 +37,7 @@ export async function versionOf(row: RowJson | undefined): Promise<Version> {
   if (row === undefined) return MISSING;
   const value = valueOf(row);
   if (value.length < row.size) return await readVersion(keyOf(row));
-  return { value, revision: row.modRevision, lease: row.lease };
+  return { value, revision: row.modRevision, lease: row.lease, isKubernetes: row.isKubernetes };
 }
 
 /**

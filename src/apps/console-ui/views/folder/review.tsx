@@ -11,6 +11,7 @@ import { looksSecret } from "../../parts/secret-names.ts";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { useAction, useLoad } from "../../shell/api.ts";
+import { KubernetesWarning } from "../value/editing.tsx";
 import { languageOf, syntaxProblem } from "../value/syntax.ts";
 import {
   countConflicts,
@@ -35,6 +36,8 @@ interface Props {
 
 export function Review({ edits, onChange, onClose }: Props): VNode {
   const save = useAction(async () => onChange(await saveEdits(edits)));
+  const mayHaveSaved = useRef(false);
+  if (save.problem?.isUncertain) mayHaveSaved.current = true;
   const [shown, setShown] = useState(PART_EDITS);
   const conflicts = countConflicts(edits);
   const sorted = [...edits.values()].sort(conflictsFirst);
@@ -63,12 +66,20 @@ export function Review({ edits, onChange, onClose }: Props): VNode {
     <Dialog isWide title={title} footer={footer} onClose={back} onSubmit={save.run}>
       <div ref={top} class="stack review-top" tabIndex={-1}>
         <ProblemNotice problem={save.problem} />
-        {conflicts > 0 && (
-          <Notice tone="danger">
-            Nothing was saved, because {counted(conflicts, "key has", "keys have")} changed
-            meanwhile. Your edits are kept: choose a side, and save again.
+        {mayHaveSaved.current && (
+          <Notice tone="warning">
+            An attempt got no answer, so all of its changes may have been saved. Save again to
+            check.
           </Notice>
         )}
+        {conflicts > 0 && (
+          <Notice tone="danger">
+            Nothing was saved{mayHaveSaved.current && " this time"}, because{" "}
+            {counted(conflicts, "key has", "keys have")} changed meanwhile. Your edits are kept:
+            choose a side, and save again.
+          </Notice>
+        )}
+        {sorted.some(({ base }) => base.isKubernetes) && <KubernetesWarning />}
         <Counts edits={sorted} />
       </div>
       {sorted.slice(0, shown).map((edit) => (
@@ -122,6 +133,11 @@ function Change({ edit, onChange }: { edit: KeyEdit; onChange: (edit: KeyEdit) =
         )}
         {source?.hasLease && !base.lease && <Badge tone="warning">the lease is not copied</Badge>}
         {base.lease && value && !theirs && <Badge icon="timer">keeps its lease</Badge>}
+        {theirs && theirs.lease !== base.lease && (
+          <Badge tone="warning">
+            {theirs.value ? "its lease has changed" : "would return without its lease"}
+          </Badge>
+        )}
         {theirs ? (
           <>
             <Button isSmall onClick={drop}>

@@ -1,4 +1,5 @@
 /** An edit, from the editor through the review to the save, or to a conflict and back. */
+import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { bytesToAnyText, equalBytes, indentJson, isJson } from "../../../../common/base/index.ts";
 import { Button } from "../../parts/button.tsx";
@@ -145,14 +146,16 @@ function isNewer(latest: Stored, base: Stored): boolean {
   return latest.revision > base.revision && !equalBytes(latest.value, base.value);
 }
 
+export function KubernetesWarning(): VNode {
+  return (
+    <Notice tone="warning">Kubernetes does not check what is saved here. Prefer kubectl.</Notice>
+  );
+}
+
 function Warnings({ edit: { base, draft }, theirs }: { edit: Edit; theirs: Stored | undefined }) {
   return (
     <>
-      {base.kubernetes && (
-        <Notice tone="warning">
-          Kubernetes does not check what is saved here. Prefer kubectl.
-        </Notice>
-      )}
+      {base.kubernetes && <KubernetesWarning />}
       {theirs && (
         <Notice tone="warning">
           <Author of={theirs} /> has {theirs.pair ? "changed" : "deleted"} this key while you were

@@ -6,6 +6,8 @@ import type { KeyJson, PairJson } from "../value-types.ts";
 export interface RowJson extends PairJson {
   /** The bytes of the whole value. */
   readonly size: number;
+  /** Whether Kubernetes has stored the value. It may be false if the value is cut. */
+  readonly isKubernetes: boolean;
 }
 
 /** `GET /api/folder?prefix=&after=&rev=`: the next keys of a prefix, at any depth. */

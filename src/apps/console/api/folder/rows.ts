@@ -10,6 +10,7 @@ import {
 import { keyJson, Problem, pairJson } from "../../../../server/http-api/index.ts";
 import type { api } from "../../../../wire/proto/index.ts";
 import { sliceOf } from "../coordination/slice.ts";
+import { kubernetesObjectOf } from "../kubernetes.ts";
 import { boundedReader, folderIn, overlap } from "../prefix.ts";
 import type { ApiRequest } from "../request.ts";
 import { afterIn, readBounded } from "../search.ts";
@@ -55,6 +56,7 @@ function differenceJson(difference: FolderDifference): Difference {
 }
 
 function rowJson(pair: api.KeyValue): RowJson {
-  const cut = pairJson({ ...pair, value: pair.value.subarray(0, ROW_BYTES_MAX) }) as PairJson;
-  return { ...cut, size: pair.value.length };
+  const value = pair.value.subarray(0, ROW_BYTES_MAX);
+  const cut = pairJson({ ...pair, value }) as PairJson;
+  return { ...cut, size: pair.value.length, isKubernetes: kubernetesObjectOf(value) !== undefined };
 }
