@@ -61,6 +61,21 @@ async function stored(client: Client, prefix: string): Promise<Values> {
   );
 }
 
+async function expectMasked(within: Locator): Promise<void> {
+  await within.getByRole("img", { name: "masked value" }).first().waitFor();
+  assert.doesNotMatch(await within.page().content(), /hunter2/);
+}
+
+async function expectShownOnRequest(within: Locator): Promise<void> {
+  await expectMasked(within);
+  await button(within, /^Show the value/)
+    .first()
+    .press("Enter");
+  await within.getByText("hunter2").first().waitFor();
+  await press(within.page(), "Enter");
+  await expectMasked(within);
+}
+
 export const scenarios: Scenarios = {
   "the keyboard edits several keys, and one revision saves them": async (scenario) => {
     const { page, goto, client, screenshot, expectAccessible } = scenario;
@@ -230,22 +245,6 @@ export const scenarios: Scenarios = {
   "a secret is in no view until it is asked for": async (scenario) => {
     const { page, goto, client, screenshot } = scenario;
     for (const value of ["hunter2-old", "hunter2-new"]) await client.put("app/secrets/db", value);
-    const expectMasked = async (within: Locator) => {
-      await within.getByRole("img", { name: "masked value" }).first().waitFor();
-      assert.doesNotMatch(await page.content(), /hunter2/);
-    };
-    const expectShownOnRequest = async (within: Locator) => {
-      await expectMasked(within);
-      await button(within, /^Show the value/)
-        .first()
-        .press("Enter");
-      await within
-        .getByText(/hunter2/)
-        .first()
-        .waitFor();
-      await press(page, "Enter");
-      await expectMasked(within);
-    };
     const views = {
       table: "/keys?prefix=app/",
       value: "/keys?prefix=app/&key=app/secrets/db",
@@ -263,6 +262,90 @@ export const scenarios: Scenarios = {
     await goto("/keys?prefix=app/&q=new&in=values");
     await expectMasked(page.getByRole("tree"));
     await client.delete({ prefix: "app/" });
+  },
+
+  "a password within a value is masked, whatever the name": async ({ page, goto, client }) => {
+    await store(client, "inner/a/", {
+      "database-url": "postgres://shop:hunter2@db.internal/shop",
+      "mail.json": '{"password": "hunter2"}',
+    });
+    for (const path of [
+      "/keys?prefix=inner/",
+      "/keys?prefix=inner/&key=inner/a/database-url",
+      "/history?key=inner/a/database-url",
+      "/compare?from=inner/b/&to=inner/a/",
+    ]) {
+      await goto(path);
+      await expectShownOnRequest(page.getByRole("main"));
+    }
+    await goto("/keys?prefix=inner/&q=db.internal&in=values");
+    await expectMasked(page.getByRole("tree"));
+    await client.delete({ prefix: "inner/" });
+  },
+
+  "secrets of candidates and instances are masked": async ({ page, goto, client }) => {
+    await using lease = await client.lease({ ttl: 600 });
+    await client.put("masked/token", "hunter2", { lease });
+    const record = { Addr: "h:1", Meta: { apiToken: "hunter2" } };
+    await client.put("services/masked/h:1", JSON.stringify(record), { lease });
+    for (const path of ["/locks?name=masked/token", "/services?name=masked"]) {
+      await goto(path);
+      await expectShownOnRequest(page.getByRole("main"));
+    }
+  },
+
+  "the review tells of a lease that has ended or changed": async ({ page, goto, client }) => {
+    const first = await client.lease({ ttl: 600 });
+    await using second = await client.lease({ ttl: 600 });
+    for (const key of ["held/lock", "held/session"]) await client.put(key, "1", { lease: first });
+    await goto("/keys?prefix=held/");
+    await button(page, "Remove held/lock").click();
+    await edit(page, "session", "2");
+    await first.revoke();
+    await client.put("held/lock", "1", { lease: second });
+    await press(page, "Control+s", "Enter");
+    await page.getByText("its lease has changed").waitFor();
+    await button(page, "Keep theirs").first().click();
+    await page.getByText("would return without its lease").waitFor();
+    await button(page, "Use mine").click();
+    await button(page, "Save all").click();
+    await page.getByText("Saved 1 key").waitFor();
+    assert.deepEqual(await stored(client, "held/"), { lock: "1", session: "2" });
+    await client.delete({ prefix: "held/" });
+  },
+
+  "the review warns of a change to an object of Kubernetes": async ({ page, goto }) => {
+    await goto("/keys?prefix=/registry/deployments/");
+    await button(page, "Remove /registry/deployments/shop/cart").click();
+    await button(page, "Review and save").click();
+    await page.getByText("Prefer kubectl").waitFor();
+    await button(page, "Discard this change").click();
+  },
+
+  "a new row replaces no key, and long lines and numbers show whole": async (scenario) => {
+    const { page, goto, client } = scenario;
+    const text = `\xef\xbb\xbffirst\n${"A".repeat(900)}\n`;
+    const other = "[127525757991925097]";
+    await store(client, "exact/", { other, text });
+    await goto("/keys?prefix=exact/");
+    await button(page, "Add row").click();
+    await page.getByRole("dialog").getByLabel("Key").fill("exact/other");
+    await button(page, "Add").click();
+    await page.getByText("This key exists already").waitFor();
+    await button(page, "Cancel").click();
+    await cell(page, "text").click();
+    await page.getByRole("tab", { name: "Hex" }).click();
+    await page.locator(".cm-content").press("Control+Home");
+    await typeInEditor(page, "41 ");
+    await button(page, "Review and save").click();
+    const line = await page.getByRole("dialog").getByText("AAAAAAAA").boundingBox();
+    assert.ok(line!.width < (await page.getByRole("dialog").boundingBox())!.width);
+    await button(page, "Save all").click();
+    await page.getByText("Saved 1 key").waitFor();
+    assert.deepEqual(await stored(client, "exact/"), { other, text: `A${text}` });
+    await goto("/keys?key=exact/other");
+    await page.getByRole("tabpanel").getByText("127525757991925097").waitFor();
+    await client.delete({ prefix: "exact/" });
   },
 
   "a reader's save is refused, and a read-only console offers none": async (scenario) => {
@@ -300,7 +383,7 @@ export const scenarios: Scenarios = {
       times: 1,
     });
     await press(page, "Control+s", "Enter");
-    await page.getByRole("dialog").getByText("does not answer").waitFor();
+    await page.getByRole("dialog").getByText("may have been saved").waitFor();
     await button(page, "Save all").click();
     await page.getByText("The keys have these values already").waitFor();
     assert.deepEqual(await stored(client, "lost/"), { hosts: "b\nc\n" });
