@@ -39,12 +39,13 @@ export function adviceText(
   [what, ...lines]: Advice,
   { out, env }: { readonly out: Pick<Output, "isTTY">; readonly env: NodeJS.ProcessEnv },
 ): string {
-  const { red, yellow, dim, bold } = colorsOf(out, env);
-  const label = { Error: red, Warning: yellow, Note: dim }[severity](`${severity}:`);
+  const { red, yellow, bold } = colorsOf(out, env);
+  // The line has one colour, so that a program that drives a terminal still finds "Error: TEXT".
+  const paint = { Error: red, Warning: yellow, Note: bold }[severity];
   const body = lines
     .map(readableText)
     .flatMap((line) =>
       line.startsWith("$ ") ? `  ${bold(line.slice(2))}` : wrap(line, COLUMNS - 2),
     );
-  return `${[`${label} ${readableText(what)}`, ...body].join("\n  ")}\n`;
+  return `${[paint(`${severity}: ${readableText(what)}`), ...body].join("\n  ")}\n`;
 }
