@@ -50,7 +50,11 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     recipes: { kind: "edge", imports: "base timers proto core" },
     history: { kind: "edge", imports: "base timers points proto core recipes" },
-    transfer: { kind: "edge", imports: "base proto core recipes history", types: "key-files" },
+    transfer: {
+      kind: "edge",
+      imports: "base timers proto core recipes history",
+      types: "key-files",
+    },
     directory: { kind: "edge", imports: "base timers files proto sockets policy core recipes" },
     doctor: { kind: "edge", imports: "base timers proto x509 policy core" },
     policies: { kind: "edge", imports: "base timers proto policy core history doctor" },

@@ -1,5 +1,6 @@
 /** Compares two folders, such as `staging/` and `production/`. */
 import { equalBytes } from "../../common/base/index.ts";
+import { eachInSlices } from "../../common/timers/index.ts";
 import { type api, prefixRange } from "../../wire/proto/index.ts";
 import { type KeyChange, matchedPairs, type Read } from "../history/index.ts";
 import { list } from "./listing.ts";
@@ -20,18 +21,18 @@ export interface FolderDifference extends KeyChange {
  * The names that only one folder has or whose values differ, in byte order, and the number of the
  * other names. Leases and revisions are not compared.
  */
-export function compareFolders(
+export async function compareFolders(
   from: Folder,
   to: Folder,
-): { differences: FolderDifference[]; equal: number } {
+): Promise<{ differences: FolderDifference[]; equal: number }> {
   const skipped = { before: from.prefix.length, after: to.prefix.length };
   const differences: FolderDifference[] = [];
   let equal = 0;
-  for (const { before, after } of matchedPairs(from.pairs, to.pairs, skipped)) {
+  await eachInSlices(matchedPairs(from.pairs, to.pairs, skipped), ({ before, after }) => {
     const name = before?.key.subarray(skipped.before) ?? after!.key.subarray(skipped.after);
     if (before && after && equalBytes(before.value, after.value)) equal++;
     else differences.push({ name, before, after });
-  }
+  });
   return { differences, equal };
 }
 

@@ -44,7 +44,7 @@ export async function diffFolders(
     to: folderOf(args[1]!),
     revision: point ? await revisionOf(ctl, client, point) : 0,
   });
-  const { differences, equal } = compareFolders(from, to);
+  const { differences, equal } = await compareFolders(from, to);
   const words = {
     changed: "different",
     deleted: `only in ${readableKey(from.prefix)}`,

@@ -42,7 +42,7 @@ export async function getComparison(request: ApiRequest): Promise<Comparison> {
   const context = { ...request.context, deadline: Deadline.in(COMPARE_MS) };
   const folders = await readFolders(boundedReader({ ...request, context }, "diff"), { from, to });
   // A copy turns the target into the source, so the target is the state before.
-  const { differences, equal } = compareFolders(folders.to, folders.from);
+  const { differences, equal } = await compareFolders(folders.to, folders.from);
   const counts = { added: 0, changed: 0, deleted: 0, equal };
   for (const difference of differences) counts[kindOf(difference)]++;
   const slice = sliceOf(differences, query, PAGE_DIFFERENCES);
