@@ -252,7 +252,7 @@ const CLUSTER: readonly Row[] = [
   [
     NO_ANSWER,
     [
-      "No answer came in time. A write may have been applied all the same.",
+      "No answer came in time. If this was a write, it may have been applied all the same.",
       "For long work or a slow server, add --command-timeout 1m (for signing in, --dial-timeout 1m). To check the cluster:",
       DOCTOR,
     ],
