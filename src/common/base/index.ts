@@ -36,7 +36,7 @@ export { Heap } from "./heap.ts";
 export { formatBytes } from "./go-bytes.ts";
 export { exponentialBounds, Histogram } from "./histogram.ts";
 export { IdMap } from "./id-map.ts";
-export { withoutFolderMarkers } from "./folder-markers.ts";
+export { withoutFolderMarkers } from "./values/folder-markers.ts";
 export { jsonNumber, parseJsonWith } from "./json-number.ts";
 export { Prng } from "./prng.ts";
 export { parseProblem, urlProblem } from "./go-url.ts";
@@ -69,7 +69,8 @@ export {
   systemErrorText,
 } from "./system-error.ts";
 export { trimEnd } from "./trim.ts";
-export { hexDump, holdsPassword, indentJson, isJson } from "./value-layout.ts";
+export { holdsPassword, looksSecret } from "./values/secrets.ts";
+export { hexDump, indentJson, isJson } from "./values/value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";
 export { SerialQueue } from "./tasks/serial-queue.ts";
 export { backoffMs } from "./tasks/backoff.ts";

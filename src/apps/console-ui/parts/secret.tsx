@@ -1,9 +1,8 @@
 /** Masks values against onlookers. This is no access control: the page has received the value. */
 import type { ComponentChildren, VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { bytesToText, holdsPassword } from "../../../common/base/index.ts";
+import { bytesToText, holdsPassword, looksSecret } from "../../../common/base/index.ts";
 import { Button } from "./button.tsx";
-import { looksSecret } from "./secret-names.ts";
 import { visibleText } from "./text.tsx";
 
 export interface Secrecy {

@@ -80,8 +80,9 @@ function surplusNote([key = "", value = "", ...rest]: readonly string[]): Advice
       withOperands(`$ quordctl put {KEY} {VALUE} --ttl ${seconds}`, [key, value]),
     ];
   }
-  const [stored, whole] = mayRepeatValue(key)
-    ? [quoteText(value), [value, ...rest].join(" ")]
+  const meant = [value, ...rest].join(" ");
+  const [stored, whole] = mayRepeatValue(key, meant)
+    ? [quoteText(value), meant]
     : ["the first word", "two words"];
   return [
     `put stores only ${stored}, and ignores the words after it.`,

@@ -1,4 +1,4 @@
-import { readableText } from "../../base/index.ts";
+import { holdsPassword, looksSecret, readableText } from "../../base/index.ts";
 import { wrap } from "../flags.ts";
 import type { Output } from "../output.ts";
 import { shellWord } from "../shell-word.ts";
@@ -14,9 +14,9 @@ export type Severity = "Error" | "Warning" | "Note";
 
 const COLUMNS = 80;
 
-/** Whether advice may repeat the value of this key, which may have come from a shell variable. */
-export const mayRepeatValue = (key: string): boolean =>
-  !/pass|pw|secret|token|credential|private|.key$/i.test(key);
+/** Whether advice may repeat a value, which may have come from a shell variable. */
+export const mayRepeatValue = (key: string, value: string): boolean =>
+  !looksSecret(key) && !holdsPassword(value);
 
 /**
  * Puts a key, or a key and its value, in the places `{KEY}` and `{VALUE}` of a command. It fills
@@ -27,7 +27,7 @@ export function withOperands(line: string, operands: readonly string[]): string 
   const fits =
     line.match(places)?.length === operands.length &&
     !operands.some((word) => word.startsWith("-")) &&
-    (operands.length === 1 || mayRepeatValue(operands[0]!));
+    (operands.length === 1 || mayRepeatValue(operands[0]!, operands[1]!));
   return line.replace(places, (_, name: string) =>
     fits ? shellWord(operands[name === "KEY" ? 0 : 1]!) : name,
   );

@@ -1,12 +1,11 @@
 /** The table of the keys in which two folders differ. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { bytesToKey, concatBytes } from "../../../../common/base/index.ts";
+import { bytesToKey, concatBytes, looksSecret } from "../../../../common/base/index.ts";
 import type { Comparison, Difference, RowJson } from "../../../console/api/folder/folder-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { Diff } from "../../parts/diff.tsx";
-import { looksSecret } from "../../parts/secret-names.ts";
 import { useSecrecy } from "../../parts/secret.tsx";
 import { Loaded } from "../../parts/states.tsx";
 import { visibleText } from "../../parts/text.tsx";

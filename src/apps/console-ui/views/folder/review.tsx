@@ -1,13 +1,17 @@
 /** The diff of several edits before their save, and the choice of sides after a conflict. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { bytesToAnyText, bytesToKey, compareBytes } from "../../../../common/base/index.ts";
+import {
+  bytesToAnyText,
+  bytesToKey,
+  compareBytes,
+  looksSecret,
+} from "../../../../common/base/index.ts";
 import { Badge, CHANGE_TONES } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
-import { looksSecret } from "../../parts/secret-names.ts";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { useAction, useLoad } from "../../shell/api.ts";

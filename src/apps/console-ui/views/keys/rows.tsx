@@ -1,10 +1,9 @@
 /** The rows of the tree. They are siblings in the document, and `aria-level` gives their depth. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useMemo, useState } from "preact/hooks";
-import { bytesToAnyText, equalBytes } from "../../../../common/base/index.ts";
+import { bytesToAnyText, equalBytes, looksSecret } from "../../../../common/base/index.ts";
 import { counted } from "../../parts/bytes.tsx";
 import { Icon, type IconName } from "../../parts/icons.tsx";
-import { looksSecret } from "../../parts/secret-names.ts";
 import { Mask } from "../../parts/secret.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { startsWith, valueOf } from "../../shell/bytes.ts";

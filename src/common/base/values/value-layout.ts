@@ -1,5 +1,5 @@
 /** Stored values laid out for people, in a terminal or on a page. */
-import { bytesToHex } from "./bytes.ts";
+import { bytesToHex } from "../bytes.ts";
 
 const DUMP_LINE_BYTES = 16;
 /** Deeper JSON is not indented further, or the output would grow with the square of its size. */
@@ -56,13 +56,4 @@ export function hexDump(value: Uint8Array): string[] {
     lines.push(`${at.toString(16).padStart(6, "0")}  ${hex.padEnd(3 * DUMP_LINE_BYTES)} ${ascii}`);
   }
   return lines;
-}
-
-const PASSWORD_IN_URL = /:\/\/[^\s/:"]*:[^\s/@"]+@/;
-/** A field whose value is empty or an object, as in a schema, holds no password. */
-const PASSWORD_FIELD = /passw(?:or)?d["']? *[:=] *["']?[^\s"'{]/i;
-
-/** Whether a text has a URL with a password, or a field of that name, and so should be masked. */
-export function holdsPassword(text: string): boolean {
-  return PASSWORD_IN_URL.test(text) || PASSWORD_FIELD.test(text);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { looksSecret } from "./secret-names.ts";
+import { holdsPassword, looksSecret } from "./secrets.ts";
 
 test("the usual names of secrets are recognized, in any spelling", () => {
   const names = [
@@ -17,4 +17,15 @@ test("names that only contain the letters of such a word are not", () => {
   const names = ["", "bypass", "passengers", "tokenizer", "secretary", "monkey", "keys/a", "key"];
   for (const name of [...names, "token-service/port", "cache/key-prefix", "demo/key"])
     assert.ok(!looksSecret(name), name);
+});
+
+test("a password is found in a URL and in a field", () => {
+  const texts = ["redis://:x@h", "smtp://a@b.test:x@h", "Server=h;Password=x", '{"dbPasswd": "x"}'];
+  for (const text of texts) assert.ok(holdsPassword(text), text);
+});
+
+test("a port, a user's name and an empty field are no password", () => {
+  const urls = ["http://h:80/@a", "ssh://git@h:22", '["http://h:80","a@b.test"]'];
+  for (const text of [...urls, '{"password": ""}', '{"password": {}}', "Forgot your password?"])
+    assert.ok(!holdsPassword(text), text);
 });

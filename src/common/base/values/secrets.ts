@@ -1,4 +1,5 @@
-import { bytesToAnyText } from "../../../common/base/index.ts";
+/** Guesses which values a page or a message should not show unasked. */
+import { bytesToAnyText } from "../any-text.ts";
 
 /** Words that also count at the end of a longer word, as in `PGPASSWORD`. */
 const ENDING =
@@ -29,4 +30,13 @@ function isSecretWord(word: string, at: number): boolean {
   // In a store of keys, the word "key" alone says nothing. `STRIPE_KEY` and `tls.key` do.
   if (word === "key" || word === "keys") return at > 0;
   return ENDING.test(word) || WORD.test(word) || CHINESE.test(word);
+}
+
+const PASSWORD_IN_URL = /:\/\/[^\s/:"]*:[^\s/@"]+@/;
+/** A field whose value is empty or an object, as in a schema, holds no password. */
+const PASSWORD_FIELD = /passw(?:or)?d["']? *[:=] *["']?[^\s"'{]/i;
+
+/** Whether a text has a URL with a password, or a field of that name, and so should be masked. */
+export function holdsPassword(text: string): boolean {
+  return PASSWORD_IN_URL.test(text) || PASSWORD_FIELD.test(text);
 }
