@@ -74,7 +74,7 @@ const ERRORS: readonly (readonly [RegExp, Advice])[] = [
 
 /** The advice for an error, if there is any. It ends with the error itself, which has the path. */
 export function fileAdvice(message: string): Advice | undefined {
-  const file = /^cannot list .*: open (.*): not a directory$/.exec(message)?.[1];
+  const file = /^cannot list [^:]*: open (.*): not a directory$/.exec(message)?.[1];
   const advice = file
     ? snapshotAdvice(file)
     : ERRORS.find(([pattern]) => pattern.test(message))?.[1];

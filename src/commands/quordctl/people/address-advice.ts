@@ -11,7 +11,7 @@ export function addressAdvice({ argv, message, unknownWord }: Failure): Advice |
     return at < 0 ? undefined : rest.splice(at, 2)[1];
   };
   const [host, port] = [take(HOST, /^\w[\w.-]*(:\d+)?$/), take(PORT, /^\d{2,5}$/)];
-  const refused = /^unknown .*flag.* (\S+)$/.exec(message)?.[1] ?? "";
+  const refused = /^unknown (?:shorthand )?flag.* (\S+)$/.exec(message)?.[1] ?? "";
   // `-h` asks for help and has no value, so the host after it is read as a command.
   const isHostRefused = host !== undefined && (HOST.test(refused) || unknownWord === host);
   const isPortRefused = port !== undefined && PORT.test(refused);

@@ -21,7 +21,7 @@ export const NO_LEADER: Advice = [
 /** The reasons of failed connections. The first row that matches counts. */
 const REASONS: readonly (readonly [RegExp, (endpoint: string, reason: string) => Advice])[] = [
   [
-    /connection refused|dial unix .*no such file/,
+    /connection refused|connect: no such file/,
     (endpoint) => [
       `Nothing listens at ${endpoint}.`,
       'If no server is running, start one with "quord" in another terminal.',
@@ -75,7 +75,7 @@ const REASONS: readonly (readonly [RegExp, (endpoint: string, reason: string) =>
     ],
   ],
   [
-    /remote error: tls: .*certificate/,
+    /remote error: tls: (\w+ )?certificate/,
     (endpoint) => [
       `${endpoint} demands a client certificate, and got none that it trusts.`,
       `Add ${CERTS}, or --cert FILE and --key FILE. The cluster's own authority must have signed it.`,
