@@ -1,5 +1,10 @@
 /** Turns etcd's text for a failed start into what happened, and what to do about it. */
-import { type Advice, nearestNames, suggestCommands } from "../../../common/command-line/index.ts";
+import {
+  type Advice,
+  nearestNames,
+  shellWord,
+  suggestCommands,
+} from "../../../common/command-line/index.ts";
 import { FLAG_GROUPS } from "../../../server/config/index.ts";
 
 /** The flags that were set, as far as they could be read. */
@@ -138,9 +143,9 @@ function clientFlags(url: string): string {
 }
 
 /** With a name of its own, a member derives `--initial-cluster` from its peer URL. */
-function secondServerFlags(clientPort: number): string {
+function secondServerFlags(clientPort: number, dataDir = `port${clientPort}.etcd`): string {
   const [name, peer] = [`port${clientPort}`, `http://localhost:${clientPort + 1}`];
-  return `--name ${name} --data-dir ${name}.etcd --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}`;
+  return `--name ${name} --data-dir ${shellWord(dataDir)} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}`;
 }
 
 function flagsLike(typed: string): string[] {
@@ -161,14 +166,14 @@ function describeFlag(name: string): string[] {
   return [`--${name}: ${flag.help}.`, ...(example ? [`For example: --${name}=${example}`] : [])];
 }
 
-function portInUse(port: string): string[] {
+function portInUse(port: string, given: GivenFlags): string[] {
   // The suggested ports must differ from the one that is taken.
   const client = port === "12379" || port === "12380" ? 22_379 : 12_379;
   return [
     `Another program uses port ${port}, probably a quord or an etcd that runs already.`,
     `Stop it (lsof -i :${port} names it), or start a separate server:`,
     `$ quord ${clientFlags(`http://localhost:${client}`)} \\`,
-    `$ ${secondServerFlags(client)}`,
+    `$ ${secondServerFlags(client, given.get("data-dir"))}`,
   ];
 }
 

@@ -114,6 +114,7 @@ test("a failure has a cause and a next step, and etcd's exit status", async (t) 
     [`${tls} --cert-file=none --key-file=empty`, 1, /Check the path of --cert-file/],
     [`${tls} --cert-file=empty --key-file=empty`, 1, /must be PEM files/],
     [taken.flags, 1, /--listen-peer-urls (\S+) --initial-advertise-peer-urls \1/],
+    [`${taken.flags} --data-dir=restored`, 1, /--data-dir restored --listen-peer-urls/],
     ["--port 7000", 2, /quord --listen-client-urls (\S+:7000) --advertise-client-urls \1/],
     ["--datadir=a", 2, /Did you mean --data-dir\?/],
     ["--log-level=loud", 2, /debug, info, warn/],

@@ -114,6 +114,7 @@ const WRONG_LINES: readonly (readonly [line: string, advice: RegExp])[] = [
   ["get a --recursive", /Write --prefix/],
   ["get a --endpoint=b", /--endpoints/],
   ["get a --command-timeout 5", /with its unit/],
+  ["put a b --expire 10m", /To let a key expire/],
   ["put a -5", /put -- <key> <value>/],
   ["del", /Usage: quordctl del/],
   ["lease grant 1m", /without a unit/],

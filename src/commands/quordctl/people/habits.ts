@@ -48,7 +48,11 @@ export const HABITS: Habits = [
   [/^(start|serve|server)$/, "The server is another program:", "$ quord"],
   [/^(log|logs)$/, "To list the changes of keys:", "$ quordctl history"],
   [/^(undo|revert)$/, ...ROLLBACK],
-  [/^(ttl|expire|setex)$/, "To let a key expire after 60 seconds:", `${PUT} --ttl 60`],
+  [
+    /^(ttl|expire|setex|put --(ex|expir[\w-]*))$/,
+    "To let a key expire after 60 seconds:",
+    `${PUT} --ttl 60`,
+  ],
   [/^(ui|web)$/, "To see the keys in a browser:", "$ quordctl console"],
   [/^catalog$/, "To list the services:", "$ quordctl service list"],
   [
