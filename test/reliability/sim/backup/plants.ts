@@ -54,7 +54,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     ["empty", "full"],
     plant(
       "backup-green-with-loss",
-      "health stays green until the snapshot that mends a loss is stored",
+      "health stays green until the snapshot that fixes a loss is stored",
       `${STEPS}/status.ts`,
       'if (verdict.kind === "lost") return',
       'if (verdict.kind === "lost") return undefined; if (false) return',
