@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { connect } from "../../src/client/sdk/index.ts";
 import { api, CODE, fail } from "../../src/wire/proto/index.ts";
 import { CannedServer, reply, runCtl } from "../../src/commands/quordctl/testkit.ts";
+import { startMember } from "../lib/processes.ts";
 
 for (const [{ code, message }, revocations] of [
   [fail("permissionDenied"), 1],
@@ -27,3 +28,13 @@ for (const [{ code, message }, revocations] of [
     assert.deepEqual([byCommand, revoked()], [revocations, revocations]);
   });
 }
+
+test("a put whose reply is too large for the client keeps its key", async (t) => {
+  const member = await startMember("quord");
+  t.after(() => member.kill());
+  const ctl = (line: string) => runCtl([...line.split(" "), `--endpoints=${member.endpoint}`]);
+  await ctl(`put k ${"x".repeat(2000)}`);
+  const { err } = await ctl("put k new --ttl=600 --prev-kv --max-recv-bytes=1000");
+  assert.match(err, /received message larger than max/);
+  assert.equal(String((await ctl("get k")).out), "k\nnew\n");
+});

@@ -29,8 +29,10 @@ const REJECTIONS: ReadonlySet<number> = new Set([
 
 /**
  * Whether a put was rejected, and has surely not happened. etcd may report a timeout as `Unknown`,
- * and the put that exceeds the quota may be applied although it fails.
+ * and the put that exceeds the quota may be applied although it fails. gRPC has one text for
+ * a request and for a reply that are too large to receive.
  */
 export function wasRejected({ code, message }: { code: number; message: string }): boolean {
-  return REJECTIONS.has(code) && message !== fail("noSpace").message;
+  const mayBeApplied = message === fail("noSpace").message || message.startsWith("grpc: received");
+  return REJECTIONS.has(code) && !mayBeApplied;
 }
