@@ -128,7 +128,8 @@ function unknownWord(word: string): Advice {
 }
 
 function addressAsUrl(line: string): string[] {
-  const [, host, hostPort] = /-(?:host|bind|addr|address)[ =]([\w.-]*)(?::(\d+))?/.exec(line) ?? [];
+  const [, host, hostPort] =
+    /-(?:host|bind|addr|address)[ =](?:\w+:\/\/)?([\w.-]*)(?::(\d+))?/.exec(line) ?? [];
   const port = Number(/-(?:p|port)[ =](\d+)/.exec(line)?.[1] ?? hostPort ?? 2379);
   return [
     "Give the address as a URL:",
@@ -169,11 +170,13 @@ function describeFlag(name: string): string[] {
 function portInUse(port: string, given: GivenFlags): string[] {
   // The suggested ports must differ from the one that is taken.
   const client = port === "12379" || port === "12380" ? 22_379 : 12_379;
+  // The command repeats no other flags, and would serve the user's data without those for TLS.
+  const isPlain = [...given.keys()].every((flag) => /^(name|data-dir)$|-urls$/.test(flag));
   return [
     `Another program uses port ${port}, probably a quord or an etcd that runs already.`,
     `Stop it (lsof -i :${port} names it), or start a separate server:`,
     `$ quord ${clientFlags(`http://localhost:${client}`)} \\`,
-    `$ ${secondServerFlags(client, given.get("data-dir"))}`,
+    `$ ${secondServerFlags(client, isPlain ? given.get("data-dir") : undefined)}`,
   ];
 }
 
