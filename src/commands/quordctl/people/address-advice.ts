@@ -5,6 +5,8 @@ const PORT = /^(-[pP]|--port)$/;
 
 /** The advice for a line that has failed because it names the server as redis-cli or psql do. */
 export function addressAdvice({ argv, message, unknownWord }: Failure): Advice | undefined {
+  // Beside a user's name, `-p` may give the password, as it does for mysql.
+  if (argv.includes("-p") && argv.some((word) => /^(-u|--user)/.test(word))) return undefined;
   const rest = argv.flatMap((word) => /^(--host|--port)=(.*)/.exec(word)?.slice(1) ?? word);
   const take = (flag: RegExp, value: RegExp): string | undefined => {
     const at = rest.findIndex((word, i) => flag.test(word) && value.test(rest[i + 1] ?? ""));

@@ -99,6 +99,7 @@ const WRONG_LINES: readonly (readonly [line: string, advice: RegExp])[] = [
   ["-h db -p 7000 get k", /quordctl --endpoints db:7000 get k\n/],
   ["get k --host=db", /quordctl --endpoints db:2379 get k\n/],
   ["user add ann:secret --port 7000", /--endpoints 127.0.0.1:7000 COMMAND/],
+  ["--user root -p 12345 get k", /^(?!.*12345)/s],
   ["get -p shop/", /Write --prefix/],
   ["undo k", /history k\n.*rollback k --to REVISION/],
   ["set k $(id)", /quordctl put k '\$\(id\)'\n/],
