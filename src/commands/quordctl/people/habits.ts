@@ -6,7 +6,7 @@ const GET = "$ quordctl get KEY";
 const DEL = "$ quordctl del KEY";
 
 export const ROLLBACK: readonly string[] = [
-  "Find the revision that has the value you want, and go back to it:",
+  "Find the revision that has the value you want, and go back to it (a folder needs --prefix):",
   "$ quordctl history {KEY}",
   "$ quordctl rollback {KEY} --to REVISION",
 ];
