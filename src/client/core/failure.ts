@@ -26,13 +26,13 @@ const REJECTIONS: ReadonlySet<number> = new Set([
   CODE.resourceExhausted,
   CODE.failedPrecondition,
 ]);
+/** A member's own refusal, or an unsent request. A proxy may use the same codes after the put. */
+const VERDICT = /^(etcdserver: |quord: |trying to send message larger)/;
 
 /**
  * Whether a put was rejected, and has surely not happened. etcd may report a timeout as `Unknown`,
- * and the put that exceeds the quota may be applied although it fails. gRPC has one text for
- * a request and for a reply that are too large to receive.
+ * and the put that exceeds the quota may be applied although it fails.
  */
 export function wasRejected({ code, message }: { code: number; message: string }): boolean {
-  const mayBeApplied = message === fail("noSpace").message || message.startsWith("grpc: received");
-  return REJECTIONS.has(code) && !mayBeApplied;
+  return REJECTIONS.has(code) && VERDICT.test(message) && message !== fail("noSpace").message;
 }
