@@ -18,17 +18,26 @@ export function condaProgram({ spec, folder, program }: CondaProgram): string | 
   const path = join(prefix, "bin", program);
   if (existsSync(path)) return path;
   spawnSync("micromamba", ["create", "-qy", "-p", prefix, "-c", "conda-forge", spec], {
-    stdio: "inherit",
+    // The standard output of the caller may be a result that a script reads.
+    stdio: ["ignore", process.stderr, process.stderr],
   });
   return existsSync(path) ? path : undefined;
 }
 
+const KUBERNETES = { spec: "kubernetes-server=1.34.3", folder: "kubernetes" };
+
 /** The path of kube-apiserver. Without it the command prints "skipped" and ends. */
 export function needKubeApiServer(): string {
-  const spec = "kubernetes-server=1.34.3";
   return (
     process.env["KUBE_APISERVER"] ??
-    condaProgram({ spec, folder: "kubernetes", program: "kube-apiserver" }) ??
+    condaProgram({ ...KUBERNETES, program: "kube-apiserver" }) ??
     skip("needs micromamba, or KUBE_APISERVER=PATH")
+  );
+}
+
+/** The path of kube-controller-manager. Without it the command prints "skipped" and ends. */
+export function needKubeControllerManager(): string {
+  return (
+    condaProgram({ ...KUBERNETES, program: "kube-controller-manager" }) ?? skip("needs micromamba")
   );
 }

@@ -14,6 +14,7 @@ export const SYSTEM_PROGRAMS = {
   haproxy: "haproxy",
   ip: "iproute2",
   javac: "default-jdk-headless",
+  jq: "jq",
   nft: "nftables",
   nginx: "nginx-light",
   prometheus: "prometheus",
