@@ -2,6 +2,7 @@
  * Builds what users run: one bundled file per command in dist/. Node runs the TypeScript sources as
  * they are, but the programs of bin/ run the last build. Tests and suites build when needed.
  */
+import { isAscii } from "node:buffer";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -145,6 +146,8 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
     copyFileSync(`${root}bin/quord`, `${root}bin/${name}`);
   const loader = `${root}dist/${name}.cjs`;
   const bundle = readFileSync(`${root}dist/${name}.main.cjs`);
+  if (!isAscii(bundle))
+    throw new Error(`${name} would take twice the memory: a regular expression in it is not ASCII`);
   const digest = createHash("sha256").update(bundle).digest("hex").slice(0, 16);
   const loaded = { name, start: name in BACKUP_COMMANDS ? `${toBackup(name)}\n${start}` : start };
   const text = name === "quord" ? serverLoader(loaded) : toolLoader({ ...loaded, digest });

@@ -6,7 +6,7 @@ const ENDING =
   /(?:password|passwd|passphrase|secret|token|credential|(?:api|access|private|secret)key)s?$/;
 const WORD = /^(?:pass|pwd?|creds|psk|dsn|keystore|kubeconfig|p12|pfx|pem)$/;
 /** Words for password, key and token. They count anywhere, since Chinese has no spaces. */
-const CHINESE = /密码|口令|密钥|秘钥|私钥|令牌/;
+const CHINESE = ["密码", "口令", "密钥", "秘钥", "私钥", "令牌"];
 /** An import turns the nested field `tls.key` of a file into such a path. */
 const NESTED_KEY = /(?:api|tls|ssl|ssh|jwt|private|signing|encryption)\/key$/i;
 
@@ -29,7 +29,7 @@ function wordsOf(part: string): string[] {
 function isSecretWord(word: string, at: number): boolean {
   // In a store of keys, the word "key" alone says nothing. `STRIPE_KEY` and `tls.key` do.
   if (word === "key" || word === "keys") return at > 0;
-  return ENDING.test(word) || WORD.test(word) || CHINESE.test(word);
+  return ENDING.test(word) || WORD.test(word) || CHINESE.some((part) => word.includes(part));
 }
 
 const PASSWORD_IN_URL = /:\/\/[^\s/:"]*:[^\s/@"]+@/;
