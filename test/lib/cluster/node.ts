@@ -35,6 +35,8 @@ const LOG_TAIL_CHARS = 64_000;
 export interface NodeOptions {
   readonly name: string;
   readonly flags: readonly string[];
+  /** Additional variables for the node's processes. */
+  readonly env?: NodeJS.ProcessEnv | undefined;
   /** A second URL for clients, with TLS. `flags` name the certificates. */
   readonly secureUrl?: string | undefined;
   /** The host name in the node's peer URL. The default is its address. */
@@ -152,7 +154,7 @@ export class ClusterNode {
     ];
     const child = spawn(command!, args, {
       stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, ETCD_LOG_LEVEL: process.env["ETCD_LOG_LEVEL"] ?? "warn" },
+      env: { ETCD_LOG_LEVEL: "warn", ...process.env, ...this.#options.env },
     });
     endWithUs(child);
     const keep = (chunk: Buffer) => (this.#log = (this.#log + chunk).slice(-LOG_TAIL_CHARS));
