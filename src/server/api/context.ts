@@ -1,6 +1,12 @@
 import { Arena, type SliceResult, type Slices, spareMemory } from "../../common/base/index.ts";
 import type { Caller } from "../../wire/grpc/index.ts";
-import { encodeMessage, fail, type Init, type Schema } from "../../wire/proto/index.ts";
+import {
+  encodeMessage,
+  fail,
+  type Identity,
+  type Init,
+  type Schema,
+} from "../../wire/proto/index.ts";
 import { PermissionCheck, Replies, type State } from "../../state/apply/index.ts";
 import type { BasicLogger, Member } from "../../consensus/member/index.ts";
 import type { Authorizer } from "./access/authorizer.ts";
@@ -134,26 +140,6 @@ export class HandlerContext {
   }
 
   /**
-   * Refuses a request whose cost exceeds the quota, and returns whether it did. The client gets the
-   * refusal after the alarm is raised, so that it finds the alarm when it looks.
-   */
-  refuseForQuota(cost: number, call: UnaryCall): boolean {
-    if (this.state.quota.hasSpace(cost)) return false;
-    const { quotaAlarm } = this.member;
-    this.member.spawn(quotaAlarm.raise().then(() => call.fail(fail("noSpace"))));
-    return true;
-  }
-
-  /**
-   * Proposes a request. While memory is scarce it fails the call with "too many requests" instead,
-   * because a proposal stays in memory until it is applied.
-   */
-  propose(field: number, request: Uint8Array, call: UnaryCall, waiter: TracedWaiter = call): void {
-    if (this.memory.admits(request.length)) this.proposeAs(call.caller, field, request, waiter);
-    else waiter.fail(fail("tooManyRequests"));
-  }
-
-  /**
    * A copy of a request that has to wait, since the request's own buffer is reused. Give the copy
    * to `spareMemory` once it is proposed.
    */
@@ -167,7 +153,16 @@ export class HandlerContext {
 
   /** Proposes a request in the name of the caller. `apply` checks the caller's permissions. */
   proposeAs(caller: Caller, field: number, request: Uint8Array, waiter: TracedWaiter): void {
-    const identity = this.authorizer.identify(caller);
+    this.propose(this.authorizer.identify(caller), field, request, waiter);
+  }
+
+  /** Like `proposeAs`, for a caller that has been identified. */
+  propose(
+    identity: Identity | undefined,
+    field: number,
+    request: Uint8Array,
+    waiter: TracedWaiter,
+  ): void {
     if (identity === undefined) return waiter.fail(fail("invalidAuthToken"));
     const { span } = waiter;
     this.member.propose(field, request, span ? notingResult(span, waiter) : waiter, identity);

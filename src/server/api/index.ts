@@ -1,7 +1,7 @@
 /**
  * The API of etcd. `methods.ts` lists all methods; `dispatcher.ts` takes a call to its handler;
  * `handlers/` has a file for each gRPC service; `access/` finds out which user calls;
- * `policies/` checks writes before the log, beginning in `guard.ts`;
+ * `admission/` checks writes before the log, and then asks `policies/guard.ts`;
  * `audit/` makes the audit lines;
  * `insight/` keeps the counts and times that quordctl shows; `api-server.ts` puts the parts together.
  */

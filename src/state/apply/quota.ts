@@ -17,8 +17,8 @@ export const LEASE_COST = 64;
 const KEY_VALUE_OVERHEAD = 256;
 
 /**
- * Tells whether a request fits into the quota of the page file. If not, `refuseForQuota` in
- * `api/context.ts` refuses the request, and `member/storage/quota-alarm.ts` raises the alarm.
+ * Tells whether a request fits into the quota of the page file. If not, `api/admission`
+ * refuses the request, and `member/storage/quota-alarm.ts` raises the alarm.
  */
 export class Quota {
   readonly #db: Pick<Db, "sizeInPages" | "pageSize">;

@@ -44,6 +44,13 @@ export class Reader {
     this.end = end;
   }
 
+  /** Begins to read another message. */
+  reset(bytes: Uint8Array): void {
+    this.bytes = bytes;
+    this.at = 0;
+    this.end = bytes.length;
+  }
+
   next(): boolean {
     if (this.at >= this.end) return false;
     const first = this.bytes[this.at]!;

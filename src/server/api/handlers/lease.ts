@@ -12,10 +12,12 @@ import {
   VARINT,
   Writer,
 } from "../../../wire/proto/index.ts";
-import { LEASE_COST, type PermissionCheck } from "../../../state/apply/index.ts";
+import type { PermissionCheck } from "../../../state/apply/index.ts";
 import type { Lease, Lessor } from "../../../state/lease/index.ts";
 import { BATCH_RENEWALS_MAX } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
+import { submit } from "../admission/admission.ts";
+import { ofGrant } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
 
 /** A mask that clears the top bit. A request id becomes a lease id with it, and so is positive. */
@@ -23,12 +25,10 @@ const POSITIVE = 0x7fff_ffff_ffff_ffffn;
 
 export function grant(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const request = decodeMessage(api.LeaseGrantRequest, bytes);
-  if (context.refuseForQuota(LEASE_COST, call)) return;
   const { TTL } = request;
   const ID = request.ID || context.member.nextId() & POSITIVE;
-  call.span &&= call.span.child("lease_grant", { id: ID, ttl: TTL });
   const withId = ID === request.ID ? bytes : encodeMessage(api.LeaseGrantRequest, { TTL, ID });
-  context.propose(REQUEST.leaseGrant, withId, call);
+  submit(context, ofGrant(context, { TTL, ID }, withId, call));
 }
 
 export function revoke(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {

@@ -2,17 +2,16 @@ import { concatBytes, SliceBudget, type Slices } from "../../../common/base/inde
 import {
   api,
   decodeMessage,
-  decodeTxnRequest,
   encodeMessage,
   type ErrorName,
   fail,
   Reader,
-  REQUEST,
-  type TxnRequest,
   VARINT,
 } from "../../../wire/proto/index.ts";
-import { costOfPut, RollbackPlan } from "../../../state/apply/index.ts";
+import { RollbackPlan } from "../../../state/apply/index.ts";
 import type { ProposalWaiter } from "../../../consensus/member/index.ts";
+import { submit } from "../admission/admission.ts";
+import { ofTxn, type TxnWrite } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
 import type { UnaryCall } from "../unary-call.ts";
@@ -26,15 +25,8 @@ interface Prepared {
   /** The encoded reply, without its header and revision. */
   readonly outcome: Uint8Array;
   readonly seen: number;
-  /**
-   * The transaction, and the bytes that it counts against the quota. Undefined for a dry
-   * run, and if there is nothing to write.
-   */
-  readonly txn?: {
-    readonly bytes: Uint8Array;
-    readonly cost: number;
-    readonly decoded: TxnRequest;
-  };
+  /** Undefined for a dry run, and if there is nothing to write. */
+  readonly txn?: TxnWrite;
 }
 
 /** Plans a rollback from this member's store, and proposes it as a txn of the caller. */
@@ -52,10 +44,12 @@ export function rollback(context: HandlerContext, bytes: Uint8Array, call: Unary
 }
 
 function* prepare(
-  { state, authorizer, revision }: HandlerContext,
+  context: HandlerContext,
   { key, rangeEnd, toRevision: to, seenRevision, dryRun }: api.RollbackRequest,
-  { caller }: UnaryCall,
+  call: UnaryCall,
 ): Slices<Prepared | ErrorName> {
+  const { state, authorizer, revision } = context;
+  const { caller } = call;
   const rights = authorizer.rightsOf(caller);
   const denial = rights.refusalToRead(key, rangeEnd) ?? authorizer.refusalOfRevision(caller);
   if (denial !== undefined) return denial;
@@ -67,32 +61,21 @@ function* prepare(
   const outcome = yield* plan.encodeOutcome();
   if (dryRun || plan.writes.length === 0) return { outcome, seen };
   const budget = new SliceBudget();
-  let cost = 0;
   for (const write of plan.writes) {
     // `apply` makes the binding check. This early one keeps a user who may only read from putting
     // megabytes into the log.
     const refusalToWrite = rights.refusalToWrite(write.key);
     if (refusalToWrite !== undefined) return refusalToWrite;
-    if (write.kind !== "deleted") cost += costOfPut(write);
     budget.spend(KEY_NANOSECONDS);
     if (budget.isSpent()) yield;
   }
-  const bytes = yield* plan.encode();
-  return {
-    outcome,
-    seen,
-    txn: { bytes, cost, decoded: yield* decodeTxnRequest(new Reader(bytes)) },
-  };
+  return { outcome, seen, txn: yield* ofTxn(context, yield* plan.encode(), call, "rollback") };
 }
 
 function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call: UnaryCall): void {
   const reply = (header: api.ResponseHeader, revision: number): void =>
     call.reply(concatBytes([encodeMessage(api.RollbackResponse, { header, revision }), outcome]));
   if (txn === undefined) return reply(context.header(seen), 0);
-  if (context.refuseForQuota(txn.cost, call)) return;
-  if (!context.memory.admits(txn.bytes.length)) return call.fail(fail("tooManyRequests"));
-  const identity = context.authorizer.identify(call.caller);
-  if (identity === undefined) return call.fail(fail("invalidAuthToken"));
   const waiter: ProposalWaiter = {
     isOwnRequest: true,
     fail: (failure) => call.fail(failure),
@@ -105,15 +88,7 @@ function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call
       else reply(header, header.revision);
     },
   };
-  const { ROLLBACK: cause } = api.CAUSE;
-  context.guard.admit({
-    operation: { kind: "txn", txn: txn.decoded },
-    bytes: txn.bytes.length,
-    call,
-    waiter,
-    propose: (admitted) =>
-      context.member.propose(REQUEST.txn, txn.bytes, admitted, { ...identity, cause }),
-  });
+  submit(context, txn, waiter);
 }
 
 /**

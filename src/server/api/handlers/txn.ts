@@ -1,27 +1,23 @@
-import { type Slices, spareMemory } from "../../../common/base/index.ts";
+import type { Slices } from "../../../common/base/index.ts";
 import {
   api,
   decodeForLog,
-  decodeTxnRequest,
   type ErrorName,
   fail,
-  Reader,
-  REQUEST,
   type TxnRequest,
   txnText,
 } from "../../../wire/proto/index.ts";
 import {
   type Applied,
-  checkTxn,
-  costOfTxn,
   isReadOnly,
   isSerializable,
   Transaction,
   TxnReply,
 } from "../../../state/apply/index.ts";
 import { errorText, OPERATION } from "../../../consensus/member/index.ts";
+import { submit } from "../admission/admission.ts";
+import { ofTxn, type TxnWrite } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
-import { deletesFit } from "../load/mass-deletes.ts";
 import { shedding } from "../load/shedding.ts";
 import { malformed } from "../malformed.ts";
 import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
@@ -31,8 +27,8 @@ import type { UnaryCall } from "../unary-call.ts";
 /** Transactions that write go through the log; the others read the store as a Range does. */
 export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
   const kept = context.keep(request);
-  const proceed = (decoded: TxnRequest | undefined): void => {
-    if (decoded !== undefined) route(context, kept, decoded, call);
+  const proceed = (write: TxnWrite | undefined): void => {
+    if (write !== undefined) route(context, write);
   };
   const step = checked(context, kept, call).next();
   if (step.done === true) return proceed(step.value);
@@ -40,54 +36,35 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
   // of the request wait in memory.
   const checking = context.longChecks.add(kept.length, async () => {
     if (!call.isOpen) return;
-    const decoded = await context.member.slicer.run(checked(context, kept, call));
-    if (call.isOpen) proceed(decoded);
+    const write = await context.member.slicer.run(checked(context, kept, call));
+    if (call.isOpen) proceed(write);
   });
   if (checking === undefined) call.fail(fail("tooManyRequests"));
   else context.member.spawn(checking);
 }
 
-/**
- * Decodes and checks a request. If the request is refused, fails the call and returns undefined.
- */
+/** If the request cannot be decoded, fails the call and returns undefined. */
 function* checked(
   context: HandlerContext,
   request: Uint8Array,
   call: UnaryCall,
-): Slices<TxnRequest | undefined> {
+): Slices<TxnWrite | undefined> {
   try {
-    const decoded = yield* decodeTxnRequest(new Reader(request));
-    if (context.refuseForQuota(yield* costOfTxn(decoded), call)) return undefined;
-    const refusal = yield* checkTxn(decoded, context.limits.txnOpsMax);
-    if (refusal !== undefined) call.fail(fail(refusal));
-    else if (!context.memory.hasHardLimit || (yield* deletesFit(context, decoded, call.caller)))
-      return decoded;
-    else call.fail(fail("deleteTooLarge"));
+    return yield* ofTxn(context, request, call);
   } catch (error) {
     call.fail(malformed(error));
+    return undefined;
   }
-  return undefined;
 }
 
-function route(
-  context: HandlerContext,
-  request: Uint8Array,
-  decoded: TxnRequest,
-  call: UnaryCall,
-): void {
-  call.span &&= txnSpan(call.span, decoded);
+function route(context: HandlerContext, write: TxnWrite): void {
+  const { txn: decoded, request, call, flaw } = write;
   if (!isReadOnly(decoded)) {
-    context.activity.readByTxn(decoded, 0);
-    return context.guard.admit({
-      operation: { kind: "txn", txn: decoded },
-      bytes: request.length,
-      call,
-      propose: (waiter) => {
-        context.propose(REQUEST.txn, request, call, waiter);
-        spareMemory.give(request);
-      },
-    });
+    if (flaw === undefined) context.activity.readByTxn(decoded, 0);
+    return submit(context, write);
   }
+  if (flaw !== undefined) return call.fail(fail(flaw));
+  call.span &&= txnSpan(call.span, decoded);
   const arrived = context.member.now();
   const read = () =>
     context.member.spawn(readTxn(context, decoded, { bytes: request, arrived }, call));

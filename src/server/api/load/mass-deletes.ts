@@ -25,21 +25,24 @@ const COUNT_NANOSECONDS = 2000;
 
 type Count = (request: DeleteRangeRequest) => number;
 
-export function deleteFits(
+/** The keys that the request would delete; 0 without a hard limit, where any number fits. */
+export function deletedByRange(
   context: HandlerContext,
   request: DeleteRangeRequest,
   caller: Caller,
-): boolean {
-  return !context.memory.hasHardLimit || fits(context, counter(context, caller)(request));
+): number {
+  return context.memory.hasHardLimit ? counter(context, caller)(request) : 0;
 }
 
-export function* deletesFit(
+/** Like `deletedByRange`. */
+export function* deletedByTxn(
   context: HandlerContext,
   request: TxnRequest,
   caller: Caller,
-): Slices<boolean> {
+): Slices<number> {
+  if (!context.memory.hasHardLimit) return 0;
   const count = yield* countDeleted(request, counter(context, caller), new SliceBudget());
-  return fits(context, Math.min(count, context.state.store.keyCount));
+  return Math.min(count, context.state.store.keyCount);
 }
 
 /**
@@ -54,7 +57,7 @@ function counter(context: HandlerContext, caller: Caller): Count {
       : 0;
 }
 
-function fits({ memory, state }: HandlerContext, count: number): boolean {
+export function deletionFits({ memory, state }: HandlerContext, count: number): boolean {
   if (count <= FEW_KEYS) return true;
   return memory.survives(count * (TOMBSTONE_BYTES + KEY_COPIES * state.store.meanKeyBytes));
 }

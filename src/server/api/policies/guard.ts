@@ -13,6 +13,7 @@ import {
 import { type Failure, fail, type PutRequest, type RequestOp } from "../../../wire/proto/index.ts";
 import type { Applied } from "../../../state/apply/index.ts";
 import type { Outcome } from "../../../consensus/member/index.ts";
+import type { KeyWrite } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
 import type { SchemaChecks, SchemaStep } from "../schemas/schema-checks.ts";
 import type { TracedWaiter } from "../stats/spans.ts";
@@ -36,8 +37,8 @@ export interface Write {
   /** The length of the encoded request. */
   readonly bytes: number;
   readonly call: UnaryCall;
-  /** Gets the result of the proposal. The default is `call`. */
-  readonly waiter?: TracedWaiter;
+  /** Gets the result of the proposal. */
+  readonly waiter: TracedWaiter;
   /** Proposes the request, and sees to it that the waiter gets a result. */
   readonly propose: (waiter: TracedWaiter) => void;
 }
@@ -60,21 +61,23 @@ export class PolicyGuard {
   }
 
   /**
-   * The waiter with which a put may be proposed at once; undefined if it must go through `admit`.
+   * The waiter with which a write may be proposed at once; undefined if it must go through `admit`.
    * A put passes here if it would fit even as a new key with the largest record. That takes no look
    * at the index or at the caller's rights, which would cost a small put a third more CPU time.
    */
-  pass({ key, value, ignoreValue }: PutRequest, call: UnaryCall): TracedWaiter | undefined {
+  pass(write: KeyWrite, waiter: TracedWaiter): TracedWaiter | undefined {
     const { policies } = this.#context;
+    if (write.kind === "txn") return undefined;
+    if (write.kind === "delete") return policies.size === 0 ? waiter : undefined;
+    const { key, value, ignoreValue } = write.put;
     if (isPolicyKey(key)) return undefined;
-    if (policies.size === 0) return call;
+    if (policies.size === 0) return waiter;
     const covering = policies.covering(key);
     const bytes = key.length + value.length + RECORD_OVERHEAD_MAX;
     const most = { keys: 1, bytes, deleted: 0, growth: 1, keepsValue: false };
     for (const enforced of covering) {
       if (ignoreValue || !this.#passesAtOnce(enforced, most)) return undefined;
     }
-    let waiter: TracedWaiter = call;
     for (const { meter } of covering) waiter = new Reservation(waiter, meter, most, this.#queues);
     return waiter;
   }
@@ -155,7 +158,7 @@ export class PolicyGuard {
       if (isBlocked || (isBehindOthers && needsRoom(policy, demand))) blocking = enforced;
     }
     if (blocking !== undefined) return this.#hold(write, blocking, demands.get(blocking)!);
-    let waiter = write.waiter ?? write.call;
+    let { waiter } = write;
     for (const [enforced, demand] of demands) {
       const { policy, meter } = enforced;
       const violation = policy.mode === "warn" && violationOf(policy, meter.used, demand);

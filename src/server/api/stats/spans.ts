@@ -5,7 +5,6 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { Attributes, Span } from "../../../wire/grpc/index.ts";
 import {
-  type DeleteRangeRequest,
   isOpenEnd,
   type RangeRequest,
   type RequestOp,
@@ -14,6 +13,7 @@ import {
 } from "../../../wire/proto/index.ts";
 import { isReadOnly } from "../../../state/apply/index.ts";
 import type { ProposalWaiter } from "../../../consensus/member/index.ts";
+import type { Write } from "../admission/write.ts";
 
 export function rangeSpan(parent: Span, request: RangeRequest): Span {
   return parent.child("range", { ...ofRange(request), keys_only: request.keysOnly });
@@ -27,8 +27,20 @@ function ofRange({ key, rangeEnd, revision, limit, countOnly }: RangeRequest): A
   return { range_begin: key, range_end: rangeEnd, rev: revision, limit, count_only: countOnly };
 }
 
-export function deleteSpan(parent: Span, { key, rangeEnd }: DeleteRangeRequest): Span {
-  return parent.child("delete_range", { range_begin: key, range_end: rangeEnd });
+/** A rollback has no span of its own. */
+export function writeSpan(parent: Span, write: Write): Span {
+  switch (write.kind) {
+    case "put":
+      return parent.child("put", { key: write.put.key });
+    case "delete": {
+      const { key, rangeEnd } = write.delete;
+      return parent.child("delete_range", { range_begin: key, range_end: rangeEnd });
+    }
+    case "txn":
+      return write.isRollback ? parent : txnSpan(parent, write.txn);
+    case "grant":
+      return parent.child("lease_grant", { id: write.grant.ID, ttl: write.grant.TTL });
+  }
 }
 
 export function txnSpan(parent: Span, request: TxnRequest): Span {

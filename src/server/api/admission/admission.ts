@@ -1,0 +1,69 @@
+/** The way of every put, delete, txn, rollback and grant into the log: checks, policies, proposal. */
+import { spareMemory } from "../../../common/base/index.ts";
+import { api, type Failure, type Identity, REQUEST } from "../../../wire/proto/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { type TracedWaiter, writeSpan } from "../stats/spans.ts";
+import { firstRefusal, OVER_QUOTA } from "./checks.ts";
+import { type KeyWrite, ofDelete, ofPut, type Write } from "./write.ts";
+
+const FIELDS = {
+  put: REQUEST.put,
+  delete: REQUEST.deleteRange,
+  txn: REQUEST.txn,
+  grant: REQUEST.leaseGrant,
+} as const;
+
+/**
+ * Proposes the write, now or later, or fails its call. `waiter` gets the result of the proposal.
+ * The caller must not use the bytes of the request afterwards.
+ */
+export function submit(
+  context: HandlerContext,
+  write: Write,
+  waiter: TracedWaiter = write.call,
+): void {
+  const refusal = firstRefusal(write, context);
+  if (refusal !== undefined) return refuse(context, write, refusal);
+  write.call.span &&= writeSpan(write.call.span, write);
+  if (write.kind === "grant") return propose(context, write, write.identity, waiter);
+  const passed = context.guard.pass(write, waiter);
+  if (passed !== undefined) propose(context, write, write.identity, passed);
+  else submitUnderPolicies(context, kept(context, write), waiter);
+}
+
+function refuse({ member }: HandlerContext, { call }: Write, refusal: Failure): void {
+  if (refusal !== OVER_QUOTA) return call.fail(refusal);
+  // The alarm comes first, so that the client finds it when it looks.
+  member.spawn(member.quotaAlarm.raise().then(() => call.fail(refusal)));
+}
+
+/** The same write in bytes that outlive the handler. A txn has such bytes already. */
+function kept(context: HandlerContext, write: KeyWrite): KeyWrite {
+  if (write.kind === "txn") return write;
+  const describe = write.kind === "put" ? ofPut : ofDelete;
+  return describe(context, context.keep(write.request), write.call);
+}
+
+function submitUnderPolicies(context: HandlerContext, write: KeyWrite, waiter: TracedWaiter): void {
+  const { call, request } = write;
+  context.guard.admit({
+    operation: write,
+    bytes: request.length,
+    call,
+    waiter,
+    // The token may have been revoked while the write waited.
+    propose: (passed) => propose(context, write, context.authorizer.identify(call.caller), passed),
+  });
+}
+
+function propose(
+  context: HandlerContext,
+  write: Write,
+  identity: Identity | undefined,
+  waiter: TracedWaiter,
+): void {
+  const isRollback = write.kind === "txn" && write.isRollback;
+  const author = identity && isRollback ? { ...identity, cause: api.CAUSE.ROLLBACK } : identity;
+  context.propose(author, FIELDS[write.kind], write.request, waiter);
+  spareMemory.give(write.request);
+}

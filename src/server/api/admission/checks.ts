@@ -1,0 +1,49 @@
+import { type Failure, fail } from "../../../wire/proto/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { deletionFits } from "../load/mass-deletes.ts";
+import type { Write } from "./write.ts";
+
+/** Returns the refusal of a write, if it has one. Previews ask too, so a check records nothing. */
+type Check = (write: Write, context: HandlerContext) => Failure | undefined;
+
+/**
+ * What every write must pass. etcd has the checks of quota, form and identity, in this order. The
+ * policies come after the list, because a write may have to wait for them.
+ */
+const CHECKS: readonly Check[] = [quota, form, massDelete, memory, identity];
+
+/** The one refusal that raises the alarm NOSPACE. */
+export const OVER_QUOTA: Failure = { ...fail("noSpace") };
+
+export function firstRefusal(write: Write, context: HandlerContext): Failure | undefined {
+  for (const check of CHECKS) {
+    const refusal = check(write, context);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}
+
+function quota({ cost }: Write, { state }: HandlerContext): Failure | undefined {
+  return state.quota.hasSpace(cost) ? undefined : OVER_QUOTA;
+}
+
+function form({ flaw }: Write): Failure | undefined {
+  return flaw && fail(flaw);
+}
+
+function massDelete({ deleted }: Write, context: HandlerContext): Failure | undefined {
+  return deletionFits(context, deleted) ? undefined : fail("deleteTooLarge");
+}
+
+/**
+ * A proposal stays in memory until it is applied. A delete passes anyway, because the next
+ * compaction removes the deleted keys from memory.
+ */
+function memory({ kind, request }: Write, context: HandlerContext): Failure | undefined {
+  const fits = kind === "delete" || context.memory.admits(request.length);
+  return fits ? undefined : fail("tooManyRequests");
+}
+
+function identity(write: Write): Failure | undefined {
+  return write.identity === undefined ? fail("invalidAuthToken") : undefined;
+}
