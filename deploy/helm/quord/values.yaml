@@ -9,7 +9,7 @@ members: 0
 # registry of yours and name that here.
 image:
   repository: quord
-  # By default the chart's version of quord, such as v0.5.0.
+  # By default the chart's version of quord, such as v0.7.0.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
