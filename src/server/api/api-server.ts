@@ -10,6 +10,7 @@ import { HandlerContext, type Limits, type MemoryPort } from "./context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
 import { gatherPendingWatchers, WatchService } from "./handlers/watch.ts";
+import { Holders } from "./holders/holders.ts";
 import { Activity } from "./insight/activity.ts";
 import { ClientCounter } from "./insight/client-traffic.ts";
 import { METHODS } from "./methods.ts";
@@ -70,6 +71,7 @@ export class ApiServer {
   constructor(options: ApiServerOptions) {
     const { member, memory, credentials, logger, electionMs } = options;
     const authorizer = new Authorizer(member, credentials, logger);
+    const holders = new Holders(member, authorizer);
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
     this.hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(this.hub, member));
     const watches = new WatchService({
@@ -92,6 +94,7 @@ export class ApiServer {
       logins: new Logins(member, credentials, logger),
       watches,
       activity,
+      holders,
       serviceNames: SERVICE_NAMES,
     });
     this.audit = options.audit;

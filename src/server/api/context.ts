@@ -14,6 +14,7 @@ import type { Logins } from "./access/logins.ts";
 import { RecipeCalls } from "./concurrency/recipe-calls.ts";
 import { Health } from "./handlers/health.ts";
 import type { WatchService } from "./handlers/watch.ts";
+import type { Holders } from "./holders/holders.ts";
 import type { Activity } from "./insight/activity.ts";
 import { ClientSlots } from "./load/client-slots.ts";
 import { LongChecks } from "./load/long-checks.ts";
@@ -58,6 +59,7 @@ export interface ContextOptions {
   readonly logins: Logins;
   readonly watches: WatchService;
   readonly activity: Activity;
+  readonly holders: Holders;
   readonly limits: Limits;
   readonly memory: MemoryPort;
   readonly logger: BasicLogger;
@@ -84,6 +86,7 @@ export class HandlerContext {
   readonly directoryId: ContextOptions["directoryId"];
   readonly health: Health;
   readonly activity: Activity;
+  readonly holders: Holders;
   readonly serviceNames: readonly string[];
   readonly policies: PolicySet;
   readonly guard: PolicyGuard;
@@ -107,6 +110,7 @@ export class HandlerContext {
     this.limits = options.limits;
     this.watches = options.watches;
     this.activity = options.activity;
+    this.holders = options.holders;
     this.memory = options.memory;
     this.logger = options.logger;
     this.timeText = options.timeText;

@@ -42,7 +42,7 @@ test("a learner serves its status, activity, peers and policies, serializable ra
     const call = new FakeCall(path);
     dispatcher.serve(call);
     if (/\/(Snapshot|Activity)$/.test(path)) assert.equal(call.ended, undefined);
-    else if (path === RANGE || /(Maintenance\/Status|Peers|Policies\/List)$/.test(path)) {
+    else if (path === RANGE || /(Maintenance\/Status|Peers|Holders|Policies\/List)$/.test(path)) {
       assert.equal(call.ended, undefined);
     } else assert.equal(call.ended, REFUSED, `${kind} ${path}`);
   }

@@ -48,6 +48,7 @@ const ACCESS: Record<string, [answers: string[], requests: Record<string, object
       Times: {},
       RevisionAges: {},
       Peers: {},
+      Holders: {},
       "Policies/List": {},
     },
   ],
@@ -205,7 +206,7 @@ clusterTest(
 );
 
 serverTest("a malformed request ends only its call", async ({ leader }) => {
-  const unread = /\/(Peers|RevisionAges)$|Policies\/List$/;
+  const unread = /\/(Peers|Holders|RevisionAges)$|Policies\/List$/;
   for (const method of ALL.filter(({ path }) => METHODS.has(path) && !unread.test(path))) {
     const call = leader.open(method);
     call.onMessage(Uint8Array.of(0x0a, 0x7f), call);

@@ -173,6 +173,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
     "/quordpb.Insight/Peers": { ...unary("user", cluster.peers), learner: () => true },
     "/quordpb.Insight/Usage": unary("keys", insight.usage),
+    "/quordpb.Insight/Holders": { ...unary("user", insight.holders), learner: () => true },
 
     "/quordpb.Policies/List": { ...unary("user", policies.list), learner: () => true },
     "/quordpb.Policies/Check": unary("keys", schemas.check),

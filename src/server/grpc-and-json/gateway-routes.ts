@@ -72,6 +72,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
     "/v3/quord/ages": RPC.Insight.RevisionAges,
     "/v3/quord/peers": RPC.Insight.Peers,
     "/v3/quord/usage": RPC.Insight.Usage,
+    "/v3/quord/holders": RPC.Insight.Holders,
     "/v3/quord/policies/list": RPC.Policies.List,
     "/v3/quord/policies/check": RPC.Policies.Check,
     "/v3/quord/policies/try": RPC.Policies.Try,

@@ -69,6 +69,16 @@ export class AuthStore {
     return (this.users.digest.value - this.roles.digest.value + Number(this.isEnabled)) >>> 0;
   }
 
+  /** Whether authentication is on, and two or more users lack the role root. */
+  get isShared(): boolean {
+    if (!this.isEnabled) return false;
+    let count = 0;
+    for (const { roles } of this.users.all()) {
+      if (!roles.includes(ROOT) && ++count === 2) return true;
+    }
+    return false;
+  }
+
   /** The identity with which a member revokes expired leases. */
   get ownIdentity(): Identity {
     return { user: ROOT, authRevision: this.revision };

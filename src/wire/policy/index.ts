@@ -1,7 +1,16 @@
 /**
  * What members and clients both know of policies. A policy says what one prefix may hold, and is an
  * ordinary key. `policy.ts` has its format, and `refusals.ts` the errors that a policy causes.
+ * `holders.ts` has the terms of shares, which need no policy.
  */
+export {
+  amountText,
+  type Holder,
+  holderText,
+  type Resource,
+  RESOURCES,
+  shareExceeded,
+} from "./holders.ts";
 export {
   encodePolicy,
   isPolicyKey,

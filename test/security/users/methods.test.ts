@@ -68,6 +68,7 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   Activity: [ROOT, { durationMs: 1 }],
   RevisionAges: [USER, {}],
   Peers: [USER, {}],
+  Holders: [USER, {}],
   Usage: [KEYS, { prefix: bytes("own/") }],
   "Policies/List": [[EMPTY, BAD_TOKEN, OLD, OK, OK], {}],
   "Policies/Check": [KEYS, { key }],

@@ -83,6 +83,7 @@ export const insight = {
   revisionAges: unary(RPC.Insight.RevisionAges, "repeatable"),
   peers: unary(RPC.Insight.Peers, "repeatable"),
   usage: unary(RPC.Insight.Usage, "repeatable"),
+  holders: unary(RPC.Insight.Holders, "repeatable"),
 } as const;
 
 /** Calls of quord's service Policies. A member that enforces none answers `unimplemented`. */

@@ -59,3 +59,11 @@ export function usage(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
     context.run(call, counting, reply, "runInBackground");
   });
 }
+
+/** Lists the largest holders of each resource, as far as the caller may know them. */
+export function holders(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
+  call.whenCapacity(() => {
+    const resources = context.holders.report(call.caller);
+    context.reply(call, api.HoldersResponse, { header: context.header(), resources });
+  });
+}

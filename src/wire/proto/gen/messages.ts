@@ -1621,6 +1621,42 @@ export const UsageResponse: Schema<UsageResponse> = message("quordpb.UsageRespon
   total: one(3, PrefixUsage),
 });
 
+export type HoldersRequest = {};
+export const HoldersRequest: Schema<HoldersRequest> = message("quordpb.HoldersRequest", {});
+
+export type Holding = {
+  holder: string;
+  amount: number;
+  refusals: number;
+};
+export const Holding: Schema<Holding> = message("quordpb.Holding", {
+  holder: string(1),
+  amount: uint64(2),
+  refusals: uint64(3),
+});
+
+export type ResourceUse = {
+  name: string;
+  used: number;
+  limit: number;
+  holdings: Holding[];
+};
+export const ResourceUse: Schema<ResourceUse> = message("quordpb.ResourceUse", {
+  name: string(1),
+  used: uint64(2),
+  limit: uint64(3),
+  holdings: many(one(4, Holding)),
+});
+
+export type HoldersResponse = {
+  header: ResponseHeader | undefined;
+  resources: ResourceUse[];
+};
+export const HoldersResponse: Schema<HoldersResponse> = message("quordpb.HoldersResponse", {
+  header: one(1, ResponseHeader),
+  resources: many(one(2, ResourceUse)),
+});
+
 export type PolicyListRequest = {};
 export const PolicyListRequest: Schema<PolicyListRequest> = message("quordpb.PolicyListRequest", {});
 

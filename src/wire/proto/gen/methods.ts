@@ -362,6 +362,12 @@ export const RPC = {
       request: api.UsageRequest,
       response: api.UsageResponse,
     },
+    Holders: {
+      path: "/quordpb.Insight/Holders",
+      type: "unary",
+      request: api.HoldersRequest,
+      response: api.HoldersResponse,
+    },
   },
   Policies: {
     List: {

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file quordpb/insight.proto.
  */
 export const file_quordpb_insight: GenFile = /*@__PURE__*/
-  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIp4CChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QSJwoHY2xpZW50cxgIIAMoCzIWLnF1b3JkcGIuQ2xpZW50VHJhZmZpYyJ7Cg1DbGllbnRUcmFmZmljEgwKBHVzZXIYASABKAkSDAoEaG9zdBgCIAEoCRINCgVjYWxscxgDIAEoBBIVCg1yZXF1ZXN0X2J5dGVzGAQgASgEEhYKDnJlc3BvbnNlX2J5dGVzGAUgASgEEhAKCHJlZnVzYWxzGAYgASgEImkKDVByZWZpeFRyYWZmaWMSDgoGcHJlZml4GAEgASgMEg0KBXJlYWRzGAIgASgEEhIKCnJlYWRfYnl0ZXMYAyABKAQSDgoGd3JpdGVzGAQgASgEEhUKDXdyaXR0ZW5fYnl0ZXMYBSABKAQiQgoOUHJlZml4V2F0Y2hlcnMSDgoGcHJlZml4GAEgASgMEhAKCHdhdGNoZXJzGAIgASgEEg4KBmJlaGluZBgDIAEoBCJjCgtTbG93UmVxdWVzdBIOCgZhZ2VfbXMYASABKAQSEwoLZHVyYXRpb25fbXMYAiABKAQSDgoGbWV0aG9kGAMgASgJEg4KBmNsaWVudBgEIAEoCRIPCgdyZXF1ZXN0GAUgASgJIhUKE1JldmlzaW9uQWdlc1JlcXVlc3QiagoUUmV2aXNpb25BZ2VzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiQKBXNwYW5zGAIgAygLMhUucXVvcmRwYi5SZXZpc2lvblNwYW4iTQoMUmV2aXNpb25TcGFuEhUKDWxhc3RfcmV2aXNpb24YASABKAMSEgoKbWluX2FnZV9tcxgCIAEoBBISCgptYXhfYWdlX21zGAMgASgEIg4KDFBlZXJzUmVxdWVzdCJ3Cg1QZWVyc1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIlCgdtZW1iZXJzGAIgAygLMhQuZXRjZHNlcnZlcnBiLk1lbWJlchIRCgljb25uZWN0ZWQYAyADKAQiLQoMVXNhZ2VSZXF1ZXN0Eg4KBnByZWZpeBgBIAEoDBINCgVkZXB0aBgCIAEoDSKGAQoNVXNhZ2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISIgoEcm93cxgCIAMoCzIULnF1b3JkcGIuUHJlZml4VXNhZ2USIwoFdG90YWwYAyABKAsyFC5xdW9yZHBiLlByZWZpeFVzYWdlIlgKC1ByZWZpeFVzYWdlEg4KBnByZWZpeBgBIAEoDBIMCgRrZXlzGAIgASgEEhUKDWN1cnJlbnRfYnl0ZXMYAyABKAQSFAoMc3RvcmVkX2J5dGVzGAQgASgEMocCCgdJbnNpZ2h0Ej8KCEFjdGl2aXR5EhgucXVvcmRwYi5BY3Rpdml0eVJlcXVlc3QaGS5xdW9yZHBiLkFjdGl2aXR5UmVzcG9uc2USSwoMUmV2aXNpb25BZ2VzEhwucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXF1ZXN0Gh0ucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXNwb25zZRI2CgVQZWVycxIVLnF1b3JkcGIuUGVlcnNSZXF1ZXN0GhYucXVvcmRwYi5QZWVyc1Jlc3BvbnNlEjYKBVVzYWdlEhUucXVvcmRwYi5Vc2FnZVJlcXVlc3QaFi5xdW9yZHBiLlVzYWdlUmVzcG9uc2ViBnByb3RvMw", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
+  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIp4CChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QSJwoHY2xpZW50cxgIIAMoCzIWLnF1b3JkcGIuQ2xpZW50VHJhZmZpYyJ7Cg1DbGllbnRUcmFmZmljEgwKBHVzZXIYASABKAkSDAoEaG9zdBgCIAEoCRINCgVjYWxscxgDIAEoBBIVCg1yZXF1ZXN0X2J5dGVzGAQgASgEEhYKDnJlc3BvbnNlX2J5dGVzGAUgASgEEhAKCHJlZnVzYWxzGAYgASgEImkKDVByZWZpeFRyYWZmaWMSDgoGcHJlZml4GAEgASgMEg0KBXJlYWRzGAIgASgEEhIKCnJlYWRfYnl0ZXMYAyABKAQSDgoGd3JpdGVzGAQgASgEEhUKDXdyaXR0ZW5fYnl0ZXMYBSABKAQiQgoOUHJlZml4V2F0Y2hlcnMSDgoGcHJlZml4GAEgASgMEhAKCHdhdGNoZXJzGAIgASgEEg4KBmJlaGluZBgDIAEoBCJjCgtTbG93UmVxdWVzdBIOCgZhZ2VfbXMYASABKAQSEwoLZHVyYXRpb25fbXMYAiABKAQSDgoGbWV0aG9kGAMgASgJEg4KBmNsaWVudBgEIAEoCRIPCgdyZXF1ZXN0GAUgASgJIhUKE1JldmlzaW9uQWdlc1JlcXVlc3QiagoUUmV2aXNpb25BZ2VzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiQKBXNwYW5zGAIgAygLMhUucXVvcmRwYi5SZXZpc2lvblNwYW4iTQoMUmV2aXNpb25TcGFuEhUKDWxhc3RfcmV2aXNpb24YASABKAMSEgoKbWluX2FnZV9tcxgCIAEoBBISCgptYXhfYWdlX21zGAMgASgEIg4KDFBlZXJzUmVxdWVzdCJ3Cg1QZWVyc1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIlCgdtZW1iZXJzGAIgAygLMhQuZXRjZHNlcnZlcnBiLk1lbWJlchIRCgljb25uZWN0ZWQYAyADKAQiLQoMVXNhZ2VSZXF1ZXN0Eg4KBnByZWZpeBgBIAEoDBINCgVkZXB0aBgCIAEoDSKGAQoNVXNhZ2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISIgoEcm93cxgCIAMoCzIULnF1b3JkcGIuUHJlZml4VXNhZ2USIwoFdG90YWwYAyABKAsyFC5xdW9yZHBiLlByZWZpeFVzYWdlIlgKC1ByZWZpeFVzYWdlEg4KBnByZWZpeBgBIAEoDBIMCgRrZXlzGAIgASgEEhUKDWN1cnJlbnRfYnl0ZXMYAyABKAQSFAoMc3RvcmVkX2J5dGVzGAQgASgEIhAKDkhvbGRlcnNSZXF1ZXN0ImgKD0hvbGRlcnNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJwoJcmVzb3VyY2VzGAIgAygLMhQucXVvcmRwYi5SZXNvdXJjZVVzZSJcCgtSZXNvdXJjZVVzZRIMCgRuYW1lGAEgASgJEgwKBHVzZWQYAiABKAQSDQoFbGltaXQYAyABKAQSIgoIaG9sZGluZ3MYBCADKAsyEC5xdW9yZHBiLkhvbGRpbmciOwoHSG9sZGluZxIOCgZob2xkZXIYASABKAkSDgoGYW1vdW50GAIgASgEEhAKCHJlZnVzYWxzGAMgASgEMsUCCgdJbnNpZ2h0Ej8KCEFjdGl2aXR5EhgucXVvcmRwYi5BY3Rpdml0eVJlcXVlc3QaGS5xdW9yZHBiLkFjdGl2aXR5UmVzcG9uc2USSwoMUmV2aXNpb25BZ2VzEhwucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXF1ZXN0Gh0ucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXNwb25zZRI2CgVQZWVycxIVLnF1b3JkcGIuUGVlcnNSZXF1ZXN0GhYucXVvcmRwYi5QZWVyc1Jlc3BvbnNlEjYKBVVzYWdlEhUucXVvcmRwYi5Vc2FnZVJlcXVlc3QaFi5xdW9yZHBiLlVzYWdlUmVzcG9uc2USPAoHSG9sZGVycxIXLnF1b3JkcGIuSG9sZGVyc1JlcXVlc3QaGC5xdW9yZHBiLkhvbGRlcnNSZXNwb25zZWIGcHJvdG8z", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.ActivityRequest
@@ -470,6 +470,112 @@ export const PrefixUsageSchema: GenMessage<PrefixUsage> = /*@__PURE__*/
   messageDesc(file_quordpb_insight, 13);
 
 /**
+ * @generated from message quordpb.HoldersRequest
+ */
+export type HoldersRequest = Message<"quordpb.HoldersRequest"> & {
+};
+
+/**
+ * Describes the message quordpb.HoldersRequest.
+ * Use `create(HoldersRequestSchema)` to create a new message.
+ */
+export const HoldersRequestSchema: GenMessage<HoldersRequest> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 14);
+
+/**
+ * @generated from message quordpb.HoldersResponse
+ */
+export type HoldersResponse = Message<"quordpb.HoldersResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+
+  /**
+   * @generated from field: repeated quordpb.ResourceUse resources = 2;
+   */
+  resources: ResourceUse[];
+};
+
+/**
+ * Describes the message quordpb.HoldersResponse.
+ * Use `create(HoldersResponseSchema)` to create a new message.
+ */
+export const HoldersResponseSchema: GenMessage<HoldersResponse> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 15);
+
+/**
+ * @generated from message quordpb.ResourceUse
+ */
+export type ResourceUse = Message<"quordpb.ResourceUse"> & {
+  /**
+   * "space", "memory" and "lists" are in bytes. The others, such as "leases", are counted.
+   *
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The whole use, also of holders that are not listed, and what has no holder.
+   *
+   * @generated from field: uint64 used = 2;
+   */
+  used: bigint;
+
+  /**
+   * 0 if there is none.
+   *
+   * @generated from field: uint64 limit = 3;
+   */
+  limit: bigint;
+
+  /**
+   * At most 20: first the holders with refusals, then the others, each from the largest down.
+   *
+   * @generated from field: repeated quordpb.Holding holdings = 4;
+   */
+  holdings: Holding[];
+};
+
+/**
+ * Describes the message quordpb.ResourceUse.
+ * Use `create(ResourceUseSchema)` to create a new message.
+ */
+export const ResourceUseSchema: GenMessage<ResourceUse> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 16);
+
+/**
+ * @generated from message quordpb.Holding
+ */
+export type Holding = Message<"quordpb.Holding"> & {
+  /**
+   * "user NAME" or "host ADDRESS".
+   *
+   * @generated from field: string holder = 1;
+   */
+  holder: string;
+
+  /**
+   * @generated from field: uint64 amount = 2;
+   */
+  amount: bigint;
+
+  /**
+   * The requests that this member has refused the holder. 0 again after ten minutes without one.
+   *
+   * @generated from field: uint64 refusals = 3;
+   */
+  refusals: bigint;
+};
+
+/**
+ * Describes the message quordpb.Holding.
+ * Use `create(HoldingSchema)` to create a new message.
+ */
+export const HoldingSchema: GenMessage<Holding> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 17);
+
+/**
  * @generated from service quordpb.Insight
  */
 export const Insight: GenService<{
@@ -512,6 +618,16 @@ export const Insight: GenService<{
     methodKind: "unary";
     input: typeof UsageRequestSchema;
     output: typeof UsageResponseSchema;
+  },
+  /**
+   * Lists who holds most of each resource. A user without the role root sees only itself.
+   *
+   * @generated from rpc quordpb.Insight.Holders
+   */
+  holders: {
+    methodKind: "unary";
+    input: typeof HoldersRequestSchema;
+    output: typeof HoldersResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_quordpb_insight, 0);

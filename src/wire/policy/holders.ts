@@ -1,0 +1,43 @@
+/** Who holds how much of a member. When a resource runs short, its largest holder is refused first. */
+import { quoteText, readableText } from "../../common/base/index.ts";
+import { CODE, type Failure } from "../proto/index.ts";
+import { formatSize } from "./size.ts";
+
+/** A user or, where there is none, the address of a client without its port. */
+export type Holder = `user ${string}` | `host ${string}`;
+
+/** What can run short. Space, memory and lists are in bytes, and the others are counted. */
+export const RESOURCES = [
+  "space",
+  "memory",
+  "leases",
+  "watches",
+  "connections",
+  "log-ins",
+  "lists",
+] as const;
+export type Resource = (typeof RESOURCES)[number];
+
+/** A text shows at most this many characters of a holder, since a status must fit into a header. */
+const SHOWN_LENGTH_MAX = 128;
+
+/** A holder for people, without control characters: `user "shop"` or `host 10.0.0.7`. */
+export function holderText(holder: string): string {
+  const shown = holder.slice(0, SHOWN_LENGTH_MAX).toWellFormed();
+  if (!shown.startsWith("user ")) return readableText(shown);
+  return `user ${quoteText(shown.slice("user ".length))}`;
+}
+
+/** An amount of a resource for people: `1.5 MiB` or `1200`. */
+export function amountText(resource: string, amount: number): string {
+  return ["space", "memory", "lists"].includes(resource) ? formatSize(amount) : String(amount);
+}
+
+/**
+ * The error for a caller that holds too much: `quord: share of space exceeded: user "shop" DETAIL`.
+ * `detail` gives the figure and the way out, and must name no other holder.
+ */
+export function shareExceeded(resource: Resource, holder: Holder, detail: string): Failure {
+  const message = `quord: share of ${resource} exceeded: ${holderText(holder)} ${detail}`;
+  return { code: CODE.resourceExhausted, message };
+}
