@@ -31,6 +31,7 @@ export const SAMPLES: readonly string[] = [
   "backup-store --quick",
   "times --quick --seed 1",
   "users --quick",
+  "apply",
   "backup --quick --seed 1",
   "corruption --quick --seed 1",
   "crash --rounds 12 --seed 1",

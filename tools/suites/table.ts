@@ -87,6 +87,7 @@ export const SUITES: Groups = {
     ["mutants", "mutants/main.ts", 15, "", "random small bugs against the unit tests"],
   ]),
   "Can a stranger get in, or hold others up?": table("test/security", [
+    ["apply", "users/apply.ts", 1, "etcd", "`quordctl apply` against etcd 3.5 to 3.7"],
     ["guide", "users/guide.ts", 1, "root", "the commands of the guide to security"],
     ["fuzz", "fuzz/main.ts", 2, "", "parsers, with inputs at their limits"],
     ["stalls", "floods/stalls.ts", 2, "", "what one costly request costs others"],

@@ -169,8 +169,8 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line points proto sockets tls key-files policy core recipes history transfer directory doctor policies archive console-loader keys changes quordutl",
-      folders: "printers people top replace program rollback commands",
+        "base timers files command-line points proto sockets x509 tls key-files policy core recipes history transfer directory doctor policies archive console-loader keys changes quordutl",
+      folders: "printers people top replace program rollback apply commands",
     },
   },
 };

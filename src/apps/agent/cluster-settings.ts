@@ -1,5 +1,4 @@
-import { encodingOf, trimEnd } from "../../common/base/index.ts";
-import { readFileInTime, readFileNow } from "../../common/files/index.ts";
+import { passwordIn, readFileInTime, readFileNow } from "../../common/files/index.ts";
 import { checkEndpoint } from "../../client/core/index.ts";
 import type { Setting } from "./setting.ts";
 import { readTls, type TlsSettings } from "./tls.ts";
@@ -43,12 +42,6 @@ export function readCluster(setting: Setting | undefined): ClusterSettings {
 export async function passwordOf(user: User): Promise<string> {
   if ("password" in user) return user.password;
   return passwordIn(await readFileInTime(user.passwordFile), user.passwordFile);
-}
-
-function passwordIn(bytes: Uint8Array, file: string): string {
-  const password = trimEnd(new TextDecoder(encodingOf(bytes)).decode(bytes), "\r\n");
-  if (password === "") throw new Error(`${file} is empty`);
-  return password;
 }
 
 function readEndpoints(setting: Setting, tls: TlsSettings | undefined): string[] {

@@ -239,6 +239,12 @@ const EXTRA_ROWS: readonly Row[] = [
     "Limit, validate and audit what a prefix holds",
     () => import("./commands/policy.ts").then((m) => m.policy),
   ],
+  [
+    ACCESS,
+    "apply",
+    "Make roles, users and policies match a file",
+    () => import("./commands/apply.ts").then((m) => m.apply),
+  ],
 ];
 
 /** All commands. The code of each is loaded when it is called. */

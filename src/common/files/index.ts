@@ -2,6 +2,7 @@
 export { FollowedFiles } from "./followed-files.ts";
 export { makeDirectories, makeDirectoriesInPool } from "./make-directories.ts";
 export { type Owner, ownerOf } from "./owner.ts";
+export { passwordIn } from "./password-file.ts";
 export { type ReadFile, readFileInTime, readFileNow } from "./read-file.ts";
 export { replacePrivateFile } from "./replace-private-file.ts";
 export { isSameFile } from "./same-file.ts";

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { assert, textToBytes } from "../../common/base/index.ts";
-import { api } from "../../wire/proto/index.ts";
+import { api, PASSWORD_BYTES_MAX } from "../../wire/proto/index.ts";
 import { prefixRange } from "../../client/core/index.ts";
 import { inlinePasswords } from "../credentials/index.ts";
 import { checkObject, checkOptions, checkStrings } from "./arguments.ts";
@@ -9,8 +9,6 @@ import type { TestOptions, TestUser } from "./types.ts";
 export const ROOT = "root";
 /** The lowest cost, because bcrypt runs on the event loop of the test. */
 export const BCRYPT_COST = 4;
-/** bcrypt ignores further bytes. */
-const PASSWORD_BYTES_MAX = 72;
 
 const { READ, READWRITE } = api.PERMISSION_TYPE;
 

@@ -61,6 +61,7 @@ export { RPC } from "./gen/methods.ts";
 export { messageToJson } from "./json.ts";
 export { jsonToProtobuf } from "./json-read.ts";
 export { FROM_KEY, isOpenEnd, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
+export { PASSWORD_BYTES_MAX } from "./password.ts";
 export { decodeForLog, entryText, messageText, putText, txnText } from "./text.ts";
 export {
   decodeMessage,

@@ -18,6 +18,6 @@ const page = readFileSync(join(ROOT, "docs/guides/security.md"), "utf8");
 const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block);
 const start = `cd "${freshDir()}"; PATH="${ROOT}/bin:$PATH"; trap 'kill $!; wait' EXIT`;
 const { stdout, stderr } = await inNamespace([start, ...blocks].join("\n"));
-assert.match(stdout, /Authentication Enabled\nOK\n$/, stderr);
+assert.match(stdout, /authentication: on\nMade \d+ changes\nOK\n$/, stderr);
 assert.match(stderr, /Error: etcdserver: permission denied\n$/);
 console.log("guide: the commands of docs/guides/security.md work");

@@ -1,13 +1,10 @@
 /** Changes users, roles or the switch of authentication: one call of the cluster for each step. */
-import type { ErrorName } from "../../../wire/proto/index.ts";
+import { type ErrorName, PASSWORD_BYTES_MAX } from "../../../wire/proto/index.ts";
 import { auth, errorNameOf, StatusError } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import { permissionIn, rangeIn } from "./permission-json.ts";
 import type { ApiRequest } from "./request.ts";
 import type { AuthChange } from "./users-types.ts";
-
-/** bcrypt ignores all but the first 72 bytes of a password, so longer ones are refused. */
-const PASSWORD_BYTES_MAX = 72;
 
 /**
  * The HTTP status and a clearer text for errors whose text in etcd says neither what is wrong nor

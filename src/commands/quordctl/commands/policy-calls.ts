@@ -2,7 +2,12 @@ import { readableText } from "../../../common/base/index.ts";
 import { EXIT, Exit, type Format } from "../../../common/command-line/index.ts";
 import { type Client, Deadline, StatusError } from "../../../client/core/index.ts";
 import { sourceOf } from "../../../client/history/index.ts";
-import type { Caller } from "../../../client/policies/index.ts";
+import {
+  awaitMembers,
+  type Caller,
+  type MemberState,
+  type PolicyChange,
+} from "../../../client/policies/index.ts";
 import type { Ctl } from "../ctl.ts";
 
 /**
@@ -25,4 +30,18 @@ export async function withCaller<T>(
     if (!(error instanceof StatusError)) throw error;
     throw new Exit(EXIT.error, readableText(error.message));
   }
+}
+
+/** Waits up to `--command-timeout` until the change is in force on all members. */
+export async function membersAfter(
+  ctl: Ctl,
+  client: Client,
+  change: PolicyChange,
+): Promise<MemberState[]> {
+  const tls = (await ctl.connection()).tls?.current();
+  return awaitMembers(client, change, { waitMs: ctl.flags["command-timeout"], tls });
+}
+
+export function warn(ctl: Ctl, warnings: readonly string[]): void {
+  for (const warning of warnings) ctl.err(`Warning: ${readableText(warning)}\n`);
 }

@@ -3,13 +3,10 @@ import { readableText } from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit, readAll } from "../../../common/command-line/index.ts";
 import { formatOfName, readValueFile } from "../../../wire/key-files/index.ts";
 import { nameProblem, readPolicy } from "../../../wire/policy/index.ts";
-import type { Client } from "../../../client/core/index.ts";
 import {
-  awaitMembers,
   deletePolicy,
   getPolicy,
   listPolicies,
-  type PolicyChange,
   setPolicy,
   tryPolicy,
 } from "../../../client/policies/index.ts";
@@ -17,7 +14,7 @@ import type { Ctl } from "../ctl.ts";
 import { badArgs, define, defineSub } from "../define.ts";
 import { changeView, policiesView, policyView, warningsOf } from "../printers/policies.ts";
 import { orInvalid } from "./folders.ts";
-import { withCaller } from "./policy-calls.ts";
+import { membersAfter, warn, withCaller } from "./policy-calls.ts";
 
 /** A policy has at most 64 KiB when it is stored. Its file may also have comments and indentation. */
 const FILE_BYTES_MAX = 1024 * 1024;
@@ -133,13 +130,4 @@ async function readFields(ctl: Ctl, file: string): Promise<unknown> {
   const fields = orInvalid(`${where},`, () => readValueFile(bytes, formatOfName(file)));
   const { problems } = readPolicy(fields ?? refuse("it is empty"));
   return problems.length === 0 ? fields : refuse(problems.join("; "));
-}
-
-async function membersAfter(ctl: Ctl, client: Client, change: PolicyChange) {
-  const tls = (await ctl.connection()).tls?.current();
-  return awaitMembers(client, change, { waitMs: ctl.flags["command-timeout"], tls });
-}
-
-function warn(ctl: Ctl, warnings: readonly string[]): void {
-  for (const warning of warnings) ctl.err(`Warning: ${readableText(warning)}\n`);
 }

@@ -50,7 +50,7 @@ const ACCESS: readonly Row[] = [
   [
     "permissionDenied",
     ["Only an administrator may do this.", "Run the command with --user root."],
-    /^(user|role|auth|member|snapshot|defrag|alarm|compaction|move-leader|downgrade|top|endpoint)/,
+    /^(apply|user|role|auth|member|snapshot|defrag|alarm|compaction|move-leader|downgrade|top|endpoint)/,
   ],
   [
     "permissionDenied",

@@ -6,14 +6,12 @@ import {
   type ErrorName,
   type Failure,
   fail,
+  PASSWORD_BYTES_MAX,
   REQUEST,
 } from "../../../wire/proto/index.ts";
 import { errorText, type BasicLogger, type Member } from "../../../consensus/member/index.ts";
 import { FairQueue, type Requester } from "../load/fair-queue.ts";
 import type { CredentialsPort } from "./ports.ts";
-
-/** bcrypt ignores all bytes of a password after this many. */
-const PASSWORD_BYTES_MAX = 72;
 
 /** Characters of a user's name that the log shows: anybody may send a name of a megabyte. */
 const LOGGED_NAME_MAX = 256;

@@ -1,0 +1,173 @@
+/** Reads the file of `quordctl apply`. docs/reference/apply.md describes it. */
+import { resolve } from "node:path";
+import {
+  compareBytes,
+  EMPTY_BYTES,
+  quoteText,
+  readableText,
+  systemErrorText,
+  textToBytes,
+} from "../../../common/base/index.ts";
+import { passwordIn, readFileNow } from "../../../common/files/index.ts";
+import { KeyFileError } from "../../../wire/key-files/index.ts";
+import { nameProblem, type Policy, readPolicy } from "../../../wire/policy/index.ts";
+import {
+  api,
+  FROM_KEY,
+  type KeyRange,
+  PASSWORD_BYTES_MAX,
+  prefixRange,
+} from "../../../wire/proto/index.ts";
+
+/** The name of the administrator, and of the role that may do everything. */
+export const ROOT = "root";
+/** The temporary user of `enabling.ts`. */
+export const RESCUE_USER = "quordctl-apply";
+
+const { READ, WRITE, READWRITE } = api.PERMISSION_TYPE;
+export const PERMISSION_FIELDS = { read: READ, write: WRITE, readWrite: READWRITE } as const;
+
+/** What the file asks for, by name. A section that the file lacks is undefined. */
+export interface Declaration {
+  readonly roles: ReadonlyMap<string, readonly api.Permission[]> | undefined;
+  readonly users: ReadonlyMap<string, DeclaredUser> | undefined;
+  readonly policies: ReadonlyMap<string, Policy> | undefined;
+}
+
+export interface DeclaredUser {
+  readonly roles: readonly string[];
+  readonly password: string | undefined;
+}
+
+/**
+ * Checks the `value` of a file, and reads the password files, whose paths begin in `folder`. Throws
+ * `KeyFileError`, which names the field. It shows no value, because that could be a password.
+ */
+export function readDeclaration(value: unknown, folder: string): Declaration {
+  const { roles, users, policies } = fieldsOf(value, "top level", ["roles", "users", "policies"]);
+  if ((roles ?? users ?? policies) === undefined)
+    refuse("top level", "expected roles, users or policies, and found nothing");
+  return {
+    roles: sectionOf(roles, "roles", roleOf),
+    users: sectionOf(users, "users", (user, path, name) => userOf(user, path, { name, folder })),
+    policies: sectionOf(policies, "policies", policyOf),
+  };
+}
+
+function sectionOf<T>(
+  section: unknown,
+  title: string,
+  read: (value: unknown, path: string, name: string) => T,
+): Map<string, T> | undefined {
+  if (section === undefined) return undefined;
+  const entries = Object.entries(mapOf(section, title, "a map of names"));
+  return new Map(
+    entries.map(([name, value]) => [nameOf(name, title), read(value, `${title}.${name}`, name)]),
+  );
+}
+
+function roleOf(value: unknown, path: string, name: string): api.Permission[] {
+  if (name === ROOT) refuse(path, "this role is built in and may do everything; leave it out");
+  const fields = fieldsOf(value, path, Object.keys(PERMISSION_FIELDS));
+  return Object.entries(PERMISSION_FIELDS).flatMap(([field, permType]) =>
+    listOf(fields[field], `${path}.${field}`, (item, at) => ({ permType, ...rangeOf(item, at) })),
+  );
+}
+
+function rangeOf(item: unknown, path: string): Required<KeyRange> {
+  if (typeof item !== "object" || item === null) {
+    const prefix = textOf(item, path);
+    if (prefix.endsWith("*")) refuse(path, 'a prefix has no wildcard; "" covers all keys');
+    return prefixRange(textToBytes(prefix));
+  }
+  const { key, from, to } = fieldsOf(item, path, ["key", "from", "to"]);
+  const keyOf = (text: unknown): Uint8Array => textToBytes(nameOf(text, path));
+  if (key === undefined ? from === undefined : (from ?? to) !== undefined)
+    refuse(path, "expected a prefix, {key: KEY}, {from: KEY} or {from: KEY, to: KEY}");
+  if (key !== undefined) return { key: keyOf(key), rangeEnd: EMPTY_BYTES };
+  // A `to` that was left blank must not open the range.
+  if (!("to" in item)) return { key: keyOf(from), rangeEnd: FROM_KEY };
+  const range = { key: keyOf(from), rangeEnd: keyOf(to) };
+  return compareBytes(range.key, range.rangeEnd) < 0 ? range : refuse(path, "the range is empty");
+}
+
+function userOf(
+  value: unknown,
+  path: string,
+  { name, folder }: { name: string; folder: string },
+): DeclaredUser {
+  if (name === RESCUE_USER) refuse(path, "this name is reserved");
+  const { roles, passwordFile } = fieldsOf(value, path, ["roles", "passwordFile"]);
+  const names = new Set(listOf(roles, `${path}.roles`, nameOf));
+  if (name === ROOT) names.add(ROOT);
+  const at = `${path}.passwordFile`;
+  const file = passwordFile === undefined ? undefined : resolve(folder, nameOf(passwordFile, at));
+  return { roles: [...names], password: file && passwordOf(file, at) };
+}
+
+function passwordOf(file: string, path: string): string {
+  let password: string;
+  try {
+    password = passwordIn(readFileNow(file), file);
+  } catch (error) {
+    return refuse(path, systemErrorText(error as Error));
+  }
+  const problem = passwordProblem(password);
+  return problem === undefined ? password : refuse(path, `${file} ${problem}`);
+}
+
+/** Finds what would make the stored password differ from the one that its owner types. */
+function passwordProblem(password: string): string | undefined {
+  if (password.includes("\0") || password.includes("\uFFFD")) return "is not in UTF-8";
+  if (/[\r\n]/.test(password)) return "has more than one line";
+  if (/\p{Cc}/u.test(password)) return "has a control character";
+  if (password !== password.trim()) return "has a space before or after the password";
+  const isTooLong = textToBytes(password).length > PASSWORD_BYTES_MAX;
+  return isTooLong ? `has a password of more than ${PASSWORD_BYTES_MAX} bytes` : undefined;
+}
+
+function policyOf(value: unknown, path: string, name: string): Policy {
+  const { policy, problems } = readPolicy(value);
+  const problem = nameProblem(name) ?? problems.join("; ");
+  return policy !== undefined && problem === "" ? policy : refuse(path, problem);
+}
+
+/** The fields of a map, without those that were left blank. */
+function fieldsOf(value: unknown, path: string, known: readonly string[]): Record<string, unknown> {
+  const choice = known.join(", ");
+  const entries = Object.entries(mapOf(value ?? {}, path, `a map with any of ${choice}`));
+  for (const [name] of entries) {
+    if (known.includes(name)) continue;
+    // YAML takes all of `{password:secret}` for a name.
+    const [word, rest] = name.split(/[:=\s]/, 2);
+    const problem = rest === undefined ? `is none of ${choice}` : "needs a colon and a space";
+    refuse(path, `the field ${quoteText(word!)} ${problem}`);
+  }
+  return Object.fromEntries(entries.filter(([, field]) => field !== null));
+}
+
+function mapOf(value: unknown, path: string, what: string): object {
+  const isMap = typeof value === "object" && value !== null && !Array.isArray(value);
+  return isMap ? value : refuse(path, `expected ${what}`);
+}
+
+function listOf<T>(value: unknown, path: string, read: (item: unknown, path: string) => T): T[] {
+  if (value === undefined) return [];
+  if (!Array.isArray(value)) refuse(path, "expected a list, such as [a, b]");
+  return value.map((item, index) => read(item, `${path}, item ${index + 1}`));
+}
+
+function textOf(value: unknown, path: string): string {
+  if (typeof value !== "string") refuse(path, "expected a text; put it in quotes");
+  if (value.includes("\0")) refuse(path, "a text must not have a NUL byte");
+  if (/^[\u2018-\u201E]/.test(value)) refuse(path, 'YAML has no curly quotes; type "');
+  return value;
+}
+
+function nameOf(value: unknown, path: string): string {
+  return textOf(value, path) || refuse(path, "a name must not be empty");
+}
+
+function refuse(path: string, problem: string): never {
+  throw new KeyFileError(readableText(`${path}: ${problem}`));
+}

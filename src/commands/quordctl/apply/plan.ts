@@ -1,0 +1,217 @@
+/**
+ * Lists the changes that make a cluster match a file, in order. The API has no transactions
+ * for users and roles, so the order keeps the promises: all rights are given before any is taken,
+ * and from the state after any write, a new plan leads to the same end.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { textToBytes } from "../../../common/base/index.ts";
+import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import {
+  encodePolicy,
+  nameProblem,
+  type Policy,
+  readStoredPolicy,
+} from "../../../wire/policy/index.ts";
+import { auth } from "../../../client/core/index.ts";
+import { deletePolicy } from "../../../client/policies/index.ts";
+import { type Change, type Difference, shown, type Step, step } from "./change.ts";
+import { type Declaration, type DeclaredUser, RESCUE_USER, ROOT } from "./declaration.ts";
+import { enabling } from "./enabling.ts";
+import { permissionChanges } from "./permissions.ts";
+import type { Stored } from "./stored.ts";
+
+/** Who runs the command. */
+export interface Operator {
+  /** Undefined without a user or a certificate, and with a token. */
+  readonly name: string | undefined;
+  /** Set if the name is that of a certificate; see `enabling.ts`. */
+  readonly rescuePassword?: string;
+}
+
+export interface Situation {
+  readonly file: Declaration;
+  readonly stored: Stored;
+  readonly operator: Operator;
+  readonly prune: boolean;
+}
+
+export interface Plan {
+  /** The policies to write. They come first, so that a new team never works without its limits. */
+  readonly policies: readonly PolicyWrite[];
+  readonly changes: readonly Change[];
+  /** The deletions that `--prune` would add. */
+  readonly kept: readonly Change[];
+  readonly warnings: readonly string[];
+}
+
+export interface PolicyWrite extends Difference {
+  readonly name: string;
+  readonly policy: Policy;
+}
+
+/** Makes no call. Throws `Exit` if the file cannot be applied safely. */
+export function planOf(situation: Situation): Plan {
+  checkUsers(situation);
+  const { file, stored, operator, prune } = situation;
+  const roles = [...(file.roles ?? [])].map(([name, declared]) =>
+    permissionChanges(name, { stored: stored.roles.get(name) ?? [], declared }),
+  );
+  const users = [...(file.users ?? [])].map(([name, user]) => userChanges(name, user, stored));
+  const passwords = users.flatMap(({ password = [] }) => password);
+  const deletions = deletionsOf(situation);
+  const changes = [
+    ...(stored.users.has(RESCUE_USER) ? [deletion("user", RESCUE_USER)] : []),
+    ...newRoles(situation),
+    ...roles.flatMap(({ widening }) => widening),
+    ...users.flatMap(({ granted = [] }) => granted),
+    ...users.flatMap(({ revoked = [] }) => revoked),
+    ...roles.flatMap(({ narrowing }) => narrowing),
+    ...users.flatMap(({ created = [] }) => created),
+    ...(prune ? deletions : []),
+    // A new password ends its user's tokens, so the operator's own comes last.
+    ...passwords.filter(({ name }) => name !== operator.name),
+    ...passwords.filter(({ name }) => name === operator.name),
+    ...(file.users?.size && !stored.isAuthEnabled ? [safeEnabling(situation)] : []),
+  ];
+  return {
+    policies: [...policyWrites(situation)],
+    changes,
+    kept: prune ? [] : deletions,
+    warnings: [...passwordWarnings(situation)],
+  };
+}
+
+function checkUsers(situation: Situation): void {
+  const { file, stored, operator, prune } = situation;
+  const keepsRoles = !prune || file.roles === undefined;
+  const willExist = (role: string): boolean =>
+    role === ROOT || file.roles?.has(role) === true || (keepsRoles && stored.roles.has(role));
+  for (const [name, { roles, password }] of file.users ?? []) {
+    const missing = roles.find((role) => !willExist(role));
+    if (missing !== undefined)
+      refuse(`the user ${shown(name)} has the role ${shown(missing)}, which the file lacks`);
+    if (password === undefined || stored.users.get(name)?.password !== "none") continue;
+    refuse(
+      `the user ${shown(name)} was added without a password, and cannot get one; ${howToRenew(name)}`,
+    );
+  }
+  const { name } = operator;
+  if (stored.isAuthEnabled && name !== undefined && !willAdminister(name, situation))
+    refuse(`the file takes the role root from ${shown(name)}, who applies it; apply it as root`);
+}
+
+function* passwordWarnings({ file, stored }: Situation): Iterable<string> {
+  for (const [name, { password }] of file.users ?? []) {
+    if (password !== undefined || stored.users.get(name)?.password !== "other") continue;
+    yield `the user ${shown(name)} has no passwordFile, and keeps its password; to remove that, ${howToRenew(name)}`;
+  }
+}
+
+/** Whether a user has a password is fixed when the user is added. */
+function howToRenew(name: string): string {
+  return `${name === ROOT ? "turn authentication off, " : ""}delete the user, and apply the file again`;
+}
+
+function willAdminister(name: string, { file, stored, prune }: Situation): boolean {
+  const kept = prune && file.users !== undefined ? undefined : stored.users.get(name);
+  return name === ROOT || (file.users?.get(name) ?? kept)?.roles.includes(ROOT) === true;
+}
+
+function safeEnabling(situation: Situation): Change {
+  const users = situation.file.users!;
+  if (!users.has(ROOT))
+    refuse("authentication is off, and to turn it on the file needs the user root");
+  if (users.values().some(({ roles, password }) => roles.includes(ROOT) && password !== undefined))
+    return enabling();
+  const { name = "", rescuePassword } = situation.operator;
+  if (rescuePassword !== undefined && willAdminister(name, situation))
+    return enabling(rescuePassword);
+  return refuse(
+    "authentication would lock root out; give root a passwordFile, or apply the file with root's certificate and without --user",
+  );
+}
+
+function newRoles({ file, stored }: Situation): Change[] {
+  return [...(file.users?.has(ROOT) ? [ROOT] : []), ...(file.roles?.keys() ?? [])]
+    .filter((name) => !stored.roles.has(name))
+    .map((name) => ({ action: "add", kind: "role", name, steps: [step(auth.roleAdd, { name })] }));
+}
+
+type UserChanges = Partial<Record<"created" | "granted" | "revoked" | "password", Change[]>>;
+
+function userChanges(name: string, { roles, password }: DeclaredUser, stored: Stored): UserChanges {
+  const change = (action: Change["action"], detail: string, ...steps: Step[]): Change => {
+    return { action, kind: "user", name, detail, steps };
+  };
+  const grant = (role: string): Step => step(auth.userGrantRole, { user: name, role });
+  const granting = (role: string): Change => change("add", `role ${shown(role)}`, grant(role));
+  const revoking = (role: string): Change =>
+    change("remove", `role ${shown(role)}`, step(auth.userRevokeRole, { name, role }));
+  const noPassword = password === undefined;
+  const add = step(auth.userAdd, { name, password: password ?? "", options: { noPassword } });
+  const old = stored.users.get(name);
+  if (old === undefined) {
+    const detail = noPassword ? "without a password" : "with a password";
+    return { created: [change("add", detail, add), ...roles.map(granting)] };
+  }
+  const granted = roles.filter((role) => !old.roles.includes(role)).map(granting);
+  const revoked = old.roles.filter((role) => !roles.includes(role)).map(revoking);
+  if (noPassword || old.password === "same") return { granted, revoked };
+  // Members ignore a new password for a user who was added without one. While authentication is off
+  // that cannot be detected, but then nobody loses a right if the user is added anew.
+  const steps = stored.isAuthEnabled
+    ? [step(auth.userChangePassword, { name, password })]
+    : [step(auth.userDelete, { name }), add, ...roles.map(grant)];
+  return { granted, revoked, password: [change("change", "password", ...steps)] };
+}
+
+function* policyWrites({ file, stored }: Situation): Iterable<PolicyWrite> {
+  for (const [name, policy] of file.policies ?? []) {
+    const old = stored.policies.get(name);
+    // Storing may change a value, as -0 becomes 0, so the policy is compared as it would be read.
+    const { policy: next = policy } = readStoredPolicy(textToBytes(encodePolicy(policy)));
+    const detail = differences(old, next).join(", ");
+    if (detail === "") continue;
+    const action = stored.policies.has(name) ? "change" : "add";
+    yield { action, kind: "policy", name, policy, detail };
+  }
+}
+
+/** Such as `maxKeys 10 -> 20`. A schema is only named. */
+function differences(old: Policy | undefined, policy: Policy): string[] {
+  const fields = Object.keys({ ...policy, ...old }) as (keyof Policy)[];
+  return fields
+    .filter((field) => !isDeepStrictEqual(old?.[field], policy[field]))
+    .map((field) => {
+      if (field === "schema") return policy.schema === undefined ? "no schema" : "schema";
+      const values = (old ? [old, policy] : [policy]).map((one) => String(one[field] ?? "none"));
+      return `${field} ${values.map(shown).join(" -> ")}`;
+    });
+}
+
+function deletionsOf({ file, stored }: Situation): Change[] {
+  const undeclared = (section: keyof Declaration): string[] =>
+    [...stored[section].keys()].filter((name) => file[section]?.has(name) === false);
+  const users = undeclared("users").filter((name) => name !== ROOT && name !== RESCUE_USER);
+  const roles = undeclared("roles").filter((name) => name !== ROOT);
+  // etcd stores any key under the prefix of policies. One with another name is no policy.
+  const policies = undeclared("policies").filter((name) => nameProblem(name) === undefined);
+  return [
+    ...users.map((name) => deletion("user", name)),
+    ...roles.map((name) => deletion("role", name)),
+    ...policies.map((name) => deletion("policy", name)),
+  ];
+}
+
+function deletion(kind: "user" | "role" | "policy", name: string): Change {
+  const steps: Record<typeof kind, Step> = {
+    user: step(auth.userDelete, { name }),
+    role: step(auth.roleDelete, { role: name }),
+    policy: (caller) => deletePolicy(caller, name),
+  };
+  return { action: "remove", kind, name, steps: [steps[kind]] };
+}
+
+function refuse(problem: string): never {
+  throw new Exit(EXIT.error, `nothing was changed: ${problem}`);
+}

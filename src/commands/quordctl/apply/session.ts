@@ -1,0 +1,93 @@
+/** Finds out as whom `quordctl apply` calls the cluster. */
+import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { parseCertificate, pemBlocks } from "../../../wire/x509/index.ts";
+import { type Client, Deadline, StatusError } from "../../../client/core/index.ts";
+import { sourceOf } from "../../../client/history/index.ts";
+import type { Caller } from "../../../client/policies/index.ts";
+import type { Connection, Ctl } from "../ctl.ts";
+import { type Declaration, RESCUE_USER, ROOT } from "./declaration.ts";
+import { RESCUE, rescuePassword } from "./enabling.ts";
+import type { Operator } from "./plan.ts";
+import { readStored, type Stored } from "./stored.ts";
+
+export interface Session {
+  readonly client: Client;
+  /** Gives each call `--command-timeout`. */
+  readonly caller: Caller;
+  readonly operator: Operator;
+}
+
+/**
+ * Reads the cluster, and runs `work`. If the credentials of the flags are refused, it signs in with
+ * the file's password of that user, or of root. So a command line still works after it has
+ * turned authentication on, or has changed its own password. Rejects with `Exit` or `StatusError`.
+ */
+export async function withSession(
+  ctl: Ctl,
+  file: Declaration,
+  { isDryRun }: { readonly isDryRun: boolean },
+  work: (session: Session, stored: Stored) => Promise<void>,
+): Promise<void> {
+  const sessionOf = (client: Client, operator: Operator): Session => {
+    const caller = sourceOf(client, () => ({
+      deadline: Deadline.in(ctl.flags["command-timeout"]),
+    }));
+    return { client, caller, operator };
+  };
+  const first = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
+  const forks: Client[] = [];
+  const signedIn = (name: string, password: string): Session => {
+    forks.push(first.fork({ username: name, password, token: "" }));
+    return sessionOf(forks.at(-1)!, { name });
+  };
+  const connection = await ctl.connection();
+  let session = sessionOf(first, operatorOf(connection));
+  try {
+    const stored = await readStored(session.caller, file).catch((error: unknown) => {
+      const name = connection.credentials.username ?? ROOT;
+      const password = file.users?.get(name)?.password;
+      if (!isDenied(error) || password === undefined) throw error;
+      session = signedIn(name, password);
+      return readStored(session.caller, file);
+    });
+    await work(session, stored);
+  } catch (error) {
+    const password = session.operator.rescuePassword;
+    if (!isDryRun && password !== undefined && isDenied(error))
+      await rescue(signedIn(RESCUE_USER, password));
+    throw error;
+  } finally {
+    for (const fork of forks) fork.close();
+  }
+}
+
+function operatorOf({ credentials, tls }: Connection): Operator {
+  const { certificate = "", key } = tls?.current() ?? {};
+  const [leaf] = pemBlocks(certificate);
+  const hasToken = (credentials.username ?? credentials.token) !== undefined;
+  if (hasToken || leaf === undefined || key === undefined) return { name: credentials.username };
+  return {
+    name: parseCertificate(leaf.der).subject.commonName,
+    rescuePassword: rescuePassword(key),
+  };
+}
+
+/** Returns if the temporary user does not exist. Otherwise turns authentication off, and throws. */
+async function rescue({ caller }: Session): Promise<void> {
+  try {
+    for (const step of RESCUE) await step(caller);
+  } catch (error) {
+    if (isDenied(error)) return;
+    throw error;
+  }
+  throw new Exit(
+    EXIT.error,
+    "authentication is off again, because the cluster does not take this certificate for a user; start the members with --client-cert-auth and connect without a proxy, or give root a passwordFile",
+  );
+}
+
+const DENIALS = ["userEmpty", "userNotFound", "authFailed", "permissionDenied"] as const;
+
+function isDenied(error: unknown): boolean {
+  return error instanceof StatusError && DENIALS.some((name) => error.is(name));
+}

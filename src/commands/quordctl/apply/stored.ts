@@ -1,0 +1,69 @@
+/** Reads what the cluster has of the things that a file declares. */
+import { randomUUID } from "node:crypto";
+import type { Policy } from "../../../wire/policy/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
+import { AUTHENTICATE, asStatusError, auth } from "../../../client/core/index.ts";
+import { type Caller, listPolicies } from "../../../client/policies/index.ts";
+import type { Declaration } from "./declaration.ts";
+
+export interface Stored {
+  readonly isAuthEnabled: boolean;
+  /** All roles. Only those that the file declares have their permissions. */
+  readonly roles: ReadonlyMap<string, readonly api.Permission[]>;
+  readonly users: ReadonlyMap<string, StoredUser>;
+  /** A policy that is not valid in all parts is undefined. */
+  readonly policies: ReadonlyMap<string, Policy | undefined>;
+}
+
+export interface StoredUser {
+  readonly roles: readonly string[];
+  /**
+   * How the password compares with the file's. Only a sign-in tells, so it is `unknown` while
+   * authentication is off, and for a user whom the file does not declare.
+   */
+  readonly password: "same" | "other" | "none" | "unknown";
+}
+
+/** Reads no users and roles for a file with only policies, so that this needs no role root. */
+export async function readStored(caller: Caller, file: Declaration): Promise<Stored> {
+  const roles = new Map<string, api.Permission[]>();
+  const users = new Map<string, StoredUser>();
+  const policies = new Map<string, Policy | undefined>();
+  let isAuthEnabled = false;
+  if ((file.roles ?? file.users) !== undefined) {
+    for (const role of (await caller.call(auth.roleList, {})).roles)
+      roles.set(
+        role,
+        file.roles?.has(role) ? (await caller.call(auth.roleGet, { role })).perm : [],
+      );
+    isAuthEnabled = (await caller.call(auth.status, {})).enabled;
+    for (const name of (await caller.call(auth.userList, {})).users) {
+      const user = isAuthEnabled ? file.users?.get(name) : undefined;
+      users.set(name, {
+        roles: (await caller.call(auth.userGet, { name })).roles,
+        password: user ? await compare(caller, name, user.password) : "unknown",
+      });
+    }
+  }
+  if (file.policies !== undefined) {
+    for (const { name, policy, problems } of (await listPolicies(caller)).policies)
+      policies.set(name, problems.length === 0 ? policy : undefined);
+  }
+  return { isAuthEnabled, roles, users, policies };
+}
+
+/** Without a `password`, a wrong one shows whether the user has any. */
+async function compare(
+  caller: Caller,
+  name: string,
+  password: string = randomUUID(),
+): Promise<StoredUser["password"]> {
+  try {
+    await caller.call(AUTHENTICATE, { name, password });
+    return "same";
+  } catch (error) {
+    if (asStatusError(error).is("authFailed")) return "other";
+    if (asStatusError(error).is("passwordNotUsed")) return "none";
+    throw error;
+  }
+}

@@ -1,0 +1,122 @@
+import { dirname } from "node:path";
+import { readableText } from "../../../common/base/index.ts";
+import { boolFlag, EXIT, Exit, readAll } from "../../../common/command-line/index.ts";
+import { readFileNow } from "../../../common/files/index.ts";
+import { formatOfName, readValueFile } from "../../../wire/key-files/index.ts";
+import { StatusError } from "../../../client/core/index.ts";
+import { setPolicy, tryPolicy } from "../../../client/policies/index.ts";
+import { type Difference, lineOf, shown } from "../apply/change.ts";
+import { type Declaration, readDeclaration } from "../apply/declaration.ts";
+import { type Plan, planOf } from "../apply/plan.ts";
+import { type Session, withSession } from "../apply/session.ts";
+import type { Ctl } from "../ctl.ts";
+import { badArgs, define } from "../define.ts";
+import { warningsOf } from "../printers/policies.ts";
+import { orInvalid } from "./folders.ts";
+import { membersAfter, warn } from "./policy-calls.ts";
+
+export const apply = define({
+  use: "apply <file> [options]",
+  long: `
+The file is YAML or JSON; - is standard input. It has any of these sections:
+
+  roles:
+    shop: {readWrite: [shop/], read: [shared/]}
+  users:
+    root: {passwordFile: root-password}
+    shop: {roles: [shop]}
+  policies:
+    shop: {prefix: shop/, maxBytes: 64MiB}
+
+The command prints the difference, and then makes the changes. If the file has
+users, it turns authentication on last. A user without a passwordFile signs in
+with a certificate. After an interruption, run the command again.`,
+  example: `
+echo 'roles: {shop: {readWrite: [shop/]}}' > access.yaml
+quordctl apply access.yaml --dry-run
+quordctl apply access.yaml`,
+  flags: {
+    "dry-run": boolFlag("print the difference, and change nothing"),
+    prune: boolFlag("delete what the file's sections do not list, except root"),
+  },
+  run: async ({ args, context: ctl }, { "dry-run": isDryRun, prune }) => {
+    if (args.length !== 1) badArgs("apply needs one file, or - for standard input");
+    ctl.requireFormat("simple", "json");
+    const file = await readFile(ctl, args[0]!);
+    let current: Difference | undefined;
+    try {
+      await withSession(ctl, file, { isDryRun }, async (session, stored) => {
+        const plan = planOf({ file, stored, operator: session.operator, prune });
+        const warnings = [...plan.warnings, ...(await tryPolicies(session, plan))];
+        showPlan(ctl, plan, { isDryRun });
+        warn(ctl, warnings);
+        if (!isDryRun) await carryOut(ctl, session, plan, (next) => (current = next));
+        if (ctl.format === "simple") ctl.out(`${summaryOf(plan, { isDryRun })}\n`);
+      });
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      const state = current ? `stopped at "${lineOf(current)}"` : "nothing was changed";
+      throw new Exit(EXIT.error, `${state}: ${readableText(error.message)}`);
+    }
+  },
+});
+
+/** Refuses a wrong file before any connection is made. Throws `Exit`, or the error of the file. */
+async function readFile(ctl: Ctl, path: string): Promise<Declaration> {
+  const bytes = path === "-" ? await readAll(ctl.io) : readFileNow(path);
+  return orInvalid(`${path === "-" ? "standard input" : readableText(path)},`, () =>
+    readDeclaration(readValueFile(bytes, formatOfName(path)), dirname(path)),
+  );
+}
+
+/** Has a member check all policies before the first write, and resolves to its warnings. */
+async function tryPolicies({ caller }: Session, plan: Plan): Promise<string[]> {
+  const warnings: string[] = [];
+  for (const { name, policy } of plan.policies) {
+    const { trial } = await tryPolicy(caller, name, policy);
+    warnings.push(...warningsOf({ name, trial }).map((warning) => `policy ${name}: ${warning}`));
+  }
+  return warnings;
+}
+
+async function carryOut(
+  ctl: Ctl,
+  { caller, client }: Session,
+  { policies, changes }: Plan,
+  onNext: (difference: Difference) => void,
+): Promise<void> {
+  for (const write of policies) {
+    onNext(write);
+    const written = await setPolicy(caller, write.name, write.policy);
+    // A member that has the last policy has all of them.
+    if (write !== policies.at(-1)) continue;
+    for (const { member, state, detail } of await membersAfter(ctl, client, written))
+      if (state !== "ready") warn(ctl, [`member ${member} ${detail}`]);
+  }
+  for (const change of changes) {
+    onNext(change);
+    for (const step of change.steps) await step(caller);
+  }
+}
+
+function showPlan(ctl: Ctl, plan: Plan, { isDryRun }: { isDryRun: boolean }): void {
+  const all = [...plan.policies, ...plan.changes];
+  ctl.show({
+    simple: (page) => {
+      for (const difference of all) page.line(lineOf(difference));
+      for (const { kind, name } of plan.kept)
+        page.line(`  ${kind} ${shown(name!)} is not in the file; --prune deletes it`);
+    },
+    json: () => ({
+      dry_run: isDryRun,
+      changes: all.map(({ action, kind, name, detail }) => ({ action, kind, name, detail })),
+      kept: plan.kept.map(({ kind, name }) => ({ kind, name })),
+    }),
+  });
+}
+
+function summaryOf({ policies, changes }: Plan, { isDryRun }: { isDryRun: boolean }): string {
+  const count = policies.length + changes.length;
+  if (count === 0) return "Nothing to change";
+  return `${isDryRun ? "Dry run: would make" : "Made"} ${count} ${count === 1 ? "change" : "changes"}`;
+}
