@@ -316,6 +316,17 @@ test("a command waits for a missing server until its timeout", async () => {
   assert.match(run.err, /\nError: context deadline exceeded\n$/);
 });
 
+test("with QUORD_FLAGS_OVERRIDE, a flag wins over its variable", async () => {
+  const env = { ETCDCTL_ENDPOINTS: "127.0.0.1:1", QUORD_FLAGS_OVERRIDE: "1" };
+  const { out, err } = await runCtl([`--endpoints=${server.endpoint}`, "get", "a"], { env });
+  assert.deepEqual([String(out), err], ["a\nx\n", ""]);
+});
+
+test("a snapshot on standard output is all that is written there", async () => {
+  const { status, out } = await ctl("snapshot save -");
+  assert.deepEqual([status, out], [0, Buffer.concat([snapshotBlob, Buffer.alloc(32)])]);
+});
+
 test("a variable sets its flag, but not beside the flag itself", async () => {
   const endpoints = `--endpoints=${server.endpoint}`;
   const json = await runCtl(["get", "a"], {

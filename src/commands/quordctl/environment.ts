@@ -16,7 +16,8 @@ const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
 /**
  * Sets the flags that were not given from environment variables. As in etcdctl, it is a fatal error
  * to set both a flag and its variable, an unknown variable is reported, and an invalid value is
- * ignored.
+ * ignored. With QUORD_FLAGS_OVERRIDE=1 the flag wins: in a container without a shell, nobody can
+ * unset a variable.
  */
 export function applyEnvironment(
   flags: FlagSet,
@@ -25,10 +26,11 @@ export function applyEnvironment(
 ): void {
   const used = new Set(options.watch ? WATCH_VARIABLES : []);
   const shadowed = new Set<string>();
+  const overridden = env["QUORD_FLAGS_OVERRIDE"] === "1" ? used : shadowed;
   for (const name of Object.keys(globalFlags)) {
     const variable = variableOf(name);
     const value = env[variable];
-    if (flags.given.has(name)) shadowed.add(variable);
+    if (flags.given.has(name)) overridden.add(variable);
     else if (value !== undefined && value !== "") {
       used.add(variable);
       setOrIgnore(flags, name, value);

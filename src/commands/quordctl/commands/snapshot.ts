@@ -21,10 +21,14 @@ const save = defineSub({
   short: "Save a backup of one server's data to a file",
   long: `
 Give exactly one server in --endpoints. "quordutl snapshot restore" makes a data
-directory out of the file.`,
+directory out of the file. The filename - means standard output.`,
   example: "quordctl snapshot save backup.db",
   run: async ({ args, context: ctl }) => {
     if (args.length !== 1) badArgs("snapshot save expects one argument <filename>");
+    const path = args[0]!;
+    const isPiped = path === "-" || path === "/dev/stdout";
+    if (isPiped && ctl.io.stdout.isTTY === true)
+      badArgs("a snapshot is binary: redirect the output, and give kubectl exec no -t");
     const endpoints = await ctl.endpoints();
     const { Deadline } = await import("../../../client/core/index.ts");
     // A snapshot has a deadline only if `--command-timeout` is given.
@@ -37,8 +41,9 @@ directory out of the file.`,
     }
     const status = EXIT.interrupted;
     const client = await ctl.connect(endpoints, { logger: "client", status });
-    const path = args[0]!;
-    const version = await new Download(ctl, client, deadline, endpoints[0]!).saveTo(path);
+    const download = new Download(ctl, client, deadline, endpoints[0]!);
+    if (isPiped) return download.print();
+    const version = await download.saveTo(path);
     ctl.out(`Snapshot saved at ${path}\n`);
     if (version !== "") ctl.out(`Server version ${version}\n`);
   },
@@ -52,12 +57,10 @@ type Snapshot = MessageStream<api.SnapshotRequest, api.SnapshotResponse>;
 
 interface File {
   readonly path: string;
-  readonly handle: Awaited<ReturnType<typeof open>>;
+  readonly handle: { writeFile(bytes: Uint8Array): Promise<void>; sync?(): Promise<void> };
 }
 
-/**
- * Downloads a snapshot into a temporary file, which gets its name when it is complete and synced.
- */
+/** Downloads one snapshot. A file gets its name only when it is complete and synced. */
 class Download {
   readonly #ctl: Ctl;
   readonly #client: Client;
@@ -100,6 +103,17 @@ class Download {
     }
   }
 
+  /** Writes the snapshot to standard output, at the pace of its reader. Throws if it breaks off. */
+  async print(): Promise<void> {
+    const writeFile = async (bytes: Uint8Array): Promise<void> => {
+      this.#ctl.out(bytes);
+      await this.#ctl.io.stdout.flushed?.();
+    };
+    await this.#fetch({ path: "/dev/stdout", handle: { writeFile } }).finally(() =>
+      this.#progress?.clear(),
+    );
+  }
+
   async #rename(partPath: string, path: string): Promise<void> {
     await rename(partPath, path).catch((error: NodeJS.ErrnoException) => {
       const why = error.code === "EISDIR" ? "file exists" : errnoText(error);
@@ -120,7 +134,7 @@ class Download {
     if (bytes % SECTOR_BYTES !== SHA256_BYTES) {
       refuse(`sha256 checksum not found [bytes: ${bytes}]`);
     }
-    await file.handle.sync().catch((error: NodeJS.ErrnoException) => {
+    await file.handle.sync?.().catch((error: NodeJS.ErrnoException) => {
       refuse(`could not fsync snapshot: ${errnoText(error)}`);
     });
     const size = formatBytes(bytes);
