@@ -9,10 +9,10 @@ export interface Run {
 }
 
 /** Runs the program. */
-export async function runUtl(argv: readonly string[]): Promise<Run> {
+export async function runUtl(argv: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Run> {
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
   const texts = Promise.all([text(stdout), text(stderr)]);
-  const status = await main(argv, {}, { stdin: Readable.from([]), stdout, stderr });
+  const status = await main(argv, env, { stdin: Readable.from([]), stdout, stderr });
   for (const stream of [stdout, stderr]) stream.end();
   const [out, err] = await texts;
   return { status, out, err };

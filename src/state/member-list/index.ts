@@ -32,6 +32,7 @@ export {
   reportFromJson,
   reportToJson,
 } from "./report.ts";
+export { decideSeed } from "./seed.ts";
 export {
   type Claim,
   decideEmpty,

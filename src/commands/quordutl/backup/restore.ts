@@ -21,7 +21,7 @@ import { type NewRevision, newRevisionOf } from "./new-revision.ts";
 import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 import { NO_CONTENT, Staging } from "./staging.ts";
 
-const BUMP_DEFAULT = 1_000_000_000;
+export const BUMP_DEFAULT = 1_000_000_000;
 /**
  * Revisions are exact only up to 2^53, and the new cluster needs some of that range for its writes.
  */
@@ -94,17 +94,24 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
     const request = { ...query, founding, asksClock };
     await checkTargets(request, { ignored: NO_CONTENT });
     await withSource(invocation, flags, async (source) => {
-      const restored = await restoreWhole(source, request);
-      if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
-      if (bump > 0) await record(source, request, restored);
-      for (const { memberID, alarm } of restored.alarms) {
-        const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
-        utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
-      }
+      const restored = await restoreBackup(source, request);
       utl.show(viewOf(restored, request.dataDir));
     });
   },
 });
+
+/** Makes the data directory, records the restore in the destination, and prints the warnings. */
+export async function restoreBackup(source: Source, request: RestoreRequest): Promise<Restored> {
+  const { utl } = source;
+  const restored = await restoreWhole(source, request);
+  if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
+  if (request.bump > 0) await record(source, request, restored);
+  for (const { memberID, alarm } of restored.alarms) {
+    const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
+    utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
+  }
+  return restored;
+}
 
 function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);

@@ -40,11 +40,11 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * SIGHUP aborts `archive.signal`, so that `use` fails and cleans up; the same signal a second time
  * ends the process. Throws `Exit`.
  */
-export async function withSource(
+export async function withSource<T>(
   { args, argv, context: utl }: Invocation<Utl>,
   flags: FlagValues<typeof SOURCE_FLAGS>,
-  use: (source: Source) => Promise<void> | void,
-): Promise<void> {
+  use: (source: Source) => Promise<T> | T,
+): Promise<T> {
   const only = clusterOf(flags["cluster-id"]);
   const controller = new AbortController();
   const { signal } = controller;
@@ -58,7 +58,7 @@ export async function withSource(
       const whose = only === undefined ? "" : ` of the cluster ${only.toString(16)}`;
       throw new Exit(EXIT.error, `${catalog.url} has no backups${whose}`);
     }
-    await use({ utl, archive, catalog });
+    return await use({ utl, archive, catalog });
   } catch (error) {
     signal.throwIfAborted();
     throw new Exit(error instanceof Exit ? error.status : EXIT.error, reasonOf(error));

@@ -2,6 +2,7 @@ import { get } from "../backup/get.ts";
 import { history } from "../backup/history.ts";
 import { list } from "../backup/list.ts";
 import { restore } from "../backup/restore.ts";
+import { seed } from "../backup/seed.ts";
 import { verify } from "../backup/verify.ts";
 import { define } from "../define.ts";
 
@@ -9,5 +10,5 @@ export const backup = define({
   use: "backup <subcommand>",
   long: `
 A destination is a folder, or s3://bucket/prefix.`,
-  commands: [list, verify, restore, get, history],
+  commands: [list, verify, restore, seed, get, history],
 });

@@ -1,0 +1,99 @@
+import { randomUUID } from "node:crypto";
+import { rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { boolFlag, EXIT, Exit, offering, stringFlag } from "../../../common/command-line/index.ts";
+import { openStore, type StoreOptions } from "../../../storage/object-store/index.ts";
+import { foundCluster } from "../../../server/restore/index.ts";
+import { defineSub } from "../define.ts";
+import { restore as restoreSnapshot, type Targets } from "../restore.ts";
+import { MOMENT_FLAGS, momentQueryOf } from "./moment.ts";
+import { BUMP_DEFAULT, restoreBackup } from "./restore.ts";
+import { isGiven, reasonOf, SOURCE_FLAGS, withSource } from "./source.ts";
+import { Staging } from "./staging.ts";
+
+export const seed = defineSub({
+  use: "seed <source> --name {name} --members-file {file} --data-dir {dir} [options]",
+  short: "Restore a cluster with a members file, unless a member has data",
+  long: `
+Run this before each start of each member, as the Helm chart does. The member
+with the last name waits until all others say that they are empty, and restores.
+They join it when it starts. In all other cases the command changes nothing.`,
+  example: `
+echo m1=http://127.0.0.1:2380 > members
+quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
+  flags: {
+    ...SOURCE_FLAGS,
+    ...MOMENT_FLAGS,
+    snapshot: boolFlag('the source is a file of "snapshot save": a path, or s3://bucket/file'),
+    name: stringFlag("the name of this member"),
+    "members-file": stringFlag("the file with all members"),
+    "data-dir": offering("directories", stringFlag("the member's data directory")),
+    certs: offering("directories", stringFlag("the folder with the member's certificate")),
+    "backup-destination": stringFlag("restore nothing if the new cluster has a backup here"),
+  },
+  run: async (invocation, flags) => {
+    const { args, argv, context: utl } = invocation;
+    if (args.length !== 1 || !flags.name || !flags["members-file"] || !flags["data-dir"]) {
+      const needs = "one source, --name, --members-file and --data-dir";
+      throw new Exit(EXIT.badArgs, `backup seed needs ${needs}`);
+    }
+    if (flags.snapshot && isGiven(argv, "at"))
+      throw new Exit(EXIT.badArgs, "--snapshot allows no --at: a snapshot has only one state");
+    utl.requireFormat("simple");
+    const { awaitSeedDecision } = await import("./seed-check.ts");
+    const line = await awaitSeedDecision(utl, flags);
+    if (typeof line === "string") return utl.out(`Nothing is restored: ${line}\n`);
+    const founding = await foundCluster(utl, {
+      name: line.name,
+      initialCluster: `${line.name}=${line.url}`,
+      advertisedPeerUrls: [line.url],
+      // Each restore gets a cluster id of its own, so that the data of an earlier one is noticed.
+      token: randomUUID(),
+    });
+    const restored = await fillMember(flags["data-dir"], async (targets) => {
+      if (!flags.snapshot) {
+        const revision = { bump: BUMP_DEFAULT, asksClock: true, fixedRevision: 0 };
+        const request = { ...momentQueryOf(flags), ...targets, ...revision, founding };
+        return (await withSource(invocation, flags, (from) => restoreBackup(from, request))).text;
+      }
+      const snapshotPath = await localFile(args[0]!, targets.dataDir, { flags, env: utl.env });
+      const options = { skipHashCheck: false, acceptsDamage: false, revisionBump: BUMP_DEFAULT };
+      await restoreSnapshot(utl, { ...targets, ...options, snapshotPath }, founding);
+      return args[0]!;
+    });
+    utl.out(`Restored ${restored}, as the cluster ${founding.clusterId.toString(16)}\n`);
+  },
+});
+
+/**
+ * Replaces the folder `member`, which has no data, by the one that `fill` makes in a temporary data
+ * directory. A crash leaves all of it or nothing. Throws `Exit`.
+ */
+async function fillMember<T>(dataDir: string, fill: (targets: Targets) => Promise<T>): Promise<T> {
+  const target = join(dataDir, "member");
+  try {
+    await rm(target, { recursive: true, force: true });
+    const staging = new Staging(target);
+    await staging.begin();
+    try {
+      const member = join(staging.path, "member");
+      const result = await fill({ dataDir: staging.path, walDir: join(member, "wal") });
+      await staging.publish(member);
+      return result;
+    } finally {
+      await staging.end();
+    }
+  } catch (error) {
+    throw error instanceof Exit ? error : new Exit(EXIT.error, reasonOf(error));
+  }
+}
+
+/** The path of a snapshot. One in S3 is first downloaded into `folder`. */
+async function localFile(source: string, folder: string, options: StoreOptions): Promise<string> {
+  if (!/^s3:\/\//i.test(source)) return source;
+  const slash = source.lastIndexOf("/");
+  const store = openStore(source.slice(0, slash), options);
+  const path = join(folder, "snapshot.db");
+  await writeFile(path, store.get(source.slice(slash + 1)), { mode: 0o600 });
+  return path;
+}
