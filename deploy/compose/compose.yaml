@@ -16,10 +16,17 @@ x-member: &member
     - --auto-compaction-retention=24h
     - --auto-disarm-nospace
   restart: unless-stopped
+  # The image has this check, too, but `podman load` drops it.
+  healthcheck:
+    test: [CMD, /usr/local/bin/quordctl, endpoint, health]
+    interval: 10s
+    timeout: 10s
+    start_period: 60s
+    retries: 3
   depends_on:
     certs: { condition: service_completed_successfully }
 
-# The image's health check and `docker compose exec m1 quordctl` read these.
+# The health check and `docker compose exec m1 quordctl` read these.
 x-tools: &tools
   ETCDCTL_ENDPOINTS: https://localhost:2379
   ETCDCTL_CERTS: /var/etcd

@@ -14,6 +14,7 @@ const FOLDER = join(ROOT, "deploy/compose");
 interface Service {
   readonly image: string;
   readonly command: readonly string[];
+  readonly healthcheck?: { readonly test?: readonly string[] };
   readonly environment?: Readonly<Record<string, string>>;
 }
 
@@ -29,6 +30,8 @@ export function checkCompose(): void {
     lines,
   );
   for (const host of Object.keys(members)) assert.ok(certs!.command.includes(host), host);
+  for (const { healthcheck } of Object.values(members))
+    assert.deepEqual(healthcheck?.test, ["CMD", "/usr/local/bin/quordctl", "endpoint", "health"]);
   assert.equal(certs!.image, `quord:v${QUORD_VERSION}`);
   say("docker-compose accepts the file, and its services are the listed members");
 }
