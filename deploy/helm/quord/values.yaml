@@ -1,9 +1,18 @@
-# The number of pods. Three members survive one failure, and five survive two.
+# The number of pods. Three members survive one failure, and five survive two. 0 stops all pods of
+# the chart, and keeps the volumes.
 replicas: 3
 
 # The number of pods that belong to the cluster; 0 means all. To shrink by half or more, lower
 # this number first, and `replicas` when the other pods are no longer ready.
 members: 0
+
+# With OnDelete, an upgrade restarts no member: a pod changes when you delete it.
+updateStrategy: RollingUpdate
+
+# The objects are named RELEASE-quord. These replace "quord", or the whole name. They cannot change
+# after the installation.
+nameOverride: ""
+fullnameOverride: ""
 
 # quord is in no public registry. Load the image of a release into the nodes, or push it to a
 # registry of yours and name that here.
@@ -48,8 +57,13 @@ tls:
   enabled: true
   # How long the chart's certificates are valid. Its authority lasts a hundred years.
   days: 3650
-  # More host names by which clients call the members.
+  # Raise this number to renew all of the chart's certificates. The authority stays.
+  generation: 0
+  # More host names or IP addresses by which clients call the members.
   extraHosts: []
+  # An authority of yours with which the chart signs, as {cert: PEM, key: PEM}. It is for
+  # `helm template`, which cannot see the one that the chart has made.
+  authority: {}
   # An issuer of cert-manager that writes ca.crt, such as {name: store-ca, kind: Issuer}. Whoever
   # may use it can become root or a member, so give it an authority that signs for nothing else.
   issuerRef: {}
@@ -58,6 +72,54 @@ tls:
   existingSecret: ""
   existingAdminSecret: ""
   existingConsoleSecret: ""
+
+# A Job gives these to `quordctl apply`. The first user turns authentication on.
+auth:
+  # shop: {readWrite: [shop/], read: [services/]}
+  roles: {}
+  # shop: {roles: [shop]} gets the secret RELEASE-quord-user-shop-tls. A user may also have:
+  #   passwordSecret: NAME     a secret of yours with the entry `password`
+  #   generatePassword: true   makes the secret RELEASE-quord-user-shop-password
+  #   certificate: true        by default, only a user without a password gets one
+  users: {}
+  # Deletes all users, roles and policies that the values do not name, except root.
+  prune: false
+  resources:
+    requests: { cpu: 10m, memory: 64Mi }
+    limits: { memory: 256Mi }
+# shop: {prefix: shop/, maxBytes: 64MiB}
+policies: {}
+
+# The service for clients. Put the address of a load balancer into tls.extraHosts, too.
+service:
+  # NodePort or LoadBalancer; by default ClusterIP.
+  type: ""
+  annotations: {}
+  nodePort: 0
+  loadBalancerSourceRanges: []
+
+# The account of all pods; by default the namespace's. It needs no rights.
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+
+# Lets only members reach the peer port. Each list is the `from` of an ingress rule.
+networkPolicy:
+  enabled: false
+  # Who reaches the client port beside the chart's pods; by default all pods of the namespace.
+  clientsFrom: []
+  # Who reaches the metrics; by default everybody.
+  metricsFrom: []
+
+# For the Prometheus Operator, which may select these objects by their labels.
+serviceMonitor:
+  enabled: false
+  interval: ""
+  labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
 
 # A continuous backup to S3. Members do not found a cluster while the destination holds one.
 backup:
@@ -74,13 +136,17 @@ backup:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
 
-# Makes a new cluster of one member from a backup, with the two secrets of `backup`. Empty `from`
-# again when the member is ready: with it, a pod whose volume has data does not start.
+# Begins the cluster with a backup or a snapshot, with the two secrets of `backup`. These values may
+# stay: nothing is restored while a member has data, or while backup.destination has a backup.
 restore:
   # s3://bucket/prefix
   from: ""
   # A revision or a time, as a string.
   at: latest
+  # In place of `from`, a snapshot of etcd or quord: s3://bucket/file, or a path in extraVolumeMounts.
+  snapshot: ""
+  # More flags of `quordutl backup seed`, such as --timeline.
+  extraArgs: []
 
 # For a quorum that is lost for good. docs/guides/kubernetes.md has the three upgrades.
 recovery:
@@ -89,7 +155,7 @@ recovery:
   # The survivor starts with --force-new-cluster, which removes all other members.
   force: false
 
-# The web console. People sign in with their own users, so add users before you enable it.
+# The web console. People sign in with their own users, so give them passwords in auth.users.
 console:
   enabled: false
   # The https:// address at which an ingress shows the console.

@@ -12,10 +12,12 @@ import { ApiServer } from "./api-server.ts";
 import { CHART, render } from "./helm.ts";
 import { checkAuthority, checkOldVolume, checkRecovery } from "./refusals.ts";
 import { podsOf, Release } from "./release.ts";
+import { checkRendered, PRODUCTION } from "./rendered.ts";
+import { checkFirstChart, checkLastingSettings, checkPodsDown } from "./upgrades.ts";
 
 const BACKUP = { enabled: true, destination: "s3://bucket/store", credentialsSecret: "s3" };
 
-/** Together with the defaults, these take each branch of the templates. */
+/** Values that each chart since the first must take. */
 const VARIANTS: Readonly<Record<string, object>> = {
   everything: {
     replicas: 5,
@@ -52,6 +54,8 @@ const VARIANTS: Readonly<Record<string, object>> = {
     console: { enabled: true, externalUrl: "https://console.example/" },
   },
   "own-secrets": {
+    extraVolumes: [{ name: "tmp", emptyDir: {} }],
+    extraVolumeMounts: [{ name: "tmp", mountPath: "/tmp" }],
     tls: { existingSecret: "members", existingConsoleSecret: "console" },
     console: { enabled: true },
     podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null },
@@ -64,10 +68,15 @@ const VARIANTS: Readonly<Record<string, object>> = {
 
 const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
   [{ replicaCount: 5 }, /replicaCount/],
-  [{ replicas: 0 }, /replicas/],
+  [{ replicas: -1 }, /replicas/],
   [{ members: 5 }, /more than replicas/],
   [{ backup: { ...BACKUP, destination: "/var/backups" } }, /destination/],
-  [{ backup: BACKUP, restore: { from: "s3://bucket/old" } }, /replicas=1/],
+  [{ restore: { from: "s3://bucket/old" } }, /credentialsSecret/],
+  [{ restore: { from: "s3://bucket/old", snapshot: "/old.db" } }, /either/],
+  [{ auth: { users: { shop: { roles: ["shpo"] } } } }, /"shpo", which is not in auth.roles/],
+  [{ auth: { users: { shop: { password: "secret" } } } }, /password/],
+  [{ auth: { users: { shop: {} } }, tls: { enabled: false } }, /needs tls.enabled/],
+  [{ prometheusRule: { enabled: true } }, /needs serviceMonitor/],
   [{ extraArgs: ["--force-new-cluster"] }, /throw the others out.*recovery.survivor/],
   [{ extraArgs: ["-force-new-cluster=1"] }, /throw the others out/],
   [{ extraEnv: [{ name: "ETCD_FORCE_NEW_CLUSTER", valueFrom: {} }] }, /throw the others out/],
@@ -78,26 +87,6 @@ const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
   [{ tls: { enabled: false }, console: { enabled: true } }, /externalUrl/],
 ];
 
-/** cert-manager is not installed. This definition lets the server store any Certificate. */
-const CERTIFICATE_DEFINITION = {
-  metadata: { name: "certificates.cert-manager.io" },
-  spec: {
-    group: "cert-manager.io",
-    scope: "Namespaced",
-    names: { kind: "Certificate", plural: "certificates" },
-    versions: [
-      {
-        name: "v1",
-        served: true,
-        storage: true,
-        schema: {
-          openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
-        },
-      },
-    ],
-  },
-};
-
 export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Promise<void> {
   const { appVersion } = parse(readFileSync(join(CHART, "Chart.yaml"), "utf8"));
   assert.equal(appVersion, QUORD_VERSION, "the version in Chart.yaml");
@@ -105,9 +94,13 @@ export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Pr
   for (const [values, message] of mistakes) assert.throws(() => render(values), message);
   say("helm refuses wrong values");
   checkConsole();
+  checkRendered();
   await ApiServer.with(async (server) => {
     await checkVariants(server);
     await checkScaling(await Release.prepare(server, "scaling"));
+    await checkFirstChart(server, isQuick ? { defaults: {} } : { defaults: {}, ...VARIANTS });
+    await checkPodsDown(server);
+    await checkLastingSettings(server);
     if (isQuick) return;
     await checkUpgrades(await Release.prepare(server, "upgrades"));
     for (const check of [checkOldVolume, checkAuthority, checkRecovery]) await check(server);
@@ -125,12 +118,25 @@ export function checkConsole(): void {
   say("the console calls each member by its own name");
 }
 
+/** No operator is installed. This lets the server store any object of the kind, unchecked. */
+async function defineKind(server: ApiServer, group: string, kind: string): Promise<void> {
+  const plural = `${kind.toLowerCase()}s`;
+  const openAPIV3Schema = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+  const versions = [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema } }];
+  await server.call("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
+  });
+  await eventually(async () => assert.ok((await server.call("GET", "/apis")).includes(group)));
+  await eventually(() => server.call("GET", `/apis/${group}/v1/${plural}`));
+}
+
 async function checkVariants(server: ApiServer): Promise<void> {
-  const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-  await server.call("POST", definitions, CERTIFICATE_DEFINITION);
-  await eventually(async () => assert.match(await server.call("GET", "/apis"), /cert-manager/));
-  await eventually(() => server.call("GET", "/apis/cert-manager.io/v1/certificates"));
-  for (const [namespace, values] of Object.entries(VARIANTS)) {
+  await defineKind(server, "cert-manager.io", "Certificate");
+  await defineKind(server, "monitoring.coreos.com", "ServiceMonitor");
+  await defineKind(server, "monitoring.coreos.com", "PrometheusRule");
+  const production = { ...PRODUCTION, fullnameOverride: "x".repeat(63) };
+  for (const [namespace, values] of Object.entries({ ...VARIANTS, production })) {
     // helm allows 53 characters, and dots.
     const name = namespace === "everything" ? "long.name-".padEnd(53, "x") : "store";
     const release = await Release.prepare(server, namespace, name);
@@ -217,5 +223,9 @@ async function checkUpgrades(release: Release): Promise<void> {
   assert.deepEqual(await renewedBy(() => release.apply({})), ["store-quord-admin-tls"]);
   const tls = { extraHosts: ["store.example"] };
   assert.deepEqual(await renewedBy(() => release.apply({ tls })), ["store-quord-member-tls"]);
+  const all = ["store-quord-admin-tls", "store-quord-member-tls"];
+  assert.deepEqual(await renewedBy(() => release.apply({ tls: { generation: 1 } })), all);
+  const authority = { cert: "another", key: "another" };
+  assert.throws(() => release.apply({ tls: { authority } }), /not the authority in the secret/);
   say("a later chart keeps the certificates, and renewals keep the authority");
 }

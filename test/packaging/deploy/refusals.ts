@@ -25,7 +25,7 @@ export async function checkOldVolume(server: ApiServer): Promise<void> {
 
 export async function checkAuthority(server: ApiServer): Promise<void> {
   const release = await Release.prepare(server, "authority");
-  const from = (existingSecret: string, name: string | null = null): void =>
+  const from = (existingSecret: string, name: string | null = null): string =>
     release.apply({ tls: { existingSecret, ...(name && { issuerRef: { name } }) } });
   const refuses = (...source: Parameters<typeof from>): void =>
     assert.throws(() => from(...source), /may have another authority/);
@@ -47,7 +47,7 @@ export async function checkAuthority(server: ApiServer): Promise<void> {
 
 export async function checkRecovery(server: ApiServer): Promise<void> {
   const release = await Release.prepare(server, "recovery");
-  const recover = (survivor: string, force: boolean): void =>
+  const recover = (survivor: string, force: boolean): string =>
     release.apply({ recovery: { survivor, force } });
   const pods = async (): Promise<string[]> =>
     podsOf((await release.workloads())[0]!).map(({ metadata }) => metadata.name);

@@ -13,7 +13,7 @@ export interface Pod {
 
 interface Workload extends Named {
   readonly spec: {
-    readonly replicas: number;
+    readonly replicas?: number;
     readonly ordinals?: { readonly start: number };
     readonly template: Pod;
     readonly volumeClaimTemplates?: readonly Named[];
@@ -47,27 +47,32 @@ export class Release {
     return release;
   }
 
-  /** Installs, or changes some values and keeps the others. Throws if helm refuses. */
-  apply(values: object, chart = CHART): void {
+  /** Installs, or changes some values and keeps the others. Gives the notes, or throws a refusal. */
+  apply(values: object, chart = CHART): string {
     const words = ["upgrade", "--install", this.#name, chart, `--namespace=${this.#namespace}`];
     // The server checks each field in any case. helm's own check would double the CPU time.
-    helm(
+    return helm(
       [...words, "--reuse-values", "--disable-openapi-validation"],
       values,
       this.#server.kubeconfig,
     );
   }
 
-  /** The StatefulSet, and then the Deployments. */
+  /** The StatefulSet, and then the Deployments and the Job. */
   async workloads(): Promise<Workload[]> {
     const path = `/apis/apps/v1/namespaces/${this.#namespace}`;
     const statefulSets = await this.#server.list<Workload>(`${path}/statefulsets`);
-    return [...statefulSets, ...(await this.#server.list<Workload>(`${path}/deployments`))];
+    const deployments = await this.#server.list<Workload>(`${path}/deployments`);
+    const jobs = await this.#server.list<Workload>(
+      `/apis/batch/v1/namespaces/${this.#namespace}/jobs`,
+    );
+    return [...statefulSets, ...deployments, ...jobs];
   }
 
   /** The lines of the members file. */
   async members(): Promise<string[]> {
-    const [file] = await this.#server.list<{ data: Data }>(`${this.#core}/configmaps`);
+    const path = `${this.#core}/configmaps?labelSelector=app.kubernetes.io/component=member`;
+    const [file] = await this.#server.list<{ data: Data }>(path);
     return file!.data["members"]!.trim().split("\n");
   }
 
@@ -76,6 +81,10 @@ export class Release {
     const path = `${this.#core}/secrets?fieldSelector=type=kubernetes.io/tls`;
     const secrets = await this.#server.list<Named & { data: Data }>(path);
     return Object.fromEntries(secrets.map(({ metadata, data }) => [metadata.name, data]));
+  }
+
+  async secret(name: string): Promise<Data> {
+    return JSON.parse(await this.#server.call("GET", `${this.#core}/secrets/${name}`)).data;
   }
 
   async createSecret(name: string, stringData: Data): Promise<void> {
@@ -104,6 +113,14 @@ export class Release {
     await this.#server.call("POST", `${this.#core}/pods?fieldValidation=Strict`, pod);
   }
 
+  /** Creates the members' pods, and reports them as ready. */
+  async startPods(): Promise<void> {
+    for (const pod of podsOf((await this.workloads())[0]!)) {
+      await this.create(pod);
+      await this.report(pod.metadata.name, "True");
+    }
+  }
+
   /** Does the part of a kubelet that reports a pod's readiness probe. */
   async report(pod: string, status: "True" | "False"): Promise<void> {
     const patch = { status: { conditions: [{ type: "Ready", status }] } };
@@ -113,7 +130,7 @@ export class Release {
 
 /** The pods that a controller would make for a workload. */
 export function podsOf({ metadata, spec }: Workload): Pod[] {
-  return Array.from({ length: spec.replicas }, (_, index) => {
+  return Array.from({ length: spec.replicas ?? 1 }, (_, index) => {
     const name = `${metadata.name}-${(spec.ordinals?.start ?? 0) + index}`;
     const claims = (spec.volumeClaimTemplates ?? []).map((claim) => ({
       name: claim.metadata.name,

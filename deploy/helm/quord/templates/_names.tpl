@@ -1,7 +1,12 @@
+{{- define "quord.appName" -}}
+{{ .Values.nameOverride | default "quord" }}
+{{- end }}
+
 {{/* Kubernetes adds 11 characters to a StatefulSet's name in a label, which may have 63. */}}
 {{- define "quord.name" -}}
 {{- $name := .Release.Name | replace "." "-" -}}
-{{- $name = ternary $name (print $name "-quord") (contains "quord" $name) -}}
+{{- $app := include "quord.appName" . -}}
+{{- $name = .Values.fullnameOverride | default (ternary $name (print $name "-" $app) (contains $app $name)) -}}
 {{- if gt (len $name) 52 -}}
 {{- $name = print (trunc 43 $name) "-" (sha256sum $name | trunc 8) -}}
 {{- end -}}
@@ -27,16 +32,29 @@
 {{ include "quord.scheme" . }}://{{ include "quord.name" . }}.{{ include "quord.domain" . }}:2379
 {{- end }}
 
+{{/*
+The number of lines in the members file. `replicas: 0` keeps the list. If helm cannot see that, the
+file is empty, and members ignore an empty file.
+*/}}
+{{- define "quord.listed" -}}
+{{- with .Values.members | default .Values.replicas | int -}}
+{{ . }}
+{{- else -}}
+{{- $file := lookup "v1" "ConfigMap" .Release.Namespace (print (include "quord.name" .) "-members") -}}
+{{ dig "data" "members" "" $file | splitList "\n" | compact | len }}
+{{- end -}}
+{{- end }}
+
 {{/* The members' own client URLs, which also lead to members that are not ready. */}}
 {{- define "quord.memberEndpoints" -}}
-{{- range until (.Values.members | default .Values.replicas | int) -}}
+{{- range until (include "quord.listed" . | int) -}}
 {{ if . }},{{ end }}{{ include "quord.scheme" $ }}://{{ include "quord.name" $ }}-{{ . }}.{{ include "quord.membersDomain" $ }}:2379
 {{- end -}}
 {{- end }}
 
 {{/* The members file. */}}
 {{- define "quord.members" -}}
-{{- range until (.Values.members | default .Values.replicas | int) -}}
+{{- range until (include "quord.listed" . | int) -}}
 {{- $pod := print (include "quord.name" $) "-" . -}}
 {{ $pod }}={{ include "quord.scheme" $ }}://{{ $pod }}.{{ include "quord.membersDomain" $ }}:2380
 {{ end -}}
@@ -44,7 +62,7 @@
 
 {{/* Takes (list $ COMPONENT). These labels go into fields that can never change. */}}
 {{- define "quord.selector" -}}
-app.kubernetes.io/name: quord
+app.kubernetes.io/name: {{ include "quord.appName" (first .) | quote }}
 app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
@@ -86,4 +104,17 @@ the chart
 {{- $service := print (include "quord.name" $) (last .) -}}
 {{- $qualified := print $service "." $.Release.Namespace -}}
 {{ list $service $qualified (print $qualified ".svc") (print $service "." (include "quord.domain" $)) "localhost" | toYaml }}
+{{- end }}
+
+{{/* Takes a user's name, and gives a form of it that may be part of an object's name. */}}
+{{- define "quord.userHolder" -}}
+{{- $plain := regexReplaceAll "[^a-z0-9]+" (lower .) "-" | trunc 40 | trimAll "-" -}}
+user-{{ $plain }}{{ if ne $plain . }}-{{ sha256sum . | trunc 8 }}{{ end }}
+{{- end }}
+
+{{/* Empty if the pods use the namespace's default account. */}}
+{{- define "quord.serviceAccount" -}}
+{{- with .Values.serviceAccount -}}
+{{- if or .name .create }}{{ .name | default (include "quord.name" $) }}{{ end -}}
+{{- end -}}
 {{- end }}

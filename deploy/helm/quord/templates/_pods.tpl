@@ -1,4 +1,4 @@
-{{/* What the pods of the members, of the backup and of the console have in common. */}}
+{{/* What all pods of the chart have in common. */}}
 
 {{/* Takes (list $ COMPONENT). */}}
 {{- define "quord.podMetadata" -}}
@@ -12,13 +12,12 @@ annotations: {{- toYaml . | nindent 2 }}
 
 {{- define "quord.podSpec" -}}
 automountServiceAccountToken: false
+{{- with include "quord.serviceAccount" . }}
+serviceAccountName: {{ quote . }}
+{{- end }}
 {{- /* A service named etcd would set ETCD_* variables, which a member reads as flags. */}}
 enableServiceLinks: false
-{{- $context := dict }}
-{{- range $key, $value := .Values.podSecurityContext }}
-{{- if not (kindIs "invalid" $value) }}{{ $_ := set $context $key $value }}{{ end }}
-{{- end }}
-securityContext: {{- toYaml $context | nindent 2 }}
+securityContext: {{ include "quord.withoutNulls" .Values.podSecurityContext }}
 {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" }}
 {{- with get $.Values $key }}
 {{ $key }}: {{- toYaml . | nindent 2 }}

@@ -1,34 +1,56 @@
-{{/* Fills the empty volume of the only member from a backup. It refuses a volume that has data. */}}
+{{/* The backup or the snapshot with which the cluster begins. Empty if there is none. */}}
+{{- define "quord.restoreSource" -}}
+{{ .Values.restore.from | default .Values.restore.snapshot | default "" }}
+{{- end }}
+
+{{/* Restores the last member if no member has data, and otherwise does nothing. */}}
 {{- define "quord.restore" -}}
-{{- $url := print (include "quord.scheme" .) "://$(POD_NAME)." (include "quord.membersDomain" .) ":2380" -}}
 - name: restore
   {{- include "quord.container" . | nindent 2 }}
-  command: [/usr/local/bin/quordutl, backup, restore]
+  command: [/usr/local/bin/quordutl, backup, seed]
   args:
-    - {{ quote .Values.restore.from }}
+    - {{ include "quord.restoreSource" . | quote }}
+    {{- if .Values.restore.from }}
     - {{ print "--at=" .Values.restore.at | quote }}
+    {{- else }}
+    - --snapshot
+    {{- end }}
     - --data-dir=/var/lib/etcd/data
     - --name=$(POD_NAME)
-    - --initial-advertise-peer-urls={{ $url }}
-    - --initial-cluster=$(POD_NAME)={{ $url }}
-    # Each restore gets a cluster id of its own, so that volumes of an earlier one are noticed.
-    - --initial-cluster-token=$(POD_UID)
+    - --members-file=/etc/quord/members/members
+    {{- if .Values.tls.enabled }}
+    - --certs=/etc/quord/member-tls
+    {{- end }}
+    {{- if and .Values.backup.enabled (not (include "quord.restoresOwnDestination" .)) }}
+    - {{ print "--backup-destination=" .Values.backup.destination | quote }}
+    {{- end }}
     {{- if .Values.backup.encryptionSecret }}
     - --encryption-key-file=/etc/quord/encryption/key
+    {{- end }}
+    {{- range .Values.restore.extraArgs }}
+    - {{ quote . }}
     {{- end }}
   env:
     - name: POD_NAME
       valueFrom: { fieldRef: { fieldPath: metadata.name } }
-    - name: POD_UID
-      valueFrom: { fieldRef: { fieldPath: metadata.uid } }
+  {{- if .Values.backup.credentialsSecret }}
   {{- include "quord.backupCredentials" . | nindent 2 }}
+  {{- end }}
   resources: {{- toYaml .Values.resources | nindent 4 }}
   volumeMounts:
     - { name: data, mountPath: /var/lib/etcd }
+    - { name: members, mountPath: /etc/quord/members, readOnly: true }
+    {{- if .Values.tls.enabled }}
+    {{- include "quord.certificateMount" "member" | nindent 4 }}
+    {{- end }}
     {{- if .Values.backup.encryptionSecret }}
     - { name: encryption, mountPath: /etc/quord/encryption, readOnly: true }
     {{- end }}
     {{- with .Values.extraVolumeMounts }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- end }}
+
+{{- define "quord.restoresOwnDestination" -}}
+{{- if eq (include "quord.restoreSource" . | trimSuffix "/") (trimSuffix "/" .Values.backup.destination) }}true{{ end -}}
 {{- end }}

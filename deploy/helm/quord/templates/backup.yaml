@@ -3,7 +3,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "quord.metadata" (list . "backup" "-backup") | nindent 2 }}
 spec:
-  replicas: 1
+  replicas: {{ min 1 .Values.replicas }}
   # Two processes that write to one destination may each begin a timeline.
   strategy: { type: Recreate }
   selector:

@@ -3,8 +3,22 @@
 
 {{- /* A common name is a user. The wildcard covers every member that scaling may add. */}}
 {{- $memberHosts := include "quord.serviceHosts" (list . "") | fromYamlArray }}
-{{- $memberHosts = concat $memberHosts (list (print "*." (include "quord.membersDomain" .))) .Values.tls.extraHosts }}
+{{- $memberHosts = append $memberHosts (print "*." (include "quord.membersDomain" .)) }}
+{{- $addresses := list }}
+{{- range .Values.tls.extraHosts }}
+{{- if regexMatch `^([0-9.]+|\[?[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*\]?)$` . }}
+{{- $addresses = append $addresses (trimAll "[]" .) }}
+{{- else }}
+{{- $memberHosts = append $memberHosts . }}
+{{- end }}
+{{- end }}
 {{- $holders := dict "member" (dict "commonName" "" "hosts" $memberHosts) }}
+{{- with $addresses }}{{ $_ := set $holders.member "addresses" . }}{{ end }}
+{{- range $user, $settings := include "quord.users" . | fromJson }}
+{{- if dig "certificate" (not (or $settings.passwordSecret $settings.generatePassword)) $settings }}
+{{- $_ := set $holders (include "quord.userHolder" $user) (dict "commonName" $user "hosts" list) }}
+{{- end }}
+{{- end }}
 {{- if not .Values.tls.existingAdminSecret }}
 {{- $_ := set $holders "admin" (dict "commonName" "root" "hosts" list) }}
 {{- end }}
@@ -25,9 +39,12 @@ spec:
   privateKey: { algorithm: ECDSA, size: 256 }
   {{- if $subject.hosts }}
   dnsNames: {{- toYaml $subject.hosts | nindent 4 }}
+  {{- with $subject.addresses }}
+  ipAddresses: {{ toJson . }}
+  {{- end }}
   usages: [digital signature, server auth, client auth]
   {{- else }}
-  commonName: {{ $subject.commonName }}
+  commonName: {{ quote $subject.commonName }}
   usages: [digital signature, client auth]
   {{- end }}
 {{- end }}
@@ -35,8 +52,15 @@ spec:
 {{- else }}
 {{- $days := int .Values.tls.days }}
 {{- $ca := dict }}
-{{- with (lookup "v1" "Secret" .Release.Namespace (print $name "-ca")).data }}
-{{- $ca = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
+{{- $given := .Values.tls.authority }}
+{{- $kept := (lookup "v1" "Secret" .Release.Namespace (print $name "-ca")).data }}
+{{- if $kept }}
+{{- $ca = buildCustomCert (get $kept "tls.crt") (get $kept "tls.key") }}
+{{- if and $given (ne (nospace $given.cert) (nospace $ca.Cert)) }}
+{{- fail (printf "tls.authority is not the authority in the secret %s-ca, and would shut all clients out" $name) }}
+{{- end }}
+{{- else if $given }}
+{{- $ca = buildCustomCert (b64enc $given.cert) (b64enc $given.key) }}
 {{- else }}
 {{- $member := lookup "v1" "Secret" .Release.Namespace (include "quord.secret" (list . "member")) }}
 {{- if dig "metadata" "annotations" "checksum/made-from" "" $member }}
@@ -58,11 +82,12 @@ data:
   tls.key: {{ b64enc $ca.Key }}
 {{- range $holder, $subject := $holders }}
 {{- /* A certificate stays until its secret is deleted, or until what it was made from changes. */}}
+{{- with $.Values.tls.generation }}{{ $_ := set $subject "generation" (int .) }}{{ end }}
 {{- $madeFrom := list $ca.Cert $subject $days | toJson | sha256sum }}
 {{- $stored := lookup "v1" "Secret" $.Release.Namespace (include "quord.secret" (list $ $holder)) }}
 {{- $data := $stored.data }}
 {{- if ne (dig "metadata" "annotations" "checksum/made-from" "" $stored) $madeFrom }}
-{{- $made := genSignedCertWithKey $subject.commonName list $subject.hosts $days $ca (genPrivateKey "ecdsa") }}
+{{- $made := genSignedCertWithKey $subject.commonName ($subject.addresses | default list) $subject.hosts $days $ca (genPrivateKey "ecdsa") }}
 {{- $data = dict "ca.crt" (b64enc $ca.Cert) "tls.crt" (b64enc $made.Cert) "tls.key" (b64enc $made.Key) }}
 {{- end }}
 ---
@@ -70,8 +95,12 @@ apiVersion: v1
 kind: Secret
 metadata:
   {{- include "quord.metadata" (list $ $holder (print "-" $holder "-tls")) | nindent 2 }}
-  # Helm would delete the secret when tls.existingSecret begins to name it.
-  annotations: { checksum/made-from: {{ quote $madeFrom }}, helm.sh/resource-policy: keep }
+  annotations:
+    checksum/made-from: {{ quote $madeFrom }}
+    {{- if not (hasPrefix "user-" $holder) }}
+    # Helm would delete the secret when tls.existingSecret begins to name it.
+    helm.sh/resource-policy: keep
+    {{- end }}
 type: kubernetes.io/tls
 data: {{- toYaml $data | nindent 2 }}
 {{- end }}

@@ -12,7 +12,7 @@ kind: Deployment
 metadata: {{- include "quord.metadata" (list . "console" "-console") | nindent 2 }}
 spec:
   # The process keeps the sessions in its memory.
-  replicas: 1
+  replicas: {{ min 1 .Values.replicas }}
   selector:
     matchLabels: {{- include "quord.selector" (list . "console") | nindent 6 }}
   template:

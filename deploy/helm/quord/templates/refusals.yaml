@@ -3,25 +3,33 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 `helm upgrade`, but not in `helm template`, and `helm rollback` renders nothing.
 */}}
 
-{{- /* Takes (list $ ORDINAL), and gives an empty text unless that member's pod is ready. */}}
-{{- define "quord.isReady" }}
-{{- $ := first . }}
-{{- $pod := lookup "v1" "Pod" $.Release.Namespace (print (include "quord.name" $) "-" (last .)) }}
-{{- range dig "status" "conditions" list $pod }}
-{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end }}
-{{- end }}
-{{- end }}
-
 {{- $name := include "quord.name" . }}
 {{- $namespace := .Release.Namespace }}
 {{- $replicas := int .Values.replicas }}
-{{- $listed := .Values.members | default $replicas | int }}
+{{- $listed := include "quord.listed" . | int }}
+{{- $restore := include "quord.restoreSource" . }}
 
-{{- if gt (int .Values.members) $replicas }}
+{{- if and $replicas (gt $listed $replicas) }}
 {{- fail "members cannot be more than replicas: each member needs a pod" }}
 {{- end }}
-{{- if and .Values.restore.from (or (ne $replicas 1) (not .Values.backup.credentialsSecret)) }}
-{{- fail "restore.from needs backup.credentialsSecret and replicas=1; grow the cluster afterwards" }}
+{{- if and .Values.restore.from .Values.restore.snapshot }}
+{{- fail "set either restore.from or restore.snapshot" }}
+{{- end }}
+{{- if and (hasPrefix "s3://" $restore) (not .Values.backup.credentialsSecret) }}
+{{- fail "a restore from S3 needs backup.credentialsSecret" }}
+{{- end }}
+{{- range $user, $settings := include "quord.users" . | fromJson }}
+{{- if or (not $.Values.tls.enabled) (and $.Values.tls.existingSecret (not $.Values.tls.existingAdminSecret)) }}
+{{- fail "auth.users needs tls.enabled, and tls.existingAdminSecret beside tls.existingSecret: the chart's own pods sign in with root's certificate" }}
+{{- end }}
+{{- range $settings.roles }}
+{{- if not (or (eq . "root") (hasKey (include "quord.withoutNulls" $.Values.auth.roles | fromJson) .)) }}
+{{- fail (printf "the user %q has the role %q, which is not in auth.roles" $user .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if and (.Values.prometheusRule).enabled (not (.Values.serviceMonitor).enabled) }}
+{{- fail "prometheusRule needs serviceMonitor.enabled, which names the jobs that the rules read" }}
 {{- end }}
 {{- $settings := .Values.extraArgs | default list }}
 {{- range .Values.extraEnv }}
@@ -32,8 +40,8 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- fail "every pod would get --force-new-cluster at every start, and throw the others out. Use recovery.survivor, as \"A lost quorum\" in docs/guides/kubernetes.md shows" }}
 {{- end }}
 {{- end }}
-{{- if and .Values.tls.existingSecret .Values.tls.issuerRef }}
-{{- fail "set either tls.existingSecret or tls.issuerRef" }}
+{{- if gt (list .Values.tls.existingSecret .Values.tls.issuerRef .Values.tls.authority | compact | len) 1 }}
+{{- fail "set either tls.existingSecret, tls.issuerRef or tls.authority" }}
 {{- end }}
 {{- if and .Values.console.enabled .Values.tls.enabled .Values.tls.existingSecret (not .Values.tls.existingConsoleSecret) }}
 {{- fail "with tls.existingSecret, the console needs tls.existingConsoleSecret" }}
@@ -97,17 +105,47 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- end }}
 {{- end }}
 
-{{- /* The volume claims outlive `helm uninstall`, and the members file does not. */}}
+{{- /* Under another name, helm would replace the members by empty ones. */}}
 {{- $file := lookup "v1" "ConfigMap" $namespace (print $name "-members") }}
-{{- if or .Values.restore.from (not $file) }}
+{{- if .Release.IsUpgrade }}
+{{- $selector := include "quord.selector" (list . "member") | fromYaml }}
+{{- $files := list $file }}
+{{- if not $file }}{{ $files = (lookup "v1" "ConfigMap" $namespace "").items }}{{ end }}
+{{- range $files }}
+{{- $labels := pick (.metadata.labels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}
+{{- $isOwn := deepEqual (omit $labels "app.kubernetes.io/name") (omit $selector "app.kubernetes.io/name") }}
+{{- $isOwn = and $isOwn (eq (dig "metadata" "annotations" "quord/chart" $.Chart.Name .) $.Chart.Name) }}
+{{- if and $isOwn (not (and $file (deepEqual $labels $selector))) }}
+{{- fail (printf "nameOverride and fullnameOverride cannot change: the volumes belong to %s" (trimSuffix "-members" .metadata.name)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* A StatefulSet from before 0.7.0 has only its init container to show that it was restored. */}}
+{{- $restored := "" }}
+{{- range dig "spec" "template" "spec" "initContainers" list $statefulSet }}
+{{- if eq .name "restore" }}{{ $restored = first .args }}{{ end }}
+{{- end }}
+{{- $isNewRestore := and $restore (ne $restore (dig "metadata" "annotations" "quord/restore" $restored $statefulSet)) }}
+{{- if and $isNewRestore $statefulSet }}
+{{- range until $listed }}
+{{- if include "quord.isReady" (list $ .) }}
+{{- fail (printf "%s-%d is ready, and a restore replaces no data. Install under another name, or uninstall and delete all claims data-%s-N, if you no longer need their data" $name . $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* The volume claims outlive `helm uninstall`, and the members file does not. */}}
+{{- $lines := dig "data" "members" "" $file | splitList "\n" | compact }}
+{{- if and $listed (or $isNewRestore (not $lines)) }}
 {{- $hasListedClaim := false }}
 {{- range $ordinal := until 9 }}
 {{- $claim := print "data-" $name "-" $ordinal }}
 {{- if lookup "v1" "PersistentVolumeClaim" $namespace $claim }}
 {{- if lt $ordinal $listed }}
 {{- $hasListedClaim = true }}
-{{- else if $.Values.restore.from }}
-{{- fail (printf "restore.from needs new volumes, but %s exists: the old members would run beside the restored one. Install under another name, or uninstall and delete all claims data-%s-N, if you no longer need their data" $claim $name) }}
+{{- else if $restore }}
+{{- fail (printf "a restore needs new volumes, but %s exists: the old members would run beside the restored one. Install under another name, or uninstall and delete all claims data-%s-N, if you no longer need their data" $claim $name) }}
 {{- else if not $hasListedClaim }}
 {{- fail (printf "no listed pod has a volume, so they would found a second cluster beside %s. Install with as many members as the old cluster had, at least replicas=%d. For an empty cluster, use another name, or delete all claims data-%s-N" $claim (add1 $ordinal) $name) }}
 {{- end }}
@@ -115,8 +153,7 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- end }}
 {{- end }}
 
-{{- with $file.data }}
-{{- $lines := .members | trim | splitList "\n" }}
+{{- if $lines }}
 {{- if not (hasPrefix (first $lines) (include "quord.members" $)) }}
 {{- fail (printf "tls.enabled and clusterDomain cannot change, because the members know each other by URLs such as %s" (first $lines)) }}
 {{- end }}
@@ -127,19 +164,37 @@ stay must therefore be a majority of today's voters. A pod that has left the lis
 while it is ready. A pod that does not exist is about to be made, and counts as up.
 */}}
 {{- $pods := max (len $lines) (dig "spec" "replicas" 0 $statefulSet) | int }}
-{{- if lt $replicas $pods }}
 {{- $voters := 0 }}
 {{- $staying := 0 }}
+{{- $leaving := list }}
 {{- range $ordinal := until $pods }}
 {{- $pod := lookup "v1" "Pod" $namespace (print $name "-" $ordinal) }}
 {{- $isReady := include "quord.isReady" (list $ $ordinal) }}
 {{- if or (lt $ordinal (len $lines)) $isReady }}
 {{- $voters = add1 $voters }}
 {{- if and (lt $ordinal $replicas) (or $isReady (not $pod)) }}{{ $staying = add1 $staying }}{{ end }}
+{{- if ge $ordinal $replicas }}{{ $leaving = append $leaving (print $name "-" $ordinal) }}{{ end }}
 {{- end }}
 {{- end }}
-{{- if le (mul 2 $staying) $voters }}
+{{- if and $replicas (lt $replicas $pods) (le (mul 2 $staying) $voters) }}
 {{- fail (printf "replicas=%d would lose the quorum: %d of %d voters would be up. First upgrade with replicas=%d and members=%d, and wait until only the first %d of the pods are ready. Then lower replicas" $replicas $staying $voters $pods $replicas $replicas) }}
+{{- end }}
+
+{{- /*
+Kubernetes restarts outdated pods from the last to the first. It waits for the pods above the next
+one, but not for those below it, and not for surplus ones.
+*/}}
+{{- if and (not $survivor) (ne (toString .Values.updateStrategy) "OnDelete") }}
+{{- $down := $leaving }}
+{{- range $ordinal := until (min $replicas (len $lines) | int) }}
+{{- $pod := print $name "-" $ordinal }}
+{{- if not (include "quord.isReady" (list $ $ordinal)) }}
+{{- $down = append $down $pod }}
+{{- else if and $down (le (mul 2 (sub $voters (add1 (len $down)))) $voters) (include "quord.isOutdated" (list $ $ordinal)) }}
+{{- $advice := "Upgrade when all pods are ready. If this upgrade is the fix, add --set updateStrategy=OnDelete, which restarts nothing, and then delete the pods that are down" }}
+{{- if $leaving }}{{ $advice = "Lower replicas in an upgrade of its own" }}{{ end }}
+{{- fail (printf "this upgrade would lose the quorum: it restarts %s while the cluster lacks %s. %s" $pod (join " and " $down) $advice) }}
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -11,11 +11,26 @@ spec:
     - { name: peer, port: 2380, appProtocol: tcp }
     - { name: metrics, port: 2381 }
 ---
+{{- $service := .Values.service | default dict }}
 # Leads clients to the members that are ready.
 apiVersion: v1
 kind: Service
-metadata: {{- include "quord.metadata" (list . "member" "") | nindent 2 }}
+metadata:
+  {{- include "quord.metadata" (list . "member" "") | nindent 2 }}
+  {{- with $service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- range $key := list "type" "loadBalancerSourceRanges" }}
+  {{- with get $service $key }}
+  {{ $key }}: {{ toJson . }}
+  {{- end }}
+  {{- end }}
   selector: {{- include "quord.selector" (list . "member") | nindent 4 }}
   ports:
-    - { name: client, port: 2379, appProtocol: tcp }
+    - name: client
+      port: 2379
+      appProtocol: tcp
+      {{- with $service.nodePort }}
+      nodePort: {{ int . }}
+      {{- end }}

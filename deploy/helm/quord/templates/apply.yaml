@@ -1,0 +1,94 @@
+{{- /* Users, roles and policies: the file for `quordctl apply`, and the Job that applies it. */}}
+{{- $name := include "quord.name" . }}
+{{- $auth := .Values.auth | default dict }}
+{{- $users := dict }}
+{{- $passwordSecrets := dict }}
+
+{{- range $user, $settings := include "quord.users" . | fromJson }}
+{{- $holder := include "quord.userHolder" $user }}
+{{- $entry := pick $settings "roles" }}
+{{- $secret := $settings.passwordSecret }}
+{{- if and $settings.generatePassword (not $secret) }}
+{{- $secret = print $name "-" $holder "-password" }}
+---
+apiVersion: v1
+kind: Secret
+metadata: {{- include "quord.metadata" (list $ "user" (print "-" $holder "-password")) | nindent 2 }}
+type: kubernetes.io/basic-auth
+data:
+  username: {{ b64enc $user | quote }}
+  password: {{ lookup "v1" "Secret" $.Release.Namespace $secret | dig "data" "password" (randAlphaNum 32 | b64enc) | quote }}
+{{- end }}
+{{- if $secret }}
+{{- $_ := set $passwordSecrets $holder $secret }}
+{{- $_ := set $entry "passwordFile" (print "/etc/quord/" $holder "/password") }}
+{{- end }}
+{{- $_ := set $users $user $entry }}
+{{- end }}
+
+{{- $file := dict }}
+{{- if $users }}{{ $_ := set $users "root" ($users.root | default dict) }}{{ end }}
+{{- range $section, $entries := dict "users" $users "roles" $auth.roles "policies" .Values.policies }}
+{{- $entries = include "quord.withoutNulls" $entries | fromJson }}
+{{- if or $entries $auth.prune }}{{ $_ := set $file $section $entries }}{{ end }}
+{{- end }}
+
+{{- if and $file .Values.replicas }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "quord.metadata" (list . "apply" "-apply") | nindent 2 }}
+data:
+  access.json: | {{- toPrettyJson $file | nindent 4 }}
+---
+{{- /*
+A Job cannot change, so each revision has its own. It is no hook: `helm install --wait` runs hooks
+when all pods are ready, and the console is not ready before the cluster has users.
+*/}}
+{{- $run := list .Release.Revision .Chart.Version .Values $name | toJson | sha256sum | trunc 8 }}
+{{- $metadata := include "quord.metadata" (list . "apply" "") | fromYaml }}
+apiVersion: batch/v1
+kind: Job
+metadata: {{- set $metadata "name" (print (trunc 48 $name) "-apply-" $run) | toYaml | nindent 2 }}
+spec:
+  # The members may need hours, as for a large restore.
+  backoffLimit: 100
+  template:
+    metadata: {{- include "quord.podMetadata" (list . "apply") | nindent 6 }}
+    spec:
+      {{- include "quord.podSpec" . | nindent 6 }}
+      restartPolicy: OnFailure
+      containers:
+        - name: apply
+          {{- include "quord.container" . | nindent 10 }}
+          command: [/usr/local/bin/quordctl, apply]
+          args:
+            - /etc/quord/apply/access.json
+            - --endpoints={{ include "quord.endpoint" . }}
+            - --command-timeout=60s
+            {{- if .Values.tls.enabled }}
+            - --certs=/etc/quord/admin-tls
+            {{- end }}
+            {{- if $auth.prune }}
+            - --prune
+            {{- end }}
+          resources: {{- toYaml ($auth.resources | default dict) | nindent 12 }}
+          volumeMounts:
+            - { name: apply, mountPath: /etc/quord/apply, readOnly: true }
+            {{- if .Values.tls.enabled }}
+            {{- include "quord.certificateMount" "admin" | nindent 12 }}
+            {{- end }}
+            {{- range $holder, $_ := $passwordSecrets }}
+            - { name: {{ $holder }}, mountPath: /etc/quord/{{ $holder }}, readOnly: true }
+            {{- end }}
+      volumes:
+        - name: apply
+          configMap: { name: {{ $name }}-apply }
+        {{- if .Values.tls.enabled }}
+        {{- include "quord.certificateVolume" (list . "admin") | nindent 8 }}
+        {{- end }}
+        {{- range $holder, $secret := $passwordSecrets }}
+        - name: {{ $holder }}
+          secret: { secretName: {{ quote $secret }}, defaultMode: 288 } # 0440
+        {{- end }}
+{{- end }}

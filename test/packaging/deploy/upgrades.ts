@@ -1,0 +1,89 @@
+/** Upgrades of a release whose pods exist. `pods/` shows what the controller then does with them. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { ROOT } from "../../lib/binaries.ts";
+import { say } from "../../lib/cluster/command.ts";
+import { freshDir } from "../../lib/processes.ts";
+import type { ApiServer } from "./api-server.ts";
+import { Release } from "./release.ts";
+
+/** The commit of the first release that had a chart. */
+const FIRST_CHART = "645cba7c";
+const NEXT = { image: { tag: "next" } };
+
+/** `variants` are values that the first chart takes, by a name for each. */
+export async function checkFirstChart(server: ApiServer, variants: object): Promise<void> {
+  const folder = freshDir();
+  const input = execFileSync("git", ["archive", FIRST_CHART, "deploy/helm"], { cwd: ROOT });
+  execFileSync("tar", ["-x"], { input, cwd: folder });
+  for (const [name, values] of Object.entries(variants)) {
+    const release = await Release.prepare(server, `first-${name}`);
+    release.apply(values, join(folder, "deploy/helm/quord"));
+    await release.startPods();
+    const before = [await release.certificates(), await release.members()];
+    // The first chart has left the strategy to the server's defaults, which OnDelete forbids.
+    release.apply({ updateStrategy: "OnDelete" });
+    release.apply({ updateStrategy: "RollingUpdate" });
+    assert.deepEqual([await release.certificates(), await release.members()], before);
+    say(`${name}: the first chart upgrades to this one, with its values and certificates`);
+  }
+}
+
+export async function checkPodsDown(server: ApiServer): Promise<void> {
+  const release = await Release.prepare(server, "pods-down");
+  const down = async (...ordinals: number[]): Promise<void> => {
+    for (const one of [0, 1, 2])
+      await release.report(`store-quord-${one}`, ordinals.includes(one) ? "False" : "True");
+  };
+  release.apply({ replicas: 5 });
+  await release.startPods();
+  assert.throws(() => release.apply({ ...NEXT, replicas: 3 }), /quorum.*an upgrade of its own/);
+  release.apply({ replicas: 3 });
+
+  await down(0);
+  const refusal = /quorum: it restarts store-quord-1 while the cluster lacks store-quord-0/;
+  assert.throws(() => release.apply(NEXT), refusal);
+  assert.doesNotMatch(release.apply({ tls: { generation: 1 } }), /delete pod/);
+  const notes = release.apply({ ...NEXT, updateStrategy: "OnDelete" });
+  assert.match(notes, /delete pod --namespace pods-down store-quord-0\n/);
+  assert.throws(() => release.apply({ updateStrategy: "RollingUpdate" }), refusal);
+  await down(2);
+  assert.match(release.apply({ updateStrategy: "RollingUpdate" }), /pods-down store-quord-2\n/);
+  await down(0, 1, 2);
+  assert.match(release.apply({}), /delete pod .* store-quord-0 store-quord-1 store-quord-2\n/);
+  say(
+    "no upgrade stops a pod that the quorum needs, and a corrective one names the pods to delete",
+  );
+}
+
+export async function checkLastingSettings(server: ApiServer): Promise<void> {
+  const release = await Release.prepare(server, "lasting");
+  release.apply({
+    restore: { snapshot: "/snapshots/a.db" },
+    console: { enabled: true },
+    auth: { users: { app: {}, alice: { generatePassword: true } } },
+  });
+  await release.startPods();
+  const secrets = async (): Promise<object> => [
+    await release.certificates(),
+    await release.secret("store-quord-user-alice-password"),
+  ];
+  const installed = await secrets();
+  assert.throws(() => release.apply({ restore: { snapshot: "/b.db" } }), /replaces no data/);
+  for (const fullnameOverride of ["", "store-quord"])
+    assert.throws(() => release.apply({ nameOverride: "kv", fullnameOverride }), /cannot change/);
+  // The server would refuse this if the Job kept its name.
+  release.apply(NEXT);
+
+  release.apply({ replicas: 0 });
+  for (const { spec } of await release.workloads()) assert.equal(spec.replicas, 0);
+  assert.equal((await release.members()).length, 3);
+  assert.throws(() => release.apply({ replicas: 1 }), /lose the quorum/);
+  release.apply({ replicas: 3 });
+  assert.deepEqual(await secrets(), installed);
+
+  release.apply({ auth: { users: { app: null } } });
+  await assert.rejects(release.secret("store-quord-user-app-tls"), /not found/);
+  say("a restore's values, the names and the users' secrets last through upgrades and replicas=0");
+}
