@@ -15,6 +15,9 @@ import { podsOf, Release } from "./release.ts";
 import { checkRendered, PRODUCTION } from "./rendered.ts";
 import { checkFirstChart, checkLastingSettings, checkPodsDown } from "./upgrades.ts";
 
+/** With this gate the server keeps, and fills in, one more field of a StatefulSet. */
+const GATES = ["--feature-gates=MaxUnavailableStatefulSet=true"];
+
 const BACKUP = { enabled: true, destination: "s3://bucket/store", credentialsSecret: "s3" };
 
 /** Values that each chart since the first must take. */
@@ -104,7 +107,7 @@ export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Pr
     if (isQuick) return;
     await checkUpgrades(await Release.prepare(server, "upgrades"));
     for (const check of [checkOldVolume, checkAuthority, checkRecovery]) await check(server);
-  });
+  }, GATES);
 }
 
 /** A service would hide the pods that are not ready, and those are the ones that wait. */

@@ -51,6 +51,8 @@ export async function checkRecovery(server: ApiServer): Promise<void> {
     release.apply({ recovery: { survivor, force } });
   const pods = async (): Promise<string[]> =>
     podsOf((await release.workloads())[0]!).map(({ metadata }) => metadata.name);
+  const maxUnavailable = async (): Promise<number | undefined> =>
+    (await release.workloads())[0]!.spec.updateStrategy?.rollingUpdate?.maxUnavailable;
 
   release.apply({});
   for (const pod of (await release.workloads()).flatMap(podsOf)) await release.create(pod);
@@ -59,11 +61,13 @@ export async function checkRecovery(server: ApiServer): Promise<void> {
   await release.report("store-quord-0", "False");
   recover("store-quord-1", true);
   assert.deepEqual(await pods(), ["store-quord-1"]);
+  assert.equal(await maxUnavailable(), 2, "a survivor that is not ready would never restart");
   assert.throws(() => recover("", false), /First upgrade with only recovery.force=false/);
   assert.throws(() => recover("store-quord-2", true), /First upgrade with only/);
   await release.report("store-quord-1", "True");
   recover("store-quord-1", false);
   recover("", false);
   assert.deepEqual(await pods(), ["store-quord-0", "store-quord-1", "store-quord-2"]);
+  assert.equal(await maxUnavailable(), 1);
   say("a recovery needs a lost quorum, and no pod starts beside one that forces a new cluster");
 }

@@ -15,6 +15,7 @@ interface Workload extends Named {
   readonly spec: {
     readonly replicas?: number;
     readonly ordinals?: { readonly start: number };
+    readonly updateStrategy?: { readonly rollingUpdate?: { readonly maxUnavailable?: number } };
     readonly template: Pod;
     readonly volumeClaimTemplates?: readonly Named[];
   };

@@ -22,9 +22,9 @@ export async function checkFirstChart(server: ApiServer, variants: object): Prom
     release.apply(values, join(folder, "deploy/helm/quord"));
     await release.startPods();
     const before = [await release.certificates(), await release.members()];
-    // The first chart has left the strategy to the server's defaults, which OnDelete forbids.
+    assert.throws(() => release.apply({ updateStrategy: "OnDelete" }), /cascade=orphan/);
+    release.apply({});
     release.apply({ updateStrategy: "OnDelete" });
-    release.apply({ updateStrategy: "RollingUpdate" });
     assert.deepEqual([await release.certificates(), await release.members()], before);
     say(`${name}: the first chart upgrades to this one, with its values and certificates`);
   }
@@ -59,11 +59,13 @@ export async function checkPodsDown(server: ApiServer): Promise<void> {
 
 export async function checkLastingSettings(server: ApiServer): Promise<void> {
   const release = await Release.prepare(server, "lasting");
-  release.apply({
+  await release.createClaim("data-store-quord-0");
+  const notes = release.apply({
     restore: { snapshot: "/snapshots/a.db" },
     console: { enabled: true },
     auth: { users: { app: {}, alice: { generatePassword: true } } },
   });
+  assert.match(notes, /nothing is restored if .* has data: data-store-quord-0/);
   await release.startPods();
   const secrets = async (): Promise<object> => [
     await release.certificates(),
@@ -74,7 +76,7 @@ export async function checkLastingSettings(server: ApiServer): Promise<void> {
   for (const fullnameOverride of ["", "store-quord"])
     assert.throws(() => release.apply({ nameOverride: "kv", fullnameOverride }), /cannot change/);
   // The server would refuse this if the Job kept its name.
-  release.apply(NEXT);
+  assert.doesNotMatch(release.apply(NEXT), /WARNING/);
 
   release.apply({ replicas: 0 });
   for (const { spec } of await release.workloads()) assert.equal(spec.replicas, 0);

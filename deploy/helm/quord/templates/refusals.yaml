@@ -57,6 +57,12 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- fail (printf "a StatefulSet's storage cannot change from %s. Resize each volume claim, run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which leaves the pods running, and upgrade again" $storage $name $namespace) }}
 {{- end }}
 
+{{- /* Before 0.7.0 the server has filled in `rollingUpdate`, so helm cannot remove it. */}}
+{{- $isEarlier := not (dig "spec" "template" "metadata" "annotations" "checksum/pod" "" $statefulSet) }}
+{{- if and $statefulSet $isEarlier (eq (toString .Values.updateStrategy) "OnDelete") }}
+{{- fail (printf "the StatefulSet of an earlier chart cannot change to OnDelete. Run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which leaves the pods running, and upgrade again" $name $namespace) }}
+{{- end }}
+
 {{- /* A pod with another authority cannot reach the others, and the upgrade would stop at it. */}}
 {{- $source := include "quord.certificateSource" . }}
 {{- $oldSource := dig "metadata" "annotations" "quord/certificates" $source $statefulSet }}
@@ -145,7 +151,7 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- if lt $ordinal $listed }}
 {{- $hasListedClaim = true }}
 {{- else if $restore }}
-{{- fail (printf "a restore needs new volumes, but %s exists: the old members would run beside the restored one. Install under another name, or uninstall and delete all claims data-%s-N, if you no longer need their data" $claim $name) }}
+{{- fail (printf "a restore needs new volumes, but %s exists: the old members would run beside the restored one. Install under another name, or uninstall and delete all claims data-%s-N, if you no longer need their data. If the restore is already done, leave its values out" $claim $name) }}
 {{- else if not $hasListedClaim }}
 {{- fail (printf "no listed pod has a volume, so they would found a second cluster beside %s. Install with as many members as the old cluster had, at least replicas=%d. For an empty cluster, use another name, or delete all claims data-%s-N" $claim (add1 $ordinal) $name) }}
 {{- end }}

@@ -39,9 +39,9 @@ spec:
     rollingUpdate: { partition: 0, maxUnavailable: 2 }
     {{- else if eq (toString .Values.updateStrategy) "OnDelete" }}
     type: OnDelete
-    rollingUpdate: null
     {{- else }}
     type: RollingUpdate
+    # Without this, a deleted pod may come back with the old settings.
     rollingUpdate: { partition: 0 }
     {{- end }}
   template: {{- toYaml $pod | nindent 4 }}
