@@ -104,9 +104,10 @@ export async function checkChart({ isQuick }: { readonly isQuick: boolean }): Pr
     await checkFirstChart(server, isQuick ? { defaults: {} } : { defaults: {}, ...VARIANTS });
     await checkPodsDown(server);
     await checkLastingSettings(server);
+    await checkRecovery(server);
     if (isQuick) return;
     await checkUpgrades(await Release.prepare(server, "upgrades"));
-    for (const check of [checkOldVolume, checkAuthority, checkRecovery]) await check(server);
+    for (const check of [checkOldVolume, checkAuthority]) await check(server);
   }, GATES);
 }
 

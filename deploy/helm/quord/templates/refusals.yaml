@@ -120,7 +120,7 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- range $files }}
 {{- $labels := pick (.metadata.labels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}
 {{- $isOwn := deepEqual (omit $labels "app.kubernetes.io/name") (omit $selector "app.kubernetes.io/name") }}
-{{- $isOwn = and $isOwn (eq (dig "metadata" "annotations" "quord/chart" $.Chart.Name .) $.Chart.Name) }}
+{{- $isOwn = and $isOwn (hasSuffix "-members" .metadata.name) (eq (dig "metadata" "annotations" "quord/chart" $.Chart.Name .) $.Chart.Name) }}
 {{- if and $isOwn (not (and $file (deepEqual $labels $selector))) }}
 {{- fail (printf "nameOverride and fullnameOverride cannot change: the volumes belong to %s" (trimSuffix "-members" .metadata.name)) }}
 {{- end }}

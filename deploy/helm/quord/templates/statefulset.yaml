@@ -21,7 +21,7 @@ metadata:
     {{- end }}
 spec:
   {{- with $recovery.survivor }}
-  replicas: {{ min 1 .Values.replicas }}
+  replicas: {{ min 1 $.Values.replicas }}
   ordinals: { start: {{ splitList "-" . | last }} }
   {{- else }}
   replicas: {{ int .Values.replicas }}
