@@ -126,6 +126,13 @@ test("refusals are explained, but not with a format or under etcd's name", async
   await check("get b --user=ann:secret", /^0 .*There is no key "b"/s);
 });
 
+test("a rollback in a full store is not told to compact", async (t) => {
+  const { check, piped } = await start(t, { flags: ["--quota-backend-bytes=500000"] });
+  for (const value of ["good", "bad", "x".repeat(500_000)]) await piped(`put a ${value}`);
+  for (const flag of ["--yes", "--dry-run"])
+    await check(`rollback a --to=2 ${flag}`, /^1 (?!.*quordctl compaction).*quordctl export/s);
+});
+
 test("a full store and its files in use say how to go on", async (t) => {
   const { member, check } = await start(t, { flags: ["--quota-backend-bytes=1"] });
   await check("put a 1", /^1 .*store is full.*alarm disarm/s);

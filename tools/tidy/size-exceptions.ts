@@ -7,6 +7,7 @@
 export type SizeExceptions = Readonly<Record<string, string>>;
 
 export const SIZE_EXCEPTIONS: SizeExceptions = {
+  "src/apps/console/api": "Each view has a file of routes, and one of types that the page shares.",
   "src/commands/quordctl/commands": "Each command has a file, which a reader finds by its name.",
   "src/consensus/raft/raw-node.ts#RawNode": "It is the whole interface of raft, in short methods.",
   "src/server/api/context.ts#HandlerContext": "It has a field for each thing that handlers share.",

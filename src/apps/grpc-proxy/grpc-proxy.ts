@@ -1,7 +1,6 @@
 import { textToBytes } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
-import type { GrpcStatus, ServerCall } from "../../wire/grpc/index.ts";
-import { refusal, ruleOfRefusal } from "../../wire/policy/index.ts";
+import type { ServerCall } from "../../wire/grpc/index.ts";
 import { api, CODE, decodeMessage, fail } from "../../wire/proto/index.ts";
 import {
   auth,
@@ -16,6 +15,7 @@ import {
   StatusError,
 } from "../../client/core/index.ts";
 import { callType } from "../../server/grpc-and-json/index.ts";
+import { rollbackWithoutKeys, withoutKeys } from "./hidden-keys.ts";
 import { Admission } from "./admission.ts";
 import { logMessages } from "./call-log.ts";
 import { contextOf, requiresLeader, statusOf } from "./calls.ts";
@@ -142,7 +142,11 @@ export class GrpcProxy {
       if (call.isOpen) await this.#tryReply(method, request, call, Infinity);
     } catch (error) {
       const status = statusOf(error);
-      call.end(this.#options.client.hasNamespace ? withoutKeys(status) : status);
+      call.end(
+        this.#options.client.hasNamespace
+          ? { ...status, message: withoutKeys(status.message) }
+          : status,
+      );
     } finally {
       this.#admission.leave(address, request.length);
     }
@@ -176,7 +180,8 @@ export class GrpcProxy {
         return this.keys.write(method, request, context);
       case history.rollback.path:
         if (this.#leasing !== undefined) throw new StatusError(CODE.unimplemented, NO_ROLLBACK);
-        return this.keys.write(method, request, context);
+        if (!this.#options.client.hasNamespace) return this.keys.write(method, request, context);
+        return this.keys.write(method, request, context).then(rollbackWithoutKeys);
       case policies.list.path:
       case policies.check.path:
       case policies.try.path:
@@ -210,12 +215,4 @@ function capacityOf(call: ServerCall): Promise<void> {
     call.onClose = () => resolve();
     call.whenCapacity(resolve);
   });
-}
-
-/** Drops the details of a policy's refusal, whose whole keys would show the namespace. */
-function withoutKeys(status: GrpcStatus): GrpcStatus {
-  const broken = ruleOfRefusal(status.message);
-  if (broken === undefined) return status;
-  const detail = "the request breaks this rule; the details are not shown within a namespace";
-  return refusal(broken.policy, broken.rule, detail);
 }

@@ -29,7 +29,8 @@ const FIELD_NANOSECONDS = 400;
 const BYTE_NANOSECONDS = 0.5;
 
 /** The services whose keys get the prefix. Auth is not among them: permissions name whole keys. */
-const SERVICES = /^\/(etcdserverpb\.(KV|Watch|Lease)|quordpb\.History)\//;
+const SERVICES =
+  /^\/(etcdserverpb\.(KV|Watch|Lease)|quordpb\.History)\/|^\/quordpb\.Policies\/Preview$/;
 /** In the `SERVICES`, every field of bytes holds a key, except the fields with these names. */
 const NOT_KEYS = new Set(["value", "cursor"]);
 

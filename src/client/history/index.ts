@@ -5,6 +5,7 @@
  * no call that lists changes: for them `replay.ts` finds the changes with watches. `rollback.ts`
  * brings an earlier state back, and uses `rollback-writes.ts` if the server cannot plan the
  * rollback itself. `future.ts` has the error for a revision that does not exist yet.
+ * `dry-run.ts` asks whether any change would be refused.
  */
 export {
   type ChangesQuery,
@@ -28,6 +29,7 @@ export {
   type Read,
   withValues,
 } from "./diff.ts";
+export { dryRun } from "./dry-run.ts";
 export { FutureRevision, withFutureHint } from "./future.ts";
 export { ifImplemented, type Source, sourceOf, type WatchStream } from "./source.ts";
 export {

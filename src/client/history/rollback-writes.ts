@@ -2,7 +2,7 @@
 import { copyBytes, equalBytes } from "../../common/base/index.ts";
 import { api, type ErrorName, fail, type Init } from "../../wire/proto/index.ts";
 import { kv, lease, StatusError } from "../core/index.ts";
-import { commitGuarded, type GuardedTxn } from "../recipes/index.ts";
+import { commitGuarded, type GuardedTxn, type SendTxn } from "../recipes/index.ts";
 import { type KeyChange, keyOf, kindOf } from "./diff.ts";
 import type { Source } from "./source.ts";
 
@@ -86,9 +86,9 @@ export async function commitWrites(
   source: Source,
   guard: Omit<GuardedTxn, "operations">,
   changes: AsyncIterable<KeyChange>,
+  send: SendTxn = (request) => source.call(kv.txn, request),
 ): Promise<RolledBack> {
   const { counts, operations } = await planWrites(source, changes);
-  const send = (request: Init<api.TxnRequest>) => source.call(kv.txn, request);
   const made = await commitGuarded(send, { ...guard, operations }).catch((error: unknown) => {
     // A lease that has ended since the plan is a concurrent change, too.
     if (error instanceof StatusError && error.is("leaseNotFound")) return undefined;

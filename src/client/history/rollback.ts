@@ -5,8 +5,10 @@
  */
 import { bytesToKey } from "../../common/base/index.ts";
 import { api, type Init, type KeyRange } from "../../wire/proto/index.ts";
-import { history, kv, pagesOf } from "../core/index.ts";
+import { history, kv, pagesOf, StatusError } from "../core/index.ts";
+import { commitGuarded } from "../recipes/index.ts";
 import { changedPairs, type KeyChange, keyOf, leaseOf } from "./diff.ts";
+import { dryRun } from "./dry-run.ts";
 import {
   commitWrites,
   isSame,
@@ -38,6 +40,8 @@ export interface RollbackQuery {
  */
 export interface RollbackPreview extends RollbackQuery, RollbackCounts {
   readonly seen: number;
+  /** The error that would refuse the rollback now. etcd and quord before 0.6.0 name none. */
+  readonly refusal: StatusError | undefined;
 }
 
 /** Needs only the right to read the range. Rejects with `StatusError`. */
@@ -47,10 +51,17 @@ export async function previewRollback(
 ): Promise<RollbackPreview> {
   const request = { ...range, toRevision: to, dryRun: true };
   const answer = await ifImplemented(source.call(DRY_RUN, request));
-  if (answer !== undefined) return { range, to, seen: answer.header.revision, ...countsOf(answer) };
+  if (answer !== undefined) {
+    const error = answer.refusal ? new StatusError(answer.refusalCode, answer.refusal) : undefined;
+    return { range, to, seen: answer.header.revision, refusal: error, ...countsOf(answer) };
+  }
   const seen = await checkedRevision(source, { range, to });
   const changes = rollbackChanges(source, { range, to, seen, skipped: [] });
-  return { range, to, seen, ...(await planWrites(source, changes)).counts };
+  const { counts, operations } = await planWrites(source, changes);
+  // A proxy with leased keys lacks the method Rollback, but the members behind it can tell.
+  const txn = { range, revision: seen, present: [], operations };
+  const error = await dryRun(source, (send) => commitGuarded(send, txn));
+  return { range, to, seen, refusal: error, ...counts };
 }
 
 /**

@@ -14,7 +14,7 @@ import {
 } from "../../wire/policy/index.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
 import { kv, pagesOf, policies, prefixRange, StatusError } from "../core/index.ts";
-import { ifImplemented, type Source } from "../history/index.ts";
+import { dryRun, ifImplemented, type Source } from "../history/index.ts";
 
 /** A page of this many policies has at most about 3 MiB. */
 const PAGE_SIZE = 50;
@@ -45,6 +45,8 @@ export interface ListedPolicy extends StoredPolicy {
 
 /** What a policy means for the keys that are stored already. */
 export interface Trial {
+  /** A sentence for each limit that would stop requests now, or could not be compared. */
+  readonly stops: readonly string[];
   /** The rules of the schema that concern several keys, and so are not enforced. */
   readonly skippedRules: readonly string[];
   /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
@@ -54,8 +56,24 @@ export interface Trial {
   readonly unchecked: string | undefined;
 }
 
-/** Checks the `fields` of a policy, as `readPolicy` takes them, and writes nothing. */
+/** Checks the `fields` of a policy, as `readPolicy` takes them, and whether it could be written. */
 export async function tryPolicy(
+  caller: Caller,
+  name: string,
+  fields: unknown,
+): Promise<{ policy: Policy; trial: Trial }> {
+  const tried = await runTrial(caller, name, fields);
+  const requestPut = putOf(name, tried.policy);
+  const refusal = await dryRun(caller, (send) => send({ success: [{ requestPut }] }));
+  if (refusal !== undefined) throw refusal;
+  return tried;
+}
+
+function putOf(name: string, policy: Policy): Pick<api.PutRequest, "key" | "value"> {
+  return { key: policyKey(name), value: textToBytes(encodePolicy(policy)) };
+}
+
+async function runTrial(
   caller: Caller,
   name: string,
   fields: unknown,
@@ -66,12 +84,12 @@ export async function tryPolicy(
   // Only the encoded policy shows whether it is too long, and etcd would store it at any length.
   understood(name, readStoredPolicy(value));
   const answer = await ifImplemented(caller.call(policies.try, { name, policy: value }));
-  const { skippedRules = [], broken = [], brokenCount = 0 } = answer ?? {};
+  const { stops = [], skippedRules = [], broken = [], brokenCount = 0 } = answer ?? {};
   const isUntried = answer === undefined && policy.schema !== undefined;
   const unchecked = isUntried ? "the member that answered checks no schemas" : answer?.unchecked;
   return {
     policy,
-    trial: { skippedRules, broken, brokenCount, unchecked: unchecked || undefined },
+    trial: { stops, skippedRules, broken, brokenCount, unchecked: unchecked || undefined },
   };
 }
 
@@ -81,9 +99,8 @@ export async function setPolicy(
   name: string,
   fields: unknown,
 ): Promise<{ name: string; revision: number; policy: Policy; trial: Trial }> {
-  const { policy, trial } = await tryPolicy(caller, name, fields);
-  const request = { key: policyKey(name), value: textToBytes(encodePolicy(policy)) };
-  const { header } = await caller.call(kv.put, request);
+  const { policy, trial } = await runTrial(caller, name, fields);
+  const { header } = await caller.call(kv.put, putOf(name, policy));
   return { name, revision: header.revision, policy, trial };
 }
 

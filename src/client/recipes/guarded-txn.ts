@@ -2,6 +2,8 @@ import { bytesToKey, formatBytes } from "../../common/base/index.ts";
 import { api, CODE, encodeMessage, type Init, type KeyRange } from "../../wire/proto/index.ts";
 import { StatusError } from "../core/index.ts";
 
+export type SendTxn = (request: Init<api.TxnRequest>) => Promise<api.TxnResponse>;
+
 type Operation = Init<api.RequestOp>;
 /** An operation, or a key that must still exist. */
 type Step = Operation | Uint8Array;
@@ -30,10 +32,7 @@ export class TxnOverLimit extends StatusError {
  * revision after it. Resolves with undefined, and changes nothing, if another client has changed
  * the range first. Rejects with `TxnOverLimit`, or as `send` does.
  */
-export async function commitGuarded(
-  send: (request: Init<api.TxnRequest>) => Promise<api.TxnResponse>,
-  txn: GuardedTxn,
-): Promise<number | undefined> {
+export async function commitGuarded(send: SendTxn, txn: GuardedTxn): Promise<number | undefined> {
   const { MOD: target } = api.COMPARE_TARGET;
   const { LESS: result } = api.COMPARE_RESULT;
   const noPuts = { ...txn.range, target, result, modRevision: txn.revision + 1 };

@@ -4,7 +4,13 @@
  * `guarded-txn.ts` writes many keys at once, unless their range has changed.
  */
 export { observeLeader } from "./election.ts";
-export { commitGuarded, type GuardedTxn, isTooLarge, TxnOverLimit } from "./guarded-txn.ts";
+export {
+  commitGuarded,
+  type GuardedTxn,
+  isTooLarge,
+  type SendTxn,
+  TxnOverLimit,
+} from "./guarded-txn.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
 export { PrefixCopy, type TextPair, textPairOf } from "./prefix-copy.ts";

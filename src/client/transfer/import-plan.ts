@@ -10,7 +10,7 @@ import type { Entry } from "../../wire/key-files/index.ts";
 import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
 import { prefixRange } from "../core/index.ts";
 import { type KeyChange, keyOf, kindOf, type Read } from "../history/index.ts";
-import { commitGuarded } from "../recipes/index.ts";
+import { commitGuarded, type SendTxn } from "../recipes/index.ts";
 import { list } from "./listing.ts";
 
 type Pair = Pick<api.KeyValue, "key" | "value">;
@@ -103,7 +103,7 @@ export function haveSameChanges({ changes: a }: Plan, { changes: b }: Plan): boo
  * fails for a missing key.
  */
 export function commitImport(
-  send: (request: Init<api.TxnRequest>) => Promise<api.TxnResponse>,
+  send: SendTxn,
   { range, revision, unchanged: present, changes }: Plan,
 ): Promise<number | undefined> {
   return commitGuarded(send, { range, revision, present, operations: changes.map(operationOf) });

@@ -6,7 +6,14 @@
 import { copyBytes, quoteBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import { kv, responseOf, StatusError } from "../core/index.ts";
-import { type KeyChange, keyOf, kindOf, operationOf, type Source } from "../history/index.ts";
+import {
+  dryRun,
+  type KeyChange,
+  keyOf,
+  kindOf,
+  operationOf,
+  type Source,
+} from "../history/index.ts";
 import { isTooLarge } from "../recipes/index.ts";
 import type { RollbackPlan } from "./rollback-plan.ts";
 
@@ -28,19 +35,38 @@ export interface Outcome {
  * failure branch of a transaction without comparisons: a server checks the permissions for that
  * branch, but never runs it.
  */
-export async function checkRights(source: Source, plan: RollbackPlan): Promise<void> {
-  const check = async (part: readonly KeyChange[]): Promise<void> => {
+export function checkRights(source: Source, plan: RollbackPlan): Promise<void> {
+  return eachPart(plan, (part) => {
     const failure = part.map(({ before, after }) =>
       after
         ? { requestPut: { key: after.key, lease: after.lease } }
         : operationOf({ before, after }),
     );
-    await source.call(kv.txn, { failure }).catch(async (error: unknown) => {
-      if (part.length === 1 || !isOverLimit(error)) throw error;
-      for (const half of halvesOf(part)) await check(half);
+    return source.call(kv.txn, { failure });
+  });
+}
+
+/** The error that would stop `commitInParts`. Rejects as `dryRun` does. */
+export function previewInParts(
+  source: Source,
+  plan: RollbackPlan,
+): Promise<StatusError | undefined> {
+  return dryRun(source, (send) => eachPart(plan, (part) => send({ success: part.map(guarded) })));
+}
+
+/** Sends each part, and the halves of one that is too large. */
+async function eachPart(
+  plan: RollbackPlan,
+  send: (part: readonly KeyChange[]) => Promise<unknown>,
+): Promise<void> {
+  const sendOrSplit = async (part: readonly KeyChange[]): Promise<void> => {
+    await send(part).catch(async (error: unknown) => {
+      if (!isOverLimit(error)) throw error;
+      if (part.length === 1) throw aboutKey(keyOf(part[0]!), error);
+      for (const half of halvesOf(part)) await sendOrSplit(half);
     });
   };
-  for await (const part of partsOf(plan)) await check(part);
+  for await (const part of partsOf(plan)) await sendOrSplit(part);
 }
 
 /**

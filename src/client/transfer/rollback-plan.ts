@@ -14,6 +14,7 @@ import {
   RollbackTally,
   type Source,
 } from "../history/index.ts";
+import type { SendTxn } from "../recipes/index.ts";
 import type { ChangeFile } from "./change-file.ts";
 
 const PAGE_KEYS = 5000;
@@ -77,10 +78,14 @@ export function mayBeAtomic({ present, tally }: RollbackPlan): boolean {
 }
 
 /** Writes a plan that `mayBeAtomic` in one transaction. Rejects as `rollBack` does. */
-export async function commitAtOnce(source: Source, plan: RollbackPlan): Promise<RolledBack> {
+export async function commitAtOnce(
+  source: Source,
+  plan: RollbackPlan,
+  send?: SendTxn,
+): Promise<RolledBack> {
   const { range, header, present, tally } = plan;
   const guard = { range, revision: header.revision, present: present! };
-  const done = await commitWrites(source, guard, plan.writes());
+  const done = await commitWrites(source, guard, plan.writes(), send);
   return { ...done, skipped: [...tally.counts.skipped, ...done.skipped] };
 }
 

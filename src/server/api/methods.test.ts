@@ -81,6 +81,7 @@ const ACCESS: Record<string, [answers: string[], requests: Record<string, object
       Proclaim: { leader: candidate },
       Resign: { leader: candidate },
       "Policies/Check": { key },
+      Preview: { txn: { failure: [{ requestPut: { key } }] } },
       LeaseRevoke: { ID: 1n },
     },
   ],

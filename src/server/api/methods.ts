@@ -14,6 +14,7 @@ import * as lease from "./handlers/lease.ts";
 import * as lock from "./handlers/lock.ts";
 import * as maintenance from "./handlers/maintenance.ts";
 import * as policies from "./handlers/policies.ts";
+import { previewTxn } from "./handlers/preview.ts";
 import { isSerializableRange, range } from "./handlers/range.ts";
 import { rangeStream } from "./handlers/range-stream.ts";
 import { serverReflectionInfo as reflection } from "./handlers/reflection.ts";
@@ -178,6 +179,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/quordpb.Policies/List": { ...unary("user", policies.list), learner: () => true },
     "/quordpb.Policies/Check": unary("keys", schemas.check),
     "/quordpb.Policies/Try": unary("keys", schemas.tryPolicy),
+    "/quordpb.Policies/Preview": unary("keys", previewTxn),
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

@@ -14,6 +14,8 @@ export interface UnaryCall extends ProposalWaiter {
   readonly caller: Caller;
   /** The innermost span of a traced call. A handler replaces it with the span of its operation. */
   span?: Span | undefined;
+  /** Set if the call only asks whether a write would pass. Its refusal is not counted or logged. */
+  isPreview?: true;
   /** False when the client does not wait for the reply any more. */
   readonly isOpen: boolean;
   /**

@@ -76,6 +76,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
     "/v3/quord/policies/list": RPC.Policies.List,
     "/v3/quord/policies/check": RPC.Policies.Check,
     "/v3/quord/policies/try": RPC.Policies.Try,
+    "/v3/quord/policies/preview": RPC.Policies.Preview,
   }),
 );
 

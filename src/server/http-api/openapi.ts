@@ -93,6 +93,7 @@ const POLICY_SCHEMAS = {
       }),
       "Whether the policy is in force on the member that answered",
     ),
+    stops: about(listOf(TEXT), "What the limits would stop now"),
     skippedRules: about(listOf(TEXT), "Rules about several keys, which are not enforced"),
     broken: about(
       listOf(object({ ...KEY, problem: TEXT })),
@@ -162,7 +163,11 @@ const SCHEMAS = {
     "time?": about(TIME, "When the revision was written, if that is known"),
     clockWentBack: about(FLAG, "An earlier revision had that time, too"),
   }),
-  RollbackPreview: object({ ...ROLLED, seen: about(REVISION, "The revision that was looked at") }),
+  RollbackPreview: object({
+    ...ROLLED,
+    seen: about(REVISION, "The revision that was looked at"),
+    "refusal?": about(schema("Problem"), "What would refuse the rollback now"),
+  }),
   RolledBack: object({ ...ROLLED, "revision?": about(REVISION, "Missing if no key differed") }),
   Stored: object(STORED),
   Deleted: object({ revision: REVISION, deleted: COUNT }),

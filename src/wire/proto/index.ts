@@ -34,6 +34,7 @@ export {
 } from "./wire.ts";
 export {
   encodeInternalRequest,
+  internalRequestBytesMax,
   entryTimeMs,
   type Identity,
   InternalRequest,

@@ -150,6 +150,16 @@ export function encodeInternalRequest(
   return out;
 }
 
+/** The length of `encodeInternalRequest` for a request of `length` bytes, with the longest id. */
+export function internalRequestBytesMax(
+  field: number,
+  length: number,
+  identity?: Identity,
+): number {
+  const headerBytes = 1 + varint64Bytes(0, 0xffff_ffff) + encodeIdentity(identity).length;
+  return fieldBytes(field * 8 + BYTES, length) + fieldBytes(HEADER_FIELD, headerBytes);
+}
+
 function fieldBytes(tag: number, length: number): number {
   return varintBytes(tag) + varintBytes(length) + length;
 }

@@ -81,6 +81,28 @@ test("a rename moves value and lease in one revision, and replaces nothing", asy
   assert.equal(await client.get("new"), undefined);
 });
 
+test("the preview of each write names its refusal, and writes nothing", async (t) => {
+  const { caller, client } = await opened(t);
+  const { revision: seen } = await client.put("held/a", "1");
+  const edits = [{ keyBase64: btoa("held/a"), valueBase64: null, seen }];
+  const previews = {
+    "preview/edits": JSON.stringify({ edits }),
+    [`preview/rename?key=held/a&to=moved&seen=${seen}`]: "",
+    [`preview/prefix/rename?prefix=held/&to=moved/&seen=${seen}`]: "",
+    [`preview/prefix/delete?prefix=held/&seen=${seen}`]: "",
+    "import/preview?prefix=held/&prune=true": "b: 1",
+  };
+  for (const maxDelete of [0, 1]) {
+    await client.policies.set("held", { prefix: "held/", maxDelete });
+    for (const [path, body] of Object.entries(previews)) {
+      const { status, text } = await caller.ask(`POST /api/${path}`, { body });
+      const { refusal = "none" } = JSON.parse(text);
+      assert.match(`${status} ${refusal}`, maxDelete ? /^200 none$/ : /^200 .*maxDelete/, path);
+    }
+  }
+  assert.equal((await client.put("tick", "")).revision, seen + 3);
+});
+
 test("a folder is renamed whole or not at all, also beyond one transaction's 128 steps", async (t) => {
   const { caller, client } = await opened(t);
   const lease = await client.lease({ ttl: 600 });
@@ -113,7 +135,7 @@ test("a save with a malformed edit names the mistake, and writes none of the edi
     [{ ...other, seen: 1.5 }, 400, "edits[1].seen"],
     [{ ...other, lease: "x" }, 400, "edits[1].lease"],
     [good, 400, "duplicate key"],
-    [{ ...other, lease: "7b" }, 409, "the lease of a key has ended"],
+    [{ ...other, lease: "7b" }, 409, "The lease of a key has ended"],
     [{ ...other, seen: 1 }, 409, '"changed":[{"key":"b"}]'],
   ] as const;
   for (const [bad, status, message] of table) {

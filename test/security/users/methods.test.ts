@@ -72,6 +72,7 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   Usage: [KEYS, { prefix: bytes("own/") }],
   "Policies/List": [[EMPTY, BAD_TOKEN, OLD, OK, OK], {}],
   "Policies/Check": [KEYS, { key }],
+  "Policies/Preview": [KEYS, { txn: { success: [{ requestPut: { key } }] } }],
   "Policies/Try": [
     [EMPTY, BAD_TOKEN, OLD, DENIED, DENIED],
     { name: "p", policy: bytes('{"version":1,"prefix":"own/"}') },

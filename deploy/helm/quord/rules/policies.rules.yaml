@@ -11,7 +11,7 @@ groups:
           summary: "The prefix of the policy {{ $labels.policy }} has {{ $value | humanizePercentage }} of its maxBytes."
           description: >-
             At the limit its writes are refused, unless the policy has mode: warn. `quordctl usage` shows what fills it. Old values
-            count, so deleting helps only after a compaction. Compact, shorten --auto-compaction-retention, or raise the limit.
+            count, so deleting helps only after a compaction. Raise the limit, or roll back what you want back and then compact.
 
       - alert: QuordPrefixIsNearItsKeys
         expr: max by (job, policy) (quord_policy_keys / (quord_policy_max_keys > 0)) > 0.8

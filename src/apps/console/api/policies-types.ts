@@ -33,6 +33,7 @@ export interface PolicyRules {
 export interface PolicyTrial {
   /** The value to write to the policy's key. */
   readonly stored: string;
+  readonly stops: readonly string[];
   readonly skippedRules: readonly string[];
   /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
   readonly broken: readonly (KeyInfo & { readonly problem: string })[];

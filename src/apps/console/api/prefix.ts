@@ -54,6 +54,7 @@ import {
   writeKeyFile,
 } from "../../../wire/key-files/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
+import { previewOf, senderOf } from "./preview.ts";
 import type { ApiRequest } from "./request.ts";
 import type {
   ExportAnswer,
@@ -80,7 +81,11 @@ export async function countPrefix({ client, query, context }: ApiRequest): Promi
   return { seen: header.revision, count, keys: kvs.map(({ key }) => keyJson(key)) };
 }
 
-export async function deletePrefix({ client, query, context }: ApiRequest): Promise<Written> {
+export async function deletePrefix(
+  request: ApiRequest,
+  send = senderOf(request),
+): Promise<Written> {
+  const { query } = request;
   const range = prefixRange(prefixIn(query));
   const bound = seenIn(query) + 1;
   const guard =
@@ -89,7 +94,7 @@ export async function deletePrefix({ client, query, context }: ApiRequest): Prom
       : { target: api.COMPARE_TARGET.CREATE, createRevision: bound };
   const compare = [{ ...range, ...guard, result: api.COMPARE_RESULT.LESS }];
   const success = [{ requestDeleteRange: range }];
-  const answer = await client.call(kv.txn, { compare, success }, context);
+  const answer = await send({ compare, success });
   if (!answer.succeeded) throw conflict();
   return writtenBy(answer);
 }
@@ -98,7 +103,10 @@ export async function deletePrefix({ client, query, context }: ApiRequest): Prom
  * Moves all keys, with their leases, to the prefix `to` in one revision. Answers 412 if `to`
  * already has keys.
  */
-export async function renamePrefix(request: ApiRequest): Promise<Written> {
+export async function renamePrefix(
+  request: ApiRequest,
+  send = senderOf(request),
+): Promise<Written> {
   const { client, query, context } = request;
   const [from, to] = [prefixIn(query), query.bytes("to") ?? EMPTY_BYTES];
   if (overlap(from, to)) {
@@ -113,7 +121,7 @@ export async function renamePrefix(request: ApiRequest): Promise<Written> {
   ]);
   const isEmpty = { ...target, target: api.COMPARE_TARGET.CREATE, createRevision: 0 };
   const written = await commitGuarded(
-    (txn) => client.call(kv.txn, { ...txn, compare: [isEmpty, ...txn.compare!] }, context),
+    (txn) => send({ ...txn, compare: [isEmpty, ...txn.compare!] }),
     { range, revision, present: pairs.map(({ key }) => key), operations },
   );
   if (written !== undefined) return { revision: written };
@@ -149,7 +157,9 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
     const [from, to] = [before, after].map((pair) => pair && (pairJson(pair) as PairJson));
     return { ...named, before: from, after: to };
   };
+  const preview = previewOf((_, send) => commitImport(send, plan));
   return {
+    ...(plan.changes.length > 0 && (await preview(request))),
     folder: keyJson(folderIn(request.query)),
     seen: plan.revision,
     counts: countsOf(plan),

@@ -23,6 +23,7 @@ import {
   previewImport,
   renamePrefix,
 } from "./prefix.ts";
+import { previewOf } from "./preview.ts";
 import { renameKey } from "./rename.ts";
 import type { Route } from "./request.ts";
 import { searchKeys } from "./search.ts";
@@ -65,6 +66,16 @@ export const ROUTES: Readonly<
   "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },
   "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen", "guard"] },
   "POST /api/prefix/rename": { handler: renamePrefix, parameters: ["prefix", "to", "seen"] },
+  "POST /api/preview/edits": { handler: previewOf(saveEdits), parameters: [] },
+  "POST /api/preview/rename": { handler: previewOf(renameKey), parameters: ["key", "to", "seen"] },
+  "POST /api/preview/prefix/delete": {
+    handler: previewOf(deletePrefix),
+    parameters: ["prefix", "seen"],
+  },
+  "POST /api/preview/prefix/rename": {
+    handler: previewOf(renamePrefix),
+    parameters: ["prefix", "to", "seen"],
+  },
   "GET /api/export": { handler: exportPrefix, parameters: ["prefix", "format", "rev"] },
   "POST /api/import/preview": { handler: previewImport, parameters: IMPORT, takesBytes: true },
   "POST /api/import": { handler: importFile, parameters: [...IMPORT, "seen"], takesBytes: true },

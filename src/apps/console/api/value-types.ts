@@ -71,7 +71,7 @@ export interface ExportAnswer {
  * `POST /api/import/preview?prefix=&name=&format=&prune=` with a file as the body.
  * `POST /api/import` with the same and `seen` makes these changes, or answers 409.
  */
-export interface ImportPreview {
+export interface ImportPreview extends Admission {
   readonly folder: KeyJson;
   readonly seen: number;
   readonly counts: Readonly<Record<"added" | "changed" | "deleted" | "unchanged", number>>;
@@ -90,4 +90,10 @@ export interface ImportChange extends KeyJson {
 /** `GET /api/rollback/leases?key=&prefix=&to=&seen=`: whether a key to be written has a lease. */
 export interface RollbackLeases {
   readonly hasLease: boolean;
+}
+
+/** `POST /api/preview/...`, with the request of a write. It writes nothing. */
+export interface Admission {
+  /** Why the write would be refused now. Missing if it would pass, or if the member cannot tell. */
+  readonly refusal?: string | undefined;
 }

@@ -91,4 +91,5 @@ export const policies = {
   list: unary(RPC.Policies.List, "repeatable"),
   check: unary(RPC.Policies.Check, "repeatable"),
   try: unary(RPC.Policies.Try, "repeatable"),
+  preview: unary(RPC.Policies.Preview, "repeatable"),
 } as const;

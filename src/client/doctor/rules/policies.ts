@@ -136,13 +136,15 @@ function nearLimits(known: readonly Known[]): Finding[] {
         ? "With mode: warn, writes beyond the limit are only counted and logged."
         : "Writes that would pass the limit are refused.";
     const hasBytes = uses.some((use) => use.rule === "maxBytes");
-    const compact = hasBytes ? " Old values count until `quordctl compaction REVISION`." : "";
+    const compact = hasBytes
+      ? " Old and deleted values count until root discards them with `quordctl compaction REVISION`, so roll back first what you want back."
+      : "";
     return {
       check: "policy-limit",
       level: mode === "warn" ? "note" : "warning",
       title: `The policy ${name} is at ${percentOf(share)} of its ${rule}`,
       detail: `${firstOf(sentences)} ${effect}`,
-      next: `See what fills the prefix with \`quordctl usage\`. Delete keys, or raise the limit with \`quordctl policy set\`.${compact}`,
+      next: `See what fills the prefix with \`quordctl usage PREFIX\`. Delete keys, or have an administrator raise the limit with \`quordctl policy set\`.${compact}`,
     };
   });
 }

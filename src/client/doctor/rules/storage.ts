@@ -38,7 +38,7 @@ const SLOW_SYNCS = [
 
 const COMPACT = "`quordctl compaction REVISION`";
 const SHRINK = "quord shrinks its file by itself, and etcd needs `quordctl defrag --cluster`.";
-const MAKE_SPACE = `Delete keys that you can spare, and forget old values with ${COMPACT}. After that, ${SHRINK}`;
+const MAKE_SPACE = `Delete keys that you can spare, and forget old values with ${COMPACT}, as root; first export those that you may want back. After that, ${SHRINK}`;
 
 export interface Alarm {
   /** NOSPACE or CORRUPT. */

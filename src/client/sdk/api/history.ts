@@ -109,6 +109,8 @@ export interface RollbackCounts {
 export interface RollbackPreview extends RollbackCounts {
   readonly to: number;
   readonly seen: number;
+  /** The error with which `rollback` would reject now. etcd and quord before 0.6.0 name none. */
+  readonly refusal: Error | undefined;
   /**
    * Reads the writes, in the order of their keys: `before` is the entry at the revision `seen`, and
    * `after` the entry at `to`.

@@ -55,6 +55,8 @@ export interface PolicyResult {
   readonly revision: number | undefined;
   /** Empty after a dry run. */
   readonly members: readonly PolicyMember[];
+  /** A sentence for each limit that would stop requests now, or could not be compared. */
+  readonly stops: readonly string[];
   /** The rules of the schema that concern several keys, and so are not enforced. */
   readonly skippedRules: readonly string[];
   /** The first 100 stored keys that break the schema. `brokenCount` counts all. */

@@ -12,6 +12,7 @@ import type {
 } from "../api/history.ts";
 import { wholeNumber } from "../arguments.ts";
 import type { Core } from "../core.ts";
+import { publicError } from "../failures.ts";
 import { differenceOf } from "./listings.ts";
 import { pointOf, revisionOf, sourceFor } from "./points.ts";
 
@@ -34,7 +35,8 @@ export async function previewRollback(
       fail(error);
     }
   }
-  return { to, seen: preview.seen, ...countsOf(preview), changes };
+  const refusal = preview.refusal && (publicError(preview.refusal) as Error);
+  return { to, seen: preview.seen, refusal, ...countsOf(preview), changes };
 }
 
 export async function rollback(

@@ -1,5 +1,4 @@
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
-import { ruleOfRefusal } from "../../../wire/policy/index.ts";
 import { type api, CODE, type Init } from "../../../wire/proto/index.ts";
 import {
   type Client,
@@ -7,11 +6,15 @@ import {
   describeError,
   kv,
   StatusError,
+  wasRejected,
 } from "../../../client/core/index.ts";
 import { TxnOverLimit } from "../../../client/recipes/index.ts";
+import { dryRun } from "../../../client/history/index.ts";
 import { commitImport, type Plan } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
+import { historyOf } from "../points.ts";
+import { failDryRun } from "../rollback/dry-run.ts";
 
 /** Codes with which a server says that it has not applied a request. */
 const REFUSALS: ReadonlySet<number> = new Set([
@@ -37,12 +40,28 @@ export async function commit(ctl: Ctl, client: Client, plan: Plan): Promise<numb
   }
 }
 
+/** Writes nothing, and throws `Exit` if `commit` would be refused, or if no member answers. */
+export async function preview(ctl: Ctl, client: Client, plan: Plan): Promise<void> {
+  if (plan.changes.length === 0) return;
+  const asked = dryRun(historyOf(ctl, client), (send) => commitImport(send, plan));
+  const refusal = await asked.catch((error: unknown) => {
+    throw new Exit(
+      EXIT.error,
+      `cannot tell whether the import would pass: ${describeError(error)}`,
+    );
+  });
+  if (refusal) failDryRun(ctl, refusal, `the import would be refused: ${withAdvice(refusal)}`);
+}
+
 function explain(error: StatusError, reason: string): string {
-  if (error instanceof TxnOverLimit) {
-    const advice = error.limit === "bytes" ? ", or split the file" : "";
-    return `nothing was imported: ${error.message}${advice}`;
-  }
-  if (ruleOfRefusal(error.message)) return `nothing was imported: ${error.message}`;
+  if (error instanceof TxnOverLimit || wasRejected(error))
+    return `nothing was imported: ${withAdvice(error)}`;
   if (REFUSALS.has(error.code)) return `nothing was imported: ${reason}`;
   return `all or nothing was imported, and it is safe to repeat the command: ${reason}`;
+}
+
+/** With `--prune`, each part of a split file would delete the keys of the others. */
+function withAdvice(error: StatusError): string {
+  const isTooLarge = error instanceof TxnOverLimit && error.limit === "bytes";
+  return error.message + (isTooLarge ? ", or split the file and import it without --prune" : "");
 }

@@ -23,7 +23,7 @@ import { changeView } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { folderOf, formatOf, orInvalid, warnOfNewNames } from "./folders.ts";
-import { commit } from "./import-txn.ts";
+import { commit, preview } from "./import-txn.ts";
 import { reader } from "./stored-keys.ts";
 
 const ATTEMPTS_MAX = 10;
@@ -45,7 +45,7 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
     prefix: required(stringFlag("the prefix for each name in the file; '' is none")),
     format: offering(KEY_FILE_FORMATS, stringFlag("json, yaml or env, if the name does not tell")),
     document: uintFlag("which document of a YAML file with several, from 1 on"),
-    "dry-run": boolFlag("show the differences, and change nothing"),
+    "dry-run": boolFlag("show the differences, and fail if they would be refused"),
     prune: boolFlag("delete the other keys below <prefix>, except those with a lease"),
     force: boolFlag("let --prune go on with a file without keys, or the prefix '' or /"),
   },
@@ -60,7 +60,10 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
     const client = await ctl.connect(undefined, { isQuiet: true });
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const plan = await planImport(reader(ctl, client), pairs, flags.prune ? folder : undefined);
-      if (flags["dry-run"]) return show(ctl, plan, "Dry run", { keysOnly: false });
+      if (flags["dry-run"]) {
+        await show(ctl, plan, "Dry run", { keysOnly: false });
+        return preview(ctl, client, plan);
+      }
       if (plan.changes.length === 0) return show(ctl, plan, "Nothing to do", { keysOnly: true });
       const revision = await commit(ctl, client, plan);
       if (revision !== undefined)

@@ -48,6 +48,17 @@ test("a policy is set, listed, printed and deleted", async (t) => {
   assert.equal((await ctl("policy delete shop")).status, 1);
 });
 
+test("set says what the limits stop with the keys of today", async (t) => {
+  const ctl = await withCtl(t);
+  for (const key of "aab") await ctl(`put shop/${key} ${"x".repeat(400)}`);
+  const warnings = async (limits: string) =>
+    (await ctl("policy set a - --dry-run", `{prefix: shop/, ${limits}}`)).err;
+  assert.equal(await warnings("maxBytes: 2KiB, maxKeys: 3, maxDelete: 2"), "");
+  assert.match(await warnings("maxBytes: 1KiB"), /maxBytes refuses every put: "shop\/" takes 1.2/);
+  assert.match(await warnings("maxKeys: 2, mode: warn"), /maxKeys warns of every new key/);
+  assert.match(await warnings("maxDelete: 1"), /maxDelete refuses a delete of the whole prefix/);
+});
+
 test("usage may count for minutes, unless --command-timeout says otherwise", async (t) => {
   const server = await CannedServer.start({});
   t.after(() => server.stop());

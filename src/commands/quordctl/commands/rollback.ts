@@ -37,7 +37,7 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     prefix: boolFlag("roll back all keys that begin with <key>"),
     "from-key": boolFlag("roll back <key> and all keys after it, in byte order"),
     "keys-only": boolFlag("leave the values out of the differences"),
-    "dry-run": boolFlag("show the differences, and change nothing"),
+    "dry-run": boolFlag("show the differences, and fail if they would be refused"),
     yes: boolFlag("do not ask; needed without a terminal"),
     ...BACKUP_FLAGS,
   },
@@ -67,6 +67,7 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     const preview = await previewRollback(source, { range, to }).catch(refuse);
     const goesOn = await dialogue.show(preview, rollbackChanges(source, preview)).catch(refuse);
     await dialogue.hint(preview, { range, finds: keysAt(ctl, client, to, preview.seen) });
+    await dialogue.showRefusal(async () => preview.refusal);
     if (!goesOn) return;
     await dialogue.confirm(preview);
     await dialogue.finish(preview, await rollBack(source, preview).catch(explain));

@@ -11,7 +11,7 @@ const REVISION = "$ quordctl endpoint status -w fields | grep Revision";
 const MEMBERS = "$ quordctl member list -w table";
 const DOCTOR = "$ quordctl doctor";
 const LEASES = [
-  "To list the leases, or to get a new one for 60 seconds:",
+  "To list the leases (with the right to read all their keys), or to get a new one for 60 seconds:",
   "$ quordctl lease list",
   "$ quordctl lease grant 60",
 ];
@@ -121,10 +121,21 @@ const KEYS: readonly Row[] = [
   [
     "noSpace",
     [
+      "The store has no room for the old values.",
+      "A compaction after the revision of --to would discard them. Unless a backup has them, save them first:",
+      "$ quordctl export FOLDER/ --rev REVISION > saved.json",
+      "An administrator can restart the servers with a larger --quota-backend-bytes, and clear the alarm:",
+      "$ quordctl alarm disarm",
+    ],
+    /^rollback/,
+  ],
+  [
+    "noSpace",
+    [
       "The store is full, and refuses writes until its alarm is cleared.",
-      "See what fills it, and delete the keys that you do not need:",
+      "An administrator must make room. See what fills it, and delete the keys that you do not need:",
       "$ quordctl usage",
-      "Then find the current revision, discard all history before it, and clear the alarm:",
+      "Then find the current revision, discard all history before it, and clear the alarm. No rollback reaches that history afterwards, so first export old values that you need:",
       REVISION,
       "$ quordctl compaction REVISION --physical",
       "$ quordctl defrag --cluster",
@@ -146,7 +157,7 @@ const KEYS: readonly Row[] = [
     [
       "This revision is gone: a compaction has discarded the old history.",
       'Name a later revision, or none. A backup may have the old values ("quordutl backup get"). To see the revisions that are left:',
-      "$ quordctl history --keys-only --limit 20",
+      "$ quordctl history KEY --keys-only --limit 20",
     ],
   ],
   [/the history begins later/, ["The history begins after that time.", ...ROLLBACK], /^rollback/],

@@ -25,6 +25,7 @@ export function changeView({ name, revision, trial, members = [] }: Outcome): An
     json: () => ({
       name,
       revision,
+      stops: trial?.stops,
       skipped_rules: trial?.skippedRules,
       broken: trial?.broken,
       broken_count: trial?.brokenCount,
@@ -40,7 +41,7 @@ export function warningsOf({ trial, members = [] }: Outcome): string[] {
   const harmless = trial === undefined ? ["ready", "unsupported"] : ["ready"];
   const others = members.filter(({ state }) => !harmless.includes(state));
   const lines = others.map(({ member, detail }) => `member ${member} ${detail}`);
-  return trial === undefined ? lines : [...trialWarnings(trial), ...lines];
+  return trial === undefined ? lines : [...trial.stops, ...trialWarnings(trial), ...lines];
 }
 
 function* trialWarnings({ skippedRules, broken, brokenCount, unchecked }: Trial) {

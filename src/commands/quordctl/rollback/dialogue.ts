@@ -1,10 +1,13 @@
-import { bytesToKey, readableKey } from "../../../common/base/index.ts";
+import { bytesToKey, readableKey, readableText } from "../../../common/base/index.ts";
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import type { StatusError } from "../../../client/core/index.ts";
 import { type KeyChange, leaseOf, type RollbackCounts } from "../../../client/history/index.ts";
 import { changeView } from "../../changes/index.ts";
 import type { RangeFlags } from "../../keys/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { hintAtFolder, type Search } from "../people/folder-hint.ts";
+import { failDryRun } from "./dry-run.ts";
+import { reasonOf, refuse } from "./failures.ts";
 import { undoLine } from "./undo-line.ts";
 
 export interface DialogueFlags extends RangeFlags {
@@ -62,6 +65,16 @@ export class Dialogue {
     if (!isIdle && !this.#flags["dry-run"]) return true;
     this.#report(isIdle ? "Nothing to do" : "Dry run", preview, preview);
     return false;
+  }
+
+  /** Fails a dry run that would be refused, or warns before the question. `--yes` just tries. */
+  async showRefusal(find: () => Promise<StatusError | undefined>): Promise<void> {
+    const { yes, "dry-run": isDryRun } = this.#flags;
+    const refusal = yes && !isDryRun ? undefined : await find().catch(refuse);
+    if (refusal === undefined) return;
+    const message = `the rollback would be refused: ${reasonOf(refusal)}`;
+    if (isDryRun) failDryRun(this.#ctl, refusal, message);
+    else this.#ctl.err(`Warning: ${readableText(message)}\n`);
   }
 
   /** Names `--prefix` if the key seems to be a folder. */

@@ -4,9 +4,8 @@
  * errors.
  */
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
-import { ruleOfRefusal } from "../../../wire/policy/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
-import { describeError, StatusError, wasRefused } from "../../../client/core/index.ts";
+import { describeError, StatusError, wasRefused, wasRejected } from "../../../client/core/index.ts";
 import { IN_A_BACKUP } from "../points.ts";
 
 /**
@@ -21,8 +20,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
   CODE.outOfRange,
 ]);
 
-const isRefusal = ({ code, message }: StatusError): boolean =>
-  REFUSALS.has(code) || ruleOfRefusal(message) !== undefined;
+const isRefusal = (error: StatusError): boolean => REFUSALS.has(error.code) || wasRejected(error);
 
 export function refuse(error: unknown): never {
   if (!(error instanceof StatusError)) throw error;

@@ -189,6 +189,21 @@ for (const kind of ["quord", "etcd"] as const) {
   });
 }
 
+test("a dry run from a backup meets the limits, also with the sum of its parts", async (t) => {
+  await start("quord");
+  t.after(stop);
+  await fill("sum/", 30, "x".repeat(5000));
+  const to = await backUp();
+  await client.delete({ prefix: "sum/" });
+  const line = `${back("sum/", to)} --keys-only --dry-run`;
+  assert.match(await said(line), /^1 .*would be refused: .*add --in-parts/s);
+  await client.policies.set("p", { prefix: "sum/", maxKeys: 29 });
+  assert.match(await said(`${line} --in-parts`), /^1 .*refused: .*maxKeys.*would add 30;/s);
+  await client.policies.set("p", { prefix: "sum/", maxKeys: 30 });
+  assert.match(await said(`${line} --in-parts`), /^0 /);
+  assert.equal(await client.count({ prefix: "sum/" }), 0);
+});
+
 test("flags of a backup are refused without one", async () => {
   const refusal = async (flag: string) => (await runCtl(["rollback", "k", "--to=2", flag])).err;
   assert.equal(await refusal("--in-parts"), "Error: --in-parts needs --from-backup\n");

@@ -8,7 +8,7 @@ import {
 import type { KeyRange } from "../../../wire/proto/index.ts";
 import { kv, StatusError } from "../../../client/core/index.ts";
 import { TxnOverLimit } from "../../../client/recipes/index.ts";
-import type { Source } from "../../../client/history/index.ts";
+import { dryRun, type Source } from "../../../client/history/index.ts";
 import {
   ChangeFile,
   checkRights,
@@ -16,6 +16,7 @@ import {
   commitInParts,
   mayBeAtomic,
   planRollback,
+  previewInParts,
   type RollbackPlan,
 } from "../../../client/transfer/index.ts";
 import { backupReader, globalFlags, Utl } from "../../quordutl/index.ts";
@@ -57,10 +58,9 @@ export async function rollBackFromBackup(
     // Looking for keys below this one would take another replay, so the hint is given unchecked.
     await dialogue.hint(preview, { range, finds: async () => true });
     const differs = preview.added + preview.changed + preview.deleted > 0;
-    if (differs && !isAtomic && !flags["in-parts"]) {
-      if (goesOn) throw new Exit(EXIT.error, `nothing was rolled back: ${TOO_LARGE}; ${IN_PARTS}`);
-      dialogue.printNote(`Note: ${TOO_LARGE}; ${IN_PARTS}.`);
-    }
+    if (goesOn && !isAtomic && !flags["in-parts"])
+      throw new Exit(EXIT.error, `nothing was rolled back: ${TOO_LARGE}; ${IN_PARTS}`);
+    if (differs) await dialogue.showRefusal(() => refusalOf(source, plan, flags));
     if (!goesOn) return;
     await dialogue.confirm(preview, " of the backup");
     const whole = isAtomic ? await writeAtOnce(source, plan, flags) : undefined;
@@ -96,6 +96,20 @@ async function compare(
     const preview = { ...plan.tally.counts, to: past.revision, seen: plan.header.revision };
     return { plan, preview, timeline: past.timeline };
   });
+}
+
+/** The error that `writeAtOnce`, and then `writeInParts`, would meet. */
+async function refusalOf(
+  source: Source,
+  plan: RollbackPlan,
+  flags: Flags,
+): Promise<StatusError | undefined> {
+  const refusal = mayBeAtomic(plan)
+    ? await dryRun(source, (send) => commitAtOnce(source, plan, send))
+    : new TxnOverLimit("bytes", TOO_LARGE);
+  if (!(refusal instanceof TxnOverLimit)) return refusal;
+  if (flags["in-parts"]) return previewInParts(source, plan);
+  return new TxnOverLimit(refusal.limit, `${refusal.message}; ${IN_PARTS}`);
 }
 
 /**

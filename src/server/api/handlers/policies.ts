@@ -1,9 +1,10 @@
 import { SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { encodePolicy } from "../../../wire/policy/index.ts";
-import { api, fail, type Init, prefixRange } from "../../../wire/proto/index.ts";
+import { api, fail, type Init } from "../../../wire/proto/index.ts";
 import type { Rights } from "../../../state/auth/index.ts";
 import type { HandlerContext } from "../context.ts";
 import type { StoredPolicy } from "../policies/policy-set.ts";
+import { mayRead } from "../policies/preview.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
 /** Nanoseconds for describing a policy, and for each character of its JSON. */
@@ -49,6 +50,5 @@ function* statuses(all: readonly StoredPolicy[], rights: Rights): Slices<Init<ap
 /** A tenant sees the policies of its own prefix, although it may not read their keys. */
 function mayKnow(rights: Rights, { key, enforced }: StoredPolicy): boolean {
   if (rights.refusalToRead(key) === undefined) return true;
-  const range = enforced && prefixRange(enforced.prefix);
-  return range !== undefined && rights.refusalToRead(range.key, range.rangeEnd) === undefined;
+  return enforced !== undefined && mayRead(rights, enforced);
 }

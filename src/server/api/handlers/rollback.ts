@@ -11,6 +11,7 @@ import {
 import { RollbackPlan } from "../../../state/apply/index.ts";
 import type { ProposalWaiter } from "../../../consensus/member/index.ts";
 import { submit } from "../admission/admission.ts";
+import { preview } from "../admission/preview.ts";
 import { ofTxn, type TxnWrite } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
@@ -25,7 +26,7 @@ interface Prepared {
   /** The encoded reply, without its header and revision. */
   readonly outcome: Uint8Array;
   readonly seen: number;
-  /** Undefined for a dry run, and if there is nothing to write. */
+  /** Undefined if there is nothing to write. */
   readonly txn?: TxnWrite;
 }
 
@@ -38,6 +39,7 @@ export function rollback(context: HandlerContext, bytes: Uint8Array, call: Unary
     const preparing = shedding(prepare(context, request, call), context.memory, call);
     context.run(call, preparing, (prepared) => {
       if (typeof prepared === "string") call.fail(fail(prepared));
+      else if (request.dryRun) context.member.spawn(answerDryRun(context, prepared, call));
       else propose(context, prepared, call);
     });
   });
@@ -59,9 +61,9 @@ function* prepare(
   const refusal = yield* plan.prepare();
   if (refusal !== undefined) return refusal;
   const outcome = yield* plan.encodeOutcome();
-  if (dryRun || plan.writes.length === 0) return { outcome, seen };
+  if (plan.writes.length === 0) return { outcome, seen };
   const budget = new SliceBudget();
-  for (const write of plan.writes) {
+  for (const write of dryRun ? [] : plan.writes) {
     // `apply` makes the binding check. This early one keeps a user who may only read from putting
     // megabytes into the log.
     const refusalToWrite = rights.refusalToWrite(write.key);
@@ -70,6 +72,22 @@ function* prepare(
     if (budget.isSpent()) yield;
   }
   return { outcome, seen, txn: yield* ofTxn(context, yield* plan.encode(), call, "rollback") };
+}
+
+/** A refusal is a part of the answer, because a caller who may only read still gets the counts. */
+async function answerDryRun(
+  context: HandlerContext,
+  { outcome, seen, txn }: Prepared,
+  call: UnaryCall,
+): Promise<void> {
+  const verdict = txn && (await preview(context, txn));
+  const refusal = verdict !== undefined && "code" in verdict ? verdict : undefined;
+  const head = {
+    header: context.header(seen),
+    refusal: refusal?.message,
+    refusalCode: refusal?.code,
+  };
+  call.reply(concatBytes([encodeMessage(api.RollbackResponse, head), outcome]));
 }
 
 function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call: UnaryCall): void {

@@ -9,6 +9,7 @@ import {
 } from "../../../wire/policy/index.ts";
 import { api, decodeMessage, type ErrorName, fail } from "../../../wire/proto/index.ts";
 import type { HandlerContext } from "../context.ts";
+import { stopsOf } from "../policies/stops.ts";
 import { Trial } from "../schemas/trial.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
@@ -48,8 +49,9 @@ export function tryPolicy(context: HandlerContext, bytes: Uint8Array, call: Unar
   if (policy === undefined || problems.length > 0) return call.fail(brokenPolicy(name, problems));
   const answer = async (): Promise<void> => {
     const findings = await new Trial(context, policy, call).run(name);
-    if ("code" in findings) call.fail(findings);
-    else context.reply(call, api.PolicyTryResponse, { header: context.header(), ...findings });
+    if ("code" in findings) return call.fail(findings);
+    const stops = await stopsOf(context, policy, call);
+    context.reply(call, api.PolicyTryResponse, { header: context.header(), ...findings, stops });
   };
   context.linearizable(call, () => context.member.spawn(answer()));
 }

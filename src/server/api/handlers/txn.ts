@@ -26,9 +26,18 @@ import type { UnaryCall } from "../unary-call.ts";
 
 /** Transactions that write go through the log; the others read the store as a Range does. */
 export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
-  const kept = context.keep(request);
+  whenDecoded(context, context.keep(request), call, (write) => route(context, write));
+}
+
+/** Calls `next` with the decoded txn, now or later, or fails the call. `kept` must stay valid. */
+export function whenDecoded(
+  context: HandlerContext,
+  kept: Uint8Array,
+  call: UnaryCall,
+  next: (write: TxnWrite) => void,
+): void {
   const proceed = (write: TxnWrite | undefined): void => {
-    if (write !== undefined) route(context, write);
+    if (write !== undefined) next(write);
   };
   const step = checked(context, kept, call).next();
   if (step.done === true) return proceed(step.value);

@@ -27,6 +27,8 @@ export interface Demand extends Amount {
   growth: number;
   /** Whether a put keeps a stored value, so that `bytes` depends on the writes before it. */
   keepsValue: boolean;
+  /** Set if the member has made the request from its own history. */
+  isRollback?: true;
 }
 
 type Range = Required<KeyRange>;
@@ -47,22 +49,23 @@ export class DemandFinder {
   readonly puts: PutRequest[] = [];
   readonly #policies: PolicySet;
   readonly #store: Store;
-  readonly #rights: Rights;
+  readonly #rights: Pick<Rights, "refusalToWrite">;
   readonly #budget = new SliceBudget();
   /** The deletes that count in one branch of the outermost txn, at all depths. */
   readonly #deletes: Range[] = [];
 
-  constructor(policies: PolicySet, store: Store, rights: Rights) {
+  constructor(policies: PolicySet, store: Store, rights: Pick<Rights, "refusalToWrite">) {
     this.#policies = policies;
     this.#store = store;
     this.#rights = rights;
   }
 
-  *of(request: RequestOp): Slices<Demands> {
+  *of(request: RequestOp & { readonly isRollback?: boolean }): Slices<Demands> {
     if (request.kind !== "txn") return yield* this.#ofAll([request]);
     const demands: Demands = new Map();
     const success = yield* this.#ofBranch(request.txn.success);
     addHigher(demands, success, yield* this.#ofBranch(request.txn.failure));
+    if (request.isRollback) for (const demand of demands.values()) demand.isRollback = true;
     return demands;
   }
 

@@ -10,7 +10,7 @@ import {
   readStoredPolicy,
   refusal,
 } from "../../../wire/policy/index.ts";
-import { type Failure, fail, type PutRequest, type RequestOp } from "../../../wire/proto/index.ts";
+import { type Failure, fail, type PutRequest } from "../../../wire/proto/index.ts";
 import type { Applied } from "../../../state/apply/index.ts";
 import type { Outcome } from "../../../consensus/member/index.ts";
 import type { KeyWrite } from "../admission/write.ts";
@@ -33,7 +33,7 @@ const RECORD_OVERHEAD_MAX = 64;
 /** A request that writes, on its way to the log. */
 export interface Write {
   /** Its bytes must stay valid until `propose` is called. */
-  readonly operation: RequestOp;
+  readonly operation: KeyWrite;
   /** The length of the encoded request. */
   readonly bytes: number;
   readonly call: UnaryCall;
@@ -101,13 +101,8 @@ export class PolicyGuard {
     const { policies, state, authorizer } = this.#context;
     const finder = new DemandFinder(policies, state.store, authorizer.rightsOf(write.call.caller));
     const demands = yield* finder.of(write.operation);
-    let added: Set<string> | undefined;
-    for (const put of finder.puts) {
-      if (!isPolicyKey(put.key)) continue;
-      const failure = this.#refusalOfPolicy(put, (added ??= new Set()));
-      if (failure !== undefined) return write.call.fail(failure);
-      yield;
-    }
+    const invalid = yield* this.refusalOfPolicies(finder.puts);
+    if (invalid !== undefined) return write.call.fail(invalid);
     if (stage === "new" && finder.puts.length > 0) {
       const steps = yield* this.schemas.stepsOf(finder.puts, write.call, write.bytes);
       if (steps.length > 0) return this.#context.member.spawn(this.#checkSchemas(write, steps));
@@ -124,6 +119,18 @@ export class PolicyGuard {
       if (failure !== undefined) return call.fail(failure);
     }
     if (call.isOpen) this.#context.run(call, this.#examine(write, "fits schemas"), ignore);
+  }
+
+  /** The refusal of the first put that would store an invalid policy, or one too many. */
+  *refusalOfPolicies(puts: readonly PutRequest[]): Slices<Failure | undefined> {
+    let added: Set<string> | undefined;
+    for (const put of puts) {
+      if (!isPolicyKey(put.key)) continue;
+      const failure = this.#refusalOfPolicy(put, (added ??= new Set()));
+      if (failure !== undefined) return failure;
+      yield;
+    }
+    return undefined;
   }
 
   /** `added` collects the keys of the request's new policies. */
@@ -204,7 +211,12 @@ export class PolicyGuard {
   }
 
   /** Counts and logs a violation. */
-  note(enforced: EnforcedPolicy, { rule, detail }: Violation, { caller }: UnaryCall): void {
+  note(
+    enforced: EnforcedPolicy,
+    { rule, detail }: Violation,
+    { caller, isPreview }: UnaryCall,
+  ): void {
+    if (isPreview) return;
     const { member, logger, authorizer } = this.#context;
     const { mode } = enforced.policy;
     enforced.violations[mode][rule] = (enforced.violations[mode][rule] ?? 0) + 1;

@@ -24,6 +24,8 @@ const VIOLATIONS: readonly [string, Partial<Policy>, Partial<Demand>, rule?: str
   ["replacing a key in an overfull prefix", { maxKeys: 5 }, { keys: 1, deleted: 1 }],
   ["the last bytes that fit", { maxBytes: 150 }, { bytes: 50 }],
   ["one byte too many", { maxBytes: 100 }, { bytes: 1 }, "maxBytes"],
+  ["a rollback up to twice the bytes", { maxBytes: 100 }, { bytes: 100, isRollback: true }],
+  ["a rollback beyond that", { maxBytes: 100 }, { bytes: 101, isRollback: true }, "maxBytes"],
   ["a delete in an overfull prefix", { maxBytes: 50, maxKeys: 5 }, { deleted: 1, growth: -1 }],
   ["the largest allowed delete", { maxDelete: 3 }, { deleted: 3 }],
   ["deleting one key too many", { maxDelete: 3 }, { deleted: 4 }, "maxDelete"],
@@ -40,10 +42,15 @@ for (const [what, limits, figures, rule] of VIOLATIONS) {
 
 test("a refusal names the figure and the way out", () => {
   for (const [limits, detail] of [
-    [{ maxDelete: 0 }, /delete 2 keys under "a\/", and may delete 0; change the policy first$/],
+    [{ maxDelete: 0 }, /delete 2 keys under "a\/", and may delete 0; ask an administrator/],
     [{ maxDelete: 1 }, /may delete 1; delete in parts/],
     [{ maxKeys: 1 }, /^"a\/" has 10 of 1 key, and the request would add 3;/],
-    [{ maxBytes: 99 }, /takes 100.* of 99.* would add 7.* so compact/],
+    [{ maxKeys: 2 }, /add 3; ask an/],
+    [{ maxKeys: 3 }, /add 3; delete keys, or ask an/],
+    [
+      { maxBytes: 99 },
+      /takes 100.* of 99.* would add 7.*; ask an administrator to raise the limit$/,
+    ],
   ] as const) {
     assert.match(
       violationOf(policyOf(limits), USED, demandOf({ deleted: 2, growth: 3, bytes: 7 }))!.detail,

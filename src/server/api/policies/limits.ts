@@ -10,6 +10,15 @@ import type { Amount } from "./meter.ts";
  */
 const SHARE_UNDER_WAY = 1 / 5;
 
+/**
+ * A rollback may fill a prefix to this multiple of `maxBytes`. Any state that has kept the limit
+ * then fits beside a full prefix, and a program that rolls back in a loop is still stopped.
+ */
+const ROLLBACK_FACTOR = 2;
+
+/** The caller may seldom change its own policy, and only root may compact. */
+const RAISE = "ask an administrator to raise the limit";
+
 export interface Violation {
   readonly rule: Rule;
   /** The figure, and the way out. */
@@ -20,25 +29,29 @@ export interface Violation {
 export function violationOf(
   { prefix, maxBytes = Infinity, maxKeys = Infinity, maxDelete = Infinity }: Policy,
   used: Amount | undefined,
-  { growth, bytes, deleted }: Demand,
+  { growth, bytes, deleted, isRollback }: Demand,
 ): Violation | undefined {
   if (deleted > maxDelete) {
-    const wayOut =
-      maxDelete === 0 ? "change the policy first" : "delete in parts, or raise the limit";
+    const inParts = isRollback ? "roll back parts of the range" : "delete in parts";
+    const wayOut = maxDelete === 0 ? RAISE : `${inParts}, or ${RAISE}`;
     const figure = `the request would delete ${keysText(deleted)} under ${quoteText(prefix)}`;
     return { rule: "maxDelete", detail: `${figure}, and may delete ${maxDelete}; ${wayOut}` };
   }
   if (used === undefined) return undefined;
   if (growth > 0 && used.keys + growth > maxKeys) {
     const figure = `${quoteText(prefix)} has ${used.keys} of ${keysText(maxKeys)}`;
-    const detail = `${figure}, and the request would add ${growth}; delete keys, or raise the limit`;
+    const wayOut = maxDelete === 0 || growth > maxKeys ? RAISE : `delete keys, or ${RAISE}`;
+    const detail = `${figure}, and the request would add ${growth}; ${wayOut}`;
     return { rule: "maxKeys", detail };
   }
-  if (bytes > 0 && used.bytes + bytes > maxBytes) {
+  const rollbackMax = ROLLBACK_FACTOR * maxBytes;
+  if (bytes > 0 && used.bytes + bytes > (isRollback ? rollbackMax : maxBytes)) {
     const detail =
       `${quoteText(prefix)} takes ${formatSize(used.bytes)} of ${formatSize(maxBytes)} with its ` +
-      `history, and the request would add ${formatSize(bytes)}; overwritten and deleted values ` +
-      "count until the next compaction, so compact, or raise the limit";
+      `history, and the request would add ${formatSize(bytes)}; a rollback within that history ` +
+      `may fill ${formatSize(rollbackMax)}; ` +
+      (isRollback ? "" : "old values count until a compaction discards them for good; ") +
+      RAISE;
     return { rule: "maxBytes", detail };
   }
   return undefined;
@@ -74,6 +87,6 @@ function exceeds(asked: number, reserved: number, room: number): boolean {
   return asked > 0 && reserved > 0 && reserved + asked > room;
 }
 
-function keysText(count: number): string {
+export function keysText(count: number): string {
   return count === 1 ? "1 key" : `${count} keys`;
 }

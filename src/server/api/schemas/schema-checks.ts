@@ -56,7 +56,12 @@ export class SchemaChecks {
    * The steps that a write must pass; none if no schema concerns it. Policies that only warn add no
    * step: they check a copy, and the write does not wait for them.
    */
-  *stepsOf(puts: readonly PutRequest[], call: UnaryCall, bytes: number): Slices<SchemaStep[]> {
+  *stepsOf(
+    puts: readonly PutRequest[],
+    call: UnaryCall,
+    bytes: number,
+    isAsked?: (enforced: EnforcedPolicy) => boolean,
+  ): Slices<SchemaStep[]> {
     const steps: SchemaStep[] = [];
     const covered = new Map<EnforcedPolicy, Pair[]>();
     const budget = new SliceBudget();
@@ -73,6 +78,7 @@ export class SchemaChecks {
       }
       let copy: Pair | undefined;
       for (const enforced of this.describing(put.key)) {
+        if (isAsked?.(enforced) === false) continue;
         if (!covered.has(enforced)) covered.set(enforced, []);
         const onlyWarns = enforced.policy.mode === "warn";
         covered.get(enforced)!.push(onlyWarns ? (copy ??= copyOf(put)) : put);

@@ -17,7 +17,7 @@ const DURATION_MS_MAX = 3000;
 /** The answer lists this many broken keys, and no more once their names have this many bytes. */
 const LISTED = { keys: 100, bytes: 256 * 1024 } as const;
 
-export type Findings = Omit<api.PolicyTryResponse, "header">;
+export type Findings = Omit<api.PolicyTryResponse, "header" | "stops">;
 
 /** Checks the stored keys against the schema of a policy that is not written yet. */
 export class Trial {

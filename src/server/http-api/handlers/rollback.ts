@@ -6,7 +6,7 @@ import {
   resolveTarget,
   rollBack,
 } from "../../../client/history/index.ts";
-import { Problem } from "../calls/problem.ts";
+import { Problem, problemOf } from "../calls/problem.ts";
 import { jsonText, keyJson, listed } from "./json.ts";
 import { pointIn } from "./points.ts";
 import { rangeOf } from "./query.ts";
@@ -15,7 +15,8 @@ import type { ApiRequest } from "./request.ts";
 
 export async function showRollback(request: ApiRequest): Promise<void> {
   const preview = await previewRollback(request.session, await targetOf(request));
-  await answer(request.reply, { to: preview.to, seen: preview.seen }, preview);
+  const refusal = preview.refusal && problemOf(preview.refusal).json;
+  await answer(request.reply, { to: preview.to, seen: preview.seen, refusal }, preview);
 }
 
 export async function makeRollback(request: ApiRequest): Promise<void> {
@@ -39,8 +40,8 @@ async function targetOf(request: ApiRequest): Promise<{ range: KeyRange; to: num
   return { range, to: (await resolveTarget(session, pointIn(query, "to")!)).revision };
 }
 
-function answer(reply: Reply, revisions: object, counts: RollbackCounts): Promise<void> {
+function answer(reply: Reply, head: object, counts: RollbackCounts): Promise<void> {
   const { added, changed, deleted, skipped } = counts;
-  const start = jsonText({ ...revisions, added, changed, deleted }).slice(0, -1);
+  const start = jsonText({ ...head, added, changed, deleted }).slice(0, -1);
   return reply.jsonInParts(listed(`${start},"skipped":`, skipped, keyJson));
 }

@@ -1452,6 +1452,8 @@ export type RollbackResponse = {
   deleted: number;
   skipped: Uint8Array[];
   hasLease: boolean | undefined;
+  refusal: string;
+  refusalCode: number;
 };
 export const RollbackResponse: Schema<RollbackResponse> = message("quordpb.RollbackResponse", {
   header: required(one(1, ResponseHeader)),
@@ -1461,6 +1463,8 @@ export const RollbackResponse: Schema<RollbackResponse> = message("quordpb.Rollb
   deleted: int64(5),
   skipped: many(bytes(6)),
   has_lease: oneof("leases", bool(7)),
+  refusal: string(8),
+  refusal_code: int64(9),
 });
 
 export type ActivityRequest = {
@@ -1657,6 +1661,44 @@ export const HoldersResponse: Schema<HoldersResponse> = message("quordpb.Holders
   resources: many(one(2, ResourceUse)),
 });
 
+export type PolicyAddition = {
+  policy: string;
+  keys: number;
+  bytes: number;
+};
+export const PolicyAddition: Schema<PolicyAddition> = message("quordpb.PolicyAddition", {
+  policy: string(1),
+  keys: int64(2),
+  bytes: uint64(3),
+});
+
+export type Additions = {
+  cost: number;
+  policies: PolicyAddition[];
+};
+export const Additions: Schema<Additions> = message("quordpb.Additions", {
+  cost: uint64(1),
+  policies: many(one(2, PolicyAddition)),
+});
+
+export type PreviewRequest = {
+  txn: TxnRequest | undefined;
+  earlier: Additions | undefined;
+};
+export const PreviewRequest: Schema<PreviewRequest> = message("quordpb.PreviewRequest", {
+  txn: one(1, TxnRequest),
+  earlier: one(2, Additions),
+});
+
+export type PreviewResponse = {
+  header: ResponseHeader | undefined;
+  added: Additions | undefined;
+};
+export const PreviewResponse: Schema<PreviewResponse> = message("quordpb.PreviewResponse", {
+  header: one(1, ResponseHeader),
+  added: one(2, Additions),
+});
+
 export type PolicyListRequest = {};
 export const PolicyListRequest: Schema<PolicyListRequest> = message("quordpb.PolicyListRequest", {});
 
@@ -1743,6 +1785,7 @@ export type PolicyTryResponse = {
   broken: BrokenKey[];
   brokenCount: number;
   unchecked: string;
+  stops: string[];
 };
 export const PolicyTryResponse: Schema<PolicyTryResponse> = message("quordpb.PolicyTryResponse", {
   header: one(1, ResponseHeader),
@@ -1750,6 +1793,7 @@ export const PolicyTryResponse: Schema<PolicyTryResponse> = message("quordpb.Pol
   broken: many(one(3, BrokenKey)),
   broken_count: uint64(4),
   unchecked: string(5),
+  stops: many(string(6)),
 });
 
 export type CampaignRequest = {

@@ -388,6 +388,12 @@ export const RPC = {
       request: api.PolicyTryRequest,
       response: api.PolicyTryResponse,
     },
+    Preview: {
+      path: "/quordpb.Policies/Preview",
+      type: "unary",
+      request: api.PreviewRequest,
+      response: api.PreviewResponse,
+    },
   },
   Election: {
     Campaign: {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Scenarios } from "../scenario.ts";
 
-const POLICY = `{ prefix: team/, maxBytes: 1KiB, maxKeys: 2, schema: { properties: { workers: { type: integer } } } }`;
+const POLICY = `{ prefix: team/, maxBytes: 1KiB, maxKeys: 2, maxDelete: 1, schema: { properties: { workers: { type: integer } } } }`;
 
 export const scenarios: Scenarios = {
   "a policy is tried, shows its use, judges a value, and is deleted": async (scenario) => {
@@ -26,6 +26,7 @@ export const scenarios: Scenarios = {
     await type(POLICY);
     await press("Check");
     await dialog.getByRole("row", { name: /team\/workers/ }).waitFor();
+    await dialog.getByText("maxKeys refuses every new key").waitFor();
     await scenario.screenshot("policy-trial");
     await press("Save");
     await page.getByRole("row", { name: /team .* of 1 KiB 2 of 2/ }).waitFor();
@@ -41,7 +42,9 @@ export const scenarios: Scenarios = {
     await page.getByText("will refuse this value").waitFor();
     await scenario.screenshot("value-verdict");
     await press("Review changes");
+    await dialog.getByText("would be refused: quord: policy team, schema").waitFor();
     await press("Save");
+    await dialog.getByText("would be refused").waitFor({ state: "detached" });
     await dialog.getByText("quord: policy team, schema").waitFor();
     await press("Back");
     await type("9");
@@ -49,6 +52,10 @@ export const scenarios: Scenarios = {
     await press("Review changes");
     await press("Save");
     await page.getByText("Saved as revision").waitFor();
+    await press("Delete folder");
+    await dialog.getByText("would be refused: quord: policy team, maxDelete").waitFor();
+    await scenario.screenshot("delete-refused");
+    await press("Cancel");
 
     const stranger = await scenario.newTab(
       await scenario.fixture.consoleOf("carol", "--read-only"),

@@ -9,13 +9,118 @@ import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegen
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import type { ResponseHeader } from "../etcdserverpb/header_pb.ts";
 import { file_etcdserverpb_header } from "../etcdserverpb/header_pb.ts";
+import type { TxnRequest } from "../etcdserverpb/kv_pb.ts";
+import { file_etcdserverpb_kv } from "../etcdserverpb/kv_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file quordpb/policies.proto.
  */
 export const file_quordpb_policies: GenFile = /*@__PURE__*/
-  fileDesc("ChZxdW9yZHBiL3BvbGljaWVzLnByb3RvEgdxdW9yZHBiIhMKEVBvbGljeUxpc3RSZXF1ZXN0ImsKElBvbGljeUxpc3RSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJwoIcG9saWNpZXMYAiADKAsyFS5xdW9yZHBiLlBvbGljeVN0YXR1cyKgAQoMUG9saWN5U3RhdHVzEgwKBG5hbWUYASABKAkSFAoMbW9kX3JldmlzaW9uGAIgASgDEg4KBnBvbGljeRgDIAEoCRIQCghwcm9ibGVtcxgEIAMoCRISCgppc19jb3VudGVkGAUgASgIEgwKBGtleXMYBiABKAQSFAoMc3RvcmVkX2J5dGVzGAcgASgEEhIKCnZpb2xhdGlvbnMYCCABKAQiMAoSUG9saWN5Q2hlY2tSZXF1ZXN0EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDCJtChNQb2xpY3lDaGVja1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIoCgh2ZXJkaWN0cxgCIAMoCzIWLnF1b3JkcGIuU2NoZW1hVmVyZGljdCJECg1TY2hlbWFWZXJkaWN0Eg4KBnBvbGljeRgBIAEoCRIPCgdwcm9ibGVtGAIgASgJEhIKCm9ubHlfd2FybnMYAyABKAgiMAoQUG9saWN5VHJ5UmVxdWVzdBIMCgRuYW1lGAEgASgJEg4KBnBvbGljeRgCIAEoDCKlAQoRUG9saWN5VHJ5UmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEhUKDXNraXBwZWRfcnVsZXMYAiADKAkSIgoGYnJva2VuGAMgAygLMhIucXVvcmRwYi5Ccm9rZW5LZXkSFAoMYnJva2VuX2NvdW50GAQgASgEEhEKCXVuY2hlY2tlZBgFIAEoCSIpCglCcm9rZW5LZXkSCwoDa2V5GAEgASgMEg8KB3Byb2JsZW0YAiABKAkyzQEKCFBvbGljaWVzEj8KBExpc3QSGi5xdW9yZHBiLlBvbGljeUxpc3RSZXF1ZXN0GhsucXVvcmRwYi5Qb2xpY3lMaXN0UmVzcG9uc2USQgoFQ2hlY2sSGy5xdW9yZHBiLlBvbGljeUNoZWNrUmVxdWVzdBocLnF1b3JkcGIuUG9saWN5Q2hlY2tSZXNwb25zZRI8CgNUcnkSGS5xdW9yZHBiLlBvbGljeVRyeVJlcXVlc3QaGi5xdW9yZHBiLlBvbGljeVRyeVJlc3BvbnNlYgZwcm90bzM", [file_etcdserverpb_header]);
+  fileDesc("ChZxdW9yZHBiL3BvbGljaWVzLnByb3RvEgdxdW9yZHBiIlwKDlByZXZpZXdSZXF1ZXN0EiUKA3R4bhgBIAEoCzIYLmV0Y2RzZXJ2ZXJwYi5UeG5SZXF1ZXN0EiMKB2VhcmxpZXIYAiABKAsyEi5xdW9yZHBiLkFkZGl0aW9ucyJiCg9QcmV2aWV3UmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiEKBWFkZGVkGAIgASgLMhIucXVvcmRwYi5BZGRpdGlvbnMiRAoJQWRkaXRpb25zEgwKBGNvc3QYASABKAQSKQoIcG9saWNpZXMYAiADKAsyFy5xdW9yZHBiLlBvbGljeUFkZGl0aW9uIj0KDlBvbGljeUFkZGl0aW9uEg4KBnBvbGljeRgBIAEoCRIMCgRrZXlzGAIgASgDEg0KBWJ5dGVzGAMgASgEIhMKEVBvbGljeUxpc3RSZXF1ZXN0ImsKElBvbGljeUxpc3RSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJwoIcG9saWNpZXMYAiADKAsyFS5xdW9yZHBiLlBvbGljeVN0YXR1cyKgAQoMUG9saWN5U3RhdHVzEgwKBG5hbWUYASABKAkSFAoMbW9kX3JldmlzaW9uGAIgASgDEg4KBnBvbGljeRgDIAEoCRIQCghwcm9ibGVtcxgEIAMoCRISCgppc19jb3VudGVkGAUgASgIEgwKBGtleXMYBiABKAQSFAoMc3RvcmVkX2J5dGVzGAcgASgEEhIKCnZpb2xhdGlvbnMYCCABKAQiMAoSUG9saWN5Q2hlY2tSZXF1ZXN0EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDCJtChNQb2xpY3lDaGVja1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIoCgh2ZXJkaWN0cxgCIAMoCzIWLnF1b3JkcGIuU2NoZW1hVmVyZGljdCJECg1TY2hlbWFWZXJkaWN0Eg4KBnBvbGljeRgBIAEoCRIPCgdwcm9ibGVtGAIgASgJEhIKCm9ubHlfd2FybnMYAyABKAgiMAoQUG9saWN5VHJ5UmVxdWVzdBIMCgRuYW1lGAEgASgJEg4KBnBvbGljeRgCIAEoDCK0AQoRUG9saWN5VHJ5UmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEhUKDXNraXBwZWRfcnVsZXMYAiADKAkSIgoGYnJva2VuGAMgAygLMhIucXVvcmRwYi5Ccm9rZW5LZXkSFAoMYnJva2VuX2NvdW50GAQgASgEEhEKCXVuY2hlY2tlZBgFIAEoCRINCgVzdG9wcxgGIAMoCSIpCglCcm9rZW5LZXkSCwoDa2V5GAEgASgMEg8KB3Byb2JsZW0YAiABKAkyiwIKCFBvbGljaWVzEj8KBExpc3QSGi5xdW9yZHBiLlBvbGljeUxpc3RSZXF1ZXN0GhsucXVvcmRwYi5Qb2xpY3lMaXN0UmVzcG9uc2USQgoFQ2hlY2sSGy5xdW9yZHBiLlBvbGljeUNoZWNrUmVxdWVzdBocLnF1b3JkcGIuUG9saWN5Q2hlY2tSZXNwb25zZRI8CgNUcnkSGS5xdW9yZHBiLlBvbGljeVRyeVJlcXVlc3QaGi5xdW9yZHBiLlBvbGljeVRyeVJlc3BvbnNlEjwKB1ByZXZpZXcSFy5xdW9yZHBiLlByZXZpZXdSZXF1ZXN0GhgucXVvcmRwYi5QcmV2aWV3UmVzcG9uc2ViBnByb3RvMw", [file_etcdserverpb_header, file_etcdserverpb_kv]);
+
+/**
+ * @generated from message quordpb.PreviewRequest
+ */
+export type PreviewRequest = Message<"quordpb.PreviewRequest"> & {
+  /**
+   * @generated from field: etcdserverpb.TxnRequest txn = 1;
+   */
+  txn?: TxnRequest | undefined;
+
+  /**
+   * For a change of several transactions with different keys: `added` of the one before.
+   *
+   * @generated from field: quordpb.Additions earlier = 2;
+   */
+  earlier?: Additions | undefined;
+};
+
+/**
+ * Describes the message quordpb.PreviewRequest.
+ * Use `create(PreviewRequestSchema)` to create a new message.
+ */
+export const PreviewRequestSchema: GenMessage<PreviewRequest> = /*@__PURE__*/
+  messageDesc(file_quordpb_policies, 0);
+
+/**
+ * @generated from message quordpb.PreviewResponse
+ */
+export type PreviewResponse = Message<"quordpb.PreviewResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+
+  /**
+   * The sum of `earlier` and this transaction.
+   *
+   * @generated from field: quordpb.Additions added = 2;
+   */
+  added?: Additions | undefined;
+};
+
+/**
+ * Describes the message quordpb.PreviewResponse.
+ * Use `create(PreviewResponseSchema)` to create a new message.
+ */
+export const PreviewResponseSchema: GenMessage<PreviewResponse> = /*@__PURE__*/
+  messageDesc(file_quordpb_policies, 1);
+
+/**
+ * @generated from message quordpb.Additions
+ */
+export type Additions = Message<"quordpb.Additions"> & {
+  /**
+   * The bytes that count against the quota.
+   *
+   * @generated from field: uint64 cost = 1;
+   */
+  cost: bigint;
+
+  /**
+   * Only for policies whose whole prefix the caller may read.
+   *
+   * @generated from field: repeated quordpb.PolicyAddition policies = 2;
+   */
+  policies: PolicyAddition[];
+};
+
+/**
+ * Describes the message quordpb.Additions.
+ * Use `create(AdditionsSchema)` to create a new message.
+ */
+export const AdditionsSchema: GenMessage<Additions> = /*@__PURE__*/
+  messageDesc(file_quordpb_policies, 2);
+
+/**
+ * @generated from message quordpb.PolicyAddition
+ */
+export type PolicyAddition = Message<"quordpb.PolicyAddition"> & {
+  /**
+   * @generated from field: string policy = 1;
+   */
+  policy: string;
+
+  /**
+   * The created keys less the deleted ones.
+   *
+   * @generated from field: int64 keys = 2;
+   */
+  keys: bigint;
+
+  /**
+   * @generated from field: uint64 bytes = 3;
+   */
+  bytes: bigint;
+};
+
+/**
+ * Describes the message quordpb.PolicyAddition.
+ * Use `create(PolicyAdditionSchema)` to create a new message.
+ */
+export const PolicyAdditionSchema: GenMessage<PolicyAddition> = /*@__PURE__*/
+  messageDesc(file_quordpb_policies, 3);
 
 /**
  * @generated from message quordpb.PolicyListRequest
@@ -28,7 +133,7 @@ export type PolicyListRequest = Message<"quordpb.PolicyListRequest"> & {
  * Use `create(PolicyListRequestSchema)` to create a new message.
  */
 export const PolicyListRequestSchema: GenMessage<PolicyListRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 0);
+  messageDesc(file_quordpb_policies, 4);
 
 /**
  * @generated from message quordpb.PolicyListResponse
@@ -52,7 +157,7 @@ export type PolicyListResponse = Message<"quordpb.PolicyListResponse"> & {
  * Use `create(PolicyListResponseSchema)` to create a new message.
  */
 export const PolicyListResponseSchema: GenMessage<PolicyListResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 1);
+  messageDesc(file_quordpb_policies, 5);
 
 /**
  * @generated from message quordpb.PolicyStatus
@@ -116,7 +221,7 @@ export type PolicyStatus = Message<"quordpb.PolicyStatus"> & {
  * Use `create(PolicyStatusSchema)` to create a new message.
  */
 export const PolicyStatusSchema: GenMessage<PolicyStatus> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 2);
+  messageDesc(file_quordpb_policies, 6);
 
 /**
  * @generated from message quordpb.PolicyCheckRequest
@@ -138,7 +243,7 @@ export type PolicyCheckRequest = Message<"quordpb.PolicyCheckRequest"> & {
  * Use `create(PolicyCheckRequestSchema)` to create a new message.
  */
 export const PolicyCheckRequestSchema: GenMessage<PolicyCheckRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 3);
+  messageDesc(file_quordpb_policies, 7);
 
 /**
  * @generated from message quordpb.PolicyCheckResponse
@@ -162,7 +267,7 @@ export type PolicyCheckResponse = Message<"quordpb.PolicyCheckResponse"> & {
  * Use `create(PolicyCheckResponseSchema)` to create a new message.
  */
 export const PolicyCheckResponseSchema: GenMessage<PolicyCheckResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 4);
+  messageDesc(file_quordpb_policies, 8);
 
 /**
  * @generated from message quordpb.SchemaVerdict
@@ -193,7 +298,7 @@ export type SchemaVerdict = Message<"quordpb.SchemaVerdict"> & {
  * Use `create(SchemaVerdictSchema)` to create a new message.
  */
 export const SchemaVerdictSchema: GenMessage<SchemaVerdict> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 5);
+  messageDesc(file_quordpb_policies, 9);
 
 /**
  * @generated from message quordpb.PolicyTryRequest
@@ -217,7 +322,7 @@ export type PolicyTryRequest = Message<"quordpb.PolicyTryRequest"> & {
  * Use `create(PolicyTryRequestSchema)` to create a new message.
  */
 export const PolicyTryRequestSchema: GenMessage<PolicyTryRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 6);
+  messageDesc(file_quordpb_policies, 10);
 
 /**
  * @generated from message quordpb.PolicyTryResponse
@@ -253,6 +358,13 @@ export type PolicyTryResponse = Message<"quordpb.PolicyTryResponse"> & {
    * @generated from field: string unchecked = 5;
    */
   unchecked: string;
+
+  /**
+   * A sentence for each limit that would stop requests now, or could not be compared.
+   *
+   * @generated from field: repeated string stops = 6;
+   */
+  stops: string[];
 };
 
 /**
@@ -260,7 +372,7 @@ export type PolicyTryResponse = Message<"quordpb.PolicyTryResponse"> & {
  * Use `create(PolicyTryResponseSchema)` to create a new message.
  */
 export const PolicyTryResponseSchema: GenMessage<PolicyTryResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 7);
+  messageDesc(file_quordpb_policies, 11);
 
 /**
  * @generated from message quordpb.BrokenKey
@@ -282,7 +394,7 @@ export type BrokenKey = Message<"quordpb.BrokenKey"> & {
  * Use `create(BrokenKeySchema)` to create a new message.
  */
 export const BrokenKeySchema: GenMessage<BrokenKey> = /*@__PURE__*/
-  messageDesc(file_quordpb_policies, 8);
+  messageDesc(file_quordpb_policies, 12);
 
 /**
  * @generated from service quordpb.Policies
@@ -320,6 +432,17 @@ export const Policies: GenService<{
     methodKind: "unary";
     input: typeof PolicyTryRequestSchema;
     output: typeof PolicyTryResponseSchema;
+  },
+  /**
+   * Fails with the error that would refuse a transaction now, and writes nothing. It asks rights,
+   * sizes, quota, alarms, shares and policies, and evaluates no comparison.
+   *
+   * @generated from rpc quordpb.Policies.Preview
+   */
+  preview: {
+    methodKind: "unary";
+    input: typeof PreviewRequestSchema;
+    output: typeof PreviewResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_quordpb_policies, 0);

@@ -12,6 +12,7 @@ import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
+import { PreviewedRefusal } from "../../parts/refusal.tsx";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
 import { useAction, useLoad } from "../../shell/api.ts";
@@ -20,6 +21,7 @@ import { languageOf, syntaxProblem } from "../value/syntax.ts";
 import {
   countConflicts,
   type Edits,
+  editJson,
   type KeyEdit,
   kindOf,
   rebased,
@@ -70,6 +72,13 @@ export function Review({ edits, onChange, onClose }: Props): VNode {
     <Dialog isWide title={title} footer={footer} onClose={back} onSubmit={save.run}>
       <div ref={top} class="stack review-top" tabIndex={-1}>
         <ProblemNotice problem={save.problem} />
+        {!save.problem && (
+          <PreviewedRefusal
+            of="edits"
+            request={() => ({ body: { edits: sorted.map(editJson) } })}
+            inputs={[edits]}
+          />
+        )}
         {mayHaveSaved.current && (
           <Notice tone="warning">
             An attempt got no answer, so all of its changes may have been saved. Save again to

@@ -6,6 +6,7 @@ import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
+import { RefusalNotice } from "../../parts/refusal.tsx";
 import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { getJson, problemOf, send, useAction, useLoad } from "../../shell/api.ts";
@@ -39,6 +40,7 @@ export type RolledBack = Counts & { readonly revision?: number };
 
 interface Preview extends Counts {
   readonly seen: number;
+  readonly refusal?: { readonly detail: string };
   readonly page: DiffJson;
   /**
    * Only for an undo: the first page of the keys that have changed after the revision to be undone.
@@ -110,6 +112,7 @@ export function RollbackDialog({ rollback, onClose, onDone }: Props) {
         </Notice>
       )}
       <ProblemNotice problem={write.problem} />
+      {!write.problem && <RefusalNotice refusal={load.data?.refusal?.detail} />}
       <Loaded load={load} needs="permission to read all of these keys">
         {(preview) => <Plan preview={preview} rollback={rollback} />}
       </Loaded>
@@ -118,7 +121,11 @@ export function RollbackDialog({ rollback, onClose, onDone }: Props) {
 }
 
 async function readPreview({ scope, to, isUndo }: Rollback, signal: AbortSignal): Promise<Preview> {
-  const counts = await getJson<Counts & { seen: number }>("/v1/rollback", { ...scope, to }, signal);
+  const counts = await getJson<Omit<Preview, "page" | "later">>(
+    "/v1/rollback",
+    { ...scope, to },
+    signal,
+  );
   const backTo = (revision: number) =>
     readDifferences(diffUrl(scope, { from: counts.seen, to: revision }), signal);
   const [page, later] = await Promise.all([backTo(to), isUndo && backTo(to + 1)]);

@@ -117,13 +117,18 @@ const BROKEN_COLUMNS: readonly Column<PolicyTrial["broken"][number]>[] = [
 ];
 
 function Trial({
-  trial: { skippedRules, broken, brokenCount, unchecked },
+  trial: { stops, skippedRules, broken, brokenCount, unchecked },
 }: {
   trial: PolicyTrial;
 }) {
   return (
     <>
       {brokenCount === 0 && <Notice tone="success">The policy is valid.</Notice>}
+      {stops.map((stop) => (
+        <Notice key={stop} tone="warning">
+          <Text value={stop} />
+        </Notice>
+      ))}
       {skippedRules.length > 0 && (
         <Notice>
           These rules of the schema are not enforced: <Text value={skippedRules.join("; ")} />

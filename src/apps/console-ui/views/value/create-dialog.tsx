@@ -13,7 +13,7 @@ import { showKey, writeKey } from "./stored.ts";
 import { languageOf, syntaxProblem } from "./syntax.ts";
 import { ttlSecondsOf } from "./ttl.ts";
 import { toastWithUndo } from "./undo.ts";
-import { SchemaVerdict } from "./verdict.tsx";
+import { SchemaVerdict, WriteVerdict } from "./verdict.tsx";
 
 /** The dialog that creates a key. It never replaces a key that exists. */
 export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: () => void }) {
@@ -73,7 +73,12 @@ export function CreateDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
           This is not valid {language.toUpperCase()} yet: <Text value={mistake} />
         </Notice>
       )}
-      {target.isReady && text !== "" && <SchemaVerdict keyBytes={key} value={value} />}
+      {target.isReady && text !== "" && (
+        <>
+          {!create.problem && <WriteVerdict keyBytes={key} value={value} isTyped />}
+          <SchemaVerdict keyBytes={key} value={value} hidesRefusals={!create.problem} />
+        </>
+      )}
       <Field
         label="TTL"
         hint="Optional. The key is deleted after this time: seconds, or a time such as 15m, 2h or 7d."

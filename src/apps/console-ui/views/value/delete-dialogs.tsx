@@ -9,6 +9,7 @@ import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Field } from "../../parts/field.tsx";
+import { PreviewedRefusal } from "../../parts/refusal.tsx";
 import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { getJson, send, useAction, useLoad } from "../../shell/api.ts";
@@ -17,6 +18,7 @@ import { Author } from "./about.tsx";
 import { usePreviewedWrite } from "./previewed-write.tsx";
 import { deleteKey, readKey, type Stored } from "./stored.ts";
 import { toastWithUndo } from "./undo.ts";
+import { WriteVerdict } from "./verdict.tsx";
 
 /** To delete more keys than this, the user has to type their number. */
 const CASUAL_KEYS_MAX = 100;
@@ -61,6 +63,7 @@ export function DeleteKeyDialog({
       onSubmit={() => remove.run(seen.revision)}
     >
       <ProblemNotice problem={remove.problem} />
+      {!remove.problem && <WriteVerdict keyBytes={key} />}
       <p class="value-list mono">
         <Text value={key} />
       </p>
@@ -115,6 +118,13 @@ export function DeletePrefixDialog({
       onSubmit={() => isReady && remove.run()}
     >
       {remove.notice}
+      {count > 0 && !remove.problem && (
+        <PreviewedRefusal
+          of="prefix/delete"
+          request={() => ({ params: { prefix, seen } })}
+          inputs={[seen]}
+        />
+      )}
       <Loaded load={load} needs="the permission to read all of these keys">
         {(found) => <Sample prefix={prefix} {...found} />}
       </Loaded>

@@ -6,6 +6,7 @@ import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Field } from "../../parts/field.tsx";
+import { RefusalNotice } from "../../parts/refusal.tsx";
 import { Loading, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Problem, send, useLoad } from "../../shell/api.ts";
@@ -110,6 +111,7 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
         Delete the keys that the file lacks, except those with a lease
       </label>
       {write.notice}
+      {!write.problem && <RefusalNotice refusal={data?.refusal} />}
       <ProblemNotice problem={load.problem} />
       {data ? <Preview preview={data} total={total} /> : file && load.isLoading && <Loading />}
     </Dialog>

@@ -4,6 +4,7 @@ import type { PrefixAnswer, Written } from "../../../console/api/value-types.ts"
 import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
+import { PreviewedRefusal } from "../../parts/refusal.tsx";
 import { Loaded, ProblemNotice } from "../../parts/states.tsx";
 import { getJson, send, useAction, useLoad } from "../../shell/api.ts";
 import { parseQuery } from "../../shell/bytes.ts";
@@ -43,6 +44,14 @@ export function RenameKeyDialog({ keyBytes: key, stored, onClose }: Props) {
       onSubmit={() => target.isReady && action.run()}
     >
       <ProblemNotice problem={action.problem} />
+      {target.isReady && !action.problem && !action.isBusy && (
+        <PreviewedRefusal
+          of="rename"
+          request={() => ({ params: { key, to: target.key, seen: stored.revision } })}
+          inputs={[target.name]}
+          isTyped
+        />
+      )}
       <KeyField label="New name" state={target} />
       <p class="muted">
         The value{stored.pair?.lease ? " and the lease move" : " moves"} in one transaction.
@@ -93,6 +102,14 @@ export function RenamePrefixDialog({
       onSubmit={() => isReady && action.run()}
     >
       {action.notice}
+      {isReady && !action.problem && !action.isBusy && (
+        <PreviewedRefusal
+          of="prefix/rename"
+          request={() => ({ params: { prefix, to, seen } })}
+          inputs={[target.name, seen]}
+          isTyped
+        />
+      )}
       <KeyField label="New name" state={target} />
       <Loaded load={load} needs="the permission to read all of these keys">
         {() => (

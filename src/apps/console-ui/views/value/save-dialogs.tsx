@@ -13,7 +13,7 @@ import { hasMergeMarks, merge } from "./merge.ts";
 import { isOpaque, readKey, type Stored, writeKey } from "./stored.ts";
 import { type Language, syntaxProblem } from "./syntax.ts";
 import { toastWithUndo } from "./undo.ts";
-import { SchemaVerdict } from "./verdict.tsx";
+import { SchemaVerdict, WriteVerdict } from "./verdict.tsx";
 
 /** A save is retried if the key was only put again with the same value, as by a heartbeat. */
 const ATTEMPTS_MAX = 3;
@@ -79,7 +79,8 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
       onSubmit={save.run}
     >
       <ProblemNotice problem={save.problem} />
-      {!save.problem && <SchemaVerdict keyBytes={key} value={mine} />}
+      {!save.problem && <WriteVerdict keyBytes={key} value={mine} />}
+      {!save.problem && <SchemaVerdict keyBytes={key} value={mine} hidesRefusals />}
       {hasMergeMarks(text) && (
         <Notice tone="warning">The value still has the marks of a merge.</Notice>
       )}

@@ -1,11 +1,25 @@
 import type { Verdicts } from "../../../console/api/policies-types.ts";
+import { PreviewedRefusal, pause } from "../../parts/refusal.tsx";
 import { Notice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { send, useLoad } from "../../shell/api.ts";
 import { useSession } from "../../shell/session.ts";
+import { editJson, MISSING } from "../folder/edits.ts";
 
-/** While a person types, the question waits for a pause of this length. */
-const PAUSE_MS = 400;
+interface WriteProps {
+  readonly keyBytes: Uint8Array;
+  /** Without it, the key is deleted. */
+  readonly value?: Uint8Array;
+  readonly isTyped?: boolean;
+}
+
+/** Says so if the cluster would refuse the write of one key. */
+export function WriteVerdict({ keyBytes: key, value, isTyped }: WriteProps) {
+  const request = () => ({ body: { edits: [editJson({ key, base: MISSING, value })] } });
+  return (
+    <PreviewedRefusal of="edits" request={request} inputs={[key.join(), value]} isTyped={isTyped} />
+  );
+}
 
 /**
  * What the schemas of the policies say of a value. It shows nothing without a schema, or if the
@@ -14,15 +28,18 @@ const PAUSE_MS = 400;
 export function SchemaVerdict({
   keyBytes: key,
   value,
+  hidesRefusals,
 }: {
   keyBytes: Uint8Array;
   value: Uint8Array;
+  /** Set beside a `WriteVerdict`, which names them. */
+  hidesRefusals?: boolean;
 }) {
   const { server } = useSession();
   const { data } = useLoad(
     async (signal) => {
       if (server === "etcd") return undefined;
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      await pause();
       return await send<Verdicts>("POST", "/api/policies/check", {
         params: { key },
         body: value,
@@ -31,9 +48,10 @@ export function SchemaVerdict({
     },
     [key.join(), value],
   );
+  const shown = data?.verdicts.filter((one) => !hidesRefusals || one.onlyWarns || !one.problem);
   return (
     <>
-      {data?.verdicts.map(({ policy, problem, onlyWarns }) => (
+      {shown?.map(({ policy, problem, onlyWarns }) => (
         <Notice key={policy} tone={problem === "" ? "success" : onlyWarns ? "warning" : "danger"}>
           {problem === "" ? (
             <>

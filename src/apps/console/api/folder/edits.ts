@@ -1,9 +1,10 @@
 /** Saves several keys in one transaction, if each is still as the person has seen it. */
 import { base64ToBytes, formatBytes } from "../../../../common/base/index.ts";
-import { kv, responseOf, StatusError } from "../../../../client/core/index.ts";
+import { responseOf, StatusError } from "../../../../client/core/index.ts";
 import { isTooLarge } from "../../../../client/recipes/index.ts";
 import { keyJson, Problem, shown } from "../../../../server/http-api/index.ts";
 import { api, encodeMessage, type Init } from "../../../../wire/proto/index.ts";
+import { senderOf } from "../preview.ts";
 import type { ApiRequest } from "../request.ts";
 import type { EditJson, Saved } from "./folder-types.ts";
 
@@ -15,8 +16,8 @@ interface Edit {
 }
 
 /** Answers 409 if a key has changed, and 413 at a limit of the cluster. Neither writes anything. */
-export async function saveEdits({ client, body, context }: ApiRequest): Promise<Saved> {
-  const list = body["edits"];
+export async function saveEdits(request: ApiRequest, send = senderOf(request)): Promise<Saved> {
+  const list = request.body["edits"];
   if (!Array.isArray(list) || list.length === 0)
     throw new Problem(400, "edits must be a list that is not empty");
   const edits = list.map(parseEdit);
@@ -26,7 +27,7 @@ export async function saveEdits({ client, body, context }: ApiRequest): Promise<
     success: edits.map(operationOf),
     failure: edits.map(({ key }) => ({ requestRange: { key, keysOnly: true } })),
   };
-  const answer = await client.call(kv.txn, txn, context).catch((error: unknown) => {
+  const answer = await send(txn).catch((error: unknown) => {
     throw (error instanceof StatusError && refusalOf(error, txn)) || error;
   });
   if (answer.succeeded) return { revision: answer.header.revision };
@@ -56,7 +57,7 @@ class Conflict extends Problem {
 /** Explains the refusals for which the cluster's own message does not say what to do. */
 function refusalOf(error: StatusError, txn: Init<api.TxnRequest>): Problem | undefined {
   const refusal = (status: number, why: string) =>
-    new Problem(status, `Nothing was saved: ${why}.`);
+    new Problem(status, `${why}. Nothing was saved.`);
   const overLimit = (amount: string, flag: string) =>
     refusal(413, `${amount} do not fit into one transaction. Save fewer keys, or raise ${flag}`);
   if (error.is("tooManyOps"))
@@ -69,8 +70,8 @@ function refusalOf(error: StatusError, txn: Init<api.TxnRequest>): Problem | und
     return overLimit(size, "--max-request-bytes on the members and the console");
   }
   if (error.is("permissionDenied"))
-    return refusal(403, "your roles do not let you read and write all of these keys");
-  return error.is("leaseNotFound") ? refusal(409, "the lease of a key has ended") : undefined;
+    return refusal(403, "Your roles do not let you read and write all of these keys");
+  return error.is("leaseNotFound") ? refusal(409, "The lease of a key has ended") : undefined;
 }
 
 function parseEdit(json: Partial<Record<keyof EditJson, unknown>> | null, at: number): Edit {
