@@ -6,6 +6,7 @@ import { ROOT } from "../../lib/binaries.ts";
 import { say } from "../../lib/cluster/command.ts";
 import { freshDir } from "../../lib/processes.ts";
 import type { ApiServer } from "./api-server.ts";
+import { CHART } from "./helm.ts";
 import { Release } from "./release.ts";
 
 /** The commit of the first release that had a chart. */
@@ -85,7 +86,7 @@ export async function checkLastingSettings(server: ApiServer): Promise<void> {
   release.apply({ replicas: 3 });
   assert.deepEqual(await secrets(), installed);
 
-  release.apply({ auth: { users: { app: null } } });
+  release.apply({ auth: { users: { app: null } } }, CHART, "--reset-then-reuse-values");
   await assert.rejects(release.secret("store-quord-user-app-tls"), /not found/);
   say("a restore's values, the names and the users' secrets last through upgrades and replicas=0");
 }

@@ -3,7 +3,7 @@
 value that 0.2.0 did not have as `(.Values.group).field`, and treat a missing one as its default.
 */}}
 
-{{/* Takes a map, and gives it as JSON without the entries that `--set KEY=null` has removed. */}}
+{{/* Takes a map, and gives it as JSON without the entries that are null. */}}
 {{- define "quord.withoutNulls" -}}
 {{- $kept := dict -}}
 {{- range $key, $value := . -}}
