@@ -83,7 +83,8 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     "member-list": { kind: "pure", imports: "base cluster" },
     "member-ids": { kind: "edge", imports: "" },
     times: { kind: "pure", imports: "base proto bolt mvcc" },
-    apply: { kind: "pure", imports: "base proto bolt mvcc lease auth cluster times" },
+    holdings: { kind: "pure", imports: "base proto policy bolt mvcc lease auth times" },
+    apply: { kind: "pure", imports: "base proto bolt mvcc lease auth cluster times holdings" },
   },
   consensus: {
     raft: { kind: "pure", imports: "base proto" },
@@ -93,7 +94,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   server: {
     api: {
       kind: "ported",
-      imports: "base proto grpc policy mvcc lease auth cluster times apply member",
+      imports: "base proto grpc policy mvcc lease auth cluster times holdings apply member",
     },
     "grpc-and-json": {
       kind: "edge",

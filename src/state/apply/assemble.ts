@@ -59,7 +59,9 @@ function* readBuckets(state: State): Slices<void> {
   yield* retry(() => state.members.restore());
   yield* state.auth.restore();
   yield* state.lessor.restore();
+  yield* state.times.preload();
   yield* state.store.restore((key, lease) => state.lessor.attach(lease, key));
   yield* state.times.restore();
+  yield* state.holdings.restore();
   yield* retry(() => state.restore());
 }

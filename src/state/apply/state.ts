@@ -1,4 +1,4 @@
-import { assert, pageMissed, retryIfMissed, type Slices } from "../../common/base/index.ts";
+import { assert, pageMissed, retry, retryIfMissed, type Slices } from "../../common/base/index.ts";
 import {
   api,
   type ConfState,
@@ -23,6 +23,7 @@ import type { Db } from "../../storage/bolt/index.ts";
 import { type ChangeList, type Store, type WriteTxn } from "../../storage/mvcc/index.ts";
 import type { AuthStore, ChangeLogger } from "../auth/index.ts";
 import { type Members, versionOf } from "../cluster/index.ts";
+import { Holdings } from "../holdings/index.ts";
 import type { Lessor } from "../lease/index.ts";
 import { Times, TIMES_BUCKET } from "../times/index.ts";
 import { Alarms } from "./alarms.ts";
@@ -107,6 +108,7 @@ export class State {
   readonly quota: Quota;
   readonly settings: Pick<StateOptions, "learnersMax" | "persistCheckpoints">;
   readonly times: Times;
+  readonly holdings: Holdings;
   /** The request that is being applied, or was applied last. */
   readonly request = new InternalRequest();
   /** Index and term of the last completely applied entry. */
@@ -130,6 +132,7 @@ export class State {
     this.alarms = new Alarms(options.db.bucket("alarm"));
     this.quota = new Quota(options.db, options.quotaBytes);
     this.times = new Times(options.db.bucket(TIMES_BUCKET), options.store);
+    this.holdings = new Holdings(options.db, this);
     this.settings = options;
     this.#stored = new StoredPosition(options.db.bucket("meta"));
     this.#clock = options.clock;
@@ -168,6 +171,7 @@ export class State {
     this.auth.replaceWith(other.auth);
     this.alarms.replaceWith(other.alarms);
     this.times.replaceWith(other.times);
+    this.holdings.replaceWith(other.holdings);
     this.#stored.replaceWith(other.#stored);
     this.appliedIndex = position.index;
     this.appliedTerm = position.term;
@@ -345,9 +349,11 @@ export class State {
 
   #leaseGrant(body: Reader, term: number): Applied | Slices<Applied> {
     const { ID, TTL } = decodeMessage(api.LeaseGrantRequest, body.rest());
+    let granted: ReturnType<Lessor["grant"]> | undefined;
     return retryIfMissed(() => {
-      const lease = this.lessor.grant(ID, TTL, this.#clock());
+      const lease = (granted ??= this.lessor.grant(ID, TTL, this.#clock()));
       if (typeof lease === "string") return refuse(lease);
+      this.holdings.granted(lease, this.request);
       return this.#reply(term, (w) => {
         w.bigField(2, lease.id);
         w.intField(3, lease.ttlSeconds);
@@ -367,6 +373,7 @@ export class State {
       this.#end(txn);
     }
     yield* this.lessor.remove(ID);
+    yield* retry(() => this.holdings.revoked(lease));
     return this.#reply(term);
   }
 
@@ -395,7 +402,9 @@ export class State {
   #end(txn: WriteTxn): void {
     const { changes } = txn.end();
     if (changes.length > 0) {
-      this.times.add(changes.revision, originOf(this.request));
+      const origin = originOf(this.request);
+      const isRecorded = this.times.add(changes.revision, origin);
+      this.holdings.wrote(txn, isRecorded ? origin.author : "");
       this.#onRevision(changes);
     }
     changes.clear(changes.revision);

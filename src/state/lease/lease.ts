@@ -21,6 +21,8 @@ export interface Lease extends Timed {
   remainingSeconds: number;
   /** Attached keys, as `bytesToKey` strings. */
   keys: Set<string>;
+  /** Who has asked for the lease, as the module `holdings` has set it; empty if that is unknown. */
+  holder: string;
   /**
    * When the lease expires, in milliseconds of the `LeaseClock`; infinite when this member is not
    * the leader.
@@ -40,6 +42,7 @@ export function newLease(id: bigint, ttlSeconds: number, remainingSeconds: numbe
     ttlSeconds,
     remainingSeconds,
     keys: NO_KEYS,
+    holder: "",
     expiresAt: FOREVER,
     checkpoint: undefined,
     at: FOREVER,

@@ -96,6 +96,11 @@ export class Lessor {
     return this.#digest.value;
   }
 
+  /** The number of keys that have a lease. */
+  get attachedCount(): number {
+    return this.#leaseOfKey.size;
+  }
+
   get isPrimary(): boolean {
     return this.#primary;
   }

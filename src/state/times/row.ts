@@ -109,6 +109,7 @@ export class RowReader {
   /** The offset in the value of each source that was read, and of the current revision's source. */
   readonly #sources: number[] = [];
   #source: number | undefined;
+  #authors: Map<number, string> | undefined;
 
   constructor(value: Uint8Array) {
     this.#reader = new Reader(value, 1);
@@ -173,6 +174,14 @@ export class RowReader {
     this.#source = this.#sources[number];
   }
 
+  /** As `origin.author`, but decodes each source only once. */
+  get author(): string {
+    this.#authors ??= new Map();
+    let author = this.#authors.get(this.#source!);
+    if (author === undefined) this.#authors.set(this.#source!, (author = this.origin.author));
+    return author;
+  }
+
   get origin(): Origin {
     const source = new Reader(this.#reader.bytes, this.#source);
     const cause = source.uint();
@@ -186,6 +195,13 @@ export function timesIn(value: Uint8Array): number[] {
   const times: number[] = [];
   for (const reader = new RowReader(value); reader.next(); ) times.push(reader.timeMs);
   return times;
+}
+
+/** The author of each revision in a row's value. Throws ProtoError. */
+export function authorsIn(value: Uint8Array): string[] {
+  const authors: string[] = [];
+  for (const reader = new RowReader(value); reader.next(); ) authors.push(reader.author);
+  return authors;
 }
 
 /** Whether a row can hold this time. */

@@ -4,6 +4,7 @@ import {
   equalBytes,
   inSlices,
   keyAfter,
+  retry,
   SliceBudget,
   type Slices,
 } from "../../common/base/index.ts";
@@ -11,6 +12,7 @@ import { Writer } from "../../wire/proto/index.ts";
 import type { Bucket, Db } from "../../storage/bolt/index.ts";
 import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
 import {
+  authorsIn,
   isTime,
   type Origin,
   PRUNED_KEY,
@@ -53,6 +55,8 @@ export function oldestTimeOf(db: Db): { revision: number; timeMs: number } | und
   return row && { revision: row.first, timeMs: timesIn(cursor.value)[0]! };
 }
 
+const NO_AUTHORS = { first: 0, names: [] as readonly string[] };
+
 /** The origins of the store's revisions, in rows. Memory has only the bounds of each row. */
 export class Times {
   readonly #store: Store;
@@ -78,6 +82,8 @@ export class Times {
    * revisions of the same row.
    */
   readonly #recent = { row: undefined as Row | undefined, value: new Writer() };
+  /** The authors of the row that `authorOf` has decoded last. */
+  #authors = NO_AUTHORS;
 
   constructor(bucket: Bucket, store: Store) {
     this.#bucket = bucket;
@@ -91,23 +97,35 @@ export class Times {
     };
   }
 
+  /** Reads the bounds of the rows ahead of `restore`, so that the store's restore knows authors. */
+  preload(): Slices<void> {
+    return this.#readRows(Number.POSITIVE_INFINITY);
+  }
+
   /** Reads the bounds of the rows. The store must be restored before. */
-  restore(): Slices<void> {
+  *restore(): Slices<void> {
+    const { compactedRevision, currentRevision } = this.#store;
+    const pruned = yield* retry(() => this.#bucket.get(PRUNED_KEY) ?? EMPTY_BYTES);
+    if (equalBytes(pruned, prunedValue(compactedRevision))) {
+      this.#pruning.revision = compactedRevision;
+    }
+    this.#rows.length = this.seek(currentRevision + 1);
+    this.#authors = NO_AUTHORS;
+    yield* this.#readRows(currentRevision);
+  }
+
+  /** Reads the rows after those that are known, and deletes those that go beyond `lastRevision`. */
+  #readRows(lastRevision: number): Slices<void> {
     const budget = new SliceBudget();
-    let from = EMPTY_BYTES;
+    let from = rowKey((this.#rows.at(-1)?.first ?? -1) + 1);
     return inSlices(() => {
-      const { compactedRevision } = this.#store;
-      const pruned = this.#bucket.get(PRUNED_KEY) ?? EMPTY_BYTES;
-      if (equalBytes(pruned, prunedValue(compactedRevision))) {
-        this.#pruning.revision = compactedRevision;
-      }
       const cursor = this.#bucket.cursor({ passing: true });
       while (cursor.seek(from)) {
         const key = copyBytes(cursor.key);
         const row = readRow(key, cursor.value);
         // A tool has set the revision back. The row is deleted, since new changes will reuse its
         // numbers.
-        if (row !== undefined && row.last > this.#store.currentRevision) this.#bucket.delete(key);
+        if (row !== undefined && row.last > lastRevision) this.#bucket.delete(key);
         else if (row !== undefined && row.first > (this.#rows.at(-1)?.last ?? 0)) {
           this.#rows.push(row);
         }
@@ -127,14 +145,15 @@ export class Times {
     this.#unstored = other.#unstored;
     this.#pruning = other.#pruning;
     this.#stale.clear();
+    this.#authors = NO_AUTHORS;
   }
 
   /**
    * Records the origin of the store's newest revision. If the origin has no valid time, nothing is
-   * recorded, and its author and cause stay unknown too.
+   * recorded, and its author and cause stay unknown too. Returns whether it was recorded.
    */
-  add(revision: number, origin: Origin): void {
-    if (!isTime(origin.timeMs)) return;
+  add(revision: number, origin: Origin): boolean {
+    if (!isTime(origin.timeMs)) return false;
     let open = this.#open;
     if (open !== undefined && open.row.last === revision - 1 && !open.isFull) open.add(origin);
     else {
@@ -145,6 +164,7 @@ export class Times {
     // `#unstored` has any row, it also has the open row, unless that was begun just now.
     const isNoted = this.#unstored.size > 0 && open.row.first < revision;
     if (!isNoted) this.#unstored.set(open.row, open);
+    return true;
   }
 
   // ---- reading
@@ -174,6 +194,16 @@ export class Times {
     const reader = new RowReader(this.#valueOf(row));
     reader.advance(revision - row.first + 1);
     return reader.origin;
+  }
+
+  /** The author of the revision; empty if it is unknown. Fast for neighbours. Throws PageMiss. */
+  authorOf(revision: number): string {
+    const { first, names } = this.#authors;
+    if (revision >= first && revision < first + names.length) return names[revision - first]!;
+    const row = this.#rowOf(revision);
+    if (row === undefined) return "";
+    this.#authors = { first: row.first, names: authorsIn(this.#valueOf(row)) };
+    return this.#authors.names[revision - row.first]!;
   }
 
   /** The time of each revision of the row. Throws PageMiss. */

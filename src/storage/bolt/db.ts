@@ -229,6 +229,11 @@ export class Db {
     return this.#pager.sourceBytes;
   }
 
+  /** The number of the newest commit; 0 before the first. */
+  get txid(): number {
+    return this.#meta?.txid ?? 0;
+  }
+
   /** The size of the database in pages, as of the newest commit. The file may be longer. */
   get sizeInPages(): number {
     return this.#pager.limit;

@@ -22,6 +22,7 @@ export type { PastChange, Place } from "./past-changes.ts";
 export type { RangeQuery, RangeResult } from "./range/range.ts";
 export type { Usage } from "./range/usage.ts";
 export type { RecordScan } from "./records/record-scan.ts";
+export type { RecordsSize } from "./records/records-size.ts";
 export {
   isTombstone,
   RevisionError,

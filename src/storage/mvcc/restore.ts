@@ -2,6 +2,7 @@ import { crc32c, inSlices, SliceBudget, type Slices } from "../../common/base/in
 import type { Db } from "../bolt/index.ts";
 import { type Compactions, SCHEDULED } from "./compaction/compaction.ts";
 import { RecordScan } from "./records/record-scan.ts";
+import type { RecordCounter, RecordsSize } from "./records/records-size.ts";
 import { readMain } from "./records/revision.ts";
 import { KEY_COST } from "./costs.ts";
 import { StoreError } from "./records/errors.ts";
@@ -18,9 +19,10 @@ export function* restore(
   state: StoreState,
   compactions: Compactions,
   attach: (key: Uint8Array, lease: bigint) => void,
+  count: RecordCounter,
 ): Slices<void> {
   const { scheduled } = yield* compactions.restore();
-  const restoring = new Restore(state);
+  const restoring = new Restore(state, count);
   yield* inSlices(() => restoring.step());
   // Compaction may have removed the newest record, or is about to. The revision must not go back.
   const newest = Math.max(restoring.newestMain, state.compactedRevision, scheduled, 1);
@@ -45,22 +47,34 @@ class Restore {
   readonly #state: StoreState;
   readonly #records: RecordScan;
   readonly #budget = new SliceBudget();
+  readonly #count: RecordCounter;
+  /** The record that is in the index, and whose count has missed a page. */
+  #uncounted: RecordsSize | undefined;
   /** The leases of keys, by slot. */
   readonly leases = new Map<number, bigint>();
   newestMain = 0;
 
-  constructor(state: StoreState) {
+  constructor(state: StoreState, count: RecordCounter) {
     this.#state = state;
+    this.#count = count;
     this.#records = new RecordScan(state, 0, Number.MAX_SAFE_INTEGER);
   }
 
   step(): boolean {
+    this.#countLast();
     while (this.#records.next()) {
       this.#take(this.#records);
       this.#budget.spend(RESTORE_COST + this.#records.keyValue.length / 2);
+      this.#uncounted = this.#records.size;
+      this.#countLast();
       if (this.#budget.isSpent()) return false;
     }
     return true;
+  }
+
+  #countLast(): void {
+    if (this.#uncounted !== undefined) this.#count(this.#uncounted, 1);
+    this.#uncounted = undefined;
   }
 
   #take(record: RecordScan): void {

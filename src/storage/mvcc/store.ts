@@ -14,10 +14,14 @@ import { type IndexedKey, visitKeys } from "./range/visit-keys.ts";
 import { measureUsage, type Usage } from "./range/usage.ts";
 import { keyValueBytes } from "./records/key-value.ts";
 import { RecordScan } from "./records/record-scan.ts";
+import type { RecordCounter } from "./records/records-size.ts";
 import { restore } from "./restore.ts";
 import { NO_ROW } from "./key-index/row-slab.ts";
 import { type RevisionRefusal, StoreState } from "./store-state.ts";
 import { WriteTxn } from "./txn.ts";
+
+/** A slot in a node of the key tree that is two thirds full, with its share of the node. */
+const TREE_ENTRY_BYTES = 12;
 
 /**
  * The multi-version store. Every change of a key is a record of its own, stored under the revision
@@ -28,6 +32,7 @@ import { WriteTxn } from "./txn.ts";
 export class Store {
   /** Called with the revision of each record that a compaction removes. */
   onRemove: (revision: number) => void = () => {};
+  onCount: RecordCounter = () => {};
   #state: StoreState;
   readonly #changes = new ChangeList();
   #compactions: Compactions;
@@ -44,7 +49,7 @@ export class Store {
    * leases must exist by then. The key is a view.
    */
   restore(attach: (key: Uint8Array, lease: bigint) => void): Slices<void> {
-    return restore(this.#state, this.#compactions, attach);
+    return restore(this.#state, this.#compactions, attach, this.onCount);
   }
 
   /**
@@ -87,6 +92,12 @@ export class Store {
   get meanKeyBytes(): number {
     const { keys, tree } = this.#state.index;
     return Math.ceil(keys.usedBytes / Math.max(1, tree.size));
+  }
+
+  /** About how much memory the keys take in the index, deleted ones too, without their rows. */
+  get keyMemoryBytes(): number {
+    const { keys, tree } = this.#state.index;
+    return keys.usedBytes + tree.size * TREE_ENTRY_BYTES;
   }
 
   /** Existing keys in the range of a request, with the changes of an open transaction. */
@@ -219,7 +230,7 @@ export class Store {
    */
   runCompaction(): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
     assert(this.#compactions.pending > 0, "a compaction is pending");
-    return this.#compactions.run(this.onRemove);
+    return this.#compactions.run(this.onRemove, this.onCount);
   }
 
   /**

@@ -4,6 +4,7 @@ import { NO_SLOT } from "./key-index/key-table.ts";
 import { bareKeyBytes, keyValueBytes, writeBareKey, writeKeyValue } from "./records/key-value.ts";
 import { KeyWalk, keyRange } from "./key-index/key-walk.ts";
 import { type RangeQuery, type RangeResult, readRange } from "./range/range.ts";
+import type { RecordsSize } from "./records/records-size.ts";
 import {
   REVISION_BYTES,
   TOMBSTONE_BYTES,
@@ -25,13 +26,16 @@ const DELETE_KEY = new Uint8Array(TOMBSTONE_BYTES);
  * A write transaction: its changes get one main revision. Readers of the store do not see them
  * before `end`. A method that throws PageMiss has changed nothing and can be called again.
  */
-export class WriteTxn {
+export class WriteTxn implements RecordsSize {
   readonly #state: StoreState;
   readonly #finish: () => void;
   readonly #main: number;
   #operations = 0;
   /** The changes so far. */
   readonly changes: ChangeList;
+  bytes = 0;
+  newKeys = 0;
+  newKeyBytes = 0;
 
   constructor(state: StoreState, changes: ChangeList, finish: () => void) {
     this.#state = state;
@@ -39,6 +43,10 @@ export class WriteTxn {
     this.#main = state.currentRevision + 1;
     this.changes = changes;
     changes.clear(this.#main);
+  }
+
+  get records(): number {
+    return this.changes.length;
   }
 
   /** The revision before this transaction. */
@@ -96,6 +104,11 @@ export class WriteTxn {
     this.#state.counters.puts++;
     this.#state.counters.putBytes += key.length + value.length;
     this.changes.addPut(record, { isCreate: pair.createRevision === this.#main });
+    this.bytes += record.length;
+    if (created) {
+      this.newKeys++;
+      this.newKeyBytes += key.length;
+    }
     return { created };
   }
 
@@ -135,6 +148,7 @@ export class WriteTxn {
     writeBareKey(record, key);
     index.tombstone(walk.cursor, this.#main, sub);
     this.changes.addDelete(record);
+    this.bytes += record.length;
   }
 
   /**

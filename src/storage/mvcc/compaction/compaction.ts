@@ -13,6 +13,7 @@ import { KvHasher, type KvHash, recreatedAt } from "./kv-hash.ts";
 import { packKeys } from "./pack-keys.ts";
 import { packRows } from "./pack-rows.ts";
 import { RecordScan } from "../records/record-scan.ts";
+import type { RecordCounter, RecordsSize } from "../records/records-size.ts";
 import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
 import { KEY_COST, RECORD_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
@@ -134,6 +135,7 @@ export class Compactions {
    */
   *run(
     onRemove: (revision: number) => void,
+    count: RecordCounter,
   ): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
     while (this.#state.isPinnedBefore(job.revision)) yield undefined;
@@ -148,6 +150,7 @@ export class Compactions {
       keepsAny: index.keptRecords > 0,
       batchRecords: this.#batchRecords,
       onRemove,
+      count,
     });
     for (;;) {
       yield* inSlices(() => records.step());
@@ -230,6 +233,7 @@ interface RecordCompactionOptions {
   readonly keepsAny: boolean;
   readonly batchRecords: number;
   readonly onRemove: (revision: number) => void;
+  readonly count: RecordCounter;
 }
 
 /** Removes the records that the index no longer has, batch by batch, and computes the hash. */
@@ -241,9 +245,12 @@ class RecordCompaction {
   readonly #budget = new SliceBudget();
   /** Keys of records to be removed. */
   readonly #obsolete: Uint8Array[] = [];
+  /** The sizes of those that `#count` has not heard of yet. */
+  readonly #uncounted: RecordsSize[] = [];
   readonly #keyMemory = new Arena(16 * 1024);
   readonly #batchRecords: number;
   readonly #onRemove: (revision: number) => void;
+  readonly #count: RecordCounter;
   #batch = 0;
   deleted = 0;
   isDone = false;
@@ -252,6 +259,7 @@ class RecordCompaction {
     const { index } = state;
     this.#batchRecords = options.batchRecords;
     this.#onRemove = options.onRemove;
+    this.#count = options.count;
     this.#state = state;
     this.#job = job;
     this.#records = new RecordScan(state, 0, job.revision);
@@ -295,7 +303,10 @@ class RecordCompaction {
    * made. Returns the cost in nanoseconds.
    */
   #look(record: RecordScan): number {
-    if (!this.#isKept(record)) this.#obsolete.push(this.#keyMemory.copy(record.recordKey));
+    if (!this.#isKept(record)) {
+this.#obsolete.push(this.#keyMemory.copy(record.recordKey));
+this.#uncounted.push(record.size);
+}
     if (this.#job.isHashed) this.#hasher.add(record);
     return RECORD_COST + record.keyValue.length;
   }
@@ -311,6 +322,7 @@ class RecordCompaction {
    * because the scan has to find its place again after each removal.
    */
   #removeObsolete(): void {
+    for (; this.#uncounted.length > 0; this.#uncounted.pop()) this.#count(this.#uncounted.at(-1)!, -1);
     for (let key = this.#obsolete.at(-1); key !== undefined; key = this.#obsolete.at(-1)) {
       this.#state.records.delete(key);
       this.#obsolete.pop();

@@ -123,6 +123,10 @@ export class KeyValueReader {
     return this.#reader.bytes.subarray(this.#keyStart, this.#keyEnd);
   }
 
+  get keyLength(): number {
+    return this.#keyEnd - this.#keyStart;
+  }
+
   get value(): Uint8Array {
     return this.#reader.bytes.subarray(this.#valueStart, this.#valueEnd);
   }

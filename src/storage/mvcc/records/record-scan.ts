@@ -1,6 +1,7 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { Cursor, FilePlace } from "../../bolt/index.ts";
 import { KeyValueReader } from "./key-value.ts";
+import type { RecordsSize } from "./records-size.ts";
 import {
   checkRevision,
   isTombstone,
@@ -78,6 +79,18 @@ export class RecordScan {
   /** Whether this is a put of a key that did not exist. */
   get isCreate(): boolean {
     return !this.tombstone && this.#reader.createRevision === this.#nextMain;
+  }
+
+  /** What the record takes. Unlike the views, the result stays valid. */
+  get size(): RecordsSize {
+    const isNew = this.#reader.version === 1;
+    return {
+      revision: this.main,
+      records: 1,
+      bytes: this.#record.length,
+      newKeys: isNew ? 1 : 0,
+      newKeyBytes: isNew ? this.#reader.keyLength : 0,
+    };
   }
 
   /** The revision key under which the record is stored. */

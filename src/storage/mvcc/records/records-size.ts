@@ -1,0 +1,16 @@
+/** What some records of one revision take. */
+export interface RecordsSize {
+  readonly revision: number;
+  /** The number of puts and tombstones, and their encoded length. */
+  readonly records: number;
+  readonly bytes: number;
+  /** The number of keys that the puts have created, and their length. */
+  readonly newKeys: number;
+  readonly newKeyBytes: number;
+}
+
+/**
+ * Hears of each record that a restore finds (1), and of each that a compaction is about to remove
+ * (-1). If it throws PageMiss, it is called again for the same record.
+ */
+export type RecordCounter = (size: RecordsSize, sign: 1 | -1) => void;
