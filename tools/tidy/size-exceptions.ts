@@ -11,4 +11,5 @@ export const SIZE_EXCEPTIONS: SizeExceptions = {
   "src/commands/quordctl/commands": "Each command has a file, which a reader finds by its name.",
   "src/consensus/raft/raw-node.ts#RawNode": "It is the whole interface of raft, in short methods.",
   "src/server/api/context.ts#HandlerContext": "It has a field for each thing that handlers share.",
+  "src/state/apply/state.ts#State": "It has one switch, and a method for each kind of entry.",
 };

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { RepeatedFailures } from "../../common/base/index.ts";
-import { ruleOfRefusal } from "../../wire/policy/index.ts";
+import { isStoreShareExceeded, ruleOfRefusal } from "../../wire/policy/index.ts";
 import type { api, Init } from "../../wire/proto/index.ts";
 import {
   canceled,
@@ -322,7 +322,8 @@ export class Registrar extends LeaseKeeper {
 const idOf = ({ service, address }: Named): string => `${service}/${address}`;
 
 const isFull = (error: unknown): error is StatusError =>
-  error instanceof StatusError && errorNameOf(error) === "noSpace";
+  error instanceof StatusError &&
+  (errorNameOf(error) === "noSpace" || isStoreShareExceeded(error.message));
 
 /** Whether a policy has refused a write for lack of room. Deletes and renewals may still work. */
 const isPrefixFull = (error: unknown): boolean =>

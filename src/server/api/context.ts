@@ -15,6 +15,7 @@ import { RecipeCalls } from "./concurrency/recipe-calls.ts";
 import { Health } from "./handlers/health.ts";
 import type { WatchService } from "./handlers/watch.ts";
 import type { Holders } from "./holders/holders.ts";
+import { StoreShares } from "./holders/store-shares.ts";
 import type { Activity } from "./insight/activity.ts";
 import { ClientSlots } from "./load/client-slots.ts";
 import { LongChecks } from "./load/long-checks.ts";
@@ -40,6 +41,8 @@ export interface Limits {
 
 /** How much memory the process may still use. */
 export interface MemoryPort {
+  /** Infinite if there is no limit. */
+  readonly limitBytes: number;
   /** Whether the system kills the process at some amount of memory. */
   readonly hasHardLimit: boolean;
   /** Whether the process would stay below that hard limit with this many more bytes. */
@@ -90,6 +93,7 @@ export class HandlerContext {
   readonly serviceNames: readonly string[];
   readonly policies: PolicySet;
   readonly guard: PolicyGuard;
+  readonly storeShares: StoreShares;
   readonly sharedWork = new SharedWork();
   readonly slots = new ClientSlots();
   readonly recipeCalls = new RecipeCalls();
@@ -117,6 +121,7 @@ export class HandlerContext {
     this.directoryId = options.directoryId;
     this.health = new Health(options.logger);
     this.serviceNames = options.serviceNames;
+    this.storeShares = new StoreShares(this);
     this.policies = new PolicySet(member);
     this.guard = new PolicyGuard(this, new SchemaChecks(this, options.newValidator));
   }

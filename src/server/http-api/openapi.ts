@@ -238,7 +238,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   501: "The cluster is etcd or an older quord, which lacks the call",
   503: "The cluster is unreachable, and nothing was changed",
   504: "The cluster has not answered, and the write may have happened",
-  507: "The database is full, or the prefix of a policy is",
+  507: "The database is full, or the caller's share of it, or the prefix of a policy",
 };
 const ALWAYS = [400, 401, 403, 413, 421, 429, 503];
 const WRITING = [409, 415, 504, 507];

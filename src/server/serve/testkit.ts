@@ -24,6 +24,7 @@ const QUIET = new Logger({ level: "fatal" });
 /** Bytes that a request may need at most. */
 export class Memory {
   bytes = Number.POSITIVE_INFINITY;
+  limitBytes = Infinity;
   readonly hasHardLimit = true;
 
   survives(bytes: number): boolean {

@@ -1,5 +1,5 @@
 /**
- * The stored holders of leases. A row has the same key as the lease in the bucket `lease`. Its value
+ * The stored holders of leases. A row has the key of its lease in the bucket `lease`. Its value
  * is a byte with the version, 1, and then the holder as text. A lease without a row has no holder.
  */
 import {

@@ -41,3 +41,14 @@ export function shareExceeded(resource: Resource, holder: Holder, detail: string
   const message = `quord: share of ${resource} exceeded: ${holderText(holder)} ${detail}`;
   return { code: CODE.resourceExhausted, message };
 }
+
+/** The resource that a message of `shareExceeded` names; undefined for other messages. */
+export function exceededShare(message: string): Resource | undefined {
+  return RESOURCES.find((name) => message.startsWith(`quord: share of ${name} exceeded: `));
+}
+
+/** Whether a write was refused because its holder has too much of the store. Deletes still work. */
+export function isStoreShareExceeded(message: string): boolean {
+  const resource = exceededShare(message);
+  return resource === "space" || resource === "memory";
+}

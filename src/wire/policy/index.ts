@@ -5,8 +5,10 @@
  */
 export {
   amountText,
+  exceededShare,
   type Holder,
   holderText,
+  isStoreShareExceeded,
   type Resource,
   RESOURCES,
   shareExceeded,

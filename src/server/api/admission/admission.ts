@@ -2,6 +2,7 @@
 import { spareMemory } from "../../../common/base/index.ts";
 import { api, type Failure, type Identity, REQUEST } from "../../../wire/proto/index.ts";
 import type { HandlerContext } from "../context.ts";
+import { hostOf } from "../load/fair-queue.ts";
 import { type TracedWaiter, writeSpan } from "../stats/spans.ts";
 import { firstRefusal, OVER_QUOTA } from "./checks.ts";
 import { type KeyWrite, ofDelete, ofPut, type Write } from "./write.ts";
@@ -51,8 +52,12 @@ function submitUnderPolicies(context: HandlerContext, write: KeyWrite, waiter: T
     bytes: request.length,
     call,
     waiter,
-    // The token may have been revoked while the write waited.
-    propose: (passed) => propose(context, write, context.authorizer.identify(call.caller), passed),
+    // While the write waited, its share may have been used up, or its token revoked.
+    propose: (passed) => {
+      const refusal = context.storeShares.refusal(write);
+      if (refusal !== undefined) passed.fail(refusal);
+      else propose(context, write, context.authorizer.identify(call.caller), passed);
+    },
   });
 }
 
@@ -62,8 +67,15 @@ function propose(
   identity: Identity | undefined,
   waiter: TracedWaiter,
 ): void {
-  const isRollback = write.kind === "txn" && write.isRollback;
-  const author = identity && isRollback ? { ...identity, cause: api.CAUSE.ROLLBACK } : identity;
-  context.propose(author, FIELDS[write.kind], write.request, waiter);
+  const author = identity && authorOf(context, write, identity);
+  const reserving = context.storeShares.reserve(write, waiter);
+  context.propose(author, FIELDS[write.kind], write.request, reserving);
   spareMemory.give(write.request);
+}
+
+/** The identity for the log, with what the request itself does not show. */
+function authorOf({ state }: HandlerContext, write: Write, identity: Identity): Identity {
+  if (write.kind === "txn" && write.isRollback) return { ...identity, cause: api.CAUSE.ROLLBACK };
+  if (write.kind !== "grant" || state.auth.isEnabled) return identity;
+  return { ...identity, host: hostOf(write.call.caller.address) || "@" };
 }

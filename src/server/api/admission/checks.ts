@@ -3,14 +3,14 @@ import type { HandlerContext } from "../context.ts";
 import { deletionFits } from "../load/mass-deletes.ts";
 import type { Write } from "./write.ts";
 
-/** Returns the refusal of a write, if it has one. Previews ask too, so a check records nothing. */
+/** Returns the refusal of a write, if it has one. Previews ask too, and leave no record. */
 type Check = (write: Write, context: HandlerContext) => Failure | undefined;
 
 /**
  * What every write must pass. etcd has the checks of quota, form and identity, in this order. The
  * policies come after the list, because a write may have to wait for them.
  */
-const CHECKS: readonly Check[] = [quota, form, massDelete, memory, identity];
+const CHECKS: readonly Check[] = [share, quota, form, massDelete, memory, identity];
 
 /** The one refusal that raises the alarm NOSPACE. */
 export const OVER_QUOTA: Failure = { ...fail("noSpace") };
@@ -21,6 +21,11 @@ export function firstRefusal(write: Write, context: HandlerContext): Failure | u
     if (refusal !== undefined) return refusal;
   }
   return undefined;
+}
+
+/** It comes before the quota, so that one holder's large request raises no alarm for all. */
+function share(write: Write, context: HandlerContext): Failure | undefined {
+  return context.storeShares.refusal(write);
 }
 
 function quota({ cost }: Write, { state }: HandlerContext): Failure | undefined {

@@ -1,7 +1,7 @@
 /** The part of an audit line that says how a call has ended. */
 import { concatBytes } from "../../../common/base/index.ts";
 import type { Message } from "../../../wire/grpc/index.ts";
-import { ruleOfRefusal } from "../../../wire/policy/index.ts";
+import { exceededShare, ruleOfRefusal } from "../../../wire/policy/index.ts";
 import {
   api,
   BYTES,
@@ -66,6 +66,8 @@ export function outcomeOfEnd({ code, message }: Failure): Outcome {
   if (code === CODE.ok) return { result: "ok" };
   const broken = ruleOfRefusal(message);
   if (broken) return { result: "refused", error: `policy ${broken.policy}, ${broken.rule}` };
+  const resource = exceededShare(message);
+  if (resource) return { result: "refused", error: `share of ${resource} exceeded` };
   const known = KNOWN.get(message);
   if (known === undefined) {
     // A transport may end a call, also with a code of a refusal, while its write is under way.

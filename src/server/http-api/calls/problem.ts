@@ -8,7 +8,12 @@ import {
 import { BeforeHistory, TimesUnknown } from "../../../client/history/index.ts";
 import { TxnOverLimit } from "../../../client/recipes/index.ts";
 import { statusText } from "../../../wire/http1/index.ts";
-import { type Rule, ruleOfRefusal } from "../../../wire/policy/index.ts";
+import {
+  exceededShare,
+  isStoreShareExceeded,
+  type Rule,
+  ruleOfRefusal,
+} from "../../../wire/policy/index.ts";
 import { CODE, type ErrorName, fail } from "../../../wire/proto/index.ts";
 import type { Fields } from "../../grpc-and-json/index.ts";
 
@@ -74,7 +79,7 @@ const BY_CODE: Readonly<Record<number, number>> = {
   [CODE.outOfRange]: 400,
   [CODE.unauthenticated]: 401,
   [CODE.permissionDenied]: 403,
-  // Apart from `BY_NAME` and `BY_RULE`, only a message above gRPC's size limit has this code.
+  // Apart from `BY_NAME`, `BY_RULE` and shares, only a message that is too large has this code.
   [CODE.resourceExhausted]: 413,
   [CODE.unimplemented]: 501,
 };
@@ -93,6 +98,8 @@ export function problemOf(error: StatusError, { isWrite } = { isWrite: false }):
   if (error instanceof TxnOverLimit) return new Problem(413, error.message);
   const broken = ruleOfRefusal(error.message);
   if (broken !== undefined) return new Problem(BY_RULE[broken.rule], error.message);
+  if (isStoreShareExceeded(error.message)) return new Problem(507, error.message);
+  if (exceededShare(error.message) !== undefined) return new Problem(429, error.message);
   const name = errorNameOf(error);
   const { code, message } = name === undefined ? error : fail(name);
   const [status = BY_CODE[code], detail = message] = (name && BY_NAME[name]) ?? [];

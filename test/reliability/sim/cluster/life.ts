@@ -193,6 +193,7 @@ export class Life implements Host, Peer {
       config,
       logger: new TraceLogger(say),
       memory: {
+        limitBytes: Infinity,
         hasHardLimit: false,
         survives: () => true,
         admits: () => true,
