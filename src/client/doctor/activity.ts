@@ -1,4 +1,5 @@
 import { readableKey } from "../../common/base/index.ts";
+import { type HolderRow, holderRows } from "./holders.ts";
 import { type Reading, roleOf } from "./survey.ts";
 
 /**
@@ -13,6 +14,7 @@ export interface Report {
   readonly prefixes?: readonly PrefixRow[];
   readonly clients?: readonly ClientRow[];
   readonly watchers?: readonly WatcherRow[];
+  readonly holders?: readonly HolderRow[];
   readonly slow_requests?: readonly SlowRow[];
 }
 
@@ -81,6 +83,7 @@ export function makeReport(readings: readonly Reading[], time: Date): Report {
     prefixes: prefixRows(activities),
     clients: clientRows(activities),
     watchers: watcherRows(activities),
+    holders: holderRows(readings),
     slow_requests: readings.flatMap(slowRows).sort((a, b) => a.age_ms - b.age_ms),
   };
 }

@@ -78,16 +78,18 @@ export interface ExamineOptions {
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
   const { readings, failedEndpoints: failed } = await survey.look();
   const situate = (each: Reading | FailedEndpoint) => situationAt(each, survey, options);
-  const [results, situations, enforcements, failedEndpoints] = await Promise.all([
+  const [results, situations, enforcements, resources, failedEndpoints] = await Promise.all([
     Promise.all(readings.map((each) => examineMember(each, survey, options))),
     Promise.all(readings.map(situate)),
     Promise.all(readings.map((each) => enforcementOf(each, survey))),
+    Promise.all(readings.map((each) => survey.resources(each))),
     Promise.all(failed.map(async (each) => Object.assign(each, await situate(each)))),
   ]);
   const reported = results.flatMap(({ connections }) => connections);
   const members = results.map(({ member }, at) =>
     Object.assign(member, situations[at], {
       enforcement: enforcements[at],
+      resources: resources[at],
       peers: reported.find(({ memberId }) => memberId === member.id)?.peers,
     }),
   );

@@ -64,6 +64,8 @@ export interface Reading extends Target {
    * Insight.
    */
   readonly activity?: api.ActivityResponse | undefined;
+  /** Who holds what at the member. `measure` and `examine` set it, if the member can tell. */
+  readonly resources?: readonly api.ResourceUse[] | undefined;
   readonly error?: EndpointError;
 }
 
@@ -160,6 +162,13 @@ export class Survey {
     return { memberId: answer.header?.memberId ?? 0n, peers: answer.connected };
   }
 
+  /** Undefined if the call fails, as at etcd, or if a load balancer has chosen another member. */
+  async resources({ id, endpoint, status }: Reading): Promise<Reading["resources"]> {
+    const answer = status && (await this.ask(endpoint, insight.holders, {}));
+    if (answer instanceof StatusError || answer?.header?.memberId !== id) return undefined;
+    return answer.resources;
+  }
+
   /** Calls one member. Resolves with the error if the call fails. */
   ask<Q, R>(endpoint: string, method: Unary<Q, R>, request: Init<Q>): Promise<R | StatusError> {
     return this.#connections.call(endpoint, method, request, this.timeoutMs).catch(asStatusError);
@@ -235,7 +244,8 @@ export class Survey {
     if (last.status === undefined) return last;
     const revisions = last.status.header.revision - first.status.header.revision;
     const revisionsPerSecond = revisions / ((performance.now() - begun) / 1000);
-    return { ...last, activity: hasFailed ? undefined : activity, revisionsPerSecond };
+    if (hasFailed) return { ...last, revisionsPerSecond };
+    return { ...last, activity, revisionsPerSecond, resources: await this.resources(last) };
   }
 
   /**

@@ -17,4 +17,4 @@ export {
   type Trial,
   tryPolicy,
 } from "./policies.ts";
-export { USAGE_DEPTH_MAX, type Usage, type UsageRow, usageOf } from "./usage.ts";
+export { holdersOf, USAGE_DEPTH_MAX, type Usage, type UsageRow, usageOf } from "./usage.ts";

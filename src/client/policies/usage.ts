@@ -1,5 +1,6 @@
 import { type api, CODE } from "../../wire/proto/index.ts";
 import { insight, present, StatusError } from "../core/index.ts";
+import { type HolderRow, holderRows } from "../doctor/index.ts";
 import { ifImplemented } from "../history/index.ts";
 import type { Caller } from "./policies.ts";
 
@@ -32,4 +33,12 @@ export async function usageOf(
   const { revision } = present(answer.header, insight.usage, "a header");
   const { keys, currentBytes, storedBytes } = present(answer.total, insight.usage, "a total");
   return { revision, rows: answer.rows, total: { keys, currentBytes, storedBytes } };
+}
+
+/** The largest holders at one member, as far as the caller may know them. Rejects as `usageOf`. */
+export async function holdersOf(caller: Caller): Promise<HolderRow[]> {
+  const answer = await ifImplemented(caller.call(insight.holders, {}));
+  if (answer !== undefined) return holderRows([answer]);
+  const message = "the member that answered knows no holders: it is etcd, or an older quord";
+  throw new StatusError(CODE.unimplemented, message);
 }

@@ -10,6 +10,18 @@ export interface ClusterInfo {
   readonly backup?: { readonly state: "read" | "none" | "unknown"; readonly text: string };
   readonly members: readonly MemberInfo[];
   readonly alarms: readonly { readonly type: string; readonly member: string }[];
+  /** Missing if no member was asked. */
+  readonly holders?: readonly HolderInfo[];
+}
+
+/** A row of `quordctl usage --holders -w json`, for all members together. */
+export interface HolderInfo {
+  readonly resource: string;
+  readonly holder: string;
+  readonly amount: number;
+  readonly used: number;
+  readonly limit: number;
+  readonly refusals: number;
 }
 
 export interface FindingInfo {

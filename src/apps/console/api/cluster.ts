@@ -3,6 +3,7 @@ import {
   alarmsOf,
   diagnose,
   examine,
+  holderRows,
   lagOf,
   makeReport,
   type ExaminedMember,
@@ -45,6 +46,7 @@ export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
     ...diagnose(examination),
     members: members.map((member) => memberInfo(member, members)),
     alarms: alarmsOf(members),
+    holders: holderRows(members),
   };
 }
 

@@ -31,6 +31,7 @@ export type Check =
   | "alarm"
   | "comparison"
   | "quota"
+  | "share"
   | "policy-member"
   | "policy-problem"
   | "policy-limit"

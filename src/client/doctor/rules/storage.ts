@@ -7,6 +7,7 @@ import type { Examination, ExaminedMember } from "../examine.ts";
 import type { Buckets } from "../metrics.ts";
 import { adviceFor } from "./advice.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
+import { sentenceOnHolder } from "./shares.ts";
 
 const QUOTA_SHARE = { warning: 0.8, critical: 0.95 };
 /**
@@ -65,7 +66,7 @@ export function alarms({ members, largest }: Examination): Finding[] {
         check: "alarm",
         level: "critical",
         title: "The database is full: writes are refused",
-        detail: `${where} Keys can only be read and deleted.${sentenceOn(largest)}`,
+        detail: `${where} Keys can only be read and deleted.${sentenceOn(largest)}${sentenceOnHolder(members)}`,
         next: `${MAKE_SPACE} When the files have shrunk, run \`quordctl alarm disarm\`.`,
       };
     }
@@ -124,7 +125,7 @@ export function quota({ members, largest }: Examination): Finding[] {
       check: "quota",
       level: shareOf(worst) >= QUOTA_SHARE.critical ? "critical" : "warning",
       title: `The database is at ${percentOf(shareOf(worst))} of its quota`,
-      detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.${hasNoSpace(members) ? "" : sentenceOn(largest)}`,
+      detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.${hasNoSpace(members) ? "" : sentenceOn(largest) + sentenceOnHolder(members)}`,
       next:
         free >= dbSize * FREE_SHARE
           ? `${formatBytes(free)} of the file are free: ${SHRINK}`

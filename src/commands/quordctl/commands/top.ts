@@ -25,8 +25,8 @@ export const top = define({
   use: "top [options]",
   long: `
 Shows the members, the prefixes with the most reads, writes and watchers, the
-busiest clients, and the latest slow requests. Members of etcd show only their
-status. With authentication on, the command needs the role root.
+busiest clients, the largest holders, and the latest slow requests. Members of
+etcd show only their status. With authentication on, it needs the role root.
 
 At a terminal the view is live: q ends it, + and - change the depth. Otherwise,
 and with --write-out=json, the command prints one report.`,

@@ -2,7 +2,8 @@
 import { readableKey, readableText } from "../../../common/base/index.ts";
 import { columnsOf, type Table } from "../../../common/command-line/index.ts";
 import { writeValueFile } from "../../../wire/key-files/index.ts";
-import { formatSize, type Policy } from "../../../wire/policy/index.ts";
+import { amountText, formatSize, holderText, type Policy } from "../../../wire/policy/index.ts";
+import { heldText, type HolderRow } from "../../../client/doctor/index.ts";
 import type { ListedPolicy, MemberState, Trial, Usage } from "../../../client/policies/index.ts";
 import type { AnswerView } from "./view.ts";
 
@@ -119,6 +120,18 @@ export function usageView({ revision, rows, total }: Usage): AnswerView {
     ...inColumns({ header: ["stored", "current", "keys", "prefix"], rows: cells }),
     json: () => ({ revision, prefixes: rows.map(jsonOf), total: jsonOf(total) }),
   };
+}
+
+export function holdersView(holders: readonly HolderRow[]): AnswerView {
+  const header = ["resource", "held", "used by all", "refused", "holder"];
+  const rows = holders.map((row) => [
+    row.resource,
+    heldText(row),
+    amountText(row.resource, row.used),
+    String(row.refusals),
+    holderText(row.holder),
+  ]);
+  return { ...inColumns({ header, rows }), json: () => ({ holders }) };
 }
 
 function inColumns({ header, rows }: Table): Pick<AnswerView, "simple" | "table"> {

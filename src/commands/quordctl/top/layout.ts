@@ -1,12 +1,15 @@
 import { formatBytes, formatDuration, readableText } from "../../../common/base/index.ts";
 import { columnsOf } from "../../../common/command-line/index.ts";
-import type {
-  ClientRow,
-  MemberRow,
-  PrefixRow,
-  Report,
-  SlowRow,
-  WatcherRow,
+import { holderText } from "../../../wire/policy/index.ts";
+import {
+  type ClientRow,
+  heldText,
+  type HolderRow,
+  type MemberRow,
+  type PrefixRow,
+  type Report,
+  type SlowRow,
+  type WatcherRow,
 } from "../../../client/doctor/index.ts";
 import { readableTime } from "../printers/age.ts";
 
@@ -51,6 +54,13 @@ const WATCHERS: readonly Column<WatcherRow>[] = [
   ["WATCHED PREFIXES", "left", (row) => row.prefix || "(others)"],
 ];
 
+const HOLDERS: readonly Column<HolderRow>[] = [
+  ["RESOURCE", "left", (row) => row.resource],
+  ["HELD", "right", heldText],
+  ["REFUSED", "right", (row) => count(row.refusals)],
+  ["LARGEST HOLDERS", "left", (row) => holderText(row.holder)],
+];
+
 const SLOW: readonly Column<SlowRow>[] = [
   ["AGO", "right", (row) => readableTime(row.age_ms)],
   ["TOOK", "right", (row) => formatDuration(row.duration_ms)],
@@ -70,10 +80,14 @@ export function layOut(report: Report, height: number): Line[] {
     ...notes(members).map((note) => ({ text: readableText(note) })),
   ];
   if (prefixes === undefined) return head;
+  const holders = (report.holders ?? []).filter(
+    (row, _, all) => row.refusals > 0 || row === all.find((one) => one.resource === row.resource),
+  );
   const lists = [
     table(PREFIXES, prefixes),
     table(CLIENTS, clients),
     table(WATCHERS, watchers),
+    ...(holders.length > 0 ? [table(HOLDERS, holders)] : []),
     table(SLOW, slow_requests),
   ];
   for (

@@ -304,9 +304,9 @@ class RecordCompaction {
    */
   #look(record: RecordScan): number {
     if (!this.#isKept(record)) {
-this.#obsolete.push(this.#keyMemory.copy(record.recordKey));
-this.#uncounted.push(record.size);
-}
+      this.#obsolete.push(this.#keyMemory.copy(record.recordKey));
+      this.#uncounted.push(record.size);
+    }
     if (this.#job.isHashed) this.#hasher.add(record);
     return RECORD_COST + record.keyValue.length;
   }
@@ -322,7 +322,8 @@ this.#uncounted.push(record.size);
    * because the scan has to find its place again after each removal.
    */
   #removeObsolete(): void {
-    for (; this.#uncounted.length > 0; this.#uncounted.pop()) this.#count(this.#uncounted.at(-1)!, -1);
+    for (; this.#uncounted.length > 0; this.#uncounted.pop())
+      this.#count(this.#uncounted.at(-1)!, -1);
     for (let key = this.#obsolete.at(-1); key !== undefined; key = this.#obsolete.at(-1)) {
       this.#state.records.delete(key);
       this.#obsolete.pop();

@@ -203,6 +203,26 @@ async function largeStore({ page, goto, client, member, api, expectAccessible, s
   await assert.rejects(response.arrayBuffer());
 }
 
+async function holders({
+  fixture,
+  newTab,
+  kind,
+  page,
+  goto,
+  expectAccessible,
+  screenshot,
+}: ScenarioContext) {
+  await goto("/cluster?tab=holders");
+  if (kind === "etcd") return page.getByText("No member reports a holder").waitFor();
+  await row(page, "Largest holders", 'user "root"').first().waitFor();
+  await expectAccessible();
+  await screenshot("cluster-holders");
+  const carol = await newTab(await fixture.consoleOf("carol"));
+  await carol.goto("/cluster?tab=holders");
+  await carol.page.getByText(/No member reports a holder|what you hold yourself/).waitFor();
+  assert.equal(await row(carol.page, "Largest holders", "root").count(), 0);
+}
+
 export const scenarios: Scenarios = {
   "a healthy cluster has no warning, and its charts and busy prefixes show the traffic": health,
   "the view names a leader that was killed, and the next one": leaderKilled,
@@ -212,4 +232,5 @@ export const scenarios: Scenarios = {
     withOwnMember(scenario, ["--quota-backend-bytes=8000000"], findings),
   "space is counted in bounded steps, and a broken snapshot is no file": (scenario) =>
     withOwnMember(scenario, [], largeStore),
+  "root sees all holders, and another user no other": holders,
 };

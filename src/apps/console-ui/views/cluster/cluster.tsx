@@ -8,6 +8,7 @@ import { Activity } from "./activity.tsx";
 import { Charts } from "./charts.tsx";
 import "./cluster.css";
 import { Findings } from "./findings.tsx";
+import { Holders } from "./holders.tsx";
 import { Figures, Members } from "./members.tsx";
 import { type Sample, withSample } from "./series.ts";
 import { Snapshot } from "./snapshot.tsx";
@@ -19,6 +20,7 @@ const TABS = [
   { id: "health", title: "Health" },
   { id: "activity", title: "Activity" },
   { id: "space", title: "Space" },
+  { id: "holders", title: "Holders" },
 ] as const;
 
 /** Kept while other views are open, so that the charts go on after a look at the keys. */
@@ -46,6 +48,9 @@ export function ClusterView() {
     <Page title="Cluster" actions={actions}>
       {tab === "activity" && <Activity />}
       {tab === "space" && <Space members={load.data?.members ?? []} />}
+      {tab === "holders" && (
+        <Loaded load={load}>{({ holders = [] }) => <Holders holders={holders} />}</Loaded>
+      )}
       {tab === "health" && (
         <Loaded load={load}>
           {(info) => (
