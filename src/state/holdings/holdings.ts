@@ -11,7 +11,7 @@ import { LEASE_HOLDERS_BUCKET, readHolders, storeHolder } from "./lease-holders.
 /** A record's overhead: its revision and its entry in a page, and its row in the index. */
 export const RECORD_BYTES = { space: 40, memory: 60 } as const;
 /** A lease: two rows in half-filled pages, and its objects with the slack of the heap. */
-export const LEASE_BYTES = { space: 150, memory: 400 } as const;
+export const LEASE_BYTES = { space: 140, memory: 400 } as const;
 /** The memory of a key in the index, and of its attachment to a lease, each beside its own bytes. */
 const KEY_BYTES = { indexed: 24, attached: 300 } as const;
 
