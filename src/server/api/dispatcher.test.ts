@@ -94,12 +94,12 @@ test("unary calls, streams and the requests made for a lock all carry their call
   };
   const context = {
     member,
-    authorizer,
-    proposeAs: (caller: Caller) => keep({ caller }),
+    authorizer: { ...authorizer, identify: (caller: Caller) => keep({ caller }) },
     watches: { serve: keep },
     recipeCalls: new RecipeCalls(),
     memory: { hasHardLimit: false },
-    policies: { size: 0 },
+    // The first check of a write ends it.
+    storeShares: { refusal: () => fail("noSpace") },
   };
   const dispatcher = new Dispatcher(context as unknown as HandlerContext);
   const begin = (path: string, request: Uint8Array) => {
