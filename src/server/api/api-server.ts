@@ -125,10 +125,10 @@ export class ApiServer {
     const { activity, authorizer } = this.#context;
     const { kind } = METHODS.get(call.path)!;
     if (kind === "stream" || activity.isRecording) {
-      call.observer = new ClientCounter(activity, authorizer, call.caller);
+      call.hooks.observe(new ClientCounter(activity, authorizer, call.caller));
     }
     if (kind === "stream" || this.#auditor.isOn) {
-      call.observer = new AuditedCall(this.#auditor, call, kind);
+      call.hooks.observe(new AuditedCall(this.#auditor, call, kind));
     }
   }
 

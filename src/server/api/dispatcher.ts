@@ -79,12 +79,12 @@ export class Dispatcher {
   }
 
   /**
-   * Shows a request to the call's observer, and ends the call if its caller lacks the rights that
+   * Shows a request to the call's hooks, and ends the call if its caller lacks the rights that
    * the method needs. The check is made when the message arrives, not the headers: a client could
    * otherwise delay its message until after it has lost its rights.
    */
   #refuses({ needs }: Method, call: ServerCall, request: Uint8Array): boolean {
-    call.observer?.received(request);
+    call.hooks.serving(request);
     const refusal = this.#context.authorizer.refusal(call.caller, needs);
     if (refusal !== undefined) call.end(fail(refusal));
     return refusal !== undefined;

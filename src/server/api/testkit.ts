@@ -2,6 +2,7 @@ import { concatBytes, copyBytes, deferred } from "../../common/base/index.ts";
 import {
   type Caller,
   callerOf,
+  CallHooks,
   type Message,
   Metadata,
   type ServerCall,
@@ -19,7 +20,7 @@ export class FakeCall implements ServerCall {
   readonly caller: Caller;
   readonly deadlineMs = undefined;
   context: unknown = undefined;
-  observer: ServerCall["observer"];
+  readonly hooks = new CallHooks();
   onMessage: ServerCall["onMessage"] = ignore;
   onHalfClose: ServerCall["onHalfClose"] = ignore;
   onClose: ServerCall["onClose"] = ignore;
@@ -58,7 +59,7 @@ export class FakeCall implements ServerCall {
     if (!this.isOpen) return false;
     const bytes = message instanceof Uint8Array ? copyBytes(message) : concatBytes(message);
     this.sent.push(bytes);
-    this.observer?.sent(message);
+    this.hooks.sent(message);
     this.bufferedBytes += bytes.length;
     return this.bufferedBytes < this.bytesMax;
   }
@@ -67,7 +68,7 @@ export class FakeCall implements ServerCall {
     if (!this.isOpen) return;
     this.ended = status;
     this.#over.resolve(status);
-    this.observer?.ended(status);
+    this.hooks.ended(status);
     this.onClose(status);
   }
 }

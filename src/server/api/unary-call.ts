@@ -44,7 +44,7 @@ export class RemoteCall implements UnaryCall {
   constructor(call: ServerCall, member: Member) {
     this.#call = call;
     this.member = member;
-    this.span = call.span;
+    this.span = call.hooks.span;
   }
 
   get caller(): Caller {

@@ -3,17 +3,16 @@ import { after, type Timer } from "../../common/timers/index.ts";
 import {
   type Caller,
   callerOf,
+  CallHooks,
   CANCELED,
   Code,
   DEADLINE_EXCEEDED,
   type GrpcStatus,
   type Message,
-  messageLength,
   type Metadata,
   type MethodStats,
   OK,
   type ServerCall,
-  type Span,
   type Ownership,
 } from "../../wire/grpc/index.ts";
 import { METHODS } from "../api/index.ts";
@@ -50,8 +49,7 @@ export class GatewayCall implements ServerCall {
   readonly metadata: Metadata;
   readonly deadlineMs: number | undefined;
   context: unknown;
-  span: Span | undefined;
-  observer: ServerCall["observer"];
+  readonly hooks: CallHooks;
   onMessage: ServerCall["onMessage"] = () => {};
   onHalfClose: ServerCall["onHalfClose"] = () => {};
   onClose: ServerCall["onClose"] = () => {};
@@ -59,9 +57,7 @@ export class GatewayCall implements ServerCall {
   readonly #route: Route;
   readonly #reply: JsonReply;
   readonly #writer: PartWriter;
-  readonly #stats: MethodStats | undefined;
   readonly #timer: Timer | undefined;
-  readonly #begunAt: number;
   #isOpen = true;
   #hasBegun = false;
 
@@ -70,8 +66,7 @@ export class GatewayCall implements ServerCall {
     this.metadata = metadata;
     this.#route = route;
     this.#reply = reply;
-    this.#stats = stats;
-    this.#begunAt = stats === undefined ? 0 : stats.begun();
+    this.hooks = new CallHooks(stats);
     this.#writer = new PartWriter(reply.exchange, () => {
       if (this.#isOpen) this.onDrain(this);
     });
@@ -96,7 +91,7 @@ export class GatewayCall implements ServerCall {
   }
 
   receive(message: Uint8Array): void {
-    this.#stats?.received(message.length);
+    this.hooks.received(message);
     this.onMessage(message, this);
   }
 
@@ -107,9 +102,8 @@ export class GatewayCall implements ServerCall {
   /** Sends the answer of a unary call. */
   reply(message: Message, ownership?: Ownership): void {
     if (!this.#isOpen) return;
-    this.observer?.sent(message);
+    this.hooks.sent(message);
     this.#close(OK);
-    this.#stats?.sent(messageLength(message));
     const { response } = this.#route;
     if (message instanceof Uint8Array && message.length <= AT_ONCE_BYTES) {
       this.#reply.succeed(whole(jsonParts(response, message)));
@@ -122,8 +116,7 @@ export class GatewayCall implements ServerCall {
 
   send(message: Message, ownership?: Ownership): boolean {
     if (!this.#isOpen) return false;
-    this.#stats?.sent(messageLength(message));
-    this.observer?.sent(message);
+    this.hooks.sent(message);
     if (!this.#hasBegun) this.#reply.begin();
     this.#hasBegun = true;
     const { response } = this.#route;
@@ -179,9 +172,7 @@ export class GatewayCall implements ServerCall {
   #close(status: GrpcStatus): void {
     this.#isOpen = false;
     this.#timer?.stop();
-    this.#stats?.ended(status.code, this.#begunAt);
-    this.span?.end(status);
-    this.observer?.ended(status);
+    this.hooks.ended(status);
     this.onClose(status);
   }
 }

@@ -54,7 +54,7 @@ async function start(
   const begin: Fixture["begin"] = (name, metadata) => {
     const call: ServerCall = new FakeCall(`/${name}`, metadata);
     tracer.around(() => {})(call);
-    return call.span;
+    return call.hooks.span;
   };
   return { collector, tracer, log, begin };
 }

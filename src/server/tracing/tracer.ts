@@ -38,7 +38,7 @@ export class Tracer {
   /** A handler that gives each sampled call its span, and passes all calls to `serve`. */
   around(serve: CallHandler): CallHandler {
     return (call) => {
-      call.span = this.#begin(call);
+      call.hooks.span = this.#begin(call);
       serve(call);
     };
   }

@@ -1,20 +1,8 @@
 import type { Ownership } from "../http2/index.ts";
+import type { CallHooks, Message } from "./call-hooks.ts";
 import type { Caller } from "./caller.ts";
 import type { Metadata } from "./metadata.ts";
-import type { Span } from "./span.ts";
 import type { GrpcStatus } from "./status.ts";
-
-/** An encoded message, whole or in consecutive parts. */
-export type Message = Uint8Array | readonly Uint8Array[];
-
-/** Sees the messages of a call and its end. Bytes are valid only during a method. */
-export interface CallObserver {
-  /** The application calls this before it serves a request. The transport calls the others. */
-  received(request: Uint8Array): void;
-  sent(message: Message): void;
-  /** Called once, after the last `sent`. */
-  ended(status: GrpcStatus): void;
-}
 
 /**
  * One call, as the application serves it. The application sets the callbacks in its `CallHandler`.
@@ -36,10 +24,7 @@ export interface ServerCall {
   readonly connectionBufferedBytes?: number;
   /** For the application's own use. */
   context: unknown;
-  /** The application sets this if it traces the call. The span ends with the call. */
-  span?: Span | undefined;
-  /** The application sets this if it counts or audits the call. */
-  observer?: CallObserver | undefined;
+  readonly hooks: CallHooks;
 
   /**
    * Called with each request message. The bytes are valid during the callback. A long message has

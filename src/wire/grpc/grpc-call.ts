@@ -1,7 +1,8 @@
 import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
 import { type Connection, EncodedField, type Ownership, type Stream } from "../http2/index.ts";
 import { fail } from "../proto/index.ts";
-import type { CallObserver, Message, ServerCall } from "./call.ts";
+import type { ServerCall } from "./call.ts";
+import { CallHooks, type Message, messageLength } from "./call-hooks.ts";
 import { type Caller, callerOf } from "./caller.ts";
 import { Expiring } from "./deadlines.ts";
 import { type LargeRequest, SMALL_MESSAGE_BYTES } from "./large-requests.ts";
@@ -14,10 +15,8 @@ import {
   PREFIX_BYTES,
 } from "./message-reader.ts";
 import { encodeMetadata, type Metadata } from "./metadata.ts";
-import type { MethodStats } from "./method-stats.ts";
 import { CONTENT_TYPE_GRPC, type RequestHead } from "./request-head.ts";
 import type { GrpcServerConnection } from "./server.ts";
-import type { Span } from "./span.ts";
 import { CANCELED, Code, encodeMessage, type GrpcStatus, OK } from "./status.ts";
 
 /** Longer replies are not compressed: that would block the event loop. */
@@ -74,13 +73,10 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
    * messages of the maximum size.
    */
   #expandedBytes = 0;
-  readonly #stats: MethodStats | undefined;
-  readonly #begunAt: number;
   #headSent = false;
   #open = true;
   context: unknown = undefined;
-  span: Span | undefined = undefined;
-  observer: CallObserver | undefined = undefined;
+  readonly hooks: CallHooks;
   onMessage: (message: Uint8Array, call: ServerCall) => void = ignore;
   onHalfClose: (call: ServerCall) => void = ignore;
   onClose: (status: GrpcStatus) => void = ignore;
@@ -92,8 +88,8 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     this.#http = connection.http;
     this.#stream = stream;
     this.#head = head;
-    this.#stats = head.stats ??= connection.service.options.stats?.get(head.path);
-    this.#begunAt = this.#stats === undefined ? 0 : this.#stats.begun();
+    head.stats ??= connection.service.options.stats?.get(head.path);
+    this.hooks = new CallHooks(head.stats);
   }
 
   get path(): string {
@@ -240,7 +236,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   }
 
   #deliver(message: Uint8Array): void {
-    this.#stats?.received(message.length);
+    this.hooks.received(message);
     this.onMessage(message, this);
   }
 
@@ -305,8 +301,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
       return false;
     }
     if (!this.#headSent) this.#sendHead();
-    this.#stats?.sent(length);
-    this.observer?.sent(message);
+    this.hooks.sent(message);
     if (this.#head.encoding !== "" && length > 0 && length <= GZIP_BYTES_MAX) {
       const whole = message instanceof Uint8Array ? message : concatBytes(message);
       const small = this.#connection.service.options.gzip.compress(whole);
@@ -337,9 +332,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   #finish(status: GrpcStatus): void {
     this.#open = false;
-    this.#stats?.ended(status.code, this.#begunAt);
-    this.span?.end(status);
-    this.observer?.ended(status);
+    this.hooks.ended(status);
     this.#connection.service.deadlines.remove(this);
     this.#connection.answers.forget(this);
     this.#reader?.stop();
@@ -347,11 +340,6 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     this.#account(0);
     this.onClose(status);
   }
-}
-
-export function messageLength(message: Message): number {
-  if (message instanceof Uint8Array) return message.length;
-  return message.reduce((length, part) => length + part.length, 0);
 }
 
 function internal(message: string): GrpcStatus {

@@ -5,14 +5,19 @@
  */
 export type {
   CallHandler,
-  CallObserver,
-  Message,
   PlainCall,
   PlainHandler,
   ServerCall,
 } from "./call.ts";
+export {
+  CallHooks,
+  type CallObserver,
+  type Message,
+  messageLength,
+  type PlannedWrites,
+} from "./call-hooks.ts";
 export { type Caller, callerOf } from "./caller.ts";
-export { DEADLINE_EXCEEDED, messageLength } from "./grpc-call.ts";
+export { DEADLINE_EXCEEDED } from "./grpc-call.ts";
 export { GrpcClientConnection, type GrpcClientOptions } from "./client.ts";
 export type { ClientCallEvents, ClientCallOptions, GrpcClientCall } from "./client-call.ts";
 export { Metadata } from "./metadata.ts";

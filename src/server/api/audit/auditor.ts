@@ -134,23 +134,19 @@ export class AuditedCall implements CallObserver {
   readonly #auditor: Auditor;
   readonly #call: ServerCall;
   readonly #isStream: boolean;
-  readonly #next: CallObserver | undefined;
   #draft: Draft | undefined;
 
   constructor(auditor: Auditor, call: ServerCall, kind: Method["kind"]) {
     this.#auditor = auditor;
     this.#call = call;
     this.#isStream = kind === "stream";
-    this.#next = call.observer;
   }
 
-  received(request: Uint8Array): void {
-    this.#next?.received(request);
+  serving(request: Uint8Array): void {
     this.#draft ??= this.#auditor.draft(this.#call.path, this.#call.caller, request);
   }
 
   sent(message: Message): void {
-    this.#next?.sent(message);
     if (this.#draft === undefined) return;
     const { path } = this.#call;
     if (path === "/etcdserverpb.Watch/Watch") this.#write(outcomeOfWatch(message));
@@ -159,7 +155,6 @@ export class AuditedCall implements CallObserver {
   }
 
   ended(status: GrpcStatus): void {
-    this.#next?.ended(status);
     if (this.#draft !== undefined) this.#write(outcomeOfEnd(status));
   }
 

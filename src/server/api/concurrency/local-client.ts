@@ -154,7 +154,7 @@ export class LocalClient {
     const stream = hub.open(sink);
     this.#resume = () => stream.drained();
     const request = { ...PLAIN_WATCH, key, rangeEnd, startRevision };
-    const span = this.#call.span && watchSpan(this.#call.span, request);
+    const span = this.#call.hooks.span && watchSpan(this.#call.hooks.span, request);
     stream.create(request);
     try {
       const taken = await whileOpen(this.#call, promise);
@@ -181,7 +181,7 @@ export class LocalClient {
     const { promise, resolve, reject } = deferred<Uint8Array>();
     const call: UnaryCall = {
       caller: this.#call.caller,
-      span: this.#call.span,
+      span: this.#call.hooks.span,
       // The inner call always counts as open, so that a key can be deleted after the client has
       // gone.
       isOpen: true,
@@ -194,7 +194,7 @@ export class LocalClient {
     try {
       return decodeMessage(response, await promise);
     } finally {
-      if (call.span !== this.#call.span) call.span?.end();
+      if (call.span !== this.#call.hooks.span) call.span?.end();
     }
   }
 }

@@ -170,7 +170,10 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
     await Promise.resolve();
     while (waiting.length > 0 && call.isOpen) {
       const ids = waiting.splice(0, BATCH_RENEWALS_MAX);
-      const renewals = ids.map((id) => ({ id, span: call.span?.child("lease_renew", { id }) }));
+      const renewals = ids.map((id) => ({
+        id,
+        span: call.hooks.span?.child("lease_renew", { id }),
+      }));
       const answered = await renewTogether(context, call, renewals);
       await renewSingly(context, call, renewals.slice(answered));
     }
@@ -181,7 +184,7 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
     const isAtOnce = renewing === undefined && mayRenewAtOnce(context, call.caller, id);
     const ttlSeconds = isAtOnce ? member.renewals.renewAtOnce(id) : undefined;
     if (ttlSeconds !== undefined) {
-      call.span?.child("lease_renew", { id }).end();
+      call.hooks.span?.child("lease_renew", { id }).end();
       call.send(encodeRenewal(context, id, ttlSeconds));
       return;
     }

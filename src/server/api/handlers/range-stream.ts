@@ -45,7 +45,7 @@ export function rangeStream(context: HandlerContext, bytes: Uint8Array, call: Se
     call.end(refusal);
     return;
   }
-  if (call.span !== undefined) rangeStreamSpan(call.span, request);
+  if (call.hooks.span !== undefined) rangeStreamSpan(call.hooks.span, request);
   const run = () => new RangeSender(context, call, request).run();
   const send = () => context.member.spawn(context.slots.serve(call, run));
   if (request.serializable) send();

@@ -10,7 +10,7 @@ test("a stream counts as one call of its host and user, whose name is cut", (t) 
   const authorizer = { identify } as unknown as Authorizer;
   const caller = { address: "127.0.0.1:5000", token: undefined };
   const counter = new ClientCounter({ isRecording: true, countFor }, authorizer, caller);
-  counter.received(new Uint8Array(3));
+  counter.serving(new Uint8Array(3));
   counter.sent([new Uint8Array(4), new Uint8Array(5)]);
   counter.ended(fail("tooManyRequests"));
   const client = `127.0.0.1\n${"u".repeat(128)}`;

@@ -51,7 +51,7 @@ export class ClientCounter implements CallObserver {
     this.#caller = caller;
   }
 
-  received(request: Uint8Array): void {
+  serving(request: Uint8Array): void {
     this.#count("requestBytes", request.length);
   }
 

@@ -1,6 +1,7 @@
 import { StatusError } from "../../../client/core/index.ts";
 import {
   type Caller,
+  CallHooks,
   CANCELED,
   Code,
   type GrpcStatus,
@@ -11,7 +12,6 @@ import {
   OK,
   type Ownership,
   type ServerCall,
-  type Span,
 } from "../../../wire/grpc/index.ts";
 import { kept } from "../../grpc-and-json/index.ts";
 import type { Requester } from "./backend.ts";
@@ -36,15 +36,12 @@ export class LocalCall implements ServerCall {
   /** Bytes of the unread messages. */
   bufferedBytes = 0;
   context: unknown;
-  span: Span | undefined;
-  observer: ServerCall["observer"];
+  readonly hooks: CallHooks;
   onMessage: ServerCall["onMessage"] = ignore;
   onHalfClose: ServerCall["onHalfClose"] = ignore;
   onClose: ServerCall["onClose"] = ignore;
   onDrain: ServerCall["onDrain"] = ignore;
   readonly #requester: Requester;
-  readonly #stats: MethodStats | undefined;
-  readonly #begunAt: number;
   readonly #unread: Message[] = [];
   #isFull = false;
   #status: GrpcStatus | undefined;
@@ -55,8 +52,7 @@ export class LocalCall implements ServerCall {
     this.metadata = metadata;
     this.caller = caller;
     this.#requester = requester;
-    this.#stats = stats;
-    this.#begunAt = stats?.begun() ?? 0;
+    this.hooks = new CallHooks(stats);
     requester.signal.addEventListener("abort", this.cancel);
   }
 
@@ -64,7 +60,7 @@ export class LocalCall implements ServerCall {
 
   receive(request: Uint8Array): void {
     if (!this.isOpen) return;
-    this.#stats?.received(request.length);
+    this.hooks.received(request);
     this.onMessage(request, this);
   }
 
@@ -115,8 +111,7 @@ export class LocalCall implements ServerCall {
   send(message: Message, ownership?: Ownership): boolean {
     if (!this.isOpen) return false;
     const length = messageLength(message);
-    this.#stats?.sent(length);
-    this.observer?.sent(message);
+    this.hooks.sent(message);
     this.#unread.push(kept(message, ownership));
     this.bufferedBytes += length;
     this.#isFull ||= this.bufferedBytes >= UNREAD_BYTES_MAX;
@@ -128,9 +123,7 @@ export class LocalCall implements ServerCall {
     if (!this.isOpen) return;
     this.#status = status;
     this.#requester.signal.removeEventListener("abort", this.cancel);
-    this.#stats?.ended(status.code, this.#begunAt);
-    this.span?.end(status);
-    this.observer?.ended(status);
+    this.hooks.ended(status);
     this.onClose(status);
     this.#wake();
   }

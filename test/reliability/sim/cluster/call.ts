@@ -1,6 +1,7 @@
 import { concatBytes, copyBytes } from "../../../../src/common/base/index.ts";
 import {
   type Caller,
+  CallHooks,
   type Message,
   Metadata,
   type ServerCall,
@@ -57,6 +58,8 @@ export class ClientCall implements ServerCall {
   readonly path: string;
   readonly metadata = new Metadata([["client-api-version", "3.7"]]);
   readonly deadlineMs = undefined;
+  /** Nothing is reported to it, because the simulation has no metrics, traces or audit. */
+  readonly hooks = new CallHooks();
   context: unknown;
   bufferedBytes = 0;
   onMessage: ServerCall["onMessage"] = () => {};
