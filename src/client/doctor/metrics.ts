@@ -40,6 +40,9 @@ export interface Metrics {
   readonly backupReads: readonly { readonly kind: BackupKind; readonly atMs: number }[];
   /** The snapshots that were sent whole to clients. */
   readonly snapshotsSent: number;
+  readonly droppedAuditLines: number;
+  /** When the last of them was dropped; 0 for none, and for quord before 0.6.0. */
+  readonly auditDroppedAtMs: number;
   readonly reads: number;
   /** Puts and deletes. Each member applies all of them. */
   readonly writes: number;
@@ -80,6 +83,8 @@ export function parseMetrics(page: string): Metrics {
       return kind === undefined ? [] : { kind, atMs: timeOf(sample) };
     }),
     snapshotsSent: samplesOf(lines, "grpc_server_handled_total").find(isSentSnapshot)?.value ?? 0,
+    droppedAuditLines: sum("quord_audit_dropped_total"),
+    auditDroppedAtMs: sum("quord_audit_last_drop_timestamp_seconds") * 1000,
     reads: sum("etcd_mvcc_range_total"),
     writes: sum("etcd_mvcc_put_total") + sum("etcd_mvcc_delete_total"),
     sentBytes: sum("etcd_network_client_grpc_sent_bytes_total"),

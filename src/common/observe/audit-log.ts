@@ -35,6 +35,11 @@ export class AuditLog {
     return this.#queues.reduce((sum, queue) => sum + queue.dropped, 0);
   }
 
+  /** When the last line was dropped, in milliseconds since 1970; 0 if none was. */
+  get droppedAtMs(): number {
+    return Math.max(0, ...this.#queues.map((queue) => queue.droppedAtMs));
+  }
+
   write(fields: object): void {
     const line = lineOf("info", "call", fields);
     for (const queue of this.#queues) queue.add(line);
@@ -90,6 +95,7 @@ function lineOf(level: string, msg: string, fields: object): string {
 /** The lines for one sink, which gets the next batch when it is done with the last one. */
 class Queue {
   dropped = 0;
+  droppedAtMs = 0;
   /** Whether a batch is due or under way. */
   isBusy = false;
   readonly #sink: Sink;
@@ -129,6 +135,7 @@ class Queue {
   }
 
   #drop(lines: number): void {
+    if (lines > 0) this.droppedAtMs = wallMs();
     this.dropped += lines;
     this.#unreported += lines;
   }

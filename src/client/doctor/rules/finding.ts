@@ -36,6 +36,7 @@ export type Check =
   | "policy-problem"
   | "policy-limit"
   | "policy-quota"
+  | "audit"
   | "compaction"
   | "disk"
   | "certificate"

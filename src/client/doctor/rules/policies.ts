@@ -1,4 +1,4 @@
-/** Findings on policies. A cluster without policies has none. */
+/** Findings on policies and their audit lines. */
 import { formatBytes, readableKey, textToBytes } from "../../../common/base/index.ts";
 import { formatSize, type Policy, readStoredPolicy } from "../../../wire/policy/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
@@ -22,10 +22,12 @@ const NEAR_SHARE = 0.8;
 const FILE_FACTOR = 2;
 /** A finding describes this many policies, and counts the others. */
 const NAMED_MAX = 5;
+/** After this time, dropped audit lines are only a note, so that no restart has to end the warning. */
+const RECENT_MS = 3600 * 1000;
 
 type Known = Omit<api.PolicyStatus, "policy"> & { readonly policy: Policy };
 
-export function policies({ members }: Examination): Finding[] {
+export function policies({ members, nowMs }: Examination): Finding[] {
   const known = newestList(members).flatMap((status): Known[] => {
     const { policy } = readStoredPolicy(textToBytes(status.policy));
     return policy === undefined ? [] : [{ ...status, policy }];
@@ -35,12 +37,17 @@ export function policies({ members }: Examination): Finding[] {
     ...broken(members),
     ...nearLimits(known),
     ...tooWide(known, members),
+    ...members.flatMap((member) => droppedLines(member, nowMs)),
   ];
 }
 
 export function uncheckedPolicies({ members }: Examination): Unchecked[] {
   if (!hasPolicies(members)) return [];
   return members.flatMap((member) => {
+    const audits = ({ policy }: api.PolicyStatus): boolean =>
+      readStoredPolicy(textToBytes(policy)).policy?.audit !== undefined;
+    if (member.metricsError !== undefined && listOfMember(member).some(audits))
+      return { what: `The audit lines of ${nameOf(member)}`, cause: member.metricsError };
     if (member.enforcement?.kind !== "unknown") return [];
     return { what: `The policies of ${nameOf(member)}`, cause: member.enforcement.reason };
   });
@@ -97,6 +104,21 @@ function broken(members: readonly ExaminedMember[]): Finding[] {
           : `${distinct.length} policies are not valid`,
       detail: firstOf(sentences),
       next: "Write it again with `quordctl policy set`, which checks it, or remove it with `quordctl del quord-policies/NAME`.",
+    },
+  ];
+}
+
+function droppedLines(member: ExaminedMember, nowMs: number): Finding[] {
+  const { droppedAuditLines = 0, auditDroppedAtMs = 0 } = member.metrics ?? {};
+  if (droppedAuditLines === 0) return [];
+  const isPast = auditDroppedAtMs > 0 && nowMs - auditDroppedAtMs > RECENT_MS;
+  return [
+    {
+      check: "audit",
+      level: isPast ? "note" : "warning",
+      title: `${nameOf(member)} has dropped ${counted(droppedAuditLines, "audit line")}`,
+      detail: `Since its start, it has served calls while the output of their lines failed or was stuck.${isPast ? " It has dropped none in the last hour." : ""}`,
+      next: "Check the output of `--audit-log`, or else of `--log-outputs`: free space, the right to write its folder, the reader of a pipe. `quordctl history` shows the writes that are not compacted.",
     },
   ];
 }

@@ -33,7 +33,7 @@ export interface Sources {
   readonly grpc: GrpcServer;
   readonly hub: WatchHub;
   readonly requests: ClientRequests;
-  readonly audit: { readonly dropped: number };
+  readonly audit: { readonly dropped: number; readonly droppedAtMs?: number };
   readonly policies: PolicySet;
   readonly loop: LoopMeter;
   readonly memory: MemoryGauge;

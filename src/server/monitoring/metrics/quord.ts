@@ -46,6 +46,12 @@ export function quordFamilies(sources: Sources): Family[] {
       help: "Audit lines that were dropped because their output was stuck or failed.",
       samples: () => [[{}, audit.dropped]],
     },
+    {
+      name: "quord_audit_last_drop_timestamp_seconds",
+      type: "gauge",
+      help: "When an audit line was last dropped; 0 if none was.",
+      samples: () => [[{}, (audit.droppedAtMs ?? 0) / 1000]],
+    },
     backupReadFamily(sources),
     comparisonFamily(sources),
     waitingFamily(situation),
