@@ -5,7 +5,7 @@ import type { BasicLogger, Member } from "../../consensus/member/index.ts";
 import { Authorizer } from "./access/authorizer.ts";
 import { Logins } from "./access/logins.ts";
 import type { CredentialsPort } from "./access/ports.ts";
-import { AuditedCall, Auditor, type AuditPort } from "./audit/auditor.ts";
+import { Auditor, type AuditPort } from "./audit/auditor.ts";
 import { HandlerContext, type Limits, type MemoryPort } from "./context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
@@ -101,7 +101,7 @@ export class ApiServer {
     this.#auditor = new Auditor(this.#context, options.audit);
     this.health = this.#context.health;
     this.policies = this.#context.policies;
-    const dispatcher = new Dispatcher(this.#context);
+    const dispatcher = new Dispatcher(this.#context, this.#auditor);
     this.requests = dispatcher.requests;
     this.serve = (call) => {
       this.#observe(call);
@@ -120,15 +120,12 @@ export class ApiServer {
     member.every(electionMs, () => member.state.auth.tokens.expire());
   }
 
-  /** A stream always gets observers, since a recording or an audit may begin while it lasts. */
+  /** A stream is always counted, since a recording may begin while it lasts. */
   #observe(call: ServerCall): void {
     const { activity, authorizer } = this.#context;
     const { kind } = METHODS.get(call.path)!;
     if (kind === "stream" || activity.isRecording) {
       call.hooks.observe(new ClientCounter(activity, authorizer, call.caller));
-    }
-    if (kind === "stream" || this.#auditor.isOn) {
-      call.hooks.observe(new AuditedCall(this.#auditor, call, kind));
     }
   }
 
@@ -155,6 +152,11 @@ export class ApiServer {
   restored(): void {
     this.hub.restored(this.#context.state.store);
     this.policies.missed(0);
+  }
+
+  /** Writes the audit lines that are still due. Call it when all calls have ended. */
+  flushAudit(): void {
+    this.#auditor.flush();
   }
 
   /** Ends calls that wait for a lock, an election or a report. Watches end with their connections. */

@@ -1,6 +1,8 @@
 import type { ServerCall } from "../../wire/grpc/index.ts";
 import { CODE, fail } from "../../wire/proto/index.ts";
 import { HeldCalls } from "./access/held-calls.ts";
+import { AuditedCall } from "./audit/audited-call.ts";
+import type { Auditor } from "./audit/auditor.ts";
 import type { HandlerContext } from "./context.ts";
 import { DiskDependentCalls } from "./load/stalled-disk.ts";
 import { malformed } from "./malformed.ts";
@@ -30,6 +32,7 @@ const ALARM_PATHS: ReadonlySet<string> = new Set([
 /** Takes each call to the handler of its method, and refuses calls that cannot be served. */
 export class Dispatcher {
   readonly #context: HandlerContext;
+  readonly #auditor: Auditor | undefined;
   /**
    * Streams that end when the cluster has no leader. Ended streams stay in the set until the next
    * check.
@@ -53,7 +56,8 @@ export class Dispatcher {
     }
   };
 
-  constructor(context: HandlerContext) {
+  constructor(context: HandlerContext, auditor?: Auditor) {
+    this.#auditor = auditor;
     this.#context = context;
     this.diskDependent = new DiskDependentCalls(context.member);
   }
@@ -81,9 +85,11 @@ export class Dispatcher {
   /**
    * Shows a request to the call's hooks, and ends the call if its caller lacks the rights that
    * the method needs. The check is made when the message arrives, not the headers: a client could
-   * otherwise delay its message until after it has lost its rights.
+   * otherwise delay its message until after it has lost its rights, or an audit has begun.
    */
-  #refuses({ needs }: Method, call: ServerCall, request: Uint8Array): boolean {
+  #refuses({ needs, kind }: Method, call: ServerCall, request: Uint8Array): boolean {
+    if (kind !== "stream" && this.#auditor?.isOn)
+      call.hooks.observe(new AuditedCall(this.#auditor, call, kind));
     call.hooks.serving(request);
     const refusal = this.#context.authorizer.refusal(call.caller, needs);
     if (refusal !== undefined) call.end(fail(refusal));
@@ -133,6 +139,8 @@ export class Dispatcher {
 
   /** The handler sets `onMessage`, which is wrapped here to answer malformed messages. */
   #serveStream(method: StreamMethod, call: ServerCall): void {
+    // An audit may begin while the stream lasts.
+    if (this.#auditor) call.hooks.observe(new AuditedCall(this.#auditor, call, method.kind));
     method.handler(this.#context, call);
     const { onMessage } = call;
     call.onMessage = (request) => {

@@ -1,5 +1,12 @@
 import { concatBytes } from "../../common/base/index.ts";
-import type { Caller, Message, ServerCall, Span, Ownership } from "../../wire/grpc/index.ts";
+import type {
+  Caller,
+  CallHooks,
+  Message,
+  ServerCall,
+  Span,
+  Ownership,
+} from "../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../wire/proto/index.ts";
 import type { Applied } from "../../state/apply/index.ts";
 import type { Member, Outcome, ProposalWaiter } from "../../consensus/member/index.ts";
@@ -16,6 +23,8 @@ export interface UnaryCall extends ProposalWaiter {
   span?: Span | undefined;
   /** Set if the call only asks whether a write would pass. Its refusal is not counted or logged. */
   isPreview?: true;
+  /** Missing if the member itself makes the call. */
+  readonly hooks?: CallHooks;
   /** False when the client does not wait for the reply any more. */
   readonly isOpen: boolean;
   /**
@@ -49,6 +58,10 @@ export class RemoteCall implements UnaryCall {
 
   get caller(): Caller {
     return this.#call.caller;
+  }
+
+  get hooks(): CallHooks {
+    return this.#call.hooks;
   }
 
   get isOpen(): boolean {

@@ -103,6 +103,7 @@ export class KvServer {
     if (!this.member.isStopped) await this.member.handOver();
     this.api.endWaiting();
     await endCalls();
+    this.api.flushAudit();
     await this.member.stop();
   }
 }

@@ -27,7 +27,7 @@ interface Fixture {
   readonly tracer: Tracer;
   /** Each line of the log: its message and the last of its fields. */
   readonly log: string[];
-  readonly begin: (name: string, metadata?: Record<string, string>) => ServerCall["span"];
+  readonly begin: (name: string, metadata?: Record<string, string>) => ServerCall["hooks"]["span"];
 }
 
 async function start(

@@ -18,6 +18,7 @@ import {
   type Schema,
 } from "../../../wire/proto/index.ts";
 import { outcomeOfEnd } from "./outcome.ts";
+import { Searches } from "./searches.ts";
 import { SUBJECTS } from "./subjects.ts";
 import { type AuditPort, METHODS } from "../index.ts";
 import { FakeCall } from "../testkit.ts";
@@ -106,11 +107,11 @@ test("`writes` gives a line to each kind of write under the prefix, and to nothi
   await begin("UserAdd", api.AuthUserAddRequest, { name: "u", password: SECRET }).over;
   await begin("Txn", api.TxnRequest, { success: [{ requestRange: SHOP }] }).over;
   assert.deepEqual(taken(), []);
-  const nested = { failure: [{ requestPut: { key: bytes("shop/b"), value } }] };
+  const nested = { success: [{ requestPut: { key: bytes("shop/b"), value } }] };
   await begin("Txn", api.TxnRequest, { success: [{ requestTxn: nested }] }).over;
   await begin("DeleteRange", api.DeleteRangeRequest, { key: bytes("s"), rangeEnd: bytes("t") })
     .over;
-  assert.deepEqual([lines[0]!.succeeded, lines[1]!.deleted], [true, 1]);
+  assert.deepEqual([lines[0]!.succeeded, lines[1]!.deleted], [true, 2]);
   await begin("Rollback", api.RollbackRequest, { ...SHOP, toRevision: 4, dryRun: true }).over;
   await begin("Rollback", api.RollbackRequest, { ...SHOP, toRevision: 4 }).over;
   for (const ID of [7n, 8n])
@@ -122,10 +123,10 @@ test("`writes` gives a line to each kind of write under the prefix, and to nothi
   assert.deepEqual(taken(), [
     "Txn, put shop/b, ok",
     "DeleteRange, delete s, ok",
-    "Rollback, write shop/, ok",
-    "Lock, put shop/lock/, ok",
+    "Rollback, write shop/a, ok",
+    "Lock, put shop/lock/7, ok",
     "Unlock, delete shop/lock/7, ok",
-    "Campaign, put shop/e/, ok",
+    "Campaign, put shop/e/7, ok",
     "LeaseRevoke, delete shop/e/7, ok",
   ]);
 });
@@ -239,12 +240,13 @@ test("the line of a big txn is bounded, and a write cannot hide in it", async (t
     const reads = Array.from({ length }, () => ({ requestRange: SHOP }));
     await begin("Txn", api.TxnRequest, { success: [...reads, long] }).over;
   }
+  while (lines.length < 2) await nextTurn();
   const [big, huge] = lines;
   assert.deepEqual(
     [big!.ranges!.length, big!.more_ranges, big!.ranges![0]!.key.length],
     [16, 85, 257],
   );
-  assert.deepEqual([huge!.too_many_keys, huge!.ranges![0]!.op], [true, "write"]);
+  assert.deepEqual([huge!.more_ranges, huge!.ranges![0]!.op], [4985, "put"]);
 });
 
 test("45,000 quick calls give 45,000 lines", async (t) => {
@@ -302,4 +304,118 @@ test("a list of URLs that is too long for a member is not decoded", async (t) =>
       [undefined, "refused"],
     ],
   );
+});
+
+const TEAMS = {
+  shop: { prefix: "shop/", audit: "writes" },
+  billing: { prefix: "billing/", audit: "all" },
+};
+const putOf = (key: string, lease = 0n) => ({ requestPut: { key: bytes(key), lease } });
+
+test("a large txn and a large lease count only for the policies of their keys", async (t) => {
+  const { server, lines, begin } = await start(t, TEAMS);
+  for (const last of ["other/a", "billing/a"]) {
+    await begin("/etcdserverpb.Lease/LeaseGrant", api.LeaseGrantRequest, { ID: 7n, TTL: 600 }).over;
+    const groups = Array.from({ length: 60 }, (_, i) => ({
+      requestTxn: { success: Array.from({ length: 60 }, (__, j) => putOf(`shop/${i}/${j}`, 7n)) },
+    }));
+    await begin("Txn", api.TxnRequest, { success: [...groups, putOf(last, 7n)] }).over;
+    await begin("LeaseRevoke", api.LeaseRevokeRequest, { ID: 7n }).over;
+  }
+  server.api.flushAudit();
+  assert.deepEqual(
+    lines.map(({ policies, more_ranges, result }) => `${policies} ${more_ranges} ${result}`),
+    ["shop 3584 ok", "shop 3584 ok", "shop,billing 3585 ok", "shop,billing 3585 ok"],
+  );
+});
+
+test("a request that finds no memory for its search has a line without a policy", async (t) => {
+  const { lines, begin } = await start(t, TEAMS);
+  t.mock.method(Searches.prototype, "reserve", () => false);
+  await begin("Txn", api.TxnRequest, { success: [putOf("shop/a")] }).over;
+  assert.partialDeepStrictEqual(lines, [{ too_many_keys: true, result: "ok", revision: 4 }]);
+  assert.deepEqual(lines[0]!.policies, []);
+});
+
+test("a txn lists the branches that have run, or both if that is not known", async (t) => {
+  const { begin, taken } = await start(t, TEAMS);
+  const never = [{ key: bytes("other"), version: 9 }];
+  const inner = { compare: never, success: [putOf("billing/a")], failure: [putOf("shop/a")] };
+  const last = { success: [putOf("shop/b")], failure: [putOf("billing/b")] };
+  const success = [{}, { success: [{ requestTxn: inner }] }, last].map((requestTxn) => ({
+    requestTxn,
+  }));
+  await begin("Txn", api.TxnRequest, { success }).over;
+  await begin("Txn", api.TxnRequest, { compare: never, success }).over;
+  begin("Txn", api.TxnRequest, inner).end(CANCELED);
+  assert.deepEqual(taken(), [
+    "Txn, put shop/a, put shop/b, ok",
+    "Txn, put billing/a, put shop/a, unknown",
+  ]);
+});
+
+test("a rollback or a lock around a prefix is no write to it", async (t) => {
+  const { lines, begin, put } = await start(t, {
+    a: { prefix: "shop/a/", audit: "writes" },
+    b: { prefix: "shop/b/", audit: "writes" },
+  });
+  await put("shop/a/1");
+  for (let i = 0; i < 2; i++)
+    await begin("Rollback", api.RollbackRequest, { ...SHOP, toRevision: 3 }).over;
+  await begin("Lock", api.LockRequest, { name: bytes("shop") }).over;
+  assert.deepEqual(
+    lines.map(({ policies }) => policies),
+    [["a"], ["a"]],
+  );
+  assert.deepEqual(lines[1]!.target, { key: "shop/", end: "shop0", revision: 3 });
+});
+
+test("calls that hand out a prefix, or change who may use it, count for its policy", async (t) => {
+  const { lines, begin } = await start(t, TEAMS);
+  await begin("UserAdd", api.AuthUserAddRequest, { name: "u" }).over;
+  for (const [role, perm] of [
+    ["r", SHOP],
+    ["other", { key: bytes("other") }],
+  ] as const) {
+    await begin("RoleAdd", api.AuthRoleAddRequest, { name: role }).over;
+    await begin("RoleGrantPermission", api.AuthRoleGrantPermissionRequest, { name: role, perm })
+      .over;
+    await begin("UserGrantRole", api.AuthUserGrantRoleRequest, { user: "u", role }).over;
+  }
+  await begin("UserChangePassword", api.AuthUserChangePasswordRequest, {
+    name: "u",
+    password: SECRET,
+  }).over;
+  await begin("RoleDelete", api.AuthRoleDeleteRequest, { role: "r" }).over;
+  await begin("UserGrantRole", api.AuthUserGrantRoleRequest, { user: "u", role: "root" }).over;
+  await begin("AuthDisable", api.AuthDisableRequest, {}).over;
+  await begin("Snapshot", api.SnapshotRequest, {}).over;
+  begin("Entries", api.SnapshotRequest, {}).end(CANCELED);
+  await begin("MemberAdd", api.MemberAddRequest, { peerURLs: ["no URL"] }).over;
+  assert.deepEqual(
+    lines.map(
+      ({ method, ranges, policies }) => `${method.split("/")[2]} ${ranges![0]!.op} ${policies}`,
+    ),
+    [
+      "RoleGrantPermission grant shop",
+      "UserGrantRole grant shop",
+      "UserChangePassword grant shop",
+      "RoleDelete revoke shop",
+      "UserGrantRole grant billing,shop",
+      "AuthDisable grant billing,shop",
+      "Snapshot read billing",
+      "Entries read billing",
+      "MemberAdd grant billing,shop",
+    ],
+  );
+});
+
+test("a request has its line also if its call began before the audit", async (t) => {
+  const { server, setPolicy, taken } = await start(t, {});
+  const call = new FakeCall("/etcdserverpb.KV/Put");
+  server.api.serve(call);
+  await setPolicy("shop", TEAMS.shop);
+  call.onMessage(encodeMessage(api.PutRequest, { key: bytes("shop/a") }), call);
+  await call.over;
+  assert.deepEqual(taken(), ["Put, put shop/a, ok"]);
 });

@@ -17,6 +17,7 @@ import {
 import { whole } from "../unary-call.ts";
 
 export interface Outcome {
+  readonly response_bytes?: number;
   /**
    * A write that was `refused` has changed nothing, but a lock or a campaign may have stored its
    * key before. One that is `unknown` may have been applied.

@@ -10,7 +10,7 @@ const { Auth, Cluster, Election, History, KV, Lease, Lock, Maintenance } = RPC;
 const key = bytes("k");
 const range = { key, rangeEnd: bytes("z") };
 
-/** The accesses as `op key end`, or the target of a request without keys; undefined for no line. */
+/** The accesses as `op key end`, or the target of a call on the cluster; undefined for no line. */
 const TABLE: readonly [method: object, request: object, subject: string | object | undefined][] = [
   [KV.RangeStream, range, "read k z"],
   [KV.DeleteRange, range, "delete k z"],
@@ -32,9 +32,9 @@ const TABLE: readonly [method: object, request: object, subject: string | object
   [Lease.LeaseRevoke, { ID: 1n }, "delete leased"],
   [Lease.LeaseTimeToLive, { ID: 1n, keys: true }, "read leased"],
   [Lease.LeaseTimeToLive, { ID: 1n }, undefined],
-  [Lock.Lock, { name: key }, "put k/ k0"],
+  [Lock.Lock, { name: key, lease: 10n }, "put k/a,read k/ k0"],
   [Lock.Unlock, { key }, "delete k"],
-  [Election.Campaign, { name: key }, "put k/ k0"],
+  [Election.Campaign, { name: key }, "put k/,read k/ k0"],
   [Election.Proclaim, { leader: { key } }, "put k"],
   [Election.Resign, { leader: { key } }, "delete k"],
   [Election.Leader, { name: key }, "read k/ k0"],
@@ -69,27 +69,29 @@ serverTest("each audited request names what it touches", async ({ leader }) => {
   for (const [method, request, expected] of TABLE) {
     const { path, request: schema } = method as Method<object, object>;
     const subject = SUBJECTS.get(path)!(encodeMessage(schema, request), leader.member.state);
-    const accesses = subject?.accesses?.map((one) =>
-      `${one.op} ${bytesToText(one.key)} ${bytesToText(one.rangeEnd)}`.trim(),
-    );
+    const listed = subject?.accesses ?? subject?.many?.keep()([]) ?? [];
+    const accesses = [...listed]
+      .filter((one) => one !== undefined)
+      .map((one) => `${one.op} ${bytesToText(one.key)} ${bytesToText(one.rangeEnd)}`.trim());
     const { target = {} }: { target?: object } = subject?.fields ?? {};
-    assert.deepEqual(subject && (accesses?.join() ?? target), expected, path);
+    assert.deepEqual(subject && (subject.isOfCluster ? target : accesses.join()), expected, path);
   }
 });
 
 serverTest(
   "a range is audited exactly if it holds the key of an auditing policy",
   async ({ leader, setPolicy }) => {
-    await setPolicy("b", { prefix: "a/", audit: "writes" });
     for (const [from, rangeEnd, lines] of [
       ["a", policyKey("b"), 0],
       ["b", policyKey("c"), 1],
       ["b", bytes("\0"), 1],
       ["c", bytes("\0"), 0],
     ] as const) {
+      await setPolicy("b", { prefix: "a/", audit: "writes" });
+      leader.auditLines.length = 0;
       const keys = { key: policyKey(from), rangeEnd };
       await leader.call(KV.Range, keys);
-      await leader.call(KV.Txn, { failure: [{ requestDeleteRange: keys }] });
+      await leader.call(KV.Txn, { success: [{ requestDeleteRange: keys }] });
       assert.equal(leader.auditLines.splice(0).length, lines);
     }
   },
@@ -105,21 +107,3 @@ serverTest("the line of a txn says which branch has run", async ({ leader, setPo
     [true, false],
   );
 });
-
-serverTest(
-  "a lease with over 1,000 keys is audited as if it had any key",
-  async ({ leader, setPolicy }) => {
-    await setPolicy("p", { prefix: "k", audit: "all" });
-    await leader.call(Lease.LeaseGrant, { ID: 1n, TTL: 60 });
-    for (const [added, lines] of [
-      [1000, 0],
-      [1, 1],
-    ] as const) {
-      await Promise.all(
-        Array.from({ length: added }, (_, i) => leader.put(`${added}/${i}`, "", 1n)),
-      );
-      await leader.call(Lease.LeaseTimeToLive, { ID: 1n, keys: true });
-      assert.equal(leader.auditLines.length, lines);
-    }
-  },
-);

@@ -1,5 +1,11 @@
 /** What a request of each audited method is about. No value, password or token is taken from it. */
-import { EMPTY_BYTES, keyToBytes, readableKey, textToBytes } from "../../../common/base/index.ts";
+import {
+  copyBytes,
+  EMPTY_BYTES,
+  keyToBytes,
+  textToBytes,
+} from "../../../common/base/index.ts";
+import type { PlannedWrites } from "../../../wire/grpc/index.ts";
 import { readStoredPolicy } from "../../../wire/policy/index.ts";
 import {
   api,
@@ -7,31 +13,36 @@ import {
   decodeMessage,
   decodePutRequest,
   decodeRangeRequest,
-  decodeTxnRequest,
   decodeWatchRequest,
-  FROM_KEY,
   type KeyRange,
   prefixRange,
   Reader,
   type Schema,
-  type TxnRequest,
 } from "../../../wire/proto/index.ts";
+import { ROOT } from "../../../state/auth/index.ts";
 import type { State } from "../../../state/apply/index.ts";
-import { prefixOf } from "../concurrency/queue.ts";
+import { clientKey, prefixOf } from "../concurrency/queue.ts";
 import { URLS_BYTES_MAX } from "../handlers/cluster.ts";
+import { type Access, access, type Listing, shown, TEXT_LENGTH_MAX } from "./access.ts";
+import { accessesOfTxn } from "./txn.ts";
 
-/** Looking at more keys of a lease would hold up the event loop. */
-const LEASE_KEYS_MAX = 1000;
-/** A line shows this many characters of a name or of a list of URLs. */
-const TEXT_LENGTH_MAX = 256;
+/** The memory for each key of a lease or a rollback, and for each role, that a search keeps. */
+const ITEM_BYTES = 128;
 
-export interface Access extends Required<KeyRange> {
-  readonly op: "read" | "put" | "delete" | "write";
+/** Accesses that may be too many for one turn. `keep` copies about `bytes` to list them later. */
+export interface Many {
+  readonly bytes: number;
+  readonly keep: () => Listing;
 }
 
 export interface Subject {
-  /** The keys, as views of the request. Undefined if the call concerns the cluster as a whole. */
+  /** A few ranges, as views of the request. A subject has either these or `many`. */
   readonly accesses?: readonly Access[];
+  readonly many?: Many;
+  /** What replaces `accesses` once the handler has chosen the keys that it writes. */
+  readonly planned?: (writes: PlannedWrites) => Many;
+  /** The call concerns the cluster as a whole, so each policy with the empty prefix audits it. */
+  readonly isOfCluster?: true;
   /** More fields for the line. */
   readonly fields?: object;
   /** The call takes several steps, and may be refused after one of them has written. */
@@ -41,24 +52,15 @@ export interface Subject {
 /** Throws ProtoError. Returns undefined for a request that is never audited. */
 export type SubjectReader = (request: Uint8Array, state: State) => Subject | undefined;
 
-/** Stands for the keys of a request that has too many to look at, so that no policy misses it. */
-export function anyKey(op: Access["op"]): Subject {
-  return { accesses: [access(op, prefixRange(EMPTY_BYTES))], fields: { too_many_keys: true } };
-}
-
-function access(op: Access["op"], { key, rangeEnd = EMPTY_BYTES }: KeyRange): Access {
-  return { op, key: key.length === 0 ? FROM_KEY : key, rangeEnd };
-}
-
 const keys = (op: Access["op"], range: KeyRange): Subject => ({ accesses: [access(op, range)] });
 const queue = (op: Access["op"], name: Uint8Array) => keys(op, prefixRange(prefixOf(name)));
-const enqueue = ({ name }: { name: Uint8Array }): Subject => ({
-  ...queue("put", name),
-  writesEarly: true,
-});
 const cut = (text: string): string => text.slice(0, TEXT_LENGTH_MAX);
 const range: SubjectReader = (bytes) => keys("read", decodeRangeRequest(new Reader(bytes)));
-const cluster: SubjectReader = () => ({});
+const CLUSTER: Subject = { isOfCluster: true };
+const cluster: SubjectReader = () => CLUSTER;
+const ALL_KEYS = prefixRange(EMPTY_BYTES);
+/** The call names no key, but hands out all of them, or changes who can reach them. */
+const allKeys = (op: Access["op"]): Subject => ({ ...CLUSTER, ...keys(op, ALL_KEYS) });
 
 function of<T>(
   schema: Schema<T>,
@@ -67,31 +69,92 @@ function of<T>(
   return (bytes, state) => read(decodeMessage(schema, bytes), state);
 }
 
-function about<T>(schema: Schema<T>, read: (request: T) => object): SubjectReader {
-  return of(schema, (request) => ({ fields: { target: read(request) } }));
+/** A call on the cluster. `reach` gives the keys to which it changes the access. */
+function about<T>(
+  schema: Schema<T>,
+  read: (request: T) => object,
+  reach?: (request: T, state: State) => Subject | undefined,
+): SubjectReader {
+  return of(schema, (request, state) => ({
+    ...CLUSTER,
+    ...reach?.(request, state),
+    fields: { target: read(request) },
+  }));
 }
 
-/** As `about`. Anybody may send a million URLs, and decoding them would hold up the event loop. */
+/**
+ * A call that makes the cluster send all keys to a URL. Anybody may send a million URLs, and
+ * decoding them would hold up the event loop.
+ */
 function aboutUrls<T>(schema: Schema<T>, read: (request: T) => object): SubjectReader {
-  const reader = about(schema, read);
-  return (bytes, state) => (bytes.length > URLS_BYTES_MAX ? {} : reader(bytes, state));
+  const reader = about(schema, read, () => allKeys("grant"));
+  return (bytes, state) =>
+    bytes.length > URLS_BYTES_MAX ? allKeys("grant") : reader(bytes, state);
 }
 
 function txn(bytes: Uint8Array): Subject {
-  const step = decodeTxnRequest(new Reader(bytes)).next();
-  if (step.done !== true) return anyKey("write");
-  const accesses: Access[] = [];
-  const txns: TxnRequest[] = [step.value];
-  for (const { compare, success, failure } of txns) {
-    for (const compared of compare) accesses.push(access("read", compared));
-    for (const op of [...success, ...failure]) {
-      if (op.kind === "range") accesses.push(access("read", op.range));
-      else if (op.kind === "put") accesses.push(access("put", op.put));
-      else if (op.kind === "delete") accesses.push(access("delete", op.delete));
-      else if (op.kind === "txn") txns.push(op.txn);
-    }
-  }
-  return { accesses };
+  const keep = (): Listing => accessesOfTxn.bind(undefined, copyBytes(bytes));
+  return { many: { bytes: bytes.length, keep } };
+}
+
+/** The accesses of `count` items. `take` returns the items as they are now. */
+function each<T>(
+  count: number,
+  take: () => readonly T[],
+  accessesOf: (item: T) => Iterable<Access>,
+): Many {
+  const keep = (): Listing => {
+    const items = take();
+    return function* () {
+ for (const item of items) yield* accessesOf(item);
+};
+  };
+  return { bytes: count * ITEM_BYTES, keep };
+}
+
+function ofRoles(op: Access["op"], roles: readonly string[], { auth }: State): Subject {
+  // The role root has all rights, also where nobody has added it.
+  if (roles.includes(ROOT)) return allKeys(op);
+  const take = () => roles.map((role) => auth.permissionsOf(role) ?? []);
+  return { many: each(roles.length, take, (all) => all.map((one) => access(op, one))) };
+}
+
+const ofRole =
+  (op: Access["op"]) =>
+  ({ role }: { role: string }, state: State): Subject =>
+    ofRoles(op, [role], state);
+
+const ofUser =
+  (op: Access["op"]) =>
+  ({ name }: { name: string }, state: State): Subject =>
+    ofRoles(op, state.auth.users.get(name)?.roles ?? [], state);
+
+/**
+ * A lock or a campaign reads its whole queue, but puts only one key there. Without a lease, the
+ * last part of that key is not known yet.
+ */
+function enqueue({ name, lease }: api.LockRequest): Subject {
+  const prefix = prefixOf(name);
+  const key = lease === 0n ? prefix : clientKey(prefix, lease);
+  return {
+    accesses: [access("put", { key }), access("read", prefixRange(prefix))],
+    writesEarly: true,
+  };
+}
+
+/** A rollback reads its range, and writes only the keys that differ. */
+function rollback(request: api.RollbackRequest): Subject {
+  if (request.dryRun) return keys("read", request);
+  const read = access("read", {
+    key: copyBytes(request.key),
+    rangeEnd: copyBytes(request.rangeEnd),
+  });
+  const planned = (writes: PlannedWrites): Many => {
+    const take = () => [read, ...writes.map((write) => access("write", write))];
+    return each(writes.length, take, (one) => [one]);
+  };
+  const target = { ...shown(read), op: undefined, revision: request.toRevision };
+  return { ...keys("write", request), planned, fields: { target } };
 }
 
 function watch(bytes: Uint8Array): Subject | undefined {
@@ -99,13 +162,11 @@ function watch(bytes: Uint8Array): Subject | undefined {
   return request.kind === "create" ? keys("read", request.create) : undefined;
 }
 
-function leased(op: Access["op"], id: bigint, { lessor }: State): Subject {
-  const held = lessor.get(id)?.keys ?? new Set<string>();
-  const subject: Subject =
-    held.size > LEASE_KEYS_MAX
-      ? anyKey(op)
-      : { accesses: [...held].map((key) => access(op, { key: keyToBytes(key) })) };
-  return { ...subject, fields: { ...subject.fields, lease: id.toString(16) } };
+function leased(op: Access["op"], id: bigint, { lessor }: State): Subject | undefined {
+  const held = lessor.get(id)?.keys;
+  if (held === undefined || held.size === 0) return undefined;
+  const accessesOf = (key: string): Access[] => [access(op, { key: keyToBytes(key) })];
+  return { many: each(held.size, () => [...held], accessesOf), fields: { lease: id.toString(16) } };
 }
 
 /** A trial reads the stored keys of the policy's prefix. */
@@ -116,7 +177,9 @@ function trial(request: api.PolicyTryRequest): Subject | undefined {
 
 /** A name that no user has may be a password that was typed into the wrong field. */
 function login({ name }: api.AuthenticateRequest, { auth }: State): Subject {
-  return auth.users.get(name) === undefined ? {} : { fields: { target: { user: cut(name) } } };
+  return auth.users.get(name) === undefined
+    ? CLUSTER
+    : { ...CLUSTER, fields: { target: { user: cut(name) } } };
 }
 
 const user = ({ name }: { name: string }) => ({ user: cut(name) });
@@ -128,13 +191,6 @@ const urls = ({ peerURLs }: { peerURLs: readonly string[] }) => ({
 
 function permission(role: string, granted: KeyRange): object {
   return { role: cut(role), ...shown(access("read", granted)), op: undefined };
-}
-
-/** A range as a line shows it. Keys that are not plain text are quoted, and long ones are cut. */
-export function shown({ op, key, rangeEnd }: Access): object {
-  const text = (bytes: Uint8Array): string =>
-    readableKey(bytes.subarray(0, TEXT_LENGTH_MAX)) + (bytes.length > TEXT_LENGTH_MAX ? "…" : "");
-  return { op, key: text(key), end: rangeEnd.length === 0 ? undefined : text(rangeEnd) };
 }
 
 const PERMISSION_TYPES = ["read", "write", "readwrite"];
@@ -165,7 +221,7 @@ export const SUBJECTS: ReadonlyMap<string, SubjectReader> = new Map(
       ...urls(request),
     })),
     "/etcdserverpb.Cluster/MemberPromote": about(api.MemberPromoteRequest, member),
-    "/etcdserverpb.Maintenance/Snapshot": cluster,
+    "/etcdserverpb.Maintenance/Snapshot": () => allKeys("read"),
     "/etcdserverpb.Maintenance/Defragment": cluster,
     "/etcdserverpb.Maintenance/MoveLeader": about(api.MoveLeaderRequest, ({ targetID }) =>
       member({ ID: targetID }),
@@ -173,40 +229,58 @@ export const SUBJECTS: ReadonlyMap<string, SubjectReader> = new Map(
     "/etcdserverpb.Maintenance/Downgrade": cluster,
     // The action 0 only lists the alarms.
     "/etcdserverpb.Maintenance/Alarm": of(api.AlarmRequest, ({ action }) =>
-      action === 0 ? undefined : {},
+      action === 0 ? undefined : CLUSTER,
     ),
-    "/quordpb.Backup/Entries": cluster,
+    "/quordpb.Backup/Entries": () => allKeys("read"),
 
-    "/etcdserverpb.Auth/AuthEnable": cluster,
-    "/etcdserverpb.Auth/AuthDisable": cluster,
+    "/etcdserverpb.Auth/AuthEnable": () => allKeys("revoke"),
+    "/etcdserverpb.Auth/AuthDisable": () => allKeys("grant"),
     "/etcdserverpb.Auth/Authenticate": of(api.AuthenticateRequest, login),
     "/etcdserverpb.Auth/UserAdd": about(api.AuthUserAddRequest, user),
-    "/etcdserverpb.Auth/UserDelete": about(api.AuthUserDeleteRequest, user),
-    "/etcdserverpb.Auth/UserChangePassword": about(api.AuthUserChangePasswordRequest, user),
-    "/etcdserverpb.Auth/UserGrantRole": about(api.AuthUserGrantRoleRequest, (request) => ({
-      user: cut(request.user),
-      role: cut(request.role),
-    })),
-    "/etcdserverpb.Auth/UserRevokeRole": about(api.AuthUserRevokeRoleRequest, (request) => ({
-      ...user(request),
-      role: cut(request.role),
-    })),
+    "/etcdserverpb.Auth/UserDelete": about(api.AuthUserDeleteRequest, user, ofUser("revoke")),
+    "/etcdserverpb.Auth/UserChangePassword": about(
+      api.AuthUserChangePasswordRequest,
+      user,
+      ofUser("grant"),
+    ),
+    "/etcdserverpb.Auth/UserGrantRole": about(
+      api.AuthUserGrantRoleRequest,
+      (request) => ({
+        user: cut(request.user),
+        role: cut(request.role),
+      }),
+      ofRole("grant"),
+    ),
+    "/etcdserverpb.Auth/UserRevokeRole": about(
+      api.AuthUserRevokeRoleRequest,
+      (request) => ({
+        ...user(request),
+        role: cut(request.role),
+      }),
+      ofRole("revoke"),
+    ),
     "/etcdserverpb.Auth/RoleAdd": about(api.AuthRoleAddRequest, ({ name }) => ({
       role: cut(name),
     })),
-    "/etcdserverpb.Auth/RoleDelete": about(api.AuthRoleDeleteRequest, ({ role }) => ({
-      role: cut(role),
-    })),
+    "/etcdserverpb.Auth/RoleDelete": about(
+      api.AuthRoleDeleteRequest,
+      ({ role }) => ({
+        role: cut(role),
+      }),
+      ofRole("revoke"),
+    ),
     "/etcdserverpb.Auth/RoleGrantPermission": about(
       api.AuthRoleGrantPermissionRequest,
       ({ name, perm }) => ({
         ...permission(name, perm ?? NO_KEY),
         permission: perm && PERMISSION_TYPES[perm.permType],
       }),
+      ({ perm }) => perm && keys("grant", perm),
     ),
     "/etcdserverpb.Auth/RoleRevokePermission": about(
       api.AuthRoleRevokePermissionRequest,
       (request) => permission(request.role, request),
+      (request) => keys("revoke", request),
     ),
 
     "/v3lockpb.Lock/Lock": of(api.LockRequest, enqueue),
@@ -222,9 +296,7 @@ export const SUBJECTS: ReadonlyMap<string, SubjectReader> = new Map(
     "/v3electionpb.Election/Observe": of(api.LeaderRequest, ({ name }) => queue("read", name)),
 
     "/quordpb.History/Changes": of(api.ChangesRequest, (request) => keys("read", request)),
-    "/quordpb.History/Rollback": of(api.RollbackRequest, (request) =>
-      keys(request.dryRun ? "read" : "write", request),
-    ),
+    "/quordpb.History/Rollback": of(api.RollbackRequest, rollback),
     "/quordpb.Insight/Usage": of(api.UsageRequest, ({ prefix }) =>
       keys("read", prefixRange(prefix)),
     ),

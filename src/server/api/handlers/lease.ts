@@ -202,7 +202,7 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
 
 interface Renewal {
   readonly id: bigint;
-  readonly span: ServerCall["span"];
+  readonly span: ServerCall["hooks"]["span"];
 }
 
 /**

@@ -60,6 +60,7 @@ function* prepare(
   const plan = new RollbackPlan(state, { key, rangeEnd, to, seen, isStrict });
   const refusal = yield* plan.prepare();
   if (refusal !== undefined) return refusal;
+  call.hooks?.planned(plan.writes);
   const outcome = yield* plan.encodeOutcome();
   if (plan.writes.length === 0) return { outcome, seen };
   const budget = new SliceBudget();

@@ -114,7 +114,7 @@ export class WatchCall implements WatchSink {
     if (failure !== undefined) return this.#replyRefused(failure);
     const made = this.#stream.create(request);
     if (typeof made === "string") return this.#replyRefused(WATCH_REFUSALS[made]);
-    const { span } = this.#call;
+    const { span } = this.#call.hooks;
     if (span !== undefined) (this.#spans ??= new Map()).set(made.id, watchSpan(span, request));
     this.#reply({ watchId: made.id, created: true });
   }
