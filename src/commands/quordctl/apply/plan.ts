@@ -121,7 +121,11 @@ function safeEnabling(situation: Situation): Change {
   const users = situation.file.users!;
   if (!users.has(ROOT))
     refuse("authentication is off, and to turn it on the file needs the user root");
-  if (users.values().some(({ roles, password }) => roles.includes(ROOT) && password !== undefined))
+  if (
+    [...users.values()].some(
+      ({ roles, password }) => roles.includes(ROOT) && password !== undefined,
+    )
+  )
     return enabling();
   const { name = "", rescuePassword } = situation.operator;
   if (rescuePassword !== undefined && willAdminister(name, situation))

@@ -1,10 +1,5 @@
 /** What a request of each audited method is about. No value, password or token is taken from it. */
-import {
-  copyBytes,
-  EMPTY_BYTES,
-  keyToBytes,
-  textToBytes,
-} from "../../../common/base/index.ts";
+import { copyBytes, EMPTY_BYTES, keyToBytes, textToBytes } from "../../../common/base/index.ts";
 import type { PlannedWrites } from "../../../wire/grpc/index.ts";
 import { readStoredPolicy } from "../../../wire/policy/index.ts";
 import {
@@ -106,8 +101,8 @@ function each<T>(
   const keep = (): Listing => {
     const items = take();
     return function* () {
- for (const item of items) yield* accessesOf(item);
-};
+      for (const item of items) yield* accessesOf(item);
+    };
   };
   return { bytes: count * ITEM_BYTES, keep };
 }
