@@ -44,8 +44,14 @@ async function open(start: Start, tlsFlags?: string[]) {
   return { ctl, apply, write, [Symbol.asyncDispose]: async () => void (await stop()) };
 }
 
-const READS: unknown[] = [auth.status, auth.userList, auth.userGet, auth.roleList, auth.roleGet];
-const WRITES = new Set<unknown>(Object.values(auth).filter((method) => !READS.includes(method)));
+const READS = new Set<unknown>([
+  auth.status,
+  auth.userList,
+  auth.userGet,
+  auth.roleList,
+  auth.roleGet,
+]);
+const WRITES = new Set<unknown>(Object.values(auth).filter((method) => !READS.has(method)));
 
 /** Ends `run` before its write with this index, counted from 0. Resolves to whether it got there. */
 async function killedAt(index: number, run: () => Promise<string>): Promise<boolean> {

@@ -81,7 +81,8 @@ export class Server implements Peer {
   /** Begins a call, and sends its first request if there is one. */
   open<Q, R>(method: Method<Q, R>, request?: Init<Q>, who: Who = {}): Call<Q, R> {
     const { metadata, span, ...caller } = who;
-    const call = Object.assign(new Call(method, metadata), { span });
+    const call = new Call(method, metadata);
+    call.hooks.span = span;
     Object.assign(call.caller, caller);
     this.api.serve(call);
     if (request !== undefined) call.write(request);
