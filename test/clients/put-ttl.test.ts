@@ -8,6 +8,7 @@ import { startMember } from "../lib/processes.ts";
 for (const [{ code, message }, revocations] of [
   [fail("permissionDenied"), 1],
   [{ code: CODE.resourceExhausted, message: "quord: policy shop, maxKeys: it is full" }, 1],
+  [fail("tooManyRequests"), 1],
   [fail("noSpace"), 0],
   [{ code: CODE.resourceExhausted, message: "a proxy has reset the stream" }, 0],
   [{ code: CODE.unknown, message: "context deadline exceeded" }, 0],

@@ -34,5 +34,6 @@ const VERDICT = /^(etcdserver: |quord: |trying to send message larger)/;
  * and the put that exceeds the quota may be applied although it fails.
  */
 export function wasRejected({ code, message }: { code: number; message: string }): boolean {
+  if (message === fail("tooManyRequests").message) return true;
   return REJECTIONS.has(code) && VERDICT.test(message) && message !== fail("noSpace").message;
 }

@@ -1,11 +1,10 @@
 import { argBytes, boolFlag, EXIT, Exit } from "../../../common/command-line/index.ts";
-import type { Client } from "../../../client/core/index.ts";
 import type { Mutex, Session } from "../../../client/recipes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define, orExit } from "../define.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 import { showRange } from "../printers/range.ts";
-import { lockOrExit } from "./lock.ts";
+import { lockOrExit, orRevoke, revokeIfRefused } from "./lock.ts";
 
 const TTL_SECONDS = 60;
 
@@ -28,7 +27,7 @@ quordctl elect workers --listen`,
     if (proposal !== undefined && listen) badArgs("proposal given but -l is set");
     const { Mutex, Session } = await import("../../../client/recipes/index.ts");
     const session = await orExit(() => Session.open(client, TTL_SECONDS));
-    if (proposal === undefined) await observe(ctl, client, argBytes(name));
+    if (proposal === undefined) await observe(ctl, session, argBytes(name));
     else
       await campaign(
         ctl,
@@ -42,15 +41,16 @@ quordctl elect workers --listen`,
  * Prints each new leader until SIGINT or SIGTERM. Throws `Exit` if the observation ends for another
  * reason.
  */
-async function observe(ctl: Ctl, client: Client, name: Uint8Array): Promise<void> {
+async function observe(ctl: Ctl, session: Session, name: Uint8Array): Promise<void> {
   const { observeLeader } = await import("../../../client/recipes/index.ts");
   const signal = interrupts();
   try {
-    for await (const leader of observeLeader(client, name, signal)) {
+    for await (const leader of observeLeader(session.client, name, signal)) {
       if (leader.kvs.length > 0) showRange(ctl, leader);
     }
   } catch (error) {
     if (error instanceof Exit) throw error;
+    await revokeIfRefused(session, error);
   }
   if (!signal.aborted) throw new Exit(EXIT.error, "elect: observer lost");
 }
@@ -61,10 +61,10 @@ async function observe(ctl: Ctl, client: Client, name: Uint8Array): Promise<void
  */
 async function campaign(ctl: Ctl, session: Session, mutex: Mutex): Promise<void> {
   const signal = interrupts();
-  await lockOrExit(mutex, signal);
+  await lockOrExit(session, mutex, signal);
   const { kv } = await import("../../../client/core/index.ts");
   showRange(ctl, await callOrExit(session.client, kv.range, { key: mutex.key }));
   await Promise.race([aborted(signal), session.done]);
   if (!signal.aborted) throw new Exit(EXIT.error, "elect: session expired");
-  await orExit(() => mutex.unlock());
+  await orRevoke(session, () => mutex.unlock());
 }

@@ -16,6 +16,7 @@ import { showRange } from "../printers/range.ts";
 
 /** The TTL of a session if the given one is not positive. */
 const TTL_SECONDS = 60;
+const REVOKE_MS = 5000;
 
 export const lock = define({
   use: "lock <lockname> [exec-command arg1 arg2 ...]",
@@ -40,11 +41,11 @@ quordctl lock backup -- sh -c 'echo "holding $ETCD_LOCK_KEY"'`,
     const session = await orExit(() => Session.open(client, ttlOf(ctl, flags.ttl)));
     const signal = interrupts();
     const mutex = new Mutex(session, argBytes(args[0]!));
-    const locking = lockOrExit(mutex, signal);
+    const locking = lockOrExit(session, mutex, signal);
     ctl.narrator?.noteWait(locking, "Waiting until the lock is free. Ctrl-C gives up.");
     const revision = await locking;
     const command = args.slice(1);
-    if (command.length > 0) return runLocked(mutex, revision, command);
+    if (command.length > 0) return runLocked(session, mutex, revision, command);
     await holdUntil(ctl, client, session, mutex, signal);
   },
 });
@@ -53,13 +54,37 @@ quordctl lock backup -- sh -c 'echo "holding $ETCD_LOCK_KEY"'`,
  * Waits for the lock, and returns the revision at which it was acquired. After a failure or an
  * interrupt, it leaves the queue of waiters and throws `Exit`.
  */
-export async function lockOrExit(mutex: Mutex, signal: AbortSignal): Promise<number> {
+export async function lockOrExit(
+  session: Session,
+  mutex: Mutex,
+  signal: AbortSignal,
+): Promise<number> {
   try {
-    return await orExit(() => mutex.lock(signal));
+    return await orRevoke(session, () => mutex.lock(signal));
   } catch (error) {
     await mutex.unlock().catch(() => {});
     throw error;
   }
+}
+
+/**
+ * Runs a step of a lock or an election. If the cluster refuses it, this revokes the lease,
+ * which a script that tries again would otherwise leave behind each time. Throws `Exit`.
+ */
+export async function orRevoke<T>(session: Session, work: () => Promise<T>): Promise<T> {
+  return orExit(() =>
+    work().catch(async (error: unknown) => {
+      await revokeIfRefused(session, error);
+      throw error;
+    }),
+  );
+}
+
+export async function revokeIfRefused(session: Session, error: unknown): Promise<void> {
+  const { Deadline, StatusError } = await import("../../../client/core/index.ts");
+  if (!(error instanceof StatusError) || error.isOutage || !session.isAlive) return;
+  // If this fails too, the lease expires by itself.
+  await session.revoke({ deadline: Deadline.in(REVOKE_MS) }).catch(() => {});
 }
 
 function ttlOf(ctl: Ctl, ttl: number): number {
@@ -80,6 +105,7 @@ function ttlOf(ctl: Ctl, ttl: number): number {
  * command's status.
  */
 async function runLocked(
+  session: Session,
   mutex: Mutex,
   revision: number,
   command: readonly string[],
@@ -90,7 +116,7 @@ async function runLocked(
   };
   const failure = await runChild(command, { ...own, ...userEnvironment(process.env) });
   try {
-    await orExit(() => mutex.unlock());
+    await orRevoke(session, () => mutex.unlock());
   } catch (error) {
     if (failure === undefined) throw error;
   }
@@ -110,5 +136,5 @@ async function holdUntil(
   showRange(ctl, answer);
   await Promise.race([aborted(signal), session.done]);
   if (!signal.aborted) throw new Exit(EXIT.error, "session expired");
-  await orExit(() => mutex.unlock());
+  await orRevoke(session, () => mutex.unlock());
 }

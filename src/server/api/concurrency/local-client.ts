@@ -64,6 +64,8 @@ export class LocalClient {
   readonly #context: HandlerContext;
   #resume = () => {};
   #hasCapacity = true;
+  /** The lease that was granted because the caller named none. */
+  #ownLease: bigint | undefined;
 
   constructor(context: HandlerContext, call: ServerCall) {
     this.#context = context;
@@ -104,8 +106,16 @@ export class LocalClient {
     const request = { TTL: TTL_SECONDS };
     const schemas = [api.LeaseGrantRequest, api.LeaseGrantResponse] as const;
     const { ID } = await this.#ask(lease.grant, ...schemas, request);
+    this.#ownLease = ID;
     this.#assertWaiting();
     return ID;
+  }
+
+  /** For a call that fails, so that nobody learns of its lease. If this fails too, it expires. */
+  revokeOwnLease(): void {
+    if (this.#ownLease === undefined) return;
+    const schemas = [api.LeaseRevokeRequest, api.LeaseRevokeResponse] as const;
+    this.#ask(lease.revoke, ...schemas, { ID: this.#ownLease }).catch(() => {});
   }
 
   txn(request: Init<api.TxnRequest>): Promise<api.TxnResponse> {

@@ -55,6 +55,11 @@ export function serveRecipe<R>(
   recipe: (client: LocalClient) => Promise<Init<R>>,
 ): void {
   context.recipeCalls.serve(context, call, async (client) => {
-    call.reply(encodeMessage(response, await recipe(client)));
+    try {
+      call.reply(encodeMessage(response, await recipe(client)));
+    } catch (error) {
+      client.revokeOwnLease();
+      throw error;
+    }
   });
 }

@@ -49,7 +49,8 @@ async function runFor(
   try {
     await waitForEarlier(client, prefix, rev - 1);
   } catch (error) {
-    if (client.isAbandoned) await tryToResign(client, leader);
+    // The key of a refused candidate would lead one day, without anybody knowing it.
+    if (client.isAbandoned || succeeded) await tryToResign(client, leader);
     throw error;
   }
   if (client.isAbandoned && succeeded && given === 0n) await tryToResign(client, leader);

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts";
 import { CODE, fail, RPC } from "../../../wire/proto/index.ts";
 import type { Method } from "../../../../test/reliability/sim/scripted/call.ts";
 import { ROOT, serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { LocalClient, refused } from "../concurrency/local-client.ts";
 
 const { Lock, Unlock } = RPC.Lock;
 const name = bytes("l");
@@ -60,6 +62,27 @@ serverTest(
 );
 
 for (const method of [Lock, RPC.Election.Campaign] as Method<object, object>[]) {
+  serverTest(
+    `${method.path} leaves no lease when its key is refused`,
+    async ({ leader, setPolicy, sleep }) => {
+      await setPolicy("p", { prefix: "full/", maxKeys: 0 });
+      assert.match((await leader.open(method, { name: bytes("full") }).over).message, /maxKeys/);
+      await sleep(50);
+      assert.deepEqual((await leader.call(RPC.Lease.LeaseLeases, {})).leases, []);
+    },
+  );
+
+  serverTest(`${method.path} leaves no key when its wait is refused`, async ({ leader }) => {
+    await leader.call(RPC.Lease.LeaseGrant, { ID: 1n, TTL: 60 });
+    await leader.call(method, { name: bytes("q") });
+    const watch = mock.method(LocalClient.prototype, "watch", () =>
+      Promise.reject(refused("full")),
+    );
+    const { message } = await leader.open(method, { name: bytes("q"), lease: 1n }).over;
+    watch.mock.restore();
+    assert.deepEqual([message, (await leader.list("q/")).length], ["full", 1]);
+  });
+
   serverTest(
     `${method.path} leaves no key of a caller that has left without a lease`,
     async ({ leader, sleep }) => {
