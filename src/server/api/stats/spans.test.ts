@@ -67,9 +67,12 @@ serverTest(
   async ({ leader, sleep }) => {
     for (const [method, request, expected] of SPANS) {
       const seen: unknown[] = [];
-      const call = leader.open(method as Method<object, object>, request, { span: spanInto(seen) });
+      let hasEnded = false;
+      const span = { ...spanInto(seen), end: () => (hasEnded = true) };
+      const call = leader.open(method as Method<object, object>, request, { span });
       await sleep(200);
       assert.deepEqual(seen, expected);
+      assert.equal(hasEnded, !call.isOpen);
       assert.ok(!call.isOpen || call.sent.length > 0);
     }
   },
