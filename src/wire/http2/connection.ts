@@ -67,7 +67,7 @@ export class Connection<Owner> {
     this.#keepalive = new Keepalive(options.keepalive, nowMs);
     this.#pings = pingPolicy && new PingLimiter(pingPolicy);
     const windows = new FlowWindows(WINDOWS);
-    this.#sender = new Sender(this.#out, windows, { handler, events: this });
+    this.#sender = new Sender(this.#out, windows, { handler, events: this }, role);
     this.#frames = new FrameHandler({
       role,
       handler,

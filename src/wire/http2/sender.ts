@@ -44,6 +44,8 @@ export class Sender<Owner> {
   readonly #windows: FlowWindows;
   readonly #handler: Pick<ConnectionHandler<Owner>, "writable">;
   readonly #events: SenderEvents<Owner>;
+  /** Whether a message of one frame must not overtake those that wait: requests may be writes. */
+  readonly #keepsOrder: boolean;
   readonly #encoder = new HpackEncoder();
   readonly #waiting = new Set<Stream<Owner>>();
   /** The streams that have data and window. One that has sent a frame goes to the end. */
@@ -63,7 +65,9 @@ export class Sender<Owner> {
       readonly handler: Pick<ConnectionHandler<Owner>, "writable">;
       readonly events: SenderEvents<Owner>;
     },
+    role: "client" | "server",
   ) {
+    this.#keepsOrder = role === "client";
     this.#out = out;
     this.#windows = windows;
     this.#handler = to.handler;
@@ -202,8 +206,10 @@ export class Sender<Owner> {
     this.#out.reserve(Math.min(this.queuedBytes, this.#windows.sendBytes, OUTPUT_BYTES_SOFT));
     for (const stream of this.#sendOrder) {
       if (!this.canPump || this.#out.length >= OUTPUT_BYTES_SOFT) return;
-      this.#sendOrder.delete(stream);
       const count = this.#sendable(stream);
+      // A last frame that the connection's window cuts short keeps its place for the rest.
+      const isCut = count < stream.queuedBytes && count < stream.windows.sendBytes;
+      if (!isCut || stream.queuedBytes > FRAME_PAYLOAD_BYTES) this.#sendOrder.delete(stream);
       if (count > 0) this.#sendQueued(stream, count);
       this.#enqueue(stream);
     }
@@ -226,6 +232,7 @@ export class Sender<Owner> {
   #mayWrite(stream: Stream<Owner>, length: number): boolean {
     return (
       stream.queuedBytes === 0 &&
+      (length === 0 || !this.#keepsOrder || this.#sendOrder.size === 0) &&
       length <= FRAME_PAYLOAD_BYTES &&
       (length === 0 || length <= this.#windows.sendBytes) &&
       (length === 0 || length <= stream.windows.sendBytes) &&

@@ -59,6 +59,8 @@ const PENDING_BYTES_MAX = 128 * 1024 * 1024;
 
 /** Bytes proposed at a time. More would block the event loop for long. */
 const TAKEN_BYTES_MAX = 2 * 1024 * 1024;
+/** If a request of at most this length does not fit into a write, later ones wait with it. */
+const ORDERED_REQUEST_BYTES = 16 * 1024;
 
 /**
  * Requests that are proposed and not applied yet. Further ones wait. If 5,000 were committed at
@@ -201,9 +203,12 @@ export class Proposals {
     }
     const taken: Pending[] = [];
     let bytes = 0;
+    let isFull = false;
     for (const pending of gathered) {
       const { bytes: length, inTerm } = pending;
-      const hasSpace = taken.length === 0 || bytes + length <= TAKEN_BYTES_MAX;
+      const hasSpace: boolean =
+        !isFull && (taken.length === 0 || bytes + length <= TAKEN_BYTES_MAX);
+      if (!hasSpace && length <= ORDERED_REQUEST_BYTES) isFull = true;
       const isAllowed = taken.length < countMax && (!onlyShort || length <= SHORT_REQUEST_BYTES);
       const fits = (hasSpace && isAllowed) || inTerm !== undefined;
       (fits ? taken : this.#gathered).push(pending);
