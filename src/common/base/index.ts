@@ -37,7 +37,14 @@ export { formatBytes } from "./go-bytes.ts";
 export { exponentialBounds, Histogram } from "./histogram.ts";
 export { IdMap } from "./id-map.ts";
 export { withoutFolderMarkers } from "./values/folder-markers.ts";
-export { jsonNumber, parseJsonWith } from "./json-number.ts";
+export {
+  isJsonNumber,
+  jsonNumber,
+  parseExactJson,
+  parseJsonWith,
+  type UnsafeNumber,
+  unsafeNumberOf,
+} from "./json-number.ts";
 export { Prng } from "./prng.ts";
 export { parseProblem, urlProblem } from "./go-url.ts";
 export {

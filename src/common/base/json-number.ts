@@ -1,7 +1,26 @@
+const RAW = JSON as typeof JSON & {
+  rawJSON(text: string): object;
+  isRawJSON(value: unknown): boolean;
+};
+
 /** Makes `JSON.stringify` write a bigint as a JSON number, as etcd's logs do with a `uint64`. */
 export function jsonNumber(value: bigint): object {
-  const json = JSON as typeof JSON & { rawJSON(text: string): object };
-  return json.rawJSON(String(value));
+  return RAW.rawJSON(String(value));
+}
+
+/** Whether a value comes from `jsonNumber`, or is a long number of `parseExactJson`. */
+export function isJsonNumber(value: unknown): value is { readonly rawJSON: string } {
+  return RAW.isRawJSON(value);
+}
+
+/**
+ * Like `JSON.parse`, but `JSON.stringify` writes each integer of the result with all its digits. A
+ * number for which it would not is raw JSON. Throws SyntaxError.
+ */
+export function parseExactJson(text: string): unknown {
+  return parseJsonWith(text, ({ value, source, printsSame }) =>
+    printsSame ? value : RAW.rawJSON(source),
+  );
 }
 
 /**
@@ -16,6 +35,22 @@ export interface UnsafeNumber {
   readonly printsSame: boolean;
   /** Whether `value` is exactly the integer that `source` spells. */
   readonly isExact: boolean;
+  /** Whether a schema that asks for a number gets `value`. Members and clients share this rule. */
+  readonly fitsDouble: boolean;
+  /** Undefined if `source` has a fraction or an exponent, or if `value` is infinite. */
+  readonly integer: bigint | undefined;
+}
+
+/** A fraction that is rounded to 0 by its hundreds of zeros, and not by its exponent. */
+const LONG_FRACTION = /^-?0\.\d+(?:e[+-]?\d\d?)?$/i;
+
+export function unsafeNumberOf(source: string): UnsafeNumber {
+  const value = Number(source);
+  const integer = Number.isFinite(value) && /^-?\d+$/.test(source) ? BigInt(source) : undefined;
+  const printsSame = String(value) === source;
+  const isExact = integer !== undefined && integer === BigInt(value);
+  const fitsDouble = printsSame || isExact || LONG_FRACTION.test(source);
+  return { value, source, printsSame, isExact, fitsDouble, integer };
 }
 
 /**
@@ -32,9 +67,7 @@ export function parseJsonWith(text: string, onUnsafe: (number: UnsafeNumber) => 
   return JSON.parse(json, (_name, value: unknown, context?: { source?: string }) => {
     if (typeof value !== "number") return value;
     const source = context?.source ?? String(value);
-    if (isSafe(value, source)) return value;
-    const isExact = Number.isFinite(value) && String(BigInt(value)) === source;
-    return onUnsafe({ value, source, printsSame: String(value) === source, isExact });
+    return isSafe(value, source) ? value : onUnsafe(unsafeNumberOf(source));
   });
 }
 

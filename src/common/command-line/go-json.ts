@@ -1,4 +1,4 @@
-import { bytesToBase64 } from "../base/index.ts";
+import { bytesToBase64, isJsonNumber } from "../base/index.ts";
 
 /**
  * JSON as Go's `encoding/json` writes it: a bigint as a number, bytes as base64, and `<`, `>`, `&`,
@@ -20,6 +20,7 @@ export function goJson(value: unknown): string {
   if (value instanceof Uint8Array) return `"${bytesToBase64(value)}"`;
   if (typeof value === "string") return quote(value);
   if (typeof value !== "object" || value === null) return String(value);
+  if (isJsonNumber(value)) return value.rawJSON;
   if (Array.isArray(value)) return `[${value.map(goJson).join(",")}]`;
   const members = Object.entries(value).filter(([, member]) => member !== undefined);
   return `{${members.map(([name, member]) => `${quote(name)}:${goJson(member)}`).join(",")}}`;

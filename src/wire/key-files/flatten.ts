@@ -2,6 +2,8 @@
  * Turns a tree into keys, as the reverse of `watchConfig`: names join with slashes, and a list is
  * one value in JSON.
  */
+import { parseExactJson } from "../../common/base/index.ts";
+import { isDoubtful, literalOf } from "./plain-scalars.ts";
 import type { Source } from "./source.ts";
 
 /** The most levels of nested maps and lists. A deeper file is refused. */
@@ -14,16 +16,18 @@ export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
  */
 const GROWTH_MAX = 64;
 const CHARACTERS_OF_ANY_FILE = 2 ** 22;
+const WARNINGS_MAX = 10;
 
 /** A number, `true`, `false` or `null` (RFC 8259, §3 and §6). */
 export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /**
  * A parsed file. `at` is an index into the source text. Texts are kept as they were typed, and
- * bytes that are not UTF-8 appear as in `bytesToAnyText`.
+ * bytes that are not UTF-8 appear as in `bytesToAnyText`. A literal is one of JSON. Any other
+ * scalar of YAML without quotes is plain.
  */
 export type Tree =
-  | { readonly kind: "text" | "literal"; readonly at: number; readonly text: string }
+  | { readonly kind: "text" | "literal" | "plain"; readonly at: number; readonly text: string }
   | { readonly kind: "list"; readonly at: number; readonly items: readonly Tree[] }
   | { readonly kind: "map"; readonly at: number; readonly members: readonly Member[] };
 
@@ -61,13 +65,20 @@ export function flatten(source: Source, root: Tree | undefined): Map<string, str
   return texts;
 }
 
-/** The value of a tree, as `JSON.parse` would return it. Throws `KeyFileError`. */
-export function valueOf(source: Source, root: Tree): unknown {
-  return JSON.parse(writersFor(source).jsonOf(root, 0));
+/** The value of a tree, as `parseExactJson` would return it. Throws `KeyFileError`. */
+export function valueOf(source: Source, root: Tree, warn?: (warning: string) => void): unknown {
+  let warnings = 0;
+  const typed = (plain: string, at: number): string | undefined => {
+    if (!isDoubtful(plain)) return literalOf(plain);
+    if (warnings++ < WARNINGS_MAX)
+      warn?.(`${source.placeOf(at)}: ${plain} is read as text, and not as a number`);
+    return undefined;
+  };
+  return parseExactJson(writersFor(source, typed).jsonOf(root, 0));
 }
 
 /** Functions that make texts of a file's tree, and fail when these grow too long in sum. */
-function writersFor(source: Source) {
+function writersFor(source: Source, typed?: (plain: string, at: number) => string | undefined) {
   let charactersLeft = CHARACTERS_OF_ANY_FILE + GROWTH_MAX * source.text.length;
 
   const counted = (text: string, at: number): string => {
@@ -85,6 +96,10 @@ function writersFor(source: Source) {
     if (depth > DEPTH_MAX) source.fail(tree.at, TOO_DEEP);
     if (tree.kind === "list") return `[${tree.items.map((item) => jsonOf(item, depth + 1))}]`;
     if (tree.kind === "text") return quoted(tree.text, tree.at);
+    if (tree.kind === "plain") {
+      const literal = typed?.(tree.text, tree.at);
+      return literal === undefined ? quoted(tree.text, tree.at) : counted(literal, tree.at);
+    }
     if (tree.kind !== "map") return counted(tree.text || "null", tree.at);
     const pairs = tree.members.map(
       ({ name, at, value }) => `${quoted(name, at)}:${jsonOf(value, depth + 1)}`,

@@ -33,14 +33,19 @@ export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document 
 }
 
 /**
- * The one value of a JSON or YAML file; undefined if the file is empty. In YAML, only what JSON
- * spells the same way is a number, a boolean or null. Throws as `readKeyFile` does.
+ * The one value of a JSON or YAML file, as `parseExactJson` gives it; undefined if the file is
+ * empty. Scalars have the types of YAML 1.2, but `010` and `.inf` stay text, and `warn` is told of
+ * the first few such. Throws as `readKeyFile` does.
  */
-export function readValueFile(bytes: Uint8Array, format?: KeyFileFormat): unknown {
+export function readValueFile(
+  bytes: Uint8Array,
+  format?: KeyFileFormat,
+  warn?: (warning: string) => void,
+): unknown {
   const source = new Source(bytes);
   const isJson = format === undefined ? /^\s*\{\s*"/.test(source.text) : format === "json";
   const tree = isJson ? readJson(source) : readYaml(source, 0, "the file may have only one");
-  return tree && valueOf(source, tree);
+  return tree && valueOf(source, tree, warn);
 }
 
 /** The names of the variables if the file is `.env`; otherwise none. Throws as `readKeyFile` does. */

@@ -98,7 +98,8 @@ class YamlReader {
     if (!text.isWellFormed()) this.#source.fail(at, "an escape is half a surrogate pair");
     const isPlain = type === "PLAIN" && !tag.endsWith(":str");
     const isLiteral = isPlain && (text === "" || this.#source.match(JSON_LITERAL, at) === text);
-    return { kind: isLiteral ? "literal" : "text", at, text };
+    const isTyped = isPlain || /:(?:int|float|bool|null)$/.test(tag);
+    return { kind: isLiteral ? "literal" : isTyped ? "plain" : "text", at, text };
   }
 
   /**

@@ -26,9 +26,14 @@ export class Source {
 
   /** Throws `KeyFileError` for an index of the text. */
   fail(at: number, problem: string): never {
+    throw new KeyFileError(`${this.placeOf(at)}: ${problem}`);
+  }
+
+  /** The line and the column of an index of the text. */
+  placeOf(at: number): string {
     const lines = this.#linesBefore(at);
     const column = Array.from(lines.at(-1)!).length + 1;
-    throw new KeyFileError(`line ${lines.length}, column ${column}: ${problem}`);
+    return `line ${lines.length}, column ${column}`;
   }
 
   /** Fails if a no-break space stands at an index where the format allows a blank. */
