@@ -59,20 +59,11 @@ test("a configuration changes atomically, and only to valid states", async (t) =
   const first = config.value;
   const { revision } = await set(5, 9);
   await client.put("app/pool/max", "3");
-  await client.put("app/pool", "{}");
   await config.sync();
   assert.deepEqual([config.value.pool, config.revision], [{ min: 5, max: 9 }, revision]);
-  await client
-    .txn()
-    .do(op.delete("app/pool"), op.put("app/pool/min", "3"), op.put("app/name", "plain text"))
-    .commit();
+  await client.txn().do(op.put("app/pool/min", "3"), op.put("app/name", "plain text")).commit();
   await config.sync();
-  assert.deepEqual(told, [
-    "none 5 9",
-    "min > max",
-    "a key has both a value and keys below it",
-    "plain text 3 3",
-  ]);
+  assert.deepEqual(told, ["none 5 9", "min > max", "plain text 3 3"]);
   assert.deepEqual(
     [first, Object.isFrozen(first.pool)],
     [{ name: "none", pool: { min: 1, max: 2 } }, true],
@@ -319,4 +310,46 @@ test("a literal of digits chooses the branch of a union", async (t) => {
       api: "2",
       n: 5,
     });
+});
+
+test("keys that overlap are reported, and the most specific one counts", async (t) => {
+  const cases: [keys: Record<string, string>, value: object][] = [
+    [{ db: '{"host":"a","port":1}', "db/port": "2" }, { db: { host: "a", port: 2 } }],
+    [{ "": '{"db":{"host":"a","port":1}}', "db/port": "2" }, { db: { host: "a", port: 2 } }],
+    [{ db: "null", "db/port": "2" }, { db: { port: 2 } }],
+    [{ "db/port": "2", "/db/port": "3", "db/port/": "4" }, { db: { port: 2 } }],
+  ];
+  for (const [at, [keys, value]] of cases.entries()) {
+    const client = clientOf(t, member).namespace(`overlap${at}/`);
+    const errors: Error[] = [];
+    const start = () =>
+      watchConfig(client, "a/", z.unknown(), { onError: (error) => errors.push(error) });
+    await using running = await start();
+    for (const [name, text] of Object.entries(keys)) await client.put(`a/${name}`, text);
+    await running.sync();
+    await using restarted = await start();
+    assert.deepEqual([running.value, restarted.value], [value, value]);
+    assert.match(errors.at(-1)!.message, /a\/ has several keys for "/);
+  }
+});
+
+test("a long number or a deep value that the program's policy lets pass is read", async (t) => {
+  const client = clientOf(t, member);
+  const Ruled = z.object({ size: z.number(), free: z.unknown().optional() });
+  await client.policies.set("ruled", { prefix: "ruled/", schema: z.toJSONSchema(Ruled) });
+  for (const text of [
+    "9007199254740992",
+    "9223372036854775808",
+    `${1e20}`,
+    "1234567890123456800",
+  ]) {
+    await client.txn().do(op.put("ruled/size", text), op.put("ruled/free", text)).commit();
+    await using config = await watchConfig(client, "ruled/", Ruled);
+    assert.deepEqual(config.value, { size: Number(text), free: text });
+  }
+  await assert.rejects(client.put("ruled/size", "9007199254740993"), /must be number/);
+  await client.delete("ruled/free");
+  await client.put("ruled/free/a", `${'{"a":'.repeat(998)}1${"}".repeat(998)}`);
+  await client.put(`ruled/free${"/b".repeat(999)}`, "1");
+  await (await watchConfig(client, "ruled/", Ruled)).close();
 });

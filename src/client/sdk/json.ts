@@ -18,9 +18,9 @@ export function parseJson(text: string): unknown {
  * value, so that the schema can take it as a number or as text.
  */
 export function parseReadings(text: string): unknown {
-  return parseJsonWith(text, ({ value, source, printsSame, isExact }) => {
+  return parseJsonWith(text, ({ value, source, printsSame, isExact, fitsDouble }) => {
     if (printsSame && isExact) return new Ambiguous(value, source);
-    return printsSame || isExact ? new Ambiguous(source, value) : source;
+    return fitsDouble ? new Ambiguous(source, value) : source;
   });
 }
 

@@ -25,6 +25,9 @@ export class Ambiguous {
   }
 }
 
+/** A text that becomes a number only if the schema refuses the text. */
+export class PreferredText extends Ambiguous {}
+
 type Verdict = Awaited<ReturnType<Schema["~standard"]["validate"]>>;
 /** The values that get their second reading, each with the issue of its first. */
 type Refused = ReadonlyMap<Ambiguous, Issue>;
@@ -61,6 +64,7 @@ export async function checkReadings(tree: unknown, schema: Schema): Promise<Verd
  * such value.
  */
 function swapDoubtful(node: unknown, output: unknown): unknown {
+  if (node instanceof PreferredText) return node;
   if (node instanceof Ambiguous) {
     const { first, second } = node;
     if (!isObject(first)) return isDoubtful(node, output) ? new Ambiguous(second, first) : node;

@@ -1,5 +1,5 @@
 import { invalid, parseReadings } from "../json.ts";
-import { Ambiguous } from "../readings.ts";
+import { Ambiguous, PreferredText } from "../readings.ts";
 
 /**
  * Matches the texts that could be JSON. Other texts are not parsed at all, because the exception of
@@ -28,29 +28,59 @@ export function leafOf(name: string, text: string | undefined, values?: "json" |
   return { path: name.split("/").filter(Boolean), text, value };
 }
 
+/** A key, or a property of the object that a key holds. */
+type Part = Pick<Leaf, "path" | "value">;
+
 /**
  * Nests values by the slashes in their names: `db/port` becomes `{ db: { port } }`. The empty name
- * is the whole value. Throws `ValidationError` if one place would get two values, or for a value
- * that is not in UTF-8.
+ * is the whole value. Throws `ValidationError` for a value that is not in UTF-8.
+ *
+ * Several keys may give one place a value, and `overlaps` has the paths of such places. Then
+ * `db/port` wins over the property `port` of `db`, over a `db` that is no object, and over `db//port`.
  */
-export function treeOf(subject: string, all: Leaves): unknown {
-  const nest = (leaves: readonly Leaf[], depth: number): unknown => {
-    const whole = leaves.find(({ path }) => path.length === depth);
+export function treeOf(subject: string, all: Leaves): { tree: unknown; overlaps: string[] } {
+  const overlaps: string[] = [];
+  const nest = (parts: readonly Part[], depth: number): unknown => {
+    const whole = parts.find(({ path }) => path.length === depth);
     if (whole !== undefined) {
-      if (leaves.length === 1 && whole.text !== undefined) return whole.value();
-      const message =
-        leaves.length === 1
-          ? "the text is not in UTF-8"
-          : "a key has both a value and keys below it";
-      throw invalid(subject, [{ path: whole.path, message }]);
+      if (parts.length === 1) return whole.value();
+      overlaps.push(whole.path.join("/"));
+      const below = parts.filter(({ path }) => path.length > depth);
+      if (below.length === 0) return whole.value();
+      parts = below.concat(propertiesOf(whole));
     }
-    const branches = Map.groupBy(leaves, ({ path }) => path[depth]!);
+    const branches = Map.groupBy(parts, ({ path }) => path[depth]!);
     // `fromEntries` makes even `__proto__` an ordinary property.
     return Object.fromEntries(
       Array.from(branches, ([name, each]) => [name, nest(each, depth + 1)]),
     );
   };
-  return nest([...all.values()], 0);
+  const leaves = [...all.values()];
+  const binary = leaves.find(({ text }) => text === undefined);
+  if (binary) throw invalid(subject, [{ path: binary.path, message: "the text is not in UTF-8" }]);
+  const tree = nest(leaves, 0);
+  if (overlaps.length === 0) return { tree, overlaps };
+  // The first part wins, which must not depend on the order in which the keys have arrived.
+  const names = [...all.keys()].sort().sort((a, b) => a.length - b.length);
+  overlaps.length = 0;
+  return {
+    tree: nest(
+      names.map((name) => all.get(name)!),
+      0,
+    ),
+    overlaps,
+  };
+}
+
+/** The properties of a part's value; none if that is no object. */
+function propertiesOf({ path, value }: Part): Part[] {
+  const read = value();
+  const object = read instanceof Ambiguous ? read.first : read;
+  if (typeof object !== "object" || object === null || Array.isArray(object)) return [];
+  return Object.entries(object).map(([name, child]) => ({
+    path: path.concat(name),
+    value: () => child,
+  }));
 }
 
 /**
@@ -60,10 +90,10 @@ export function treeOf(subject: string, all: Leaves): unknown {
 function jsonOrText(text: string): unknown {
   const bare = text.trim();
   if (!MAY_BE_JSON.test(bare)) return text;
-  // An id with more digits than a number holds stays text.
-  if (/^-?\d+$/.test(bare) && !Number.isSafeInteger(Number(bare))) return text;
   try {
     const value = parseReadings(text);
+    // A long number that is a key's whole value is most likely an id.
+    if (value instanceof Ambiguous) return new PreferredText(text, Number(bare));
     if (typeof value !== "string") return new Ambiguous(value, text);
     return bare.startsWith('"') ? value : text;
   } catch {

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { bytesToHex, withoutFolderMarkers } from "../../../common/base/index.ts";
+import { bytesToHex, quoteText, withoutFolderMarkers } from "../../../common/base/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import type { LiveCopy } from "../api/copies.ts";
 import { UnavailableError, ValidationError } from "../api/errors.ts";
@@ -39,8 +39,8 @@ export interface ConfigOptions<T> {
    */
   readonly onReject?: ((error: ValidationError, revision: number) => void) | undefined;
   /**
-   * Called with failures of reading and caching. By default, each failure except an outage is a
-   * process warning.
+   * Called with failures of reading and caching, and when keys overlap. By default, each failure
+   * except an outage is a process warning.
    */
   readonly onError?: ((error: Error) => void) | undefined;
   /**
@@ -239,17 +239,30 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
 
   /** A key that looks like a folder marker may be a setting, so it is left out only if need be. */
   async #validate(subject: string, leaves: Leaves): Promise<T> {
-    try {
-      return await validate(subject, treeOf(subject, leaves), this.#schema);
-    } catch (error) {
-      const kept = withoutFolderMarkers(
-        [...leaves],
-        ([name]) => this.#prefix + name,
-        ([, { text }]) => text === "",
+    const unmarked = (): Leaves =>
+      new Map(
+        withoutFolderMarkers(
+          [...leaves],
+          ([name]) => this.#prefix + name,
+          ([, { text }]) => text === "",
+        ),
       );
-      if (kept.length === leaves.size) throw error;
-      return validate(subject, treeOf(subject, new Map(kept)), this.#schema);
+    const whole = treeOf(subject, leaves);
+    if (whole.overlaps.length === 0) {
+      try {
+        return await validate(subject, whole.tree, this.#schema);
+      } catch (error) {
+        if (unmarked().size === leaves.size) throw error;
+      }
     }
+    const { tree, overlaps } = treeOf(subject, unmarked());
+    if (overlaps.length > 0) {
+      const place = quoteText(overlaps[0]!);
+      this.report(
+        new Error(`${subject} has several keys for ${place}; the most specific one counts`),
+      );
+    }
+    return validate(subject, tree, this.#schema);
   }
 
   #fail(error: Error, revision: number): void {
