@@ -119,6 +119,8 @@ const LICENSES = {
   re2js: "LICENSE",
   aws4fetch: "LICENSE",
   ajv: "LICENSE",
+  "ajv-draft-04": "LICENSE",
+  "ajv-formats": "LICENSE",
   "fast-deep-equal": "LICENSE",
   "fast-uri": "LICENSE",
   "json-schema-traverse": "LICENSE",

@@ -101,7 +101,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base timers proto http1 http2 grpc sockets tls api",
     },
     credentials: { kind: "edge", imports: "base timers files proto x509 tls", types: "api" },
-    schemas: { kind: "edge", imports: "base timers", types: "api" },
+    schemas: { kind: "edge", imports: "base timers policy", types: "api" },
     tracing: {
       kind: "edge",
       imports: "base timers proto grpc sockets tls core",

@@ -3,6 +3,7 @@ import { quoteText, textToBytes } from "../../common/base/index.ts";
 import {
   brokenPolicy,
   encodePolicy,
+  isTooLong,
   nameProblem,
   POLICY_PREFIX,
   type Policy,
@@ -19,6 +20,7 @@ import { dryRun, ifImplemented, type Source } from "../history/index.ts";
 /** A page of this many policies has at most about 3 MiB. */
 const PAGE_SIZE = 50;
 const SHOWN_NAME_MAX = 80;
+const SHORTENED = "the schema is stored without its descriptions and examples, to fit into 64 KiB";
 
 /** The way to call any one member, with one caller's permissions and time limits. */
 export type Caller = Pick<Source, "call">;
@@ -49,6 +51,8 @@ export interface Trial {
   readonly stops: readonly string[];
   /** The rules of the schema that concern several keys, and so are not enforced. */
   readonly skippedRules: readonly string[];
+  /** What may not mean what its author expects, such as an unknown keyword of the schema. */
+  readonly warnings: readonly string[];
   /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
   readonly broken: readonly { readonly key: Uint8Array; readonly problem: string }[];
   readonly brokenCount: number;
@@ -85,11 +89,19 @@ async function runTrial(
   understood(name, readStoredPolicy(value));
   const answer = await ifImplemented(caller.call(policies.try, { name, policy: value }));
   const { stops = [], skippedRules = [], broken = [], brokenCount = 0 } = answer ?? {};
+  const warnings = [...(isTooLong(policy) ? [SHORTENED] : []), ...(answer?.warnings ?? [])];
   const isUntried = answer === undefined && policy.schema !== undefined;
   const unchecked = isUntried ? "the member that answered checks no schemas" : answer?.unchecked;
   return {
     policy,
-    trial: { stops, skippedRules, broken, brokenCount, unchecked: unchecked || undefined },
+    trial: {
+      stops,
+      warnings,
+      skippedRules,
+      broken,
+      brokenCount,
+      unchecked: unchecked || undefined,
+    },
   };
 }
 

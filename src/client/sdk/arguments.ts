@@ -1,5 +1,5 @@
 /** Turns arguments into fields of requests. Programs in JavaScript get a TypeError for wrong ones. */
-import { compareBytes, textToBytes } from "../../common/base/index.ts";
+import { compareBytes, textToBytes, jsonNumber } from "../../common/base/index.ts";
 import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
 import { FROM_KEY, prefixRange } from "../core/index.ts";
 import type { Bytes, KeepLease, Keys, PutOptions } from "./api/keys.ts";
@@ -122,10 +122,14 @@ function checkOneLease({ lease, ttl, keepLease }: PutOptions & KeepLease): void 
  * Returns `value` as JSON. Throws a TypeError if it is or contains a Promise, a Map or a Set, which
  * would silently become `{}`, or if it has no JSON at all, as with `undefined`.
  */
-export function jsonOf(value: unknown, name: string): string {
+export function jsonOf(
+  value: unknown,
+  name: string,
+  { hasBigInts } = { hasBigInts: false },
+): string {
   const json = JSON.stringify(value, (_, part: unknown) => {
     if (["Promise", "Map", "Set"].includes(kindOf(part))) throw wrong(name, "JSON", part);
-    return part;
+    return hasBigInts && typeof part === "bigint" ? jsonNumber(part) : part;
   });
   if (json === undefined) throw wrong(name, "JSON", value);
   return json;

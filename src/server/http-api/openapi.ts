@@ -68,7 +68,7 @@ const POLICY_SCHEMAS = {
     ),
     "maxKeys?": COUNT,
     "maxDelete?": about(COUNT, "The most keys that one request may delete"),
-    "schema?": about({ anyOf: [{ type: "object" }, FLAG] }, "A JSON Schema of draft 2020-12"),
+    "schema?": about({ anyOf: [{ type: "object" }, FLAG] }, "A JSON Schema of draft 4 to 2020-12"),
     "audit?": oneOf("writes", "all"),
     "mode?": oneOf("enforce", "warn"),
   }),
@@ -95,6 +95,7 @@ const POLICY_SCHEMAS = {
     ),
     stops: about(listOf(TEXT), "What the limits would stop now"),
     skippedRules: about(listOf(TEXT), "Rules about several keys, which are not enforced"),
+    warnings: about(listOf(TEXT), "Parts of the schema that may not mean what its author expects"),
     broken: about(
       listOf(object({ ...KEY, problem: TEXT })),
       "The first keys that break the schema",

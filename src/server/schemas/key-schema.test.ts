@@ -1,73 +1,24 @@
 import assert from "node:assert/strict";
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { z } from "zod";
 import { textToBytes } from "../../common/base/index.ts";
-import { compile, type KeySchema } from "./key-schema.ts";
+import { compile } from "./key-schema.ts";
+import { compiled, problemOf, runOfficialSuite } from "./testkit.ts";
 
 const SUITE = join(import.meta.dirname, "../../../../shared/testdata/json-schema");
 const noSuite = !existsSync(SUITE) && `the official test suite is not in ${SUITE}`;
 
-function compiled(source: unknown): KeySchema {
-  const schema = compile(JSON.parse(JSON.stringify(source)));
-  assert.ok(!Array.isArray(schema), String(schema));
-  return schema;
-}
-
-const problemOf = (schema: KeySchema, name: string, text: string): string =>
-  schema.problemOf(textToBytes(name), textToBytes(text)) ?? "";
-
-/** Every key from which `watchConfig` could make a part of the value. */
-function* keysOf(value: unknown, name = ""): Generator<[string, string]> {
-  yield [name, JSON.stringify(value)];
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return;
-  for (const [segment, child] of Object.entries(value)) {
-    if (segment !== "" && !segment.includes("/")) yield* keysOf(child, `${name}/${segment}`);
-  }
-}
-
 test("the official suite: right answers, or a refusal by name", { skip: noSuite }, (t) => {
-  const counts = { right: 0, asText: 0, refused: 0, keysOfValidObjects: 0 };
-  const refused = new Set<string>();
-  const wrong: string[] = [];
-  for (const file of globSync("*.json", { cwd: SUITE })) {
-    for (const group of JSON.parse(readFileSync(join(SUITE, file), "utf8"))) {
-      const schema = compile(group.schema);
-      if (Array.isArray(schema)) {
-        refused.add(/keyword "(.+?)"/.exec(schema[0]!)?.[1] ?? schema[0]!);
-        counts.refused += group.tests.length;
-        continue;
-      }
-      for (const { description, data, valid } of group.tests) {
-        const json = JSON.stringify(data);
-        const fits = (text: string) => problemOf(schema, "", text) === "";
-        if (fits(json) === valid) counts.right++;
-        // A value such as 1 is also the text "1", which may be what the schema wants.
-        else if (!valid && typeof data !== "string" && fits(JSON.stringify(json))) counts.asText++;
-        else wrong.push(`${file}: ${group.description}: ${description}`);
-        const asItem = compile({ items: group.schema });
-        // Inside an array, a value has only its reading as JSON.
-        if (!Array.isArray(asItem) && !JSON.stringify(group.schema).includes("$ref")) {
-          assert.equal(problemOf(asItem, "", `[${json}]`) === "", valid, description);
-        }
-        for (const [name, text] of valid ? keysOf(data) : []) {
-          assert.equal(problemOf(schema, name, text), "", `${description}: ${name}`);
-          counts.keysOfValidObjects++;
-        }
-      }
-    }
-  }
-  t.diagnostic(JSON.stringify({ ...counts, keywords: [...refused] }));
+  const { wrong, refusedKeywords, ...counts } = runOfficialSuite(SUITE);
+  t.diagnostic(JSON.stringify({ ...counts, refusedKeywords }));
   assert.deepEqual(wrong, []);
-  const named = /^(\$(id|anchor|ref|schema|dynamic\w+)|unevaluated\w+|enum|properties)$/;
-  assert.deepEqual(
-    [...refused].filter((keyword) => !named.test(keyword)),
-    [],
-  );
-  assert.ok(counts.right > 2 * counts.refused);
+  for (const keyword of refusedKeywords)
+    assert.match(keyword, /^(\$(ref|schema|dynamicRef)|unevaluatedItems|enum|properties)$/);
+  assert.ok(counts.right > 5 * counts.refused);
 });
 
 const Tree: z.ZodType = z.object({
@@ -122,7 +73,12 @@ test("the JSON Schema of a zod schema accepts what the program accepts", () => {
     ["tree/children/a/children/b/size", "1"],
     ["tree/children/a/children/b/size", "1.5", /must be integer/],
   ];
-  for (const options of [{}, { io: "input" }, { reused: "ref" }] as const) {
+  for (const options of [
+    {},
+    { io: "input" },
+    { reused: "ref" },
+    { target: "draft-7", io: "input", reused: "ref" },
+  ] as const) {
     const schema = compiled(z.toJSONSchema(Config, options));
     for (const [name, text, problem = /^$/] of cases) {
       assert.match(problemOf(schema, name, text), problem, `${name} = ${text}`);
@@ -157,15 +113,15 @@ test("a problem repeats no part of the value, and is safe for a terminal", () =>
 
 test("a schema that cannot be used is refused with its keyword and place", () => {
   const cases: [unknown, RegExp][] = [
-    [{ properties: { a: { minimun: 1 } } }, /"minimun" at #\/properties\/a is unknown/],
+    [{ properties: { a: { $dynamicRef: "#" } } }, /at #\/properties\/a is not supported/],
     [{ type: "int" }, /at #\/type must be one of/],
     [{ $ref: "other.json" }, /"\$ref" at # must point to a part of this schema/],
     [{ allOf: [{ $ref: "#" }] }, /without end/],
     [{ pattern: "(" }, /Invalid regular expression: \/\(\//],
-    [{ pattern: "^\\p{L}[\\w-.]" }, /Invalid character class/],
+    [{ pattern: "^(?!a)\\p{L}[\\w-.]" }, /Invalid character class/],
     [{ patternProperties: { "(": true } }, /Invalid regular expression: \/\(\//],
-    [{ $async: true }, /"\$async"/],
-    [{ $schema: "http://json-schema.org/draft-07/schema#" }, /must be https.*2020-12/],
+    [{ $ref: "#/a", a: { type: 1 } }, /at #\/a\/type must be/],
+    [{ $schema: "http://json-schema.org/draft-03/schema#" }, /must name draft 4, 6/],
   ];
   for (const [schema, problem] of cases) assert.match(String(compile(schema)), problem);
 });
@@ -186,6 +142,8 @@ test("deep and large values get an answer", () => {
   const nested = compiled({ items: { $ref: "#" }, additionalProperties: { $ref: "#" } });
   assert.match(problemOf(nested, "", "[".repeat(99_999) + "]".repeat(99_999)), /too deeply/);
   assert.match(problemOf(nested, "a/".repeat(99_999), "1"), /too deeply/);
+  assert.match(problemOf(compiled({}), "a", "[".repeat(1000) + "]".repeat(1000)), /too deeply/);
+  assert.match(problemOf(compiled({}), "a/".repeat(1001), "1"), /too deeply/);
   assert.match(problemOf(nested, "a", "x".repeat(3_000_000)), /cannot be checked/);
   const items = Array.from({ length: 20_000 }, (_, id) => ({ id }));
   assert.equal(problemOf(compiled({ uniqueItems: true }), "", JSON.stringify(items)), "");
@@ -219,7 +177,7 @@ test("const and enum compare objects whatever the names of their properties", ()
   }
 });
 
-test("a number that would lose digits is only text, as it is for watchConfig", () => {
+test("a number that a double would change is no `number`, as for watchConfig", () => {
   const schema = compiled(z.toJSONSchema(z.object({ id: z.string(), size: z.number() })));
   for (const long of ["12345678901234567891", "1e-999", "1e999"]) {
     assert.match(problemOf(schema, "size", long), /must be number/, long);
@@ -256,7 +214,7 @@ test("a value that breaks a rule behind a $ref does not stay in memory", () => {
 test("a pattern that only a key reaches is compiled with the schema", () => {
   const beside = (pattern: string) => ({ anyOf: [{ properties: { a: { pattern } } }, {}] });
   assert.equal(problemOf(compiled(beside("^[\\w-.]+$")), "a", "x"), "");
-  for (const pattern of ["(", "a".repeat(40_000), `\u0101${"a".repeat(40_000)}`]) {
+  for (const pattern of ["(", `(?!b)${"a".repeat(40_000)}`, `(?!b)\u0101${"a".repeat(40_000)}`]) {
     assert.match(String(compile(beside(pattern))), /Invalid regular expression/);
   }
 });

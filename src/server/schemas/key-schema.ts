@@ -5,20 +5,27 @@
  * folder that depend on its other keys are skipped.
  */
 import { isUtf8 } from "node:buffer";
-import { bytesToText } from "../../common/base/index.ts";
+import { bytesToText, isJsonNumber } from "../../common/base/index.ts";
+import { isShallow } from "../../wire/policy/index.ts";
+import { draftsNamed } from "./drafts.ts";
 import { Outline, type Rules, type Schema } from "./outline.ts";
 import { VALUE_BYTES_MAX } from "./protocol.ts";
 import { readingsOf } from "./readings.ts";
+import { valueAt } from "./references.ts";
 import { allowedNames, alternatives, broken, printable, quoted } from "./texts.ts";
-import { type Compiling, draftProblem, Values } from "./values.ts";
+import { type Compiling, Values } from "./values.ts";
 
 const PROBLEMS_MAX = 5;
-const SKIPPED_MAX = 100;
+const LISTED_MAX = 100;
+/** The most segments of a key and levels of its value. Many more overflow the stack of `watchConfig`. */
+const DEPTH_MAX = 1000;
+const TOO_DEEP = "it is nested too deeply to be checked";
 /** The keywords that are skipped in a folder. `if` stands for `then` and `else` as well. */
 const BETWEEN_KEYS = [
   "required",
   "dependentRequired",
   "dependentSchemas",
+  "dependencies",
   "minProperties",
   "maxProperties",
   "if",
@@ -27,15 +34,26 @@ const BETWEEN_KEYS = [
   "enum",
 ];
 
-/** Returns the schema ready for checks, or else the reasons why it cannot be used. */
+/**
+ * Returns the schema ready for checks, or else the reasons why it cannot be used. `source` is as
+ * `parseExactJson` returns it.
+ */
 export function compile(
   source: unknown,
   compiling: Compiling = (work) => work(),
 ): KeySchema | string[] {
   try {
-    const problem = draftProblem(source);
-    if (problem !== undefined) return [printable(problem)];
-    const outline = new Outline(source as Schema);
+    const named = draftsNamed(valueAt(source, "#/$schema"));
+    if (named.length === 0)
+      return [`the schema's keyword "$schema" at # must name draft 4, 6, 7, 2019-09 or 2020-12`];
+    const draft = named.find((each) => each.problemOf(source) === undefined);
+    if (draft === undefined) return [printable(named[0]!.problemOf(source)!)];
+    const outline = new Outline(source as Schema, draft);
+    if (draft !== named[0])
+      outline.warnings.set(
+        "draft",
+        `${named[0]!.problemOf(source)}, so it is read as ${draft.name}`,
+      );
     if (outline.problems.length === 0) return new KeySchema(outline, compiling);
     return outline.problems.slice(0, PROBLEMS_MAX).map(printable);
   } catch (error) {
@@ -56,7 +74,7 @@ export class KeySchema {
 
   constructor(outline: Outline, compiling: Compiling) {
     this.#outline = outline;
-    this.#values = Values.of(outline, compiling);
+    this.#values = new Values(outline, compiling);
   }
 
   /** The rule that a key breaks; undefined if it fits. `name` is the key without the prefix. */
@@ -66,7 +84,7 @@ export class KeySchema {
       const problem = this.#problemOf(segments, value);
       return problem && printable(problem);
     } catch (error) {
-      if (error instanceof RangeError) return "it is nested too deeply to be checked";
+      if (error instanceof RangeError) return TOO_DEEP;
       throw error;
     }
   }
@@ -85,18 +103,23 @@ export class KeySchema {
       if (isChoice(oneOf)) keywords.push("oneOf");
       rules.push(...keywords.map((keyword) => `${keyword} at ${pointers.get(folder)}`));
       const below = [...Object.values(properties), ...Object.values(patternProperties)];
-      for (const part of [...this.#conjuncts(folder), ...anyOf, ...oneOf, ...below])
+      for (const part of [...this.#outline.conjuncts(folder), ...anyOf, ...oneOf, ...below])
         folders.add(part);
       folders.add(folder.additionalProperties ?? true);
     }
     rules.push(...formats.map((pointer) => `format at ${pointer}`));
-    const rest = rules.splice(SKIPPED_MAX).length;
-    return [...rules.map(printable), ...(rest > 0 ? [`and ${rest} more`] : [])];
+    return shortened(rules);
+  }
+
+  /** A sentence for each part of the schema that may not mean what its author expects. */
+  warnings(): string[] {
+    return shortened([...this.#outline.warnings.values()]);
   }
 
   #problemOf(segments: readonly string[], bytes: Uint8Array): string | undefined {
     const follow = (atEnd: Walk["atEnd"]) =>
       this.#follow(this.#outline.root, 0, { segments, atEnd });
+    if (segments.length > DEPTH_MAX) return TOO_DEEP;
     if (bytes.length > VALUE_BYTES_MAX) {
       const problem = `a value of more than ${VALUE_BYTES_MAX} bytes cannot be checked`;
       return follow((part) => (Object.keys(part).length > 0 ? problem : undefined));
@@ -104,6 +127,7 @@ export class KeySchema {
     if (!isUtf8(bytes)) return "must be text in UTF-8";
     let first: string | undefined;
     for (const { value, isFallback } of readingsOf(bytesToText(bytes))) {
+      if (!isShallow(value, DEPTH_MAX - segments.length)) return TOO_DEEP;
       let counts = !isFallback;
       const problem = follow((part) => {
         counts ||= this.#asksForText(part);
@@ -128,7 +152,7 @@ export class KeySchema {
       refusalOfFolder(part) ??
       this.#refusalOfName(part, name) ??
       firstOf(this.#partsFor(part, name), (each) => this.#follow(each, depth + 1, walk)) ??
-      firstOf(this.#conjuncts(part), here) ??
+      firstOf(this.#outline.conjuncts(part), here) ??
       unlessAny(part.anyOf, here) ??
       unlessAny(part.oneOf, here)
     );
@@ -139,29 +163,20 @@ export class KeySchema {
     const problem =
       propertyNames === true ? undefined : this.#values.problemOf(propertyNames, name);
     if (problem !== undefined) return `the name ${quoted(name)} ${problem}`;
-    if (additionalProperties !== false || this.#declared(rules, name).length > 0) return undefined;
+    if (additionalProperties !== false || this.#outline.declared(rules, name).length > 0)
+      return undefined;
     const allowed = allowedNames(properties, patternProperties);
     return broken("additionalProperties", `the name ${quoted(name)} is unknown; ${allowed}`);
   }
 
   /** The schemas that a property of this name must fit. */
   #partsFor(rules: Rules, name: string): Schema[] {
-    const declared = this.#declared(rules, name);
-    return declared.length > 0 ? declared : [rules.additionalProperties ?? true];
-  }
-
-  #declared({ properties = {}, patternProperties = {} }: Rules, name: string): Schema[] {
-    const parts = Object.hasOwn(properties, name) ? [properties[name]!] : [];
-    for (const [source, part] of Object.entries(patternProperties)) {
-      const pattern = this.#outline.namePatterns.get(source)!;
-      if (this.#values.problemOf(pattern, name) === undefined) parts.push(part);
-    }
-    return parts;
-  }
-
-  /** The schemas that always apply together with `rules`. */
-  #conjuncts({ $ref, allOf = [] }: Rules): Schema[] {
-    return $ref === undefined ? allOf : [this.#outline.targets.get($ref)!, ...allOf];
+    const declared = this.#outline.declared(rules, name);
+    if (declared.length > 0) return declared;
+    const { additionalProperties = true, unevaluatedProperties } = rules;
+    if (unevaluatedProperties === undefined) return [additionalProperties];
+    const mayBeEvaluated = this.#outline.evaluatedBy(rules, (each) => this.#outline.beside(each));
+    return [mayBeEvaluated(name) ? additionalProperties : unevaluatedProperties];
   }
 
   /** Without this condition, `{"minimum": 1}` would accept 0, because it accepts any text. */
@@ -169,12 +184,17 @@ export class KeySchema {
     const parts = new Set([part]);
     for (const rules of parts) {
       if (typeof rules === "boolean") continue;
-      const namesKind = "type" in rules || "enum" in rules || "const" in rules;
+      const namesKind = "types" in rules || "enum" in rules || "const" in rules;
       if (namesKind && keywordAgainst(rules, "string") === undefined) return true;
       for (const each of this.#outline.beside(rules)) if (each !== rules.not) parts.add(each);
     }
     return false;
   }
+}
+
+function shortened(lines: readonly string[]): string[] {
+  const rest = lines.length - LISTED_MAX;
+  return [...lines.slice(0, LISTED_MAX).map(printable), ...(rest > 0 ? [`and ${rest} more`] : [])];
 }
 
 function mayBeFolder(part: Schema): boolean {
@@ -189,8 +209,8 @@ function refusalOfFolder(rules: Rules): string | undefined {
 /** The keyword that rules out all values of a type; undefined if none does. */
 function keywordAgainst(rules: Rules, type: "object" | "string"): string | undefined {
   const isOfType = (value: unknown) =>
-    typeof value === type && value !== null && !Array.isArray(value);
-  if (rules.type !== undefined && ![rules.type].flat().includes(type)) return "type";
+    typeof value === type && value !== null && !Array.isArray(value) && !isJsonNumber(value);
+  if (rules.types?.includes(type) === false) return "type";
   if (rules.enum !== undefined && !rules.enum.some(isOfType)) return "enum";
   return "const" in rules && !isOfType(rules.const) ? "const" : undefined;
 }

@@ -1,5 +1,5 @@
 /** Reads a stored value as `watchConfig` does; see `src/client/sdk/config/tree.ts`. */
-import { parseJsonWith } from "../../common/base/index.ts";
+import { parseJsonWith, type UnsafeNumber } from "../../common/base/index.ts";
 
 export interface Reading {
   readonly value: unknown;
@@ -7,16 +7,14 @@ export interface Reading {
   readonly isFallback: boolean;
 }
 
-/** The things that a text may mean, the most likely one first. */
+/** The things that a text may mean, the most likely one first. Long integers are bigints. */
 export function* readingsOf(text: string): Generator<Reading, void> {
   let value: unknown;
   let hasUnsafe = false;
   try {
     value = parseJsonWith(text, (number) => {
       hasUnsafe = true;
-      return number.printsSame || number.isExact || isLongFraction(number.source)
-        ? number.value
-        : number.source;
+      return number.integer ?? numberOrText(number);
     });
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
@@ -24,16 +22,14 @@ export function* readingsOf(text: string): Generator<Reading, void> {
   }
   yield { value, isFallback: false };
   if (typeof value === "string") return;
-  if (typeof value === "object" && hasUnsafe) {
-    yield { value: parseJsonWith(text, ({ source }) => source), isFallback: false };
+  if (hasUnsafe) {
+    const isFallback = typeof value !== "object";
+    yield { value: parseJsonWith(text, numberOrText), isFallback };
+    yield { value: parseJsonWith(text, ({ source }) => source), isFallback };
   }
   yield { value: text, isFallback: true };
 }
 
-/**
- * Whether an unsafe number becomes 0 by its hundreds of zeros, and not by its exponent. Stored
- * policies accept it as a number, although `watchConfig` reads it as text.
- */
-function isLongFraction(source: string): boolean {
-  return /^-?0\.\d+(?:e[+-]?\d\d?)?$/i.test(source);
+function numberOrText({ fitsDouble, integer, value, source }: UnsafeNumber): unknown {
+  return fitsDouble ? (integer ?? value) : source;
 }

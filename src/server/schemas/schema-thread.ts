@@ -1,5 +1,6 @@
 /** The thread that checks values for `validator.ts`. It answers each job with one message. */
 import { parentPort, workerData } from "node:worker_threads";
+import { parseExactJson } from "../../common/base/index.ts";
 import type { SchemaAnswer, SchemaJob } from "../api/index.ts";
 import { compile, type KeySchema } from "./key-schema.ts";
 import { STEP } from "./protocol.ts";
@@ -24,6 +25,13 @@ function answer(job: SchemaJob): SchemaAnswer {
   Atomics.store(step, 0, STEP.compiling);
   const schema = compiled(job.schema);
   if (Array.isArray(schema)) return { kind: "broken", problems: schema };
+  if (job.entries.length === 0)
+    return {
+      kind: "checked",
+      problems: [],
+      skipped: schema.skipped(),
+      warnings: schema.warnings(),
+    };
   const problems: string[] = [];
   const end = performance.now() + TURN_MS;
   const before = cpuMs();
@@ -33,8 +41,7 @@ function answer(job: SchemaJob): SchemaAnswer {
     if (performance.now() > end) break;
   }
   const slow = cpuMs() - before > SLOW_MS && ({ wasSlow: true } as const);
-  const skipped = job.entries.length === 0 ? schema.skipped() : [];
-  return { kind: "checked", problems, skipped, ...slow };
+  return { kind: "checked", problems, skipped: [], ...slow };
 }
 
 /** Node.js 22.18 cannot measure one thread. There, the time of the whole process counts. */
@@ -54,7 +61,7 @@ function withoutLimit<T>(work: () => T): T {
 }
 
 function compiled(json: string): KeySchema | string[] {
-  const schema = kept.get(json) ?? compile(JSON.parse(json), withoutLimit);
+  const schema = kept.get(json) ?? compile(parseExactJson(json), withoutLimit);
   if (!kept.delete(json)) keptLength += json.length + OVERHEAD_LENGTH;
   kept.set(json, schema);
   for (const oldest of kept.keys()) {

@@ -16,6 +16,8 @@ export {
 export {
   encodePolicy,
   isPolicyKey,
+  isShallow,
+  isTooLong,
   nameProblem,
   POLICY_LIMITS,
   POLICY_PREFIX,
@@ -27,4 +29,5 @@ export {
   readStoredPolicy,
 } from "./policy.ts";
 export { brokenPolicy, type Rule, RULES, refusal, ruleOfRefusal } from "./refusals.ts";
+export { mapSubschemas } from "./schema-parts.ts";
 export { formatSize } from "./size.ts";

@@ -45,3 +45,16 @@ test("a client finds the policy and the rule in a refusal", () => {
     assert.deepEqual(ruleOfRefusal(message), { policy: "shop-2.eu", rule });
   }
 });
+
+test("only a schema that is too long loses its descriptions, and it keeps all rules", () => {
+  const schemaWith = (more: object) => ({
+    properties: { description: { const: { description: "a" }, ...more } },
+  });
+  for (const [description, kept] of [
+    ["a", { description: "a" }],
+    ["a".repeat(70_000), {}],
+  ] as const) {
+    const text = encodePolicy({ prefix: "", mode: "enforce", schema: schemaWith({ description }) });
+    assert.deepEqual(stored(text).policy?.schema, schemaWith(kept));
+  }
+});

@@ -9,10 +9,12 @@
 import {
   bytesToText,
   equalBytes,
+  parseExactJson,
   quoteText,
   readableKey,
   textToBytes,
 } from "../../common/base/index.ts";
+import { isObject, withoutDescriptions } from "./schema-parts.ts";
 import { parseSize } from "./size.ts";
 
 export const POLICY_PREFIX = "quord-policies/";
@@ -36,7 +38,7 @@ export interface Policy {
   readonly maxKeys?: number;
   /** The most keys that one request may delete. 0 forbids deletes. */
   readonly maxDelete?: number;
-  /** A JSON Schema of draft 2020-12, for the object that `watchConfig` makes of the prefix. */
+  /** A JSON Schema of draft 4 to 2020-12, for the object that `watchConfig` makes of the prefix. */
   readonly schema?: object | boolean;
   /** The calls that get a line in the audit log: writes, or reads and refusals as well. */
   readonly audit?: "writes" | "all";
@@ -73,8 +75,17 @@ export function nameProblem(name: string): string | undefined {
   return 'a name has up to 63 letters, digits, ".", "_" and "-", and begins with a letter or digit';
 }
 
-/** The JSON that is stored for a policy. */
+/** The JSON that is stored for a policy. If it `isTooLong`, its schema loses its descriptions. */
 export function encodePolicy(policy: Policy): string {
+  if (!isTooLong(policy)) return jsonOf(policy);
+  return jsonOf({ ...policy, schema: withoutDescriptions(policy.schema) as object });
+}
+
+export function isTooLong(policy: Policy): boolean {
+  return textToBytes(jsonOf(policy)).length > POLICY_LIMITS.bytes;
+}
+
+function jsonOf(policy: Policy): string {
   const { prefix, maxBytes, maxKeys, maxDelete, schema, audit, mode } = policy;
   const fields = { prefix, maxBytes, maxKeys, maxDelete, schema, audit, mode };
   return JSON.stringify({ version: VERSION, ...fields });
@@ -87,9 +98,11 @@ export function readStoredPolicy(value: Uint8Array): PolicyReading {
   }
   const text = bytesToText(value);
   if (!equalBytes(textToBytes(text), value)) return unusable("it is not in UTF-8");
+  // Earlier releases cannot read a policy with this mark, and so would not enforce it.
+  if (text.startsWith("\uFEFF")) return unusable("it is not JSON: it has a byte order mark");
   let fields: unknown;
   try {
-    fields = JSON.parse(text);
+    fields = parseExactJson(text);
   } catch {
     return unusable("it is not JSON; `quordctl policy set` also takes YAML");
   }
@@ -151,10 +164,6 @@ function unusable(problem: string): PolicyReading {
   return { policy: undefined, problems: [problem] };
 }
 
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 function oneOf<const T>(...choices: readonly T[]): (value: unknown) => T | undefined {
   return (value) => choices.find((choice) => choice === value);
 }
@@ -177,7 +186,8 @@ function asSchema(value: unknown): object | boolean | undefined {
   return isObject(value) && isShallow(value, SCHEMA_DEPTH_MAX) ? value : undefined;
 }
 
-function isShallow(value: unknown, depth: number): boolean {
+/** Whether arrays and objects are nested at most `depth` deep. */
+export function isShallow(value: unknown, depth: number): boolean {
   if (typeof value !== "object" || value === null) return true;
   return depth > 0 && Object.values(value).every((child) => isShallow(child, depth - 1));
 }

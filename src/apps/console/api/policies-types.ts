@@ -35,6 +35,8 @@ export interface PolicyTrial {
   readonly stored: string;
   readonly stops: readonly string[];
   readonly skippedRules: readonly string[];
+  /** What may not mean what its author expects, such as an unknown keyword of the schema. */
+  readonly warnings: readonly string[];
   /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
   readonly broken: readonly (KeyInfo & { readonly problem: string })[];
   readonly brokenCount: number;

@@ -1,5 +1,5 @@
 /** What the page shows of policies. It writes them through `/v1/keys`, like any other key. */
-import { bytesToText, EMPTY_BYTES } from "../../../common/base/index.ts";
+import { bytesToText, EMPTY_BYTES, parseExactJson } from "../../../common/base/index.ts";
 import { policies, StatusError } from "../../../client/core/index.ts";
 import { enforcementOf } from "../../../client/doctor/index.ts";
 import { ifImplemented } from "../../../client/history/index.ts";
@@ -44,7 +44,9 @@ function infoOf(listed: ListedPolicy, violations: number | undefined): PolicyInf
 
 export async function postTrial(request: ApiRequest): Promise<PolicyTrial> {
   const name = bytesToText(request.query.bytes("name") ?? EMPTY_BYTES);
-  const { policy, trial } = await tryPolicy(callerOf(request), name, request.body);
+  // `request.body` is valid JSON, but its long integers are rounded.
+  const fields = parseExactJson(bytesToText(request.bytes) || "{}");
+  const { policy, trial } = await tryPolicy(callerOf(request), name, fields);
   const broken = trial.broken.map(({ key, problem }) => Object.assign(keyJson(key), { problem }));
   return { ...trial, broken, stored: encodePolicy(policy) };
 }

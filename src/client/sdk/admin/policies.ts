@@ -1,5 +1,5 @@
 /** Policies and usage, built on the module `policies`. `api/policies.ts` describes the results. */
-import { bytesToText } from "../../../common/base/index.ts";
+import { bytesToText, parseExactJson } from "../../../common/base/index.ts";
 import * as policies from "../../policies/index.ts";
 import type { Bytes, CallOptions } from "../api/keys.ts";
 import type { Policies, PolicyResult, Usage, UsageOptions } from "../api/policies.ts";
@@ -27,7 +27,7 @@ export function policiesOf(core: Core, { hasTls }: { hasTls: boolean }): Policie
       // A schema of zod, in place of its JSON Schema, would be stored as its inner fields.
       if ("safeParse" in Object(policy?.schema))
         throw new TypeError("schema must be a JSON Schema; with zod, pass z.toJSONSchema(schema)");
-      const fields: unknown = JSON.parse(jsonOf(policy, "the policy"));
+      const fields = parseExactJson(jsonOf(policy, "the policy", { hasBigInts: true }));
       if (options.dryRun) {
         const { trial } = await run(core, options, (at) => policies.tryPolicy(at, name, fields));
         return { revision: undefined, members: [], ...trialOf(trial) };

@@ -9,7 +9,10 @@ export interface Policy {
   readonly maxKeys?: number | undefined;
   /** The most keys that one request may delete. 0 forbids deletes. */
   readonly maxDelete?: number | undefined;
-  /** A JSON Schema of draft 2020-12, for the object that `watchConfig` makes of the prefix. */
+  /**
+   * A JSON Schema of draft 4 to 2020-12, for the object that `watchConfig` makes of the prefix. It
+   * may hold bigints. An integer that a number would change is returned as `JSON.rawJSON` makes it.
+   */
   readonly schema?: object | boolean | undefined;
   /** The calls that get a line in the audit log. */
   readonly audit?: "writes" | "all" | undefined;
@@ -59,6 +62,8 @@ export interface PolicyResult {
   readonly stops: readonly string[];
   /** The rules of the schema that concern several keys, and so are not enforced. */
   readonly skippedRules: readonly string[];
+  /** What may not mean what its author expects, such as an unknown keyword of the schema. */
+  readonly warnings: readonly string[];
   /** The first 100 stored keys that break the schema. `brokenCount` counts all. */
   readonly broken: readonly { readonly key: string; readonly problem: string }[];
   readonly brokenCount: number;

@@ -138,3 +138,13 @@ test("behind a load balancer, one member's answer does not count for another", a
   const { out, err } = await ctlAt(server.endpoint)("policy set a -", "prefix: a/");
   assert.match(out + err, /0 of 1 members\n.*member 1 did not answer: another member answers/);
 });
+
+test("a file has the types of YAML and exact integers, and what is doubtful gets a warning", async (t) => {
+  const ctl = await withCtl(t);
+  const values = "True, 'True', ~, 0x1F, +.5, 1., no, 007, 9223372036854775807";
+  const { err } = await ctl("policy set a -", `{prefix: a, schema: {enum: [${values}], unit: s}}`);
+  assert.match(err, /^Warning: .* 007 is read as text.*\nWarning: .*"unit" at # is unknown.*\n$/);
+  await ctl("policy set b -", (await ctl("policy get a")).out);
+  const { out } = await ctl("policy get b -w json");
+  assert.ok(out.includes('[true,"True",null,31,0.5,1,"no","007",9223372036854775807]'), out);
+});

@@ -127,7 +127,8 @@ async function readFields(ctl: Ctl, file: string): Promise<unknown> {
   };
   const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
   if (bytes.length > FILE_BYTES_MAX) refuse(`it has more than ${FILE_BYTES_MAX} bytes`);
-  const fields = orInvalid(`${where},`, () => readValueFile(bytes, formatOfName(file)));
+  const onDoubt = (warning: string): void => warn(ctl, [`${where}, ${warning}`]);
+  const fields = orInvalid(`${where},`, () => readValueFile(bytes, formatOfName(file), onDoubt));
   const { problems } = readPolicy(fields ?? refuse("it is empty"));
   return problems.length === 0 ? fields : refuse(problems.join("; "));
 }

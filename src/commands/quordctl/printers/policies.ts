@@ -28,6 +28,7 @@ export function changeView({ name, revision, trial, members = [] }: Outcome): An
       revision,
       stops: trial?.stops,
       skipped_rules: trial?.skippedRules,
+      warnings: trial?.warnings,
       broken: trial?.broken,
       broken_count: trial?.brokenCount,
       unchecked: trial?.unchecked,
@@ -42,7 +43,9 @@ export function warningsOf({ trial, members = [] }: Outcome): string[] {
   const harmless = trial === undefined ? ["ready", "unsupported"] : ["ready"];
   const others = members.filter(({ state }) => !harmless.includes(state));
   const lines = others.map(({ member, detail }) => `member ${member} ${detail}`);
-  return trial === undefined ? lines : [...trial.stops, ...trialWarnings(trial), ...lines];
+  return trial === undefined
+    ? lines
+    : [...trial.stops, ...trial.warnings, ...trialWarnings(trial), ...lines];
 }
 
 function* trialWarnings({ skippedRules, broken, brokenCount, unchecked }: Trial) {

@@ -24,6 +24,8 @@ export type SchemaAnswer =
       readonly problems: readonly string[];
       /** The rules that no single key is checked against. Only a job without entries gets them. */
       readonly skipped: readonly string[];
+      /** What may not mean what its author expects. Only a job without entries gets them. */
+      readonly warnings?: readonly string[];
       /** The checks have ended, but took so long that others should not wait for more of them. */
       readonly wasSlow?: true;
     }

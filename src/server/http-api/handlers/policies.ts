@@ -1,5 +1,10 @@
 /** Policies, and the usage of prefixes. */
-import { bytesToText, EMPTY_BYTES, encodingOf } from "../../../common/base/index.ts";
+import {
+  bytesToText,
+  EMPTY_BYTES,
+  encodingOf,
+  parseExactJson,
+} from "../../../common/base/index.ts";
 import { POLICY_LIMITS } from "../../../wire/policy/index.ts";
 import { Deadline } from "../../../client/core/index.ts";
 import * as policies from "../../../client/policies/index.ts";
@@ -68,7 +73,7 @@ function fieldsOf(body: Uint8Array): unknown {
   if (body.length > BODY_BYTES_MAX)
     throw new Problem(413, `the body of a policy may have ${BODY_BYTES_MAX} bytes`);
   try {
-    return JSON.parse(new TextDecoder(encodingOf(body), { fatal: true }).decode(body));
+    return parseExactJson(new TextDecoder(encodingOf(body), { fatal: true }).decode(body));
   } catch (error) {
     throw new Problem(400, `the body is not JSON: ${(error as Error).message}`);
   }

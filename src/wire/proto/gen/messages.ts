@@ -1786,6 +1786,7 @@ export type PolicyTryResponse = {
   brokenCount: number;
   unchecked: string;
   stops: string[];
+  warnings: string[];
 };
 export const PolicyTryResponse: Schema<PolicyTryResponse> = message("quordpb.PolicyTryResponse", {
   header: one(1, ResponseHeader),
@@ -1794,6 +1795,7 @@ export const PolicyTryResponse: Schema<PolicyTryResponse> = message("quordpb.Pol
   broken_count: uint64(4),
   unchecked: string(5),
   stops: many(string(6)),
+  warnings: many(string(7)),
 });
 
 export type CampaignRequest = {

@@ -1,6 +1,7 @@
 /** A policy is written only after a trial, and only if nobody has changed it meanwhile. */
 import { useState } from "preact/hooks";
 import { bytesToAnyText, isJson, textToBytes } from "../../../../common/base/index.ts";
+import { readValueFile } from "../../../../wire/key-files/index.ts";
 import { policyKey } from "../../../../wire/policy/index.ts";
 import type { PolicyInfo, PolicyTrial } from "../../../console/api/policies-types.ts";
 import { Button } from "../../parts/button.tsx";
@@ -17,7 +18,7 @@ import { Editor } from "../value/editor.tsx";
 import { deleteKey, readKey, type Stored, writeKey } from "../value/stored.ts";
 import { toastWithUndo } from "../value/undo.ts";
 import "../value/value.css";
-import { jsonAsYaml, yamlAsJson } from "../value/yaml.ts";
+import { jsonAsYaml } from "../value/yaml.ts";
 
 const TEMPLATE = `prefix: shop/
 maxBytes: 64MiB # all stored revisions, not only the current values
@@ -54,6 +55,15 @@ function textOf(base: Stored | undefined): string {
   return isJson(text) ? jsonAsYaml(text) : text;
 }
 
+/** Reads the text as `quordctl policy set` does. */
+async function trialOf(name: string, text: string): Promise<PolicyTrial> {
+  const doubts: string[] = [];
+  const fields = readValueFile(textToBytes(text), "yaml", (doubt) => doubts.push(doubt));
+  const options = { params: { name }, body: JSON.stringify(fields ?? {}) };
+  const trial = await send<PolicyTrial>("POST", "/api/policies/try", options);
+  return { ...trial, warnings: [...doubts, ...trial.warnings] };
+}
+
 function PolicyForm({ name: given, base, onClose }: Props & { base?: Stored }) {
   const [first] = useState(() => textOf(base));
   const [name, setName] = useState(given ?? "");
@@ -61,10 +71,7 @@ function PolicyForm({ name: given, base, onClose }: Props & { base?: Stored }) {
   const [tried, setTried] = useState<{ name: string; text: string; trial: PolicyTrial }>();
   const trial = tried?.name === name && tried.text === text ? tried.trial : undefined;
   const next = useAction(async () => {
-    if (trial === undefined) {
-      const options = { params: { name }, body: yamlAsJson(text) };
-      return setTried({ name, text, trial: await send("POST", "/api/policies/try", options) });
-    }
+    if (trial === undefined) return setTried({ name, text, trial: await trialOf(name, text) });
     const key = policyKey(name);
     const revision = await writeKey(key, textToBytes(trial.stored), base?.revision ?? 0);
     if (revision === undefined)
@@ -117,16 +124,16 @@ const BROKEN_COLUMNS: readonly Column<PolicyTrial["broken"][number]>[] = [
 ];
 
 function Trial({
-  trial: { stops, skippedRules, broken, brokenCount, unchecked },
+  trial: { stops, warnings, skippedRules, broken, brokenCount, unchecked },
 }: {
   trial: PolicyTrial;
 }) {
   return (
     <>
       {brokenCount === 0 && <Notice tone="success">The policy is valid.</Notice>}
-      {stops.map((stop) => (
-        <Notice key={stop} tone="warning">
-          <Text value={stop} />
+      {[...stops, ...warnings].map((sentence) => (
+        <Notice key={sentence} tone="warning">
+          <Text value={sentence} />
         </Notice>
       ))}
       {skippedRules.length > 0 && (

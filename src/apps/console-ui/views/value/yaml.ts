@@ -23,12 +23,4 @@ export function jsonAsYaml(json: string): string {
   return document.toString({ lineWidth: 0 });
 }
 
-/** Converts one document of YAML or JSON to JSON. Throws the first syntax error. */
-export function yamlAsJson(text: string): string {
-  const document = parseDocument(text, { merge: true });
-  const [error] = document.errors;
-  if (error !== undefined) throw new Error(firstLineOf(error));
-  return JSON.stringify(document.toJS() ?? {});
-}
-
 const firstLineOf = ({ message }: Error): string => message.split("\n")[0]!.replace(/:$/, "");
