@@ -120,6 +120,11 @@ export class ApiServer {
     member.every(electionMs, () => member.state.auth.tokens.expire());
   }
 
+  /** See `WriteOrder.pauseMsOf`. */
+  pauseMsOf(address: string): number {
+    return this.#context.guard.order.pauseMsOf(address);
+  }
+
   /** A stream is always counted, since a recording may begin while it lasts. */
   #observe(call: ServerCall): void {
     const { activity, authorizer } = this.#context;

@@ -38,6 +38,8 @@ export interface GrpcServerOptions {
    * as it needs.
    */
   readonly intake?: Intake;
+  /** How long the connection from an address is not read after each piece of its input. */
+  readonly pauseMsOf?: (address: string) => number;
   /** All methods, for example `/etcdserverpb.KV/Put`. */
   readonly methods: ReadonlySet<string>;
   /** Where the calls of each method are counted. */
@@ -69,6 +71,7 @@ export class GrpcServer {
   readonly #service: GrpcService;
   /** Shared by the connections of all protocols. */
   readonly intake: Intake;
+  readonly pauseMsOf: GrpcServerOptions["pauseMsOf"];
   readonly #pool = new BufferPool();
   readonly #connections = new Set<SocketConnection>();
   readonly #ticker: Timer;
@@ -81,6 +84,7 @@ export class GrpcServer {
 
   constructor(options: GrpcServerOptions) {
     this.#options = options;
+    this.pauseMsOf = options.pauseMsOf;
     this.intake = options.intake ?? new Intake({ turnIsSpent: () => false, soon: setImmediate });
     this.#service = new GrpcService({
       methods: options.methods,
@@ -232,6 +236,9 @@ class SocketConnection implements Worker {
   #receiving = false;
   /** Bytes that were received and not read yet. */
   #input: Uint8Array = EMPTY_BYTES;
+  /** Whether reading waits, because many writes of this connection do. */
+  #isThrottled = false;
+  #address: string | undefined;
 
   constructor(socket: Socket, server: GrpcServer, settings: ConnectionSettings, ready: () => void) {
     this.#socket = socket;
@@ -298,10 +305,14 @@ class SocketConnection implements Worker {
   step(): boolean {
     this.#receiving = true;
     this.#contained(() => {
-      if (this.#input.length > 0) this.#readPiece();
+      if (this.#input.length > 0 && !this.#isThrottled) this.#readPiece();
       else if (this.grpc.canStep) this.grpc.step();
     });
     this.#receiving = false;
+    if (this.#isThrottled) {
+      this.pause();
+      return this.grpc.canStep;
+    }
     if (this.#input.length > 0 || this.grpc.canStep) return true;
     this.#flushOrWait();
     if (this.#socket.isPaused()) this.#socket.resume();
@@ -318,6 +329,18 @@ class SocketConnection implements Worker {
       this.#ready();
       this.#ready = undefined;
     }
+    this.#throttle();
+  }
+
+  #throttle(): void {
+    this.#address ??= endText(this.#socket.remoteAddress, this.#socket.remotePort);
+    const ms = this.#server.pauseMsOf?.(this.#address) ?? 0;
+    if (ms === 0) return;
+    this.#isThrottled = true;
+    after(ms, () => {
+      this.#isThrottled = false;
+      this.#server.intake.wait(this);
+    });
   }
 
   pause(): void {

@@ -44,6 +44,7 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
     ...grpcOptions(config, member),
     stats,
     onCall: onGrpcCall,
+    pauseMsOf: (address) => api.pauseMsOf(address),
     onError,
   });
   const loop = new LoopMeter();

@@ -7,6 +7,8 @@ import type { Metadata } from "./metadata.ts";
 export interface Caller {
   /** Address of the client, with its port for gRPC; "@" for a client on a unix socket. */
   readonly address: string;
+  /** Address and port of the client's connection, if `address` has no port. */
+  readonly connection?: string | undefined;
   /** The token that `Authenticate` gave to the client, if the client sent a token. */
   readonly token: string | undefined;
   /**

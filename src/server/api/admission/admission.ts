@@ -50,6 +50,7 @@ function submitUnderPolicies(context: HandlerContext, write: KeyWrite, waiter: T
   context.guard.admit({
     operation: write,
     bytes: request.length,
+    user: write.identity!.user,
     call,
     waiter,
     // While the write waited, its share may have been used up, or its token revoked.

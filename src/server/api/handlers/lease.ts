@@ -34,7 +34,24 @@ export function grant(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
 export function revoke(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { ID } = decodeMessage(api.LeaseRevokeRequest, bytes);
   call.span &&= call.span.child("lease_revoke", { id: ID });
-  context.proposeAs(call.caller, REQUEST.leaseRevoke, bytes, call);
+  const { order } = context.guard;
+  const identity = context.authorizer.identify(call.caller);
+  if (identity !== undefined && order.hasWaiting(call.caller, identity.user)) {
+    // A put on this lease may be among the waiting writes.
+    const write = { call, user: identity.user, bytes: 0 };
+    const propose = function* (): Slices<void> {
+      order.leave(write);
+      context.proposeAs(
+        call.caller,
+        REQUEST.leaseRevoke,
+        encodeMessage(api.LeaseRevokeRequest, { ID }),
+        call,
+      );
+      yield;
+    };
+    if (order.whenFirst(write, propose)) return;
+  }
+  context.propose(identity, REQUEST.leaseRevoke, bytes, call);
 }
 
 export function timeToLive(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {

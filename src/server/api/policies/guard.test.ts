@@ -5,12 +5,14 @@ import { POLICY_LIMITS, policyKey, ruleOfRefusal } from "../../../wire/policy/in
 import {
   api,
   decodeMessage,
+  encodeMessage,
   type Init,
   prefixRange,
   type Schema,
 } from "../../../wire/proto/index.ts";
 import { freshDir } from "../../../../test/lib/processes.ts";
 import { until } from "../../../../test/lib/until.ts";
+import { FakeCall } from "../testkit.ts";
 import { TestServer } from "../../serve/testkit.ts";
 
 const KIB = 1024;
@@ -253,7 +255,11 @@ test("a write that waits for a count goes on when its policy is deleted", async 
   const { meter } = s.server.api.policies.list()[0]!.enforced!;
   t.mock.getter(meter, "isStale", () => true);
   const waiting = s.write("shop/a");
-  await s.server.delete("quord-policies/shop");
+  // On the same connection, the delete would wait behind the put.
+  const deletion = new FakeCall("/etcdserverpb.KV/DeleteRange");
+  Object.assign(deletion.caller, { address: "other" });
+  s.server.api.serve(deletion);
+  deletion.onMessage(encodeMessage(api.DeleteRangeRequest, { key: policyKey("shop") }), deletion);
   assert.equal(await waiting, "ok");
 });
 

@@ -1,4 +1,4 @@
-import { bytesToKey, type Slices } from "../../../common/base/index.ts";
+import { bytesToKey, type PageMiss, type Slices } from "../../../common/base/index.ts";
 import type { Span } from "../../../wire/grpc/index.ts";
 import {
   brokenPolicy,
@@ -23,6 +23,7 @@ import { mustWait, needsRoom, type Violation, violationOf } from "./limits.ts";
 import type { Amount, Meter } from "./meter.ts";
 import type { EnforcedPolicy } from "./policy-set.ts";
 import { WaitingWrites } from "./waiting-writes.ts";
+import { WriteOrder } from "./write-order.ts";
 
 /** The log has at most one line in this time for each policy. Its metric counts all violations. */
 const LOG_INTERVAL_MS = 10_000;
@@ -37,6 +38,8 @@ export interface Write {
   /** The length of the encoded request. */
   readonly bytes: number;
   readonly call: UnaryCall;
+  /** Empty without authentication. */
+  readonly user: string;
   /** Gets the result of the proposal. */
   readonly waiter: TracedWaiter;
   /** Proposes the request, and sees to it that the waiter gets a result. */
@@ -49,6 +52,7 @@ export interface Write {
  */
 export class PolicyGuard {
   readonly schemas: SchemaChecks;
+  readonly order: WriteOrder;
   readonly #context: HandlerContext;
   /** Only meters for which writes wait have a queue. */
   readonly #queues = new Map<Meter, WaitingWrites>();
@@ -56,6 +60,7 @@ export class PolicyGuard {
 
   constructor(context: HandlerContext, schemas: SchemaChecks) {
     this.schemas = schemas;
+    this.order = new WriteOrder(context.member);
     this.#context = context;
     context.policies.onCounted = (meter) => this.#queues.get(meter)?.wake();
   }
@@ -68,6 +73,7 @@ export class PolicyGuard {
   pass(write: KeyWrite, waiter: TracedWaiter): TracedWaiter | undefined {
     const { policies } = this.#context;
     if (write.kind === "txn") return undefined;
+    if (this.order.hasWaiting(write.call.caller, write.identity!.user)) return undefined;
     if (write.kind === "delete") return policies.size === 0 ? waiter : undefined;
     const { key, value, ignoreValue } = write.put;
     if (isPolicyKey(key)) return undefined;
@@ -84,13 +90,20 @@ export class PolicyGuard {
 
   /** Proposes the write, now or later, or fails its call. */
   admit(write: Write): void {
-    this.#context.run(write.call, this.#examine(write, "new"), ignore);
+    const slices = this.#examine(write, "new");
+    const step = slices.next();
+    if (step.done === true) return;
+    // The work takes several slices, between which later writes may arrive.
+    const keepsPlace = this.#context.policies.size > 0 || !this.order.isFirst(write);
+    if (keepsPlace && !this.order.join(write)) return this.#refuse(write, fail("tooManyRequests"));
+    this.#context.run(write.call, resumed(slices, step.value), ignore);
   }
 
   /** Call it several times a second. */
   tick(): void {
     const { policies } = this.#context;
     policies.countStale();
+    this.order.tick();
     for (const [meter, queue] of this.#queues) {
       if (queue.isEmpty) this.#queues.delete(meter);
       else queue.wake();
@@ -102,23 +115,30 @@ export class PolicyGuard {
     const finder = new DemandFinder(policies, state.store, authorizer.rightsOf(write.call.caller));
     const demands = yield* finder.of(write.operation);
     const invalid = yield* this.refusalOfPolicies(finder.puts);
-    if (invalid !== undefined) return write.call.fail(invalid);
+    if (invalid !== undefined) return this.#refuse(write, invalid);
     if (stage === "new" && finder.puts.length > 0) {
       const steps = yield* this.schemas.stepsOf(finder.puts, write.call, write.bytes);
       if (steps.length > 0) return this.#context.member.spawn(this.#checkSchemas(write, steps));
     }
-    this.#decide(write, demands, stage === "has waited");
+    if (this.order.isFirst(write)) this.#decide(write, demands, stage === "has waited");
+    else this.#decideWhenFirst(write);
+  }
+
+  #decideWhenFirst(write: Write): void {
+    if (!this.order.whenFirst(write, () => this.#examine(write, "fits schemas")))
+      this.#refuse(write, fail("tooManyRequests"));
   }
 
   /** The limits come afterwards, and with the figures of that moment. */
   async #checkSchemas(write: Write, steps: readonly SchemaStep[]): Promise<void> {
     const { call, bytes } = write;
-    if (!this.#context.memory.admits(bytes)) return call.fail(fail("tooManyRequests"));
+    if (!this.#context.memory.admits(bytes) || !this.order.join(write))
+      return this.#refuse(write, fail("tooManyRequests"));
     for (const step of steps) {
       const failure = await step();
-      if (failure !== undefined) return call.fail(failure);
+      if (failure !== undefined) return this.#refuse(write, failure);
     }
-    if (call.isOpen) this.#context.run(call, this.#examine(write, "fits schemas"), ignore);
+    if (call.isOpen) this.#decideWhenFirst(write);
   }
 
   /** The refusal of the first put that would store an invalid policy, or one too many. */
@@ -159,7 +179,7 @@ export class PolicyGuard {
       const violation = violationOf(policy, meter.used, demand);
       if (violation !== undefined && !isBlocked) {
         this.note(enforced, violation, write.call);
-        return write.call.fail(refusal(name, violation.rule, violation.detail));
+        return this.#refuse(write, refusal(name, violation.rule, violation.detail));
       }
       const isBehindOthers = !hasWaited && this.#queues.get(meter)?.isEmpty === false;
       if (isBlocked || (isBehindOthers && needsRoom(policy, demand))) blocking = enforced;
@@ -172,7 +192,13 @@ export class PolicyGuard {
       if (violation) this.note(enforced, violation, write.call);
       waiter = new Reservation(waiter, meter, demand, this.#queues);
     }
+    this.order.leave(write);
     write.propose(waiter);
+  }
+
+  #refuse(write: Write, failure: Failure): void {
+    this.order.leave(write);
+    write.call.fail(failure);
   }
 
   #passesAtOnce({ policy, meter }: EnforcedPolicy, demand: Demand): boolean {
@@ -205,9 +231,10 @@ export class PolicyGuard {
       isBlocked: () =>
         policies.get(key)?.enforced === enforced && this.#isBlocked(enforced, demand),
       resume: () => this.#examine(write, "has waited"),
+      giveUp: () => this.#refuse(write, fail("tooManyRequests")),
     };
-    if (!memory.admits(write.bytes) || !queue.add(waiting))
-      write.call.fail(fail("tooManyRequests"));
+    if (!memory.admits(write.bytes) || !this.order.join(write) || !queue.add(waiting))
+      waiting.giveUp();
   }
 
   /** Counts and logs a violation. */
@@ -233,6 +260,12 @@ export class PolicyGuard {
 const NAME_BYTES_SHOWN = 128;
 
 function ignore(): void {}
+
+/** The rest of a work whose first slice has yielded `miss`. */
+function* resumed(slices: Slices<void>, miss: PageMiss | undefined): Slices<void> {
+  yield miss;
+  yield* slices;
+}
 
 /** Holds room in one prefix until the result of a proposal is known, and passes that on. */
 class Reservation implements TracedWaiter {

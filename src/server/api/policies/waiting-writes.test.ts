@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { RPC } from "../../../wire/proto/index.ts";
+import { fail, RPC } from "../../../wire/proto/index.ts";
 import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { RemoteCall } from "../unary-call.ts";
@@ -15,7 +15,8 @@ function fixture(server: Server) {
       yield undefined;
     };
     const unary = new RemoteCall(call, server.member);
-    return queue.add({ call: unary, bytes, isBlocked: () => write.isBlocked, resume })
+    const giveUp = () => unary.fail(fail("tooManyRequests"));
+    return queue.add({ call: unary, bytes, isBlocked: () => write.isBlocked, resume, giveUp })
       ? write
       : undefined;
   };

@@ -1,5 +1,4 @@
 import type { Slices } from "../../../common/base/index.ts";
-import { fail } from "../../../wire/proto/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
@@ -14,6 +13,8 @@ export interface WaitingWrite {
   isBlocked(): boolean;
   /** Checks the write again from the beginning. */
   resume(): Slices<void>;
+  /** Refuses the write, which has waited too long. */
+  giveUp(): void;
 }
 
 /**
@@ -57,7 +58,7 @@ export class WaitingWrites {
       if (isBlocked && this.#member.now() < deadline) break;
       this.#queue.shift();
       this.#bytes -= write.bytes;
-      if (isBlocked) write.call.fail(fail("tooManyRequests"));
+      if (isBlocked) write.giveUp();
       else if (write.call.isOpen) yield* write.resume();
       yield;
     }

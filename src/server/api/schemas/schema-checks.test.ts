@@ -26,9 +26,11 @@ const schema = { properties: { workers: { type: "integer" } }, required: ["worke
 const stored = (fields: object) => bytes(JSON.stringify({ version: 1, ...fields }));
 const pair = (key: string, value: string) => ({ key: bytes(key), value: bytes(value) });
 let metadata = {};
+let address = "test";
 
 async function begin<Q>(path: string, type: Schema<Q>, request: Init<Q>): Promise<FakeCall> {
   const call = new FakeCall(path, metadata);
+  Object.assign(call.caller, { address });
   server.api.serve(call);
   call.onMessage(encodeMessage(type, request), call);
   await call.over;
@@ -106,9 +108,10 @@ test("a broken schema is refused; one that came through etcd is reported and ign
   assert.equal(await write("odd/", "x"), "");
 });
 
-test("a costly value is refused, while other writes go on", async () => {
+test("a costly value is refused, while the writes of other connections go on", async () => {
   await setPolicy("costly", { prefix: "costly", schema: { pattern: "^(?=a)(a+)+$" } });
   const costly = write("costly", `${"a".repeat(60)}!`);
+  address = "other";
   assert.equal(await Promise.race([costly, write("free", "1")]), "");
   assert.match(await costly, /costly: its check was stopped after 500 ms of CPU time$/);
   assert.equal(await write("shop/workers", "2"), "");

@@ -13,10 +13,8 @@ import type { HandlerContext } from "../context.ts";
 import type { EnforcedPolicy } from "../policies/policy-set.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import type { SchemaPort } from "./port.ts";
-import { type Outcome, type Request, SchemaQueue } from "./schema-queue.ts";
+import { BATCH, type Outcome, type Request, SchemaQueue } from "./schema-queue.ts";
 
-/** A job has at most this many entries, and ends with the entry that reaches this many bytes. */
-export const BATCH = { entries: 64, bytes: 256 * 1024 } as const;
 /** The owners of jobs that belong to no stored policy. No policy can have these names. */
 export const OWNERS = { stored: "(stored)", written: "(written)", tried: "(tried)" } as const;
 const KEY_BYTES_SHOWN = 256;
@@ -33,7 +31,7 @@ export interface Pair {
 export type Scope = Pick<EnforcedPolicy, "policy" | "prefix">;
 
 /** Who asks for a check. */
-export type Asker = Pick<Request, "owner" | "bytes" | "isWanted">;
+export type Asker = Pick<Request, "owner" | "bytes" | "isWanted" | "isOptional">;
 
 /** A step of the check of a write. It resolves to the write's refusal, if there is one. */
 export type SchemaStep = () => Promise<Failure | undefined>;
@@ -91,7 +89,7 @@ export class SchemaChecks {
       const asker = { owner: enforced.name, bytes, isWanted };
       const check = (by: Asker) => this.#enforce(enforced, pairs, call, by);
       if (enforced.policy.mode === "enforce") steps.push(() => check(asker));
-      else member.spawn(check({ ...asker, isWanted: () => !member.isStopped }));
+      else member.spawn(check({ ...asker, isOptional: true, isWanted: () => !member.isStopped }));
     }
     return steps;
   }

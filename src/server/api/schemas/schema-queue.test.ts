@@ -10,9 +10,12 @@ const FITS: SchemaAnswer = { kind: "checked", problems: [], skipped: [] };
 function fixture() {
   const running: { owner: string; resolve: (answer: SchemaAnswer) => void }[] = [];
   const clock = { ms: 0 };
-  const queue = new SchemaQueue({ now: () => clock.ms, spawn: () => {} }, () => ({
-    run: ({ schema }) => new Promise((resolve) => running.push({ owner: schema, resolve })),
-  }));
+  const queue = new SchemaQueue(
+    { now: () => clock.ms, spawn: () => {}, nextTurn: async () => {} },
+    () => ({
+      run: ({ schema }) => new Promise((resolve) => running.push({ owner: schema, resolve })),
+    }),
+  );
   const add = (owner: string, more: Partial<Request> = {}) =>
     queue.run({ owner, schema: owner, entries: [], bytes: 1, isWanted: () => true, ...more });
   const answer = async (result = FITS): Promise<string> => {
@@ -26,11 +29,11 @@ function fixture() {
 
 test("policies take turns, and each has its own bound", async () => {
   const { add, answer, clock } = fixture();
-  const flood = Array.from({ length: JOBS_MAX + 2 }, () => add("flood"));
+  const flood = Array.from({ length: JOBS_MAX + 1 }, () => add("flood"));
   const refused = { kind: "failed", failure: fail("tooManyRequests") };
   assert.deepEqual(await flood.at(-1), refused);
   const other = add("other");
-  assert.deepEqual([await answer(), await answer()], ["flood", "flood"]);
+  assert.equal(await answer(), "flood");
   clock.ms = 60_000;
   await answer();
   assert.deepEqual(await other, FITS);
@@ -59,11 +62,11 @@ test("nobody waits twice for a policy whose checks end just below the limit", as
   );
 });
 
-test("a job fails if it is unwanted, finds 16 MiB waiting, or loses its validator", async () => {
+test("a job fails if it is unwanted, finds 128 MiB waiting, or loses its validator", async () => {
   const { add, answer } = fixture();
   const jobs = [
-    add("a", { bytes: 2 ** 24 }),
-    add("a", { bytes: 2 ** 24, isWanted: () => false }),
+    add("a", { bytes: 2 ** 26 }),
+    add("a", { bytes: 2 ** 26, isWanted: () => false }),
     add("a"),
   ];
   await answer({ kind: "failed", reason: "no memory" });
@@ -89,4 +92,23 @@ test("a policy whose schema was stopped keeps to the second validator for ten mi
     for (const owner of ["costly", "other"]) void add(owner);
     assert.equal(running.length, atOnce);
   }
+});
+
+test("jobs that wait go in one message, and each gets its own part of the answer", async () => {
+  const { add, answer } = fixture();
+  const entry = { name: new Uint8Array(), value: new Uint8Array() };
+  void add("a");
+  const jobs = [1, 2, 2, 1].map((length) =>
+    add("a", { entries: Array.from({ length }, () => entry) }),
+  );
+  await answer();
+  await answer({ kind: "stopped", at: 2, problem: "costly" });
+  await answer({ ...FITS, problems: ["first", "third"] });
+  await answer({ ...FITS, problems: ["fourth"] });
+  assert.deepEqual(await Promise.all(jobs), [
+    { ...FITS, problems: ["first"] },
+    { kind: "stopped", at: 1, problem: "costly" },
+    { ...FITS, problems: ["third"] },
+    { ...FITS, problems: ["fourth"] },
+  ]);
 });

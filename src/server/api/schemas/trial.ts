@@ -10,7 +10,8 @@ import { type api, type Failure, prefixRange } from "../../../wire/proto/index.t
 import { decodeKeyValue } from "../../../storage/mvcc/index.ts";
 import type { HandlerContext } from "../context.ts";
 import type { UnaryCall } from "../unary-call.ts";
-import { BATCH, copyOf, describes, OWNERS, type Pair, type Scope } from "./schema-checks.ts";
+import { copyOf, describes, OWNERS, type Pair, type Scope } from "./schema-checks.ts";
+import { BATCH } from "./schema-queue.ts";
 
 /** The stored keys are checked for this long, so that the answer comes before clients give up. */
 const DURATION_MS_MAX = 3000;
@@ -25,7 +26,13 @@ export class Trial {
   readonly #call: UnaryCall;
   readonly #scope: Scope;
   readonly #rangeEnd: Uint8Array;
-  readonly #findings: Findings = { skippedRules: [], broken: [], brokenCount: 0, unchecked: "" };
+  readonly #findings: Findings = {
+    skippedRules: [],
+    warnings: [],
+    broken: [],
+    brokenCount: 0,
+    unchecked: "",
+  };
   /** Where the next batch begins; undefined after the last one. */
   #next: Uint8Array | undefined;
   #deadline = Infinity;
@@ -56,6 +63,7 @@ export class Trial {
         return { ...findings, unchecked: "the check ended at a value that takes too long" };
       }
       findings.skippedRules.push(...outcome.skipped);
+      findings.warnings.push(...(outcome.warnings ?? []));
       outcome.problems.forEach((problem, at) => this.#add(pairs[at]!, problem));
       pairs = pairs.slice(outcome.problems.length);
       this.#deadline = Math.min(this.#deadline, member.now() + DURATION_MS_MAX);
