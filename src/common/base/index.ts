@@ -27,6 +27,7 @@ export {
 } from "./bytes.ts";
 export { ByteCollector } from "./byte-collector.ts";
 export { ChecksumTotal } from "./checksums/checksum-total.ts";
+export { combineCrc32c } from "./checksums/crc32c-combine.ts";
 export { crc32c } from "./checksums/crc32c.ts";
 export { type DamagedPart, DamageError } from "./damage.ts";
 export { deeper } from "./deeper.ts";

@@ -86,13 +86,13 @@ class Restore {
       throw new StoreError(`a record of revision ${main} follows one of ${this.newestMain}`);
     }
     this.newestMain = main;
+    const recordBytes = record.keyValue.length;
+    const checksum = crc32c(0, record.keyValue);
     if (record.tombstone) {
-      this.leases.delete(index.restoreTombstone(key, main, sub));
+      this.leases.delete(index.restoreTombstone(key, { main, sub, recordBytes, checksum }));
       return;
     }
     const { createRevision, version, lease } = record.pair;
-    const recordBytes = record.keyValue.length;
-    const checksum = crc32c(0, record.keyValue);
     if (recordBytes === 0) {
       // `restore --bump-revision` leaves an empty record: a put of the empty key.
       index.restorePut(key, { main, sub, createRevision: main, version: 1, recordBytes, checksum });

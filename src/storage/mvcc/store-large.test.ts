@@ -146,7 +146,7 @@ test("compaction goes in batches of 1000 records, between which the file is comm
     batches++;
     file.commit();
   });
-  assert.deepEqual([deleted, batches], [5000, 25]);
+  assert.deepEqual([deleted, batches], [5000, 5]);
   file.commit();
   file.reopen();
   const restored = file.openStore();

@@ -231,7 +231,7 @@ class Play {
     assert.equal(refusal, undefined);
     this.model.compactedRevision = revision;
     const isHashed = this.#asked.length === 0 && this.#marksAgree;
-    this.#asked.push({ revision, previous: compactedRevision, isHashed });
+    this.#asked.splice(1, 1, { revision, previous: compactedRevision, isHashed });
   }
 
   advanceCompaction(): void {

@@ -146,7 +146,8 @@ export class WriteTxn implements RecordsSize {
     writeTombstone(DELETE_KEY, this.#main, sub);
     const record = records.reserve(DELETE_KEY, bareKeyBytes(key.length));
     writeBareKey(record, key);
-    index.tombstone(walk.cursor, this.#main, sub);
+    const checksum = crc32c(0, record);
+    index.tombstone(walk.cursor, { main: this.#main, sub, recordBytes: record.length, checksum });
     this.changes.addDelete(record);
     this.bytes += record.length;
   }

@@ -12,7 +12,7 @@ import type { PageFilePort, TimePort } from "../ports.ts";
 import { Slicer } from "../work/slices.ts";
 
 const KEYS = 30_000;
-const FEW_KEYS = 8000;
+const REVISIONS = 8000;
 
 /** Time in which every turn is spent, and which goes on when somebody sleeps. */
 class Turns implements TimePort {
@@ -111,11 +111,11 @@ test("a compaction goes on by itself after each rest, though nobody writes", asy
 /** How long the rests of a compaction are together, with writes in between or without. */
 async function restOf(options: { busy: boolean; awaited: boolean }): Promise<number> {
   const store = newStore();
-  for (let i = 0; i < FEW_KEYS; i++) put(store, `key ${i}`);
+  for (let i = 0; i < REVISIONS; i++) put(store, `key ${i % 100}`);
   const time = new Turns();
   const compactor = newCompactor(store, time);
-  assert.equal(store.compact(FEW_KEYS), undefined);
-  if (options.awaited) void compactor.finished(FEW_KEYS);
+  assert.equal(store.compact(REVISIONS), undefined);
+  if (options.awaited) void compactor.finished(REVISIONS);
   for (let steps = 1; store.compactionsPending > 0; steps++) {
     if (options.busy) put(store, `key ${steps}`);
     if (compactor.isDue) await compactor.step(() => {});
@@ -134,23 +134,23 @@ test("a compaction takes its time while others write, unless somebody waits for 
 
 test("batches that take longer than the pause follow each other at once", async (t) => {
   const store = newStore();
-  for (let i = 0; i < FEW_KEYS; i++) put(store, `key ${i}`);
+  for (let i = 0; i < REVISIONS; i++) put(store, `key ${i % 100}`);
   const time = new Turns();
   let now = 0;
   t.mock.method(time, "now", () => (now += 10));
   const sleep = t.mock.method(time, "sleep");
   const compactor = newCompactor(store, time);
-  assert.equal(store.compact(FEW_KEYS), undefined);
+  assert.equal(store.compact(REVISIONS), undefined);
   while (compactor.isDue) await compactor.step(() => {});
   assert.deepEqual([store.compactionsPending, sleep.mock.callCount()], [0, 0]);
 });
 
 test("a compaction that goes on for long takes no more time than it must", async () => {
   const store = newStore();
-  for (let i = 0; i < FEW_KEYS; i++) put(store, `key ${i}`);
+  for (let i = 0; i < REVISIONS; i++) put(store, `key ${i % 100}`);
   const time = new Turns();
   const compactor = newCompactor(store, time);
-  assert.equal(store.compact(FEW_KEYS), undefined);
+  assert.equal(store.compact(REVISIONS), undefined);
   await compactor.step(() => {});
   await time.sleep(600_000);
   const rests = new Set<number>();
@@ -171,11 +171,11 @@ for (const [sliceMs, pauseMs] of [
 ] as const) {
   test(`a slice that has held the event loop for ${sliceMs} ms is followed by a pause of ${pauseMs} ms`, async () => {
     const store = newStore();
-    for (let i = 0; i < FEW_KEYS; i++) put(store, `key ${i}`);
+    for (let i = 0; i < REVISIONS; i++) put(store, `key ${i % 100}`);
     const time = new Turns();
     const pages = { compact: <T>(slice: () => T) => (void time.sleep(sliceMs), { step: slice() }) };
     const compactor = newCompactor(store, time, () => {}, pages);
-    store.compact(FEW_KEYS);
+    store.compact(REVISIONS);
     await compactor.step(() => {});
     assert.equal(time.now() - sliceMs, pauseMs);
   });

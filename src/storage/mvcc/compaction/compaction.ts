@@ -1,5 +1,4 @@
 import {
-  Arena,
   inSlices,
   type PageMiss,
   retry,
@@ -7,26 +6,25 @@ import {
   type Slices,
   textToBytes,
 } from "../../../common/base/index.ts";
-import { NO_SLOT } from "../key-index/key-table.ts";
-import { KeyWalk } from "../key-index/key-walk.ts";
-import { KvHasher, type KvHash, recreatedAt } from "./kv-hash.ts";
+import { eachIndex, HistoryRows } from "./history-rows.ts";
+import { hashOfRows, type KvHash, recreatedAt } from "./kv-hash.ts";
 import { packKeys } from "./pack-keys.ts";
 import { packRows } from "./pack-rows.ts";
-import { RecordScan } from "../records/record-scan.ts";
-import type { RecordCounter, RecordsSize } from "../records/records-size.ts";
+import { RecordKeys } from "./record-keys.ts";
+import { StoreError } from "../records/errors.ts";
+import { KeyValueReader } from "../records/key-value.ts";
+import { type RecordCounter, sizeOfRecord } from "../records/records-size.ts";
 import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
-import { KEY_COST, RECORD_COST } from "../costs.ts";
+import { COMPARE_COST, KEY_COST, RECORD_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
 
-/** Records read between two commits, unless configured. */
+/** Records removed between two commits, unless configured. */
 const BATCH_RECORDS_DEFAULT = 1000;
 /** How many hashes of compactions are remembered. Those of the highest revisions stay. */
 const HASHES_MAX = 10;
 
-/** The cost of cutting a key's rows. In a large index, they are seldom in the processor's cache. */
-const CUT_COST = 3 * KEY_COST;
-
-const NONE: ReadonlySet<string> = new Set();
+/** The cost of cutting a key's rows, and of forgetting the key if it has no more. */
+const CUT_COST = 10 * KEY_COST;
 
 export const SCHEDULED = textToBytes("scheduledCompactRev");
 const FINISHED = textToBytes("finishedCompactRev");
@@ -55,6 +53,15 @@ interface MadeHash {
   readonly isComparable: boolean;
 }
 
+/** What a compaction remembers of the rows that it has dropped. */
+interface DroppedRows {
+  /** The records to remove, oldest first. */
+  readonly obsolete: RecordKeys;
+  /** The tombstones at the compacted revision. They stay until the next compaction. */
+  readonly tombstones: RecordKeys;
+  readonly made: MadeHash | undefined;
+}
+
 interface Job {
   readonly revision: number;
   readonly previousRevision: number;
@@ -64,11 +71,15 @@ interface Job {
 /**
  * The compactions of a store, one after the other. A scheduled compaction takes effect at once:
  * older revisions can no longer be read. Their records are removed later, in steps, also after a
- * restart. `Compactor` in `member` decides when a step runs.
+ * restart. The index names those records and has the checksums of all, so a compaction does not
+ * read the others. `Compactor` in `member` decides when a step runs.
  */
 export class Compactions {
   readonly #state: StoreState;
+  /** At most two: the one that runs, and the newest, which does the work of those between. */
   readonly #jobs: Job[] = [];
+  /** Those that the last compaction has left. They are the only records without a row. */
+  #tombstones = new RecordKeys(0);
   /** Whether the last compaction finished, according to the marks in the page file. */
   #isFinished = true;
   #hashes: MadeHash[] = [];
@@ -139,37 +150,89 @@ export class Compactions {
   ): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
     while (this.#state.isPinnedBefore(job.revision)) yield undefined;
-    const recreated = job.isHashed ? yield* recreatedAt(this.#state, job.revision) : NONE;
-    const index = new IndexCompaction(this.#state, job.revision);
-    yield* inSlices(() => index.step());
+    const { obsolete, tombstones, made } = yield* this.#compactIndex(job);
     const { keys, rows } = this.#state.index;
     if (keys.isSparse) yield* packKeys(this.#state);
-    if (rows.isSparse(index.allRows)) yield* packRows(this.#state);
+    if (rows.isSparse) yield* packRows(this.#state);
     yield "indexed";
-    const records = new RecordCompaction(this.#state, job, {
-      keepsAny: index.keptRecords > 0,
-      batchRecords: this.#batchRecords,
-      onRemove,
-      count,
-    });
-    for (;;) {
-      yield* inSlices(() => records.step());
-      if (records.isDone) break;
-      yield "batch";
-    }
+    const deleted = this.#tombstones.length + obsolete.length;
+    yield* this.#remove(this.#tombstones, onRemove, count);
+    yield* this.#remove(obsolete, onRemove, count);
     yield* retry(() => this.#state.meta.put(FINISHED, revisionKey(job.revision, 0)));
+    this.#tombstones = tombstones;
     this.#jobs.shift();
     this.#isFinished = this.#jobs.length === 0;
-    const hash = job.isHashed ? records.hash : undefined;
-    const isComparable = index.liveRows > recreated.size;
-    if (hash !== undefined) this.#remember({ hash, isComparable });
-    return { revision: job.revision, deleted: records.deleted, hash };
+    if (made !== undefined) this.#remember(made);
+    return { revision: job.revision, deleted, hash: made?.hash };
+  }
+
+  /** Drops the rows that the job compacts, and returns what they have told about the records. */
+  *#compactIndex(job: Job): Slices<DroppedRows> {
+    const { index } = this.#state;
+    const history = yield* HistoryRows.upTo(index, job.revision);
+    const made = job.isHashed ? yield* this.#hash(job, history) : undefined;
+    const { length, keptPuts, keptTombstones, slots } = history;
+    const obsolete = new RecordKeys(length - keptPuts - keptTombstones);
+    const tombstones = new RecordKeys(keptTombstones);
+    yield* eachIndex(length, COMPARE_COST, (at) => {
+      const row = history.row(at);
+      if (!history.isKept(at)) obsolete.add(index.rows, row);
+      else if (index.rows.isTombstone(row)) tombstones.add(index.rows, row);
+    });
+    yield* eachIndex(slots.length, CUT_COST, (at) => index.cut(slots[at]!, job.revision));
+    return { obsolete, tombstones, made };
+  }
+
+  *#hash({ revision, previousRevision }: Job, history: HistoryRows): Slices<MadeHash> {
+    const recreated = yield* recreatedAt(this.#state, revision);
+    const hash = yield* hashOfRows(this.#state.index.rows, history, previousRevision);
+    return {
+      hash: { hash, compactRevision: previousRevision, hashRevision: revision },
+      isComparable: history.keptPuts > recreated.size,
+    };
+  }
+
+  /**
+   * Removes records, oldest first. If a tombstone went before the puts of its key, a crash would
+   * bring the key back.
+   */
+  *#remove(
+    keys: RecordKeys,
+    onRemove: (revision: number) => void,
+    count: RecordCounter,
+  ): Generator<PageMiss | "batch" | undefined, void> {
+    const budget = new SliceBudget();
+    const { records } = this.#state;
+    const pair = new KeyValueReader();
+    let [at, counted] = [0, 0];
+    const removeUntil = (end: number): boolean => {
+      while (at < end && !budget.isSpent()) {
+        budget.spend(RECORD_COST);
+        // The deletion may miss a page after the record was counted.
+        if (counted === at) {
+          const record = records.get(keys.key(at));
+          if (record === undefined)
+            throw new StoreError(`a record of revision ${keys.main(at)} is missing`);
+          pair.read(record);
+          count(sizeOfRecord(keys.main(at), record, pair), -1);
+          counted++;
+        }
+        records.delete(keys.key(at));
+        onRemove(keys.main(at++));
+      }
+      return at === end;
+    };
+    for (let end = this.#batchRecords; ; end += this.#batchRecords) {
+      yield* inSlices(() => removeUntil(Math.min(end, keys.length)));
+      if (end > keys.length) return;
+      yield "batch";
+    }
   }
 
   #add(revision: number, options: { isHashed: boolean }): void {
     const previousRevision = this.#state.compactedRevision;
     this.#state.compactedRevision = revision;
-    this.#jobs.push({ revision, previousRevision, ...options });
+    this.#jobs.splice(1, 1, { revision, previousRevision, ...options });
   }
 
   #remember(made: MadeHash): void {
@@ -183,152 +246,5 @@ export class Compactions {
     if (mark === undefined) return undefined;
     checkRevision(mark);
     return readMain(mark);
-  }
-}
-
-/** Removes from the index what a compaction drops. */
-class IndexCompaction {
-  readonly #state: StoreState;
-  readonly #revision: number;
-  readonly #walk: KeyWalk;
-  readonly #budget = new SliceBudget();
-  /** Records up to the revision that stay. */
-  keptRecords = 0;
-  /** How many of the kept records are not tombstones. */
-  liveRows = 0;
-  /** Rows that stay, also those after the revision. */
-  allRows = 0;
-
-  constructor(state: StoreState, revision: number) {
-    this.#state = state;
-    this.#revision = revision;
-    this.#walk = new KeyWalk(state.index, { from: new Uint8Array(0), to: undefined });
-  }
-
-  step(): boolean {
-    const { index } = this.#state;
-    while (this.#walk.slot !== NO_SLOT) {
-      if (this.#budget.isSpent()) {
-        this.#walk.park();
-        return false;
-      }
-      this.#budget.spend(CUT_COST);
-      const kept = index.cut(this.#walk.slot, this.#revision);
-      if (kept !== "nothing") this.keptRecords++;
-      if (kept === "put") this.liveRows++;
-      if (index.hasRows(this.#walk.slot)) {
-        this.allRows += index.countRows(this.#walk.slot);
-        this.#walk.advance();
-      } else {
-        this.#walk.park();
-        index.forget(this.#walk.cursor);
-        this.#budget.spend(RECORD_COST);
-      }
-    }
-    return true;
-  }
-}
-
-interface RecordCompactionOptions {
-  readonly keepsAny: boolean;
-  readonly batchRecords: number;
-  readonly onRemove: (revision: number) => void;
-  readonly count: RecordCounter;
-}
-
-/** Removes the records that the index no longer has, batch by batch, and computes the hash. */
-class RecordCompaction {
-  readonly #state: StoreState;
-  readonly #job: Job;
-  readonly #records: RecordScan;
-  readonly #hasher: KvHasher;
-  readonly #budget = new SliceBudget();
-  /** Keys of records to be removed. */
-  readonly #obsolete: Uint8Array[] = [];
-  /** The sizes of those that `#count` has not heard of yet. */
-  readonly #uncounted: RecordsSize[] = [];
-  readonly #keyMemory = new Arena(16 * 1024);
-  readonly #batchRecords: number;
-  readonly #onRemove: (revision: number) => void;
-  readonly #count: RecordCounter;
-  #batch = 0;
-  deleted = 0;
-  isDone = false;
-
-  constructor(state: StoreState, job: Job, options: RecordCompactionOptions) {
-    const { index } = state;
-    this.#batchRecords = options.batchRecords;
-    this.#onRemove = options.onRemove;
-    this.#count = options.count;
-    this.#state = state;
-    this.#job = job;
-    this.#records = new RecordScan(state, 0, job.revision);
-    this.#hasher = new KvHasher(
-      job.previousRevision,
-      options.keepsAny ? ({ key, main, sub }) => index.isOldest(key, main, sub) : undefined,
-    );
-  }
-
-  get hash(): KvHash {
-    const { revision, previousRevision } = this.#job;
-    return {
-      hash: this.#hasher.hash,
-      compactRevision: previousRevision,
-      hashRevision: revision,
-    };
-  }
-
-  /** Returns true at the end of a batch, and at the end of all records. */
-  step(): boolean {
-    while (this.#batch < this.#batchRecords) {
-      if (this.#budget.isSpent()) {
-        this.#removeObsolete();
-        return false;
-      }
-      if (!this.#records.next()) {
-        this.#removeObsolete();
-        this.isDone = true;
-        return true;
-      }
-      this.#batch++;
-      this.#budget.spend(this.#look(this.#records));
-    }
-    this.#removeObsolete();
-    this.#batch = 0;
-    return true;
-  }
-
-  /**
-   * Notes the record for removal if the compaction drops it, and adds it to the hash if one is
-   * made. Returns the cost in nanoseconds.
-   */
-  #look(record: RecordScan): number {
-    if (!this.#isKept(record)) {
-      this.#obsolete.push(this.#keyMemory.copy(record.recordKey));
-      this.#uncounted.push(record.size);
-    }
-    if (this.#job.isHashed) this.#hasher.add(record);
-    return RECORD_COST + record.keyValue.length;
-  }
-
-  #isKept({ key, main, sub, tombstone }: RecordScan): boolean {
-    const { index } = this.#state;
-    if (index.isOldest(key, main, sub)) return true;
-    return tombstone && main === this.#job.revision && !index.hasRowUpTo(key, main);
-  }
-
-  /**
-   * Deletes the records that `#look` has noted. This is put off until a slice or a batch ends,
-   * because the scan has to find its place again after each removal.
-   */
-  #removeObsolete(): void {
-    for (; this.#uncounted.length > 0; this.#uncounted.pop())
-      this.#count(this.#uncounted.at(-1)!, -1);
-    for (let key = this.#obsolete.at(-1); key !== undefined; key = this.#obsolete.at(-1)) {
-      this.#state.records.delete(key);
-      this.#obsolete.pop();
-      this.#onRemove(readMain(key));
-      this.deleted++;
-    }
   }
 }

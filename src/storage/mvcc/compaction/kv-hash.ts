@@ -1,15 +1,19 @@
 import {
   bytesToKey,
+  combineCrc32c,
   crc32c,
   inSlices,
   SliceBudget,
   type Slices,
   textToBytes,
 } from "../../../common/base/index.ts";
+import type { RowSlab } from "../key-index/row-slab.ts";
 import { countAt } from "../range/count.ts";
 import { RecordScan } from "../records/record-scan.ts";
-import { SCAN_COST } from "../costs.ts";
+import { KEY_COST, SCAN_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
+import { eachIndex, type HistoryRows } from "./history-rows.ts";
+import { recordKey } from "./record-keys.ts";
 
 /** Members compare these hashes to find out whether their stores are equal. */
 export interface KvHash {
@@ -19,37 +23,40 @@ export interface KvHash {
   readonly hashRevision: number;
 }
 
+/** The hash begins with the name of the bucket. Then each record adds its key and its value. */
+const BUCKET_NAME = textToBytes("key");
+
 /**
- * Checksum of the history up to a revision, without records that compaction has removed or would
- * remove.
+ * Whether the hash covers a record. `isKept` says whether a compaction at the hash's revision would
+ * keep it, which matters only up to the compacted revision.
  */
-export class KvHasher {
-  readonly #compactRevision: number;
-  readonly #isKept: (record: RecordScan) => boolean;
-  #hash = crc32c(0, textToBytes("key"));
+function isHashed(
+  { main, tombstone }: Pick<RecordScan, "main" | "tombstone">,
+  compactRevision: number,
+  isKept: () => boolean,
+): boolean {
+  // A tombstone exactly at the compacted revision is left out of the hash, because older releases
+  // of etcd remove it and newer ones keep it.
+  return main > compactRevision || (!(tombstone && main === compactRevision) && isKept());
+}
 
-  /**
-   * `isKept` says whether compaction at the hash's revision would keep a record that is not after
-   * the compacted revision. `isKept` is undefined when compaction would keep no record: then all
-   * records count, as in etcd.
-   */
-  constructor(compactRevision: number, isKept: ((record: RecordScan) => boolean) | undefined) {
-    this.#compactRevision = compactRevision;
-    this.#isKept = isKept ?? (() => true);
-  }
-
-  get hash(): number {
-    return this.#hash;
-  }
-
-  add(record: RecordScan): void {
-    const { main, tombstone } = record;
-    if (main <= this.#compactRevision && !this.#isKept(record)) return;
-    // A tombstone exactly at the compacted revision is left out of the hash, because older releases
-    // of etcd remove it and newer ones keep it.
-    if (main === this.#compactRevision && tombstone) return;
-    this.#hash = crc32c(crc32c(this.#hash, record.recordKey), record.keyValue);
-  }
+/** The hash that a compaction makes, from the lengths and checksums that the index has. */
+export function* hashOfRows(
+  rows: RowSlab,
+  history: HistoryRows,
+  compactRevision: number,
+): Slices<number> {
+  // If the compaction keeps no record, all records count, as in etcd.
+  const keepsNone = history.keptPuts + history.keptTombstones === 0;
+  let hash = crc32c(0, BUCKET_NAME);
+  yield* eachIndex(history.length, KEY_COST, (at) => {
+    const row = history.row(at);
+    const record = { main: rows.main(row), tombstone: rows.isTombstone(row) };
+    if (!isHashed(record, compactRevision, () => keepsNone || history.isKept(at))) return;
+    const key = recordKey(record.main, rows.sub(row), record.tombstone);
+    hash = combineCrc32c(crc32c(hash, key), rows.checksum(row), rows.recordBytes(row));
+  });
+  return hash;
 }
 
 /**
@@ -71,9 +78,13 @@ export function* hashAt(state: StoreState, asked: number): Slices<KvHash | Revis
     // is going to remove are left out, because the hash must not depend on its progress.
     const isThere = ({ key, main, sub }: RecordScan) =>
       index.isCurrentAt(compactedRevision, key, main, sub);
-    const hasher = new KvHasher(compactedRevision, live > recreated.size ? isKept : isThere);
-    yield* addRecords(new RecordScan(state, 0, revision), hasher);
-    return { hash: hasher.hash, compactRevision: compactedRevision, hashRevision: revision };
+    const counts = live > recreated.size ? isKept : isThere;
+    let hash = crc32c(0, BUCKET_NAME);
+    yield* eachRecord(new RecordScan(state, 0, revision), (record) => {
+      if (!isHashed(record, compactedRevision, () => counts(record))) return;
+      hash = crc32c(crc32c(hash, record.recordKey), record.keyValue);
+    });
+    return { hash, compactRevision: compactedRevision, hashRevision: revision };
   } finally {
     state.unpin(pin);
   }
@@ -85,13 +96,13 @@ export function* hashAt(state: StoreState, asked: number): Slices<KvHash | Revis
  */
 export function* recreatedAt(state: StoreState, revision: number): Slices<ReadonlySet<string>> {
   const created = new Set<string>();
-  yield* eachRecord(state, revision, (record) => {
+  yield* eachRecord(new RecordScan(state, revision, revision), (record) => {
     if (record.isCreate) created.add(bytesToKey(record.key));
   });
   const died = new Set<string>();
   const recreated = new Set<string>();
   if (created.size === 0) return recreated;
-  yield* eachRecord(state, revision, ({ tombstone, isCreate, key }) => {
+  yield* eachRecord(new RecordScan(state, revision, revision), ({ tombstone, isCreate, key }) => {
     const name = bytesToKey(key);
     if (tombstone && created.has(name)) {
       died.add(name);
@@ -101,28 +112,11 @@ export function* recreatedAt(state: StoreState, revision: number): Slices<Readon
   return recreated;
 }
 
-function* eachRecord(
-  state: StoreState,
-  revision: number,
-  visit: (record: RecordScan) => void,
-): Slices<void> {
-  const records = new RecordScan(state, revision, revision);
+function* eachRecord(records: RecordScan, visit: (record: RecordScan) => void): Slices<void> {
   const budget = new SliceBudget();
   yield* inSlices(() => {
     while (records.next()) {
       visit(records);
-      budget.spend(SCAN_COST);
-      if (budget.isSpent()) return false;
-    }
-    return true;
-  });
-}
-
-function* addRecords(records: RecordScan, hasher: KvHasher): Slices<void> {
-  const budget = new SliceBudget();
-  yield* inSlices(() => {
-    while (records.next()) {
-      hasher.add(records);
       budget.spend(SCAN_COST + records.keyValue.length);
       if (budget.isSpent()) return false;
     }

@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng, textToBytes } from "../../../common/base/index.ts";
-import { KeyIndex } from "./key-index.ts";
+import { toEnd } from "../../../common/base/testkit.ts";
+import { HistoryRows } from "../compaction/history-rows.ts";
+import { KeyIndex, type Stored } from "./key-index.ts";
 import { NO_SLOT } from "./key-table.ts";
 import { TreeCursor } from "./key-tree.ts";
 import { NO_ROW } from "./row-slab.ts";
 
 type Step = readonly ["put" | "delete", string, number, number?];
+
+const stored = (main: number, sub = 0): Stored => ({ main, sub, recordBytes: 1, checksum: 1 });
 
 function play(steps: readonly Step[]): KeyIndex {
   const index = new KeyIndex();
@@ -14,7 +18,7 @@ function play(steps: readonly Step[]): KeyIndex {
   for (const [kind, name, main, sub = 0] of steps) {
     const key = textToBytes(name);
     if (kind === "put") index.put(index.find(key), key, { main, sub, recordBytes: 1, checksum: 1 });
-    else if (index.tree.seek(cursor, key)) index.tombstone(cursor, main, sub);
+    else if (index.tree.seek(cursor, key)) index.tombstone(cursor, stored(main, sub));
   }
   return index;
 }
@@ -41,12 +45,13 @@ function chain(index: KeyIndex, name: string): string {
 
 /** As a compaction does with each key. Returns whether something of the time before is kept. */
 function compact(index: KeyIndex, name: string, revision: number): boolean {
-  const cursor = new TreeCursor();
-  if (!index.tree.seek(cursor, textToBytes(name))) return false;
-  const slot = index.tree.slot(cursor);
-  const kept = index.cut(slot, revision);
-  if (!index.hasRows(slot)) index.forget(cursor);
-  return kept !== "nothing";
+  const slot = index.find(textToBytes(name));
+  if (slot === NO_SLOT) return false;
+  const history = toEnd(HistoryRows.upTo(index, revision));
+  const rows = Array.from({ length: history.length }, (_, at) => history.row(at));
+  const isKept = history.isKept(rows.indexOf(index.lastUpTo(slot, revision)));
+  index.cut(slot, revision);
+  return isKept;
 }
 
 test("the worked example: put a, put b, put a, delete a, put a", () => {
@@ -99,9 +104,8 @@ test("a key put and deleted in one transaction is not there after it, and was be
   ]);
   assert.equal(at(index, "k", 3), "none");
   assert.equal(at(index, "k", 2), "2.0 2 1");
-  // The tombstone keeps its row, which says which of the two records of revision 3 stays.
-  compact(index, "k", 3);
-  assert.equal(chain(index, "k"), "3t");
+  assert.equal(compact(index, "k", 3), true);
+  assert.equal(chain(index, "k"), "forgotten");
 });
 
 test("a restored record tells of the life before compaction, and a lone tombstone of its end", () => {
@@ -114,7 +118,7 @@ test("a restored record tells of the life before compaction, and a lone tombston
     recordBytes: 1,
     checksum: 1,
   });
-  index.restoreTombstone(textToBytes("b"), 11, 0);
+  index.restoreTombstone(textToBytes("b"), stored(11));
   index.restorePut(textToBytes("a"), {
     main: 12,
     sub: 0,
@@ -163,7 +167,7 @@ test("any revision of a long chain is found, through compactions, and in few ste
       const slot = index.find(key);
       const isTombstone = index.liveRow(slot) !== NO_ROW && prng.oneIn(5);
       index.tree.seek(cursor, key);
-      if (isTombstone) index.tombstone(cursor, main, 0);
+      if (isTombstone) index.tombstone(cursor, stored(main));
       else index.put(slot, key, { main, sub: 0, recordBytes: 1, checksum: 1 });
       mains.push({ main, isTombstone });
     }

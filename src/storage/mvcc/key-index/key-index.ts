@@ -26,11 +26,12 @@ import type { KeyRange } from "./key-walk.ts";
 import { LivenessLog } from "./liveness-log.ts";
 import { NO_ROW, type Row, RowSlab } from "./row-slab.ts";
 
-/** A tombstone's row, without its revision. */
-const TOMBSTONE = { createRevision: 0, version: 0, recordBytes: 0, checksum: 0 };
-
-/** Where a put's record is stored, its length and its checksum. */
+/** Where a record is stored, its length and its checksum. */
 export type Stored = Pick<Row, "main" | "sub" | "recordBytes" | "checksum">;
+
+function tombstoneRow({ main, sub, recordBytes, checksum }: Stored): Row {
+  return { main, sub, createRevision: 0, version: 0, recordBytes, checksum };
+}
 
 export class KeyIndex {
   readonly keys = new KeyTable();
@@ -63,14 +64,14 @@ export class KeyIndex {
 
   /** The row of a key at `revision`, or NO_ROW when the key did not exist then. */
   rowAt(slot: number, revision: number): number {
-    const row = this.#lastUpTo(slot, revision);
+    const row = this.lastUpTo(slot, revision);
     return row === NO_ROW || this.rows.isTombstone(row) ? NO_ROW : row;
   }
 
   /** The newest row of a key before `(main, sub)`, which may be a tombstone, or NO_ROW. */
   rowBefore(slot: number, main: number, sub: number): number {
     const { rows } = this;
-    let row = this.#lastUpTo(slot, main);
+    let row = this.lastUpTo(slot, main);
     while (row !== NO_ROW && rows.main(row) === main && rows.sub(row) >= sub) {
       row = rows.previous(row);
     }
@@ -117,25 +118,25 @@ export class KeyIndex {
 
   /**
    * Adds a tombstone from the page file, and returns the key's slot. If all puts of the key were
-   * compacted, the tombstone is its first row. No row is added for a key that is deleted already.
+   * compacted, the tombstone is its first row. An unfinished compaction may also have removed the
+   * puts between two tombstones.
    */
-  restoreTombstone(key: Uint8Array, main: number, sub: number): number {
+  restoreTombstone(key: Uint8Array, stored: Stored): number {
     let slot = this.find(key);
     if (slot === NO_SLOT) {
-      slot = this.#addFirst(slot, key, { main, sub, ...TOMBSTONE });
+      slot = this.#addFirst(slot, key, tombstoneRow(stored));
       this.find(key);
-      this.#setLive(this.#place, slot, main, false);
-    } else if (!this.rows.isTombstone(this.keys.newest(slot))) {
-      this.tombstone(this.#place, main, sub);
-    }
+      this.#setLive(this.#place, slot, stored.main, false);
+    } else if (this.liveRow(slot) === NO_ROW) this.#addRow(slot, tombstoneRow(stored));
+    else this.tombstone(this.#place, stored);
     return slot;
   }
 
   /** Records the deletion of the existing key at `cursor`. */
-  tombstone(cursor: TreeCursor, main: number, sub: number): void {
+  tombstone(cursor: TreeCursor, stored: Stored): void {
     const slot = this.tree.slot(cursor);
-    this.#addRow(slot, { main, sub, ...TOMBSTONE });
-    this.#setLive(cursor, slot, main, false);
+    this.#addRow(slot, tombstoneRow(stored));
+    this.#setLive(cursor, slot, stored.main, false);
   }
 
   /** Keys of the range that exist now. */
@@ -156,61 +157,21 @@ export class KeyIndex {
     return to === undefined || this.keys.compare(to, slot, 0) > 0;
   }
 
-  /**
-   * Drops the rows of a key that compaction at `revision` drops. Returns which record up to
-   * `revision` stays stored. The caller must `forget` a key that has no row left.
-   *
-   * A tombstone exactly at `revision` stays stored, for watchers. It keeps its row only if that is
-   * needed to distinguish it from other changes of its key in that revision.
-   */
-  cut(slot: number, revision: number): "put" | "tombstone" | "nothing" {
+  /** Drops the rows of a key that compaction at `revision` drops, and the key if none is left. */
+  cut(slot: number, revision: number): void {
     const { keys, rows } = this;
     const newer = rows.firstAfter(revision, keys.newest(slot), keys.oldest(slot));
     const row = newer === NO_ROW ? keys.newest(slot) : rows.previous(newer);
-    if (row === NO_ROW) return "nothing";
-    const kept = !rows.isTombstone(row)
-      ? "put"
-      : rows.main(row) === revision
-        ? "tombstone"
-        : "nothing";
-    const before = rows.previous(row);
-    const isDropped = kept !== "put" && (before === NO_ROW || rows.main(before) < revision);
-    const oldest = isDropped ? newer : row;
-    const firstDropped = isDropped ? row : before;
+    if (row === NO_ROW) return;
+    const oldest = rows.isTombstone(row) ? newer : row;
+    const firstDropped = rows.isTombstone(row) ? row : rows.previous(row);
     if (firstDropped !== NO_ROW) rows.freeChain(firstDropped, keys.oldest(slot));
     keys.setOldest(slot, oldest);
-    if (oldest === NO_ROW) keys.setNewest(slot, NO_ROW);
-    else rows.setPrevious(oldest, NO_ROW);
-    return kept;
-  }
-
-  /** How many rows the key has. It must have at least one. */
-  countRows(slot: number): number {
-    return this.rows.chainLength(this.keys.newest(slot), this.keys.oldest(slot));
-  }
-
-  hasRows(slot: number): boolean {
-    return this.keys.newest(slot) !== NO_ROW;
-  }
-
-  /** Removes the key at `cursor`. The cursor must then be placed again. */
-  forget(cursor: TreeCursor): void {
-    const slot = this.tree.slot(cursor);
-    this.tree.remove(cursor);
-    this.keys.free(slot);
-  }
-
-  /** Whether `(main, sub)` is the oldest revision that the index has of `key`. */
-  isOldest(key: Uint8Array, main: number, sub: number): boolean {
-    const slot = this.find(key);
-    if (slot === NO_SLOT) return false;
-    const row = this.keys.oldest(slot);
-    return this.rows.main(row) === main && this.rows.sub(row) === sub;
-  }
-
-  hasRowUpTo(key: Uint8Array, revision: number): boolean {
-    const slot = this.find(key);
-    return slot !== NO_SLOT && this.rows.main(this.keys.oldest(slot)) <= revision;
+    if (oldest !== NO_ROW) return rows.setPrevious(oldest, NO_ROW);
+    keys.setNewest(slot, NO_ROW);
+    this.find(keys.key(slot));
+    this.tree.remove(this.#place);
+    keys.free(slot);
   }
 
   /** Whether `(main, sub)` is the newest revision of `key` at `revision`, and not a tombstone. */
@@ -223,7 +184,7 @@ export class KeyIndex {
   /**
    * The key's newest row that is not after `revision`, which may be a tombstone; NO_ROW if none is.
    */
-  #lastUpTo(slot: number, revision: number): number {
+  lastUpTo(slot: number, revision: number): number {
     const { keys, rows } = this;
     const newest = keys.newest(slot);
     const newer = rows.firstAfter(revision, newest, keys.oldest(slot));
@@ -235,8 +196,8 @@ export class KeyIndex {
     const row = this.rows.add(content, newest, this.keys.oldest(slot));
     this.keys.setNewest(slot, row);
     if (newest === NO_ROW) this.keys.setOldest(slot, row);
-    else this.digest.remove(this.rows.checksum(newest));
-    this.digest.add(content.checksum);
+    else if (!this.rows.isTombstone(newest)) this.digest.remove(this.rows.checksum(newest));
+    if (content.version > 0) this.digest.add(content.checksum);
     this.newestMain = content.main;
   }
 

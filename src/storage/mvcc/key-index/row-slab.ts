@@ -39,7 +39,7 @@ export interface Row {
    * before it reads them.
    */
   readonly recordBytes: number;
-  /** The CRC32C of the record; 0 on a tombstone. */
+  /** The CRC32C of the record. */
   readonly checksum: number;
 }
 
@@ -74,6 +74,8 @@ export class RowSlab {
    * such row, and a new chunk must be added first.
    */
   #next = 0;
+  /** The rows that were added and not freed, without those of retired chunks. */
+  count = 0;
 
   get byteLength(): number {
     const chunks = this.#floats.length - this.#released.length;
@@ -82,9 +84,9 @@ export class RowSlab {
   }
 
   /** Whether so few rows are in use that `packRows` should run. */
-  isSparse(rowsInUse: number): boolean {
+  get isSparse(): boolean {
     const { length } = this.#current;
-    return length >= PACKED_CHUNKS_MIN && rowsInUse <= PACKED_SHARE_MAX * length * CHUNK_ROWS;
+    return length >= PACKED_CHUNKS_MIN && this.count <= PACKED_SHARE_MAX * length * CHUNK_ROWS;
   }
 
   /**
@@ -96,6 +98,7 @@ export class RowSlab {
     this.#current = [];
     this.#free = NO_ROW;
     this.#next = 0;
+    this.count = 0;
     return () => {
       for (const chunk of retired) this.#setChunk(chunk, 0);
       this.#released.push(...retired);
@@ -108,6 +111,7 @@ export class RowSlab {
    */
   add(content: Row, newest: number, oldest: number): number {
     const row = this.#allocate();
+    this.count++;
     const floats = this.#floats[row >>> CHUNK_SHIFT]!;
     const words = this.#words[row >>> CHUNK_SHIFT]!;
     const at = row & CHUNK_MASK;
@@ -128,12 +132,9 @@ export class RowSlab {
 
   /** Frees the rows from `newest` back to `oldest`, which is the last of its chain. */
   freeChain(newest: number, oldest: number): void {
+    this.count -= ((this.#depth(newest) - this.#depth(oldest)) | 0) + 1;
     this.setPrevious(oldest, this.#free);
     this.#free = newest;
-  }
-
-  chainLength(newest: number, oldest: number): number {
-    return ((this.#depth(newest) - this.#depth(oldest)) | 0) + 1;
   }
 
   content(row: number): Row {

@@ -53,7 +53,7 @@ export function* measureUsage(
       usage.currentBytes += rows.recordBytes(row);
     }
     for (; row !== NO_ROW; row = rows.previous(row)) {
-      usage.storedBytes += rows.recordBytes(row);
+      if (!rows.isTombstone(row)) usage.storedBytes += rows.recordBytes(row);
       // The older rows are compacted, although the compaction may not have removed them yet.
       if (rows.main(row) <= compactedRevision) break;
       budget.spend(KEY_COST);
@@ -66,8 +66,7 @@ export function* measureUsage(
 
   yield* inSlices(() => {
     for (; walk.slot !== NO_SLOT; walk.advance()) {
-      // A compaction leaves a key without rows in the tree until it forgets the key.
-      if (budget.isSpent() || (index.hasRows(walk.slot) && !measureKey(walk.slot))) {
+      if (budget.isSpent() || !measureKey(walk.slot)) {
         walk.park();
         return false;
       }

@@ -40,8 +40,6 @@ export function visitKeys(
         return false;
       }
       budget.spend(VISIT_COST + index.keys.key(walk.slot).length);
-      // A compaction leaves a key without rows in the tree until it forgets the key.
-      if (!index.hasRows(walk.slot)) continue;
       const lastChange = index.rows.main(index.keys.newest(walk.slot));
       if (!visit({ key: index.keys.key(walk.slot), lastChange, modRevisionAt })) break;
     }

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { Cursor, FilePlace } from "../../bolt/index.ts";
 import { KeyValueReader } from "./key-value.ts";
-import type { RecordsSize } from "./records-size.ts";
+import { type RecordsSize, sizeOfRecord } from "./records-size.ts";
 import {
   checkRevision,
   isTombstone,
@@ -83,14 +83,7 @@ export class RecordScan {
 
   /** What the record takes. Unlike the views, the result stays valid. */
   get size(): RecordsSize {
-    const isNew = this.#reader.version === 1;
-    return {
-      revision: this.main,
-      records: 1,
-      bytes: this.#record.length,
-      newKeys: isNew ? 1 : 0,
-      newKeyBytes: isNew ? this.#reader.keyLength : 0,
-    };
+    return sizeOfRecord(this.main, this.#record, this.#reader);
   }
 
   /** The revision key under which the record is stored. */

@@ -1,3 +1,5 @@
+import type { KeyValueReader } from "./key-value.ts";
+
 /** What some records of one revision take. */
 export interface RecordsSize {
   readonly revision: number;
@@ -7,6 +9,22 @@ export interface RecordsSize {
   /** The number of keys that the puts have created, and their length. */
   readonly newKeys: number;
   readonly newKeyBytes: number;
+}
+
+/** The size of one record, which `pair` has just read. */
+export function sizeOfRecord(
+  revision: number,
+  record: Uint8Array,
+  pair: KeyValueReader,
+): RecordsSize {
+  const newKeys = pair.version === 1 ? 1 : 0;
+  return {
+    revision,
+    records: 1,
+    bytes: record.length,
+    newKeys,
+    newKeyBytes: newKeys * pair.keyLength,
+  };
 }
 
 /**

@@ -150,8 +150,8 @@ const STATE_PLANTS: readonly Plant[] = [
     what: "a compaction removes the newest record, and a restart lowers the revision (etcd #17780)",
     edits: [
       {
-        file: "storage/mvcc/compaction/compaction.ts",
-        find: "tombstone && main === this.#job.revision",
+        file: "storage/mvcc/compaction/history-rows.ts",
+        find: "rows.main(row) === revision",
         replace: "false",
       },
       {
@@ -164,8 +164,8 @@ const STATE_PLANTS: readonly Plant[] = [
   plant(
     "tombstone-dropped",
     "a compaction at the revision of a deletion drops the deletion's event (etcd #18089)",
-    "storage/mvcc/compaction/compaction.ts",
-    "tombstone && main === this.#job.revision",
+    "storage/mvcc/compaction/history-rows.ts",
+    "rows.main(row) === revision",
     "false",
   ),
   plant(
