@@ -179,7 +179,8 @@ function initialCluster(nodes: readonly ClusterNode[]): string {
 }
 
 async function idOf(node: ClusterNode): Promise<bigint> {
-  const status = await node.status(5_000);
-  if (status?.header === undefined) throw new Error(`${node.name} does not tell its id`);
+  const status = await node.status(AGREE_MS_MAX);
+  if (status?.header === undefined)
+    throw new Error(`${node.name} does not tell its id\n${node.log}`);
   return status.header.memberId;
 }
