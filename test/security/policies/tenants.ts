@@ -49,10 +49,11 @@ export async function greedyUser(): Promise<void> {
   say(`a greedy user is stopped after ${FITTING} puts, and goes on after each compaction`);
 
   await root.call(KV.method.deleteRange, { key: policyKey("greedy") });
-  const noSpace = { text: /database space exceeded/ };
-  await untilRefused(overwrite, noSpace, (4 * QUOTA_BYTES) / VALUE_BYTES);
-  await assert.rejects(putAndLease(modest), noSpace);
-  say("without the policy, that user stops the other one");
+  const overShare = { text: /share of space exceeded: user "greedy"/ };
+  await untilRefused(overwrite, overShare, (4 * QUOTA_BYTES) / VALUE_BYTES);
+  await putAndLease(modest);
+  await assertNoAlarm(root);
+  say("without the policy, that user is stopped by its share of the quota");
 
   for (const client of [root, greedy, modest]) client.close();
   await member.kill();
