@@ -6,7 +6,7 @@ import { formatSize } from "./size.ts";
 /** A user or, where there is none, the address of a client without its port. */
 export type Holder = `user ${string}` | `host ${string}`;
 
-/** What can run short. Space, memory and lists are in bytes, and the others are counted. */
+/** What can run short. Space and memory are in bytes, and the others are counted. */
 export const RESOURCES = [
   "space",
   "memory",
@@ -30,7 +30,7 @@ export function holderText(holder: string): string {
 
 /** An amount of a resource for people: `1.5 MiB` or `1200`. */
 export function amountText(resource: string, amount: number): string {
-  return ["space", "memory", "lists"].includes(resource) ? formatSize(amount) : String(amount);
+  return ["space", "memory"].includes(resource) ? formatSize(amount) : String(amount);
 }
 
 /**

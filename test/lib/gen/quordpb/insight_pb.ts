@@ -509,7 +509,7 @@ export const HoldersResponseSchema: GenMessage<HoldersResponse> = /*@__PURE__*/
  */
 export type ResourceUse = Message<"quordpb.ResourceUse"> & {
   /**
-   * "space", "memory" and "lists" are in bytes. The others, such as "leases", are counted.
+   * "space" and "memory" are in bytes. The others, such as "leases", are counted.
    *
    * @generated from field: string name = 1;
    */
