@@ -329,12 +329,19 @@ test("a large txn and a large lease count only for the policies of their keys", 
   );
 });
 
-test("a request that finds no memory for its search has a line without a policy", async (t) => {
+test("without memory for a search, only a request with many keys has a line without them", async (t) => {
   const { lines, begin } = await start(t, TEAMS);
   t.mock.method(Searches.prototype, "reserve", () => false);
   await begin("Txn", api.TxnRequest, { success: [putOf("shop/a")] }).over;
-  assert.partialDeepStrictEqual(lines, [{ too_many_keys: true, result: "ok", revision: 4 }]);
-  assert.deepEqual(lines[0]!.policies, []);
+  const success = Array.from({ length: 5000 }, () => putOf("shop/a"));
+  await begin("Txn", api.TxnRequest, { success }).over;
+  assert.deepEqual(
+    lines.map(({ policies, too_many_keys }) => [policies, too_many_keys]),
+    [
+      [["shop"], undefined],
+      [[], true],
+    ],
+  );
 });
 
 test("a txn lists the branches that have run, or both if that is not known", async (t) => {

@@ -11,6 +11,8 @@ import { type Many, SUBJECTS, type Subject } from "./subjects.ts";
 /** Nanoseconds for looking up an access, and for each policy that it overlaps. */
 const ACCESS_COST = 600;
 const POLICY_COST = 100;
+/** Copying more would hold up the event loop. */
+const AT_ONCE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Takes the fields of audit lines. It never waits or throws. */
 export interface AuditPort {
@@ -55,7 +57,8 @@ export class Auditor {
     const { policies, authorizer } = this.#context;
     if (this.#scope.policies !== policies.auditing) this.#scope = new Scope(policies.auditing);
     const scope = this.#scope;
-    const keys = subject.many ? this.#keep(subject.many) : new Touched(scope, subject);
+    const touched = new Touched(scope, subject);
+    const keys = subject.many ? this.#keep(subject.many, touched) : touched;
     if (keys instanceof Touched) {
       for (const access of subject.accesses ?? []) keys.add(access);
       if (keys.isEmpty) return undefined;
@@ -68,7 +71,9 @@ export class Auditor {
   /** Replaces the range that a request names by the keys that its handler has chosen. */
   narrow(draft: Draft, writes: PlannedWrites): Draft {
     const many = draft.subject.planned?.(writes);
-    return many === undefined ? draft : { ...draft, keys: this.#keep(many) };
+    return many === undefined
+      ? draft
+      : { ...draft, keys: this.#keep(many, new Touched(draft.scope, draft.subject)) };
   }
 
   /** Writes the line, if it is wanted. That of a request with many keys comes some turns later. */
@@ -90,8 +95,14 @@ export class Auditor {
     this.#searches.flush();
   }
 
-  #keep({ bytes, keep }: Many): Draft["keys"] {
-    return this.#searches.reserve(bytes) ? { bytes, list: keep() } : undefined;
+  /**
+   * Without memory to wait for the outcome, it searches for one slice at once. So a burst of large
+   * values cannot keep the keys of a txn out of its line.
+   */
+  #keep({ bytes, keep }: Many, touched: Touched): Draft["keys"] {
+    if (this.#searches.reserve(bytes)) return { bytes, list: keep() };
+    if (bytes > AT_ONCE_BYTES_MAX) return undefined;
+    return search(keep()([]), touched).next().done === true ? touched : undefined;
   }
 
   /** A request that was not searched must not go unseen, and must not be blamed on a policy. */
