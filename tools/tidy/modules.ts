@@ -88,7 +88,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   },
   consensus: {
     raft: { kind: "pure", imports: "base proto" },
-    member: { kind: "ported", imports: "base proto bolt mvcc lease cluster apply raft" },
+    member: { kind: "ported", imports: "base proto bolt mvcc lease cluster times apply raft" },
     peer: { kind: "edge", imports: "base timers proto http1 sockets tls", types: "member" },
   },
   server: {

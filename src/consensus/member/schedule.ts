@@ -43,7 +43,9 @@ function startAutoCompactor({ context, leadership }: Parts): void {
     retention: context.autoCompactionRetention,
     now: () => time.now(),
     sleep: (ms) => time.sleep(ms),
-    revision: () => state.store.currentRevision,
+    store: state.store,
+    times: state.times,
+    runSlices: (slices) => context.slicer.runInBackground(slices),
     state: () => {
       if (isStopped()) return "stopped";
       return leadership.isOwn ? "leading" : "following";
@@ -53,7 +55,7 @@ function startAutoCompactor({ context, leadership }: Parts): void {
     logger: context.logger,
     text: context.text,
   });
-  context.spawn(compactor.run());
+  context.spawn(compactor.run().catch(unlessStopped(context)));
 }
 
 function startCorruptionChecks(parts: Parts): void {
@@ -80,9 +82,13 @@ async function whenLeading(
   while (!isStopped()) {
     await time.sleep(pauseMs);
     if (isStopped() || !leadership.isOwn) continue;
-    await work().catch((error: unknown) => {
-      // After the stop, work fails because files are closed.
-      if (!isStopped()) throw error;
-    });
+    await work().catch(unlessStopped(context));
   }
+}
+
+/** Throws an error again, unless the member has stopped: work then fails because files are closed. */
+function unlessStopped({ isStopped }: Parts["context"]): (error: unknown) => void {
+  return (error) => {
+    if (!isStopped()) throw error;
+  };
 }

@@ -5,10 +5,8 @@
  */
 import { inSlices, retry, SliceBudget, type Slices } from "../../common/base/index.ts";
 import type { api } from "../../wire/proto/index.ts";
-import type { Store } from "../../storage/mvcc/index.ts";
+import type { Revisions } from "./ages.ts";
 import { ROW_COST, SKIP_COST, type Times } from "./times.ts";
-
-type Revisions = Pick<Store, "currentRevision" | "compactedRevision">;
 
 /** Revision 1 is the empty store, which no entry makes. */
 const FIRST_CHANGE = 2;
@@ -72,6 +70,40 @@ export function* revisionSince(times: Times, timeMs: number): Slices<number> {
   // Revisions without a time, directly before `known`, may also be from `timeMs` or later.
   const isInRow = known > (times.rows[at]?.first ?? known);
   return isInRow ? known : (times.rows[at - 1]?.last ?? 0) + 1;
+}
+
+/**
+ * The newest revision that is at least `ageMs` older than the latest one, by the steps between
+ * their times; 0 if there is none after the last compaction. A step above `stepMsMax` may be a jump
+ * of the clock, and counts as nothing. One smaller jump is allowed for, and steps back count in
+ * full.
+ */
+export function* revisionOlderThan(
+  times: Times,
+  store: Revisions,
+  { ageMs, stepMsMax }: { readonly ageMs: number; readonly stepMsMax: number },
+): Slices<number> {
+  const budget = new SliceBudget();
+  let revision = store.currentRevision + 1;
+  let laterMs = Number.POSITIVE_INFINITY;
+  let missingMs = ageMs + stepMsMax;
+  yield* inSlices(() => {
+    while (!budget.isSpent()) {
+      const row = times.rows[times.seek(revision) - 1];
+      if (row === undefined || row.last <= store.compactedRevision) return true;
+      const timesMs = times.timesOf(row);
+      revision = row.last + 1;
+      for (const timeMs of timesMs.toReversed()) {
+        revision--;
+        if (laterMs - timeMs <= stepMsMax) missingMs -= laterMs - timeMs;
+        if (missingMs <= 0) return true;
+        laterMs = timeMs;
+      }
+      budget.spend(3 * ROW_COST);
+    }
+    return false;
+  });
+  return missingMs <= 0 && revision > store.compactedRevision ? revision : 0;
 }
 
 /**

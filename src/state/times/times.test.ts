@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { EMPTY_BYTES, Prng, textToBytes } from "../../common/base/index.ts";
 import type { Store } from "../../storage/mvcc/index.ts";
 import { TestFile } from "../../storage/mvcc/testkit.ts";
+import { AGES_KEY } from "./ages.ts";
 import { type Moment, type Origin, revisionAges, revisionAt, revisionSince } from "./index.ts";
 import { readRow, RowWriter, rowKey } from "./row.ts";
 import { storeOrigin, Times, TIMES_BUCKET } from "./times.ts";
@@ -322,4 +323,29 @@ test("a compacted row is split only if it has lost revisions, and at most 16 are
     fixture.restart();
     assert.equal(fixture.times.rows.length, rows);
   }
+});
+
+test("stored ages count unless they are cut off, of another version, or of later revisions", () => {
+  const dueWith = (...bytes: number[]): number => {
+    const fixture = new Fixture();
+    fixture.put("a", BEGIN_MS);
+    fixture.file.call(() => fixture.bucket.put(AGES_KEY, Uint8Array.from(bytes)));
+    fixture.restart();
+    assert.equal(fixture.of(2)?.timeMs, BEGIN_MS);
+    return fixture.times.ages.advance(fixture.store, { nowMs: 5000, retentionMs: 100 });
+  };
+  assert.equal(dueWith(1, 2, 100), 2);
+  for (const bytes of [[1, 2, 99], [1, 2], [2, 2, 100], [1, 3, 100], []])
+    assert.equal(dueWith(...bytes), 0, `${bytes}`);
+});
+
+test("the stored ages stay bounded while nobody compacts", () => {
+  const { times, bucket } = new Fixture();
+  for (let nowMs = 1; nowMs < 9000; nowMs++)
+    times.ages.advance(
+      { currentRevision: nowMs, compactedRevision: 0 },
+      { nowMs, retentionMs: 3000 },
+    );
+  times.beforeCommit();
+  assert.ok(bucket.get(AGES_KEY)!.length <= 4 * 1002);
 });

@@ -11,6 +11,7 @@ import {
 import { Writer } from "../../wire/proto/index.ts";
 import type { Bucket, Db } from "../../storage/bolt/index.ts";
 import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
+import { Ages } from "./ages.ts";
 import {
   authorsIn,
   isTime,
@@ -59,6 +60,8 @@ const NO_AUTHORS = { first: 0, names: [] as readonly string[] };
 
 /** The origins of the store's revisions, in rows. Memory has only the bounds of each row. */
 export class Times {
+  /** Stored beside the rows. */
+  ages = new Ages();
   readonly #store: Store;
   #bucket: Bucket;
   /** Ascending, without overlaps. */
@@ -102,7 +105,7 @@ export class Times {
     return this.#readRows(Number.POSITIVE_INFINITY);
   }
 
-  /** Reads the bounds of the rows. The store must be restored before. */
+  /** Reads the ages, and the bounds of the rows. The store must be restored before. */
   *restore(): Slices<void> {
     const { compactedRevision, currentRevision } = this.#store;
     const pruned = yield* retry(() => this.#bucket.get(PRUNED_KEY) ?? EMPTY_BYTES);
@@ -112,6 +115,7 @@ export class Times {
     this.#rows.length = this.seek(currentRevision + 1);
     this.#authors = NO_AUTHORS;
     yield* this.#readRows(currentRevision);
+    yield* retry(() => this.ages.restore(this.#bucket, this.#store));
   }
 
   /** Reads the rows after those that are known, and deletes those that go beyond `lastRevision`. */
@@ -140,6 +144,7 @@ export class Times {
   /** Replaces the content by that of `other`, which must not be used afterwards. */
   replaceWith(other: Times): void {
     this.#bucket = other.#bucket;
+    this.ages = other.ages;
     this.#rows = other.#rows;
     this.#open = other.#open;
     this.#unstored = other.#unstored;
@@ -240,6 +245,7 @@ export class Times {
       this.#bucket.put(rowKey(row.first), value);
       this.#unstored.delete(row);
     }
+    this.ages.store(this.#bucket);
     if (this.wantsPruning) this.#prune();
   }
 

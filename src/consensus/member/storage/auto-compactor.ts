@@ -1,4 +1,7 @@
+import type { Slices } from "../../../common/base/index.ts";
 import { fail, type Failure } from "../../../wire/proto/index.ts";
+import type { Store } from "../../../storage/mvcc/index.ts";
+import { revisionOlderThan, type Times } from "../../../state/times/index.ts";
 import type { BasicLogger, TextPort } from "../ports.ts";
 
 export type AutoCompactionMode = "periodic" | "revision";
@@ -9,7 +12,9 @@ export interface AutoCompactorOptions {
   readonly retention: number;
   readonly now: () => number;
   readonly sleep: (ms: number) => Promise<void>;
-  readonly revision: () => number;
+  readonly store: Pick<Store, "currentRevision" | "compactedRevision">;
+  readonly times: Times;
+  readonly runSlices: (slices: Slices<number>) => Promise<number>;
   /** Only the leader compacts. */
   readonly state: () => "leading" | "following" | "stopped";
   /** Resolves to undefined, or to the error. */
@@ -24,10 +29,11 @@ const LOOKS_PER_PERIOD = 10;
 const REVISION_LOOK_MS = 300_000;
 
 /**
- * Automatic compaction, by the rules of etcd (`api/v3compactor`).
- * Periodic: the period is the retention, but an hour at most. Records the current revision ten
- * times in each period. After one whole retention, and then once in each period, compacts to the
- * oldest recorded revision.
+ * Automatic compaction, at the intervals of etcd (`api/v3compactor`).
+ * Periodic: the period is the retention, but an hour at most. Once in each period, compacts to the
+ * newest revision that stored state proves to be as old as the retention. The times of revisions
+ * prove that while writes are frequent. A pause between them looks like a jump of the clock, so
+ * each member also marks revisions, and stores for how long it has run since.
  * By revision: every five minutes, compacts all but the newest revisions.
  */
 export class AutoCompactor {
@@ -42,33 +48,27 @@ export class AutoCompactor {
   }
 
   async #runPeriodic(): Promise<void> {
-    const { retention, now, revision } = this.#options;
-    const interval = Math.min(retention, HOUR_MS);
-    const lookMs = interval / LOOKS_PER_PERIOD;
-    const notesMax = Math.floor(retention / lookMs) + 1;
-    const notes: number[] = [];
-    let last = 0;
-    let succeededAt = now();
-    // The first compaction comes after the whole time for which history is kept.
-    let wait = retention;
-    for (;;) {
-      notes.push(revision());
-      if (notes.length > notesMax) notes.shift();
-      if (!(await this.#sleep(lookMs))) return;
-      const target = notes[0]!;
-      if (!this.#leads || now() - succeededAt < wait || target === last) continue;
-      wait = interval;
-      if (!(await this.#compact(target, lookMs))) continue;
-      last = target;
-      succeededAt = now();
+    const { retention, now, store, times, runSlices } = this.#options;
+    const period = Math.min(retention, HOUR_MS);
+    const lookMs = period / LOOKS_PER_PERIOD;
+    const advance = (): number =>
+      times.ages.advance(store, { nowMs: now(), retentionMs: retention });
+    let dueAt = now();
+    advance();
+    while (await this.#sleep(lookMs)) {
+      const marked = advance();
+      if (!this.#leads || now() < dueAt) continue;
+      const age = { ageMs: retention, stepMsMax: lookMs };
+      const target = Math.max(marked, await runSlices(revisionOlderThan(times, store, age)));
+      if (target > 0 && (await this.#compact(target, lookMs))) dueAt = now() + period;
     }
   }
 
   async #runByRevision(): Promise<void> {
-    const { retention, revision } = this.#options;
+    const { retention, store } = this.#options;
     let last = 0;
     while (await this.#sleep(REVISION_LOOK_MS)) {
-      const target = revision() - retention;
+      const target = store.currentRevision - retention;
       if (!this.#leads || target <= 0 || target === last) continue;
       if (await this.#compact(target, REVISION_LOOK_MS)) last = target;
     }

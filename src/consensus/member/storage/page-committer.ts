@@ -115,7 +115,7 @@ export class PageCommitter {
     const { pendingOperations, canShrink } = this.#db;
     const { hasUnstoredIndex, times } = this.#state;
     const canTidy = canShrink || this.isCutDue || times.wantsPruning;
-    this.#due = pendingOperations > 0 || hasUnstoredIndex || canTidy;
+    this.#due = pendingOperations > 0 || hasUnstoredIndex || times.ages.isChanged || canTidy;
     return this.#due;
   }
 
