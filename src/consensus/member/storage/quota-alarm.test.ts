@@ -17,7 +17,11 @@ function space(disarms: boolean) {
   const log = new ProposalLog();
   const alarm = new QuotaAlarm({
     memberId: OURS,
-    state: { alarms, quota: new Quota(size, 1000) } as unknown as State,
+    state: {
+      alarms,
+      members: new Map([OURS, 3n].map((id) => [id, {}])),
+      quota: new Quota(size, 1000),
+    } as unknown as State,
     logger: log.writer,
     text: { duration: String, bytes: String, timeAgo: String },
     propose: log.propose,
@@ -76,4 +80,16 @@ test("unless it is wanted, an alarm stands until somebody takes it back", () => 
   size.sizeInPages = 1;
   alarm.check();
   assert.equal(log.pending.length, 0);
+});
+
+test("the alarm of a member that is gone is cleared like the own one", () => {
+  const { size, alarms, log, alarm, apply } = space(true);
+  for (const memberID of [0n, 9n])
+    alarms.apply({ action: api.ALARM_ACTION.ACTIVATE, memberID, alarm: NOSPACE });
+  alarm.check();
+  assert.equal(log.pending.length, 0);
+  size.sizeInPages = 1;
+  alarm.check();
+  apply();
+  assert.deepEqual(alarms.list(), [{ memberID: 0n, alarm: NOSPACE }]);
 });

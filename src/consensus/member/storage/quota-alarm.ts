@@ -61,25 +61,28 @@ export class QuotaAlarm {
 
   /**
    * With `autoDisarmNoSpace`, clears this member's alarm once less than `BACK_SHARE` of the quota
-   * is used. To be called about every second.
+   * is used, and that of a member that is gone and cannot do so. To be called about every second.
    */
   check(): void {
-    const { autoDisarmNoSpace, logger, state } = this.#options;
+    const { autoDisarmNoSpace, memberId, logger, state } = this.#options;
     const { usedBytes, bytesMax } = state.quota;
-    if (!autoDisarmNoSpace || this.#isDisarming || !this.#isRaised) return;
-    if (usedBytes >= BACK_SHARE * bytesMax) return;
+    if (!autoDisarmNoSpace || this.#isDisarming) return;
+    const isGone = (id: bigint): boolean => id !== 0n && state.members.get(id) === undefined;
+    const ids = state.alarms.list(NOSPACE).map(({ memberID }) => memberID);
+    const owner = ids.find((id) => id === memberId || isGone(id));
+    if (owner === undefined || usedBytes >= BACK_SHARE * bytesMax) return;
     logger.info("space is back; clearing the NOSPACE alarm", {
       "db-size-bytes": usedBytes,
       "quota-size-bytes": bytesMax,
     });
     this.#isDisarming = true;
-    void this.#propose(DEACTIVATE).then(() => {
+    void this.#propose(DEACTIVATE, owner).then(() => {
       this.#isDisarming = false;
     });
   }
 
-  #propose(action: number): Promise<void> {
-    const { memberId, propose } = this.#options;
+  #propose(action: number, memberId = this.#options.memberId): Promise<void> {
+    const { propose } = this.#options;
     const { promise, resolve } = deferred<void>();
     const request = encodeMessage(api.AlarmRequest, {
       action,
