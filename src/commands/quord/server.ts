@@ -169,13 +169,15 @@ function runListed(
   die: (error: unknown) => never,
   beforeStart: (config: Config) => void,
 ): Promise<void> {
+  let hasServed = false;
   let wasReady = false;
   const server = new ListedServer({
     config,
     logger,
     onFatal: die,
-    // A restart forgets the conflict, and would let the member in once its peers are silent.
-    onConflict: () => {
+    // A restart forgets a conflict, and would let the member in once its peers are silent. And the
+    // quorum may depend on a member that serves.
+    onDelay: () => {
       if (!wasReady) extendSystemdStart(process.env, logger);
     },
     beforeStart: (own) => {
@@ -183,13 +185,16 @@ function runListed(
       onUncaught = die;
       beforeStart(own);
     },
-    onReady: ({ isMemoryAmple, isAuthEnabled, fail }) => {
+    onServing: ({ isMemoryAmple, isAuthEnabled, fail }) => {
       onUncaught = fail;
       display?.ready({ isAuthEnabled: isAuthEnabled() });
-      if (wasReady) return;
-      wasReady = true;
-      notifySystemd(process.env, logger);
+      if (hasServed) return;
+      hasServed = true;
       settleEngine({ isMemoryAmple });
+    },
+    onReady: () => {
+      if (!wasReady) notifySystemd(process.env, logger);
+      wasReady = true;
     },
   });
   stopOnSignals({ logger, stop: () => server.stop(), die });

@@ -21,6 +21,9 @@ import { StreamWriter } from "./stream-writer.ts";
  */
 const TICK_MS = 5000 / 3;
 
+/** A peer counts as heard for this many ticks after a message. */
+const HEARD_TICKS = 2;
+
 const KINDS = ["msgapp", "message"] as const;
 
 /**
@@ -42,6 +45,7 @@ export class Peer {
   /** Whether it was already reported that the peer's process has ended. */
   #isGone = false;
   #refusals = 0;
+  #ticksSinceMessage = HEARD_TICKS;
   /** Since when the peer has been silent, according to a reader that has not reconnected yet. */
   #silentSince: number | undefined;
   /**
@@ -78,6 +82,20 @@ export class Peer {
 
   get activeSince(): number | undefined {
     return this.#status.activeSince;
+  }
+
+  /** Whether either side reads a stream. One that the peer reads may outlast it by minutes. */
+  get isLinked(): boolean {
+    return this.activeSince !== undefined || this.#writers.message !== undefined;
+  }
+
+  /** Whether the peer has lately shown that it runs, even if this member cannot dial it. */
+  get isHeard(): boolean {
+    return this.activeSince !== undefined || this.#ticksSinceMessage < HEARD_TICKS;
+  }
+
+  noteMessage(): void {
+    this.#ticksSinceMessage = 0;
   }
 
   get urls(): readonly string[] {
@@ -229,6 +247,7 @@ export class Peer {
 
   #tick(): void {
     const now = performance.now();
+    this.#ticksSinceMessage++;
     for (const kind of KINDS) this.#writers[kind]?.tick(now);
   }
 

@@ -39,6 +39,9 @@ export class Transport implements NetworkPort {
    * outdated must answer them to catch up.
    */
   readonly #strangers = new Map<bigint, Pipeline>();
+  /** The URLs that the cluster has stored for each peer. A route takes their place. */
+  readonly #storedUrls = new Map<bigint, readonly string[]>();
+  #routes: ReadonlyMap<bigint, string> = new Map();
   readonly #agent: Agent;
   #isStopped = false;
 
@@ -80,8 +83,17 @@ export class Transport implements NetworkPort {
     this.local.inbox.reportSnapshot(message.to, false);
   }
 
-  setPeer(id: bigint, urls: readonly string[]): void {
+  /** From now on, dials these peers at these URLs, and all others at their stored ones. */
+  setRoutes(routes: ReadonlyMap<bigint, string>): void {
+    this.#routes = routes;
+    for (const [id, urls] of this.#storedUrls) this.setPeer(id, urls);
+  }
+
+  setPeer(id: bigint, storedUrls: readonly string[]): void {
     if (this.#isStopped || id === this.local.memberId) return;
+    this.#storedUrls.set(id, storedUrls);
+    const route = this.#routes.get(id);
+    const urls = route === undefined ? storedUrls : [route];
     const peer = this.#peers.get(id);
     if (peer !== undefined) {
       if (urls.join() !== peer.urls.join()) this.#update(id, peer, urls);
@@ -102,12 +114,21 @@ export class Transport implements NetworkPort {
     this.#dropStranger(id);
     const peer = this.#peers.get(id);
     this.#peers.delete(id);
+    this.#storedUrls.delete(id);
     peer?.stop();
     if (peer !== undefined) this.#log("removed remote peer", { "removed-remote-peer-id": hex(id) });
   }
 
   activeSince(id: bigint): number | undefined {
     return this.#peers.get(id)?.activeSince;
+  }
+
+  linkedIds(): bigint[] {
+    return [...this.#peers].flatMap(([id, peer]) => (peer.isLinked ? id : []));
+  }
+
+  heardIds(): bigint[] {
+    return [...this.#peers].flatMap(([id, peer]) => (peer.isHeard ? id : []));
   }
 
   /**
@@ -143,8 +164,10 @@ export class Transport implements NetworkPort {
   /** Gives a message to the member. Returns the reason if the member refuses it. */
   deliver(m: Message): string | undefined {
     const refusal = this.refusalOf(m);
-    if (refusal === undefined) this.local.inbox.receive(m);
-    return refusal;
+    if (refusal !== undefined) return refusal;
+    this.#peers.get(m.from)?.noteMessage();
+    this.local.inbox.receive(m);
+    return undefined;
   }
 
   /** Why a message is refused: it is for another member, or its sender was removed. */

@@ -1,5 +1,6 @@
 import { waits } from "../../state/member-list/index.ts";
 import type { Ending, LoopOptions } from "./ports.ts";
+import { awaitReadiness } from "./readiness.ts";
 import { Reconciler } from "./reconciler.ts";
 import { awaitRepair } from "./repair.ts";
 import { awaitCluster, awaitLine, awaitRelisting } from "./standby.ts";
@@ -62,18 +63,18 @@ async function beMember(options: LoopOptions, startCheck: StartCheck): Promise<E
     },
   });
   if (started.kind !== "running") return started;
-  const { member } = started;
+  const { member, links } = started;
   const { promise: ended, resolve: end, reject } = Promise.withResolvers<Ending>();
   void started.damaged.then((damage) => end({ kind: "damaged", damage }));
-  started.ready.then(() => {
-    if (!member.isStopped) observer.isStarting = false;
-  }, reject);
+  const over = new AbortController();
+  awaitReadiness(started, options, over.signal).catch(reject);
   const lastingWait = started.hasClientPort ? undefined : waits.noClientPort();
   if (lastingWait !== undefined) logger.warn(lastingWait.text, { advice: lastingWait.advice });
-  const reconciler = new Reconciler({ member, observer, logger, lastingWait, end, goneMs });
+  const reconciler = new Reconciler({ member, links, observer, logger, lastingWait, end, goneMs });
   void started.removed.then(() => reconciler.noteRemoval());
   reconciler.run().catch(reject);
   const ending = await ended;
+  over.abort();
   observer.enter(ending);
   await started.stop();
   return ending;

@@ -19,8 +19,10 @@ import type { Ending, LoggerPort } from "./ports.ts";
 
 /** A round of questions ends after this time, and whoever has not answered counts as silent. */
 export const ANSWER_MS = 3000;
+/** How long an ordinary start waits for a peer that hangs. The running member asks again. */
+export const START_ANSWER_MS = 1000;
 /** The pauses between rounds. They grow while the member waits for the same thing. */
-const PAUSES = { firstMs: 100, maxMs: 1000 };
+export const PAUSES = { firstMs: 100, maxMs: 1000 };
 /** Elections and starts take a moment, so only a longer wait is logged. */
 const LOG_AFTER_MS = 2000;
 const LOG_AGAIN_MS = 60_000;
@@ -45,6 +47,8 @@ export interface Situation {
   readonly state: Exclude<Presence["state"], "standby">;
   /** Set from the start of a member until it serves clients. */
   readonly isStarting: boolean;
+  /** Set once the member has met the rule of `state/member-list/ready.ts`. */
+  readonly isReady: boolean;
   readonly waiting: Wait | undefined;
   /** How often this process has given up damaged data. */
   readonly repairs: number;
@@ -65,11 +69,15 @@ export class Observer {
   presence: (() => Presence | undefined) | undefined;
   /** See `Situation`. */
   isStarting = false;
+  /** Why the member has not become ready yet. */
+  unready: Wait | undefined;
   /** Set in the state "damaged". */
   damage: Damage | undefined;
   readonly #options: ObserverOptions;
   #state: Situation["state"] = "empty";
   #wait: Wait | undefined;
+  /** The reason that was shown at the last pause. */
+  #lastReason: string | undefined;
   #repairs = 0;
   #rounds = 0;
   #logAt = 0;
@@ -98,7 +106,15 @@ export class Observer {
 
   get situation(): Situation {
     const { name, isStarting } = this;
-    return { name, state: this.#state, isStarting, waiting: this.#wait, repairs: this.#repairs };
+    const isReady = this.#state === "member" && this.unready === undefined;
+    const waiting = this.#shown();
+    return { name, state: this.#state, isStarting, isReady, waiting, repairs: this.#repairs };
+  }
+
+  /** Any wait but that for the leader tells a person more than that the member is not ready. */
+  #shown(): Wait | undefined {
+    const wait = this.#wait;
+    return wait === undefined || wait.reason === "leader" ? (this.unready ?? wait) : wait;
   }
 
   /** Forgets the report and the wait of the last state. */
@@ -107,8 +123,9 @@ export class Observer {
     this.#state = state.kind === "conflict" ? "member" : state.kind;
     this.damage = state.kind === "damaged" ? state.damage : undefined;
     this.isStarting = this.#state === "member";
+    this.unready = this.isStarting ? waits.notReady("is starting") : undefined;
     this.presence = undefined;
-    this.#wait = undefined;
+    this.#wait = this.#lastReason = undefined;
   }
 
   /**
@@ -132,12 +149,13 @@ export class Observer {
   /** Records what the process waits for, or that it waits for nothing, and pauses for a round. */
   async pause(wait: Wait | undefined): Promise<void> {
     const { file, time, logger } = this.#options;
-    const shown = file.problem === undefined ? wait : waits.badFile(file.problem);
-    if (shown?.reason !== this.#wait?.reason) {
+    this.#wait = file.problem === undefined ? wait : waits.badFile(file.problem);
+    const shown = this.#shown();
+    if (shown?.reason !== this.#lastReason) {
       this.#rounds = 0;
       this.#logAt = time.now() + LOG_AFTER_MS;
     }
-    this.#wait = shown;
+    this.#lastReason = shown?.reason;
     if (shown !== undefined && time.now() >= this.#logAt) {
       this.#logAt = time.now() + LOG_AGAIN_MS;
       const { reason, text, advice } = shown;

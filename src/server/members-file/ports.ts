@@ -9,6 +9,7 @@ import type {
   Witness,
 } from "../../state/member-list/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
+import type { Transport } from "../../consensus/peer/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
 import type { Damage } from "../data-dir/index.ts";
 import type { ClaimFile } from "./claim-file.ts";
@@ -16,6 +17,7 @@ import type { Observer } from "./observer.ts";
 
 export type Ids = Bootstrap["ids"];
 export type LoggerPort = Pick<Logger, "info" | "warn" | "error">;
+export type LinksPort = Pick<Transport, "setRoutes" | "linkedIds" | "heardIds">;
 
 export interface LoopOptions {
   readonly host: HostPort;
@@ -25,8 +27,10 @@ export interface LoopOptions {
   readonly witness: Witness;
   /** Set by `--force-new-cluster`. */
   readonly isForced: boolean;
-  /** Called each time that the process begins to stand by with its data. */
-  readonly onConflict?: () => void;
+  /** Called when the process begins to stand by with its data, or serves and is not ready. */
+  readonly onDelay?: () => void;
+  /** Called each time that a member becomes ready. */
+  readonly onReady: () => void;
   /** Returns a random member id, which is never 0. */
   readonly drawId: () => bigint;
   /** Says why the destination of backups forbids a new cluster; undefined if it does not. */
@@ -96,9 +100,10 @@ export type Started =
   | {
       readonly kind: "running";
       readonly member: MemberPort;
+      readonly links: LinksPort;
       readonly hasClientPort: boolean;
       /** Resolves when clients are served, or when the member stops before that. */
-      readonly ready: Promise<void>;
+      readonly serving: Promise<void>;
       /** Resolves when the member's log, or a peer, says that its cluster has removed it. */
       readonly removed: Promise<void>;
       /** Resolves when the member has halted because its data is damaged. */
@@ -106,15 +111,15 @@ export type Started =
       stop(): Promise<void>;
     };
 
-/** The part of a running member that the reconciler uses. */
+/** The part of a running member that the loops use. */
 export interface MemberPort
   extends Pick<
     Member,
-    "ids" | "leader" | "isStopped" | "now" | "caughtUp" | "moveLeader" | "propose"
+    "ids" | "leader" | "isStopped" | "now" | "sleep" | "caughtUp" | "moveLeader" | "propose"
   > {
   readonly state: {
     readonly members: Pick<Members, "list" | "removedIds">;
-    readonly alarms: Pick<Member["state"]["alarms"], "list">;
+    readonly alarms: Pick<Member["state"]["alarms"], "list" | "hasCorrupt">;
   };
   readonly membership: Pick<Member["membership"], "connectedPeers" | "propose">;
   raftStatus(): {

@@ -35,7 +35,7 @@ class Leader implements MemberPort {
   alarms: api.AlarmMember[] = [];
   readonly state = {
     members: { list: () => this.members, removedIds: () => this.removedIds },
-    alarms: { list: () => this.alarms },
+    alarms: { list: () => this.alarms, hasCorrupt: false },
   };
   readonly propose: MemberPort["propose"] = (_field, request, waiter) => {
     const { action, memberID } = decodeMessage(api.AlarmRequest, request);
@@ -56,6 +56,8 @@ class Leader implements MemberPort {
   now(): number {
     return this.#nowMs;
   }
+
+  async sleep(): Promise<void> {}
 
   raftStatus(): ReturnType<MemberPort["raftStatus"]> {
     const progress = this.members.map(
@@ -92,6 +94,7 @@ class Leader implements MemberPort {
     };
     await new Reconciler({
       member: this,
+      links: { setRoutes: () => {}, linkedIds: () => [], heardIds: () => [] },
       observer,
       logger,
       lastingWait: undefined,
@@ -130,12 +133,13 @@ test("a leader changes nothing when raft has forgotten who confirmed its read", 
   assert.deepEqual(await leaderWith({ heard: "a" }).run("abc", LOST_DISK), ["no-quorum"]);
 });
 
-test("only the leader clears alarms, only those of removed members, and it tries again", async () => {
+test("only the leader clears alarms, only those of members that are gone, and it tries again", async () => {
   const alarms = [0n, idOf("b"), idOf("x")].map((memberID) => ({ memberID, alarm: 2 }));
   const run = (more: Partial<Leader>): Promise<string[]> =>
     leaderWith({ alarms, connected: "bc", removedIds: [idOf("x")], ...more }).run("abc", [], 2);
   assert.deepEqual(await run({}), ["disarm x", "disarm x"]);
-  assert.deepEqual(await run({ removedIds: [] }), ["settled", "settled"]);
+  assert.deepEqual(await run({ removedIds: [] }), ["disarm x", "disarm x"], "after a restore");
+  assert.deepEqual(await run({ alarms: alarms.slice(0, 2) }), ["settled", "settled"]);
   assert.deepEqual(await run({ leader: idOf("b") }), ["settled", "settled"]);
 });
 

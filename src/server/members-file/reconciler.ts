@@ -11,6 +11,7 @@ import {
   lineOf,
   type MemberStep,
   reconcile,
+  routesOf,
   staleAlarm,
   urlsToAsk,
   type Wait,
@@ -18,7 +19,7 @@ import {
 } from "../../state/member-list/index.ts";
 import { isRefused } from "../../consensus/member/index.ts";
 import type { Observer } from "./observer.ts";
-import type { Ending, LoggerPort, MemberPort } from "./ports.ts";
+import type { Ending, LinksPort, LoggerPort, MemberPort } from "./ports.ts";
 
 /** A learner is promoted after it has kept up with the log for this time. */
 const CAUGHT_UP_MS = 1000;
@@ -27,6 +28,7 @@ const DOUBT_MS = 15_000;
 
 export interface ReconcilerOptions {
   readonly member: MemberPort;
+  readonly links: LinksPort;
   readonly observer: Observer;
   readonly logger: LoggerPort;
   /** What the member shows while it waits for nothing else. */
@@ -73,8 +75,9 @@ export class Reconciler {
   }
 
   #presence(): InCluster {
-    const { member, observer } = this.#options;
-    return { state: "member", ...factsOf(member), isStarting: observer.isStarting };
+    const { member, links, observer } = this.#options;
+    const { isStarting } = observer;
+    return { state: "member", ...factsOf(member), isStarting, heardIds: links.heardIds() };
   }
 
   /** The entry is that of `alarm disarm`, which every release applies. A failure is tried again. */
@@ -89,11 +92,12 @@ export class Reconciler {
   }
 
   async #round(): Promise<Wait | undefined> {
-    const { member, observer } = this.#options;
+    const { member, links, observer } = this.#options;
     const { list } = observer;
     const before = this.#state();
     if (isSettled(list, before) && !this.#wasRefused) {
       this.#doubtfulSince = undefined;
+      links.setRoutes(new Map());
       return undefined;
     }
     // A stored URL that is not the one of this member's line may lead to another process.
@@ -102,6 +106,7 @@ export class Reconciler {
     const own = stored.filter((url) => line === undefined || url === line.url);
     const answers = await observer.ask(urlsToAsk(list, before.members), own);
     if (member.isStopped) return undefined;
+    links.setRoutes(routesOf(observer.reportOf(this.#presence()), answers));
     const wait = this.#checkConflict(answers) ?? this.#checkRemoval(answers);
     if (wait !== undefined) return wait;
     // A linearizable read proves that the leader has a quorum, and knows all committed changes.
@@ -201,6 +206,10 @@ function hasHeardQuorum(member: MemberPort): boolean {
 }
 
 /** What both a member's report and its decisions need. */
-function factsOf({ ids: { memberId: id, clusterId }, leader, state: { members } }: MemberPort) {
+export function factsOf({
+  ids: { memberId: id, clusterId },
+  leader,
+  state: { members },
+}: MemberPort) {
   return { id, clusterId, leader, members: members.list(), removedIds: members.removedIds() };
 }

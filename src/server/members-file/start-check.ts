@@ -7,11 +7,9 @@ import {
   type StartStep,
   urlsToAsk,
 } from "../../state/member-list/index.ts";
+import { START_ANSWER_MS } from "./observer.ts";
 import type { Conflict, LoopOptions } from "./ports.ts";
 import { unaskedUrls } from "./survey.ts";
-
-/** How long an ordinary start waits for a peer that hangs. The running member asks again. */
-const START_ANSWER_MS = 1000;
 
 /** Asks the peers before a process serves its data, and for as long as it stands by with it. */
 export class StartCheck {
@@ -37,8 +35,8 @@ export class StartCheck {
 
   /** Waits until neither its answers nor later ones forbid a start, or until `signal` aborts. */
   async standBy(conflict: Conflict): Promise<void> {
-    const { observer, signal, onConflict } = this.#options;
-    onConflict?.();
+    const { observer, signal, onDelay } = this.#options;
+    onDelay?.();
     for (let known = conflict.answers; !signal.aborted; ) {
       const { step, answers } = await this.#round(conflict.data, known);
       await observer.pause(step.kind === "wait" ? step.wait : undefined);

@@ -31,7 +31,7 @@ export class MetricsPages implements Pages {
 
   constructor(member: Member, logger: Logger, newMetrics: NewMetrics, situation?: () => Situation) {
     this.#situation = situation && situationPage(situation);
-    this.#probes = new Probes(member, logger);
+    this.#probes = new Probes(member, logger, situation);
     this.#health = new Health(member, logger);
     this.#newMetrics = newMetrics;
   }

@@ -3,6 +3,7 @@ import type { Logger } from "../../common/observe/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { errorPage, type Page, type PageMaker, type RequestHead } from "../grpc-and-json/index.ts";
+import type { Situation } from "../members-file/index.ts";
 import { readProblem } from "./health.ts";
 
 /** One check of `/livez` or `/readyz`. Resolves to the reason for a failure, or undefined. */
@@ -29,6 +30,17 @@ const PROBES: Readonly<Record<string, Checks>> = {
   },
 };
 
+/** Adds the part of `state/member-list/ready.ts` that etcd's checks lack. */
+function withMembersFile(situation: () => Situation): typeof PROBES {
+  const check: Check = async (member) => {
+    // These two have checks of their own, which a query may exclude.
+    if ((await nonLearner(member)) ?? (await dataCorruption(member))) return undefined;
+    const { isReady, waiting } = situation();
+    return isReady ? undefined : (waiting?.text ?? "the member is stopping");
+  };
+  return { ...PROBES, readyz: { ...PROBES["readyz"], members_file: check } };
+}
+
 /** Results of one check of one probe, for `/metrics`. */
 export interface CheckTally {
   readonly probe: string;
@@ -45,9 +57,11 @@ export interface CheckTally {
 export class Probes {
   readonly #member: Member;
   readonly #logger: Logger;
+  readonly #probes: typeof PROBES;
   readonly #tallies = new Map<string, CheckTally>();
 
-  constructor(member: Member, logger: Logger) {
+  constructor(member: Member, logger: Logger, situation?: () => Situation) {
+    this.#probes = situation === undefined ? PROBES : withMembersFile(situation);
     this.#member = member;
     this.#logger = logger;
   }
@@ -60,7 +74,7 @@ export class Probes {
   /** The page of `/livez`, `/readyz` or `/readyz/<check>`; undefined for other paths. */
   find(path: string): PageMaker | undefined {
     const [, probe = "", , name] = /^\/(livez|readyz)(\/(\w+))?$/.exec(path) ?? [];
-    const checks = PROBES[probe];
+    const checks = this.#probes[probe];
     if (checks === undefined) return undefined;
     if (name === undefined) {
       const make: PageMaker["make"] = (head) => {
@@ -79,7 +93,7 @@ export class Probes {
     let text = "";
     let isWell = true;
     for (const name of names) {
-      const failure = await PROBES[probe]![name]!(this.#member);
+      const failure = await this.#probes[probe]![name]!(this.#member);
       this.#count(probe, name, failure === undefined);
       if (failure !== undefined) isWell = false;
       text += failure === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failure}\n`;

@@ -5,7 +5,7 @@ import type { Logger } from "../../common/observe/index.ts";
 /** Ten years. systemd ignores an extension by "infinity". */
 const EXTENSION_MICROSECONDS = 10 * 365 * 86_400 * 1e6;
 
-/** Tells systemd that the member serves, for units with `Type=notify`. */
+/** Tells systemd that the member is ready, for units with `Type=notify`. */
 export function notifySystemd(env: NodeJS.ProcessEnv, logger: Logger): void {
   logger.info("notifying init daemon");
   send("READY=1", env, (error) => {

@@ -102,8 +102,13 @@ export class Links {
     return this.#transport;
   };
 
+  /** Exists once `connect` was called. */
+  get transport(): Transport {
+    return this.#transport!;
+  }
+
   get sources(): { readonly network: PeerMetrics; readonly peerIdentity: TlsIdentity } {
-    return { network: this.#transport!.metrics, peerIdentity: this.#identity };
+    return { network: this.transport.metrics, peerIdentity: this.#identity };
   }
 
   /** Resolves when this member learns that it was removed: from the log or from another member. */
@@ -115,7 +120,7 @@ export class Links {
 
   /** Starts to answer other members. */
   serve(): void {
-    this.#port.serve(this.#transport!);
+    this.#port.serve(this.transport);
   }
 
   /**
@@ -123,7 +128,7 @@ export class Links {
    * with this data directory (see `DirectoryGuard`).
    */
   noteServing(): void {
-    if (this.guard.noteServing()) this.#transport!.announce();
+    if (this.guard.noteServing()) this.transport.announce();
   }
 
   /** Accepts no new connections. */

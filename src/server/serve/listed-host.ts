@@ -12,6 +12,7 @@ import {
   type Conflict,
   type Ending,
   type HostPort,
+  type LinksPort,
   type ListFile,
   Observer,
   type Started,
@@ -30,10 +31,12 @@ export interface ListedOptions {
   readonly onFatal: (error: unknown) => void;
   /** Called with the settings before each start of the member. */
   readonly beforeStart: (config: Config) => void;
-  /** Called each time that the process begins to stand by with its data. */
-  readonly onConflict: () => void;
+  /** Called when the process begins to stand by with its data, or serves and is not ready. */
+  readonly onDelay: () => void;
   /** Called each time that the member begins to serve clients. */
-  readonly onReady: (running: Running) => void;
+  readonly onServing: (running: Running) => void;
+  /** Called each time that the member becomes ready, which is later. */
+  readonly onReady: () => void;
 }
 
 /** A random id, which is never 0. */
@@ -115,9 +118,10 @@ export class ListedHost implements HostPort {
   }
 
   async startMember({ start, isForced, check, opened }: StartOptions): Promise<Started> {
-    const { logger, onFatal, beforeStart, onReady } = this.#options;
+    const { logger, onFatal, beforeStart, onServing } = this.#options;
     const config = { ...this.#config, forceNewCluster: isForced };
     let member!: Member;
+    let links!: LinksPort;
     const listing: Listing = {
       clientPorts: this.#clients.lent,
       metricsPorts: this.#metrics.lent,
@@ -134,8 +138,8 @@ export class ListedHost implements HostPort {
         const conflict = await check({ id, clusterId, ...roster });
         if (conflict !== undefined) throw new ConflictError(conflict);
       },
-      opened: async (booted) => {
-        member = booted;
+      opened: async (...booted) => {
+        [member, links] = booted;
         refuseOtherCluster(member.ids, config);
         await opened();
       },
@@ -147,8 +151,9 @@ export class ListedHost implements HostPort {
     return {
       kind: "running",
       member,
+      links,
       hasClientPort: config.listenClientUrls.length > 0,
-      ready: running.ready.then(() => (member.isStopped ? undefined : onReady(running))),
+      serving: running.ready.then(() => (member.isStopped ? undefined : onServing(running))),
       removed: running.removed,
       damaged: running.damaged,
       stop: () => stopInTime(() => this.stopMember(), onFatal),

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import {
   cpSync,
@@ -34,7 +35,9 @@ const KEY = Buffer.from("key");
 class Fixture {
   readonly root = freshDir();
   /** Variables for the processes. */
-  readonly env: Record<string, string> = {};
+  readonly env: Record<string, string> = { ETCD_LOG_LEVEL: "info" };
+  /** The names whose lines have `https`. */
+  secure = "";
   readonly #ports = new Map<string, number>();
   readonly #running = new Map<string, Member>();
 
@@ -54,7 +57,7 @@ class Fixture {
   }
 
   peerUrl(name: string): string {
-    return `http://127.0.0.1:${this.#ports.get(name)! + 1}`;
+    return `http${this.secure.includes(name) ? "s" : ""}://127.0.0.1:${this.#ports.get(name)! + 1}`;
   }
 
   async start(names: string, ...more: string[]): Promise<void> {
@@ -66,6 +69,31 @@ class Fixture {
       const options = { dir, ports, flags, env: this.env, isBare: true };
       this.#running.set(name, await spawnMember("quord", options));
     }
+  }
+
+  /** Gives the members these client ports, and the peer ports above them. */
+  move(names: string, ports: readonly number[]): void {
+    for (const [at, name] of [...names].entries()) this.#ports.set(name, ports[at]!);
+    this.list(names);
+  }
+
+  /** Resolves once each process has told systemd that it is ready. */
+  notified(names: string): Promise<void> {
+    return this.until(() => [...names].every((name) => this.hasNotified(name)));
+  }
+
+  hasNotified(name: string): boolean {
+    return this.process(name).log().includes("notifying init daemon");
+  }
+
+  /** Resolves once the cluster has stored the URL of each line. */
+  hasStoredUrls(): Promise<void> {
+    return this.until(async () => {
+      const { members } = await this.call("a", (client) =>
+        client.call(Cluster.method.memberList, {}),
+      );
+      return members.every(({ name, peerURLs }) => peerURLs.join() === this.peerUrl(name));
+    });
   }
 
   process(name: string): Member {
@@ -425,5 +453,80 @@ test("a clone and a forced member stand by, and the majority keeps its ids", asy
   await cluster.voters("c");
   await cluster.start("ab");
   await cluster.waits("c", "two-clusters", /from a, b/);
+  assert.deepEqual(await cluster.voters("abc"), before);
+});
+
+test("each disk may be wiped as soon as the member before has told systemd that it is ready", async (t) => {
+  const cluster = await Fixture.of(t, "abc");
+  await cluster.start("abc");
+  await cluster.notified("abc");
+  await cluster.put("a");
+  for (const name of "abc") {
+    await cluster.wipe(name);
+    await cluster.start(name);
+    await cluster.notified(name);
+  }
+  await cluster.hasKey("a");
+});
+
+test("all members get new addresses at once, and then each other's", async (t) => {
+  const cluster = await Fixture.of(t, "abc");
+  await cluster.start("abc");
+  await cluster.notified("abc");
+  const before = await cluster.voters("abc");
+  const ports = [await freePortPair(), await freePortPair(), await freePortPair()];
+  for (const order of ["abc", "bca"]) {
+    await cluster.kill("abc");
+    cluster.move(order, ports);
+    await cluster.start("abc");
+    await cluster.notified("abc");
+    await cluster.hasStoredUrls();
+    assert.deepEqual(await cluster.voters("abc"), before);
+  }
+});
+
+test("TLS is turned on and off member by member, and a wrong authority halts that in time", async (t) => {
+  const cluster = await Fixture.of(t, "abc");
+  const quordutl = join(import.meta.dirname, "../../../bin/quordutl");
+  const hosts = [..."abc"].map((name) => `${name}=127.0.0.1`);
+  for (const out of ["right", "wrong"])
+    execFileSync(quordutl, ["certs", ...hosts, "--out", join(cluster.root, out)], {
+      stdio: "pipe",
+    });
+  const restart = async (name: string, certs?: string): Promise<void> => {
+    const plainClients = `--listen-client-urls=http://${cluster.process(name).endpoint}`;
+    await cluster.process(name).stop();
+    cluster.secure = cluster.secure.replace(name, "") + (certs ? name : "");
+    cluster.list("abc");
+    await cluster.start(name, plainClients, `--certs=${certs ? join(cluster.root, certs) : ""}`);
+  };
+  await cluster.start("abc");
+  await cluster.notified("abc");
+  const before = await cluster.voters("abc");
+  await restart("a", "right");
+  await cluster.notified("a");
+
+  await restart("b", "wrong");
+  // b can serve only under the leader c. The call fails unless a leads.
+  await cluster.until(async () => {
+    const move = { targetID: before["c"]! };
+    await cluster
+      .call("a", (client) => client.call(Maintenance.method.moveLeader, move))
+      .catch(() => {});
+    const page = await (await cluster.page("b", "/readyz"))?.text().catch(() => "");
+    return page?.includes("members_file failed: a runs, but has no connection") === true;
+  });
+  assert.equal(cluster.hasNotified("b"), false);
+
+  for (const [names, certs] of [
+    ["bc", "right"],
+    ["abc", undefined],
+  ] as const) {
+    for (const name of names) {
+      await restart(name, certs);
+      await cluster.notified(name);
+    }
+    await cluster.hasStoredUrls();
+  }
   assert.deepEqual(await cluster.voters("abc"), before);
 });

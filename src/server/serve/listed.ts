@@ -13,7 +13,7 @@ export class ListedServer {
 
   /** Runs until `stop`. Rejects if the process cannot go on, as `serve` does. */
   async run(): Promise<void> {
-    const { config, logger, onConflict } = this.#options;
+    const { config, logger, onDelay, onReady } = this.#options;
     const { path, expectedClusterId, backupDestination } = config.membersFile!;
     const { signal } = this.#stopping;
     this.#host = new ListedHost(this.#options, await ListFile.follow(path, logger), signal);
@@ -24,7 +24,8 @@ export class ListedServer {
       logger,
       witness: { expectedClusterId, isExisting: config.initialClusterState === "existing" },
       isForced: config.forceNewCluster,
-      onConflict,
+      onDelay,
+      onReady,
       drawId,
       backupObstacle: backupCheck(backupDestination),
       wallMs: Date.now,

@@ -8,7 +8,7 @@ import type { Member } from "../../consensus/member/index.ts";
 import { askVersions, type Bootstrap, bootstrap, checkVersions } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Damage } from "../data-dir/index.ts";
-import type { Situation } from "../members-file/index.ts";
+import type { LinksPort, Situation } from "../members-file/index.ts";
 import {
   nameFields,
   urlFields,
@@ -67,7 +67,7 @@ export interface Listing {
   readonly bootstrap: () => Promise<Bootstrap>;
   readonly admit: KvServerOptions["admit"];
   /** Called when the log exists, before the member sends or receives a message. */
-  readonly opened: (member: Member) => Promise<void>;
+  readonly opened: (member: Member, links: LinksPort) => Promise<void>;
 }
 
 /**
@@ -113,7 +113,7 @@ export async function serve(
     throw error;
   });
   const { member, api } = server;
-  await listing?.opened(member);
+  await listing?.opened(member, links.transport);
   memory.watch((ms, work) => member.every(ms, work));
   const traced = tracer?.around(api.serve) ?? api.serve;
   frontend = newFrontend(server, {

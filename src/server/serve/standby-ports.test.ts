@@ -18,7 +18,14 @@ async function starting(t: TestContext, scheme: string, ...flags: string[]): Pro
   const waiting = { reason: "no-quorum", text: "b does not answer", advice: "Start b." } as const;
   const stopping = new AbortController();
   const ports = new StandbyPorts("clients", {
-    situation: () => ({ name: "a", state: "member", isStarting: true, waiting, repairs: 0 }),
+    situation: () => ({
+      name: "a",
+      state: "member",
+      isStarting: true,
+      isReady: false,
+      waiting,
+      repairs: 0,
+    }),
     logger: new Logger({ level: "fatal" }),
     onError: assert.ifError,
     signal: stopping.signal,

@@ -5,12 +5,14 @@
  * anything. From the answers, a member without a cluster decides whether to found or join one
  * (`standby.ts`), and the leader decides the next change of the members (`reconcile.ts`). A member
  * with data decides whether it may serve it (`conflicts.ts`), whether it was really removed
- * (`removal.ts`), and when to give up damaged data (`repair.ts`). Whenever a step would need a
- * guess, they wait, and `waits.ts` has the words for that.
+ * (`removal.ts`), when to give up damaged data (`repair.ts`), where to dial its peers (`routes.ts`),
+ * and when it is ready (`ready.ts`). Whenever a step would need a guess, they wait, and `waits.ts`
+ * has the words for that.
  */
 export { conflictWhileRunning, decideStart, rememberAnswers, type StartStep } from "./conflicts.ts";
 export { type Line, lineOf, listText, type MemberList, parseList } from "./list.ts";
 export { isMajority } from "./quorum.ts";
+export { readyObstacle } from "./ready.ts";
 export {
   type ClusterState,
   isSettled,
@@ -32,6 +34,7 @@ export {
   reportFromJson,
   reportToJson,
 } from "./report.ts";
+export { type Routes, routesOf } from "./routes.ts";
 export { decideSeed } from "./seed.ts";
 export {
   type Claim,

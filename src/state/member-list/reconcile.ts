@@ -3,7 +3,7 @@
  * change at a time. It repairs and grows the cluster before it shrinks it.
  */
 import type { Change, ClusterMember } from "../cluster/index.ts";
-import { isSameList, type Line, type MemberList } from "./list.ts";
+import { isSameList, type Line, lineOf, type MemberList } from "./list.ts";
 import { isMajority } from "./quorum.ts";
 import {
   type Answer,
@@ -54,17 +54,26 @@ export function isSettled(list: MemberList, cluster: ClusterState): boolean {
   const { id: self, leader, members, isActive } = cluster;
   const isInPlace = ({ id, isLearner }: ClusterMember): boolean =>
     !isLearner && (leader !== self || isActive(id));
-  const ids = list.map(({ url }) => memberAt(url, members.filter(isInPlace))?.id);
+  const ids = list.map((line) => {
+    const member = memberAt(line.url, members.filter(isInPlace));
+    // Members that have swapped their URLs still have all the listed ones.
+    return member && (lineOf(list, member.name) ?? line) === line ? member.id : undefined;
+  });
   const isOneToOne = new Set(ids).size === members.length && list.length === members.length;
   return leader !== 0n && isOneToOne && !ids.includes(undefined);
 }
 
-/** An alarm of a removed member, which the leader clears: it would refuse writes for no reason. */
+/**
+ * An alarm of a member that was removed, or that belonged to the cluster of a restored snapshot.
+ * The leader clears it, because it would refuse writes for no reason. The id 0 means the whole
+ * cluster.
+ */
 export function staleAlarm<Alarm extends { readonly memberID: bigint }>(
   alarms: readonly Alarm[],
-  { id, leader, removedIds }: Pick<ClusterState, "id" | "leader" | "removedIds">,
+  { id, leader, members }: Pick<ClusterState, "id" | "leader" | "members">,
 ): Alarm | undefined {
-  return leader === id ? alarms.find(({ memberID }) => removedIds.includes(memberID)) : undefined;
+  const ids = new Set([0n, ...members.map((member) => member.id)]);
+  return leader === id ? alarms.find(({ memberID }) => !ids.has(memberID)) : undefined;
 }
 
 /** The URLs whose answers `reconcile` needs: those of all lines and members. */
@@ -97,6 +106,7 @@ export function reconcile(list: MemberList, cluster: ClusterState, answers: Answ
   const round = { list, cluster, answers, slots, unlisted };
   return (
     firstOf(slots, (slot) => correctUrl(slot, cluster) ?? repair(slot, cluster)) ??
+    firstOf(slots, (slot) => freeUrl(slot, slots)) ??
     grow(round) ??
     handOver(round) ??
     firstOf(slots, (slot) => waitAt(slot, cluster)) ??
@@ -140,6 +150,20 @@ function correctUrl(slot: Slot, { members }: ClusterState): MemberStep | undefin
   if (!hasAnswered(slot) || memberAt(line.url, members) !== undefined) return undefined;
   const change: Change = { kind: "update", id: member!.id, peerUrls: [line.url] };
   return { kind: "change", change, why: `${line.name} has a new URL` };
+}
+
+/**
+ * No two members may have one stored URL, so members that have swapped theirs block each other. One
+ * of them first gets its new URL with a zero before the port, which is the same address.
+ */
+function freeUrl(slot: Slot, slots: readonly Slot[]): MemberStep | undefined {
+  const { line, member } = slot;
+  const needsItsUrl = (other: Slot): boolean =>
+    hasAnswered(other) && other.member !== member && member!.peerUrls.includes(other.line.url);
+  if (!hasAnswered(slot) || !slots.some(needsItsUrl)) return undefined;
+  const peerUrls = [line.url.replace(/:(\d+)$/, ":0$1")];
+  const change: Change = { kind: "update", id: member!.id, peerUrls };
+  return { kind: "change", change, why: `another member has the old URL of ${line.name}` };
 }
 
 /** Removes the id of a line whose data is lost or damaged, or promotes its learner. */

@@ -16,7 +16,7 @@ export type Removal = "certain" | "doubtful" | "refuted" | "none";
 
 /** `wasRefused` is set if a peer has refused this member's stream as that of a removed member. */
 export function judgeRemoval(
-  own: Omit<InCluster, "state" | "isStarting">,
+  own: Omit<InCluster, "state" | "isStarting" | "heardIds">,
   answers: Answers,
   { wasRefused }: { readonly wasRefused: boolean },
 ): Removal {

@@ -8,7 +8,7 @@ const LARGE = 2n ** 64n - 3n;
 const REPORTS: readonly Report[] = [
   empty("a", "ab", { id: LARGE, founders: [memberOf("a", { id: LARGE })] }),
   serving("a", "ab", { members: [memberOf("b", { isLearner: true })], removedIds: [LARGE] }),
-  serving("a", "ab", { isStarting: true }),
+  serving("a", "ab", { isStarting: true, heardIds: [LARGE] }),
   damaged("a", "ab"),
   damaged("a", "ab", { clusterId: 0n, wantsReplacement: false }),
   { state: "removed", id: 1n, clusterId: LARGE, name: "a", list: listOf("b"), processId: LARGE },
@@ -19,8 +19,10 @@ test("a report is read as it was written, with all 64 bits of its ids", () => {
   for (const report of REPORTS) assert.deepEqual(reportFromJson(reportToJson(report)), report);
 });
 
-test("the report of an earlier release, which has no process id, is read", () => {
-  const json = reportToJson(serving("a", "a")).replace(',"processId":"61"', "");
+test("the report of an earlier release, which has no process id and no heard ids, is read", () => {
+  const json = reportToJson(serving("a", "a"))
+    .replace(',"processId":"61"', "")
+    .replace(',"heardIds":[]', "");
   assert.deepEqual(reportFromJson(json), serving("a", "a", { processId: 0n }));
 });
 

@@ -30,6 +30,8 @@ export interface InCluster extends MemberData {
   readonly leader: bigint;
   /** Set until it serves clients. */
   readonly isStarting: boolean;
+  /** The peers that it has heard within the last seconds. None from quord before 0.7.0. */
+  readonly heardIds: readonly bigint[];
 }
 
 /** A process with the data of a member that its cluster has removed. */
@@ -129,7 +131,7 @@ export function reportFromJson(json: string): Answer {
 }
 
 function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
-  const { state, founders, members, leader, removedIds, isStarting } = fields;
+  const { state, founders, members, leader, removedIds, isStarting, heardIds } = fields;
   if (state === "damaged") {
     const wantsReplacement = fields["wantsReplacement"] === true;
     return { state, clusterId: idIn(fields["clusterId"]), wantsReplacement };
@@ -148,7 +150,13 @@ function presenceIn(fields: Readonly<Record<string, unknown>>): Presence {
   };
   if (state === "standby") return { state, ...data };
   if (state !== "member") throw new SyntaxError("unknown state");
-  return { state, ...data, leader: idIn(leader), isStarting: isStarting === true };
+  return {
+    state,
+    ...data,
+    leader: idIn(leader),
+    isStarting: isStarting === true,
+    heardIds: Array.isArray(heardIds) ? heardIds.map(idIn) : [],
+  };
 }
 
 function textIn(value: unknown): string {

@@ -32,7 +32,7 @@ export function empty(name: string, names: string, more: object = {}): Report {
 /** The report of a member that has the list `names`, and whose leader is a. */
 export function serving(name: string, names: string, more: object = {}): Report<InCluster> {
   const cluster = { clusterId: CLUSTER_ID, leader: idOf("a"), members: [], removedIds: [] };
-  const own = { id: idOf(name), isStarting: false, ...processOf(name, names) };
+  const own = { id: idOf(name), isStarting: false, heardIds: [], ...processOf(name, names) };
   return { state: "member", ...own, ...cluster, ...more };
 }
 

@@ -46,6 +46,9 @@ const EXAMPLES: Record<keyof typeof waits, [Wait, RegExp]> = {
     /^member: a is not connected at http:\/\/a:2380: it is empty Start a /,
   ],
   catchingUp: [waits.catchingUp("a"), /^catching-up: a is a learner.*disk of a\./],
+  notReady: [waits.notReady("is starting"), /^not-ready: the member is starting Stop no other/],
+  unlinked: [waits.unlinked("a"), /^not-ready: a runs, .*certificates/],
+  corruptAlarm: [waits.corruptAlarm(), /^not-ready: .*CORRUPT.*alarm list/],
   nameInUse: [waits.nameInUse("a"), /^name-in-use: a answers .*the name a,/],
   agreement: [
     waits.agreement(["a", "b"], ["c", "d"]),

@@ -117,6 +117,24 @@ export const waits = {
     text: `${name} is a learner, and has not caught up yet`,
     advice: `Nothing, unless this lasts: then check the network and the disk of ${name}.`,
   }),
+  /** `state` completes the sentence "the member". */
+  notReady: (state: string): Wait => ({
+    reason: "not-ready",
+    text: `the member ${state}`,
+    advice: "Stop no other member until this one is ready. If this lasts, read the leader's log.",
+  }),
+  unlinked: (name: string): Wait => ({
+    reason: "not-ready",
+    text: `${name} runs, but has no connection with this member`,
+    advice:
+      "Stop no other member. Give both the same members file, and check their TLS certificates " +
+      "and the network between them.",
+  }),
+  corruptAlarm: (): Wait => ({
+    reason: "not-ready",
+    text: "the alarm CORRUPT is raised",
+    advice: `Replace the member that quordctl alarm list names. ${DAMAGE}`,
+  }),
   nameInUse: (name: string): Wait => ({
     reason: "name-in-use",
     text: `${name} answers that it is empty, but its old id is still connected`,

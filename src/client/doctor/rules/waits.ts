@@ -31,7 +31,8 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
   ["removed", { level: "warning", what: "for old data to be moved away" }],
   ["silent-leader", { level: "warning", what: "for a leader that has the members file" }],
   ["no-client-port", { level: "warning", what: "for a restart that opens the client port" }],
-  ["catching-up", { level: "note", what: "for a learner to catch up" }],
+  ["not-ready", { level: "warning", what: "to become ready" }],
+  ["catching-up", { level: "warning", what: "for a learner to catch up" }],
   ["leader", { level: "note", what: "for the leader" }],
 ]);
 const UNKNOWN: Kind = { level: "warning", what: "to follow the members file" };

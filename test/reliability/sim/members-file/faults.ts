@@ -2,6 +2,7 @@
 import { ANSWER_MS } from "../../../../src/server/members-file/observer.ts";
 import { type Line, type MemberList, parseList } from "../../../../src/state/member-list/index.ts";
 import { type Mistake, MISTAKES } from "./mistakes.ts";
+import { type Operation, OPERATIONS } from "./operations.ts";
 import { Pod, type Site } from "./pod.ts";
 
 /** Most faults end within this time. */
@@ -217,10 +218,26 @@ export const FAULTS = {
     if (name !== undefined) site.judge.doubted.add(pod.name);
     publish(site, name === undefined ? lines : [...lines, { name, url }]);
   }),
+  /** All machines get new addresses, so the stored URLs give no quorum. */
+  "change-all-urls": editing(({ site }) => {
+    const { pods, list, judge } = site;
+    const isMember = ({ name }: Line): boolean => judge.members.some((one) => one.name === name);
+    const counts = [pods.length, judge.members.length];
+    if (counts.some((count) => count !== list.length) || !list.every(isMember)) return;
+    for (const pod of pods) restart(pod, () => (pod.url = newUrl(site, pod.name)));
+    publish(
+      site,
+      list.map(({ name }) => currentLine(site, name)),
+    );
+  }),
   /** A member that has run starts again, without the file if it had it and with it otherwise. */
   "toggle-file": (pod) => restart(pod, () => (pod.getsFile = !pod.getsFile || !hasRun(pod))),
 } as const satisfies Record<string, (pod: Pod) => unknown>;
 
-export type Fault = keyof typeof FAULTS | Mistake;
+export type Fault = keyof typeof FAULTS | Mistake | Operation;
 
-export const ALL_FAULTS = Object.keys({ ...FAULTS, ...MISTAKES }) as readonly Fault[];
+export const ALL_FAULTS = Object.keys({
+  ...FAULTS,
+  ...MISTAKES,
+  ...OPERATIONS,
+}) as readonly Fault[];

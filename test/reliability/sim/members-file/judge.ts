@@ -90,6 +90,12 @@ export class Judge {
     this.noteContacts();
   }
 
+  becomesReady({ id, pod, members }: Replica): void {
+    pod.note("is ready");
+    if (members.get(id)?.isLearner !== false)
+      throw new Violation(`${pod.name} is ready without a vote`);
+  }
+
   /** Nothing that was acknowledged is lost or changed. */
   applies({ log, pod, members }: Replica, entry: Entry): void {
     if (log.isStray || log.clusterId !== this.clusterId) return;

@@ -3,7 +3,8 @@
  * real raft and the real rules for changes of the members. `process.ts` has the ports of the loops,
  * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
  * under writes. Then the faults end, and the voters have to become the list. Last, a person may
- * make one of the mistakes of `mistakes.ts`, which are chosen like faults but not mixed with them.
+ * make one of the mistakes of `mistakes.ts`, or a change of `operations.ts`. These are chosen like
+ * faults, but not mixed with them.
  *
  *   npm run suite -- sim-members [--seeds 5000] [--from 1] [--faults wipe,twin]
  *   npm run suite -- sim-members --seed 7                 one seed again, with its log
@@ -28,9 +29,9 @@
  *
  * These faults are not injected, because the design does not cover them: a volume that goes back to
  * an earlier state or whose copy starts under the same name while the original is silent, a change
- * of the list before the cluster has taken a member's new URL, a member that takes the URL of
- * another, and half-written files on several members at once. The model has no snapshots, no
- * one-way cuts, and no backup as a witness.
+ * of the list before the cluster has taken a member's new URL, a lost disk while members swap URLs,
+ * and half-written files on several members at once. The model has no snapshots, no one-way cuts
+ * but those of TLS, and no backup as a witness.
  */
 import { parseArgs } from "node:util";
 import { runScript } from "../cluster/processes.ts";

@@ -29,6 +29,9 @@ export function memberPort(replica: Replica, sleep: (ms: number) => Promise<void
     state: {
       members,
       alarms: {
+        get hasCorrupt() {
+          return replica.alarms.size > 0;
+        },
         list: () =>
           [...replica.alarms].map((memberID) => ({ memberID, alarm: api.ALARM_TYPE.CORRUPT })),
       },
@@ -39,6 +42,7 @@ export function memberPort(replica: Replica, sleep: (ms: number) => Promise<void
       waiter.fail(fail("timeout"));
     },
     now: () => world.nowMs,
+    sleep,
     raftStatus: () => node.status(),
     caughtUp: () => {
       replica.read();

@@ -12,7 +12,7 @@ const SETTLE_MS = 25_000;
 
 const pass = ({ world }: Site, ms: number): Promise<unknown> => world.runUntil(world.nowMs + ms);
 
-const listedPods = ({ pods, list }: Site): Pod[] =>
+export const listedPods = ({ pods, list }: Site): Pod[] =>
   pods.filter((pod) => list.some(({ name }) => name === pod.name));
 
 /** Starts the pods within seconds of each other, if `isCutOff` each among silent peers at first. */

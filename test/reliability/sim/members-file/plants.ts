@@ -14,6 +14,7 @@ const QUORUM = "state/member-list/quorum.ts";
 const CONFLICTS = "state/member-list/conflicts.ts";
 const REMOVAL = "state/member-list/removal.ts";
 const REPAIR = "state/member-list/repair.ts";
+const READY = "state/member-list/ready.ts";
 const RECONCILER = "server/members-file/reconciler.ts";
 
 const under = (faults: readonly Fault[], ...plants: Plant[]): MembersFilePlant[] =>
@@ -361,6 +362,46 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       CONFLICTS,
       "copyWhileRunning(own, answers) ??",
       "",
+    ),
+  ),
+  ...under(
+    ["roll-tls", "change-all-urls"],
+    plant(
+      "members-no-routes",
+      "a member dials only stored URLs",
+      "state/member-list/routes.ts",
+      "if (mayLeaveTls || !leavesTls)",
+      "if (false)",
+    ),
+  ),
+  ...under(
+    ["swap-urls"],
+    plant(
+      "members-swap-blocks",
+      "members that have swapped their URLs keep the old ones",
+      RECONCILE,
+      "!slots.some(needsItsUrl)",
+      "true",
+    ),
+  ),
+  ...under(
+    ["roll-disks"],
+    plant(
+      "members-learner-is-ready",
+      "a learner says that it is ready",
+      READY,
+      "id === own.id && !isLearner",
+      "id === own.id",
+    ),
+  ),
+  ...under(
+    ["roll-tls"],
+    plant(
+      "members-ready-without-links",
+      "a member is ready that has a link only with the leader",
+      READY,
+      "!own.linkedIds.includes(id)",
+      "false",
     ),
   ),
   ...under(

@@ -85,10 +85,11 @@ export class Pod {
     this.replica = undefined;
   }
 
-  /** The running pod that this one reaches under a URL. */
+  /** The running pod that this one reaches under a URL. A pod without TLS has no certificate. */
   dial(url: string): Pod | undefined {
     const { world, pods, namesFlap } = this.site;
-    const owners = pods.filter((pod) => pod.url === url);
+    if (url.startsWith("https:") && !this.url.startsWith("https:")) return undefined;
+    const owners = pods.filter((pod) => pod.url === url.replace(":02380", ":2380"));
     const owner = namesFlap ? world.pick(owners) : owners.at(-1);
     const found = this.staleNames.has(url) ? this.staleNames.get(url) : owner;
     return found?.isRunning && found.side === this.side ? found : undefined;

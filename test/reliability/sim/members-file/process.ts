@@ -48,6 +48,10 @@ export class Process {
     return allSettled();
   }
 
+  get isReady(): boolean {
+    return this.#observer.situation.isReady;
+  }
+
   #endRun(error: unknown): void {
     this.#pod.site.world.after(0, () => Promise.reject(error));
   }
@@ -64,6 +68,7 @@ export class Process {
       logger: NO_LOGGER,
       witness: this.#witness,
       isForced: this.#pod.isForced,
+      onReady: () => this.#pod.site.judge.becomesReady(this.#pod.replica!),
       drawId: () => this.#pod.site.judge.drawId(),
       backupObstacle: async () => undefined,
       wallMs: () => this.#wallMs(),
@@ -119,10 +124,11 @@ export class Process {
     });
     // The judge must know of each round, also of one in which the process asks only itself.
     const askAll = observer.ask.bind(observer);
-    observer.ask = (...question) => {
+    observer.ask = (urls, ownUrls, limitMs) => {
       this.#askedList = pod.list;
-      if (pod.replica !== undefined) judge.beginsRound(pod.replica);
-      return askAll(...question);
+      // The rounds for readiness have a limit, and run beside those that change the members.
+      if (pod.replica !== undefined && limitMs === undefined) judge.beginsRound(pod.replica);
+      return askAll(urls, ownUrls, limitMs);
     };
     return observer;
   }
@@ -243,7 +249,8 @@ export class Process {
       kind: "running",
       member: memberPort(replica, (ms) => this.#sleep(ms)),
       hasClientPort: true,
-      ready: when(() => replica.isPublished),
+      links: replica,
+      serving: when(() => replica.isPublished),
       removed: when(() => replica.isRemoved),
       damaged: when(() => pod.disk.damage !== undefined).then(() => {
         pod.endMember("closed");

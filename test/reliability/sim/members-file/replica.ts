@@ -11,6 +11,7 @@ import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
 import { changeMembers } from "../../../../src/state/apply/member-change.ts";
 import { type ClusterMember, Members, memberToJson } from "../../../../src/state/cluster/index.ts";
 import { newDb } from "../../../../src/state/cluster/testkit.ts";
+import type { Routes } from "../../../../src/state/member-list/index.ts";
 import type { Log } from "./log.ts";
 import type { Pod } from "./pod.ts";
 
@@ -51,6 +52,9 @@ export class Replica {
   /** The URLs of senders that this member's list does not have yet. */
   readonly #strangers = new Map<bigint, string>();
   readonly #awaited = new Map<() => boolean, () => void>();
+  /** When the last message of each peer came. */
+  readonly #heardAt = new Map<bigint, number>();
+  #routes: Routes = new Map();
   #reads = 0;
 
   /** `start` is set if the log has no committed entry. */
@@ -83,6 +87,26 @@ export class Replica {
 
   get isPublished(): boolean {
     return this.members.get(this.id)?.clientUrls.length === 1;
+  }
+
+  setRoutes(routes: Routes): void {
+    this.#routes = routes;
+  }
+
+  linkedIds(): bigint[] {
+    return this.listed.map(({ id }) => id).filter((id) => this.streams.has(id) || this.#isRead(id));
+  }
+
+  heardIds(): bigint[] {
+    const since = this.pod.site.world.nowMs - SILENCE_MS;
+    const recent = [...this.#heardAt].flatMap(([id, atMs]) => (atMs > since ? id : []));
+    return [...this.streams.keys(), ...recent];
+  }
+
+  /** Whether this peer reads a stream from this member. */
+  #isRead(id: bigint): boolean {
+    const reader = this.#readers.get(id);
+    return reader?.end === undefined && reader?.streams.get(this.id)?.writer === this;
   }
 
   /** Calls `notify` once, at the first tick at which `holds` is true. */
@@ -179,7 +203,7 @@ export class Replica {
       if (!isKnown && nowMs - stream.heardAt < SILENCE_MS) return;
       this.streams.delete(id);
     }
-    const writer = this.#dial(peerUrls[0]!);
+    const writer = this.#dial(this.#routes.get(id) ?? peerUrls[0]!);
     if (writer === undefined) return;
     if (writer.members.isRemoved(this.id)) this.isRemoved = true;
     else if (writer.members.get(this.id) === undefined) writer.#meet(this);
@@ -205,14 +229,16 @@ export class Replica {
   /** A message goes into the stream that its receiver reads, or else to the receiver's URL. */
   #send(m: Message): void {
     const reader = this.#readers.get(m.to);
-    const isOpen = reader?.end === undefined && reader?.streams.get(this.id)?.writer === this;
-    const url = this.members.get(m.to)?.peerUrls[0] ?? this.#strangers.get(m.to);
+    const isOpen = this.#isRead(m.to);
+    const url =
+      this.#routes.get(m.to) ?? this.members.get(m.to)?.peerUrls[0] ?? this.#strangers.get(m.to);
     const to = isOpen ? reader : url === undefined ? undefined : this.#dial(url);
     if (to?.id !== m.to) return;
     const { world } = this.pod.site;
     world.after(world.between(1, LATENCY_MS_MAX), () => {
       if (!this.reaches(to) || to.members.isRemoved(this.id)) return;
       if (!isOpen) to.#meet(this);
+      to.#heardAt.set(this.id, world.nowMs);
       to.node.step(m);
       to.work();
     });

@@ -6,6 +6,7 @@ import { Violation, World } from "../backup/world.ts";
 import { ALL_FAULTS, destroy, type Fault, FAULT_MS_MAX, FAULTS, firstLines } from "./faults.ts";
 import { Inherent, Judge } from "./judge.ts";
 import { isMistake, makeMistake } from "./mistakes.ts";
+import { isOperation, OPERATIONS } from "./operations.ts";
 import { Pod, type Site } from "./pod.ts";
 import type { Replica } from "./replica.ts";
 
@@ -42,15 +43,15 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
     begin(site, { isAdopting: faults.includes("toggle-file") && world.random.oneIn(2) });
     await injectFaults(
       site,
-      faults.filter((fault) => !isMistake(fault)),
+      faults.filter((fault) => !isMistake(fault) && !isOperation(fault)),
     );
     await heal(site);
-    const mistake = world.pick(faults.filter(isMistake));
-    if (mistake !== undefined && site.list.length >= 3) {
-      // Timers of earlier faults must not end a partition or start a pod during the mistake.
+    const last = world.pick(faults.filter((fault) => isMistake(fault) || isOperation(fault)));
+    if (last !== undefined && site.list.length >= 3) {
+      // Timers of earlier faults must not end a partition or start a pod meanwhile.
       await world.runUntil(world.nowMs + FAULT_MS_MAX);
       site.judge.mayLoseQuorum = false;
-      await makeMistake(site, mistake);
+      await (isMistake(last) ? makeMistake(site, last) : OPERATIONS[last](site));
       await heal(site);
     }
     return { ...result, end: "healed" };
@@ -159,7 +160,7 @@ async function heal(site: Site): Promise<void> {
   );
 }
 
-/** Waits until the listed pods are the only members, are voters, and have all that was applied. */
+/** Waits until the listed pods are the only members, are ready, and have all that was applied. */
 async function becomesList(site: Site): Promise<boolean> {
   const { world, judge, list } = site;
   const [endMs, index] = [world.nowMs + HEALING_MS, judge.entries.length];
@@ -170,7 +171,8 @@ async function becomesList(site: Site): Promise<boolean> {
       member?.isLearner === false &&
       member.peerUrls[0] === url &&
       replica!.appliedIndex > index &&
-      replica!.alarms.size === 0
+      replica!.alarms.size === 0 &&
+      replica!.pod.process!.isReady
     );
   };
   const hasLeft = ({ name, replica }: Pod): boolean =>
