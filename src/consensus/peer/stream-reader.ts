@@ -12,6 +12,8 @@ import { IdleTimer } from "./idle-timer.ts";
 
 /** Least time between two attempts to open a stream (etcd: `DialRetryFrequency`). */
 const RETRY_MS = 100;
+/** The pause after a failure of TLS. A handshake takes milliseconds of both sides' event loops. */
+const TLS_RETRY_MS = 1000;
 /**
  * How long a request for a stream may wait for its answer. It is long, because a peer accepts
  * connections while it starts, and answers only later.
@@ -102,6 +104,7 @@ export class StreamReader {
       if (this.#stop.signal.aborted) return;
       urls.failed(url);
       if (isRefused(error)) this.#events.refused();
+      if (reasonOf(error).includes("tls: ")) await sleep(TLS_RETRY_MS, this.#stop.signal);
       return;
     }
     this.#events.connected();
