@@ -130,7 +130,7 @@ test("a rollback in a full store is not told to compact", async (t) => {
   const { check, piped } = await start(t, { flags: ["--quota-backend-bytes=500000"] });
   for (const value of ["good", "bad", "x".repeat(500_000)]) await piped(`put a ${value}`);
   for (const flag of ["--yes", "--dry-run"])
-    await check(`rollback a --to=2 ${flag}`, /^1 (?!.*quordctl compaction).*quordctl export/s);
+    await check(`rollback a --to=2 ${flag}`, /^1 (?!.*compaction REVISION).* export FOLDER/s);
 });
 
 test("a full store and its files in use say how to go on", async (t) => {

@@ -123,6 +123,7 @@ const KEYS: readonly Row[] = [
     [
       "The store has no room for the old values.",
       "A compaction after the revision of --to would discard them. Unless a backup has them, save them first:",
+      "$ quordctl get KEY --rev REVISION",
       "$ quordctl export FOLDER/ --rev REVISION > saved.json",
       "An administrator can restart the servers with a larger --quota-backend-bytes, and clear the alarm:",
       "$ quordctl alarm disarm",

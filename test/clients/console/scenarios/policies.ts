@@ -54,7 +54,6 @@ export const scenarios: Scenarios = {
     await page.getByText("Saved as revision").waitFor();
     await press("Delete folder");
     await dialog.getByText("would be refused: quord: policy team, maxDelete").waitFor();
-    await scenario.screenshot("delete-refused");
     await press("Cancel");
 
     const stranger = await scenario.newTab(
