@@ -179,7 +179,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/quordpb.Policies/List": { ...unary("user", policies.list), learner: () => true },
     "/quordpb.Policies/Check": unary("keys", schemas.check),
     "/quordpb.Policies/Try": unary("keys", schemas.tryPolicy),
-    "/quordpb.Policies/Preview": unary("keys", previewTxn),
+    "/quordpb.Policies/Preview": unary("user", previewTxn),
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

@@ -75,7 +75,9 @@ serverTest(
     assert.match(await after(added!), /maxKeys/);
     assert.match(await after(added!, READER), /maxKeys/);
     assert.equal(await after(added!, GUEST), "permissionDenied");
-    assert.equal(await after({ cost: 2 ** 40 }), "noSpace");
+    assert.match(await after({ cost: 2 ** 40 }), /share of space/);
+    assert.equal(await after({ cost: 2 ** 40 }, ROOT), "noSpace");
+    assert.equal(await after({ cost: 2 ** 40 }, {}), "userEmpty");
     const probe = { policy: "wide", bytes: 1000 };
     assert.equal(await after({ policies: [probe] }), "ok");
     assert.match(await after({ policies: [probe] }, ROOT), /maxBytes/);
