@@ -177,7 +177,11 @@ export class Outline {
     if (ANNOTATIONS.has(keyword) || keyword === draft.idKeyword || keyword.startsWith("x-"))
       return false;
     if (!draft.has(keyword) || EXTENSIONS.has(keyword)) {
-      this.#warn(`keyword ${quoted(keyword)}`, pointer, `is unknown in ${draft.name}, and ignored`);
+      this.#warn(
+        `keyword ${quoted(keyword)}`,
+        pointer,
+        `is unknown in ${draft.name}, and is no rule`,
+      );
       return false;
     }
     if (keyword !== "$ref" && this.#isOnlyReference(source)) {

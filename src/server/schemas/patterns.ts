@@ -2,6 +2,7 @@
  * JSON Schema prescribes JavaScript's regular expressions, but generators pass on what a program in
  * Go, Rust or Python has. Without the flag `u`, JavaScript takes most of that as plain letters.
  */
+import { Ajv } from "ajv";
 import { RE2JS } from "re2js";
 
 export interface Pattern {
@@ -9,6 +10,9 @@ export interface Pattern {
   /** What its author may not expect, in words that follow "the pattern". */
   readonly warning?: string | undefined;
 }
+
+/** ajv's own engine for patterns. It may backtrack, so `validator.ts` limits its CPU time. */
+const { regExp } = new Ajv({ meta: false }).opts.code;
 
 /** An escape, a class, or one character, as JavaScript divides a pattern. */
 const TOKEN = /\\.|\[(?:\\.|[^\]\\])*\]?|./gs;
@@ -44,7 +48,7 @@ export function hasAsciiClass(source: string): boolean {
 
 function inJavaScript(source: string, flags: string): Pattern | Error {
   try {
-    const expression = new RegExp(source, flags);
+    const expression = regExp(source, flags);
     // V8 finds that a pattern is too large only at its first match, and apart for texts of one and
     // of two bytes a character.
     for (const text of ["", "\u0100"]) expression.test(text);
