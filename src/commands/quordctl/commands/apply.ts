@@ -64,8 +64,10 @@ quordctl apply access.yaml`,
 /** Refuses a wrong file before any connection is made. Throws `Exit`, or the error of the file. */
 async function readFile(ctl: Ctl, path: string): Promise<Declaration> {
   const bytes = path === "-" ? await readAll(ctl.io) : readFileNow(path);
-  return orInvalid(`${path === "-" ? "standard input" : readableText(path)},`, () =>
-    readDeclaration(readValueFile(bytes, formatOfName(path)), dirname(path)),
+  const where = `${path === "-" ? "standard input" : readableText(path)},`;
+  const onDoubt = (warning: string): void => warn(ctl, [`${where} ${warning}`]);
+  return orInvalid(where, () =>
+    readDeclaration(readValueFile(bytes, formatOfName(path), onDoubt), dirname(path)),
   );
 }
 
