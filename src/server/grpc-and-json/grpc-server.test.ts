@@ -363,3 +363,20 @@ test("nothing gets lost of what comes while a connection waits in the queue", as
   clearInterval(timer);
   answers.forEach((answer, i) => assert.deepEqual(answer, { bytes: 10 * (i % 5), status: OK }));
 });
+
+test("a connection that has to pause is read one piece in a turn, and to its end", async () => {
+  let [inTurn, most] = [0, 0];
+  const onCall = (call: ServerCall): void => {
+    call.onMessage = () => {
+      most = Math.max(most, ++inTurn);
+      queueMicrotask(() => (inTurn = 0));
+      call.end(OK);
+    };
+  };
+  const client = new Client((await serve(onCall, { pauseMsOf: () => 1 })).listener);
+  const answers = await Promise.all(
+    Array.from({ length: 100 }, () => client.unary(new Uint8Array(1000))),
+  );
+  assert.ok(answers.every(({ status }) => status.code === 0));
+  assert.ok(most <= 6, `${most} messages in one turn`);
+});

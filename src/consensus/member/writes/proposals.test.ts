@@ -59,6 +59,13 @@ test("of more than one write takes, long requests wait in order and short ones p
   assert.deepEqual(taken, [[15, 0], [6], [30]]);
 });
 
+test("a short request that does not fit into a write is not passed", () => {
+  const proposals = newProposals(4_000_000);
+  for (const size of [2_090_000, 10_000, 10])
+    proposals.add(REQUEST.put, new Uint8Array(size), undefined, 0);
+  assert.deepEqual([take(proposals).length, take(proposals).length], [1, 2]);
+});
+
 test("an entry of another member settles nobody here", () => {
   const proposals = newProposals();
   const waiter = recorder();
