@@ -1,6 +1,7 @@
 /** The part of a call that the queue uses. */
 interface AnsweredCall {
   readonly isOpen: boolean;
+  readonly caller?: { readonly token: string | undefined };
   /**
    * True if the call stays open but no longer counts against `MAKING_MAX`. The call may set this
    * while its queued work runs.
@@ -32,15 +33,37 @@ const MAKING_MAX = 8;
  */
 const WAITING_MAX = 100_000;
 
-/** Queues the work that makes the answers of one client, in order of arrival. */
+/** A map that hands out its oldest entry in constant time. */
+class OldestFirst<K, V> extends Map<K, V> {
+  /**
+   * Points at the oldest entry. A new iterator for each `take` would take quadratic time, because
+   * it passes all deleted entries again. `drop` ends it, since it keeps the map's old tables alive.
+   */
+  #oldest: Iterator<[K, V], undefined> | undefined = undefined;
+
+  /** The map must not be empty. */
+  take(): [K, V] {
+    const entry = (this.#oldest ??= this.entries()).next().value!;
+    this.delete(entry[0]);
+    return entry;
+  }
+
+  drop(key: K): boolean {
+    if (!this.delete(key)) return false;
+    this.#oldest = undefined;
+    return true;
+  }
+}
+
+/**
+ * Queues the work that makes the answers of one client. The work for one token runs in order of
+ * arrival. The tokens take turns, since the connection of a proxy has the calls of many users.
+ */
 export class AnswerQueue {
   readonly #options: AnswerQueueOptions;
-  readonly #waiting = new Map<AnsweredCall, () => void>();
-  /**
-   * Points at the oldest work. A new iterator for each step would take quadratic time, because it
-   * passes all deleted entries again. `forget` drops it, since it keeps the map's old tables alive.
-   */
-  #oldest: Iterator<[AnsweredCall, () => void], undefined> | undefined = undefined;
+  /** The work by token. No inner map is empty. */
+  readonly #waiting = new OldestFirst<string | undefined, OldestFirst<AnsweredCall, () => void>>();
+  #count = 0;
   readonly #making = new Set<AnsweredCall>();
 
   constructor(options: AnswerQueueOptions) {
@@ -57,7 +80,10 @@ export class AnswerQueue {
       this.#begin(call, work);
     } else if (this.#making.has(call)) work();
     else {
-      this.#waiting.set(call, work);
+      const token = call.caller?.token;
+      const works = this.#waiting.get(token) ?? new OldestFirst<AnsweredCall, () => void>();
+      if (!works.has(call)) this.#count++;
+      this.#waiting.set(token, works.set(call, work));
       this.#options.wantsTurn?.();
     }
   }
@@ -67,7 +93,11 @@ export class AnswerQueue {
    * capacity.
    */
   forget(call: AnsweredCall): void {
-    if (this.#waiting.size > 0 && this.#waiting.delete(call)) this.#oldest = undefined;
+    const works = this.#count > 0 ? this.#waiting.get(call.caller?.token) : undefined;
+    if (works?.drop(call) === true) {
+      this.#count--;
+      if (works.size === 0) this.#waiting.drop(call.caller?.token);
+    }
     if (this.#making.size > 0 && this.#making.delete(call) && this.canStep) {
       this.#options.wantsTurn?.();
     }
@@ -75,7 +105,7 @@ export class AnswerQueue {
 
   /** Whether new calls should be refused. */
   get isFull(): boolean {
-    return this.#waiting.size >= WAITING_MAX;
+    return this.#count >= WAITING_MAX;
   }
 
   /** Whether work waits and the client has capacity for another answer. */
@@ -83,12 +113,13 @@ export class AnswerQueue {
     return this.#waiting.size > 0 && this.#hasCapacity;
   }
 
-  /** Runs the oldest work. */
+  /** Runs the oldest work of the next token. */
   step(): void {
     if (this.#waiting.size === 0) return;
-    this.#oldest ??= this.#waiting.entries();
-    const [call, work] = this.#oldest.next().value!;
-    this.#waiting.delete(call);
+    const [token, works] = this.#waiting.take();
+    const [call, work] = works.take();
+    this.#count--;
+    if (works.size > 0) this.#waiting.set(token, works);
     this.#begin(call, work);
   }
 
