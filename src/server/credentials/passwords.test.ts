@@ -20,13 +20,13 @@ test("a stored text that is no hash matches nothing", async () => {
   }
 });
 
-test("a right password is hashed once, and a wrong one each time", async (t) => {
+test("each new guess is hashed, and a repeated password is not", async (t) => {
   const hash = String(await passwords.hash("right"));
   const changed = String(await passwords.hash("changed"));
   const { mock: jobs } = t.mock.method(Worker.prototype, "postMessage");
   for (let i = 0; i < 5; i++) assert.equal(await passwords.matches("right", hash), true);
   assert.equal(jobs.callCount(), 1);
-  for (let i = 0; i < 5; i++) assert.equal(await passwords.matches("wrong", hash), false);
+  for (let i = 0; i < 15; i++) assert.equal(await passwords.matches(`wrong ${i % 5}`, hash), false);
   assert.equal(jobs.callCount(), 6);
   assert.equal(await passwords.matches("right", changed), false);
 });

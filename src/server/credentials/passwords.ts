@@ -11,19 +11,19 @@ import type { BcryptJob } from "./bcrypt-thread.ts";
 const IDLE_MS = 10_000;
 
 /**
- * Correct passwords are cached, so that a repeated log-in skips bcrypt. The whole cache is dropped
+ * Checked passwords are cached, so that a repeated log-in skips bcrypt. The whole cache is dropped
  * after this time, and takes at most `REMEMBERED_MAX` entries. SECURITY.md has the risks.
  */
 const REMEMBER_MS = 60_000;
 const REMEMBERED_MAX = 10_000;
 
 /**
- * The cache of correct passwords. Each digest is an HMAC, under the random `key`, of a password
- * together with the bcrypt text that it matched.
+ * The cache of checked passwords. Each digest is an HMAC, under the random `key`, of a password
+ * together with the bcrypt text that it was checked against. Its value says whether they match.
  */
 interface Remembered {
   readonly key: Buffer;
-  readonly digests: Set<string>;
+  readonly digests: Map<string, boolean>;
 }
 
 /**
@@ -46,16 +46,17 @@ export class Passwords implements PasswordPort {
   }
 
   /**
-   * Whether the password matches the bcrypt text. Only correct passwords are cached, so a wrong one
-   * always costs a whole bcrypt and the cache does not speed up guessing.
+   * Whether the password matches the bcrypt text. Each new guess costs a whole bcrypt, so the cache
+   * does not speed up guessing. A program that repeats an old password does not occupy the thread.
    */
   async matches(password: string, hash: string): Promise<boolean | Failure> {
     const { key, digests } = (this.#remembered ??= this.#beginRemembering());
     const pair = JSON.stringify([hash, password]);
     const digest = createHmac("sha256", key).update(pair).digest("base64");
-    if (digests.has(digest)) return true;
+    const known = digests.get(digest);
+    if (known !== undefined) return known;
     const matches = await this.#run<boolean>({ password, hash });
-    if (matches === true && digests.size < REMEMBERED_MAX) digests.add(digest);
+    if (typeof matches === "boolean" && digests.size < REMEMBERED_MAX) digests.set(digest, matches);
     return matches;
   }
 
@@ -65,7 +66,7 @@ export class Passwords implements PasswordPort {
       this.#remembered = undefined;
       key.fill(0);
     }).unref();
-    return { key, digests: new Set() };
+    return { key, digests: new Map() };
   }
 
   async #run<T>(job: BcryptJob): Promise<T | Failure> {
