@@ -65,6 +65,7 @@ test("a watch without events continues from the revision at which it was created
 test("a cancelled watch says why, and ends", async () => {
   const reasons: readonly (readonly [answer: object, error: string])[] = [
     [{ compactRevision: 4 }, fail("compacted").message],
+    [{ cancelReason: "rpc error: code = ResourceExhausted desc = quord: share" }, "quord: share"],
     [{ cancelReason: "etcdserver: permission denied" }, "etcdserver: permission denied"],
   ];
   for (const [extra, error] of reasons) {

@@ -201,6 +201,9 @@ export async function* watchAfresh(
 
 /** The error for which a response has `canceled` set. */
 export function whyCanceled({ compactRevision, cancelReason }: api.WatchResponse): StatusError {
+  const [, share] =
+    /^rpc error: code = ResourceExhausted desc = (quord: .*)/.exec(cancelReason) ?? [];
+  if (share !== undefined) return new StatusError(CODE.resourceExhausted, share);
   if (compactRevision === 0 && cancelReason !== "")
     return new StatusError(CODE.unknown, cancelReason);
   const { code, message } = fail(compactRevision === 0 ? "futureRev" : "compacted");

@@ -16,6 +16,11 @@ import { ClientCounter } from "./insight/client-traffic.ts";
 import { METHODS } from "./methods.ts";
 import type { PolicySet } from "./policies/policy-set.ts";
 import type { SchemaPort } from "./schemas/port.ts";
+import { Connections } from "./shares/connections.ts";
+import { Lists } from "./shares/lists.ts";
+import { LoginStorms } from "./shares/login-storms.ts";
+import { MemoryShares } from "./shares/memory-shares.ts";
+import { WatchAccounts } from "./shares/watch-accounts.ts";
 import type { ClientRequests } from "./stats/client-requests.ts";
 
 export interface ApiServerOptions {
@@ -44,11 +49,8 @@ const TICK_MS = 100;
 /** A progress notice waits for the next tick, so a short interval gets at least this many ticks. */
 const TICKS_PER_NOTICE_MIN = 10;
 
-/**
- * Memory that a watch may need. By this size a watch is a heavy request, and these are refused
- * first when memory is scarce.
- */
-const WATCH_BYTES = 128 * 1024;
+/** A list or a log-in counts half for its holder after this time. */
+const HALF_LIFE_MS = 10_000;
 
 const SERVICE_NAMES = [...new Set([...METHODS.keys()].map((path) => path.split("/")[1]!))].sort();
 
@@ -62,6 +64,7 @@ export class ApiServer {
   readonly serve: CallHandler;
   readonly hub: WatchHub;
   readonly health: Health;
+  readonly connections: Connections;
   readonly requests: ClientRequests;
   readonly policies: PolicySet;
   readonly audit: AuditPort;
@@ -74,15 +77,18 @@ export class ApiServer {
     const holders = new Holders(member, authorizer);
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
     this.hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(this.hub, member));
+    const shares = new MemoryShares(memory, holders, () => member.state.auth.isEnabled);
+    const storms = new LoginStorms(member, holders);
+    this.connections = new Connections(shares);
     const watches = new WatchService({
       hub: this.hub,
       ...member.ids,
       raftTerm: () => member.state.appliedTerm,
       permit: (caller, key, rangeEnd) => {
         const denial = authorizer.rightsOf(caller).refusalToRead(key, rangeEnd);
-        if (denial !== undefined) return fail(denial);
-        return memory.admits(WATCH_BYTES) ? undefined : fail("tooManyRequests");
+        return denial && fail(denial);
       },
+      accounts: new WatchAccounts(shares),
       random: options.random,
       progressIntervalMs: options.progressIntervalMs,
       fragmentBytes: options.fragmentBytes,
@@ -91,7 +97,9 @@ export class ApiServer {
     this.#context = new HandlerContext({
       ...options,
       authorizer,
-      logins: new Logins(member, credentials, logger),
+      logins: new Logins(member, credentials, logger, storms),
+      connections: this.connections,
+      lists: new Lists(member, shares),
       watches,
       activity,
       holders,
@@ -118,6 +126,8 @@ export class ApiServer {
     member.every(electionMs, () => dispatcher.diskDependent.prune());
     member.every(electionMs, () => dispatcher.lookForLeader());
     member.every(electionMs, () => member.state.auth.tokens.expire());
+    member.every(HALF_LIFE_MS, () => shares.listed.halve());
+    member.every(HALF_LIFE_MS, () => storms.halve());
   }
 
   /** See `WriteOrder.pauseMsOf`. */

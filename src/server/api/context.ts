@@ -24,6 +24,8 @@ import { PolicyGuard } from "./policies/guard.ts";
 import { PolicySet } from "./policies/policy-set.ts";
 import type { SchemaPort } from "./schemas/port.ts";
 import { SchemaChecks } from "./schemas/schema-checks.ts";
+import type { Connections } from "./shares/connections.ts";
+import type { Lists } from "./shares/lists.ts";
 import { notingResult, type TracedWaiter } from "./stats/spans.ts";
 import type { UnaryCall } from "./unary-call.ts";
 
@@ -43,6 +45,8 @@ export interface Limits {
 export interface MemoryPort {
   /** Infinite if there is no limit. */
   readonly limitBytes: number;
+  /** The measured memory as a share of the limit; 0 without a limit. */
+  readonly usedShare: number;
   /** Whether the system kills the process at some amount of memory. */
   readonly hasHardLimit: boolean;
   /** Whether the process would stay below that hard limit with this many more bytes. */
@@ -61,6 +65,8 @@ export interface ContextOptions {
   readonly authorizer: Authorizer;
   readonly logins: Logins;
   readonly watches: WatchService;
+  readonly connections: Connections;
+  readonly lists: Lists;
   readonly activity: Activity;
   readonly holders: Holders;
   readonly limits: Limits;
@@ -83,6 +89,8 @@ export class HandlerContext {
   readonly replies: Replies;
   readonly limits: Limits;
   readonly watches: WatchService;
+  readonly connections: Connections;
+  readonly lists: Lists;
   readonly memory: MemoryPort;
   readonly logger: BasicLogger;
   readonly timeText: (ms: number) => string;
@@ -113,6 +121,8 @@ export class HandlerContext {
     this.replies = new Replies(member.ids);
     this.limits = options.limits;
     this.watches = options.watches;
+    this.connections = options.connections;
+    this.lists = options.lists;
     this.activity = options.activity;
     this.holders = options.holders;
     this.memory = options.memory;

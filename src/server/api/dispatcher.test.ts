@@ -10,6 +10,7 @@ import { FakeCall } from "./testkit.ts";
 
 /** Authentication is off. */
 const authorizer = { prepare: () => undefined, refusal: () => undefined };
+const connections = { noteCall: () => {} };
 
 /** The parts of the context that the dispatcher itself uses. A request that reaches a handler fails. */
 function dispatcherOf({ isLearner = false, hasLeader = true }) {
@@ -26,6 +27,7 @@ function dispatcherOf({ isLearner = false, hasLeader = true }) {
     isLearner,
     member,
     authorizer,
+    connections,
     watches,
     linearizable: notHere,
   } as unknown as HandlerContext;
@@ -95,6 +97,7 @@ test("unary calls, streams and the requests made for a lock all carry their call
   const context = {
     member,
     authorizer: { ...authorizer, identify: (caller: Caller) => keep({ caller }) },
+    connections,
     watches: { serve: keep },
     recipeCalls: new RecipeCalls(),
     memory: { hasHardLimit: false },

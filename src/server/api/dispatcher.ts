@@ -97,6 +97,7 @@ export class Dispatcher {
   }
 
   #route(method: Method, call: ServerCall): void {
+    if (method.needs !== "nothing") this.#context.connections.noteCall(call.caller);
     switch (method.kind) {
       case "unary":
         call.context = method;

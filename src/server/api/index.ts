@@ -22,3 +22,5 @@ export type { EnforcedPolicy, PolicySet } from "./policies/policy-set.ts";
 export { malformed } from "./malformed.ts";
 export { WATCH_REFUSALS } from "./handlers/watch-call.ts";
 export { sendPaced } from "./streams.ts";
+export type { Connections } from "./shares/connections.ts";
+export { Tally } from "./shares/tally.ts";

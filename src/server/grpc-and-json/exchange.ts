@@ -18,6 +18,8 @@ export interface RequestHead {
   readonly rawQuery: string;
   /** Address of the client, empty for unix sockets. */
   readonly peer: string;
+  /** Address and port of the client, which tell its connections apart; "@" for unix sockets. */
+  readonly connection?: string | undefined;
   /** Undefined if the connection has no TLS. */
   readonly tls?: TlsClient | undefined;
   /** The value of a field. `name` is in lower case. Several values are joined. */
@@ -120,6 +122,7 @@ export class Http1Head implements RequestHead {
   readonly rawPath: string;
   readonly rawQuery: string;
   readonly peer: string;
+  connection: string | undefined;
   readonly request: Http1Request;
   readonly #host: string | undefined;
 
@@ -160,8 +163,12 @@ export class Http1Exchange extends Http1Head implements Exchange {
   #body: Body | undefined;
   #isHalfClosed = false;
 
-  constructor(request: Http1Request, options: Pick<Exchange, "peer" | "tls" | "whenCapacity">) {
+  constructor(
+    request: Http1Request,
+    options: Pick<Exchange, "peer" | "connection" | "tls" | "whenCapacity">,
+  ) {
     super(request, options.peer);
+    this.connection = options.connection;
     this.tls = options.tls;
     this.whenCapacity = options.whenCapacity;
     request.onGone = () => {
@@ -265,6 +272,10 @@ export class Http2Exchange implements Exchange {
 
   get query(): URLSearchParams {
     return new URLSearchParams(this.rawQuery);
+  }
+
+  get connection(): string {
+    return this.#call.remote;
   }
 
   get peer(): string {

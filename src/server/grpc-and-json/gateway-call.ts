@@ -79,7 +79,8 @@ export class GatewayCall implements ServerCall {
   }
 
   get caller(): Caller {
-    return callerOf(this.#reply.exchange.peer || "@", this.metadata);
+    const { peer, connection } = this.#reply.exchange;
+    return { ...callerOf(peer || "@", this.metadata), connection };
   }
 
   get isOpen(): boolean {

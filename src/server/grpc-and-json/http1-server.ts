@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { after, every, type Timer } from "../../common/timers/index.ts";
 import { Http1Connection, type Http1Request } from "../../wire/http1/index.ts";
-import { destroyAfter, plainAddress, writeOutput } from "../../wire/sockets/index.ts";
+import { destroyAfter, endText, plainAddress, writeOutput } from "../../wire/sockets/index.ts";
 import { tlsClientOf } from "../../wire/tls/index.ts";
 import { Http1Exchange } from "./exchange.ts";
 import type { Intake, Worker } from "./intake.ts";
@@ -74,6 +74,7 @@ export class Http1Server {
 /** Joins a socket and a connection of the module `http1`. */
 class SocketConnection implements Worker {
   readonly #socket: Socket;
+  readonly #remote: string;
   readonly #server: Http1Server;
   readonly #http: Http1Connection;
   #ready: (() => void) | undefined;
@@ -91,6 +92,7 @@ class SocketConnection implements Worker {
 
   constructor(socket: Socket, server: Http1Server, ready: () => void) {
     this.#socket = socket;
+    this.#remote = endText(socket.remoteAddress, socket.remotePort);
     this.#server = server;
     this.#ready = ready;
     this.#http = new Http1Connection({
@@ -212,6 +214,7 @@ class SocketConnection implements Worker {
     if (request.head.target === "*") return answerStar(request);
     const exchange = new Http1Exchange(request, {
       peer: plainAddress(this.#socket.remoteAddress ?? ""),
+      connection: this.#remote,
       tls: tlsClientOf(this.#socket),
       whenCapacity: this.#whenCapacity,
     });

@@ -74,6 +74,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
 
   constructor(head: Http1Head, socket: Socket, { accept, protocol }: Handshake) {
     super(head.request, head.peer, "POST");
+    this.connection = head.connection;
     this.#socket = socket;
     const line = protocol === undefined ? "" : `Sec-WebSocket-Protocol: ${protocol}\r\n`;
     socket.write(

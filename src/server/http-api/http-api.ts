@@ -83,6 +83,7 @@ export class HttpApi {
       tokens: this.#tokens,
       credentials: sites && credentialsOf(head.field("authorization")),
       peer: head.peer,
+      connection: head.connection,
       commonName: certifiedName(head),
       signal: reply.signal,
       // An HTTP/2 connection works on few answers at a time. A stream must not count as one of

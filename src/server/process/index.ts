@@ -5,7 +5,7 @@
 export { collectGarbage, settleEngine } from "./engine.ts";
 export { type Host, machine } from "./host.ts";
 export { commandPath, serverArguments } from "./installation.ts";
-export { checkMachine } from "./machine-checks.ts";
+export { checkMachine, connectionLimit } from "./machine-checks.ts";
 export { cgroupLimitBytes, MemoryGauge } from "./memory.ts";
 export { NO_NETWORK } from "./no-network.ts";
 export { extendSystemdStart, notifySystemd } from "./notify.ts";

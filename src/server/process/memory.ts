@@ -5,7 +5,7 @@ import type { MemoryPort } from "../api/index.ts";
 
 /** Requests that need more than this are the heavy ones: they are the first to be refused. */
 const LIGHT_BYTES = 64 * 1024;
-/** Shares of the limit that heavy and light requests may fill. */
+/** Shares of the limit that heavy and light requests may fill. `api/shares` relies on them. */
 const HEAVY_SHARE = 0.75;
 const LIGHT_SHARE = 0.85;
 /**
@@ -102,6 +102,11 @@ export class MemoryGauge implements MemoryPort {
 
   get hasHardLimit(): boolean {
     return Number.isFinite(this.#hardLimitBytes);
+  }
+
+  get usedShare(): number {
+    if (Number.isFinite(this.limitBytes)) this.#measure(SAMPLE_AGAIN_MS);
+    return this.#used / this.limitBytes;
   }
 
   get isAmple(): boolean {

@@ -1,7 +1,9 @@
+import type { Socket } from "node:net";
 import type { Logger } from "../../common/observe/index.ts";
 import type { PlainCall } from "../../wire/grpc/index.ts";
 import {
   type Acceptor,
+  endText,
   Listener,
   type ListenerOptions,
   parseAddress,
@@ -11,6 +13,7 @@ import {
   type Takeover,
 } from "../../wire/sockets/index.ts";
 import { tlsClientOf } from "../../wire/tls/index.ts";
+import type { Connections } from "../api/index.ts";
 import { type Config, startError } from "../config/index.ts";
 import {
   type GrpcServer,
@@ -25,6 +28,7 @@ export interface PortsOptions {
   /** The ports that `openClientPorts` opened. */
   readonly openPorts: PortsByAddress;
   readonly grpc: GrpcServer;
+  readonly connections: Connections;
   readonly tls: PortsTls;
   /** Pages for clients; `metricsWeb` has the pages for ports that serve only metrics. */
   readonly web: WebOptions;
@@ -152,12 +156,19 @@ export class ClientPorts {
 
   #serve(port: Acceptor, urls: readonly string[], offer: Offer): void {
     const listener = new Listener({
+      onAccept: (socket) => this.#count(socket),
       onHttp2: this.#http2(offer),
       onHttp1: offer.traffic === "grpc" ? undefined : offer.site.onHttp1,
       ...securityOf(urls, offer.secure),
     });
     listener.serve(port);
     this.#listeners.push(listener);
+  }
+
+  #count(socket: Socket): void {
+    const address = endText(socket.remoteAddress, socket.remotePort);
+    const onClose = this.#options.connections.accept(address, () => socket.destroy());
+    socket.on("close", onClose);
   }
 
   #http2({ traffic, site }: Offer): Takeover {

@@ -55,7 +55,13 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
   const parts = { member, network, grpc, hub, stats, requests, policies, audit };
   const sources = { ...parts, config, loop, memory, situation, identities };
   const webs = newWebs({ sources, onCall, logger, onError });
-  const ports = new ClientPorts({ ...options, grpc, web: webs.client, metricsWeb: webs.metrics });
+  const ports = new ClientPorts({
+    ...options,
+    grpc,
+    connections: api.connections,
+    web: webs.client,
+    metricsWeb: webs.metrics,
+  });
   return { grpc, ports, loop };
 }
 

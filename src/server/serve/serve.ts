@@ -16,7 +16,13 @@ import {
   watchOpenFiles,
   withHeaderLog,
 } from "../monitoring/index.ts";
-import { cgroupLimitBytes, collectGarbage, machine, MemoryGauge } from "../process/index.ts";
+import {
+  cgroupLimitBytes,
+  collectGarbage,
+  connectionLimit,
+  machine,
+  MemoryGauge,
+} from "../process/index.ts";
 import { openAudit } from "./audit.ts";
 import { openCredentials } from "./credentials.ts";
 import { DamageListener } from "./damaged.ts";
@@ -198,11 +204,13 @@ async function openServer(
   const { logger, memory } = options;
   const { dataDir, walDir } = config;
   const dir = await prepareDataDir({ dataDir, walDir, warn: (text) => logger.warn(text) });
+  const connectionsMax = await connectionLimit();
   spareMemory.bytesMax = memory.spareBytes;
   const fitting = { ...config, ...memory.fit(config) };
   await guard.read(dir.wal);
   const directoryId = (): string | undefined => guard.directoryId;
   const server = await KvServer.open(dir, { ...options, config: fitting, directoryId }, machine());
+  server.api.connections.limit = connectionsMax;
   await guard.begin(server.member.ids.memberId, server.member.raftStatus().term);
   return server;
 }

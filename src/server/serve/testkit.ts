@@ -25,6 +25,7 @@ const QUIET = new Logger({ level: "fatal" });
 export class Memory {
   bytes = Number.POSITIVE_INFINITY;
   limitBytes = Infinity;
+  usedShare = 0;
   readonly hasHardLimit = true;
 
   survives(bytes: number): boolean {

@@ -34,6 +34,8 @@ export type Secure = (
 ) => void;
 
 export interface ListenerOptions extends PortOptions {
+  /** Sees each new connection first, and may destroy it. */
+  readonly onAccept?: (raw: Socket) => void;
   /** Serves HTTP/2 connections. `head` begins with their preface. */
   readonly onHttp2: Takeover;
   /** Serves all other connections. Without this handler they are closed. */
@@ -103,6 +105,8 @@ export class Listener {
   }
 
   #accept(raw: Socket): void {
+    this.#options.onAccept?.(raw);
+    if (raw.destroyed) return;
     this.#sockets.add(raw);
     keepAlive(raw);
     raw.on("close", () => {

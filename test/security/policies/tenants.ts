@@ -17,6 +17,8 @@ import {
   untilRefused,
 } from "./calls.ts";
 
+export const PASSWORD = "secret";
+
 const QUOTA_BYTES = 32 * MIB;
 const LIMIT_BYTES = 8 * MIB;
 const VALUE_BYTES = 100 * KIB;
@@ -76,11 +78,11 @@ async function assertLearnsNothing(stranger: Client): Promise<void> {
 }
 
 /** Makes users who each own the prefix of their name, turns authentication on, and logs them in. */
-async function logIn<Name extends string>(
+export async function logIn<Name extends string>(
   endpoint: string,
   names: readonly Name[],
 ): Promise<Record<Name, Client>> {
-  const password = "secret";
+  const password = PASSWORD;
   const admin = new Client(endpoint);
   for (const name of names) {
     const perm = { permType: Permission_Type.READWRITE, ...rangeOf(`${name}/`) };

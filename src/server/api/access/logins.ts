@@ -11,6 +11,7 @@ import {
 } from "../../../wire/proto/index.ts";
 import { errorText, type BasicLogger, type Member } from "../../../consensus/member/index.ts";
 import { FairQueue, type Requester } from "../load/fair-queue.ts";
+import type { LoginStorms } from "../shares/login-storms.ts";
 import type { CredentialsPort } from "./ports.ts";
 
 /** Characters of a user's name that the log shows: anybody may send a name of a megabyte. */
@@ -26,13 +27,20 @@ export class Logins {
    * Signing uses the thread pool that also writes the log, so only one token is signed at a time.
    */
   readonly #signing: FairQueue;
+  readonly #storms: LoginStorms;
 
-  constructor(member: Member, credentials: CredentialsPort, logger: BasicLogger) {
+  constructor(
+    member: Member,
+    credentials: CredentialsPort,
+    logger: BasicLogger,
+    storms: LoginStorms,
+  ) {
     this.#member = member;
     this.#credentials = credentials;
     this.#logger = logger;
     this.#hashing = new FairQueue(member);
     this.#signing = new FairQueue(member);
+    this.#storms = storms;
   }
 
   /**
@@ -50,7 +58,7 @@ export class Logins {
     // Copies the start of the password. The queue must not keep a megabyte alive, as a mere slice
     // of the string would.
     const beginning = bytesToText(textToBytes(password.slice(0, PASSWORD_BYTES_MAX + 1)));
-    return this.#logIn(name, beginning, call);
+    return this.#storms.attempt(name, call.caller, () => this.#logIn(name, beginning, call));
   }
 
   async #logIn(name: string, password: string, call: Requester): Promise<string | Failure> {
@@ -65,7 +73,7 @@ export class Logins {
       if (!auth.signsIn(name, hash)) continue;
       if (tokens.kind === "simple") return token;
       const identity = { user: name, authRevision: auth.revision };
-      return this.#signing.run(call, () => tokens.sign(identity));
+      return this.#signing.run(call, () => tokens.sign(identity), name);
     }
   }
 
@@ -76,8 +84,10 @@ export class Logins {
     const user = users.get(name);
     if (user === undefined) return this.#refuse(name, "authFailed", call);
     if (user.options?.noPassword) return this.#refuse(name, "passwordNotUsed", call);
-    const matches = await this.#hashing.run(call, () =>
-      this.#credentials.passwords.matches(password, bytesToText(user.password)),
+    const matches = await this.#hashing.run(
+      call,
+      () => this.#credentials.passwords.matches(password, bytesToText(user.password)),
+      name,
     );
     if (matches === false) return this.#refuse(name, "authFailed", call);
     return matches === true ? user.password : matches;

@@ -11,7 +11,8 @@ function fixture() {
   const port: SignedTokenPort = {
     kind: "signed",
     sign: async ({ user }) => user,
-    verify: async (user) => {
+    verify: async (token) => {
+      const user = token.split(".")[0]!;
       checked.push(user);
       return { identity: { user, authRevision: 1 }, isValid: () => !expired.has(user) };
     },
@@ -37,4 +38,12 @@ test("the latest 10,000 tokens are remembered", async () => {
   const { tokens, verify } = fixture();
   for (let i = 0; i <= 10_000; i++) await verify(`${i}`);
   assert.deepEqual([tokens.identityOf("0"), tokens.identityOf("1")?.user], [undefined, "1"]);
+});
+
+test("a user with many tokens does not displace the token of another", async () => {
+  const { tokens, verify } = fixture();
+  await verify("billing");
+  for (let i = 0; i < 10_000; i++) await verify(`shop.${i}`);
+  const users = ["billing", "shop.0", "shop.1"].map((token) => tokens.identityOf(token)?.user);
+  assert.deepEqual(users, ["billing", undefined, "shop"]);
 });

@@ -14,9 +14,11 @@ import type { UnaryCall } from "../unary-call.ts";
 
 export function authenticate(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const request = decodeMessage(api.AuthenticateRequest, bytes);
+  const user = `user ${request.name}` as const;
   const answered = context.logins.logIn(request, call).then((token) => {
-    if (typeof token !== "string") call.fail(token);
-    else context.reply(call, api.AuthenticateResponse, { header: context.header(), token });
+    if (typeof token !== "string") return call.fail(token);
+    context.connections.noteCall(call.caller, user);
+    context.reply(call, api.AuthenticateResponse, { header: context.header(), token });
   });
   context.member.spawn(answered);
 }

@@ -1,4 +1,4 @@
-import { copyBytes, keyAfter } from "../../../common/base/index.ts";
+import { copyBytes, keyAfter, type Slices } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import {
   BYTES,
@@ -17,6 +17,7 @@ import { checkRange } from "../../../state/apply/index.ts";
 import type { HandlerContext } from "../context.ts";
 import { rangeStreamSpan } from "../stats/spans.ts";
 import { sendPaced } from "../streams.ts";
+import { RemoteCall } from "../unary-call.ts";
 
 /**
  * Keys in the first chunk. Later chunks have more or fewer keys, depending on their size in bytes.
@@ -109,7 +110,7 @@ class RangeSender {
       // A limit of 0 means all keys. They are read in chunks, too.
       const limit = total === 0 ? this.#keys : Math.min(this.#keys, total - this.#sent);
       const query = { ...this.#request, key, revision, limit, withoutCount: !countOnly };
-      const result = await this.#context.member.slicer.run(store.range(query));
+      const result = await this.#read(() => store.range(query));
       if (typeof result === "string") return this.#call.end(fail(result));
       activity.read(this.#request.key, result.kvs.byteLength, this.#sent === 0 ? 1 : 0);
       this.#sent += result.kvs.length;
@@ -124,6 +125,12 @@ class RangeSender {
       for (const message of this.#cut(result)) await sendPaced(this.#call, frame(message));
       this.#fit(result.kvs.byteLength, member.now() - madeAt);
     }
+  }
+
+  /** Reads a chunk. When memory is scarce, only the stream of the largest holder is refused. */
+  async #read<T>(begin: () => Slices<T>): Promise<T | "tooManyRequests"> {
+    const { lists, member } = this.#context;
+    return lists.run(new RemoteCall(this.#call, member), { begin, memory: { admits: () => true } });
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { SliceResult, Slices } from "../../../common/base/index.ts";
+import type { Slices } from "../../../common/base/index.ts";
 import { messageLength } from "../../../wire/grpc/index.ts";
 import {
   decodeRangeRequest,
@@ -8,11 +8,10 @@ import {
   type RangeRequest,
   Reader,
 } from "../../../wire/proto/index.ts";
-import type { RangeResult, RevisionRefusal } from "../../../storage/mvcc/index.ts";
+import type { RangeResult } from "../../../storage/mvcc/index.ts";
 import { checkRange } from "../../../state/apply/index.ts";
 import { errorText, OPERATION } from "../../../consensus/member/index.ts";
 import type { HandlerContext } from "../context.ts";
-import { mayRead, shedding } from "../load/shedding.ts";
 import { type RangeReply, rangeDetails } from "../stats/slow-requests.ts";
 import { rangeSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
@@ -65,26 +64,25 @@ class RangeRead {
   }
 
   run(): void {
-    const { member, memory } = this.#context;
-    const mayBegin = mayRead(this.#request, memory);
+    const { member, lists } = this.#context;
+    const mayBegin = lists.mayBegin(this.#request, this.#call.caller);
     if (mayBegin === true) return this.#read();
     const begin = (fits: boolean) => (fits ? this.#read() : this.#done("tooManyRequests"));
     member.spawn(mayBegin.then(begin));
   }
 
   #read(): void {
-    const denial = this.#context.authorizer.refusalToRead(this.#call.caller, this.#request);
-    if (denial !== undefined) return this.#done(denial);
-    const slices = this.#context.state.store.range(this.#request);
-    const step = slices.next();
-    if (step.done === true) this.#done(step.value);
-    else this.#runRest(slices, step);
+    const { member, lists } = this.#context;
+    const result = lists.run(this.#call, this);
+    if (result instanceof Promise) return member.spawn(result.then((late) => this.#done(late)));
+    if (typeof result !== "string") lists.noteShort(this.#call.caller, result.kvs.byteLength);
+    this.#done(result);
   }
 
-  #runRest(slices: Slices<RangeResult | RevisionRefusal>, step: SliceResult<never>) {
-    const { member, memory } = this.#context;
-    const rest = shedding(slices, memory, this.#call);
-    member.spawn(member.slicer.resume(rest, step).then((result) => this.#done(result)));
+  *begin(): Slices<RangeResult | ErrorName> {
+    const { authorizer, state } = this.#context;
+    const denial = authorizer.refusalToRead(this.#call.caller, this.#request);
+    return denial ?? (yield* state.store.range(this.#request));
   }
 
   #done(result: RangeResult | ErrorName): void {

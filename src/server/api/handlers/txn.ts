@@ -18,7 +18,6 @@ import { errorText, OPERATION } from "../../../consensus/member/index.ts";
 import { submit } from "../admission/admission.ts";
 import { ofTxn, type TxnWrite } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
-import { shedding } from "../load/shedding.ts";
 import { malformed } from "../malformed.ts";
 import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
@@ -92,14 +91,12 @@ async function readTxn(
   call: UnaryCall,
 ): Promise<void> {
   const { store, lessor } = context.state;
-  const transaction = new Transaction(store, lessor);
   const begun = context.member.now();
   for (;;) {
-    const reading = runReadTxn(context, transaction, request, call);
-    const step = reading.next();
-    const result = step.done
-      ? step.value
-      : await context.member.slicer.resume(shedding(reading, context.memory, call), step);
+    const reading = context.lists.run(call, {
+      begin: () => runReadTxn(context, new Transaction(store, lessor), request, call),
+    });
+    const result = reading instanceof Promise ? await reading : reading;
     if (result === "again") continue;
     const ms = context.member.now() - begun;
     context.member.metrics.requests.observe(OPERATION.readonlyTxn, typeof result !== "string", ms);

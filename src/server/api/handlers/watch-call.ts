@@ -15,6 +15,7 @@ import type {
   WatchSink,
   WatchStream,
 } from "../../../storage/mvcc/index.ts";
+import type { WatchAccount } from "../shares/watch-accounts.ts";
 import { watchSpan } from "../stats/spans.ts";
 import type { WatchService } from "./watch.ts";
 
@@ -40,6 +41,7 @@ export class WatchCall implements WatchSink {
   readonly #service: WatchService;
   readonly #hub: WatchHub;
   readonly #stream: WatchStream;
+  readonly #account: WatchAccount;
   readonly #periodMs: number;
   /** An upper bound for the bytes of replies that the client has not read. */
   #unreadBytes = 0;
@@ -47,9 +49,10 @@ export class WatchCall implements WatchSink {
   /** The spans of the watches by their ids, if the call is traced. */
   #spans: Map<bigint, Span> | undefined;
 
-  constructor(service: WatchService, call: ServerCall, onClose: () => void) {
+  constructor(service: WatchService, call: ServerCall, account: WatchAccount, onClose: () => void) {
     this.#call = call;
     this.#service = service;
+    this.#account = account;
     this.#hub = service.ports.hub;
     this.#stream = this.#hub.open(this);
     this.#periodMs = service.progressPeriodMs();
@@ -58,6 +61,7 @@ export class WatchCall implements WatchSink {
     call.onDrain = () => this.#stream.drained();
     call.onClose = () => {
       this.#stream.close();
+      account.close();
       onClose();
     };
   }
@@ -92,12 +96,14 @@ export class WatchCall implements WatchSink {
   // --- Requests --------------------------------------------------------------------------------
 
   #receive(message: Uint8Array): void {
+    if (!this.#call.isOpen) return;
     const request = decodeWatchRequest(message);
     switch (request.kind) {
       case "create":
         return this.#create(request.create);
       case "cancel":
         if (this.#stream.cancel(request.watchId)) {
+          this.#account.remove();
           this.#endSpan(request.watchId);
           this.#reply({ watchId: request.watchId, canceled: true });
         }
@@ -114,6 +120,7 @@ export class WatchCall implements WatchSink {
     if (failure !== undefined) return this.#replyRefused(failure);
     const made = this.#stream.create(request);
     if (typeof made === "string") return this.#replyRefused(WATCH_REFUSALS[made]);
+    this.#account.add(request.key.length + request.rangeEnd.length);
     const { span } = this.#call.hooks;
     if (span !== undefined) (this.#spans ??= new Map()).set(made.id, watchSpan(span, request));
     this.#reply({ watchId: made.id, created: true });
@@ -127,7 +134,8 @@ export class WatchCall implements WatchSink {
   #refuse({ startRevision, key, rangeEnd }: WatchCreateRequest): string | undefined {
     // etcd #20707: a watch from a negative revision would never reach its start.
     if (startRevision < 0) return fail("compacted").message;
-    const failure = this.#service.ports.permit(this.#call.caller, key, rangeEnd);
+    const failure =
+      this.#service.ports.permit(this.#call.caller, key, rangeEnd) ?? this.#account.refusal();
     if (failure === undefined) return undefined;
     return `rpc error: code = ${codeName(failure.code)} desc = ${failure.message}`;
   }

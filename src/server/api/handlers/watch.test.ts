@@ -116,6 +116,9 @@ class Server {
       memberId: 7n,
       raftTerm: () => 3,
       permit: () => undefined,
+      accounts: {
+        open: () => ({ refusal: () => undefined, add: ignore, remove: ignore, close: ignore }),
+      },
       random: () => 0,
       progressIntervalMs: 1000,
       fragmentBytes: 1 << 21,

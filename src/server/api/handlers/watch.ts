@@ -8,6 +8,7 @@ import {
   writeWatchControl,
 } from "../../../wire/proto/index.ts";
 import type { WatchHub } from "../../../storage/mvcc/index.ts";
+import type { WatchAccounts } from "../shares/watch-accounts.ts";
 import { WatchCall } from "./watch-call.ts";
 
 /** What the service needs from the server. */
@@ -18,6 +19,7 @@ export interface WatchPorts {
   readonly raftTerm: () => number;
   /** Returns why the caller may not watch the range, or undefined. Called once for each watch. */
   readonly permit: (caller: Caller, key: Uint8Array, rangeEnd: Uint8Array) => Failure | undefined;
+  readonly accounts: Pick<WatchAccounts, "open">;
   /** A random number in [0, 1). */
   readonly random: () => number;
   /** Time between two progress notices to an idle watch. */
@@ -49,7 +51,9 @@ export class WatchService {
   }
 
   serve(call: ServerCall): void {
-    const watching = new WatchCall(this, call, () => this.#calls.delete(watching));
+    const account = this.ports.accounts.open(call.caller);
+    if ("code" in account) return call.end(account);
+    const watching = new WatchCall(this, call, account, () => this.#calls.delete(watching));
     this.#calls.add(watching);
   }
 

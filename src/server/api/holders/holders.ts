@@ -60,12 +60,17 @@ export class Holders {
 
   /** Counts a refusal for the reports, and returns its error. See `shareExceeded`. */
   refuse(resource: Resource, holder: Holder, detail: string): Failure {
+    this.noteRefusal(resource, holder);
+    return shareExceeded(resource, holder, detail);
+  }
+
+  /** Counts for the reports that a holder was refused or slowed without an error of its own. */
+  noteRefusal(resource: Resource, holder: Holder): void {
     const refusals = this.#refusals.get(resource)!;
     const count = this.#refusalsOf(resource, holder) + 1;
     refusals.delete(holder);
     refusals.set(holder, { count, lastAt: this.#member.now() });
     if (refusals.size > LISTED_MAX) refusals.delete(refusals.keys().next().value!);
-    return shareExceeded(resource, holder, detail);
   }
 
   /** All tracked resources. A caller without root's rights sees no holder but itself. */

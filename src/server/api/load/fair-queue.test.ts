@@ -45,3 +45,15 @@ test("a queue that has overflowed has all of its room again afterwards", async (
     await idle;
   }
 });
+
+test("a flood in one name, from any hosts, delays another user's job by two jobs", async () => {
+  const queue = newQueue();
+  let done = 0;
+  const flood = () => {
+    for (let i = 0; i < 100; i++) void queue.run(from(`h${i % 10}:1`), async () => ++done, "shop");
+  };
+  flood();
+  const other = queue.run(from("h0:1"), async () => done, "billing");
+  flood();
+  assert.equal(await other, 2);
+});

@@ -2,9 +2,7 @@ import { deferred } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 
-/**
- * Jobs that may wait. Above this bound, the newest job of the host with the most jobs is refused.
- */
+/** Jobs that may wait. Above this bound, the newest job of the longest list is refused. */
 export const JOBS_MAX = 16_384;
 
 /** The call for which a job is done. */
@@ -15,6 +13,12 @@ interface Job {
   readonly refuse: () => void;
 }
 
+/** The jobs from one host for one user, oldest first. */
+interface JobList {
+  readonly jobs: Job[];
+  isOldestNext: boolean;
+}
+
 export interface FairQueueOptions {
   readonly spawn: (work: Promise<unknown>) => void;
   /** Resolves in the next turn of the event loop. */
@@ -22,13 +26,13 @@ export interface FairQueueOptions {
 }
 
 /**
- * Runs costly jobs one at a time. The hosts of the clients are served round-robin, so that a flood
- * from one host delays a job of another host by two jobs at most.
+ * Runs costly jobs one at a time. Users are served round-robin, and so are the hosts of each user.
+ * So a flood delays a job for another user, or from another host, by two jobs at most.
  */
 export class FairQueue {
   readonly #options: FairQueueOptions;
-  /** Jobs by host. The first host is next; no list is empty. */
-  readonly #waiting = new Map<string, Job[]>();
+  /** Jobs by user and host. The first of each map is next; no map and no list is empty. */
+  readonly #waiting = new Map<string, Map<string, JobList>>();
   #count = 0;
   #isRunning = false;
 
@@ -38,38 +42,50 @@ export class FairQueue {
 
   /**
    * Resolves to the result of `work`; to a failure if the queue is full, or the call ends before
-   * `work` runs.
+   * `work` runs. `user` must exist, but the caller need not have proved to be that user.
    */
-  run<T>(call: Requester, work: () => Promise<T>): Promise<T | Failure> {
+  run<T>(call: Requester, work: () => Promise<T>, user = ""): Promise<T | Failure> {
     const { promise, resolve } = deferred<T | Failure>();
     const host = hostOf(call.caller.address);
-    const jobs = this.#waiting.get(host) ?? [];
-    jobs.push({
+    const hosts = this.#waiting.get(user) ?? new Map<string, JobList>();
+    const list: JobList = hosts.get(host) ?? { jobs: [], isOldestNext: true };
+    list.jobs.push({
       run: async () => resolve(call.isOpen ? await work() : fail("contextCanceled")),
       refuse: () => resolve(fail("tooManyRequests")),
     });
-    this.#waiting.set(host, jobs);
+    this.#waiting.set(user, hosts.set(host, list));
     if (++this.#count > JOBS_MAX) this.#shed();
     if (!this.#isRunning) this.#options.spawn(this.#runAll());
     return promise;
   }
 
   #shed(): void {
-    const [host, jobs] = [...this.#waiting].reduce((a, b) => (a[1].length > b[1].length ? a : b));
-    jobs.pop()!.refuse();
+    let longest = { user: "", host: "", length: 0 };
+    for (const [user, hosts] of this.#waiting) {
+      for (const [host, { jobs }] of hosts) {
+        if (jobs.length >= longest.length) longest = { user, host, length: jobs.length };
+      }
+    }
+    const hosts = this.#waiting.get(longest.user)!;
+    hosts.get(longest.host)!.jobs.pop()!.refuse();
     this.#count--;
-    if (jobs.length === 0) this.#waiting.delete(host);
+    if (longest.length === 1) hosts.delete(longest.host);
+    if (hosts.size === 0) this.#waiting.delete(longest.user);
   }
 
   async #runAll(): Promise<void> {
     this.#isRunning = true;
-    for (const [host, jobs] of this.#waiting) {
-      // A host's oldest and newest jobs alternate: behind a proxy, an honest client may share its
-      // host with a flood of requests.
-      const job = (jobs.length % 2 === 0 ? jobs.shift() : jobs.pop())!;
+    for (const [user, hosts] of this.#waiting) {
+      const [host, list] = hosts.entries().next().value!;
+      // The oldest and the newest job alternate: behind a proxy, an honest client may share its
+      // list with a flood of requests.
+      const job = (list.isOldestNext ? list.jobs.shift() : list.jobs.pop())!;
+      list.isOldestNext = !list.isOldestNext;
       this.#count--;
-      this.#waiting.delete(host);
-      if (jobs.length > 0) this.#waiting.set(host, jobs);
+      hosts.delete(host);
+      if (list.jobs.length > 0) hosts.set(host, list);
+      this.#waiting.delete(user);
+      if (hosts.size > 0) this.#waiting.set(user, hosts);
       await job.run();
       await this.#options.nextTurn();
     }

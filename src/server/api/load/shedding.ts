@@ -24,7 +24,7 @@ export function mayRead(
 export function* shedding<T>(
   slices: Slices<T>,
   memory: Pick<MemoryPort, "admits">,
-  call: UnaryCall,
+  call: Pick<UnaryCall, "isOpen">,
 ): Slices<T | "tooManyRequests"> {
   try {
     for (;;) {

@@ -10,6 +10,8 @@ export type EncodedStream = MessageStream<Uint8Array, Message>;
 export interface Requester {
   /** Address of the client, empty on a Unix socket. */
   readonly peer: string;
+  /** See `RequestHead.connection`. */
+  readonly connection?: string | undefined;
   /**
    * The token that the call carries. Undefined if the client has sent no credentials, and empty if
    * it has sent a password while the cluster had no users.

@@ -59,14 +59,14 @@ export class MemberBackend implements Backend {
     return call;
   }
 
-  #callerOf({ peer, token, commonName }: Requester): Caller {
+  #callerOf({ peer, connection, token, commonName }: Requester): Caller {
     const address = peer || "@";
     // A certificate that names no user is ignored, so that the client gets the status 401. Many
     // clients send their password only after a 401.
     if (commonName === undefined || this.#options.lacksUser(commonName)) {
-      return { address, token: token || undefined };
+      return { address, connection, token: token || undefined };
     }
     // An empty token is kept, so that the password is checked as soon as the cluster has users.
-    return { address, token, commonName };
+    return { address, connection, token, commonName };
   }
 }

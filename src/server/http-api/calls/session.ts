@@ -146,7 +146,7 @@ export class Session {
   }
 
   #requester(token: string | undefined): Requester {
-    const { peer, commonName, signal, whenCapacity } = this.#options;
-    return { peer, token, commonName, signal, whenCapacity };
+    const { peer, connection, commonName, signal, whenCapacity } = this.#options;
+    return { peer, connection, token, commonName, signal, whenCapacity };
   }
 }

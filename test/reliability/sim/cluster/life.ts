@@ -194,6 +194,7 @@ export class Life implements Host, Peer {
       logger: new TraceLogger(say),
       memory: {
         limitBytes: Infinity,
+        usedShare: 0,
         hasHardLimit: false,
         survives: () => true,
         admits: () => true,

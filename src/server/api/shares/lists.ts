@@ -1,0 +1,152 @@
+import type { SliceResult, Slices } from "../../../common/base/index.ts";
+import type { Caller } from "../../../wire/grpc/index.ts";
+import type { Holder } from "../../../wire/policy/index.ts";
+import type { RangeRequest } from "../../../wire/proto/index.ts";
+import type { Member } from "../../../consensus/member/index.ts";
+import type { MemoryPort } from "../context.ts";
+import { mayRead, shedding } from "../load/shedding.ts";
+import type { UnaryCall } from "../unary-call.ts";
+import { HEAVY_SHARE, type MemoryShares, SHORT_SHARE } from "./memory-shares.ts";
+import { Tally } from "./tally.ts";
+
+/** Long reads of one holder that run at a time in a shared cluster: as many as of one connection. */
+const RUNNING_MAX = 8;
+/** The reports name a holder of whom this many long reads wait. */
+const WAITING_REPORTED = 16;
+/** A read may load this many pages without counting as long: a single key can need several. */
+const SHORT_LOADS_MAX = 8;
+/** A shorter answer is not counted. A request of this size is a light one for `MemoryPort`. */
+const SMALL_BYTES = 32 * 1024;
+
+type ListCall = Pick<UnaryCall, "caller" | "isOpen" | "fail">;
+type Gauge = Pick<MemoryPort, "admits">;
+
+interface Read<T> {
+  /** Begins the read. It is called a second time if the read has to wait. */
+  begin(): Slices<T>;
+  /** Is asked before each slice but the first; the member's own by default. */
+  readonly memory?: Gauge;
+}
+
+interface Waiter {
+  readonly call: ListCall;
+  readonly wake: () => void;
+}
+
+/**
+ * Runs the reads of ranges. A read of more than one slice is long. The long reads of a holder wait
+ * for each other, so that they neither fill the memory nor queue up before those of others.
+ */
+export class Lists {
+  readonly #member: Member;
+  readonly #shares: MemoryShares;
+  /** Long reads that run or wait. */
+  readonly #counts = new Tally<Holder>();
+  /** Oldest first. No list is empty. Each connection bounds its own calls in them. */
+  readonly #waiting = new Map<Holder, Waiter[]>();
+
+  constructor(member: Member, shares: MemoryShares) {
+    this.#member = member;
+    this.#shares = shares;
+    shares.holders.track("lists", () => this.#counts.use());
+  }
+
+  /** Like `mayRead`, but a caller does not wait for memory that others have taken. */
+  mayBegin(request: RangeRequest, caller: Caller): true | Promise<boolean> {
+    const shares = this.#shares;
+    const isSpared =
+      request.rangeEnd.length > 0 &&
+      shares.hasLargest &&
+      shares.isSpared(shares.holders.of(caller));
+    return (isSpared && shares.memory.admits(SMALL_BYTES)) || mayRead(request, shares.memory);
+  }
+
+  /** Counts the answer of a read that took one slice. */
+  noteShort(caller: Caller, bytes: number): void {
+    if (bytes >= SMALL_BYTES) this.#shares.listed.add(this.#shares.holders.of(caller), bytes);
+  }
+
+  /**
+   * The result of a read; a promise if it has to pause. That resolves to "tooManyRequests" if
+   * memory is scarce, or if the call has ended, which a refusal of the largest holder does.
+   */
+  run<T>(call: ListCall, read: Read<T>): T | Promise<T | "tooManyRequests"> {
+    const slices = read.begin();
+    const step = slices.next();
+    return step.done === true ? step.value : this.#runRest(call, read, slices, step);
+  }
+
+  async #runRest<T>(
+    call: ListCall,
+    read: Read<T>,
+    slices: Slices<T>,
+    first: SliceResult<T>,
+  ): Promise<T | "tooManyRequests"> {
+    const { slicer } = this.#member;
+    const step = await slicer.run(whileLoading(slices, first));
+    if (step.done === true) return step.value;
+    const { memory = this.#shares.memory } = read;
+    const holder = this.#shares.holders.of(call.caller);
+    const gauge: Gauge = {
+      admits: (bytes) => this.#maySlice(holder, call, bytes) && memory.admits(bytes, true),
+    };
+    const mayRun = !this.#waiting.has(holder) && this.#hasSlot(holder);
+    this.#counts.add(holder, 1);
+    try {
+      if (mayRun) return await slicer.resume(shedding(slices, gauge, call), step);
+      // The read starts over later, so that it holds no memory while it waits.
+      slices.return(undefined as T);
+      await new Promise<void>((wake) => this.#wait(holder, { call, wake }));
+      return await slicer.run(shedding(read.begin(), gauge, call));
+    } finally {
+      this.#counts.add(holder, -1);
+      this.#wake(holder);
+    }
+  }
+
+  #hasSlot(holder: Holder): boolean {
+    const running = this.#counts.of(holder) - (this.#waiting.get(holder)?.length ?? 0);
+    if (running === 0 || !this.#shares.isShared) return true;
+    return running < RUNNING_MAX && !this.#isLargestAt(SHORT_SHARE, holder);
+  }
+
+  #wait(holder: Holder, waiter: Waiter): void {
+    const waiting = this.#waiting.get(holder) ?? [];
+    this.#waiting.set(holder, waiting);
+    if (waiting.push(waiter) >= WAITING_REPORTED || this.#isLargestAt(SHORT_SHARE, holder)) {
+      this.#shares.holders.noteRefusal("lists", holder);
+    }
+  }
+
+  #wake(holder: Holder): void {
+    const waiting = this.#waiting.get(holder) ?? [];
+    while (waiting.length > 0 && (!waiting[0]!.call.isOpen || this.#hasSlot(holder))) {
+      waiting.shift()!.wake();
+    }
+    if (waiting.length === 0) this.#waiting.delete(holder);
+  }
+
+  /** Counts a slice. It ends the call of the largest user before the requests of others fail. */
+  #maySlice(holder: Holder, call: ListCall, bytes: number): boolean {
+    const { holders, listed } = this.#shares;
+    listed.add(holder, bytes);
+    if (!holders.areUsersSharing || !this.#isLargestAt(HEAVY_SHARE, holder)) return true;
+    const detail = "reads the most at this member, whose memory is short; read in pages, or later";
+    call.fail(holders.refuse("lists", holder, detail));
+    return false;
+  }
+
+  #isLargestAt(share: number, holder: Holder): boolean {
+    return this.#shares.isLargest(holder, "listed") && this.#shares.memory.usedShare >= share;
+  }
+}
+
+/** Continues a read as long as it pauses only for a few missing pages. Returns its next step. */
+function* whileLoading<T>(slices: Slices<T>, first: SliceResult<T>): Slices<SliceResult<T>> {
+  let step = first;
+  for (let loads = 0; !step.done && step.value !== undefined && loads < SHORT_LOADS_MAX; loads++) {
+    yield step.value;
+    step = slices.next();
+  }
+  return step;
+}

@@ -1,0 +1,78 @@
+import type { Holder } from "../../../wire/policy/index.ts";
+import type { MemoryPort } from "../context.ts";
+import type { Holders } from "../holders/holders.ts";
+import { Tally } from "./tally.ts";
+
+/** From this share of the memory limit on, the largest holder is slowed or refused. */
+export const SHORT_SHARE = 0.65;
+/** The share of the limit at which `MemoryPort` refuses heavy requests. Light ones go on. */
+export const HEAVY_SHARE = 0.75;
+
+/** Holdings that add up to less than this share of the limit are not why memory is short. */
+const NOTABLE_SHARE = 1 / 16;
+/** Holdings that add up to this share of the limit are the main reason why memory is short. */
+const MAIN_SHARE = 1 / 4;
+
+/**
+ * Estimates for whom the member uses its memory. The estimates only rank the holders: whether
+ * memory is short is measured.
+ */
+export class MemoryShares {
+  /** Bytes of open connections, watch streams and watches. */
+  readonly held = new Tally<Holder>();
+  /** Bytes of recent lists. An answer stays in memory until it is sent and collected. */
+  readonly listed = new Tally<Holder>();
+  readonly memory: MemoryPort;
+  readonly holders: Holders;
+  readonly #hasUsers: () => boolean;
+  /** The first two hosts that have made calls without a user. */
+  readonly #hosts = new Set<Holder>();
+
+  constructor(memory: MemoryPort, holders: Holders, hasUsers: () => boolean) {
+    this.memory = memory;
+    this.holders = holders;
+    this.#hasUsers = hasUsers;
+  }
+
+  /** Whether authentication is on. */
+  get hasUsers(): boolean {
+    return this.#hasUsers();
+  }
+
+  /** Whether several users share the member or, without users, several hosts have called it. */
+  get isShared(): boolean {
+    return this.hasUsers ? this.holders.areUsersSharing : this.#hosts.size > 1;
+  }
+
+  noteHost(host: Holder): void {
+    if (this.#hosts.size < 2) this.#hosts.add(host);
+  }
+
+  /** Whether any holder has enough to be called the largest. */
+  get hasLargest(): boolean {
+    return this.#isNotable(this.held) || this.#isNotable(this.listed);
+  }
+
+  isLargest(holder: Holder, kind: "held" | "listed"): boolean {
+    return this.#isNotable(this[kind]) && this[kind].isAmongLargest(holder);
+  }
+
+  /** Whether others have taken the memory. This holder's watches and lists then count as light. */
+  isSpared(holder: Holder): boolean {
+    return this.hasLargest && !this.isLargest(holder, "held") && !this.isLargest(holder, "listed");
+  }
+
+  /**
+   * Whether the holder may open nothing further. A user can be stopped from `shortShare` of the
+   * limit on. Hosts may all belong to one program, so they go on as long as heavy requests do.
+   */
+  isExceeded(holder: Holder, shortShare = SHORT_SHARE): boolean {
+    if (!this.isLargest(holder, "held") || !this.isShared) return false;
+    const isEarly = this.hasUsers && this.held.total >= MAIN_SHARE * this.memory.limitBytes;
+    return this.memory.usedShare >= (isEarly ? shortShare : HEAVY_SHARE);
+  }
+
+  #isNotable({ total }: Tally<Holder>): boolean {
+    return total >= NOTABLE_SHARE * this.memory.limitBytes;
+  }
+}

@@ -1,0 +1,178 @@
+import assert from "node:assert/strict";
+import { textToBytes } from "../../../common/base/index.ts";
+import { prefixRange, RPC } from "../../../wire/proto/index.ts";
+import {
+  OWNER,
+  READER,
+  ROOT,
+  serverTest,
+  testWith,
+} from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
+
+const OWN = prefixRange(textToBytes("own/"));
+const LIMIT_BYTES = 1024 * 1024;
+const slicedTest = testWith({ hasShortSlices: true });
+
+/** As with the real gauge, heavy requests are refused from 75 % on. */
+function fill({ memory }: Server, usedShare: number): void {
+  const bytes = usedShare < 0.75 ? Infinity : 64 * 1024;
+  Object.assign(memory, { limitBytes: LIMIT_BYTES, usedShare, bytes });
+}
+
+function watchMany(server: Server, who: Who, count: number) {
+  const call = server.open(RPC.Watch.Watch, undefined, who);
+  const another = (): string => {
+    call.write({ createRequest: OWN });
+    return call.isOpen ? call.answers.at(-1)!.cancelReason : call.outcome;
+  };
+  for (let i = 0; i < count; i++) call.write({ createRequest: OWN });
+  return { call, another };
+}
+
+/** `HOLDER AMOUNT` for each holder, with "!" if it was refused. */
+async function report(server: Server, resource: string): Promise<string[]> {
+  const { resources } = await server.call(RPC.Insight.Holders, {}, ROOT);
+  const { holdings } = resources.find(({ name }) => name === resource)!;
+  return holdings.map((one) => `${one.holder} ${one.amount}${one.refusals > 0 ? "!" : ""}`);
+}
+
+/** `connect` opens a connection, and makes a call on it for each of `callers`. */
+function connector(server: Server) {
+  const closed: string[] = [];
+  const connect = (address: string, ...callers: Who[]): (() => void) => {
+    const end = server.api.connections.accept(address, () => closed.push(address));
+    for (const who of callers) server.open(RPC.KV.Range, { key: OWN.key }, { address, ...who });
+    return end;
+  };
+  return { closed, connect };
+}
+
+serverTest("the user with the most watches is refused first", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  const leak = watchMany(leader, OWNER, 300);
+  fill(leader, 0.6);
+  assert.equal(leak.another(), "");
+  fill(leader, 0.66);
+  assert.match(leak.another(), /ResourceExhausted.*user "owner" has 301 watches/);
+  fill(leader, 0.8);
+  assert.match(watchMany(leader, OWNER, 0).call.outcome, /share of watches/);
+  assert.equal(watchMany(leader, READER, 0).another(), "");
+  await leader.call(RPC.KV.Range, OWN, READER);
+  leak.call.write({ cancelRequest: { watchId: 1 } });
+  assert.deepEqual(await report(leader, "watches"), ["user owner 300!", "user reader 1"]);
+  leak.call.cancel();
+  fill(leader, 0.74);
+  assert.equal(watchMany(leader, OWNER, 0).another(), "");
+});
+
+serverTest("streams without watches count, too", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  fill(leader, 0.72);
+  const calls = Array.from({ length: 50 }, () => watchMany(leader, OWNER, 0).call);
+  assert.equal(calls.filter(({ isOpen }) => isOpen).length, 32);
+});
+
+serverTest(
+  "a single user keeps all its watches and connections",
+  async ({ leader, enableAuth }) => {
+    await enableAuth();
+    for (const name of ["reader", "guest"]) await leader.call(RPC.Auth.UserDelete, { name }, ROOT);
+    const leak = watchMany(leader, OWNER, 300);
+    fill(leader, 0.74);
+    assert.equal(leak.another(), "");
+    fill(leader, 0.8);
+    assert.match(leak.another(), /etcdserver: too many requests$/);
+    const { closed, connect } = connector(leader);
+    for (let port = 0; port < 50; port++) connect(`a:${port}`, OWNER);
+    assert.deepEqual(closed, []);
+  },
+);
+
+serverTest("without users, the host with the most watches is refused", async ({ leader }) => {
+  const { connect } = connector(leader);
+  for (const address of ["a:1", "b:1"]) connect(address, {});
+  const leak = watchMany(leader, { address: "a:1" }, 300);
+  fill(leader, 0.74);
+  assert.equal(leak.another(), "");
+  fill(leader, 0.8);
+  assert.match(leak.another(), /host a has 301 watches/);
+  assert.equal(watchMany(leader, { address: "b:1" }, 0).another(), "");
+});
+
+serverTest(
+  "the user with the most connections loses its newest",
+  async ({ leader, enableAuth }) => {
+    await enableAuth();
+    const { closed, connect } = connector(leader);
+    const logIn = (name: string, who?: Who) =>
+      leader.call(RPC.Auth.Authenticate, { name, password: name }, who);
+    leader.api.connections.limit = 5;
+    for (const port of [1, 2]) connect(`a:${port}`, OWNER);
+    connect("a:3", { ...OWNER, address: "a", connection: "a:3" });
+    connect("a:4");
+    await logIn("owner", { address: "a:4" });
+    connect("proxy:1", OWNER, { token: (await logIn("reader")).token });
+    connect("a:5", READER)();
+    connect("a:6", READER);
+    assert.deepEqual(closed, ["a:4"]);
+    assert.deepEqual(await report(leader, "connections"), ["user owner 3!", "user reader 1"]);
+  },
+);
+
+serverTest(
+  "connections without a log-in do not keep a user out",
+  async ({ leader, enableAuth }) => {
+    await enableAuth();
+    const { closed, connect } = connector(leader);
+    connect("a:0", OWNER);
+    for (let port = 1; port < 10; port++) connect(`a:${port}`);
+    await leader.outcome(RPC.Auth.Authenticate, { name: "owner" }, { address: "a:1" });
+    fill(leader, 0.66);
+    connect("a:10", OWNER);
+    assert.deepEqual(closed, ["a:1"]);
+    assert.deepEqual(await report(leader, "connections"), ["host a 8!", "user owner 2"]);
+  },
+);
+
+serverTest(
+  "a storm in a user's name does not lock that user out",
+  async ({ leader, enableAuth }) => {
+    await enableAuth();
+    let refused = 0;
+    const logIn = (password: string, address: string) =>
+      leader.outcome(RPC.Auth.Authenticate, { name: "owner", password }, { address });
+    const storm = () => Array.from({ length: 50 }, () => logIn("old", "a:1").then(() => refused++));
+    const [before, right, after] = [storm(), logIn("owner", "b:1"), storm()];
+    assert.deepEqual([await right, refused < 10], ["ok", true]);
+    await Promise.all([...before, ...after]);
+    assert.equal(await logIn("owner", "a:1"), "ok");
+    assert.deepEqual((await report(leader, "log-ins")).sort(), ["host a 0!", "user owner 0!"]);
+  },
+);
+
+const LISTS = {
+  ranges: (server: Server) => server.open(RPC.KV.Range, OWN, OWNER),
+  txns: (server: Server) => server.open(RPC.KV.Txn, { success: [{ requestRange: OWN }] }, OWNER),
+};
+
+for (const [kind, list] of Object.entries(LISTS)) {
+  slicedTest(`a user's long ${kind} wait for each other`, async ({ leader, enableAuth }) => {
+    await enableAuth();
+    await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
+    const flood = Array.from({ length: 40 }, () => list(leader));
+    await flood[0]!.over;
+    await leader.call(RPC.KV.Range, OWN, READER);
+    assert.ok(flood.filter(({ isOpen }) => isOpen).length >= 20);
+    flood.splice(30, 1)[0]!.cancel();
+    await Promise.all(flood.map(({ over }) => over));
+    assert.deepEqual(new Set(flood.map(({ outcome }) => outcome)), new Set(["ok"]));
+    assert.deepEqual(await report(leader, "lists"), ["user owner 0!"]);
+
+    Object.assign(leader.memory, { limitBytes: 1024 * LIMIT_BYTES, usedShare: 0.76 });
+    assert.match((await list(leader).over).message, /share of lists exceeded: user "owner"/);
+    await leader.call(RPC.KV.Range, OWN, READER);
+    leader.memory.usedShare = 0.7;
+    assert.equal((await list(leader).over).code, 0);
+  });
+}
