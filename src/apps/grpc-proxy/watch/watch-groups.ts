@@ -8,6 +8,7 @@ import {
   kv,
   StatusError,
 } from "../../../client/core/index.ts";
+import { Tally } from "../../../server/api/index.ts";
 import { Batches } from "../batches.ts";
 import { metadataOf } from "../calls.ts";
 import { Broadcast, type BroadcastEvents } from "./broadcast.ts";
@@ -23,8 +24,12 @@ const MERGE_MS = 250;
  */
 const REFRESH_TICKS = 40;
 
-/** A group takes about 25 KB. At this limit, a watch that needs a new group is refused. */
+/**
+ * A group takes about 25 KB. At this limit, the tokens with the most groups get no new one. The
+ * others share `GROUPS_RESERVED` more.
+ */
 const GROUPS_MAX = 50_000;
+const GROUPS_RESERVED = 5000;
 const LEAVES_PER_TURN = 100;
 
 type Subject = Pick<Watcher, "token" | "request">;
@@ -44,6 +49,7 @@ export class WatchGroups implements BroadcastEvents {
   eventsCoalesced = 0;
   readonly #client: Client;
   readonly #groups = new Map<string, Set<Broadcast>>();
+  readonly #groupsByToken = new Tally<string>();
   readonly #checks = new Batches<api.TxnResponse>();
   readonly #timer: Timer = every(MERGE_MS, () => this.#tick()).unref();
   readonly #leaving: Watcher[] = [];
@@ -77,7 +83,9 @@ export class WatchGroups implements BroadcastEvents {
   }
 
   hasCapacityFor(subject: Subject): boolean {
-    return this.#groups.size < GROUPS_MAX || this.#groups.has(groupOf(subject));
+    const name = groupOf(subject);
+    const reserve = this.#groupsByToken.isAmongLargest(tokenIn(name)) ? 0 : GROUPS_RESERVED;
+    return this.#groups.size < GROUPS_MAX + reserve || this.#groups.has(name);
   }
 
   /** The revision for a watcher that starts now. A broadcast may have advanced since the check. */
@@ -100,6 +108,7 @@ export class WatchGroups implements BroadcastEvents {
     }
     if (nearest === undefined) {
       nearest = new Broadcast(this.#client, name, watcher, Math.min(nextRevision, revision + 1));
+      if (group.size === 0) this.#groupsByToken.add(tokenIn(name), 1);
       this.#groups.set(name, group.add(nearest));
       void nearest.run(this);
     }
@@ -168,7 +177,10 @@ export class WatchGroups implements BroadcastEvents {
     broadcast.close();
     const group = this.#groups.get(broadcast.group);
     group?.delete(broadcast);
-    if (group?.size === 0) this.#groups.delete(broadcast.group);
+    if (group?.size === 0) {
+      this.#groups.delete(broadcast.group);
+      this.#groupsByToken.add(tokenIn(broadcast.group), -1);
+    }
     const watchers = [...broadcast.watchers];
     broadcast.watchers.clear();
     for (const watcher of watchers) watcher.broadcast = undefined;
@@ -182,6 +194,10 @@ export class WatchGroups implements BroadcastEvents {
       for (const broadcast of group) void broadcast.sync();
     }
   }
+}
+
+function tokenIn(group: string): string {
+  return group.slice(0, group.indexOf("\n"));
 }
 
 function groupOf({ token, request: { key, rangeEnd } }: Subject): string {
