@@ -61,9 +61,8 @@ export class Connections {
   noteCall(caller: Caller, user?: Holder): void {
     const connection = this.#byAddress.get(caller.connection ?? caller.address);
     if (connection?.holder === undefined) return;
-    if (user === undefined && connection.callers !== "none" && connection.token === caller.token) {
-      return;
-    }
+    const isKnown = connection.callers === (this.#shares.hasUsers ? "one user" : "anonymous");
+    if (isKnown && user === undefined && connection.token === caller.token) return;
     connection.token = caller.token;
     const holder = user ?? this.#shares.holders.of(caller);
     if (holder.startsWith("host ")) {
