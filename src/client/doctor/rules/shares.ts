@@ -17,10 +17,6 @@ const ADVICE: ReadonlyMap<string, string> = new Map<Resource, string>([
   ["memory", `${FREE} Or raise the members' memory limit.`],
   ["watches", "Have its program cancel the watches that it no longer reads."],
   ["connections", "Have its program reuse one client, or close those that it makes."],
-  [
-    "log-ins",
-    "Look for a program with an old password, or one that logs in for each call. Anybody can type a user's name, so go by the host.",
-  ],
   ["lists", "Have its program list once, and then watch for changes."],
 ]);
 
@@ -28,6 +24,7 @@ export function shares({ members }: Examination): Finding[] {
   const all = holderRows(members);
   const refused = all.filter(({ refusals }) => refusals > 0);
   return [...Map.groupBy(refused, ({ resource }) => resource)].map(([resource, rows]) => {
+    if (resource === "log-ins") return loginStorm(rows);
     const named = rows.slice(0, NAMED_MAX);
     const sentences = named.map(
       (row) =>
@@ -41,6 +38,21 @@ export function shares({ members }: Examination): Finding[] {
       next: `${ADVICE.get(resource) ?? "Mend its program."} \`quordctl usage --holders\` shows all holders.`,
     };
   });
+}
+
+/** A log-in has proved no user yet, so the finding speaks of names. */
+function loginStorm(rows: readonly HolderRow[]): Finding {
+  const named = (kind: string, words: string): string => {
+    const found = rows.filter(({ holder }) => holder.startsWith(kind)).slice(0, NAMED_MAX);
+    return found.length === 0 ? "" : ` ${words} ${listOf(found.map(nameOf))}`;
+  };
+  return {
+    check: "share",
+    level: "warning",
+    title: `Many log-ins were tried${named("user ", "in the name of")}`,
+    detail: `Members have lately had a storm of log-ins${named("host ", "with wrong passwords from")}. Anybody can type a name, so its user need not be the cause.`,
+    next: "Look for a program with an old password, or one that logs in for each call. `quordctl top` shows the hosts that call.",
+  };
 }
 
 /** A sentence with a leading space, or nothing if no holder has much of the database. */
