@@ -21,7 +21,8 @@ type MemberFlags = Readonly<
  */
 export async function awaitSeedDecision(utl: Utl, flags: MemberFlags): Promise<Line | string> {
   const { name } = flags;
-  if (await hasData(flags["data-dir"])) return `${flags["data-dir"]} has data`;
+  const occupied = `${flags["data-dir"]} has data`;
+  if (await hasData(flags["data-dir"])) return occupied;
   const backupObstacle = backupCheck(flags["backup-destination"]);
   const answers = new Map<string, Answer>();
   let shown = "";
@@ -36,6 +37,8 @@ export async function awaitSeedDecision(utl: Utl, flags: MemberFlags): Promise<L
     const step = decideSeed({ name, list, answers });
     if (step.kind === "skip") return step.reason;
     const wait = step.kind === "wait" ? step.wait : await backupObstacle();
+    // Meanwhile somebody may have mounted the old volume, or have restored by hand.
+    if (await hasData(flags["data-dir"])) return occupied;
     if (wait === undefined) return last;
     if (wait.reason === "cluster-existed") return wait.text;
     if (wait.text !== shown) utl.err(`Waiting: ${wait.text}. ${wait.advice}\n`);

@@ -41,6 +41,20 @@ test("a member is restored once, and later starts do not need the source", async
   assert.deepEqual(await seed(backup), { status: 0, out, err: "" });
 });
 
+test("data that appears while the command waits is not replaced", async (t) => {
+  const { dir, data, seed } = alone();
+  const list = readFileSync(join(dir, "members"), "utf8");
+  const peer = createServer((_, response) => {
+    mkdirSync(join(data, "member/snap"), { recursive: true });
+    writeFileSync(join(data, "member/snap/db"), "the old volume");
+    writeFileSync(join(dir, "members"), list);
+    response.writeHead(503).end();
+  });
+  writeFileSync(join(dir, "members"), `0=http://127.0.0.1:${await listen(t, peer)},${list}`);
+  assert.equal((await seed(SNAPSHOT, "--snapshot")).out, `Nothing is restored: ${data} has data\n`);
+  assert.equal(readFileSync(join(data, "member/snap/db"), "utf8"), "the old volume");
+});
+
 test("the old source is not restored once the new cluster has a backup", async () => {
   const { dir, data, seed } = alone();
   const { out } = await seed(SNAPSHOT, "--snapshot", `--backup-destination=${await backupIn(dir)}`);
