@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { utlProgram } from "../../lib/binaries.ts";
 import { say } from "../../lib/cluster/command.ts";
@@ -50,6 +50,7 @@ export function checkRendered(): void {
   checkAccessFile(objects);
   checkNetworkPolicy(objects);
   checkAlerts(objects);
+  checkJobName();
 
   const managed = { tls: { issuerRef: { name: "ca" } }, auth: { users: { shop: {} } } };
   const text = (values: object): string => helm(["template", "store", CHART], values);
@@ -90,6 +91,19 @@ function checkAccessFile(objects: readonly Manifest[]): void {
       bob: { passwordFile: "/etc/quord/user-bob/password" },
     },
   });
+}
+
+/** The server refuses a change to a Job's pod, and a chart from Git changes within one version. */
+function checkJobName(): void {
+  const changed = freshDir();
+  cpSync(CHART, changed, { recursive: true });
+  const file = join(changed, "Chart.yaml");
+  writeFileSync(file, readFileSync(file, "utf8").replace(/^appVersion.*/m, "appVersion: 99.0.0"));
+  const values = { auth: { users: { shop: {} } } };
+  const nameIn = (chart: string): string =>
+    /store-quord-apply-\w+/.exec(helm(["template", "store", chart], values))![0];
+  assert.notEqual(nameIn(changed), nameIn(CHART));
+  say("a Job with another pod has another name");
 }
 
 function checkNetworkPolicy(objects: readonly Manifest[]): void {

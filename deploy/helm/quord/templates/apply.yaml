@@ -42,10 +42,12 @@ data:
   access.json: | {{- toPrettyJson $file | nindent 4 }}
 ---
 {{- /*
-A Job cannot change, so each revision has its own. It is no hook: `helm install --wait` runs hooks
-when all pods are ready, and the console is not ready before the cluster has users.
+A Job cannot change, so each revision has its own; under `helm template` the revision is always 1.
+It is no hook: `helm install --wait` runs hooks when all pods are ready, and the console is not
+ready before the cluster has users.
 */}}
-{{- $run := list .Release.Revision .Chart.Version .Values $name | toJson | sha256sum | trunc 8 }}
+{{- $pod := include "quord.applyPod" (list . $passwordSecrets) }}
+{{- $run := list .Release.Revision .Values $pod | toJson | sha256sum | trunc 8 }}
 {{- $metadata := include "quord.metadata" (list . "apply" "") | fromYaml }}
 apiVersion: batch/v1
 kind: Job
@@ -53,42 +55,5 @@ metadata: {{- set $metadata "name" (print (trunc 48 $name) "-apply-" $run) | toY
 spec:
   # The members may need hours, as for a large restore.
   backoffLimit: 100
-  template:
-    metadata: {{- include "quord.podMetadata" (list . "apply") | nindent 6 }}
-    spec:
-      {{- include "quord.podSpec" . | nindent 6 }}
-      restartPolicy: OnFailure
-      containers:
-        - name: apply
-          {{- include "quord.container" . | nindent 10 }}
-          command: [/usr/local/bin/quordctl, apply]
-          args:
-            - /etc/quord/apply/access.json
-            - --endpoints={{ include "quord.endpoint" . }}
-            - --command-timeout=60s
-            {{- if .Values.tls.enabled }}
-            - --certs=/etc/quord/admin-tls
-            {{- end }}
-            {{- if $auth.prune }}
-            - --prune
-            {{- end }}
-          resources: {{- toYaml ($auth.resources | default dict) | nindent 12 }}
-          volumeMounts:
-            - { name: apply, mountPath: /etc/quord/apply, readOnly: true }
-            {{- if .Values.tls.enabled }}
-            {{- include "quord.certificateMount" "admin" | nindent 12 }}
-            {{- end }}
-            {{- range $holder, $_ := $passwordSecrets }}
-            - { name: {{ $holder }}, mountPath: /etc/quord/{{ $holder }}, readOnly: true }
-            {{- end }}
-      volumes:
-        - name: apply
-          configMap: { name: {{ $name }}-apply }
-        {{- if .Values.tls.enabled }}
-        {{- include "quord.certificateVolume" (list . "admin") | nindent 8 }}
-        {{- end }}
-        {{- range $holder, $secret := $passwordSecrets }}
-        - name: {{ $holder }}
-          secret: { secretName: {{ quote $secret }}, defaultMode: 288 } # 0440
-        {{- end }}
+  template: {{- $pod | nindent 4 }}
 {{- end }}

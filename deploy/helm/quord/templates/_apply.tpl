@@ -1,0 +1,43 @@
+{{/* The Job's pod. Takes (list $ SECRETS), where SECRETS names each holder's secret with a password. */}}
+{{- define "quord.applyPod" -}}
+{{- $ := first . -}}
+{{- $passwordSecrets := last . -}}
+{{- $auth := $.Values.auth | default dict -}}
+metadata: {{- include "quord.podMetadata" (list $ "apply") | nindent 2 }}
+spec:
+  {{- include "quord.podSpec" $ | nindent 2 }}
+  restartPolicy: OnFailure
+  containers:
+    - name: apply
+      {{- include "quord.container" $ | nindent 6 }}
+      command: [/usr/local/bin/quordctl, apply]
+      args:
+        - /etc/quord/apply/access.json
+        - --endpoints={{ include "quord.endpoint" $ }}
+        - --command-timeout=60s
+        {{- if $.Values.tls.enabled }}
+        - --certs=/etc/quord/admin-tls
+        {{- end }}
+        {{- if $auth.prune }}
+        - --prune
+        {{- end }}
+      resources: {{- toYaml ($auth.resources | default dict) | nindent 8 }}
+      volumeMounts:
+        - { name: apply, mountPath: /etc/quord/apply, readOnly: true }
+        {{- if $.Values.tls.enabled }}
+        {{- include "quord.certificateMount" "admin" | nindent 8 }}
+        {{- end }}
+        {{- range $holder, $_ := $passwordSecrets }}
+        - { name: {{ $holder }}, mountPath: /etc/quord/{{ $holder }}, readOnly: true }
+        {{- end }}
+  volumes:
+    - name: apply
+      configMap: { name: {{ include "quord.name" $ }}-apply }
+    {{- if $.Values.tls.enabled }}
+    {{- include "quord.certificateVolume" (list $ "admin") | nindent 4 }}
+    {{- end }}
+    {{- range $holder, $secret := $passwordSecrets }}
+    - name: {{ $holder }}
+      secret: { secretName: {{ quote $secret }}, defaultMode: 288 } # 0440
+    {{- end }}
+{{- end }}
