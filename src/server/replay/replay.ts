@@ -293,7 +293,7 @@ export class Replay {
 
   /**
    * Removes the records of compacted revisions. A compaction takes effect with its entry, but the
-   * removal can wait. It reads the whole file, so `apply` runs it only after as many bytes of
+   * removal can wait. It walks the whole index, so `apply` runs it only after as many bytes of
    * entries as the file has.
    */
   async #compact(): Promise<void> {

@@ -79,3 +79,39 @@ test("a compaction removes a tombstone whose put an interrupted one has removed 
   fixture.file.run(fixture.store.runCompaction());
   assert.deepEqual([fixture.records, fixture.store.keyCount], [[6], 1]);
 });
+
+test("a compaction needs less than 16 bytes for each revision that it removes", () => {
+  const fixture = new Fixture();
+  const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
+  for (let i = 0; i < 300; i++) fixture.put(keys);
+  fixture.store.compact(301);
+  // A collection can only lower the figure.
+  const before = process.memoryUsage().arrayBuffers;
+  for (const step of fixture.store.runCompaction()) if (step === "indexed") break;
+  const bytes = (process.memoryUsage().arrayBuffers - before) / 30_000;
+  assert.ok(bytes < 16, `${bytes} bytes`);
+});
+
+test("a slice of a compaction reads few large values", () => {
+  const fixture = new Fixture();
+  const { store } = fixture;
+  for (let i = 0; i < 20; i++) fixture.put(["k"], 1_000_000);
+  store.compact(store.currentRevision);
+  const removed = [0];
+  store.onRemove = () => removed[0]!++;
+  for (const _ of store.runCompaction()) removed.unshift(0);
+  assert.deepEqual(fixture.records, [21]);
+  assert.ok(Math.max(...removed) <= 3, removed.join());
+});
+
+test("a compaction removes the empty record of an earlier bump of the revision", () => {
+  const fixture = new Fixture();
+  const bumps = [2 ** 33, 2 ** 50];
+  for (const main of bumps) fixture.file.db.bucket("key").put(revisionKey(main, 0), EMPTY_BYTES);
+  fixture.restart();
+  const { file, store } = fixture;
+  const scanned = file.run(store.hashKv(0));
+  store.compact(store.currentRevision);
+  assert.deepEqual(file.run(store.runCompaction()).hash, scanned);
+  assert.deepEqual(fixture.records, bumps.slice(1));
+});

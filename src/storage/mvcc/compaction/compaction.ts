@@ -1,5 +1,4 @@
 import {
-  inSlices,
   type PageMiss,
   retry,
   SliceBudget,
@@ -10,12 +9,12 @@ import { eachIndex, HistoryRows } from "./history-rows.ts";
 import { hashOfRows, type KvHash, recreatedAt } from "./kv-hash.ts";
 import { packKeys } from "./pack-keys.ts";
 import { packRows } from "./pack-rows.ts";
-import { RecordKeys } from "./record-keys.ts";
+import { recordKey, RecordKeys } from "./record-keys.ts";
 import { StoreError } from "../records/errors.ts";
 import { KeyValueReader } from "../records/key-value.ts";
 import { type RecordCounter, sizeOfRecord } from "../records/records-size.ts";
 import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
-import { COMPARE_COST, KEY_COST, RECORD_COST } from "../costs.ts";
+import { COMPARE_COST, KEY_COST, RECORD_COST, SCAN_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
 
 /** Records removed between two commits, unless configured. */
@@ -25,6 +24,8 @@ const HASHES_MAX = 10;
 
 /** The cost of cutting a key's rows, and of forgetting the key if it has no more. */
 const CUT_COST = 10 * KEY_COST;
+/** The cost of a record that shares neither its page nor its row of authors with the previous one. */
+const DISTANT_COST = 10 * RECORD_COST;
 
 export const SCHEDULED = textToBytes("scheduledCompactRev");
 const FINISHED = textToBytes("finishedCompactRev");
@@ -204,28 +205,22 @@ export class Compactions {
     const budget = new SliceBudget();
     const { records } = this.#state;
     const pair = new KeyValueReader();
-    let [at, counted] = [0, 0];
-    const removeUntil = (end: number): boolean => {
-      while (at < end && !budget.isSpent()) {
-        budget.spend(RECORD_COST);
-        // The deletion may miss a page after the record was counted.
-        if (counted === at) {
-          const record = records.get(keys.key(at));
-          if (record === undefined)
-            throw new StoreError(`a record of revision ${keys.main(at)} is missing`);
-          pair.read(record);
-          count(sizeOfRecord(keys.main(at), record, pair), -1);
-          counted++;
-        }
-        records.delete(keys.key(at));
-        onRemove(keys.main(at++));
-      }
-      return at === end;
-    };
-    for (let end = this.#batchRecords; ; end += this.#batchRecords) {
-      yield* inSlices(() => removeUntil(Math.min(end, keys.length)));
-      if (end > keys.length) return;
-      yield "batch";
+    let [removed, previous] = [0, 0];
+    for (const { main, sub, isTombstone } of keys) {
+      budget.spend(RECORD_COST + Math.min(DISTANT_COST, (main - previous) * SCAN_COST));
+      previous = main;
+      const bytes = yield* retry(() => {
+        const record = records.get(recordKey(main, sub, isTombstone));
+        if (record === undefined) throw new StoreError(`a record of revision ${main} is missing`);
+        pair.read(record);
+        count(sizeOfRecord(main, record, pair), -1);
+        return record.length;
+      });
+      yield* retry(() => records.delete(recordKey(main, sub, isTombstone)));
+      onRemove(main);
+      budget.spend(bytes);
+      if (++removed % this.#batchRecords === 0) yield "batch";
+      else if (budget.isSpent()) yield undefined;
     }
   }
 

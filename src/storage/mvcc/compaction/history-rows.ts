@@ -15,6 +15,8 @@ const RADIX = 4096;
 export class HistoryRows {
   /** In the order of the records: `row` for one that stays, and `~row` for one that goes. */
   #entries: Int32Array;
+  /** The target of the next pass of the sort. */
+  #spare: Int32Array;
   /** The keys that lose rows. */
   readonly #slots: Int32Array;
   #slotCount = 0;
@@ -28,6 +30,7 @@ export class HistoryRows {
   private constructor({ rows, tree }: KeyIndex) {
     // The system provides memory only for the parts that are written.
     this.#entries = new Int32Array(rows.count);
+    this.#spare = new Int32Array(rows.count);
     this.#slots = new Int32Array(tree.size);
   }
 
@@ -95,15 +98,14 @@ export class HistoryRows {
    * a sort by comparisons would read each of a million twenty times.
    */
   *#sortBy(numberOf: (row: number) => number, max: number): Slices<void> {
-    let target: Int32Array = new Int32Array(this.length);
     for (let unit = 1; unit <= max; unit *= RADIX) {
       const digitAt = (at: number): number => (numberOf(this.row(at)) / unit) & (RADIX - 1);
       const starts = new Int32Array(RADIX + 1);
       yield* eachIndex(this.length, COMPARE_COST, (at) => starts[digitAt(at) + 1]!++);
       for (let digit = 1; digit < RADIX; digit++) starts[digit]! += starts[digit - 1]!;
-      const [from, to] = [this.#entries, target];
+      const [from, to] = [this.#entries, this.#spare];
       yield* eachIndex(this.length, COMPARE_COST, (at) => (to[starts[digitAt(at)]!++] = from[at]!));
-      [this.#entries, target] = [to, from];
+      [this.#entries, this.#spare] = [to, from];
     }
   }
 }

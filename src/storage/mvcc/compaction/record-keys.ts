@@ -1,3 +1,4 @@
+import { Reader, Writer } from "../../../wire/proto/index.ts";
 import type { RowSlab } from "../key-index/row-slab.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeTombstone } from "../records/revision.ts";
 
@@ -10,30 +11,42 @@ export function recordKey(main: number, sub: number, isTombstone: boolean): Uint
   return isTombstone ? TOMBSTONE_KEY : PUT_KEY;
 }
 
-/** A list of the keys of records, which outlives their rows. A key takes 12 bytes. */
+/** Most keys take two bytes, so a list with this room for each seldom has to grow. */
+const KEY_BYTES = 4;
+
+interface RecordId {
+  readonly main: number;
+  readonly sub: number;
+  readonly isTombstone: boolean;
+}
+
+/**
+ * An ascending list of the keys of records, which outlives their rows. It is packed, because a
+ * member must be able to compact a history that has filled its memory.
+ */
 export class RecordKeys {
-  readonly #mains: Float64Array;
-  /** `sub` for a put, and `~sub` for a tombstone. */
-  readonly #subs: Int32Array;
+  /** Two varints each: the distance to the previous `main`, and 2 * `sub`, plus 1 for a tombstone. */
+  readonly #packed: Writer;
+  #lastMain = 0;
   length = 0;
 
   constructor(capacity: number) {
-    this.#mains = new Float64Array(capacity);
-    this.#subs = new Int32Array(capacity);
+    this.#packed = new Writer(capacity * KEY_BYTES);
   }
 
   add(rows: RowSlab, row: number): void {
-    this.#mains[this.length] = rows.main(row);
-    this.#subs[this.length++] = rows.isTombstone(row) ? ~rows.sub(row) : rows.sub(row);
+    this.#packed.varint(rows.main(row) - this.#lastMain);
+    this.#packed.varint(2 * rows.sub(row) + Number(rows.isTombstone(row)));
+    this.#lastMain = rows.main(row);
+    this.length++;
   }
 
-  main(at: number): number {
-    return this.#mains[at]!;
-  }
-
-  /** A view, as from `recordKey`. */
-  key(at: number): Uint8Array {
-    const sub = this.#subs[at]!;
-    return recordKey(this.main(at), sub < 0 ? ~sub : sub, sub < 0);
+  *[Symbol.iterator](): Generator<RecordId> {
+    const reader = new Reader(this.#packed.view());
+    for (let at = 0, main = 0; at < this.length; at++) {
+      main += reader.uint();
+      const rest = reader.uint();
+      yield { main, sub: Math.floor(rest / 2), isTombstone: rest % 2 === 1 };
+    }
   }
 }

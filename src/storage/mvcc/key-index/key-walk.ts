@@ -36,7 +36,7 @@ export class KeyWalk {
   #skipsDead = false;
   /** The key at which the next slice goes on. */
   #parked: Uint8Array | undefined;
-  /** Memory for that key. It is reused, because a compaction parks for each key that it forgets. */
+  /** Memory for that key. It is reused from slice to slice. */
   #memory = EMPTY_BYTES;
 
   /**
