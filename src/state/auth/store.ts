@@ -30,6 +30,8 @@ export class AuthStore {
   #bucket: Bucket;
   /** The rights of the users that have made a request since the last change. */
   readonly #rights = new Map<string, Rights>();
+  /** The result of `#findWriters`, if it was needed since the last change. */
+  #writers: readonly api.User[] | undefined;
 
   constructor(db: Db, options: TokenOptions) {
     this.#bucket = db.bucket("auth");
@@ -59,6 +61,7 @@ export class AuthStore {
     this.users = other.users;
     this.roles = other.roles;
     this.#rights.clear();
+    this.#writers = undefined;
   }
 
   /**
@@ -77,6 +80,13 @@ export class AuthStore {
       if (!roles.includes(ROOT) && ++count === 2) return true;
     }
     return false;
+  }
+
+  /** Whether the user lacks the role root, and another user without that role may write some key. */
+  sharesStore(name: string): boolean {
+    const user = this.users.get(name);
+    if (user?.roles.includes(ROOT)) return false;
+    return (this.#writers ??= this.#findWriters()).some((writer) => writer !== user);
   }
 
   /** The identity with which a member revokes expired leases. */
@@ -128,6 +138,20 @@ export class AuthStore {
     yield* retry(() => this.#bucket.put(REVISION, stored));
     this.revision = revision;
     this.#rights.clear();
+    this.#writers = undefined;
+  }
+
+  /** Up to two users that lack the role root, and have a permission to write. */
+  #findWriters(): api.User[] {
+    const { READ } = api.PERMISSION_TYPE;
+    const mayWrite = (role: string): boolean =>
+      (this.permissionsOf(role) ?? []).some(({ permType }) => permType !== READ);
+    const writers: api.User[] = [];
+    for (const user of this.users.all()) {
+      if (!user.roles.includes(ROOT) && user.roles.some(mayWrite)) writers.push(user);
+      if (writers.length === 2) break;
+    }
+    return writers;
   }
 
   #mergeRights(name: string): Rights {

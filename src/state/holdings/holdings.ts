@@ -16,7 +16,7 @@ export const LEASE_BYTES = { space: 140, memory: 400 } as const;
 const KEY_BYTES = { indexed: 24, attached: 300 } as const;
 
 /**
- * A holder that shares the cluster with nobody gets rows for only this many leases. More rows would
+ * A holder that no share limits gets rows for only this many leases. More rows would
  * protect nobody, and would take from its quota.
  */
 const UNSHARED_ROWS_MAX = 100;
@@ -118,7 +118,7 @@ export class Holdings {
     const { auth } = this.#parts;
     if ((auth.isEnabled ? user : host) === "") return;
     const holder: Holder = auth.isEnabled ? `user ${user}` : `host ${host}`;
-    const isShared = auth.isEnabled ? auth.isShared : this.#leaseHolders > 1;
+    const isShared = auth.isEnabled ? auth.sharesStore(user) : this.#leaseHolders > 1;
     if (isShared || this.of(holder).leases < UNSHARED_ROWS_MAX) {
       storeHolder(this.#bucket, lease, holder);
     }

@@ -75,6 +75,8 @@ serverTest(
     assert.match(await after(added!), /maxKeys/);
     assert.match(await after(added!, READER), /maxKeys/);
     assert.equal(await after(added!, GUEST), "permissionDenied");
+    const perm = { permType: api.PERMISSION_TYPE.WRITE, key: bytes("g") };
+    await leader.call(RPC.Auth.RoleGrantPermission, { name: "guest", perm }, ROOT);
     assert.match(await after({ cost: 2 ** 40 }), /share of space/);
     assert.equal(await after({ cost: 2 ** 40 }, ROOT), "noSpace");
     assert.equal(await after({ cost: 2 ** 40 }, {}), "userEmpty");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
-import { prefixRange, RPC } from "../../../wire/proto/index.ts";
+import { api, prefixRange, RPC } from "../../../wire/proto/index.ts";
 import {
   type Cluster,
   GUEST,
@@ -20,6 +20,20 @@ const put = (server: Server, key: string, size: number, who: Who = OWNER) =>
   server.outcome(RPC.KV.Put, { key: bytes(`own/${key}`), value: new Uint8Array(size) }, who);
 const grant = (server: Server, who: Who) =>
   server.outcome(RPC.Lease.LeaseGrant, { TTL: 3600 }, who);
+
+const GUEST_WRITES = {
+  name: "guest",
+  perm: { permType: api.PERMISSION_TYPE.WRITE, key: bytes("g") },
+};
+
+/** Turns authentication on, with write permissions for the owner and the guest. */
+async function twoWriters({
+  leader,
+  enableAuth,
+}: Pick<Cluster, "leader" | "enableAuth">): Promise<void> {
+  await enableAuth();
+  await leader.call(RPC.Auth.RoleGrantPermission, GUEST_WRITES, ROOT);
+}
 
 /** Sends `width` requests at a time, with a commit in between, until none passes. Returns why. */
 async function fill(
@@ -44,7 +58,7 @@ smallTest(
   "a user that leaks leases stops only itself, and can renew and revoke",
   async (cluster) => {
     const { leader } = cluster;
-    await cluster.enableAuth();
+    await twoWriters(cluster);
     assert.match(
       await fill(cluster, 300, () => grant(leader, OWNER)),
       /"owner" holds .*revoke leases/,
@@ -66,7 +80,7 @@ smallTest(
   "a refused user can delete all its small keys without filling the store",
   async (cluster) => {
     const { leader } = cluster;
-    await cluster.enableAuth();
+    await twoWriters(cluster);
     assert.match(await fill(cluster, 300, (i) => put(leader, `locks/order-${i}`, 0)), REFUSED);
     assert.match(
       await leader.outcome(RPC.Lock.Lock, { name: bytes("own/a-lock-with-a-long-name") }, OWNER),
@@ -84,14 +98,14 @@ smallTest(
 );
 
 smallTest("one request above the quota raises no alarm", async ({ leader, enableAuth }) => {
-  await enableAuth();
+  await twoWriters({ leader, enableAuth });
   assert.match(await put(leader, "a", 600_000), REFUSED);
   assert.equal(await grant(leader, GUEST), "ok");
 });
 
 smallTest("a refused user can still roll back", async (cluster) => {
   const { leader } = cluster;
-  await cluster.enableAuth();
+  await twoWriters(cluster);
   const toRevision = await leader.put("own/a", "good".repeat(2000));
   assert.match(await fill(cluster, 5, () => put(leader, "a", 8000)), REFUSED);
   await leader.call(RPC.History.Rollback, { ...OWN, toRevision }, OWNER);
@@ -101,7 +115,7 @@ for (const policy of [{ prefix: "other/" }, { prefix: "own/", maxKeys: 150 }]) {
   testWith({ flags, size: 3 })(
     `a burst through all members leaves room (policy on ${policy.prefix})`,
     async (cluster) => {
-      await cluster.enableAuth();
+      await twoWriters(cluster);
       await cluster.setPolicy("p", { maxDelete: 9, ...policy });
       assert.match(
         await fill(cluster, 150, (i) => put(cluster.servers[i % 3]!, `${i}`, 10_000)),
@@ -115,16 +129,24 @@ for (const policy of [{ prefix: "other/" }, { prefix: "own/", maxKeys: 150 }]) {
 serverTest("a user whose keys fill the memory stops only itself", async (cluster) => {
   const { leader } = cluster;
   leader.memory.limitBytes = 400_000;
-  await cluster.enableAuth();
+  await twoWriters(cluster);
   assert.match(await fill(cluster, 50, (i) => put(leader, `${i}`, 0)), /share of memory exceeded/);
   assert.equal(await grant(leader, GUEST), "ok");
 });
 
-smallTest("one user beside root may fill the whole quota", async (cluster) => {
+smallTest("one writer beside root and readers may fill the whole quota", async (cluster) => {
+  const { leader } = cluster;
+  await twoWriters(cluster);
+  assert.match(await put(leader, "a", 450_000), REFUSED);
+  await leader.call(RPC.Auth.RoleRevokePermission, { role: "guest", key: bytes("g") }, ROOT);
+  assert.equal(await fill(cluster, 5, () => put(leader, "a", 10_000)), "noSpace");
+});
+
+smallTest("the leases of a user that cannot write leave room for one that can", async (cluster) => {
   const { leader } = cluster;
   await cluster.enableAuth();
-  for (const name of ["guest", "reader"]) await leader.call(RPC.Auth.UserDelete, { name }, ROOT);
-  assert.equal(await fill(cluster, 5, () => put(leader, "a", 10_000)), "noSpace");
+  assert.match(await fill(cluster, 300, () => grant(leader, GUEST)), /"guest" holds /);
+  assert.equal(await put(leader, "a", 10_000), "ok");
 });
 
 smallTest("without users, several hosts may fill the whole quota with keys", async (cluster) => {
@@ -186,7 +208,7 @@ testWith({ size: 3, flags: ["--snapshot-count=10", "--snapshot-catchup-entries=1
 smallTest(
   "root sees who was refused, and another user sees only itself",
   async ({ leader, enableAuth }) => {
-    await enableAuth();
+    await twoWriters({ leader, enableAuth });
     await grant(leader, GUEST);
     await put(leader, "a", 600_000);
     assert.deepEqual((await holdingsAt(leader))[0], {

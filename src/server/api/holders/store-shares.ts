@@ -81,8 +81,8 @@ export class StoreShares {
       const isLimited = kind === "grant" && (this.#hasSeenTwoHosts || holdings.leaseHolders > 1);
       return isLimited ? this.#context.holders.of(call.caller) : undefined;
     }
-    if (cost === 0 || !identity?.user || auth.rightsOf(identity).isRoot) return undefined;
-    return auth.isShared ? `user ${identity.user}` : undefined;
+    if (cost === 0 || !identity?.user) return undefined;
+    return auth.sharesStore(identity.user) ? `user ${identity.user}` : undefined;
   }
 
   #shortage(account: Account, write: Write): StoreResource | undefined {
