@@ -42,7 +42,9 @@ function refuse({ member }: HandlerContext, { call }: Write, refusal: Failure): 
 function kept(context: HandlerContext, write: KeyWrite): KeyWrite {
   if (write.kind === "txn") return write;
   const describe = write.kind === "put" ? ofPut : ofDelete;
-  return describe(context, context.keep(write.request), write.call);
+  const copy = describe(context, context.keep(write.request), write.call);
+  // The token may have expired since the checks, even within this turn.
+  return { ...copy, identity: write.identity };
 }
 
 function submitUnderPolicies(context: HandlerContext, write: KeyWrite, waiter: TracedWaiter): void {
