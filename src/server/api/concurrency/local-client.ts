@@ -64,7 +64,7 @@ export class LocalClient {
   readonly #context: HandlerContext;
   #resume = () => {};
   #hasCapacity = true;
-  /** The lease that was granted because the caller named none. */
+  /** The lease that was granted for a new key, because the caller named none. */
   #ownLease: bigint | undefined;
 
   constructor(context: HandlerContext, call: ServerCall) {
@@ -98,15 +98,18 @@ export class LocalClient {
     this.#hasCapacity = this.#call.send(encodeMessage(schema, message));
   }
 
-  /** Returns the lease that the caller named; grants one if the caller named none. */
-  async lease(given: bigint): Promise<bigint> {
+  /**
+   * Returns the lease that the caller named; grants one if the caller named none. One for a
+   * leader's key is never revoked, because a put that has timed out may have attached that key.
+   */
+  async lease(given: bigint, use: "new key" | "leader's key" = "new key"): Promise<bigint> {
     if (given !== 0n) return given;
     const denial = this.#context.authorizer.refusal(this.#call.caller, "user");
     if (denial !== undefined) throw refused(fail(denial).message);
     const request = { TTL: TTL_SECONDS };
     const schemas = [api.LeaseGrantRequest, api.LeaseGrantResponse] as const;
     const { ID } = await this.#ask(lease.grant, ...schemas, request);
-    this.#ownLease = ID;
+    if (use === "new key") this.#ownLease = ID;
     this.#assertWaiting();
     return ID;
   }

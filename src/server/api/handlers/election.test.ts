@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
 import { bytesToText, textToBytes as bytes } from "../../../common/base/index.ts";
-import { api, RPC } from "../../../wire/proto/index.ts";
+import { api, fail, type Init, RPC } from "../../../wire/proto/index.ts";
 import {
   GUEST,
   READER,
   ROOT,
   serverTest,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { LocalClient, refused } from "../concurrency/local-client.ts";
 
 const { Campaign, Leader, Observe, Proclaim, Resign } = RPC.Election;
 const name = bytes("e");
@@ -93,5 +95,25 @@ serverTest(
       [observer.outcome, valuesOf(observer.answers).includes("later")],
       ["ok", false],
     );
+  },
+);
+
+serverTest(
+  "a leader stays one if its proclamation times out",
+  async ({ leader: server, sleep }) => {
+    const { leader } = await server.call(Campaign, { name });
+    mock.method(
+      LocalClient.prototype,
+      "txn",
+      async (request: Init<api.TxnRequest>): Promise<api.TxnResponse> => {
+        await server.call(RPC.KV.Txn, request);
+        throw refused(fail("timeout").message);
+      },
+      { times: 1 },
+    );
+    const request = { leader: { ...leader!, lease: 0n }, value: bytes("new") };
+    assert.match((await server.open(Proclaim, request).over).message, /timed out/);
+    await sleep(50);
+    assert.deepEqual(valuesOf([await server.call(Leader, { name })]), ["new"]);
   },
 );

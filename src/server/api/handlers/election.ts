@@ -71,7 +71,7 @@ export function proclaim(context: HandlerContext, bytes: Uint8Array, call: Serve
   const { leader, value } = decodeMessage(api.ProclaimRequest, copyBytes(bytes));
   serveRecipe(context, call, api.ProclaimResponse, async (client) => {
     if (leader === undefined) throw refused(NO_LEADER_KEY);
-    const lease = await client.lease(leader.lease);
+    const lease = await client.lease(leader.lease, "leader's key");
     return { header: await putLeaderValue(client, { ...leader, lease }, value) };
   });
 }
@@ -95,7 +95,7 @@ export function resign(context: HandlerContext, bytes: Uint8Array, call: ServerC
     if (leader === undefined) throw refused(NO_LEADER_KEY);
     // Resigning needs no lease, but etcd grants one here if the request names none. quord does the
     // same, so that both end up with the same leases.
-    await client.lease(leader.lease);
+    await client.lease(leader.lease, "leader's key");
     return { header: await giveUp(client, leader) };
   });
 }
