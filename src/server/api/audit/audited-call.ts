@@ -8,7 +8,7 @@ import {
 } from "../../../wire/grpc/index.ts";
 import type { Method } from "../methods.ts";
 import { whole } from "../unary-call.ts";
-import type { Auditor, Draft } from "./auditor.ts";
+import { AT_ONCE_BYTES_MAX, type Auditor, type Draft } from "./auditor.ts";
 import { type Outcome, outcomeOfEnd, outcomeOfReply, outcomeOfWatch } from "./outcome.ts";
 import { branchesOf } from "./txn.ts";
 
@@ -39,7 +39,9 @@ export class AuditedCall implements CallObserver {
     if (path === "/etcdserverpb.Watch/Watch") return this.#finish(outcomeOfWatch(message));
     if (this.#isStream) return this.#finish({ result: "ok" });
     const outcome = { response_bytes: messageLength(message), ...outcomeOfReply(path, message) };
-    this.#finish(outcome, path === "/etcdserverpb.KV/Txn" ? branchesOf(whole(message)) : undefined);
+    const { succeeded, response_bytes: bytes } = outcome;
+    if (succeeded === undefined) return this.#finish(outcome);
+    this.#finish(outcome, bytes > AT_ONCE_BYTES_MAX ? [succeeded] : branchesOf(whole(message)));
   }
 
   ended(status: GrpcStatus): void {

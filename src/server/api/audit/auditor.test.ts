@@ -361,6 +361,16 @@ test("a txn lists the branches that have run, or both if that is not known", asy
   ]);
 });
 
+test("a long answer is not copied to find its nested branches", async (t) => {
+  const { begin, put, taken } = await start(t, TEAMS);
+  await put("other", "x".repeat(1024 * 1024));
+  const reads = Array.from({ length: 5 }, () => ({ requestRange: { key: bytes("other") } }));
+  const requestTxn = { success: [putOf("shop/a")], failure: [putOf("shop/b")] };
+  const txn = { success: [...reads, { requestTxn }], failure: [putOf("billing/a")] };
+  await begin("Txn", api.TxnRequest, txn).over;
+  assert.deepEqual(taken(), ["Txn, put shop/a, put shop/b, ok"]);
+});
+
 test("a rollback or a lock around a prefix is no write to it", async (t) => {
   const { lines, begin, put } = await start(t, {
     a: { prefix: "shop/a/", audit: "writes" },

@@ -12,7 +12,7 @@ import { type Many, SUBJECTS, type Subject } from "./subjects.ts";
 const ACCESS_COST = 600;
 const POLICY_COST = 100;
 /** Copying more would hold up the event loop. */
-const AT_ONCE_BYTES_MAX = 4 * 1024 * 1024;
+export const AT_ONCE_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Takes the fields of audit lines. It never waits or throws. */
 export interface AuditPort {
