@@ -59,6 +59,11 @@ test("a refusal names the figure and the way out", () => {
   }
 });
 
+test("a rollback is not told to delete keys that it would bring back", () => {
+  const demand = demandOf({ growth: 1, isRollback: true });
+  assert.match(violationOf(policyOf({ maxKeys: 10 }), USED, demand)!.detail, /not roll back/);
+});
+
 for (const [kind, limit] of [
   ["keys", "maxKeys"],
   ["bytes", "maxBytes"],

@@ -40,7 +40,8 @@ export function violationOf(
   if (used === undefined) return undefined;
   if (growth > 0 && used.keys + growth > maxKeys) {
     const figure = `${quoteText(prefix)} has ${used.keys} of ${keysText(maxKeys)}`;
-    const wayOut = maxDelete === 0 || growth > maxKeys ? RAISE : `delete keys, or ${RAISE}`;
+    const makeRoom = isRollback ? "delete keys that it does not roll back" : "delete keys";
+    const wayOut = maxDelete === 0 || growth > maxKeys ? RAISE : `${makeRoom}, or ${RAISE}`;
     const detail = `${figure}, and the request would add ${growth}; ${wayOut}`;
     return { rule: "maxKeys", detail };
   }
