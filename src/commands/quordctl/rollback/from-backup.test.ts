@@ -196,7 +196,8 @@ test("a dry run from a backup meets the limits, also with the sum of its parts",
   const to = await backUp();
   await client.delete({ prefix: "sum/" });
   const line = `${back("sum/", to)} --keys-only --dry-run`;
-  assert.match(await said(line), /^1 .*would be refused: .*add --in-parts/s);
+  for (const format of ["simple", "json"])
+    assert.match(await said(`${line} -w${format}`), /^0 .*would be refused: .*add --in-parts/s);
   await client.policies.set("p", { prefix: "sum/", maxKeys: 29 });
   assert.match(await said(`${line} --in-parts`), /^1 .*refused: .*maxKeys.*would add 30;/s);
   await client.policies.set("p", { prefix: "sum/", maxKeys: 30 });

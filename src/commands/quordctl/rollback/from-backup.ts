@@ -60,7 +60,7 @@ export async function rollBackFromBackup(
     const differs = preview.added + preview.changed + preview.deleted > 0;
     if (goesOn && !isAtomic && !flags["in-parts"])
       throw new Exit(EXIT.error, `nothing was rolled back: ${TOO_LARGE}; ${IN_PARTS}`);
-    if (differs) await dialogue.showRefusal(() => refusalOf(source, plan, flags));
+    if (differs) await dialogue.showRefusal(() => refusalOf(ctl, source, plan, flags));
     if (!goesOn) return;
     await dialogue.confirm(preview, " of the backup");
     const whole = isAtomic ? await writeAtOnce(source, plan, flags) : undefined;
@@ -98,8 +98,12 @@ async function compare(
   });
 }
 
-/** The error that `writeAtOnce`, and then `writeInParts`, would meet. */
+/**
+ * The error that `writeAtOnce`, and then `writeInParts`, would meet. A missing `--in-parts` is only
+ * a warning, because the dry run is how a person or a script learns that the flag is needed.
+ */
 async function refusalOf(
+  ctl: Ctl,
   source: Source,
   plan: RollbackPlan,
   flags: Flags,
@@ -109,7 +113,8 @@ async function refusalOf(
     : new TxnOverLimit("bytes", TOO_LARGE);
   if (!(refusal instanceof TxnOverLimit)) return refusal;
   if (flags["in-parts"]) return previewInParts(source, plan);
-  return new TxnOverLimit(refusal.limit, `${refusal.message}; ${IN_PARTS}`);
+  ctl.err(`Warning: the rollback would be refused: ${refusal.message}; ${IN_PARTS}\n`);
+  return undefined;
 }
 
 /**
