@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync, renameSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { parse } from "yaml";
 import { ctlProgram, ROOT, serverProgram } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
@@ -48,6 +48,11 @@ export function checkRules(): void {
   for (const { alert, annotations } of RULES) {
     assert.ok(tests.includes(`alertname="${alert}"`), `${alert} has no test`);
     assert.ok(annotations.description, `${alert} does not say what to do`);
+  }
+  // A chart reads only its own files, and links would break for those who mount one folder.
+  for (const file of RULE_FILES) {
+    const copy = join(ROOT, "deploy/helm/quord/rules", basename(file));
+    assert.equal(read(copy), read(file), `${copy} must be a copy of ${file}`);
   }
   say(`promtool passes the tests of ${RULES.length} alerts`);
 }
