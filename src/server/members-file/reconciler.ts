@@ -11,6 +11,7 @@ import {
   lineOf,
   type MemberStep,
   reconcile,
+  type Routes,
   routesOf,
   staleAlarm,
   urlsToAsk,
@@ -49,6 +50,7 @@ export class Reconciler {
   /** Set while a peer's refusal of this member as a removed one is not refuted. */
   #wasRefused = false;
   #doubtfulSince: number | undefined;
+  #routes: Routes = new Map();
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
@@ -92,12 +94,12 @@ export class Reconciler {
   }
 
   async #round(): Promise<Wait | undefined> {
-    const { member, links, observer } = this.#options;
+    const { member, observer } = this.#options;
     const { list } = observer;
     const before = this.#state();
     if (isSettled(list, before) && !this.#wasRefused) {
       this.#doubtfulSince = undefined;
-      links.setRoutes(new Map());
+      this.#route(new Map());
       return undefined;
     }
     // A stored URL that is not the one of this member's line may lead to another process.
@@ -106,7 +108,7 @@ export class Reconciler {
     const own = stored.filter((url) => line === undefined || url === line.url);
     const answers = await observer.ask(urlsToAsk(list, before.members), own);
     if (member.isStopped) return undefined;
-    links.setRoutes(routesOf(observer.reportOf(this.#presence()), answers));
+    this.#route(routesOf(observer.reportOf(this.#presence()), answers, this.#routes));
     const wait = this.#checkConflict(answers) ?? this.#checkRemoval(answers);
     if (wait !== undefined) return wait;
     // A linearizable read proves that the leader has a quorum, and knows all committed changes.
@@ -118,6 +120,11 @@ export class Reconciler {
     this.#timeLearners(state);
     const leader = state.leader === state.id && !isConfirmed ? 0n : state.leader;
     return this.#take(reconcile(observer.list, { ...state, leader }, answers));
+  }
+
+  #route(routes: Routes): void {
+    this.#routes = routes;
+    this.#options.links.setRoutes(routes);
   }
 
   #checkConflict(answers: Answers): Wait | undefined {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Report } from "./report.ts";
+import type { Answer } from "./report.ts";
 import { routesOf } from "./routes.ts";
 import { idOf, memberOf, serving, standby, urlOf } from "./testkit.ts";
 
-const B: Report = serving("b", "ab");
+const B = serving("b", "ab") as Answer;
 
 /** The routes of a, whose line has the URL `own`, when b's line differs from its stored URL. */
 function routes({
@@ -13,6 +13,7 @@ function routes({
   listed = urlOf("new"),
   answer = B,
   runsAtStored = false,
+  earlier = new Map<bigint, string>(),
 }): [bigint, string][] {
   const list = [
     { name: "a", url: own },
@@ -21,7 +22,7 @@ function routes({
   const members = [memberOf("a"), memberOf("b", { peerUrls: [stored] })];
   const answers = new Map([[listed, answer]]);
   if (runsAtStored) answers.set(stored, B);
-  return [...routesOf(serving("a", "ab", { list, members, leader: 0n }), answers)];
+  return [...routesOf(serving("a", "ab", { list, members, leader: 0n }), answers, earlier)];
 }
 
 test("without a leader, a member dials the listed URL at which its peer runs", () => {
@@ -44,4 +45,12 @@ test("a member with TLS never routes a peer from https to http", () => {
   assert.equal(routes({ own, listed: secure }).length, 1);
   assert.equal(routes({ own }).length, 1);
   assert.equal(routes({ stored: secure }).length, 1);
+});
+
+test("a route outlasts silence, but not its line, or an answer at the stored URL", () => {
+  const earlier = new Map([[idOf("b"), urlOf("new")]]);
+  const answer: Answer = { state: "silent", reason: "-" };
+  assert.deepEqual(routes({ earlier, answer }), [...earlier]);
+  assert.deepEqual(routes({ earlier, answer, listed: urlOf("other") }), []);
+  assert.deepEqual(routes({ earlier, answer, runsAtStored: true }), []);
 });

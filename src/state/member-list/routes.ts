@@ -15,14 +15,17 @@ const isPlain = (url: string): boolean => /^(http|unix):/.test(url);
  * A peer gets a route if it runs at its line's URL with this cluster's id and its own, and does not
  * at a stored URL. The answers have passed the same checks of certificates as raft's messages.
  * Without TLS anybody can give them, so a route leaves TLS only if this member's own line has none.
+ * An `earlier` route outlasts silence at its URL, because a busy peer may answer late.
  */
-export function routesOf(own: DataReport, answers: Answers): Routes {
+export function routesOf(own: DataReport, answers: Answers, earlier: Routes): Routes {
   const idIn = (answer: Answer | undefined): bigint | undefined =>
     answer?.state === "member" && answer.clusterId === own.clusterId ? answer.id : undefined;
   const mayLeaveTls = isPlain(lineOf(own.list, own.name)?.url ?? "");
   const routes = new Map<bigint, string>();
   for (const line of own.list) {
-    const id = idIn(answerOf(line, answers));
+    const answer = answerOf(line, answers);
+    const [earlierId] = [...earlier].find(([, url]) => url === line.url) ?? [];
+    const id = answer.state === "silent" ? earlierId : idIn(answer);
     const peer = own.members.find((member) => member.id === id && id !== own.id);
     if (peer === undefined || peer.peerUrls.some((url) => idIn(answers.get(url)) === id)) continue;
     const leavesTls = isPlain(line.url) && !peer.peerUrls.some(isPlain);
