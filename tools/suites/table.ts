@@ -93,7 +93,7 @@ export const SUITES: Groups = {
     ["stalls", "floods/stalls.ts", 2, "", "what one costly request costs others"],
     ["floods", "floods/main.ts", 10, "etcd", "what a flood costs another client"],
     ["storms", "storms/main.ts", 5, "etcd", "1,000 handshakes or log-ins at once"],
-    ["policies", "policies/main.ts", 2, "etcd, git, micromamba", "limits stop one writer only"],
+    ["policies", "policies/main.ts", 5, "etcd, git, micromamba", "a bug stops one team only"],
   ]),
   "Do clients and proxies keep their promises?": table("test/clients", [
     ["client", "sdk/main.ts", 30, "etcd", "quord/client with failing clusters"],

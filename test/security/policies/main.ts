@@ -1,13 +1,16 @@
 /**
- * The limits of policies, with real members, etcd and kube-apiserver. `--quick` has fewer crowds,
- * and leaves out Kubernetes and the earlier quord.
+ * Policies and shares, with real members, etcd and kube-apiserver. `--quick` has fewer crowds and
+ * bugs, and leaves out Kubernetes and the earlier quord.
  *
  *   npm run suite -- policies [--quick] [--only greedy,routes,crowd,snapshot,mixed,kubernetes]
+ *   npm run suite -- policies --only leases,watches,connections,churn,log-ins,lists
  */
 import { readArguments, runCommand } from "../../lib/cluster/command.ts";
+import { BUGS } from "./bugs.ts";
 import { crowd, mixed, snapshot } from "./clusters.ts";
 import { kubernetes } from "./kubernetes.ts";
 import { routes } from "./routes.ts";
+import { threeTeams } from "./teams.ts";
 import { greedyUser } from "./tenants.ts";
 
 const args = readArguments(["only"]);
@@ -18,6 +21,12 @@ const SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
   crowd: () => crowd(args),
   snapshot,
   mixed: () => mixed(args),
+  ...Object.fromEntries(
+    BUGS.filter((bug) => bug.isQuick || !args.isQuick).map((bug) => [
+      bug.name,
+      () => threeTeams(bug, args),
+    ]),
+  ),
   ...(!args.isQuick && { kubernetes }),
 };
 
