@@ -123,3 +123,16 @@ test("the schema of the Helm chart takes the chart's values", () => {
   for (const key of keysOf(read("values.yaml"))) assert.equal(problemOf(schema, ...key), "");
   assert.match(problemOf(schema, "replicas", "three"), /must be/);
 });
+
+test("a rule that JSON.stringify has rounded still takes the integer that it was made of", () => {
+  const long = 2n ** 60n;
+  check([
+    [{ minimum: 2 ** 60 }, `${long}`, `${long - 1n}`],
+    [{ maximum: -(2 ** 60) }, `${-long}`, `${1n - long}`],
+    [{ const: 2 ** 60 }, `${long}`, `${long + 1n}`],
+    [{ const: 2 ** 60 }, `${2 ** 60}`, `${long + 1n}`],
+    [{ enum: [{ a: 2 ** 60 }] }, `{"a":${long}}`, `{"a":${long + 1n}}`],
+    [{ multipleOf: 2 ** 60 }, `${2n * long}`, `${long + 1n}`],
+    [`{"minimum":${long + 1n}}`, `${long + 1n}`, `${long}`],
+  ]);
+});

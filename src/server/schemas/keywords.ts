@@ -4,20 +4,30 @@
  */
 import { _, type Ajv, type KeywordCxt } from "ajv";
 import { unsafeNumberOf } from "../../common/base/index.ts";
-import { isMultiple, isNumeric, normalized, type Numeric, withBigInts } from "./numbers.ts";
+import {
+  beforePrinting,
+  isMultiple,
+  isNumeric,
+  normalized,
+  type Numeric,
+  withBigInts,
+} from "./numbers.ts";
 
 type Check = (value: unknown) => boolean;
 
-/** Each function makes a check of its keyword's value. They run in this order. */
-const KEYWORDS: Readonly<Record<string, (rule: never) => Check>> = {
+/**
+ * Each function makes a check of its keyword's value, which it also gets as `beforePrinting` reads
+ * it. They run in this order.
+ */
+const KEYWORDS: Readonly<Record<string, (rule: never, unprinted: never) => Check>> = {
   types: (types: string[]) => (value) => types.some((type) => hasType(value, type)),
-  const: (one: unknown) => isAmong([one]),
-  enum: isAmong,
-  maximum: forNumbers((value, limit) => value <= limit),
-  minimum: forNumbers((value, limit) => value >= limit),
+  const: (one: unknown, unprinted: unknown) => isAmong([one, unprinted]),
+  enum: (all: unknown[], unprinted: unknown[]) => isAmong([...all, ...unprinted]),
+  maximum: forNumbers((value, limit, unprinted) => value <= limit || value === unprinted),
+  minimum: forNumbers((value, limit, unprinted) => value >= limit || value === unprinted),
   exclusiveMaximum: forNumbers((value, limit) => value < limit),
   exclusiveMinimum: forNumbers((value, limit) => value > limit),
-  multipleOf: forNumbers(isMultiple),
+  multipleOf: forNumbers((value, ...divisors) => divisors.some((each) => isMultiple(value, each))),
   uniqueItems: (isDemanded: boolean) => (value) =>
     !isDemanded || !Array.isArray(value) || new Set(value.map(canonical)).size === value.length,
 };
@@ -29,7 +39,9 @@ export function replaceKeywords(ajv: Ajv): void {
   const checks: Check[] = [];
   for (const [keyword, checkOf] of Object.entries(KEYWORDS)) {
     const code = (context: KeywordCxt): void => {
-      const at = checks.push(checkOf(withBigInts(context.schema) as never)) - 1;
+      const rule: unknown = context.schema;
+      const check = checkOf(withBigInts(rule) as never, beforePrinting(rule) as never);
+      const at = checks.push(check) - 1;
       const list = context.gen.scopeValue("keyword", { ref: checks });
       context.pass(_`${list}[${at}](${context.data})`);
     };
@@ -45,8 +57,11 @@ function hasType(value: unknown, type: string): boolean {
   return type === (value === null ? "null" : Array.isArray(value) ? "array" : typeof value);
 }
 
-function forNumbers(holds: (value: Numeric, rule: Numeric) => boolean): (rule: Numeric) => Check {
-  return (rule) => (value) => !isNumeric(value) || holds(normalized(value), normalized(rule));
+function forNumbers(
+  holds: (value: Numeric, rule: Numeric, unprinted: Numeric) => boolean,
+): (rule: Numeric, unprinted: Numeric) => Check {
+  return (rule, unprinted) => (value) =>
+    !isNumeric(value) || holds(normalized(value), normalized(rule), unprinted);
 }
 
 function isAmong(allowed: readonly unknown[]): Check {
