@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fail } from "../../../wire/proto/index.ts";
-import type { SchemaAnswer } from "./port.ts";
+import type { SchemaAnswer, SchemaPort } from "./port.ts";
 import { JOBS_MAX, type Request, SchemaQueue } from "./schema-queue.ts";
 
 const FITS: SchemaAnswer = { kind: "checked", problems: [], skipped: [] };
@@ -103,7 +103,8 @@ test("jobs that wait go in one message, and each gets its own part of the answer
   );
   await answer();
   await answer({ kind: "stopped", at: 2, problem: "costly" });
-  await answer({ ...FITS, problems: ["first", "third"] });
+  await answer({ ...FITS, problems: ["first"] });
+  await answer({ ...FITS, problems: ["third"] });
   await answer({ ...FITS, problems: ["fourth"] });
   assert.deepEqual(await Promise.all(jobs), [
     { ...FITS, problems: ["first"] },
@@ -111,4 +112,24 @@ test("jobs that wait go in one message, and each gets its own part of the answer
     { ...FITS, problems: ["third"] },
     { ...FITS, problems: ["fourth"] },
   ]);
+});
+
+test("a job does not wait for one stopped job after another that came later", async () => {
+  const port: SchemaPort = {
+    run: async ({ entries }) => {
+      const at = entries.findIndex(({ value }) => value.length > 0);
+      if (at >= 0) return { kind: "stopped", at, problem: "costly" };
+      return { kind: "checked", problems: entries.map(() => ""), skipped: [] };
+    },
+  };
+  const member = { now: () => 0, spawn: () => {}, nextTurn: async () => {} };
+  const queue = new SchemaQueue(member, () => port);
+  const answered: number[] = [];
+  const jobs = [0, 0, 1, 1, 1].map(async (length, at) => {
+    const entries = [{ name: new Uint8Array(), value: new Uint8Array(length) }];
+    await queue.run({ owner: "a", schema: "a", entries, bytes: 1, isWanted: () => true });
+    answered.push(at);
+  });
+  await Promise.all(jobs);
+  assert.deepEqual(answered, [0, 2, 1, 3, 4]);
 });

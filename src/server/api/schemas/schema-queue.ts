@@ -33,6 +33,8 @@ interface Waiting {
   readonly request: Request;
   readonly deadline: number;
   readonly resolve: (outcome: Outcome) => void;
+  /** Set once a later job's stop has cost this job its answer, so that this happens only once. */
+  endsBatch?: true;
 }
 
 interface Owner {
@@ -104,6 +106,10 @@ export class SchemaQueue {
       const answer = await lane.port.run({ schema: wanted[0]!.request.schema, entries });
       if (wasCostly(answer)) this.#markCostly(owner);
       for (const [job, outcome] of outcomesOf(wanted, answer)) outcomes.set(job, outcome);
+      if (answer.kind === "stopped") {
+        const before = wanted[wanted.findIndex((job) => outcomes.has(job)) - 1];
+        if (before !== undefined) before.endsBatch = true;
+      }
     }
     own.jobs.splice(0, batch.length, ...batch.filter((job) => !outcomes.has(job)));
     for (const [{ request, resolve }, outcome] of outcomes) {
@@ -141,6 +147,7 @@ function batchOf(jobs: readonly Waiting[]): Waiting[] {
     const fits = count <= BATCH.entries && bytes <= BATCH.bytes;
     if (!fits || entries.length === 0 || schema !== first.request.schema) break;
     batch.push(job);
+    if (job.endsBatch) break;
   }
   return batch.length > 0 ? batch : [first];
 }
