@@ -1,5 +1,6 @@
+import { textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import type { Policy } from "../../wire/policy/index.ts";
+import { encodePolicy, POLICY_PREFIX, type Policy } from "../../wire/policy/index.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
 import {
   asStatusError,
@@ -19,6 +20,8 @@ const PAUSE_MS = { first: 10, max: 250 };
 const ANSWER_MS = 2000;
 /** A load balancer may give a call to any member, so it gets this many to reach the right one. */
 const ATTEMPTS_MAX = 20;
+/** A policy whose trial compiles a schema, and finds no key to check. */
+const PROBE: Policy = { prefix: POLICY_PREFIX, schema: true, mode: "warn" };
 
 /** What `setPolicy` or `deletePolicy` has written. A deletion has no `policy`. */
 export interface PolicyChange {
@@ -84,6 +87,13 @@ export async function awaitMembers(
       }
       throw new StatusError(CODE.unavailable, `another member answers at ${endpoint}`);
     };
+    const verdict = await poll(list, change, deadline);
+    if (verdict.state !== "ready" || change.policy?.schema === undefined)
+      return { member, ...verdict };
+    // An older member may not understand the schema, but lists that only after its thread has tried
+    // to compile it. A trial waits behind that work.
+    const trial = { name: change.name, policy: textToBytes(encodePolicy(PROBE)) };
+    await connections.call(endpoint, policies.try, trial, timeoutMs).catch(asStatusError);
     return { member, ...(await poll(list, change, deadline)) };
   };
   const ended = AbortSignal.any(signal === undefined ? [client.closed] : [client.closed, signal]);

@@ -103,7 +103,7 @@ function broken(members: readonly ExaminedMember[]): Finding[] {
           ? `The policy ${distinct[0]!.name} is not valid`
           : `${distinct.length} policies are not valid`,
       detail: firstOf(sentences),
-      next: "Write it again with `quordctl policy set`, which checks it, or remove it with `quordctl del quord-policies/NAME`.",
+      next: "If some members run an older release, upgrade them. Otherwise write it again with `quordctl policy set`, which checks it, or remove it with `quordctl del quord-policies/NAME`.",
     },
   ];
 }
