@@ -60,7 +60,7 @@ export class Dialogue {
     }
     await this.#list("skipped", preview.skipped, ENDED);
     if (leased > 0)
-      this.printNote(`Keys with a lease: ${leased}. They belong to running programs.`);
+      this.#printNote(`Keys with a lease: ${leased}. They belong to running programs.`);
     const isIdle = preview.added + preview.changed + preview.deleted === 0;
     if (!isIdle && !this.#flags["dry-run"]) return true;
     this.#report(isIdle ? "Nothing to do" : "Dry run", preview, preview);
@@ -107,12 +107,12 @@ export class Dialogue {
     if (revision === undefined) return this.#report("Nothing to do", preview, done);
     this.#report(`${kept ? "Up to revision" : "Revision"} ${revision}`, preview, done);
     if (kept)
-      this.printNote(`To undo this run, roll back to revision ${preview.seen} of this cluster.`);
-    else this.printNote(`To undo it: ${undoLine(this.#ctl, this.#keys, this.#flags, revision)}`);
+      this.#printNote(`To undo this run, roll back to revision ${preview.seen} of this cluster.`);
+    else this.#printNote(`To undo it: ${undoLine(this.#ctl, this.#keys, this.#flags, revision)}`);
   }
 
   /** Prints a note on standard error, unless the output format is JSON. */
-  printNote(line: string): void {
+  #printNote(line: string): void {
     if (this.#ctl.format === "simple") this.#ctl.err(`${line}\n`);
   }
 
@@ -126,7 +126,7 @@ export class Dialogue {
 
   /** Prints the summary: as text on standard error, or as a last line of JSON after the changes. */
   #report(title: string, { to, seen }: Preview, outcome: Outcome): void {
-    if (this.#ctl.format === "simple") return this.printNote(`${title}: ${sums(outcome)}`);
+    if (this.#ctl.format === "simple") return this.#printNote(`${title}: ${sums(outcome)}`);
     const { revision, added, changed, deleted } = outcome;
     const [skipped, kept] = [outcome.skipped, outcome.kept].map((keys) =>
       keys?.map((key) => Buffer.from(key).toString("base64")),
