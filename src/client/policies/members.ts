@@ -7,7 +7,6 @@ import {
   type Client,
   type ClientTls,
   Deadline,
-  MemberConnections,
   policies,
   StatusError,
 } from "../core/index.ts";
@@ -70,18 +69,17 @@ export async function awaitMembers(
     onFailedAttempt: undefined,
     onConnection: undefined,
   });
-  const connections = new MemberConnections(model, { leaderlessMs: Infinity });
-  const close = (): void => {
-    model.close();
-    connections.close();
-  };
+  // Through a load balancer, another connection than the survey's may lead to another member.
+  const survey = new Survey(model, { timeoutMs, tls });
+  const close = (): void => model.close();
   const stateOf = async ({ id, name, endpoint, error }: Reading): Promise<MemberState> => {
     const member = name || id.toString(16);
     // A user who may not read a member's status may still list its policies.
     if (error !== undefined && error.kind !== "denied") return silent(member, error);
     const list = async (): Promise<api.PolicyListResponse> => {
       for (let attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
-        const answer = await connections.call(endpoint, policies.list, {}, timeoutMs);
+        const answer = await survey.ask(endpoint, policies.list, {});
+        if (answer instanceof StatusError) throw answer;
         if (answer.header?.memberId === id) return answer;
         if (deadline.expired) break;
       }
@@ -100,7 +98,7 @@ export async function awaitMembers(
   ended.addEventListener("abort", close);
   if (ended.aborted) close();
   try {
-    const { readings, failedEndpoints } = await new Survey(model, { timeoutMs, tls }).look();
+    const { readings, failedEndpoints } = await survey.look();
     if (readings.length > 0) return await Promise.all(readings.map(stateOf));
     return failedEndpoints.map(({ endpoint, error }) => silent(endpoint, error));
   } finally {

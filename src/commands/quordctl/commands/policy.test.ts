@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { textToBytes } from "../../../common/base/index.ts";
 import { TIMEOUT_UNIT_MS } from "../../../wire/grpc/index.ts";
@@ -123,6 +126,27 @@ test("at a server without policies the keys serve, and the commands say so", asy
   const list = await ctl("policy list");
   assert.match(list.out + list.err, /\na +a\/ +\? .*\nWarning: .* enforces no policies/);
   assert.match((await ctl("usage")).err, /cannot count usage: it is etcd/);
+});
+
+test("a member is awaited behind a balancer that gives each connection to another", async (t) => {
+  let memberId = 0n;
+  const balancer = createServer(async (socket) => {
+    const header = { revision: 7, memberId: ++memberId };
+    const member = await CannedServer.start({
+      [RPC.KV.Put.path]: reply(api.PutResponse, { header }),
+      [RPC.Maintenance.Status.path]: reply(api.StatusResponse, { header }),
+      [RPC.Policies.List.path]: reply(api.PolicyListResponse, { header }),
+    });
+    t.after(() => member.stop());
+    const behind = connect(Number(member.endpoint.split(":").at(-1)), "127.0.0.1");
+    pipeline(socket, behind, socket, () => {});
+  });
+  await once(balancer.listen(0, "127.0.0.1"), "listening");
+  t.after(() => balancer.close());
+  const { port } = balancer.address() as AddressInfo;
+  const { out, err } = await ctlAt(`127.0.0.1:${port}`)("policy set a -", "prefix: a/");
+  assert.doesNotMatch(err, /another member answers/);
+  assert.match(out, / of 1 members/);
 });
 
 test("behind a load balancer, one member's answer does not count for another", async (t) => {
