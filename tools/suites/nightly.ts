@@ -9,7 +9,9 @@ import { SAMPLES } from "./samples.ts";
 import { type Suite, SUITES } from "./table.ts";
 
 /** The samples of these suites leave out whole parts: older releases, most faults, most bursts. */
-const BEYOND_SAMPLES: readonly string[] = ["releases", "failover", "bounds"];
+const BEYOND_SAMPLES: readonly string[] = ["releases", "failover", "bounds", "pods"];
+/** Kubernetes replaces pods by other rules with the feature gate MaxUnavailableStatefulSet. */
+const WITH_GATE: readonly string[] = ["pods --gate on", "drill --gate on"];
 
 /** The arguments of `npm run suite` for what no sample covers, and for each `--planted`. */
 export function nightlyRuns(): string[] {
@@ -18,6 +20,7 @@ export function nightlyRuns(): string[] {
   return [
     ...suites.map(({ name }) => name).filter((name) => !sampled.has(name)),
     ...BEYOND_SAMPLES,
+    ...WITH_GATE,
     ...suites.filter(hasPlantedBugs).map(({ name }) => `${name} --planted`),
   ];
 }

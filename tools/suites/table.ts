@@ -124,6 +124,7 @@ export const SUITES: Groups = {
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
     ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],
     ["pods", "deploy/pods/main.ts", 16, "micromamba, root", "the chart's pods through 200 events"],
+    ["drill", "deploy/drill/main.ts", 6, "micromamba, root", "a release from install to restore"],
   ]),
 };
 

@@ -29,6 +29,8 @@ export interface LoadOptions {
   readonly isPutsOnly?: boolean;
   /** The number of watches, which are spread over the nodes. The default is 3. */
   readonly observers?: number;
+  /** The revision of the first write, before which the load has no keys. The default is 2. */
+  readonly from?: number;
 }
 
 export class Load {
@@ -86,7 +88,7 @@ export class Load {
       ...span,
       by: `watch ${number + 1}`,
       node: () => nodes()[number % Math.max(1, nodes().length)],
-      from: 2,
+      from: this.#options.from ?? 2,
       failed: (failure, node) => this.#failed(`watch: ${kindOf(failure)}`, node),
     });
     this.#observers.push(observer);

@@ -3,6 +3,7 @@
  * operations and watches, and returns the violations.
  */
 export { checkHistory } from "./check.ts";
+export { mergeWatches } from "./log.ts";
 export {
   type Answer,
   type Change,

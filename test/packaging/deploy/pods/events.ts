@@ -5,8 +5,8 @@ import type { Prng } from "../../../../src/common/base/index.ts";
 import type { Load } from "../../../lib/cluster/load.ts";
 import { dropDir } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { membersAt, reach, type Settled, settle } from "./checks.ts";
-import type { Ending } from "./pod.ts";
+import type { Ending } from "../kubelet/pod.ts";
+import { membersAt, reach, rollOut, type Settled, settle } from "./checks.ts";
 import { ordinals, type Release, WAIT_MS_MAX } from "./release.ts";
 
 /** The numbers of replicas, through which the events go round. */
@@ -59,14 +59,14 @@ export function drawKind({ prng, release }: World): Kind {
 
 async function scale(world: World): Promise<Outcome> {
   const { release } = world;
-  const { replicas: from, image } = release.values;
+  const from = release.pods.size;
   const replicas = SIZES[++world.scalings % SIZES.length]!;
   // The chart demands two upgrades if the pods that stay are no quorum.
   if (2 * replicas <= from) {
-    await release.upgrade({ replicas: from, members: replicas, image });
+    await release.upgrade(`members=${replicas}`);
     await settle(release);
   }
-  await release.upgrade({ replicas, image });
+  await release.upgrade(`replicas=${replicas},members=0`);
   return { text: `replicas go from ${from} to ${replicas}` };
 }
 
@@ -76,13 +76,13 @@ async function wipe(world: World): Promise<Outcome> {
   const wiped = victims(world, prng.oneIn(3) && release.pods.size === 5 ? 2 : 1);
   const ending = oneOf(ENDINGS, prng);
   const lostAt = performance.now();
-  await Promise.all(wiped.map((ordinal) => release.delete(ordinal, ending)));
+  await Promise.all(wiped.map((ordinal) => release.takeDown(ordinal, ending)));
   const goneAt = performance.now();
   const [survivor] = release.pods.values();
-  for (const ordinal of wiped) dropVolume(release, ordinal);
-  await Promise.all(wiped.map((ordinal) => release.create(ordinal)));
+  for (const ordinal of wiped) dropDir(release.detachVolume(ordinal));
+  await Promise.all(wiped.map((ordinal) => release.bringUp(ordinal)));
   await reach(release, async () => {
-    const voters = (await membersAt(survivor!)).filter(({ isLearner }) => !isLearner);
+    const voters = (await membersAt(release, survivor!)).filter(({ isLearner }) => !isLearner);
     const fresh = voters.filter(({ id }) => !before.ids.includes(id));
     assert.equal(fresh.length, wiped.length, "a pod with a new volume has not become a voter");
   });
@@ -103,9 +103,9 @@ async function restart(world: World): Promise<Outcome> {
   const ending = oneOf(ENDINGS, prng);
   const wiped = prng.oneIn(3) && all.length > 1 ? victims(world, 1) : [];
   const delaysMs = all.map(() => prng.below(STAGGER_MS_MAX));
-  await Promise.all(all.map((ordinal) => release.delete(ordinal, ending)));
-  for (const ordinal of wiped) dropVolume(release, ordinal);
-  await Promise.all(all.map((one) => sleep(delaysMs[one]).then(() => release.create(one))));
+  await Promise.all(all.map((ordinal) => release.takeDown(ordinal, ending)));
+  for (const ordinal of wiped) dropDir(release.detachVolume(ordinal));
+  await Promise.all(all.map((one) => sleep(delaysMs[one]).then(() => release.bringUp(one))));
   const loss = wiped.length > 0 ? `, ${namesOf(wiped, world)} without its volume` : "";
   return { text: `all pods restart: ${ending}${loss}`, wiped };
 }
@@ -116,15 +116,15 @@ async function move(world: World): Promise<Outcome> {
   const moved = victims(world, Math.min(2, release.pods.size));
   const ending = oneOf(ENDINGS, prng);
   const addresses = moved.map((ordinal) => release.pod(ordinal).address);
-  await Promise.all(moved.map((ordinal) => release.delete(ordinal, ending)));
-  await Promise.all(moved.map((ordinal, i) => release.create(ordinal, addresses[1 - i])));
+  await Promise.all(moved.map((ordinal) => release.takeDown(ordinal, ending)));
+  await Promise.all(moved.map((ordinal, i) => release.bringUp(ordinal, addresses[1 - i])));
   return { text: `addresses change: ${namesOf(moved, world)} ${ending}` };
 }
 
 /** Both tags stand for the checkout's build. */
 async function upgrade({ release }: World): Promise<Outcome> {
-  const tag = release.values.image.tag === "blue" ? "green" : "blue";
-  await release.upgrade({ ...release.values, image: { tag } });
+  const tag = release.pod(0).spec.containers[0].image.endsWith(":blue") ? "green" : "blue";
+  await rollOut(release, () => release.upgrade(`image.tag=${tag}`));
   return { text: `a rolling upgrade of ${release.pods.size} pods` };
 }
 
@@ -150,11 +150,6 @@ async function awaitRestart(world: World, signal: NodeJS.Signals): Promise<strin
 function victims({ prng, before }: World, count: number): number[] {
   const left = ordinals(before.ids.length).map((i) => (before.leader + i) % before.ids.length);
   return ordinals(count).flatMap(() => left.splice(prng.below(left.length), 1));
-}
-
-function dropVolume({ volumes }: Release, ordinal: number): void {
-  dropDir(volumes.get(ordinal)!);
-  volumes.delete(ordinal);
 }
 
 function namesOf(chosen: readonly number[], { before }: World): string {

@@ -1,122 +1,182 @@
-/** An installed chart: what helm and the controller of its StatefulSet do with the pods. */
-import { isDeepStrictEqual } from "node:util";
-import type { Prng } from "../../../../src/common/base/index.ts";
+/** The release `store`: helm's commands, the members' pods, and what can happen to their nodes. */
 import type { Target } from "../../../lib/cluster/node.ts";
 import { Client } from "../../../lib/grpc.ts";
+import { freshDir, run } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { Chart, NAMESPACE, type Values } from "./chart.ts";
-import { Journal } from "./journal.ts";
-import type { PodNetwork } from "./network.ts";
-import { type Ending, Pod, type PodOptions } from "./pod.ts";
-import { newVolume } from "./volumes.ts";
+import type { ApiServer, Stored } from "../api-server.ts";
+import { CHART, needHelm } from "../helm.ts";
+import type { Journal } from "../kubelet/journal.ts";
+import type { Kubelet } from "../kubelet/kubelet.ts";
+import type { PodNetwork } from "../kubelet/network.ts";
+import { NAMESPACE } from "../kubelet/objects.ts";
+import type { Ending, Pod } from "../kubelet/pod.ts";
+import type { Files } from "../kubelet/volumes.ts";
 
-/** The longest time after which a pod sees a changed ConfigMap. A real kubelet takes a minute. */
-const SYNC_LAG_MS_MAX = 1_500;
 /** This limit of each wait only turns a hang into a failure. */
-export const WAIT_MS_MAX = 180_000;
+export const WAIT_MS_MAX = 300_000;
+/** The names of the release's objects begin with this. */
+export const NAME = "store-quord";
+const MEMBERS_MAX = 9;
 
-/** A pod, with a connection that has the administrator's certificate. */
-export class MemberPod extends Pod implements Target {
-  readonly program = "quord";
-  readonly client: Client;
-
-  constructor(options: PodOptions) {
-    super(options);
-    const files = options.chart.files("admin-tls");
-    this.client = new Client(`${this.address}:${this.portOf("client")}`, {
-      ca: files["ca.crt"]!,
-      cert: files["tls.crt"]!,
-      key: files["tls.key"]!,
-      serverName: this.host,
-    });
-  }
-
-  /** A service leads only to pods that are ready. */
-  get isServing(): boolean {
-    return this.isReady;
-  }
+interface StatefulSet extends Stored {
+  readonly spec: { readonly replicas: number };
+  readonly status: {
+    readonly observedGeneration?: number;
+    readonly replicas: number;
+    readonly updatedReplicas?: number;
+  };
 }
 
 export class Release {
+  readonly server: ApiServer;
+  readonly kubelet: Kubelet;
   readonly network: PodNetwork;
-  readonly journal = new Journal();
-  /** The pods that exist and are not being deleted, by their ordinals. */
-  readonly pods = new Map<number, MemberPod>();
-  /** The folders of the volumes, by ordinal. A volume outlives its pod, also after a scale-down. */
-  readonly volumes = new Map<number, string>();
-  values: Values;
-  readonly #prng: Prng;
+  readonly journal: Journal;
+  readonly #home = freshDir();
+  /** Connections by the certificate that they show. */
+  readonly #clients = new WeakMap<Pod, Map<string, Client>>();
 
-  /** No pod runs before the first `upgrade`. */
-  constructor(network: PodNetwork, values: Values, prng: Prng) {
-    this.network = network;
-    this.values = values;
-    this.#prng = prng;
+  constructor(cluster: Pick<Release, "server" | "kubelet" | "network" | "journal">) {
+    this.server = cluster.server;
+    this.kubelet = cluster.kubelet;
+    this.network = cluster.network;
+    this.journal = cluster.journal;
   }
 
-  get chart(): Chart {
-    return Chart.of(this.values);
+  /** Resolves with helm's output, or rejects with its error. */
+  async helm(...words: string[]): Promise<string> {
+    const command = `helm ${words.join(" ")}`;
+    this.journal.add("command", command);
+    const env = ["-i", `HOME=${this.#home}`, `KUBECONFIG=${this.server.kubeconfig}`, "GOGC=400"];
+    const ran = await run("env", [...env, needHelm(), ...words], { timeoutMs: 2 * WAIT_MS_MAX });
+    if (ran.code !== 0) throw new Error(`${command}: ${ran.stderr}`);
+    return ran.stdout;
   }
 
-  pod(ordinal: number): MemberPod {
-    return this.pods.get(ordinal)!;
+  /** Changes some values, as in `replicas=5,members=0`, and does not wait for the pods. */
+  upgrade(settings: string): Promise<string> {
+    return this.helm("upgrade", "store", CHART, "--reuse-values", `--set=${settings}`);
   }
 
-  /** Applies the chart with these values: scales at once, and then replaces outdated pods. */
-  async upgrade(values: Values): Promise<void> {
-    const before = this.chart;
-    this.values = values;
-    const { spec } = this.chart.statefulSet;
-    const wanted = ordinals(spec.replicas).map((index) => (spec.ordinals?.start ?? 0) + index);
-    const surplus = [...this.pods.keys()].filter((ordinal) => !wanted.includes(ordinal));
-    const missing = wanted.filter((ordinal) => !this.pods.has(ordinal));
-    for (const pod of this.pods.values()) this.#syncLater(pod);
-    await Promise.all([
-      ...surplus.map((ordinal) => this.delete(ordinal, "stopped")),
-      ...missing.map(async (ordinal) => {
-        const pod = await this.create(ordinal);
-        // A kubelet may give a new pod the ConfigMap that it has cached.
-        if (this.#prng.oneIn(3)) pod.sync(before);
-        this.#syncLater(pod);
+  /** Resolves when all pods are gone. The next installation may be another cluster. */
+  async uninstall(): Promise<void> {
+    await this.helm("uninstall", "store");
+    await until(() => this.kubelet.objects.size === 0, WAIT_MS_MAX);
+    this.journal.clusterIds.clear();
+  }
+
+  /** Whether the controller has seen the last upgrade, and has no pod left to add or to replace. */
+  async isRolledOut(): Promise<boolean> {
+    const path = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets/${NAME}`;
+    const { metadata, spec, status } = JSON.parse(
+      await this.server.call("GET", path),
+    ) as StatefulSet;
+    const counts = [status.replicas, status.updatedReplicas, this.pods.size];
+    return (
+      status.observedGeneration === metadata.generation &&
+      counts.every((count) => count === spec.replicas)
+    );
+  }
+
+  /** The members' pods that have started and are not being stopped, by their ordinals. */
+  get pods(): ReadonlyMap<number, Pod> {
+    return new Map(
+      ordinals(MEMBERS_MAX).flatMap((ordinal) => {
+        const pod = this.kubelet.pods.get(podName(ordinal));
+        return pod === undefined || pod.isStopping ? [] : [[ordinal, pod]];
       }),
-    ]);
-    for (const ordinal of wanted.toReversed()) {
-      if (isDeepStrictEqual(this.pod(ordinal).spec, spec.template.spec)) continue;
-      await this.delete(ordinal, "stopped");
-      const pod = await this.create(ordinal);
-      await until(() => pod.isReady, WAIT_MS_MAX);
-    }
+    );
   }
 
-  /** Starts a pod on its volume, or on a new one if it has none. */
-  async create(ordinal: number, address?: string): Promise<MemberPod> {
-    const { chart, journal } = this;
-    const { metadata, spec } = chart.statefulSet;
-    const name = `${metadata.name}-${ordinal}`;
-    const host = `${name}.${spec.serviceName}.${NAMESPACE}.svc.cluster.local`;
-    const { fsGroup } = spec.template.spec.securityContext;
-    const volume = this.volumes.get(ordinal) ?? newVolume(fsGroup);
-    this.volumes.set(ordinal, volume);
-    const sandbox = await this.network.add(host, address);
-    const onLine = (line: string): void => journal.add(name, line);
-    onLine(`the pod starts at ${sandbox.address}`);
-    const pod = new MemberPod({ name, host, chart, sandbox, volume, onLine });
-    this.pods.set(ordinal, pod);
+  /** Throws unless the pod runs. */
+  pod(ordinal: number): Pod {
+    const pod = this.pods.get(ordinal);
+    if (pod === undefined) throw new Error(`${podName(ordinal)} does not run`);
     return pod;
   }
 
-  async delete(ordinal: number, ending: Ending): Promise<void> {
-    const pod = this.pod(ordinal);
-    this.pods.delete(ordinal);
-    this.journal.add(pod.name, `the pod is deleted: ${ending}`);
-    await pod.delete(ending);
-    pod.client.close();
+  /** Whether the API server has the pod as ready, which is what helm and the controllers see. */
+  isReady({ name }: Pod): boolean {
+    const conditions = this.kubelet.objects.get(name)?.status.conditions ?? [];
+    return conditions.some(({ type, status }) => type === "Ready" && status === "True");
   }
 
-  #syncLater(pod: Pod): void {
-    setTimeout(() => pod.sync(this.chart), this.#prng.below(SYNC_LAG_MS_MAX));
+  /** The lines of the members file, in the order of the pods. */
+  get list(): string[] {
+    const files = this.kubelet.sources.get(`configMaps/${NAME}-members`)!;
+    return String(files["members"]).trim().split("\n");
+  }
+
+  /** The present files of the chart's secret for a holder, such as `admin` or `user-shop`. */
+  certificate(holder: string): Files {
+    return this.kubelet.sources.get(`secrets/${NAME}-${holder}-tls`)!;
+  }
+
+  /** A connection to a member, which lasts as long as its pod. */
+  client(pod: Pod, files: Files = this.certificate("admin")): Client {
+    const [ca, cert, key] = [files["ca.crt"]!, files["tls.crt"]!, files["tls.key"]!];
+    const clients = this.#clients.get(pod) ?? new Map<string, Client>();
+    this.#clients.set(pod, clients);
+    const known = clients.get(String(cert));
+    if (known !== undefined) return known;
+    const client = new Client(`${pod.address}:${pod.portOf("client")}`, {
+      ca,
+      cert,
+      key,
+      serverName: pod.host,
+    });
+    clients.set(String(cert), client);
+    void pod.ended.then(() => client.close());
+    return client;
+  }
+
+  /** The members, as a load calls them with the holder's present certificate. */
+  targets(holder: string): Target[] {
+    const files = this.certificate(holder);
+    return [...this.pods.values()].map((pod) => {
+      return {
+        name: pod.name,
+        program: "quord",
+        isServing: pod.isServing,
+        client: this.client(pod, files),
+      };
+    });
+  }
+
+  /** A pod ends with its node. The controller makes a new one, which waits until `bringUp`. */
+  async takeDown(ordinal: number, ending: Ending): Promise<void> {
+    const pod = this.pod(ordinal);
+    this.kubelet.unschedulable.add(pod.name);
+    await pod.stop(ending);
+    await until(() => !this.isReady(pod), WAIT_MS_MAX);
+  }
+
+  /** Resolves when the new pod has started, at this address if one is given. */
+  async bringUp(ordinal: number, address?: string): Promise<void> {
+    if (address !== undefined) this.kubelet.nextAddresses.set(podName(ordinal), address);
+    this.kubelet.unschedulable.delete(podName(ordinal));
+    await until(() => this.pods.has(ordinal), WAIT_MS_MAX);
+  }
+
+  /** The folder of a member's volume. It outlives the pod, also after a scale-down. */
+  volume(ordinal: number): string {
+    return this.kubelet.volumes.get(claimName(ordinal))!;
+  }
+
+  /** The member's next pod gets an empty volume. Returns the folder of the old one. */
+  detachVolume(ordinal: number): string {
+    const dir = this.volume(ordinal);
+    this.kubelet.volumes.delete(claimName(ordinal));
+    return dir;
+  }
+
+  attachVolume(ordinal: number, dir: string): void {
+    this.kubelet.volumes.set(claimName(ordinal), dir);
   }
 }
+
+const podName = (ordinal: number): string => `${NAME}-${ordinal}`;
+const claimName = (ordinal: number): string => `data-${podName(ordinal)}`;
 
 export function ordinals(count: number): number[] {
   return Array.from({ length: count }, (_, ordinal) => ordinal);

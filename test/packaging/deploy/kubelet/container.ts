@@ -1,25 +1,27 @@
 /**
  * Runs a container: its program is process 1 of its own namespaces, has the pod's user and no
- * capabilities, and sees a read-only root. Its image is the checkout's build, with this machine's
- * /usr.
+ * capabilities, and sees a read-only root. Its image is a build of quord, with this machine's /usr.
  */
 import { spawn } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
-import { ROOT } from "../../../lib/binaries.ts";
 import { endWithUs } from "../../../lib/processes.ts";
-import { NAMESPACE, type PodSpec, type Variable } from "./chart.ts";
 import { NODE_ADDRESS, type Sandbox } from "./network.ts";
+import { type ContainerSpec, DOMAIN, type PodObject } from "./objects.ts";
+import type { Sources } from "./volumes.ts";
 
 export interface ContainerOptions {
-  /** The pod's name, and its host name in DNS. */
-  readonly name: string;
+  readonly object: PodObject;
+  readonly spec: ContainerSpec;
+  /** The pod's host name in DNS. */
   readonly host: string;
-  readonly spec: PodSpec;
   readonly sandbox: Sandbox;
-  /** An empty folder that belongs to the pod. */
+  readonly sources: Sources;
+  /** A folder with `bin`, `dist` and `node_modules`. */
+  readonly image: string;
+  /** A folder that belongs to the pod. */
   readonly dir: string;
   /** The folder of each volume, by the volume's name. */
   readonly volumes: ReadonlyMap<string, string>;
@@ -47,13 +49,14 @@ mount --no-mtab -o remount,bind,ro root
 shift
 exec chroot root "$@"`;
 
-/** Lays out the pod's folder, and returns a function that starts its container. */
-export function prepareContainer(options: ContainerOptions): () => Container {
-  const { name, spec, sandbox, dir } = options;
-  const [{ command, args, env }] = spec.containers;
-  const { runAsUser, runAsGroup, fsGroup } = spec.securityContext;
-  const variables = variablesOf(env, name);
-  layOut(options);
+export function startContainer(options: ContainerOptions): Container {
+  const { object, spec, sandbox } = options;
+  const { name } = object.metadata;
+  const { command, args = [] } = spec;
+  const { runAsUser, runAsGroup, fsGroup } = object.spec.securityContext;
+  const variables = variablesOf(options);
+  const dir = mkdtempSync(join(options.dir, "container-"));
+  layOut({ ...options, dir });
   const words = [
     [`--net=${sandbox.namespace}`, "unshare", "--mount", "--uts", "--pid", "--kill-child"],
     ["sh", "-c", ENTER, "-", name],
@@ -63,7 +66,7 @@ export function prepareContainer(options: ContainerOptions): () => Container {
     [...variables].map((pair) => pair.join("=")),
     [...command, ...args].map((word) => expand(word, variables)),
   ].flat();
-  return () => start(words, dir, options.onLine);
+  return start(words, dir, options.onLine);
 }
 
 function start(words: readonly string[], cwd: string, onLine: (line: string) => void): Container {
@@ -91,12 +94,19 @@ function start(words: readonly string[], cwd: string, onLine: (line: string) => 
   };
 }
 
-function variablesOf(env: readonly Variable[], podName: string): Map<string, string> {
+function variablesOf({ object, spec, sources }: ContainerOptions): Map<string, string> {
   const variables = new Map<string, string>();
-  for (const { name, value, valueFrom } of env) {
-    if (value === undefined && valueFrom?.fieldRef?.fieldPath !== "metadata.name")
-      throw new Error(`the stand-in cannot set the variable ${name}`);
-    variables.set(name, value === undefined ? podName : expand(value, variables));
+  for (const { secretRef } of spec.envFrom ?? [])
+    for (const [name, bytes] of Object.entries(sources.get(`secrets/${secretRef.name}`)!))
+      variables.set(name, String(bytes));
+  const fields = new Map<string | undefined, string>([
+    ["metadata.name", object.metadata.name],
+    ["metadata.uid", object.metadata.uid],
+  ]);
+  for (const { name, value = "", valueFrom } of spec.env ?? []) {
+    const text = valueFrom ? fields.get(valueFrom.fieldRef?.fieldPath) : expand(value, variables);
+    if (text === undefined) throw new Error(`the stand-in cannot set the variable ${name}`);
+    variables.set(name, text);
   }
   return variables;
 }
@@ -107,14 +117,15 @@ function expand(word: string, variables: ReadonlyMap<string, string>): string {
 }
 
 /** Writes the root of the container, and the table of what is mounted into it. */
-function layOut({ name, host, spec, sandbox, dir, volumes }: ContainerOptions): void {
+function layOut({ object, host, spec, sandbox, image, dir, volumes }: ContainerOptions): void {
   const root = join(dir, "root");
   const programs = join(dir, "programs");
   for (const folder of [join(root, "etc"), programs]) mkdirSync(folder, { recursive: true });
-  symlinkSync("/opt/quord/bin/quord", join(programs, "quord"));
-  const search = `${NAMESPACE}.svc.cluster.local svc.cluster.local cluster.local`;
+  for (const name of ["quord", "quordctl", "quordutl"])
+    symlinkSync(`/opt/quord/bin/${name}`, join(programs, name));
+  const search = `${DOMAIN} svc.cluster.local cluster.local`;
   const files = {
-    hosts: `127.0.0.1 localhost\n${sandbox.address} ${host} ${name}\n`,
+    hosts: `127.0.0.1 localhost\n${sandbox.address} ${host} ${object.metadata.name}\n`,
     "resolv.conf": `search ${search}\nnameserver ${NODE_ADDRESS}\noptions ndots:5\n`,
     "nsswitch.conf": "hosts: files dns\n",
   };
@@ -131,9 +142,9 @@ function layOut({ name, host, spec, sandbox, dir, volumes }: ContainerOptions): 
     bind(root, "/", "rw"),
     ...system.map((path) => bind(path, path)),
     mount("proc", "/proc", "proc nosuid"),
-    ...["bin", "dist", "node_modules"].map((part) => bind(join(ROOT, part), `/opt/quord/${part}`)),
+    ...["bin", "dist", "node_modules"].map((part) => bind(join(image, part), `/opt/quord/${part}`)),
     bind(programs, "/usr/local/bin"),
-    ...spec.containers[0].volumeMounts.map((one) =>
+    ...(spec.volumeMounts ?? []).map((one) =>
       bind(volumes.get(one.name)!, one.mountPath, one.readOnly ? "ro" : "rw"),
     ),
   ];

@@ -2,6 +2,8 @@
  * The network of the pods: a bridge, a namespace for each pod, and a DNS server that lags. It must
  * be made inside the namespaces of `runWithin`, where no route leads anywhere else.
  */
+import { connect, createServer } from "node:net";
+import { pipeline } from "node:stream";
 import type { Prng } from "../../../../src/common/base/index.ts";
 import { serveDns } from "../../../lib/dns.ts";
 import { must } from "../../../lib/machine.ts";
@@ -9,11 +11,18 @@ import { run } from "../../../lib/processes.ts";
 
 /** The address of this process, which is the kubelet, the DNS server and the client. */
 export const NODE_ADDRESS = "192.0.2.1";
+export const SERVICE_RANGE = "192.0.2.64/26";
 const POD_RANGE = "192.0.2.128/25";
-/** There are few addresses, so that a stale name often leads to another pod. */
-const POD_ADDRESSES = Array.from({ length: 8 }, (_, i) => `192.0.2.${130 + i}`);
+const POD_ADDRESSES = Array.from({ length: 100 }, (_, i) => `192.0.2.${130 + i}`);
+/** A pod gets one of the first few free addresses, so a stale name often leads to another pod. */
+const ADDRESS_CHOICES = 4;
 /** The longest time after which DNS shows that a pod has come or gone. */
 const DNS_LAG_MS_MAX = 1_500;
+
+export interface Destination {
+  readonly host: string;
+  readonly port: number;
+}
 
 /** A pod's place in the network. */
 export interface Sandbox {
@@ -31,6 +40,8 @@ export class PodNetwork {
   /** For each host, the number of the newest change that DNS shows. */
   readonly #shown = new Map<string, number>();
   readonly #used = new Set<string>();
+  readonly #forwards = new Map<string, () => readonly Destination[]>();
+  #hosts: ReadonlyMap<string, string> = new Map();
   #asked: readonly string[] = [];
   #changes = 0;
   #sandboxes = 0;
@@ -56,7 +67,7 @@ export class PodNetwork {
   }
 
   /** Makes a sandbox with the given address, which must be free, or else with any free one. */
-  async add(host: string, address: string = this.#freeAddress()): Promise<Sandbox> {
+  async add(address: string = this.#freeAddress()): Promise<Sandbox> {
     this.#used.add(address);
     const name = `pod${this.#sandboxes++}`;
     await ip(`netns add ${name}`);
@@ -65,7 +76,6 @@ export class PodNetwork {
     await ip(`-n ${name} address add ${address}/24 dev eth0`);
     await ip(`-n ${name} link set eth0 up`);
     await ip(`-n ${name} link set lo up`);
-    this.#publish(host, address);
     return {
       address,
       namespace: `/run/netns/${name}`,
@@ -74,18 +84,40 @@ export class PodNetwork {
         await ip(`link delete ${name}`);
         await ip(`netns delete ${name}`);
         this.#used.delete(address);
-        this.#publish(host, undefined);
       },
     };
   }
 
+  /** Makes these hosts, with their addresses, the only ones in DNS. */
+  publish(hosts: ReadonlyMap<string, string>): void {
+    for (const host of new Set([...this.#hosts.keys(), ...hosts.keys()]))
+      if (hosts.get(host) !== this.#hosts.get(host)) this.#showLater(host, hosts.get(host));
+    this.#hosts = hosts;
+  }
+
+  /** Passes each connection to `from` on to one of the destinations, or resets it if there is none. */
+  forward(from: Destination, destinations: () => readonly Destination[]): void {
+    const key = `${from.host}:${from.port}`;
+    const isListening = this.#forwards.has(key);
+    this.#forwards.set(key, destinations);
+    if (isListening) return;
+    must(`ip address replace ${from.host}/24 dev pods`);
+    const settings = { allowHalfOpen: true, noDelay: true };
+    createServer(settings, (near) => {
+      const all = this.#forwards.get(key)!();
+      if (all.length === 0) return void near.resetAndDestroy();
+      const far = connect({ ...settings, ...all[this.#prng.below(all.length)]! });
+      pipeline(near, far, near, () => {});
+    }).listen(from);
+  }
+
   #freeAddress(): string {
     const free = POD_ADDRESSES.filter((address) => !this.#used.has(address));
-    return free[this.#prng.below(free.length)]!;
+    return free[this.#prng.below(ADDRESS_CHOICES)]!;
   }
 
   /** Until the change shows, DNS gives the host's earlier address, or says that there is none. */
-  #publish(host: string, address: string | undefined): void {
+  #showLater(host: string, address: string | undefined): void {
     const change = ++this.#changes;
     setTimeout(() => {
       if (change < (this.#shown.get(host) ?? 0)) return;
