@@ -26,10 +26,9 @@ const REFRESH_TICKS = 40;
 
 /**
  * A group takes about 25 KB. At this limit, the tokens with the most groups get no new one. The
- * others share `GROUPS_RESERVED` more.
+ * others share a tenth more.
  */
 const GROUPS_MAX = 50_000;
-const GROUPS_RESERVED = 5000;
 const LEAVES_PER_TURN = 100;
 
 type Subject = Pick<Watcher, "token" | "request">;
@@ -48,6 +47,7 @@ export class WatchGroups implements BroadcastEvents {
   /** Responses that a member did not have to send. */
   eventsCoalesced = 0;
   readonly #client: Client;
+  readonly #groupsMax: number;
   readonly #groups = new Map<string, Set<Broadcast>>();
   readonly #groupsByToken = new Tally<string>();
   readonly #checks = new Batches<api.TxnResponse>();
@@ -55,8 +55,9 @@ export class WatchGroups implements BroadcastEvents {
   readonly #leaving: Watcher[] = [];
   #ticks = 0;
 
-  constructor(client: Client) {
+  constructor(client: Client, groupsMax = GROUPS_MAX) {
     this.#client = client;
+    this.#groupsMax = groupsMax;
   }
 
   /**
@@ -83,9 +84,9 @@ export class WatchGroups implements BroadcastEvents {
   }
 
   hasCapacityFor(subject: Subject): boolean {
-    const name = groupOf(subject);
-    const reserve = this.#groupsByToken.isAmongLargest(tokenIn(name)) ? 0 : GROUPS_RESERVED;
-    return this.#groups.size < GROUPS_MAX + reserve || this.#groups.has(name);
+    const excess = this.#groups.size - this.#groupsMax;
+    if (excess < 0 || this.#groups.has(groupOf(subject))) return true;
+    return excess < this.#groupsMax / 10 && !this.#groupsByToken.isAmongLargest(subject.token);
   }
 
   /** The revision for a watcher that starts now. A broadcast may have advanced since the check. */
