@@ -31,6 +31,20 @@ test("each new guess is hashed, and a repeated password is not", async (t) => {
   assert.equal(await passwords.matches("right", changed), false);
 });
 
+test("wrong passwords leave room in the cache for right ones", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const crowded = new Passwords(4);
+  const hash = String(await crowded.hash("right"));
+  const { mock: jobs } = t.mock.method(Worker.prototype, "postMessage", function (this: Worker) {
+    queueMicrotask(() => this.emit("message", false));
+  });
+  for (let i = 0; i < 10_000; i++) await crowded.matches(`wrong ${i}`, hash);
+  jobs.restore();
+  const { mock: realJobs } = t.mock.method(Worker.prototype, "postMessage");
+  for (let i = 0; i < 2; i++) assert.equal(await crowded.matches("right", hash), true);
+  assert.equal(realJobs.callCount(), 1);
+});
+
 test("a hash matches in every spelling that Go reads", async () => {
   // From crypt(3) of libxcrypt.
   const hash = "$2b$04$abcdefghijklmnopqrstuu0m4FNu/b0Ul0dVXpD5yXn5kdSneXCgS";

@@ -16,6 +16,8 @@ const IDLE_MS = 10_000;
  */
 const REMEMBER_MS = 60_000;
 const REMEMBERED_MAX = 10_000;
+/** A cache of this size takes no further wrong password, so that right ones find room. */
+const WRONG_MAX = 5000;
 
 /**
  * The cache of checked passwords. Each digest is an HMAC, under the random `key`, of a password
@@ -56,7 +58,8 @@ export class Passwords implements PasswordPort {
     const known = digests.get(digest);
     if (known !== undefined) return known;
     const matches = await this.#run<boolean>({ password, hash });
-    if (typeof matches === "boolean" && digests.size < REMEMBERED_MAX) digests.set(digest, matches);
+    const sizeMax = matches === true ? REMEMBERED_MAX : WRONG_MAX;
+    if (typeof matches === "boolean" && digests.size < sizeMax) digests.set(digest, matches);
     return matches;
   }
 
