@@ -22,10 +22,11 @@ interface Connection {
 /**
  * The connections of clients by holder. A connection belongs to its host until a call shows a
  * user. Nobody knows whose a new connection is, so it is always accepted; if descriptors or memory
- * are short, the largest holder loses one in exchange.
+ * are short, the largest holder loses one in exchange. That happens only where several users share
+ * the cluster: a single user or several hosts may be one program.
  */
 export class Connections {
-  /** How many may be open. */
+  /** How many may be open while several users share the cluster. */
   limit = Infinity;
   readonly #shares: MemoryShares;
   readonly #open = new Set<Connection>();
@@ -37,7 +38,7 @@ export class Connections {
   constructor(shares: MemoryShares) {
     this.#shares = shares;
     shares.holders.track("connections", () => ({
-      ...this.#counts.use(this.limit),
+      ...this.#counts.use(shares.holders.areUsersSharing ? this.limit : Infinity),
       used: this.#open.size,
     }));
   }
@@ -52,8 +53,7 @@ export class Connections {
     this.#open.add(connection);
     if (address !== "@") this.#byAddress.set(address, connection);
     this.#assign(connection, this.#shares.holders.of({ address, token }));
-    const largest = this.#counts.largest()!;
-    if (this.#open.size > this.limit || this.#takesTooMuchMemory(largest)) this.#closeOne(largest);
+    if (this.#shares.holders.areUsersSharing) this.#makeRoom();
     return () => this.#remove(connection);
   }
 
@@ -75,6 +75,11 @@ export class Connections {
     }
   }
 
+  #makeRoom(): void {
+    const largest = this.#counts.largest()!;
+    if (this.#open.size > this.limit || this.#takesTooMuchMemory(largest)) this.#closeOne(largest);
+  }
+
   /** A holder keeps its connections if its memory is mostly in watches. */
   #takesTooMuchMemory(holder: Holder): boolean {
     const bytes = this.#counts.of(holder) * CONNECTION_BYTES;
@@ -82,11 +87,11 @@ export class Connections {
   }
 
   /**
-   * Closes the holder's newest connection, so that its running programs go on. Where there are
-   * users, a host loses its oldest: the newest may be about to log in.
+   * Closes the holder's newest connection, so that its running programs go on. A host loses its
+   * oldest, since the newest may be about to log in. But the host "@" also has those that did.
    */
   #closeOne(holder: Holder): void {
-    const isAnonymous = this.#shares.hasUsers && holder.startsWith("host ");
+    const isAnonymous = holder.startsWith("host ") && holder !== "host @";
     const connection = this.#byHolder.get(holder)!.at(isAnonymous ? 0 : -1)!;
     this.#shares.holders.noteRefusal("connections", holder);
     this.#remove(connection);

@@ -34,15 +34,16 @@ interface Waiter {
 }
 
 /**
- * Runs the reads of ranges. A read of more than one slice is long. The long reads of a holder wait
- * for each other, so that they neither fill the memory nor queue up before those of others.
+ * Runs the reads of ranges. A read of more than one slice is long. Where several users share the
+ * cluster, the long reads of each wait for each other, so that they neither fill the memory nor
+ * queue up before those of others.
  */
 export class Lists {
   readonly #member: Member;
   readonly #shares: MemoryShares;
   /** Long reads that run or wait. */
   readonly #counts = new Tally<Holder>();
-  /** Oldest first. No list is empty. Each connection bounds its own calls in them. */
+  /** Oldest first. No list is empty. Each connection bounds its open calls in them. */
   readonly #waiting = new Map<Holder, Waiter[]>();
 
   constructor(member: Member, shares: MemoryShares) {
@@ -106,12 +107,17 @@ export class Lists {
 
   #hasSlot(holder: Holder): boolean {
     const running = this.#counts.of(holder) - (this.#waiting.get(holder)?.length ?? 0);
-    if (running === 0 || !this.#shares.isShared) return true;
+    if (running === 0 || !this.#shares.holders.areUsersSharing) return true;
     return running < RUNNING_MAX && !this.#isLargestAt(SHORT_SHARE, holder);
   }
 
   #wait(holder: Holder, waiter: Waiter): void {
-    const waiting = this.#waiting.get(holder) ?? [];
+    const waiting: Waiter[] = [];
+    // Nothing else bounds the calls that a client has cancelled.
+    for (const earlier of this.#waiting.get(holder) ?? []) {
+      if (earlier.call.isOpen) waiting.push(earlier);
+      else earlier.wake();
+    }
     this.#waiting.set(holder, waiting);
     if (waiting.push(waiter) >= WAITING_REPORTED || this.#isLargestAt(SHORT_SHARE, holder)) {
       this.#shares.holders.noteRefusal("lists", holder);

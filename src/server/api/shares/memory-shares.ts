@@ -40,7 +40,7 @@ export class MemoryShares {
   }
 
   /** Whether several users share the member or, without users, several hosts have called it. */
-  get isShared(): boolean {
+  get #isShared(): boolean {
     return this.hasUsers ? this.holders.areUsersSharing : this.#hosts.size > 1;
   }
 
@@ -67,7 +67,7 @@ export class MemoryShares {
    * limit on. Hosts may all belong to one program, so they go on as long as heavy requests do.
    */
   isExceeded(holder: Holder, shortShare = SHORT_SHARE): boolean {
-    if (!this.isLargest(holder, "held") || !this.isShared) return false;
+    if (!this.isLargest(holder, "held") || !this.#isShared) return false;
     const isEarly = this.hasUsers && this.held.total >= MAIN_SHARE * this.memory.limitBytes;
     return this.memory.usedShare >= (isEarly ? shortShare : HEAVY_SHARE);
   }

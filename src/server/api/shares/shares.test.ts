@@ -84,6 +84,7 @@ serverTest(
     fill(leader, 0.8);
     assert.match(leak.another(), /etcdserver: too many requests$/);
     const { closed, connect } = connector(leader);
+    leader.api.connections.limit = 5;
     for (let port = 0; port < 50; port++) connect(`a:${port}`, OWNER);
     assert.deepEqual(closed, []);
   },
@@ -150,6 +151,45 @@ serverTest(
     assert.deepEqual((await report(leader, "log-ins")).sort(), ["host a 0!", "user owner 0!"]);
   },
 );
+
+serverTest("without users, no host loses a connection", async ({ leader }) => {
+  const { closed, connect } = connector(leader);
+  fill(leader, 0.8);
+  for (let port = 0; port < 20; port++) connect(`${"ab"[port % 2]}:${port}`, {});
+  assert.deepEqual(closed, []);
+  leader.api.connections.limit = 5;
+  connect("probe:1");
+  assert.deepEqual(closed, []);
+});
+
+serverTest("a leak on a Unix socket closes no older connection", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  const closed: number[] = [];
+  leader.api.connections.limit = 2;
+  for (const i of [1, 2, 3]) leader.api.connections.accept("@", () => closed.push(i));
+  assert.deepEqual(closed, [3]);
+});
+
+slicedTest("without users, the lists of a host do not wait for each other", async ({ leader }) => {
+  const { connect } = connector(leader);
+  for (const address of ["a:1", "b:1"]) connect(address, {});
+  await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
+  fill(leader, 0.7);
+  const list = () => leader.call(RPC.KV.Range, OWN, { address: "a:1" });
+  await Promise.all(Array.from({ length: 40 }, list));
+  assert.deepEqual(await report(leader, "lists"), []);
+});
+
+slicedTest("cancelled lists do not pile up", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
+  const list = () => leader.open(RPC.KV.Range, { ...OWN, serializable: true }, OWNER);
+  const flood = Array.from({ length: 40 }, list);
+  for (let i = 0; i < 100; i++) list().cancel();
+  await flood[0]!.over;
+  assert.match((await report(leader, "lists"))[0]!, /^user owner [34]\d!$/);
+  await Promise.all(flood.map(({ over }) => over));
+});
 
 const LISTS = {
   ranges: (server: Server) => server.open(RPC.KV.Range, OWN, OWNER),
