@@ -27,7 +27,8 @@ export const PAUSES = { firstMs: 100, maxMs: 1000 };
 const LOG_AFTER_MS = 2000;
 const LOG_AGAIN_MS = 60_000;
 
-const LATE: Answer = { state: "silent", reason: "it has not answered in time" };
+/** The answer of a peer that has missed the limit of a round. */
+export const LATE: Answer = { state: "silent", reason: "it has not answered in time" };
 
 /** Returns a function that asks a peer URL who is there, with the TLS of raft's messages. */
 export function askPeer(config: Config): (url: string) => Promise<Answer> {

@@ -1,8 +1,14 @@
 import { backoffMs } from "../../common/base/index.ts";
-import { readyObstacle, urlsToAsk } from "../../state/member-list/index.ts";
-import { PAUSES, START_ANSWER_MS } from "./observer.ts";
+import { lineOf, readyObstacle, urlsToAsk, waits } from "../../state/member-list/index.ts";
+import { LATE, PAUSES, START_ANSWER_MS } from "./observer.ts";
 import type { LoopOptions, Started } from "./ports.ts";
 import { factsOf } from "./reconciler.ts";
+
+/**
+ * A peer that is heard but answers late may be the only one that knows of an obstacle. It is asked
+ * again, but only for this many rounds in a row, because a firewall may drop every question.
+ */
+const LATE_ROUNDS_MAX = 10;
 
 /**
  * Waits until a member serves, and asks its peers until it is ready. `signal` says that it must
@@ -17,12 +23,20 @@ export async function awaitReadiness(
   await serving;
   if (!isOver()) observer.isStarting = false;
   const { members, alarms } = member.state;
+  let lateRounds = 0;
   for (let round = 0; !isOver(); round++) {
     const urls = urlsToAsk(observer.list, members.list());
     const answers = await observer.ask(urls, [], START_ANSWER_MS);
     if (isOver()) return;
     const own = { hasCorruptAlarm: alarms.hasCorrupt, linkedIds: links.linkedIds() };
     observer.unready = readyObstacle({ ...factsOf(member), ...own }, answers);
+    const late = members.list().find(({ id, name, peerUrls }) => {
+      const url = lineOf(observer.list, name)?.url ?? peerUrls[0]!;
+      return answers.get(url) === LATE && links.heardIds().includes(id);
+    });
+    if (late === undefined) lateRounds = 0;
+    else if (lateRounds++ < LATE_ROUNDS_MAX)
+      observer.unready ??= waits.notReady(`has no answer from ${late.name || "a learner"} yet`);
     if (observer.unready === undefined) return onReady();
     if (round === 0) onDelay?.();
     await member.sleep(backoffMs(PAUSES, round));
