@@ -125,7 +125,7 @@ test("watchConfig sees the object that was imported", async () => {
       const leaves = readKeyFile(Buffer.from(JSON.stringify(given)), format).map(
         (entry) => [String(entry.name), leafOf(String(entry.name), String(entry.value))] as const,
       );
-      assert.deepEqual(await validate("", treeOf("", new Map(leaves)), anything), given);
+      assert.deepEqual(await validate("", treeOf("", new Map(leaves)).tree, anything), given);
     },
   );
   await fc.assert(property, RUNS);
