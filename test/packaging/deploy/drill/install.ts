@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { KV } from "../../../lib/api.ts";
+import { PATIENT } from "../../../lib/clients/fixture.ts";
 import { bytesOf } from "../../../lib/cluster/calls.ts";
 import { freshFile } from "../../../lib/daemon.ts";
 import { startS3Server } from "../../../reliability/backup-store/s3-server.ts";
@@ -69,7 +70,7 @@ export function assertDeclared(release: Release): Promise<void> {
     await assert.rejects(put("config/number"), /objects/);
     const { password } = release.kubelet.sources.get(`secrets/${NAME}-user-alice-password`)!;
     assert.equal(
-      await pod.exec("quordctl", `--user=alice:${password}`, "user", "list"),
+      await pod.exec("quordctl", ...PATIENT, `--user=alice:${password}`, "user", "list"),
       "alice\nroot\nshop\n",
     );
     for (const component of ["backup", "console"]) servingPod(release, component);
