@@ -91,7 +91,7 @@ export async function awaitMembers(
     // An older member may not understand the schema, but lists that only after its thread has tried
     // to compile it. A trial waits behind that work.
     const trial = { name: change.name, policy: textToBytes(encodePolicy(PROBE)) };
-    await connections.call(endpoint, policies.try, trial, timeoutMs).catch(asStatusError);
+    await survey.ask(endpoint, policies.try, trial);
     return { member, ...(await poll(list, change, deadline)) };
   };
   const ended = AbortSignal.any(signal === undefined ? [client.closed] : [client.closed, signal]);
