@@ -36,21 +36,12 @@ export function revoke(context: HandlerContext, bytes: Uint8Array, call: UnaryCa
   call.span &&= call.span.child("lease_revoke", { id: ID });
   const { order } = context.guard;
   const identity = context.authorizer.identify(call.caller);
-  if (identity !== undefined && order.hasWaiting(call.caller, identity.user)) {
-    // A put on this lease may be among the waiting writes.
-    const write = { call, user: identity.user, bytes: 0 };
-    const propose = function* (): Slices<void> {
-      order.leave(write);
-      context.proposeAs(
-        call.caller,
-        REQUEST.leaseRevoke,
-        encodeMessage(api.LeaseRevokeRequest, { ID }),
-        call,
-      );
-      yield;
-    };
-    if (order.whenFirst(write, propose)) return;
-  }
+  const proposeLater = (): void => {
+    const request = encodeMessage(api.LeaseRevokeRequest, { ID });
+    context.proposeAs(call.caller, REQUEST.leaseRevoke, request, call);
+  };
+  // A put on this lease may be among the waiting writes.
+  if (identity !== undefined && order.afterWaiting(call, identity.user, proposeLater)) return;
   context.propose(identity, REQUEST.leaseRevoke, bytes, call);
 }
 

@@ -23,7 +23,7 @@ function fixture() {
     for (const work of soon.splice(0)) Array.from(work());
     return events.splice(0);
   };
-  return { order, clock, add, run };
+  return { order, clock, events, add, run };
 }
 
 test("a write waits only for earlier ones of its connection and its user", () => {
@@ -36,6 +36,20 @@ test("a write waits only for earlier ones of its connection and its user", () =>
   first.checked();
   assert.deepEqual(run(), ["first", "second"]);
   assert.ok(!order.hasWaiting(first.call.caller, ""));
+});
+
+test("a request without a check queues only behind waiting writes, and if there is room", () => {
+  const { order, events, add, run } = fixture();
+  const put = add("put");
+  const revoke = (): boolean => order.afterWaiting(put.call, "", () => void events.push("revoke"));
+  assert.equal(revoke(), true);
+  assert.deepEqual(run(), []);
+  put.checked();
+  assert.deepEqual(run(), ["put", "revoke"]);
+  assert.equal(revoke(), false);
+  add("large", { bytes: 2 ** 28 }).checked();
+  assert.equal(revoke(), false);
+  assert.deepEqual(run(), ["large"]);
 });
 
 test("a write that is canceled, or has waited for a minute, makes way", () => {

@@ -93,6 +93,21 @@ export class WriteOrder {
     return true;
   }
 
+  /**
+   * Queues a small request that needs no check behind the caller's waiting writes. Returns false,
+   * and never calls `propose`, if none waits or the queues are full.
+   */
+  afterWaiting(call: Ordered["call"], user: string, propose: () => void): boolean {
+    if (!this.hasWaiting(call.caller, user)) return false;
+    const write: Ordered = { call, user, bytes: 0 };
+    const leave = (): void => this.leave(write);
+    return this.whenFirst(write, function* (): Slices<void> {
+      leave();
+      propose();
+      yield;
+    });
+  }
+
   /** Call it when the write is proposed or refused. */
   leave(write: Ordered): void {
     const queue = this.#queueOf(write.call.caller, write.user);
