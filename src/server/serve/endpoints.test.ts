@@ -173,7 +173,7 @@ test("the metrics are compressed for clients that accept it", async () => {
 });
 
 test("all paths of the gateway answer", async () => {
-  assert.equal(ROUTES.size, 62);
+  assert.equal(ROUTES.size, 64);
   // These responses do not end, or are long.
   const streams = new Set(["/v3/watch", "/v3/election/observe", "/v3/maintenance/snapshot"]);
   for (const path of ROUTES.keys()) {
