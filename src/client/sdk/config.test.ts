@@ -332,24 +332,3 @@ test("keys that overlap are reported, and the most specific one counts", async (
     assert.match(errors.at(-1)!.message, /a\/ has several keys for "/);
   }
 });
-
-test("a long number or a deep value that the program's policy lets pass is read", async (t) => {
-  const client = clientOf(t, member);
-  const Ruled = z.object({ size: z.number(), free: z.unknown().optional() });
-  await client.policies.set("ruled", { prefix: "ruled/", schema: z.toJSONSchema(Ruled) });
-  for (const text of [
-    "9007199254740992",
-    "9223372036854775808",
-    `${1e20}`,
-    "1234567890123456800",
-  ]) {
-    await client.txn().do(op.put("ruled/size", text), op.put("ruled/free", text)).commit();
-    await using config = await watchConfig(client, "ruled/", Ruled);
-    assert.deepEqual(config.value, { size: Number(text), free: text });
-  }
-  await assert.rejects(client.put("ruled/size", "9007199254740993"), /must be number/);
-  await client.delete("ruled/free");
-  await client.put("ruled/free/a", `${'{"a":'.repeat(998)}1${"}".repeat(998)}`);
-  await client.put(`ruled/free${"/b".repeat(999)}`, "1");
-  await (await watchConfig(client, "ruled/", Ruled)).close();
-});

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
 import { cluster } from "../../server/embedded/index.ts";
-import { InvalidArgumentError, op, PolicyError } from "./index.ts";
+import { InvalidArgumentError, op, PolicyError, watchConfig } from "./index.ts";
 import { Fixture, startFixture } from "../../../test/lib/clients/fixture.ts";
 
 const refusedBy = (rule: string) => (error: unknown) =>
@@ -105,4 +105,25 @@ test("a schema keeps its integers of 64 bits when it is read and set again", asy
   await client.policies.set("shop", (await client.policies.get("shop"))!.policy!);
   await client.put("id", `${2n ** 63n - 1n}`);
   await assert.rejects(client.put("id", `${2n ** 63n}`), refusedBy("schema"));
+});
+
+test("a long number or a deep value that the program's policy lets pass is read", async (t) => {
+  const { client } = (await startFixture(t)).fixture;
+  const Ruled = z.object({ size: z.number(), free: z.unknown().optional() });
+  await client.policies.set("ruled", { prefix: "ruled/", schema: z.toJSONSchema(Ruled) });
+  for (const text of [
+    "9007199254740992",
+    "9223372036854775808",
+    `${1e20}`,
+    "1234567890123456800",
+  ]) {
+    await client.txn().do(op.put("ruled/size", text), op.put("ruled/free", text)).commit();
+    await using config = await watchConfig(client, "ruled/", Ruled);
+    assert.deepEqual(config.value, { size: Number(text), free: text });
+  }
+  await assert.rejects(client.put("ruled/size", "9007199254740993"), /must be number/);
+  await client.delete("ruled/free");
+  await client.put("ruled/free/a", `${'{"a":'.repeat(998)}1${"}".repeat(998)}`);
+  await client.put(`ruled/free${"/b".repeat(999)}`, "1");
+  await (await watchConfig(client, "ruled/", Ruled)).close();
 });
