@@ -1,25 +1,28 @@
+/** Node.js 20, on which the client also runs, lacks both. */
 const RAW = JSON as typeof JSON & {
-  rawJSON(text: string): object;
-  isRawJSON(value: unknown): boolean;
+  rawJSON?(text: string): object;
+  isRawJSON?(value: unknown): boolean;
 };
 
 /** Makes `JSON.stringify` write a bigint as a JSON number, as etcd's logs do with a `uint64`. */
 export function jsonNumber(value: bigint): object {
-  return RAW.rawJSON(String(value));
+  const raw = RAW.rawJSON?.(String(value));
+  if (raw === undefined) throw new TypeError("a bigint in JSON needs Node.js 22 or newer");
+  return raw;
 }
 
 /** Whether a value comes from `jsonNumber`, or is a long number of `parseExactJson`. */
 export function isJsonNumber(value: unknown): value is { readonly rawJSON: string } {
-  return RAW.isRawJSON(value);
+  return RAW.isRawJSON?.(value) === true;
 }
 
 /**
  * Like `JSON.parse`, but `JSON.stringify` writes each integer of the result with all its digits. A
- * number for which it would not is raw JSON. Throws SyntaxError.
+ * number for which it would not is raw JSON; Node.js 20 rounds it. Throws SyntaxError.
  */
 export function parseExactJson(text: string): unknown {
   return parseJsonWith(text, ({ value, source, printsSame }) =>
-    printsSame ? value : RAW.rawJSON(source),
+    printsSame ? value : (RAW.rawJSON?.(source) ?? value),
   );
 }
 

@@ -52,8 +52,17 @@ const ownPaths: Plugin = {
 /** Some tests run members in their own process, which use this function for numbers in the log. */
 const FOR_MEMBERS = "JSON.rawJSON = Number;";
 
-test("the client does not use what only the members of these tests are given", () => {
-  assert.ok(!readFileSync(join(ROOT, "dist/client.cjs"), "utf8").includes("rawJSON"));
+test("the client does not rely on what only the members of these tests are given", async () => {
+  // Each use must be an optional call, as in `rawJSON?.(text)`.
+  assert.ok(!/rawJSON\(/i.test(readFileSync(join(ROOT, "dist/client.cjs"), "utf8")));
+  const outfile = join(freshDir(), "policy.cjs");
+  const contents = `import { readStoredPolicy } from "./src/wire/policy/index.ts";
+    const stored = '{"version":1,"prefix":"a/","schema":{"maximum":9223372036854775807}}';
+    console.log(readStoredPolicy(Buffer.from(stored)).policy.schema.maximum);`;
+  const stdin = { contents, resolveDir: ROOT };
+  await build({ ...FOR_NODE_20, stdin, outfile, bundle: true, platform: "node" });
+  const { stdout, stderr } = await run(node20, [outfile]);
+  assert.equal(Number(stdout), 2 ** 63, stderr);
 });
 
 // Node.js 20 cannot run TypeScript, so each file is bundled, with the settings of the library.
