@@ -12,7 +12,7 @@ import {
 } from "../../common/command-line/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
 import { nodeFileIo } from "../../storage/disk/index.ts";
-import { lineOf, listText, parseList } from "../../state/member-list/index.ts";
+import { lineOf, parseList, votingLines } from "../../state/member-list/index.ts";
 import {
   type BootstrapOptions,
   foundCluster,
@@ -94,9 +94,14 @@ async function withMembersFile(given: BootstrapOptions, path: string): Promise<B
     const what = `the members file ${path} has no member ${quoteText(given.name)}`;
     refuse(`${what}; give --name with one of ${list.map(({ name }) => name).join(", ")}`);
   }
+  if (line.role === "replica") {
+    const what = `${quoteText(line.name)} is a replica in the members file ${path}`;
+    refuse(`${what}; restore the voters, and start the replica on an empty directory`);
+  }
+  const voters = votingLines(list).map(({ name, url }) => `${name}=${url}`);
   const hasUrls = given.advertisedPeerUrls.join() !== DEFAULT_PEER_URL;
   const advertisedPeerUrls = hasUrls ? given.advertisedPeerUrls : [line.url];
-  return { ...given, initialCluster: listText(list), advertisedPeerUrls };
+  return { ...given, initialCluster: voters.join(), advertisedPeerUrls };
 }
 
 export interface RestoreOptions extends Targets {

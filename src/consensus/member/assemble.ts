@@ -1,4 +1,5 @@
 import type { Failure } from "../../wire/proto/index.ts";
+import type { MemberRole } from "../../state/cluster/index.ts";
 import { AppliedLog } from "./storage/applied-log.ts";
 import { Applier } from "./writes/applier.ts";
 import { ClusterLogger } from "./membership/cluster-logger.ts";
@@ -62,6 +63,8 @@ export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly events: Events;
   readonly logSize: LogSize;
   readonly history: StateHistory;
+  /** See `Member.roleOf`. */
+  readonly roleOf: (id: bigint) => MemberRole | undefined;
 
   // From `Tasks`.
   readonly isStopped: () => boolean;
@@ -210,6 +213,10 @@ function newContext(options: MemberOptions, tasks: Tasks, later: () => Parts): C
     ownSlicer: Slicer.alone(ports),
     logSize: new LogSize(),
     history: new StateHistory(options.state, options.node.status().lastIndex),
+    roleOf: (id) => {
+      const member = options.state.members.get(id);
+      return member && options.listedRole?.(member);
+    },
     events: new Events(later),
     wake: () => later().loop.wake(),
     propose: (field, request, waiter) => later().loop.propose(field, request, waiter),

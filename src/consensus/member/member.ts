@@ -9,6 +9,7 @@ import {
 } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
+import type { MemberRole } from "../../state/cluster/index.ts";
 import type { RawNode } from "../raft/index.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import type { AppliedLog } from "./storage/applied-log.ts";
@@ -141,6 +142,11 @@ export class Member {
 
   get hasLeader(): boolean {
     return this.leadership.isKnown;
+  }
+
+  /** The role of any member, by this one's members file as it is now. A replica is a learner. */
+  roleOf(id: bigint): MemberRole | undefined {
+    return this.#parts.context.roleOf(id);
   }
 
   get committedIndex(): number {

@@ -1,6 +1,7 @@
 import type { Failure } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
+import type { ClusterMember, MemberRole } from "../../state/cluster/index.ts";
 import type { MemoryStorage, RawNode } from "../raft/index.ts";
 import type { AutoCompactionMode } from "./storage/auto-compactor.ts";
 import type { SnapshotData } from "./storage/log-snapshotter.ts";
@@ -90,6 +91,8 @@ export interface MemberOptions {
    * root's rights.
    */
   readonly refusalOfRoot?: ((token?: string) => Promise<Failure | undefined>) | undefined;
+  /** The role that the members file gives a member now. Absent without such a file. */
+  readonly listedRole?: ((member: ClusterMember) => MemberRole | undefined) | undefined;
   /** Sends the replies that were written. */
   readonly flush: () => void;
   /** A fatal error: the process must stop, and say why. */

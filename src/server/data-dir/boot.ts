@@ -44,7 +44,7 @@ import { LeaderSnapshots } from "./leader-snapshots.ts";
 import { maybeDefragment } from "./state.ts";
 
 export interface BootOptions
-  extends Pick<MemberOptions, "refusalOfRoot">,
+  extends Pick<MemberOptions, "listedRole" | "refusalOfRoot">,
     Pick<ExamineOptions, "checkPeers" | "admit">,
     Pick<DamageHandlerOptions, "onDamage"> {
   readonly config: Config;
@@ -162,6 +162,7 @@ async function boot(
     unsendableIndex: found.unsendableIndex,
     snapshotData: v2StoreJson,
     flush: options.flush,
+    listedRole: options.listedRole,
     refusalOfRoot: options.refusalOfRoot,
     ...(options.onRestored !== undefined && { onRestored: options.onRestored }),
     onFatal: options.onFatal,

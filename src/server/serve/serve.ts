@@ -71,6 +71,7 @@ export interface Listing {
   readonly metricsPorts: PortsByAddress;
   /** Takes the place of the `--initial-*` flags. */
   readonly bootstrap: () => Promise<Bootstrap>;
+  readonly listedRole: KvServerOptions["listedRole"];
   readonly admit: KvServerOptions["admit"];
   /** Called when the log exists, before the member sends or receives a message. */
   readonly opened: (member: Member, links: LinksPort) => Promise<void>;
@@ -106,6 +107,7 @@ export async function serve(
     audit: audit.log,
     credentials: openCredentials(config, logger),
     ...questionsAtStart(config, logger, links, listing),
+    listedRole: listing?.listedRole,
     flush: () => frontend?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,

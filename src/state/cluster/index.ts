@@ -39,6 +39,7 @@ export {
   idToHex,
   type ClusterMember,
   memberFromJson,
+  type MemberRole,
   membersFromJson,
   membersToJson,
   memberToJson,

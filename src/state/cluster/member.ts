@@ -9,6 +9,12 @@ export interface ClusterMember {
   readonly clientUrls: readonly string[];
 }
 
+/**
+ * What a members file may say of a member. A follower votes, and leads only when it must. A replica
+ * is a learner that stays one, and serves clients. The cluster does not store roles.
+ */
+export type MemberRole = "follower" | "replica";
+
 /** The raft configuration of these members (etcd: `buildConfStateFromV3store`). */
 export function confStateOf(members: readonly ClusterMember[]): ConfState {
   const ids = (isLearner: boolean) =>

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { listText, parseList } from "./list.ts";
+import { listText, parseList, roleIn } from "./list.ts";
+import { listOf, memberOf } from "./testkit.ts";
 
 const LIST = [
   { name: "m1", url: "https://m1.example:2380" },
@@ -17,6 +18,16 @@ test("order, comments, commas, spaces, line ends and a last slash do not change 
     assert.deepEqual(parseList(text), LIST);
 });
 
+test("a word after the URL is the member's role, but makes no replica of a voter", () => {
+  const text = "a=http://a:2380,b=http://b:2380/\tfollower \nc=http://c:2380  replica# far";
+  const list = listOf("abc", { b: "follower", c: "replica" });
+  assert.deepEqual(parseList(text), list);
+  const roles = (more: object) => [..."abcd"].map((name) => roleIn(list, memberOf(name, more)));
+  assert.deepEqual(roles({}), [undefined, "follower", undefined, undefined]);
+  for (const more of [{ name: "" }, { peerUrls: ["http://a:2380"] }])
+    assert.equal(roles({ isLearner: true, ...more })[2], "replica");
+});
+
 test("a wrong file is refused whole, with its line and the cause", () => {
   const many = Array.from({ length: 51 }, (_, at) => `m${at}=http://m${at}:2380`).join();
   for (const [text, problem] of [
@@ -29,6 +40,9 @@ test("a wrong file is refused whole, with its line and the cause", () => {
     ["a=http://a:2380\na=http://b:2380", /^line 2: duplicate name "a"$/],
     ["a=http://a:2380\nb=http://a:2380/", /^line 2: duplicate URL http:\/\/a:2380$/],
     ["a\0=\0", /^line 1: a NUL byte/],
+    ["a=http://a:2380 Replica", /^line 1: only "follower" or "replica" .* not "Replica"$/],
+    ["a=http://a:2380 replica follower", /^line 1: only .* not "replica follower"$/],
+    ["a=http://a:2380 replica,b=http://b:2380 follower", /^it needs a member that is neither/],
     [many, /^it names more than 50 members$/],
   ] as const)
     assert.match(parseList(text) as string, problem);
@@ -43,6 +57,7 @@ test("any text gives a problem, or a list that peers read back the same", () => 
     part("=http://", " = https://"),
     part("a", "b.c", "[::1]"),
     part(":2380", ":2/"),
+    part("", "", " follower", "\treplica "),
     part("\n", ","),
   );
   const holds = (lines: string[][]): void => {

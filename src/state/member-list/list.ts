@@ -1,11 +1,13 @@
 import { quoteText, urlProblem } from "../../common/base/index.ts";
-import type { ClusterMember } from "../cluster/index.ts";
+import type { ClusterMember, MemberRole } from "../cluster/index.ts";
 
 /** One member of the list. */
 export interface Line {
   readonly name: string;
   /** The peer URL, as `http://host:port` or `https://host:port`. */
   readonly url: string;
+  /** Absent for a plain voter. */
+  readonly role?: MemberRole;
 }
 
 /** The members that the cluster should have, sorted by name. Names and URLs are unique. */
@@ -14,12 +16,13 @@ export type MemberList = readonly Line[];
 /** Each listed member is asked in every round, so a wrong file must not name thousands. */
 const LINES_MAX = 50;
 
-const LINE = /^([^\s=]+)\s*=\s*(\S+)$/;
+const LINE = /^([^\s=]+)\s*=\s*(\S+)(?:\s+([^\s=][^=]*))?$/;
 const URL_PARTS = /^https?:\/\/(?:\[[^\]]+\]|[\w.-]+):(\d{1,5})$/;
 
 /**
  * Reads the text of a members file: `NAME=PEER_URL` on each line, or with commas between them as in
- * `--initial-cluster`. A `#` begins a comment. Returns the list, or a text that says what is wrong.
+ * `--initial-cluster`. A role may follow the URL, and a `#` begins a comment. Returns the list, or a
+ * text that says what is wrong.
  */
 export function parseList(text: string): MemberList | string {
   const list: Line[] = [];
@@ -32,12 +35,14 @@ export function parseList(text: string): MemberList | string {
     }
   }
   if (list.length === 0) return "it names no member";
+  if (list.every(({ role }) => role !== undefined))
+    return "it needs a member that is neither a follower nor a replica";
   return list.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function parseLine(entry: string, earlier: MemberList): Line | string {
   if (entry.includes("\0")) return "a NUL byte, as in UTF-16 without a byte order mark";
-  const [, name, given] = LINE.exec(entry) ?? [];
+  const [, name, given, role] = LINE.exec(entry) ?? [];
   if (name === undefined || given === undefined) {
     return `${quoteText(entry.slice(0, 80))} does not have the form NAME=PEER_URL`;
   }
@@ -48,7 +53,19 @@ function parseLine(entry: string, earlier: MemberList): Line | string {
   }
   if (lineOf(earlier, name) !== undefined) return `duplicate name ${quoteText(name)}`;
   if (earlier.some((line) => line.url === url)) return `duplicate URL ${url}`;
-  return { name, url };
+  if (role === undefined) return { name, url };
+  if (role === "follower" || role === "replica") return { name, url, role };
+  return `only "follower" or "replica" may follow the URL, not ${quoteText(role.slice(0, 80))}`;
+}
+
+/** The lines of the members that should vote. */
+export const votingLines = (list: MemberList): MemberList =>
+  list.filter(({ role }) => role !== "replica");
+
+/** The role that the list gives a member. The word `replica` has no effect on a voter. */
+export function roleIn(list: MemberList, member: ClusterMember): MemberRole | undefined {
+  const line = lineOf(list, member.name) ?? list.find((one) => standsFor(one, member));
+  return line?.role === "replica" && !member.isLearner ? undefined : line?.role;
 }
 
 export function lineOf(list: MemberList, name: string): Line | undefined {
@@ -62,7 +79,7 @@ export function hasLine(list: MemberList, { name, url }: Line): boolean {
 
 /** A text that `parseList` reads, and that is the same for equal lists. */
 export function listText(list: MemberList): string {
-  return list.map(({ name, url }) => `${name}=${url}`).join(",");
+  return list.map(({ name, url, role }) => `${name}=${url}${role ? ` ${role}` : ""}`).join(",");
 }
 
 export function isSameList(a: MemberList, b: MemberList): boolean {

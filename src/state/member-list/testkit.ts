@@ -1,5 +1,5 @@
 /** Lists, members and answers for stories. A letter is a name, and its code is the member's id. */
-import type { ClusterMember } from "../cluster/index.ts";
+import type { ClusterMember, MemberRole } from "../cluster/index.ts";
 import type { MemberList } from "./list.ts";
 import type { Answers, DataReport, InCluster, Report } from "./report.ts";
 
@@ -8,8 +8,11 @@ export const CLUSTER_ID = 0xc1n;
 export const idOf = (name: string): bigint => BigInt(name.charCodeAt(0));
 export const urlOf = (name: string): string => `http://${name}:2380`;
 
-export const listOf = (names: string): MemberList =>
-  [...names].map((name) => ({ name, url: urlOf(name) }));
+export const listOf = (names: string, roles: Record<string, MemberRole> = {}): MemberList =>
+  [...names].map((name) => {
+    const [url, role] = [urlOf(name), roles[name]];
+    return role === undefined ? { name, url } : { name, url, role };
+  });
 
 export function memberOf(name: string, more: Partial<ClusterMember> = {}): ClusterMember {
   const peerUrls = [urlOf(name)];
