@@ -35,6 +35,7 @@ import { RaftLoop } from "./raft-loop.ts";
 import { LinearizableReads } from "./reads/linearizable-reads.ts";
 import { ReceivedSnapshots } from "./storage/received-snapshots.ts";
 import { LeaseRenewals } from "./leases/lease-renewals.ts";
+import { ReplicaLags } from "./replicas/replica-lags.ts";
 import { RequestLog } from "./checks/request-log.ts";
 import { SentSnapshots } from "./storage/sent-snapshots.ts";
 import { Slicer } from "./work/slices.ts";
@@ -113,6 +114,7 @@ interface StorageParts {
 interface ClusterParts {
   readonly peers: Peers;
   readonly peerCheck: PeerCheck;
+  readonly replicaLags: ReplicaLags;
   readonly membership: Membership;
   readonly versions: VersionMonitor;
   readonly clusterLogger: ClusterLogger;
@@ -318,6 +320,7 @@ function newClusterParts(
   return {
     peers: new Peers(base),
     peerCheck: new PeerCheck(base),
+    replicaLags: new ReplicaLags(base),
     clusterLogger: new ClusterLogger({ ids, members: state.members, logger }),
     membership: new Membership({
       ...base,

@@ -11,6 +11,7 @@
  * - `health/`: whether the disk is stalled, and whether another member would lead better.
  * - `leases/`: the leader counts the time of leases, renews them and revokes expired ones.
  * - `membership/`: changes of the members, their versions, and what they ask of one another.
+ * - `replicas/`: how far replicas are behind, and the start of one that is cut off.
  * - `storage/`: commits of the page file, the end of the log, compaction, snapshots and the quota.
  * - `checks/`: comparing the members' data; figures and log lines about requests.
  * - `work/`: long work in slices, its scheduling, and work at intervals.

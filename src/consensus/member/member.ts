@@ -9,7 +9,7 @@ import {
 } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
-import type { MemberRole } from "../../state/cluster/index.ts";
+import type { ClusterMember, MemberRole } from "../../state/cluster/index.ts";
 import type { RawNode } from "../raft/index.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import type { AppliedLog } from "./storage/applied-log.ts";
@@ -26,6 +26,8 @@ import type { LinearizableReads } from "./reads/linearizable-reads.ts";
 import type { ReadWaiter } from "./reads/read-queue.ts";
 import type { LeaseRenewals } from "./leases/lease-renewals.ts";
 import type { RequestLog } from "./checks/request-log.ts";
+import { publishedOrCutOff } from "./replicas/cut-off-start.ts";
+import type { ReplicaLag } from "./replicas/replica-lags.ts";
 import { startSchedule } from "./schedule.ts";
 import type { Slicer } from "./work/slices.ts";
 import type { QuotaAlarm } from "./storage/quota-alarm.ts";
@@ -34,6 +36,8 @@ import type { VersionMonitor } from "./membership/version-monitor.ts";
 
 /** After this time, publishing the attributes of this member is tried again. */
 const PROPOSE_AGAIN_MS = 50;
+
+type Attributes = Pick<ClusterMember, "name" | "clientUrls">;
 
 /**
  * One member of a cluster: what services and the server call. `RaftLoop` describes the way of a
@@ -149,6 +153,15 @@ export class Member {
     return this.#parts.context.roleOf(id);
   }
 
+  get isReplica(): boolean {
+    return this.roleOf(this.ids.memberId) === "replica";
+  }
+
+  /** Undefined unless this member leads, and `id` is a replica. */
+  lagOf(id: bigint): ReplicaLag | undefined {
+    return this.#parts.replicaLags.of(id);
+  }
+
   get committedIndex(): number {
     return this.raftStatus().commit;
   }
@@ -231,9 +244,15 @@ export class Member {
 
   /**
    * Tells the cluster the name and client URLs of this member. Retries until that was applied, and
-   * compares the state with the other members'. Resolves then, or when the member stops.
+   * compares the state with the other members'. Resolves then, or when the member stops. For a
+   * replica that is cut off it resolves earlier, and the retries go on.
    */
-  async publish(attributes: { name: string; clientUrls: readonly string[] }): Promise<void> {
+  publish(attributes: Attributes): Promise<void> {
+    const published = this.#publish(attributes);
+    return this.isReplica ? publishedOrCutOff(this.#parts, published) : published;
+  }
+
+  async #publish(attributes: Attributes): Promise<void> {
     const { context, clusterLogger, loop, peerCheck, comparer } = this.#parts;
     const request = encodeMessage(api.ClusterMemberAttrSetRequest, {
       memberID: context.memberId,

@@ -21,6 +21,7 @@ export function startSchedule(parts: Parts): void {
     parts.diskMonitor.ticked();
     parts.health.ticked();
     parts.leaseTime.ticked();
+    parts.replicaLags.ticked();
     parts.lost.check();
     leaseExpiry.settle();
     reads.tick();

@@ -136,9 +136,10 @@ export class HandlerContext {
     this.guard = new PolicyGuard(this, new SchemaChecks(this, options.newValidator));
   }
 
-  /** Whether this member is a learner: it has no vote, and its store may be far behind. */
+  /** Whether this member serves as little as a learner of etcd. A replica serves all calls. */
   get isLearner(): boolean {
-    return this.state.members.get(this.member.ids.memberId)?.isLearner === true;
+    const { member, state } = this;
+    return state.members.get(member.ids.memberId)?.isLearner === true && !member.isReplica;
   }
 
   get raftTerm(): number {

@@ -12,8 +12,10 @@ type Check = (member: Member) => Promise<string | undefined>;
 const serializableRead: Check = async (member) =>
   member.isStopped ? "etcdserver: server stopped" : undefined;
 
-const nonLearner: Check = async ({ state, ids }) =>
-  state.members.get(ids.memberId)?.isLearner ? "not supported for learner" : undefined;
+const nonLearner: Check = async ({ state, ids, isReplica }) =>
+  state.members.get(ids.memberId)?.isLearner && !isReplica
+    ? "not supported for learner"
+    : undefined;
 
 const dataCorruption: Check = async ({ state }) =>
   state.alarms.list(api.ALARM_TYPE.CORRUPT).length > 0 ? "alarm activated: CORRUPT" : undefined;

@@ -75,7 +75,7 @@ export class KvServer {
     return new KvServer(booted, api, options);
   }
 
-  /** Starts the member. Resolves when the cluster knows its name; clients can be served then. */
+  /** Starts the member. Resolves when clients can be served, see `Member.publish`. */
   async start(): Promise<void> {
     this.member.start();
     const { name, advertiseClientUrls: clientUrls } = this.#config;

@@ -59,6 +59,7 @@ class World {
       text: { duration: (ms) => `${ms}ms`, bytes: String, timeAgo: String },
       requestTimeoutMs: 7000,
       members: { list: () => [SELF, ...ids, ...learners].map(member) },
+      roleOf: () => undefined,
       caughtUp: async () => {
         this.meanwhile();
         return undefined;

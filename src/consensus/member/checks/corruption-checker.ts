@@ -1,6 +1,6 @@
 import { api, encodeMessage, type Failure, fail, REQUEST } from "../../../wire/proto/index.ts";
 import type { KvHash, Store } from "../../../storage/mvcc/index.ts";
-import { idToHex, type Members } from "../../../state/cluster/index.ts";
+import { idToHex, type MemberRole, type Members } from "../../../state/cluster/index.ts";
 import type { ErrorLogger, NetworkPort, PeerHash, PeerReply, TextPort } from "../ports.ts";
 import type { ProposalWaiter } from "../writes/proposals.ts";
 import type { Slicer } from "../work/slices.ts";
@@ -20,6 +20,7 @@ export interface CorruptionCheckerOptions {
   readonly text: TextPort;
   readonly requestTimeoutMs: number;
   readonly members: Pick<Members, "list">;
+  readonly roleOf: (id: bigint) => MemberRole | undefined;
   readonly caughtUp: () => Promise<Failure | undefined>;
   readonly propose: (field: number, request: Uint8Array, waiter: ProposalWaiter) => void;
 }
@@ -282,12 +283,17 @@ export class CorruptionChecker {
     return hash;
   }
 
-  /** Asks all other members for their hash, at the same time. */
+  /**
+   * Asks the other members for their hash, at the same time. Replicas are left to `StateComparer`:
+   * a silent one would delay the check, and an alarm for a wrong one would stop the voters.
+   */
   #ask(revision: number): Promise<Answer[]> {
-    const { memberId, network, members, logger } = this.#options;
+    const { memberId, network, members, logger, roleOf } = this.#options;
     const others = members
       .list()
-      .filter(({ id, peerUrls }) => id !== memberId && peerUrls.length > 0);
+      .filter(
+        ({ id, peerUrls }) => id !== memberId && peerUrls.length > 0 && roleOf(id) !== "replica",
+      );
     return Promise.all(
       others.map(async ({ id, peerUrls: urls }) => {
         const reply = await network.hashKv(id, revision);

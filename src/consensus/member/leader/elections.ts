@@ -1,4 +1,4 @@
-import { idToHex } from "../../../state/cluster/index.ts";
+import { idToHex, type MemberRole } from "../../../state/cluster/index.ts";
 import { NONE, type RawNode } from "../../raft/index.ts";
 import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { Leadership } from "./leadership.ts";
@@ -37,6 +37,7 @@ export interface ElectionsOptions extends VoterOptions {
   readonly preVote: boolean;
   /** Whether a member that starts may campaign sooner (`--initial-election-tick-advance`). */
   readonly electionTickAdvance: boolean;
+  readonly roleOf: (id: bigint) => MemberRole | undefined;
   readonly isStopped: () => boolean;
   /** Called after raft has got input, since raft may then have work to hand out. */
   readonly wake: () => void;
@@ -81,7 +82,9 @@ export class Elections {
     if (leadership.isBacked && !wasBacked) this.#quorumConnected();
     // The leader was silent for an election timeout. The campaign waits one more tick, by which
     // time the other members have noticed the silence too.
-    if (node.status().electionElapsed === Math.floor(electionMs / tickMs)) {
+    const overdue = node.status().electionElapsed - Math.floor(electionMs / tickMs);
+    // A replica has no campaign of raft to fall back on if it misses that tick.
+    if (overdue === 0 || (overdue > 0 && this.#isReplica)) {
       this.#leaderLost(leadership.leader, "nothing was heard of the leader", tickMs);
     }
   }
@@ -157,8 +160,18 @@ export class Elections {
     void this.#campaign((1 + rank * RANK_TICKS) * tickMs);
   }
 
+  get #isReplica(): boolean {
+    return this.#options.roleOf(this.#options.memberId) === "replica";
+  }
+
   #leaderLost(leader: bigint, why: string, pauseMs: number): void {
     const { leadership, memberId, node, wake, logger, electionMs, preVote } = this.#options;
+    if (leader !== NONE && this.#isReplica) {
+      // A learner never campaigns, so it would name this leader for ever. The clients of a replica
+      // must learn that it is cut off, or their watches would stay silent.
+      node.forgetLeader();
+      return wake();
+    }
     const rank = this.#rank(leader);
     if (leader === NONE || leadership.isOwn || !preVote || rank < 0) return;
     node.forgetLeader();

@@ -47,6 +47,7 @@ export function newWorld(
     tickMs: 100,
     electionMs: ELECTION_MS,
     requestTimeoutMs: 7000,
+    roleOf: () => undefined,
     isStopped: () => false,
     wake: () => {},
   };

@@ -68,6 +68,7 @@ function world({ isOwn = true } = {}): World {
       error: (text: string) => said!.push(text),
     },
     downgradeCheckMs: 1,
+    roleOf: () => undefined,
     snapshotIndex: () => 0,
     caughtUp: async () => undefined,
     propose: async (field: number, request: Uint8Array) => {

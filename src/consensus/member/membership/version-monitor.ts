@@ -7,6 +7,7 @@ import {
   idToHex,
   isBelow,
   isDowngraded,
+  type MemberRole,
   refusalOfDowngrade,
   SERVER_VERSION,
   shortVersion,
@@ -38,6 +39,7 @@ export interface VersionMonitorOptions {
   /** How often the leader checks whether a downgrade is complete; 0: never. */
   readonly downgradeCheckMs: number;
   readonly maxClusterVersion?: string;
+  readonly roleOf: (id: bigint) => MemberRole | undefined;
   /** The index of the newest snapshot record of the log. */
   readonly snapshotIndex: () => number;
   /** Resolves to undefined when the request was applied. */
@@ -104,11 +106,21 @@ export class VersionMonitor {
 
   /** Whether the cluster version can neither rise nor fall, and all members are connected. */
   get #isSettled(): boolean {
-    const { state, memberId, network } = this.#options;
-    const { version, downgrade } = state.members;
+    const { version, downgrade } = this.#options.state.members;
     if (isBelow(version, SERVER_VERSION) || downgrade.enabled) return false;
-    const isConnected = (id: bigint) => id === memberId || network.activeSince(id) !== undefined;
-    return state.members.list().every(({ id }) => isConnected(id));
+    return this.#counted().every((id) => this.#isConnected(id));
+  }
+
+  /** The members whose versions count. A replica may be absent for long, and nothing waits for it. */
+  #counted(): bigint[] {
+    const { state, roleOf } = this.#options;
+    const ids = state.members.list().map(({ id }) => id);
+    return ids.filter((id) => this.#isConnected(id) || roleOf(id) !== "replica");
+  }
+
+  #isConnected(id: bigint): boolean {
+    const { memberId, network } = this.#options;
+    return id === memberId || network.activeSince(id) !== undefined;
   }
 
   async #setClusterVersion(): Promise<void> {
@@ -147,10 +159,10 @@ export class VersionMonitor {
     else logger.warn("failed to update cluster version", { error: failure.message });
   }
 
-  /** The server version of each member; undefined if a member does not answer. */
-  #servers(): Promise<(string | undefined)[]> {
-    const { state, memberId, network, logger, maxClusterVersion } = this.#options;
-    const asked = state.members.list().map(async ({ id }) => {
+  /** The server version of each member; undefined if it is silent. Silent replicas are left out. */
+  async #servers(): Promise<(string | undefined)[]> {
+    const { memberId, network, logger, maxClusterVersion, roleOf } = this.#options;
+    const asked = this.#counted().map(async (id) => {
       if (id === memberId) return versionForPeers(maxClusterVersion);
       const reply = await network.version(id);
       if (reply.kind === "value") {
@@ -165,9 +177,9 @@ export class VersionMonitor {
       }
       const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
       logger.warn("failed to get version", { "remote-member-id": idToHex(id), error });
-      return undefined;
+      return roleOf(id) === "replica" ? [] : undefined;
     });
-    return Promise.all(asked);
+    return (await Promise.all(asked)).flat();
   }
 
   async #endDowngrade(): Promise<void> {

@@ -63,14 +63,21 @@ export function memberList(context: HandlerContext, bytes: Uint8Array, call: Una
 }
 
 /**
- * Lists the members, and the peers to which this member is connected. This call is quord's own, for
- * clients that can reach only one member. It reveals no more than `/metrics`.
+ * Lists the members, the replicas among them, and the peers to which this member is connected. This
+ * call is quord's own, for clients that can reach only one member. It reveals no more than `/metrics`.
  */
 export function peers(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
+  const { member, state } = context;
+  const members = state.members.list();
+  const replicas = members.filter(({ id }) => member.roleOf(id) === "replica");
   context.reply(call, api.PeersResponse, {
     header: context.header(0),
-    members: context.state.members.list().map(toMessage),
-    connected: context.member.membership.connectedPeers(),
+    members: members.map(toMessage),
+    connected: member.membership.connectedPeers(),
+    replicas: replicas.map(({ id }) => {
+      const lag = member.lagOf(id);
+      return { ID: id, lag: lag && { ms: lag.ms, entries: lag.entries ?? -1 } };
+    }),
   });
 }
 

@@ -1,5 +1,6 @@
 import { QUORD_VERSION } from "../../../common/command-line/index.ts";
 import type { Family, Sample } from "../../../common/observe/index.ts";
+import { idToHex } from "../../../state/cluster/index.ts";
 import { damagedFamily } from "../damage.ts";
 import { repairsFamily, waitingFamily } from "../members-file.ts";
 import type { Sources } from "./metrics.ts";
@@ -54,6 +55,7 @@ export function quordFamilies(sources: Sources): Family[] {
     },
     backupReadFamily(sources),
     comparisonFamily(sources),
+    replicaLagFamily(sources),
     waitingFamily(situation),
     repairsFamily(situation),
     damagedFamily(undefined),
@@ -100,6 +102,19 @@ function comparisonFamily({ member }: Sources): Family {
       const result = member.metrics.comparison;
       return result === undefined ? [] : [[{ result }, 1]];
     },
+  };
+}
+
+function replicaLagFamily({ member }: Sources): Family {
+  return {
+    name: "quord_replica_lag_seconds",
+    type: "gauge",
+    help: "On the leader, the time since a replica was last known to have every write.",
+    samples: () =>
+      member.state.members.list().flatMap(({ id, name }): Sample[] => {
+        const lag = member.lagOf(id);
+        return lag === undefined ? [] : [[{ replica: name || idToHex(id) }, lag.ms / 1000]];
+      }),
   };
 }
 

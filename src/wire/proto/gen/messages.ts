@@ -1581,15 +1581,35 @@ export const RevisionAgesResponse: Schema<RevisionAgesResponse> = message("quord
 export type PeersRequest = {};
 export const PeersRequest: Schema<PeersRequest> = message("quordpb.PeersRequest", {});
 
+export type ReplicaLag = {
+  ms: number;
+  entries: number;
+};
+export const ReplicaLag: Schema<ReplicaLag> = message("quordpb.ReplicaLag", {
+  ms: uint64(1),
+  entries: int64(2),
+});
+
+export type Replica = {
+  ID: bigint;
+  lag: ReplicaLag | undefined;
+};
+export const Replica: Schema<Replica> = message("quordpb.Replica", {
+  ID: id(1),
+  lag: one(2, ReplicaLag),
+});
+
 export type PeersResponse = {
   header: ResponseHeader | undefined;
   members: Member[];
   connected: bigint[];
+  replicas: Replica[];
 };
 export const PeersResponse: Schema<PeersResponse> = message("quordpb.PeersResponse", {
   header: one(1, ResponseHeader),
   members: many(one(2, Member)),
   connected: many(id(3)),
+  replicas: many(one(4, Replica)),
 });
 
 export type UsageRequest = {

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file quordpb/insight.proto.
  */
 export const file_quordpb_insight: GenFile = /*@__PURE__*/
-  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIp4CChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QSJwoHY2xpZW50cxgIIAMoCzIWLnF1b3JkcGIuQ2xpZW50VHJhZmZpYyJ7Cg1DbGllbnRUcmFmZmljEgwKBHVzZXIYASABKAkSDAoEaG9zdBgCIAEoCRINCgVjYWxscxgDIAEoBBIVCg1yZXF1ZXN0X2J5dGVzGAQgASgEEhYKDnJlc3BvbnNlX2J5dGVzGAUgASgEEhAKCHJlZnVzYWxzGAYgASgEImkKDVByZWZpeFRyYWZmaWMSDgoGcHJlZml4GAEgASgMEg0KBXJlYWRzGAIgASgEEhIKCnJlYWRfYnl0ZXMYAyABKAQSDgoGd3JpdGVzGAQgASgEEhUKDXdyaXR0ZW5fYnl0ZXMYBSABKAQiQgoOUHJlZml4V2F0Y2hlcnMSDgoGcHJlZml4GAEgASgMEhAKCHdhdGNoZXJzGAIgASgEEg4KBmJlaGluZBgDIAEoBCJjCgtTbG93UmVxdWVzdBIOCgZhZ2VfbXMYASABKAQSEwoLZHVyYXRpb25fbXMYAiABKAQSDgoGbWV0aG9kGAMgASgJEg4KBmNsaWVudBgEIAEoCRIPCgdyZXF1ZXN0GAUgASgJIhUKE1JldmlzaW9uQWdlc1JlcXVlc3QiagoUUmV2aXNpb25BZ2VzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiQKBXNwYW5zGAIgAygLMhUucXVvcmRwYi5SZXZpc2lvblNwYW4iTQoMUmV2aXNpb25TcGFuEhUKDWxhc3RfcmV2aXNpb24YASABKAMSEgoKbWluX2FnZV9tcxgCIAEoBBISCgptYXhfYWdlX21zGAMgASgEIg4KDFBlZXJzUmVxdWVzdCJ3Cg1QZWVyc1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIlCgdtZW1iZXJzGAIgAygLMhQuZXRjZHNlcnZlcnBiLk1lbWJlchIRCgljb25uZWN0ZWQYAyADKAQiLQoMVXNhZ2VSZXF1ZXN0Eg4KBnByZWZpeBgBIAEoDBINCgVkZXB0aBgCIAEoDSKGAQoNVXNhZ2VSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISIgoEcm93cxgCIAMoCzIULnF1b3JkcGIuUHJlZml4VXNhZ2USIwoFdG90YWwYAyABKAsyFC5xdW9yZHBiLlByZWZpeFVzYWdlIlgKC1ByZWZpeFVzYWdlEg4KBnByZWZpeBgBIAEoDBIMCgRrZXlzGAIgASgEEhUKDWN1cnJlbnRfYnl0ZXMYAyABKAQSFAoMc3RvcmVkX2J5dGVzGAQgASgEIhAKDkhvbGRlcnNSZXF1ZXN0ImgKD0hvbGRlcnNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJwoJcmVzb3VyY2VzGAIgAygLMhQucXVvcmRwYi5SZXNvdXJjZVVzZSJcCgtSZXNvdXJjZVVzZRIMCgRuYW1lGAEgASgJEgwKBHVzZWQYAiABKAQSDQoFbGltaXQYAyABKAQSIgoIaG9sZGluZ3MYBCADKAsyEC5xdW9yZHBiLkhvbGRpbmciOwoHSG9sZGluZxIOCgZob2xkZXIYASABKAkSDgoGYW1vdW50GAIgASgEEhAKCHJlZnVzYWxzGAMgASgEMsUCCgdJbnNpZ2h0Ej8KCEFjdGl2aXR5EhgucXVvcmRwYi5BY3Rpdml0eVJlcXVlc3QaGS5xdW9yZHBiLkFjdGl2aXR5UmVzcG9uc2USSwoMUmV2aXNpb25BZ2VzEhwucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXF1ZXN0Gh0ucXVvcmRwYi5SZXZpc2lvbkFnZXNSZXNwb25zZRI2CgVQZWVycxIVLnF1b3JkcGIuUGVlcnNSZXF1ZXN0GhYucXVvcmRwYi5QZWVyc1Jlc3BvbnNlEjYKBVVzYWdlEhUucXVvcmRwYi5Vc2FnZVJlcXVlc3QaFi5xdW9yZHBiLlVzYWdlUmVzcG9uc2USPAoHSG9sZGVycxIXLnF1b3JkcGIuSG9sZGVyc1JlcXVlc3QaGC5xdW9yZHBiLkhvbGRlcnNSZXNwb25zZWIGcHJvdG8z", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
+  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIp4CChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QSJwoHY2xpZW50cxgIIAMoCzIWLnF1b3JkcGIuQ2xpZW50VHJhZmZpYyJ7Cg1DbGllbnRUcmFmZmljEgwKBHVzZXIYASABKAkSDAoEaG9zdBgCIAEoCRINCgVjYWxscxgDIAEoBBIVCg1yZXF1ZXN0X2J5dGVzGAQgASgEEhYKDnJlc3BvbnNlX2J5dGVzGAUgASgEEhAKCHJlZnVzYWxzGAYgASgEImkKDVByZWZpeFRyYWZmaWMSDgoGcHJlZml4GAEgASgMEg0KBXJlYWRzGAIgASgEEhIKCnJlYWRfYnl0ZXMYAyABKAQSDgoGd3JpdGVzGAQgASgEEhUKDXdyaXR0ZW5fYnl0ZXMYBSABKAQiQgoOUHJlZml4V2F0Y2hlcnMSDgoGcHJlZml4GAEgASgMEhAKCHdhdGNoZXJzGAIgASgEEg4KBmJlaGluZBgDIAEoBCJjCgtTbG93UmVxdWVzdBIOCgZhZ2VfbXMYASABKAQSEwoLZHVyYXRpb25fbXMYAiABKAQSDgoGbWV0aG9kGAMgASgJEg4KBmNsaWVudBgEIAEoCRIPCgdyZXF1ZXN0GAUgASgJIhUKE1JldmlzaW9uQWdlc1JlcXVlc3QiagoUUmV2aXNpb25BZ2VzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiQKBXNwYW5zGAIgAygLMhUucXVvcmRwYi5SZXZpc2lvblNwYW4iTQoMUmV2aXNpb25TcGFuEhUKDWxhc3RfcmV2aXNpb24YASABKAMSEgoKbWluX2FnZV9tcxgCIAEoBBISCgptYXhfYWdlX21zGAMgASgEIg4KDFBlZXJzUmVxdWVzdCKbAQoNUGVlcnNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJQoHbWVtYmVycxgCIAMoCzIULmV0Y2RzZXJ2ZXJwYi5NZW1iZXISEQoJY29ubmVjdGVkGAMgAygEEiIKCHJlcGxpY2FzGAQgAygLMhAucXVvcmRwYi5SZXBsaWNhIjcKB1JlcGxpY2ESCgoCSUQYASABKAQSIAoDbGFnGAIgASgLMhMucXVvcmRwYi5SZXBsaWNhTGFnIikKClJlcGxpY2FMYWcSCgoCbXMYASABKAQSDwoHZW50cmllcxgCIAEoAyItCgxVc2FnZVJlcXVlc3QSDgoGcHJlZml4GAEgASgMEg0KBWRlcHRoGAIgASgNIoYBCg1Vc2FnZVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIiCgRyb3dzGAIgAygLMhQucXVvcmRwYi5QcmVmaXhVc2FnZRIjCgV0b3RhbBgDIAEoCzIULnF1b3JkcGIuUHJlZml4VXNhZ2UiWAoLUHJlZml4VXNhZ2USDgoGcHJlZml4GAEgASgMEgwKBGtleXMYAiABKAQSFQoNY3VycmVudF9ieXRlcxgDIAEoBBIUCgxzdG9yZWRfYnl0ZXMYBCABKAQiEAoOSG9sZGVyc1JlcXVlc3QiaAoPSG9sZGVyc1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchInCglyZXNvdXJjZXMYAiADKAsyFC5xdW9yZHBiLlJlc291cmNlVXNlIlwKC1Jlc291cmNlVXNlEgwKBG5hbWUYASABKAkSDAoEdXNlZBgCIAEoBBINCgVsaW1pdBgDIAEoBBIiCghob2xkaW5ncxgEIAMoCzIQLnF1b3JkcGIuSG9sZGluZyI7CgdIb2xkaW5nEg4KBmhvbGRlchgBIAEoCRIOCgZhbW91bnQYAiABKAQSEAoIcmVmdXNhbHMYAyABKAQyxQIKB0luc2lnaHQSPwoIQWN0aXZpdHkSGC5xdW9yZHBiLkFjdGl2aXR5UmVxdWVzdBoZLnF1b3JkcGIuQWN0aXZpdHlSZXNwb25zZRJLCgxSZXZpc2lvbkFnZXMSHC5xdW9yZHBiLlJldmlzaW9uQWdlc1JlcXVlc3QaHS5xdW9yZHBiLlJldmlzaW9uQWdlc1Jlc3BvbnNlEjYKBVBlZXJzEhUucXVvcmRwYi5QZWVyc1JlcXVlc3QaFi5xdW9yZHBiLlBlZXJzUmVzcG9uc2USNgoFVXNhZ2USFS5xdW9yZHBiLlVzYWdlUmVxdWVzdBoWLnF1b3JkcGIuVXNhZ2VSZXNwb25zZRI8CgdIb2xkZXJzEhcucXVvcmRwYi5Ib2xkZXJzUmVxdWVzdBoYLnF1b3JkcGIuSG9sZGVyc1Jlc3BvbnNlYgZwcm90bzM", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.ActivityRequest
@@ -366,6 +366,13 @@ export type PeersResponse = Message<"quordpb.PeersResponse"> & {
    * @generated from field: repeated uint64 connected = 3;
    */
   connected: bigint[];
+
+  /**
+   * The learners that this member's members file lists as replicas.
+   *
+   * @generated from field: repeated quordpb.Replica replicas = 4;
+   */
+  replicas: Replica[];
 };
 
 /**
@@ -374,6 +381,57 @@ export type PeersResponse = Message<"quordpb.PeersResponse"> & {
  */
 export const PeersResponseSchema: GenMessage<PeersResponse> = /*@__PURE__*/
   messageDesc(file_quordpb_insight, 10);
+
+/**
+ * @generated from message quordpb.Replica
+ */
+export type Replica = Message<"quordpb.Replica"> & {
+  /**
+   * @generated from field: uint64 ID = 1;
+   */
+  ID: bigint;
+
+  /**
+   * Only the leader sets it.
+   *
+   * @generated from field: quordpb.ReplicaLag lag = 2;
+   */
+  lag?: ReplicaLag | undefined;
+};
+
+/**
+ * Describes the message quordpb.Replica.
+ * Use `create(ReplicaSchema)` to create a new message.
+ */
+export const ReplicaSchema: GenMessage<Replica> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 11);
+
+/**
+ * @generated from message quordpb.ReplicaLag
+ */
+export type ReplicaLag = Message<"quordpb.ReplicaLag"> & {
+  /**
+   * The time since the replica was last known to have every committed entry. A new leader counts
+   * from its election.
+   *
+   * @generated from field: uint64 ms = 1;
+   */
+  ms: bigint;
+
+  /**
+   * The committed entries that it lacks; -1 until it has confirmed one to this leader.
+   *
+   * @generated from field: int64 entries = 2;
+   */
+  entries: bigint;
+};
+
+/**
+ * Describes the message quordpb.ReplicaLag.
+ * Use `create(ReplicaLagSchema)` to create a new message.
+ */
+export const ReplicaLagSchema: GenMessage<ReplicaLag> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 12);
 
 /**
  * @generated from message quordpb.UsageRequest
@@ -399,7 +457,7 @@ export type UsageRequest = Message<"quordpb.UsageRequest"> & {
  * Use `create(UsageRequestSchema)` to create a new message.
  */
 export const UsageRequestSchema: GenMessage<UsageRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 11);
+  messageDesc(file_quordpb_insight, 13);
 
 /**
  * @generated from message quordpb.UsageResponse
@@ -430,7 +488,7 @@ export type UsageResponse = Message<"quordpb.UsageResponse"> & {
  * Use `create(UsageResponseSchema)` to create a new message.
  */
 export const UsageResponseSchema: GenMessage<UsageResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 12);
+  messageDesc(file_quordpb_insight, 14);
 
 /**
  * @generated from message quordpb.PrefixUsage
@@ -467,7 +525,7 @@ export type PrefixUsage = Message<"quordpb.PrefixUsage"> & {
  * Use `create(PrefixUsageSchema)` to create a new message.
  */
 export const PrefixUsageSchema: GenMessage<PrefixUsage> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 13);
+  messageDesc(file_quordpb_insight, 15);
 
 /**
  * @generated from message quordpb.HoldersRequest
@@ -480,7 +538,7 @@ export type HoldersRequest = Message<"quordpb.HoldersRequest"> & {
  * Use `create(HoldersRequestSchema)` to create a new message.
  */
 export const HoldersRequestSchema: GenMessage<HoldersRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 14);
+  messageDesc(file_quordpb_insight, 16);
 
 /**
  * @generated from message quordpb.HoldersResponse
@@ -502,7 +560,7 @@ export type HoldersResponse = Message<"quordpb.HoldersResponse"> & {
  * Use `create(HoldersResponseSchema)` to create a new message.
  */
 export const HoldersResponseSchema: GenMessage<HoldersResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 15);
+  messageDesc(file_quordpb_insight, 17);
 
 /**
  * @generated from message quordpb.ResourceUse
@@ -542,7 +600,7 @@ export type ResourceUse = Message<"quordpb.ResourceUse"> & {
  * Use `create(ResourceUseSchema)` to create a new message.
  */
 export const ResourceUseSchema: GenMessage<ResourceUse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 16);
+  messageDesc(file_quordpb_insight, 18);
 
 /**
  * @generated from message quordpb.Holding
@@ -573,7 +631,7 @@ export type Holding = Message<"quordpb.Holding"> & {
  * Use `create(HoldingSchema)` to create a new message.
  */
 export const HoldingSchema: GenMessage<Holding> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 17);
+  messageDesc(file_quordpb_insight, 19);
 
 /**
  * @generated from service quordpb.Insight

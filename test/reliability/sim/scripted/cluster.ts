@@ -103,9 +103,10 @@ export class Cluster {
   };
 
   /** Adds a learner, and starts it. */
-  readonly join = async (): Promise<Server> => {
+  readonly join = async (role?: "replica"): Promise<Server> => {
     const { leader } = this;
     const server = new Server(this.servers.length + 1, this);
+    server.role = role;
     const request = { peerURLs: [peerUrlOf(server)], isLearner: true };
     const { member } = await leader.call(RPC.Cluster.MemberAdd, request, ROOT);
     this.servers.push(server);

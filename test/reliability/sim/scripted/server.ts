@@ -3,6 +3,7 @@ import { bytesToText, Prng, textToBytes } from "../../../../src/common/base/inde
 import { Logger } from "../../../../src/common/observe/index.ts";
 import type { Caller, Span } from "../../../../src/wire/grpc/index.ts";
 import { type Init, type Message, prefixRange, RPC } from "../../../../src/wire/proto/index.ts";
+import type { MemberRole } from "../../../../src/state/cluster/index.ts";
 import type { Member, PeerInbox, TimePort } from "../../../../src/consensus/member/index.ts";
 import type { ApiServer } from "../../../../src/server/api/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
@@ -41,6 +42,8 @@ export class Server implements Peer {
   isAlive = false;
   isRemoved = false;
   bornAt = 0;
+  /** What the members files of all servers say of this one. */
+  role: MemberRole | undefined;
   /** How long a file call takes, by its line in the trace of the disk. */
   diskMs: (line: string) => number = () => 0.1;
   /** Chooses the messages of other members that are lost on their way to this one. */
@@ -179,6 +182,7 @@ export class Server implements Peer {
       memory: this.memory,
       credentials: { passwords, tokens: setup.tokens ?? tokens },
       bootstrap: async () => foundByConfig(config),
+      listedRole: ({ peerUrls }) => servers.find((one) => peerUrls.includes(peerUrlOf(one)))?.role,
       connect: (inbox) => this.#connect(inbox),
       flush: () => this.onFlush(),
       onRemoved: () => (this.isRemoved = true),
