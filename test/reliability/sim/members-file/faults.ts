@@ -97,8 +97,8 @@ function damage(pod: Pod): void {
   pod.disk = { ...pod.disk, damage: { part: "log", path: "-", reason: "-", ids } };
   pod.isDiskFull = world.random.oneIn(6);
   pod.clockMs += world.pick([0, 0, -HOUR_MS, HOUR_MS])!;
-  const { replica } = world.pick(pods)!;
-  if (replica?.log.clusterId === log!.clusterId) replica.write(`alarm on ${log!.memberId}`);
+  const { server } = world.pick(pods)!;
+  if (server?.log.clusterId === log!.clusterId) server.write(`alarm on ${log!.memberId}`);
 }
 
 const copiedClaims = new WeakSet<object>();
@@ -137,9 +137,9 @@ export const FAULTS = {
     site.world.after(someMs(site), () => arrange(() => 0));
   },
   slow: (pod) => (pod.askMsMax = ANSWER_MS - 1),
-  "move-leader": ({ replica, site }) => {
+  "move-leader": ({ server, site }) => {
     const to = site.world.pick(site.judge.members);
-    if (to !== undefined) replica?.node.transferLeader(to.id);
+    if (to !== undefined) server?.node.transferLeader(to.id);
   },
   "stale-name": ({ site, url }) => {
     const { world, pods } = site;

@@ -7,7 +7,7 @@ import type { MemberList } from "../../../../src/state/member-list/index.ts";
 import { Violation, type World } from "../backup/world.ts";
 import type { Pod } from "./pod.ts";
 import type { Log } from "./log.ts";
-import type { Replica } from "./replica.ts";
+import type { Server } from "./server.ts";
 
 /** The run has met a combination of faults that `main.ts` lists as inherent. */
 export class Inherent extends Error {}
@@ -36,7 +36,7 @@ export class Judge {
   /** The names of the processes that have promised with an id, and had no witness. */
   readonly #promisers = new Map<bigint, string>();
   /** The members that each one could have reached at some time since its round began. */
-  readonly #reached = new Map<Replica, Set<bigint>>();
+  readonly #reached = new Map<Server, Set<bigint>>();
   #lastId = 0n;
 
   constructor(world: World, pods: () => readonly Pod[]) {
@@ -66,7 +66,7 @@ export class Judge {
   }
 
   /** Never two clusters. One that never gets a leader has never served, and does not count. */
-  leads({ log: { clusterId, isStray }, pod }: Replica): void {
+  leads({ log: { clusterId, isStray }, pod }: Server): void {
     pod.note("leads");
     if (isStray) return;
     this.clusterId ??= clusterId;
@@ -80,7 +80,7 @@ export class Judge {
   }
 
   /** No id runs in a cluster without the log in which it has voted there. */
-  starts({ id, log, pod }: Replica): void {
+  starts({ id, log, pod }: Server): void {
     pod.note(`runs as ${idToHex(id)} of cluster ${idToHex(log.clusterId).slice(0, 4)}`);
     if (log.isStray) return;
     const earlier = this.#logs.get(id) ?? log;
@@ -90,14 +90,14 @@ export class Judge {
     this.noteContacts();
   }
 
-  becomesReady({ id, pod, members }: Replica): void {
+  becomesReady({ id, pod, members }: Server): void {
     pod.note("is ready");
     if (members.get(id)?.isLearner !== false)
       throw new Violation(`${pod.name} is ready without a vote`);
   }
 
   /** Nothing that was acknowledged is lost or changed. */
-  applies({ log, pod, members }: Replica, entry: Entry): void {
+  applies({ log, pod, members }: Server, entry: Entry): void {
     if (log.isStray || log.clusterId !== this.clusterId) return;
     const known = this.entries[entry.index];
     if (entry.index >= this.entries.length) this.members = members.allKnown();
@@ -123,24 +123,23 @@ export class Judge {
       throw new Violation(`${pod.name} puts the data of a member aside`);
   }
 
-  beginsRound(replica: Replica): void {
-    this.#reached.set(replica, new Set());
-    this.#noteContactsOf(replica);
+  beginsRound(server: Server): void {
+    this.#reached.set(server, new Set());
+    this.#noteContactsOf(server);
   }
 
   /** Call this whenever members can reach each other that could not before. */
   noteContacts(): void {
-    for (const { replica } of this.#pods())
-      if (replica !== undefined) this.#noteContactsOf(replica);
+    for (const { server } of this.#pods()) if (server !== undefined) this.#noteContactsOf(server);
   }
 
-  #noteContactsOf(one: Replica): void {
-    for (const { replica } of this.#pods())
-      if (replica !== undefined && one.reaches(replica)) this.#reached.get(one)?.add(replica.id);
+  #noteContactsOf(one: Server): void {
+    for (const { server } of this.#pods())
+      if (server !== undefined && one.reaches(server)) this.#reached.get(one)?.add(server.id);
   }
 
   /** No step costs the quorum, as far as the leader could know during its round. */
-  proposes(leader: Replica, change: Change): void {
+  proposes(leader: Server, change: Change): void {
     const { kind, id } = change;
     const before = leader.listed.filter(({ isLearner }) => !isLearner).map((one) => one.id);
     if (kind === "remove" && before.includes(id)) this.#checkRemoval(leader, id);
@@ -155,7 +154,7 @@ export class Judge {
   }
 
   /** A voter that has its data is removed only for a reason. */
-  #checkRemoval(leader: Replica, id: bigint): void {
+  #checkRemoval(leader: Server, id: bigint): void {
     const pod = this.#pods().find(({ disk }) => disk.log?.memberId === id);
     if (pod === undefined) return;
     const canRepair = !pod.isDiskFull && pod.repairedAtMs === undefined;

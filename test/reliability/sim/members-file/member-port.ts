@@ -1,66 +1,66 @@
 import type { MemberPort } from "../../../../src/server/members-file/ports.ts";
 import { idToHex, writeChange } from "../../../../src/state/cluster/index.ts";
 import { api, decodeMessage, type Failure, fail } from "../../../../src/wire/proto/index.ts";
-import type { Replica } from "./replica.ts";
+import type { Server } from "./server.ts";
 
 const REQUEST_MS = 7000;
 /** A result comes up to this much after raft has it, as when a member is still applying entries. */
 const POLL_MS = 50;
 
-/** A replica as the reconciler sees it. The judge checks each change that is proposed. */
-export function memberPort(replica: Replica, sleep: (ms: number) => Promise<void>): MemberPort {
-  const { pod, node, members } = replica;
+/** A server as the reconciler sees it. The judge checks each change that is proposed. */
+export function memberPort(server: Server, sleep: (ms: number) => Promise<void>): MemberPort {
+  const { pod, node, members } = server;
   const { world, judge } = pod.site;
   /** Fails if the request times out, or if the member loses the lead before. */
   const until = async (holds: () => boolean): Promise<Failure | undefined> => {
-    replica.work();
-    for (let ms = 0; ms < REQUEST_MS && replica.isLeader && !holds(); ms += POLL_MS)
+    server.work();
+    for (let ms = 0; ms < REQUEST_MS && server.isLeader && !holds(); ms += POLL_MS)
       await sleep(POLL_MS);
     return holds() ? undefined : fail("timeout");
   };
   return {
-    ids: replica.log,
+    ids: server.log,
     get leader() {
-      return replica.leader;
+      return server.leader;
     },
     get isStopped() {
-      return replica.end !== undefined;
+      return server.end !== undefined;
     },
     state: {
       members,
       alarms: {
         get hasCorrupt() {
-          return replica.alarms.size > 0;
+          return server.alarms.size > 0;
         },
         list: () =>
-          [...replica.alarms].map((memberID) => ({ memberID, alarm: api.ALARM_TYPE.CORRUPT })),
+          [...server.alarms].map((memberID) => ({ memberID, alarm: api.ALARM_TYPE.CORRUPT })),
       },
     },
     // The reconciler proposes only to clear alarms, and must not depend on hearing the result.
     propose: (_field, request, waiter) => {
-      replica.write(`alarm off ${decodeMessage(api.AlarmRequest, request).memberID}`);
+      server.write(`alarm off ${decodeMessage(api.AlarmRequest, request).memberID}`);
       waiter.fail(fail("timeout"));
     },
     now: () => world.nowMs,
     sleep,
     raftStatus: () => node.status(),
     caughtUp: () => {
-      replica.read();
-      return until(() => replica.appliedIndex >= (replica.readIndex ?? Infinity));
+      server.read();
+      return until(() => server.appliedIndex >= (server.readIndex ?? Infinity));
     },
     moveLeader: (to) => {
       pod.note(`gives the lead to ${idToHex(to)}`);
       node.transferLeader(to);
-      return until(() => replica.leader === to);
+      return until(() => server.leader === to);
     },
     membership: {
-      connectedPeers: () => [...replica.streams.keys()],
+      connectedPeers: () => [...server.streams.keys()],
       propose: async (change) => {
         pod.note(`proposes to ${change.kind} ${idToHex(change.id)}`);
-        judge.proposes(replica, change);
+        judge.proposes(server, change);
         const id = judge.drawId();
         node.proposeConfChange({ ...writeChange(change), id });
-        return (await until(() => replica.lastChangeId === id)) ?? replica.listed;
+        return (await until(() => server.lastChangeId === id)) ?? server.listed;
       },
     },
   };

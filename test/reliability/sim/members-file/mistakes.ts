@@ -32,12 +32,12 @@ async function start(site: Site, pods: readonly Pod[], { isCutOff = false } = {}
 async function expectStandby(odd: Pod): Promise<void> {
   const { site } = odd;
   const others = listedPods(site).filter((pod) => pod !== odd);
-  const stopped = others.find(({ replica }) => replica === undefined);
+  const stopped = others.find(({ server }) => server === undefined);
   if (stopped !== undefined) throw new Violation(`${stopped.name} stops because of ${odd.name}`);
-  if (odd.replica !== undefined) throw new Violation(`${odd.name} serves beside the majority`);
+  if (odd.server !== undefined) throw new Violation(`${odd.name} serves beside the majority`);
   for (const pod of others) pod.kill();
   await pass(site, SETTLE_MS);
-  if (odd.replica !== undefined) throw new Violation(`${odd.name} serves after the others stop`);
+  if (odd.server !== undefined) throw new Violation(`${odd.name} serves after the others stop`);
   odd.kill();
 }
 
@@ -116,7 +116,7 @@ export const MISTAKES = {
     const sharedId = world.random.oneIn(2) ? judge.drawId() : undefined;
     for (const pod of pods) restoreAlone(pod, sharedId ?? judge.drawId());
     await start(site, pods, { isCutOff: world.random.oneIn(2) });
-    const count = pods.filter(({ replica }) => replica !== undefined).length;
+    const count = pods.filter(({ server }) => server !== undefined).length;
     if (count > 1) throw new Violation(`${count} separate restores serve`);
     for (const [at, pod] of pods.entries()) {
       pod.kill();

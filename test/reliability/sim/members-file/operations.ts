@@ -35,7 +35,7 @@ async function roll(site: Site, change: (pod: Pod) => void): Promise<void> {
     }
     // A pod cannot know of peers that it is unable to ask.
     const asked = pods.filter((other) => other !== pod && pod.dial(other.url) !== undefined);
-    const unlinked = asked.find(({ replica }) => !pod.replica!.linkedIds().includes(replica!.id));
+    const unlinked = asked.find(({ server }) => !pod.server!.linkedIds().includes(server!.id));
     if (unlinked !== undefined)
       throw new Violation(`${pod.name} is ready without a link with ${unlinked.name}`);
   }

@@ -6,7 +6,7 @@ import type { World } from "../backup/world.ts";
 import type { Judge } from "./judge.ts";
 import { Process } from "./process.ts";
 import type { Log } from "./log.ts";
-import type { Replica } from "./replica.ts";
+import type { Server } from "./server.ts";
 
 export interface Site {
   readonly world: World;
@@ -51,7 +51,7 @@ export class Pod {
   /** Set while the operator keeps it stopped. */
   isHeld = false;
   process: Process | undefined;
-  replica: Replica | undefined;
+  server: Server | undefined;
   /** What its process has decided last, for the log of a run. */
   lastNote = "";
 
@@ -74,15 +74,15 @@ export class Pod {
     });
   }
 
-  kill(end: Replica["end"] = "closed"): void {
+  kill(end: Server["end"] = "closed"): void {
     if (this.isRunning) this.note(`is killed (${end})`);
     this.process = undefined;
     this.endMember(end);
   }
 
-  endMember(end: Replica["end"]): void {
-    if (this.replica !== undefined) this.replica.end = end;
-    this.replica = undefined;
+  endMember(end: Server["end"]): void {
+    if (this.server !== undefined) this.server.end = end;
+    this.server = undefined;
   }
 
   /** The running pod that this one reaches under a URL. A pod without TLS has no certificate. */

@@ -16,7 +16,7 @@ import { allSettled } from "../event-queue.ts";
 import { force } from "./log.ts";
 import { memberPort } from "./member-port.ts";
 import type { Pod } from "./pod.ts";
-import { Replica } from "./replica.ts";
+import { Server } from "./server.ts";
 
 /** Shorter than in production, so that it passes within a run. */
 const GONE_MS = 10_000;
@@ -68,7 +68,7 @@ export class Process {
       logger: NO_LOGGER,
       witness: this.#witness,
       isForced: this.#pod.isForced,
-      onReady: () => this.#pod.site.judge.becomesReady(this.#pod.replica!),
+      onReady: () => this.#pod.site.judge.becomesReady(this.#pod.server!),
       drawId: () => this.#pod.site.judge.drawId(),
       backupObstacle: async () => undefined,
       wallMs: () => this.#wallMs(),
@@ -127,7 +127,7 @@ export class Process {
     observer.ask = (urls, ownUrls, limitMs) => {
       this.#askedList = pod.list;
       // The rounds for readiness have a limit, and run beside those that change the members.
-      if (pod.replica !== undefined && limitMs === undefined) judge.beginsRound(pod.replica);
+      if (pod.server !== undefined && limitMs === undefined) judge.beginsRound(pod.server);
       return askAll(urls, ownUrls, limitMs);
     };
     return observer;
@@ -145,7 +145,7 @@ export class Process {
   }
 
   #answer(): Answer {
-    const isListening = this.#isStandingBy || this.#pod.replica !== undefined;
+    const isListening = this.#isStandingBy || this.#pod.server !== undefined;
     return (isListening && this.#observer.report) || SILENCE;
   }
 
@@ -239,19 +239,19 @@ export class Process {
     if (pod.disk.log === undefined) await this.#store({ ...pod.disk, log });
     await opened();
     const isEmpty = (log.storage.initialState().hardState?.commit ?? 0) === 0;
-    const replica = new Replica(pod, log, isEmpty ? start : undefined);
-    pod.replica = replica;
-    pod.site.judge.starts(replica);
-    replica.run();
+    const server = new Server(pod, log, isEmpty ? start : undefined);
+    pod.server = server;
+    pod.site.judge.starts(server);
+    server.run();
     const when = (holds: () => boolean): Promise<void> =>
-      new Promise((resolve) => replica.when(holds, () => this.#wakeIn(0, resolve)));
+      new Promise((resolve) => server.when(holds, () => this.#wakeIn(0, resolve)));
     return {
       kind: "running",
-      member: memberPort(replica, (ms) => this.#sleep(ms)),
+      member: memberPort(server, (ms) => this.#sleep(ms)),
       hasClientPort: true,
-      links: replica,
-      serving: when(() => replica.isPublished),
-      removed: when(() => replica.isRemoved),
+      links: server,
+      serving: when(() => server.isPublished),
+      removed: when(() => server.isRemoved),
       damaged: when(() => pod.disk.damage !== undefined).then(() => {
         pod.endMember("closed");
         return pod.disk.damage!;

@@ -8,7 +8,7 @@ import { Inherent, Judge } from "./judge.ts";
 import { isMistake, makeMistake } from "./mistakes.ts";
 import { isOperation, OPERATIONS } from "./operations.ts";
 import { Pod, type Site } from "./pod.ts";
-import type { Replica } from "./replica.ts";
+import type { Server } from "./server.ts";
 
 const FAULTS_MS = 40_000;
 /** The time for the cluster to become the list, once nothing fails any more. */
@@ -82,7 +82,7 @@ function begin(site: Site, { isAdopting }: { readonly isAdopting: boolean }): vo
   const hasWitness = world.random.oneIn(3);
   const namesId = hasWitness && world.random.oneIn(2);
   const write = (): void => {
-    world.pick(site.pods)?.replica?.write(`write ${world.nowMs}`);
+    world.pick(site.pods)?.server?.write(`write ${world.nowMs}`);
     if (hasWitness && judge.clusterId !== undefined)
       site.witness = namesId ? { expectedClusterId: judge.clusterId } : { isExisting: true };
     world.after(world.between(1, WRITE_MS), write);
@@ -165,18 +165,18 @@ async function becomesList(site: Site): Promise<boolean> {
   const { world, judge, list } = site;
   const [endMs, index] = [world.nowMs + HEALING_MS, judge.entries.length];
   const isInPlace = ({ name, url }: Line): boolean => {
-    const replica = site.pods.find((pod) => pod.name === name)?.replica;
-    const member = judge.members.find(({ id }) => id === replica?.id);
+    const server = site.pods.find((pod) => pod.name === name)?.server;
+    const member = judge.members.find(({ id }) => id === server?.id);
     return (
       member?.isLearner === false &&
       member.peerUrls[0] === url &&
-      replica!.appliedIndex > index &&
-      replica!.alarms.size === 0 &&
-      replica!.pod.process!.isReady
+      server!.appliedIndex > index &&
+      server!.alarms.size === 0 &&
+      server!.pod.process!.isReady
     );
   };
-  const hasLeft = ({ name, replica }: Pod): boolean =>
-    replica === undefined || list.some((line) => line.name === name);
+  const hasLeft = ({ name, server }: Pod): boolean =>
+    server === undefined || list.some((line) => line.name === name);
   while (world.nowMs < endMs) {
     await world.runUntil(world.nowMs + 1000);
     const isList = judge.members.length === list.length && list.every(isInPlace);
@@ -189,7 +189,7 @@ async function becomesList(site: Site): Promise<boolean> {
 function needsUnlisted(site: Site): boolean {
   const voters = votersOf(site.judge.members);
   const running = podsOf(site, voters).filter(({ isRunning }) => isRunning);
-  return 2 * running.length <= voters.length || !site.pods.some(({ replica }) => replica?.isLeader);
+  return 2 * running.length <= voters.length || !site.pods.some(({ server }) => server?.isLeader);
 }
 
 /** Why no program could make the voters the list without a guess; undefined if one could. */
@@ -197,8 +197,8 @@ function inherentLimit(site: Site): string | undefined {
   const { judge, pods, list } = site;
   const clusters = new Set(pods.flatMap(({ disk }) => disk.log?.clusterId ?? []));
   if (clusters.size === 0 && judge.clusterId === undefined) return undefined;
-  const replicas = pods.flatMap(({ replica }) => replica ?? []);
-  if (clusters.size > 1 || !replicas.some((one) => canWin(one, replicas))) {
+  const servers = pods.flatMap(({ server }) => server ?? []);
+  if (clusters.size > 1 || !servers.some((one) => canWin(one, servers))) {
     const isFounding = clusters.size > 1 || judge.clusterId === undefined;
     const limit = isFounding ? "a founding was abandoned" : "a quorum of disks was lost";
     // A list that has lost names can have begun a second founding, and then have changed again.
@@ -211,8 +211,8 @@ function inherentLimit(site: Site): string | undefined {
 }
 
 /** Whether a majority of those whom a member takes for the voters could elect it. */
-function canWin(candidate: Replica, all: readonly Replica[]): boolean {
-  const rank = ({ log: { storage } }: Replica): number =>
+function canWin(candidate: Server, all: readonly Server[]): boolean {
+  const rank = ({ log: { storage } }: Server): number =>
     storage.term(storage.lastIndex)! * 1e6 + storage.lastIndex;
   const voters = votersOf(candidate.members.allKnown());
   const votes = all.filter((one) => voters.includes(one.id) && rank(one) <= rank(candidate));

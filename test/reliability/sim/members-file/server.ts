@@ -23,11 +23,11 @@ const SILENCE_MS = 5000;
 const LATENCY_MS_MAX = 20;
 
 interface Stream {
-  readonly writer: Replica;
+  readonly writer: Server;
   heardAt: number;
 }
 
-export class Replica {
+export class Server {
   readonly pod: Pod;
   readonly log: Log;
   readonly id: bigint;
@@ -48,7 +48,7 @@ export class Replica {
   end: "closed" | "silent" | undefined;
   /** The streams that this member reads, by the id of the peer. */
   readonly streams = new Map<bigint, Stream>();
-  readonly #readers = new Map<bigint, Replica>();
+  readonly #readers = new Map<bigint, Server>();
   /** The URLs of senders that this member's list does not have yet. */
   readonly #strangers = new Map<bigint, string>();
   readonly #awaited = new Map<() => boolean, () => void>();
@@ -213,16 +213,16 @@ export class Replica {
     }
   }
 
-  reaches(other: Replica): boolean {
+  reaches(other: Server): boolean {
     return other.end === undefined && other.pod.side === this.pod.side;
   }
 
-  #dial(url: string): Replica | undefined {
-    const found = this.pod.dial(url)?.replica;
+  #dial(url: string): Server | undefined {
+    const found = this.pod.dial(url)?.server;
     return found?.log.clusterId === this.log.clusterId ? found : undefined;
   }
 
-  #meet({ id, pod }: Replica): void {
+  #meet({ id, pod }: Server): void {
     if (!this.#strangers.has(id)) this.#strangers.set(id, pod.url);
   }
 
