@@ -7,7 +7,7 @@ import { type Report, withReport } from "./report.ts";
 import type { Follower } from "./verdict.ts";
 
 function heardFrom(activity: Report["activity"]): Followers {
-  const followers = new Followers({ tickMs: 100, electionMs: 300 });
+  const followers = new Followers({ tickMs: 100, electionMs: 300, roleOf: () => undefined });
   followers.heartbeatAnswered(withReport({ from: 2n } as Message, { activity, delayMs: 0 }));
   return followers;
 }
@@ -15,7 +15,8 @@ function heardFrom(activity: Report["activity"]): Followers {
 /** A tick of a leader that has 7 entries, of which 5 are committed. */
 function tick(followers: Followers, match: number, state = "replicate"): Follower | undefined {
   const progress = new Map([[2n, { match, state, isLearner: false }]]);
-  return followers.ticked({ progress, commit: 5, lastIndex: 7 } as unknown as Status)[0];
+  const status = { progress, commit: 5, lastIndex: 7 } as unknown as Status;
+  return followers.ticked(status, { activity: "idle", delayMs: 0 })[0];
 }
 
 test("a follower counts as starved only if it lacks entries and could store them", () => {

@@ -36,6 +36,7 @@ class Member {
   /** The time between two ticks. More than 100 ms stands for a pause of the process. */
   tickMs = 100;
   receivesSnapshot = false;
+  isFollower = false;
   abstains = false;
   now = 0;
 
@@ -50,6 +51,7 @@ class Member {
           this.acts.push("step down");
         },
       },
+      roleOf: (id) => (id === 1n && this.isFollower ? "follower" : undefined),
       diskMonitor: this.disk,
       leaderTransfer: this.transfer,
       receivesSnapshot: () => this.receivesSnapshot,
@@ -215,4 +217,36 @@ test("a follower whose disk was slow 5 s ago does not delay a hand-over", () => 
   assert.deepEqual(cluster.ticks(50), []);
   cluster.leader.disk.isApplyingStuck = true;
   assert.deepEqual(cluster.ticks(25), ["transfer to 2,3"]);
+});
+
+const UNFIT: typeof DELAYS = {
+  ...DELAYS,
+  "has a slow disk": (member) => (member.disk.waitMs = 500),
+  "has a stalled disk": (member) => (member.disk.refusal = fail("diskStalled")),
+  "lacks an entry": (member) => member.progress.match--,
+  "is silent": (member) => (member.answers = "never"),
+};
+
+for (const [how, spoil] of Object.entries(UNFIT)) {
+  test(`a leader with the role follower does not hand over to a voter that ${how}`, () => {
+    const cluster = new Cluster();
+    cluster.leader.isFollower = true;
+    spoil(cluster.followers[0]);
+    assert.deepEqual([cluster.ticks(98), cluster.ticks(1)], [[], ["transfer to 3"]]);
+  });
+}
+
+test("a follower hands over ever more seldom while the lead comes back, and then soon again", () => {
+  const cluster = new Cluster();
+  const pauseSeconds = (): number => {
+    cluster.leader.isFollower = true;
+    cluster.leader.transfer.isResigning = false;
+    let seconds = 1;
+    while (cluster.ticks(10).length === 0 && seconds < 2000) seconds++;
+    return seconds;
+  };
+  assert.deepEqual(Array.from({ length: 7 }, pauseSeconds), [10, 60, 120, 240, 480, 960, 960]);
+  cluster.leader.isFollower = false;
+  cluster.ticks(20_000);
+  assert.deepEqual([pauseSeconds(), pauseSeconds()], [1, 60]);
 });

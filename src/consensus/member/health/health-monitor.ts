@@ -4,7 +4,7 @@ import { NONE, type RawNode, type Status } from "../../raft/index.ts";
 import type { LeaderTransfer } from "../leader/leader-transfer.ts";
 import type { BasicLogger } from "../ports.ts";
 import type { DiskMonitor } from "./disk-monitor.ts";
-import { Followers } from "./followers.ts";
+import { Followers, type FollowersOptions } from "./followers.ts";
 import { OwnProgress, type OwnProgressOptions } from "./own-progress.ts";
 import { withReport } from "./report.ts";
 import { Streak } from "./streak.ts";
@@ -15,8 +15,14 @@ import { judgeLeader, type LeaderFacts, type Verdict } from "./verdict.ts";
  * this many election timeouts to elect one of them.
  */
 const ABSTAIN_TIMEOUTS = 4;
+/**
+ * The election timeouts between two hand-overs for the role "follower", each of which pauses
+ * writes. The pause doubles while the lead keeps coming back, as when the successor fails only as
+ * a leader, or has another members file.
+ */
+const YIELD_TIMEOUTS = { first: 60, max: 960 };
 
-export interface HealthMonitorOptions extends OwnProgressOptions {
+export interface HealthMonitorOptions extends OwnProgressOptions, FollowersOptions {
   readonly memberId: bigint;
   readonly node: Pick<RawNode, "abstain" | "status" | "stepDown">;
   readonly diskMonitor: OwnProgressOptions["diskMonitor"] &
@@ -35,6 +41,8 @@ export class HealthMonitor {
   readonly #uncommitted = new Streak();
   readonly #offeredFor = new Set<bigint>();
   #abstainsUntil = Number.NEGATIVE_INFINITY;
+  #yieldsFrom = Number.NEGATIVE_INFINITY;
+  #yieldPauseMs = 0;
 
   constructor(options: HealthMonitorOptions) {
     this.#options = options;
@@ -63,7 +71,7 @@ export class HealthMonitor {
   }
 
   #observe(status: Status): LeaderFacts {
-    const { diskMonitor, tickMs } = this.#options;
+    const { diskMonitor, tickMs, roleOf, memberId, time } = this.#options;
     const { commit, lastIndex, configuration, progress } = status;
     this.#uncommitted.ticked(commit < lastIndex ? commit : undefined);
     for (const id of this.#offeredFor) {
@@ -71,11 +79,12 @@ export class HealthMonitor {
     }
     return {
       voters: configuration.voters.incoming.length,
-      followers: this.#followers.ticked(status),
+      followers: this.#followers.ticked(status, this.#own.report),
       disk: diskMonitor.isBlocking ? "blocking" : diskMonitor.isStalled ? "hanging" : "working",
       uncommittedMs: this.#uncommitted.ticks * tickMs,
       clockLagMs: this.#own.clockLagMs,
       offeredFor: this.#offeredFor,
+      wantsToFollow: roleOf(memberId) === "follower" && time.now() >= this.#yieldsFrom,
     };
   }
 
@@ -92,7 +101,17 @@ export class HealthMonitor {
       wake();
       return;
     }
-    if (verdict.receiver !== undefined) this.#offeredFor.add(verdict.receiver);
+    if (verdict.kind === "yield") this.#pauseYielding();
+    else if (verdict.receiver !== undefined) this.#offeredFor.add(verdict.receiver);
     spawn(leaderTransfer.resign(verdict.to));
+  }
+
+  #pauseYielding(): void {
+    const { time, electionMs } = this.#options;
+    const isRepeated = time.now() < this.#yieldsFrom + this.#yieldPauseMs;
+    this.#yieldPauseMs = isRepeated
+      ? Math.min(2 * this.#yieldPauseMs, YIELD_TIMEOUTS.max * electionMs)
+      : YIELD_TIMEOUTS.first * electionMs;
+    this.#yieldsFrom = time.now() + this.#yieldPauseMs;
   }
 }

@@ -17,6 +17,8 @@ const BUSY = { activity: "busy" } as const;
 const RECEIVING = { needsSnapshot: true };
 const WAITING = { ...RECEIVING, ...STARVED };
 const LEARNER = { isVoter: false };
+const FOLLOWS = { wantsToFollow: true };
+const FIT = { fitMs: 10_000 };
 
 /** The followers have the ids 2, 3 and so on. There are three voters, unless a row says otherwise. */
 const ROWS: readonly Row[] = [
@@ -55,6 +57,24 @@ const ROWS: readonly Row[] = [
   ["entries miss one follower", {}, [{}, STARVED], "stay"],
   ["the successor's disk is as slow", {}, [{ delayMs: 3500 }, WAITING], "stay"],
   ["it has handed over for that before", { offeredFor: new Set([3n]) }, [{}, WAITING], "stay"],
+  [
+    "a replica's snapshot does not arrive",
+    {},
+    [{}, {}, { ...WAITING, ...LEARNER, role: "replica" }],
+    "stay",
+  ],
+
+  ["it is a plain voter", {}, [FIT, FIT], "stay"],
+  ["it is a follower", FOLLOWS, [FIT, { fitMs: 9900 }], "yield to 2"],
+  ["it is a follower, and a voter is down", FOLLOWS, [FIT], "yield to 2"],
+  [
+    "no plain voter is fit",
+    FOLLOWS,
+    [{}, { ...FIT, role: "follower" }, { ...FIT, ...LEARNER }],
+    "stay",
+  ],
+  ["a follower is sending a snapshot", FOLLOWS, [FIT, { ...RECEIVING, ...BUSY }], "stay"],
+  ["a follower's disk blocks", { ...FOLLOWS, ...BLOCKED }, [FIT, {}], "transfer to 2,3"],
 ];
 
 const newFollower = (differences: Partial<Follower>, i: number): Follower => ({
@@ -65,6 +85,8 @@ const newFollower = (differences: Partial<Follower>, i: number): Follower => ({
   isAhead: false,
   needsSnapshot: false,
   starvedMs: 0,
+  role: undefined,
+  fitMs: 0,
   ...differences,
 });
 
@@ -77,10 +99,11 @@ for (const [claim, leader, followers, expected] of ROWS) {
       uncommittedMs: 0,
       clockLagMs: 0,
       offeredFor: new Set(),
+      wantsToFollow: false,
       ...leader,
     };
     const verdict = judgeLeader(facts, { electionMs: 1000, requestTimeoutMs: 7000 });
-    const to = verdict.kind === "transfer" ? ` to ${verdict.to}` : "";
+    const to = "to" in verdict ? ` to ${verdict.to}` : "";
     const receiver = "receiver" in verdict ? ` for ${verdict.receiver}` : "";
     assert.equal(verdict.kind + to + receiver, expected);
   });

@@ -1,5 +1,5 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
-import { idToHex } from "../../../state/cluster/index.ts";
+import { idToHex, type MemberRole } from "../../../state/cluster/index.ts";
 import type { RawNode } from "../../raft/index.ts";
 import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { Leadership } from "./leadership.ts";
@@ -17,6 +17,7 @@ export interface LeaderTransferOptions extends VoterOptions {
   readonly tickMs: number;
   readonly electionMs: number;
   readonly requestTimeoutMs: number;
+  readonly roleOf: (id: bigint) => MemberRole | undefined;
   readonly isStopped: () => boolean;
   readonly wake: () => void;
 }
@@ -67,11 +68,12 @@ export class LeaderTransfer {
   }
 
   /**
-   * Before this member stops: moves its lead to the connected voter that has most of the log. Raft
-   * gives a transfer up after an election timeout, so there is no need to wait much longer.
+   * Before this member stops: moves its lead to the connected voter that has most of the log, or to
+   * a plain one that has all that is committed. Raft gives a transfer up after an election timeout,
+   * so there is no need to wait much longer.
    */
   async beforeStop(): Promise<void> {
-    const { leadership, logger, memberId, requestTimeoutMs, electionMs } = this.#options;
+    const { leadership, node, logger, memberId, requestTimeoutMs, electionMs } = this.#options;
     const ids = {
       "local-member-id": idToHex(memberId),
       "current-leader-member-id": idToHex(leadership.leader),
@@ -84,7 +86,7 @@ export class LeaderTransfer {
       logger.info("skipped leadership transfer for single voting member cluster", ids);
       return;
     }
-    const [successor] = this.#successors(otherVoters(this.#options));
+    const [successor] = this.#successors(otherVoters(this.#options), node.status().commit);
     const timeoutMs = Math.min(requestTimeoutMs, STOP_TIMEOUTS * electionMs);
     const failure =
       successor === undefined ? fail("unhealthy") : await this.moveTo(successor, timeoutMs);
@@ -110,10 +112,17 @@ export class LeaderTransfer {
     this.isResigning = false;
   }
 
-  /** The connected ones of these voters, those with most of the log first. */
-  #successors(voters: readonly bigint[]): bigint[] {
-    const { progress } = this.#options.node.status();
+  /**
+   * The connected ones of these voters. Those without the role "follower" come first, if they have
+   * the log up to `index`. Otherwise those with most of the log do.
+   */
+  #successors(voters: readonly bigint[], index = 0): bigint[] {
+    const { node, roleOf } = this.#options;
+    const { progress } = node.status();
     const match = (id: bigint) => progress.get(id)?.match ?? 0;
-    return connected(voters, this.#options).sort((a, b) => match(b) - match(a));
+    const rank = (id: bigint): number => Number(roleOf(id) === undefined && match(id) >= index);
+    return connected(voters, this.#options).sort(
+      (a, b) => rank(b) - rank(a) || match(b) - match(a),
+    );
   }
 }
