@@ -102,10 +102,16 @@ export class Events implements LoopEvents, ApplierEvents {
   }
 
   membersChanged(change: MemberChange): void {
-    const { context, clusterLogger, changes, peers, elections } = this.#parts();
+    const { context, clusterLogger, changes, peers, elections, logSnapshotter } = this.#parts();
     const { id, error, set, removed } = change;
     clusterLogger.changed(change);
     changes.settle(id, error);
+    // An older release that returns or joins later would refuse this learner, and from then on
+    // have other members than its cluster.
+    const { change: wanted } = change;
+    const { settings, appliedIndex } = context.state;
+    if (wanted.kind === "add" && (wanted.learnersMax ?? 0) > settings.learnersMax)
+      logSnapshotter.withhold(appliedIndex);
     if (set !== undefined) peers.set(set);
     if (removed === undefined) return;
     if (removed.id === context.memberId) {

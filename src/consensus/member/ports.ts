@@ -170,6 +170,8 @@ export interface PeerVersion {
   /** The cluster version, or `not_decided`. */
   readonly cluster: string;
   readonly storage: string;
+  /** Set by quord since 0.9.0, which lets an entry raise the limit of learners. */
+  readonly raisesLearnersMax?: boolean;
 }
 
 /** The page file at one point in time. The image stays the same while the file goes on changing. */

@@ -227,13 +227,15 @@ export function logNotReached(
 }
 
 export function version(route: PeerRoute): Promise<PeerReply<PeerVersion>> {
-  return ask(route, { method: "GET", path: "/version" }, ({ status, body }) => {
+  const fields = { "X-Quord-Features": "1" };
+  return ask(route, { method: "GET", path: "/version", fields }, ({ status, body }) => {
     if (status !== 200) return undefined;
     const found = JSON.parse(bytesToText(body)) as Record<string, unknown>;
     return value({
       server: text(found["etcdserver"]),
       cluster: text(found["etcdcluster"]),
       storage: text(found["storage"]),
+      ...(found["raisesLearnersMax"] === true && { raisesLearnersMax: true }),
     });
   });
 }

@@ -37,11 +37,12 @@ export const members: Handler = ({ local }, request, response) => {
   respond(response, 200, fields, `${local.inbox.membersJson().trimEnd()}\n`);
 };
 
-/** `GET /version`. */
+/** `GET /version`. The body is etcd's, unless the caller asks for quord's features. */
 export const version: Handler = ({ local }, request, response) => {
   if (request.method !== "GET") return notAllowed(response, "GET");
-  const { server, cluster, storage } = local.inbox.version();
-  const body = JSON.stringify({ etcdserver: server, etcdcluster: cluster, storage });
+  const { server, cluster, storage, ...features } = local.inbox.version();
+  const more = request.headers["x-quord-features"] === undefined ? {} : features;
+  const body = JSON.stringify({ etcdserver: server, etcdcluster: cluster, storage, ...more });
   respond(response, 200, { "Content-Type": JSON_TYPE }, body);
 };
 

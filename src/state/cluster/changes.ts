@@ -2,6 +2,7 @@ import { bytesToText, EMPTY_BYTES, textToBytes } from "../../common/base/index.t
 import { CONF_CHANGE_TYPE, type ConfChange, type ErrorName } from "../../wire/proto/index.ts";
 import {
   additionFromJson,
+  additionToJson,
   type ClusterMember,
   memberFromJson,
   memberToJson,
@@ -11,7 +12,17 @@ import type { Members } from "./members.ts";
 
 /** A decoded configuration change. */
 export type Change =
-  | { readonly kind: "add"; readonly id: bigint; readonly member: ClusterMember }
+  | {
+      readonly kind: "add";
+      readonly id: bigint;
+      readonly member: ClusterMember;
+      /**
+       * Raises `--max-learners` to this number, for this change alone. It is in the entry because
+       * all members must decide alike, whatever their members files say. etcd and quord before
+       * 0.9.0 ignore it.
+       */
+      readonly learnersMax?: number;
+    }
   /** A learner becomes a voter. */
   | { readonly kind: "promote"; readonly id: bigint }
   | { readonly kind: "remove"; readonly id: bigint }
@@ -26,9 +37,9 @@ export function readChange({ type, nodeId: id, context }: ConfChange): Change {
   switch (type) {
     case CONF_CHANGE_TYPE.addNode:
     case CONF_CHANGE_TYPE.addLearner: {
-      const { member, isPromotion } = additionFromJson(text);
-      sameId(id, member);
-      return isPromotion ? { kind: "promote", id } : { kind: "add", id, member };
+      const { isPromotion, ...addition } = additionFromJson(text);
+      sameId(id, addition.member);
+      return isPromotion ? { kind: "promote", id } : { kind: "add", id, ...addition };
     }
     case CONF_CHANGE_TYPE.removeNode:
       return { kind: "remove", id };
@@ -46,11 +57,11 @@ export function readChange({ type, nodeId: id, context }: ConfChange): Change {
 export function writeChange(change: Change): Omit<ConfChange, "id"> {
   const { addLearner, addNode, removeNode, updateNode } = CONF_CHANGE_TYPE;
   const { id: nodeId } = change;
-  const json = (member: ClusterMember) => textToBytes(memberToJson(member));
   switch (change.kind) {
     case "add": {
-      const { member } = change;
-      return { type: member.isLearner ? addLearner : addNode, nodeId, context: json(member) };
+      const { member, learnersMax } = change;
+      const context = textToBytes(additionToJson(member, learnersMax));
+      return { type: member.isLearner ? addLearner : addNode, nodeId, context };
     }
     case "promote":
       return { type: addNode, nodeId, context: textToBytes(promotionToJson(nodeId)) };
@@ -59,7 +70,7 @@ export function writeChange(change: Change): Omit<ConfChange, "id"> {
     case "update": {
       const { peerUrls } = change;
       const member = { id: nodeId, peerUrls, isLearner: false, name: "", clientUrls: [] };
-      return { type: updateNode, nodeId, context: json(member) };
+      return { type: updateNode, nodeId, context: textToBytes(memberToJson(member)) };
     }
   }
 }
@@ -83,7 +94,8 @@ export function refusalOf(
     if (known !== undefined) return "memberExist";
     if (sharesUrl(change.member.peerUrls, members.allKnown())) return "peerUrlExist";
     const learners = members.allKnown().filter(({ isLearner }) => isLearner).length;
-    const isTooMany = change.member.isLearner && learners + 1 > learnersMax;
+    const limit = Math.max(learnersMax, change.learnersMax ?? 0);
+    const isTooMany = change.member.isLearner && learners + 1 > limit;
     return isTooMany ? "tooManyLearners" : undefined;
   }
   if (known === undefined) return "memberNotFound";

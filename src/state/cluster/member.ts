@@ -65,12 +65,25 @@ export function memberFromJson(text: string): ClusterMember {
   return memberFrom(parseExact(text));
 }
 
+/** The context of the change that adds a member. Only quord has `learnersMax`: see `Change`. */
+export function additionToJson(member: ClusterMember, learnersMax: number | undefined): string {
+  const json = memberToJson(member);
+  return learnersMax === undefined ? json : `${json.slice(0, -1)},"learnersMax":${learnersMax}}`;
+}
+
 /** Reads the context of a change that adds a member or promotes one. Throws SyntaxError. */
-export function additionFromJson(text: string): { member: ClusterMember; isPromotion: boolean } {
+export function additionFromJson(text: string): {
+  member: ClusterMember;
+  isPromotion: boolean;
+  learnersMax?: number;
+} {
   const raw = parseExact(text);
+  const member = memberFrom(raw);
+  const { isPromote, learnersMax } = raw as Partial<Record<string, unknown>>;
   return {
-    member: memberFrom(raw),
-    isPromotion: (raw as Partial<Record<string, unknown>>)["isPromote"] === true,
+    member,
+    isPromotion: isPromote === true,
+    ...(typeof learnersMax === "bigint" && { learnersMax: Number(learnersMax) }),
   };
 }
 

@@ -66,6 +66,7 @@ export class Inbox implements PeerInbox {
       server: versionForPeers(maxClusterVersion),
       cluster: version === "" ? "not_decided" : version,
       storage: storageVersion,
+      raisesLearnersMax: true,
     };
   }
 

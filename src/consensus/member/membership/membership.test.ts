@@ -59,7 +59,8 @@ function world({ checksReconfiguration = true, isStarted = true } = {}): World {
   const options = {
     memberId: 1n,
     clusterId: 0xc1n,
-    state: { appliedIndex: 5, members: { list: () => members } },
+    state: { appliedIndex: 5, members: { list: () => members }, settings: { learnersMax: 1 } },
+    roleOf: () => undefined,
     node: {
       status: () => ({
         commit: made.commit,

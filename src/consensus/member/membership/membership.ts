@@ -1,6 +1,11 @@
 import { deferred } from "../../../common/base/index.ts";
-import { type ConfChange, type ErrorName, type Failure, fail } from "../../../wire/proto/index.ts";
-import type { State } from "../../../state/apply/index.ts";
+import {
+  CODE,
+  type ConfChange,
+  type ErrorName,
+  type Failure,
+  fail,
+} from "../../../wire/proto/index.ts";
 import {
   type Change,
   countConnected,
@@ -26,6 +31,7 @@ import type { Leadership } from "../leader/leadership.ts";
 import type { ChangeWaiter } from "../writes/member-changes.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { ErrorLogger, NetworkPort, PeerReply, TimePort } from "../ports.ts";
+import { type LearnerLimitOptions, limitBesideReplicas, refusalToRaise } from "./learner-limit.ts";
 
 /**
  * Before it handles a promotion, a member waits at most this long until it has applied all
@@ -33,10 +39,8 @@ import type { ErrorLogger, NetworkPort, PeerReply, TimePort } from "../ports.ts"
  */
 const APPLY_MS_MAX = 1000;
 
-export interface MembershipOptions {
-  readonly memberId: bigint;
+export interface MembershipOptions extends LearnerLimitOptions {
   readonly clusterId: bigint;
-  readonly state: State;
   readonly node: RawNode;
   readonly leadership: Leadership;
   readonly network: NetworkPort;
@@ -78,7 +82,9 @@ export class Membership {
       const fields = { "requested-member-add": memberText(member) };
       return this.#refuse("add", refusal, { outlook: votersAfter(view, "add"), fields });
     }
-    const members = await this.propose({ kind: "add", id, member });
+    const learnersMax = isLearner ? limitBesideReplicas(this.#options) : undefined;
+    const limit = learnersMax === undefined ? {} : { learnersMax };
+    const members = await this.propose({ kind: "add", id, member, ...limit });
     return isRefused(members) ? members : { member, members };
   }
 
@@ -110,7 +116,8 @@ export class Membership {
    * follower forwards the request, with the client's token.
    */
   async promote(id: bigint, token?: string): Promise<ChangeOutcome> {
-    const { leadership, network } = this.#options;
+    const { leadership, network, roleOf } = this.#options;
+    if (roleOf(id) === "replica") return IS_REPLICA;
     const promoteHere = async () => {
       const outcome = await this.#promoteHere(id);
       return outcome === fail("notLeader") ? undefined : outcome;
@@ -162,7 +169,9 @@ export class Membership {
   }
 
   #refusalToPromote(id: bigint): ErrorName | undefined {
-    const { memberId, node, logger, checksReconfiguration } = this.#options;
+    const { memberId, node, logger, checksReconfiguration, roleOf } = this.#options;
+    // A member without the file has forwarded the request, and understands only etcd's refusals.
+    if (roleOf(id) === "replica") return "learnerNotReady";
     const { softState, progress } = node.status();
     const matches =
       softState.role === "leader"
@@ -243,10 +252,14 @@ export class Membership {
    * Proposes a change without the checks of `--strict-reconfig-check`. Resolves to the members
    * right after it was applied, or to why it failed.
    */
-  propose(wanted: Change): Promise<ChangeOutcome> {
+  async propose(wanted: Change): Promise<ChangeOutcome> {
+    const { state, logger, memberId, isStopped } = this.#options;
+    if (wanted.kind === "add" && (wanted.learnersMax ?? 0) > state.settings.learnersMax) {
+      const refusal = await refusalToRaise(this.#options);
+      if (refusal !== undefined || isStopped()) return refusal ?? fail("stopped");
+    }
     const change = writeChange(wanted);
     const { promise, resolve } = deferred<ChangeOutcome>();
-    const { state, logger, memberId } = this.#options;
     this.#options.change(change, {
       settle: (error) => {
         logger.info("applied a configuration change through raft", {
@@ -261,6 +274,11 @@ export class Membership {
     return promise;
   }
 }
+
+const IS_REPLICA: Failure = {
+  code: CODE.failedPrecondition,
+  message: "etcdserver: to promote a replica, take that word off its line in the members file",
+};
 
 /** Final refusals of the leader. After any other one, the request is repeated. */
 const FINAL = new Set([fail("learnerNotReady"), fail("memberNotFound"), fail("memberNotLearner")]);

@@ -55,12 +55,14 @@ export class LogSnapshotter {
   #snapshotIndex: number;
   /** Entries up to this index stay in memory only if a receiver of a snapshot needs them. */
   #catchUpIndex = 0;
+  #unsendableIndex: number;
   #saving: Promise<void> | undefined;
 
   constructor(options: LogSnapshotterOptions) {
     this.#options = options;
     this.#logged = options.logSize;
     this.#snapshotIndex = options.snapshotIndex;
+    this.#unsendableIndex = options.unsendableIndex ?? 0;
   }
 
   get snapshotIndex(): number {
@@ -74,8 +76,13 @@ export class LogSnapshotter {
     this.#logged.release(index);
   }
 
+  /** Cuts the log after this entry soon, so that members which lack it get a snapshot instead. */
+  withhold(index: number): void {
+    this.#unsendableIndex = Math.max(this.#unsendableIndex, index);
+  }
+
   maybeSave(): void {
-    const { state, snapshotEntries, snapshotBytes, spawn, unsendableIndex = 0 } = this.#options;
+    const { state, snapshotEntries, snapshotBytes, spawn } = this.#options;
     const { appliedIndex, appliedTerm } = state;
     if (this.#saving !== undefined || appliedIndex === this.#snapshotIndex) return;
     // No record is made while the log is replayed. The member list is then that of a later entry,
@@ -83,7 +90,7 @@ export class LogSnapshotter {
     if (appliedIndex < state.storedIndex) return;
     const isDue =
       state.wantsSnapshot ||
-      (this.#snapshotIndex < unsendableIndex && unsendableIndex <= appliedIndex) ||
+      (this.#snapshotIndex < this.#unsendableIndex && this.#unsendableIndex <= appliedIndex) ||
       appliedIndex - this.#snapshotIndex > snapshotEntries ||
       this.#logged.bytesAfter(this.#snapshotIndex) > snapshotBytes;
     if (!isDue) return;
@@ -159,8 +166,7 @@ export class LogSnapshotter {
   #catchUpFrom(snapshotIndex: number): number {
     const { snapshotCatchUpEntries, snapshotCatchUpBytes } = this.#options;
     const within = this.#logged.indexWithin(snapshotCatchUpBytes);
-    const { unsendableIndex = 0 } = this.#options;
-    const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, unsendableIndex);
+    const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, this.#unsendableIndex);
     return Math.min(snapshotIndex, wanted);
   }
 }

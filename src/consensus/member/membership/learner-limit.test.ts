@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
+
+const clusterTest = testWith({ size: 3, flags: ["--strict-reconfig-check=false"] });
+
+const addLearner = (server: Server, host: string): Promise<string> =>
+  server.outcome(RPC.Cluster.MemberAdd, { peerURLs: [`http://${host}:2380`], isLearner: true });
+
+clusterTest("a replica leaves room for one learner, also if two come at once", async (cluster) => {
+  await cluster.join("replica");
+  const { leader, follower } = cluster;
+  const outcomes = await Promise.all([addLearner(leader, "x"), addLearner(follower, "y")]);
+  assert.equal(outcomes.filter((one) => one === "ok").length, 1);
+  assert.equal(await addLearner(leader, "z"), "tooManyLearners");
+  for (const { member } of cluster.servers) assert.equal(member.state.members.list().length, 5);
+});
+
+clusterTest("the limit is not raised beside an older release", async (cluster) => {
+  await cluster.join("replica");
+  const { leader, follower } = cluster;
+  const { server, cluster: version, storage } = follower.inbox.version();
+  follower.inbox.version = () => ({ server, cluster: version, storage });
+  assert.match(await addLearner(leader, "x"), new RegExp(`${follower.name} is etcd, or quord`));
+  assert.equal(leader.member.state.members.list().length, 4);
+});
+
+clusterTest(
+  "a member that was away gets a snapshot in place of a raised limit",
+  async (cluster) => {
+    await cluster.join("replica");
+    const { leader, follower } = cluster;
+    await follower.stop();
+    await cluster.sleep(6000);
+    assert.equal(await addLearner(leader, "x"), "ok");
+    const index = leader.member.state.appliedIndex;
+    await cluster.sleep(1000);
+    // It would never catch up if it depended on that entry.
+    follower.drops = ({ type, entries }) =>
+      type === MESSAGE_TYPE.app && entries.some((entry) => entry.index === index);
+    await follower.start();
+    assert.equal(follower.member.state.members.list().length, 5);
+  },
+);
+
+clusterTest("a person cannot promote a replica until its role is gone", async (cluster) => {
+  const replica = await cluster.join("replica");
+  const { leader, follower } = cluster;
+  const promote = (): Promise<string> =>
+    follower.outcome(RPC.Cluster.MemberPromote, { ID: replica.id });
+  await cluster.sleep(1000);
+  assert.match(await promote(), /take that word off its line/);
+  assert.equal((await leader.inbox.promote(replica.id)).kind, "refused");
+  replica.role = undefined;
+  assert.equal(await promote(), "ok");
+});
