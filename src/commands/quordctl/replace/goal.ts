@@ -39,6 +39,9 @@ const ID = /^[0-9a-f]{12,16}$/i;
  */
 export function goalOf(args: ReplaceArgs, members: readonly Member[]): Goal {
   const named = findNamed(args, members);
+  if (named?.isReplica === true) {
+    throw new Refusal(`${label(named)} is a replica: start it on an empty directory to replace it`);
+  }
   const name = args.name ?? named?.name ?? (ID.test(args.old) ? "" : args.old);
   const old = named !== undefined && isNewMember(named, args) ? undefined : named;
   const peerUrls = args.peerUrls ?? named?.peerUrls ?? urlsOfWaitingLearner(members);
@@ -85,8 +88,11 @@ function isNewMember(member: Member, { old, name = old, peerUrls }: ReplaceArgs)
   throw new Refusal(`${label(member)} may be running (${health.why}); to replace it, give its ID`);
 }
 
+const isWaiting = ({ isLearner, isReplica, name }: Member): boolean =>
+  isLearner && !isReplica && name === "";
+
 function urlsOfWaitingLearner(members: readonly Member[]): readonly string[] | undefined {
-  const waiting = members.filter(({ isLearner, name }) => isLearner && name === "");
+  const waiting = members.filter(isWaiting);
   return waiting.length === 1 ? waiting[0]!.peerUrls : undefined;
 }
 
@@ -111,8 +117,7 @@ function checkRemoved(
 }
 
 function checkNoConflict(member: Member, { name, peerUrls }: Goal): void {
-  const isWaiting = member.isLearner && member.name === "";
-  if (hasUrls(member, peerUrls) && (member.name === name || isWaiting)) return;
+  if (hasUrls(member, peerUrls) && (member.name === name || isWaiting(member))) return;
   if (sharesUrl(member, peerUrls)) {
     throw new Refusal(`${label(member)} has the peer URLs ${member.peerUrls.join()} already`);
   }

@@ -3,13 +3,14 @@ import {
   asStatusError,
   type Client,
   cluster,
+  insight,
   isTlsRefusal,
   maintenance,
   MemberConnections,
   StatusError,
   type Unary,
 } from "../../../client/core/index.ts";
-import { type Health, type Member, UNSTARTED } from "./members.ts";
+import { type Health, isLeader, type Member, UNSTARTED } from "./members.ts";
 
 type Answer = api.StatusResponse | StatusError;
 
@@ -50,13 +51,19 @@ export class MemberPoller {
       await this.call(endpoint, maintenance.status, {}).catch(asStatusError),
     ];
     const answers = new Map(await Promise.all(this.#endpoints.map(ask)));
-    return members.map((member) => ({
-      id: member.ID,
-      name: member.name,
-      peerUrls: member.peerURLs,
-      isLearner: member.isLearner,
-      health: this.#healthOf(member, answers),
-    }));
+    const polled = members.map(
+      (member): Member => ({
+        id: member.ID,
+        name: member.name,
+        peerUrls: member.peerURLs,
+        isLearner: member.isLearner,
+        health: this.#healthOf(member, answers),
+      }),
+    );
+    const replicas = await this.#replicasAmong(polled);
+    return polled.map((member) =>
+      Object.assign(member, { isReplica: replicas.includes(member.id) }),
+    );
   }
 
   /**
@@ -69,6 +76,14 @@ export class MemberPoller {
 
   close(): void {
     this.#connections.close();
+  }
+
+  /** The ids of the replicas. None if the leader does not say, as etcd does not. */
+  async #replicasAmong(members: readonly Member[]): Promise<bigint[]> {
+    const leader = members.find(isLeader)?.health;
+    if (leader?.kind !== "up" || !members.some(({ isLearner }) => isLearner)) return [];
+    const answer = await this.call(leader.endpoint, insight.peers, {}).catch(asStatusError);
+    return answer instanceof StatusError ? [] : answer.replicas.map(({ ID }) => ID);
   }
 
   async #list(): Promise<readonly api.Member[]> {

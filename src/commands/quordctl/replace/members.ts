@@ -18,6 +18,8 @@ export interface Member {
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly isLearner: boolean;
+  /** Set for a learner that the leader's members file lists as a replica. */
+  readonly isReplica?: boolean;
   readonly health: Health;
 }
 

@@ -19,13 +19,17 @@ const idOf = (number: number): bigint => 0xabc0_0000_0000_0000n + BigInt(number)
 const ID3 = idOf(3).toString(16);
 const NEW = [urlOf("new")];
 
-/** `m1:leads m2 m3@host:down ?@new`: name, host and health of each member. `?` marks a learner. */
+/**
+ * `m1:leads m2 m3@host:down ?@new`: name, host and health of each member. `?` marks a learner, and
+ * `+` a replica.
+ */
 function parseMembers(text: string): Member[] {
   return text.split(" ").map((word, at) => {
-    const parts = /^(\??)(\w*)(?:@(\w+))?:?(\w*)$/.exec(word)!;
+    const parts = /^([?+]?)(\w*)(?:@(\w+))?:?(\w*)$/.exec(word)!;
     const [, mark, name = "", host = name, state = ""] = parts;
     const health = name === "" ? UNSTARTED : HEALTHS[state]!;
-    return { id: idOf(at + 1), name, peerUrls: [urlOf(host)], isLearner: mark === "?", health };
+    const role = { isLearner: mark !== "", isReplica: mark === "+" };
+    return { id: idOf(at + 1), name, peerUrls: [urlOf(host)], ...role, health };
   });
 }
 
@@ -115,6 +119,13 @@ const STORIES: readonly (readonly [
     { old: "m3" },
     /no room for a learner beside copy/,
   ],
+  [
+    "a replica takes no room",
+    "m1:leads m2 m3:down +far",
+    { old: "m3" },
+    "remove add start promote",
+  ],
+  ["a replica is not promoted", "m1:leads m2 +far", { old: "far" }, /is a replica/],
   [
     "another learner is not promoted",
     "m1:leads m2 m3 ?copy",

@@ -130,14 +130,14 @@ function checkQuorum(members: readonly Member[], problem: string, { joining = 0 
 
 /**
  * Throws `Refusal` if the servers would refuse a new learner. They refuse one if the cluster has
- * `learnersMax` learners already, or if the running voters would not be a quorum in a cluster with
- * one more voter. A cluster with a single voter is exempt from the second rule.
+ * `learnersMax` learners besides replicas, or if the running voters would not be a quorum in a
+ * cluster with one more voter. A cluster with a single voter is exempt from the second rule.
  */
 function checkCanAdd(members: readonly Member[], learnersMax: number): void {
   if (votersOf(members).length > 1) {
     checkQuorum(members, "too few voters would be up to add a member", { joining: 1 });
   }
-  const learners = members.filter(({ isLearner }) => isLearner);
+  const learners = members.filter(({ isLearner, isReplica }) => isLearner && !isReplica);
   if (learners.length < learnersMax) return;
   throw new Refusal(
     `the cluster has no room for a learner beside ${learners.map(label).join(", ")}\n` +
