@@ -11,11 +11,13 @@ import {
   unmatchedText,
   type UrlsMap,
 } from "../../state/cluster/index.ts";
+import { reportFromJson, standsFor } from "../../state/member-list/index.ts";
 import { clusterId, memberId } from "../../state/member-ids/index.ts";
 import type { BasicLogger } from "../../consensus/member/index.ts";
 import {
   fetchDowngradeEnabled,
   fetchMembers,
+  fetchReport,
   fetchVersion,
   logNotReached,
 } from "../../consensus/peer/index.ts";
@@ -61,11 +63,29 @@ export async function join(names: UrlsMap, options: JoinOptions): Promise<Bootst
   if (!(await isCompatible(members, self.id, options))) {
     throw startError("incompatible with current running cluster");
   }
-  if (running.members.filter(({ isLearner }) => isLearner).length > config.learnersMax) {
+  if (await hasTooManyLearners(running.members, config)) {
     throw startError("membership: too many learner members in cluster");
   }
   const ids = { memberId: self.id, clusterId: running.clusterId };
   return { ids, members, isFounder: false, hasServed: hasServed(self.id, running.members) };
+}
+
+/** Learners that a voter's members file lists, such as replicas, do not count. */
+async function hasTooManyLearners(
+  members: readonly ClusterMember[],
+  config: Config,
+): Promise<boolean> {
+  const learners = members.filter(({ isLearner }) => isLearner);
+  if (learners.length <= config.learnersMax) return false;
+  const voters = members.filter(({ isLearner, name }) => !isLearner && name !== "");
+  const lists = voters.map(async ({ peerUrls }) => {
+    const reply = await fetchReport({ ...routeTo(peerUrls, config), timeoutMs: MEMBERS_MS });
+    const answer = reply.kind === "value" ? reportFromJson(reply.value) : undefined;
+    return answer?.state === "member" ? answer.list : [];
+  });
+  const lines = (await Promise.all(lists)).flat();
+  const unlisted = learners.filter((learner) => !lines.some((line) => standsFor(line, learner)));
+  return unlisted.length > config.learnersMax;
 }
 
 /**

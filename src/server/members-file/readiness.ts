@@ -1,5 +1,12 @@
 import { backoffMs } from "../../common/base/index.ts";
-import { lineOf, readyObstacle, urlsToAsk, waits } from "../../state/member-list/index.ts";
+import {
+  lineOf,
+  readyObstacle,
+  roleIn,
+  urlsToAsk,
+  votingLines,
+  waits,
+} from "../../state/member-list/index.ts";
 import { LATE, PAUSES, START_ANSWER_MS } from "./observer.ts";
 import type { LoopOptions, Started } from "./ports.ts";
 import { factsOf } from "./reconciler.ts";
@@ -23,12 +30,20 @@ export async function awaitReadiness(
   await serving;
   if (!isOver()) observer.isStarting = false;
   const { members, alarms } = member.state;
+  const isReplica = (id: bigint): boolean =>
+    members.list().some((one) => one.id === id && roleIn(observer.list, one) === "replica");
   let lateRounds = 0;
   for (let round = 0; !isOver(); round++) {
-    const urls = urlsToAsk(observer.list, members.list());
+    // Replicas are not asked, so that a slow one delays nobody.
+    const asked = members.list().filter(({ id }) => !isReplica(id));
+    const urls = urlsToAsk(votingLines(observer.list), asked);
     const answers = await observer.ask(urls, [], START_ANSWER_MS);
     if (isOver()) return;
-    const own = { hasCorruptAlarm: alarms.hasCorrupt, linkedIds: links.linkedIds() };
+    const own = {
+      isReplica: isReplica(member.ids.memberId),
+      hasCorruptAlarm: alarms.hasCorrupt,
+      linkedIds: links.linkedIds(),
+    };
     observer.unready = readyObstacle({ ...factsOf(member), ...own }, answers);
     const late = members.list().find(({ id, name, peerUrls }) => {
       const url = lineOf(observer.list, name)?.url ?? peerUrls[0]!;

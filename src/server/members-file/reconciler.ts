@@ -100,6 +100,8 @@ export class Reconciler {
     if (isSettled(list, before) && !this.#wasRefused) {
       this.#doubtfulSince = undefined;
       this.#route(new Map());
+      // A replica may be promoted or removed later, which must not rest on old times.
+      this.#timeLearners(before);
       return undefined;
     }
     // A stored URL that is not the one of this member's line may lead to another process.

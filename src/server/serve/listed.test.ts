@@ -23,7 +23,7 @@ import {
   type Member,
   spawnMember,
 } from "../../../test/lib/processes.ts";
-import { until } from "../../../test/lib/until.ts";
+import { eventually, until } from "../../../test/lib/until.ts";
 import { runCtl } from "../../commands/quordctl/testkit.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { KEYS, listen, listing } from "../../storage/object-store/testkit.ts";
@@ -38,6 +38,8 @@ class Fixture {
   readonly env: Record<string, string> = { ETCD_LOG_LEVEL: "info" };
   /** The names whose lines have `https`. */
   secure = "";
+  /** The words after the URLs, by name. */
+  roles: Record<string, string> = {};
   readonly #ports = new Map<string, number>();
   readonly #running = new Map<string, Member>();
 
@@ -51,7 +53,9 @@ class Fixture {
 
   /** Each letter is a name. */
   list(names: string): void {
-    const lines = [...names].map((name) => `${name}=${this.peerUrl(name)}\n`);
+    const lines = [...names].map(
+      (name) => `${name}=${this.peerUrl(name)} ${this.roles[name] ?? ""}\n`,
+    );
     writeFileSync(join(this.root, "next"), lines.join(""));
     renameSync(join(this.root, "next"), join(this.root, "members"));
   }
@@ -124,7 +128,7 @@ class Fixture {
     });
   }
 
-  /** Resolves with the members' ids by name, once `names` are the voters and there is no learner. */
+  /** Resolves with the members' ids by name, once they are `names`, with `?` for each learner. */
   async voters(names: string, asked = names[0]!): Promise<Record<string, bigint>> {
     let ids: Record<string, bigint> = {};
     await this.until(async () => {
@@ -188,6 +192,59 @@ test("a cluster needs all founders, replaces a lost disk, and never guesses afte
   await cluster.start("c", "--force-new-cluster");
   assert.equal((await cluster.voters("abc", "c"))["c"], before["c"]);
   await cluster.hasKey("a");
+});
+
+test("a replica and a person's learner stay through a repair, and the file promotes", async (t) => {
+  const cluster = await Fixture.of(t, "abcrx");
+  cluster.roles = { c: "follower", r: "replica" };
+  cluster.list("abcr");
+  await cluster.start("abc");
+  await cluster.notified("abc");
+  await cluster.start("r");
+  await cluster.notified("r");
+  await eventually(async () => {
+    const { err } = await runCtl([
+      `--endpoints=${cluster.process("a").endpoint}`,
+      "member",
+      "replace",
+      "r",
+    ]);
+    assert.match(err, /is a replica/);
+  });
+
+  const own = cluster.peerUrl("x");
+  const url = own.replace(/\d+$/, (port) => `${Number(port) - 1}`);
+  await eventually(() =>
+    cluster.call("a", async (client) => {
+      const { members } = await client.call(Cluster.method.memberList, {});
+      if (members.length < 5)
+        await client.call(Cluster.method.memberAdd, { peerURLs: [own], isLearner: true });
+    }),
+  );
+  for (const name of "abc") await cluster.voters("??abc", name);
+  await cluster.start(
+    "x",
+    "--members-file=",
+    `--initial-cluster=${[..."abcrx"].map((name) => `${name}=${cluster.peerUrl(name)}`).join()}`,
+    "--initial-cluster-state=existing",
+    `--initial-advertise-peer-urls=${own}`,
+    `--listen-peer-urls=${own}`,
+    `--listen-client-urls=${url}`,
+    `--advertise-client-urls=${url}`,
+  );
+  await cluster.notified("x");
+  const before = await cluster.voters("??abc", "a");
+
+  await cluster.kill("r");
+  await cluster.wipe("b");
+  await cluster.start("b");
+  const after = await cluster.voters("??abc", "b");
+  assert.deepEqual(after, { ...before, b: after["b"] });
+
+  cluster.roles = {};
+  cluster.list("abcr");
+  await cluster.start("r");
+  assert.deepEqual(await cluster.voters("?abcr", "r"), after);
 });
 
 test("a cluster adopts the file, grows, loses its leader's line, and takes it back", async (t) => {

@@ -3,10 +3,10 @@
  * member's, if the listed members have split and it is not with the majority, or if it is to force
  * a new cluster beside a working one. Each rule needs an answer or the member's own data as its
  * evidence, so silence never stops a member. Stopping a running member takes more evidence than
- * refusing a start.
+ * refusing a start. The lines of replicas count toward no majority.
  */
 import type { ClusterMember } from "../cluster/index.ts";
-import { hasLine, type Line, lineOf, standsFor } from "./list.ts";
+import { hasLine, type Line, lineOf, standsFor, votingLines } from "./list.ts";
 import { isMajority, isQuorum, leaderWithQuorum } from "./quorum.ts";
 import {
   type Answer,
@@ -105,7 +105,8 @@ function copyWhileRunning(own: DataReport, answers: Answers): Wait | undefined {
     return memberIn(answer, own.id)?.peerUrls.includes(ownUrl) === true;
   };
   const twin = peersOf(own, answers).find((one) => isTwin(one) && one.state === "member");
-  return twin === undefined || isMajority(own.list, backsOwn) ? undefined : waits.idInUse(twin);
+  const isBacked = isMajority(votingLines(own.list), backsOwn);
+  return twin === undefined || isBacked ? undefined : waits.idInUse(twin);
 }
 
 /**
@@ -123,7 +124,7 @@ function splitOff(own: DataReport, answers: Answers): Wait | undefined {
     leader !== undefined &&
     (hasLedAlone || leader.members.some(({ id }) => own.removedIds.includes(id)));
   const names = outside.map(({ name }) => name);
-  return isOldCluster && isMajority(own.list, ({ name }) => names.includes(name))
+  return isOldCluster && isMajority(votingLines(own.list), ({ name }) => names.includes(name))
     ? waits.splitOff(names)
     : undefined;
 }
@@ -137,10 +138,11 @@ function inMinority(
   answers: Answers,
   isRival: (other: DataReport) => boolean,
 ): Wait | undefined {
-  const reports = own.list.map((line) => answerOf(line, answers)).filter(hasData);
+  const lines = votingLines(own.list);
+  const reports = lines.map((line) => answerOf(line, answers)).filter(hasData);
   const strangers = reports.filter((one) => isOtherCluster(own, one));
   if (!strangers.some(isRival)) return undefined;
-  const sides = own.list.flatMap((line): DataReport | [] => {
+  const sides = lines.flatMap((line): DataReport | [] => {
     const answer = line.name === own.name ? own : answerOf(line, answers);
     if (answer.state !== "silent") return hasData(answer) ? answer : [];
     const knowsLine = ({ members }: DataReport): boolean =>

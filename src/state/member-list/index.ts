@@ -10,7 +10,15 @@
  * has the words for that.
  */
 export { conflictWhileRunning, decideStart, rememberAnswers, type StartStep } from "./conflicts.ts";
-export { type Line, lineOf, type MemberList, parseList, roleIn, votingLines } from "./list.ts";
+export {
+  type Line,
+  lineOf,
+  type MemberList,
+  parseList,
+  roleIn,
+  standsFor,
+  votingLines,
+} from "./list.ts";
 export { isMajority } from "./quorum.ts";
 export { readyObstacle } from "./ready.ts";
 export {

@@ -9,7 +9,13 @@ const running = (name: string, more: object = {}) =>
 
 /** What c says, which by default has a link only with its leader a. */
 function stateOfC(facts: Partial<ReadyFacts>, ...reports: Report[]): string {
-  const own = { ...running("c"), hasCorruptAlarm: false, linkedIds: [idOf("a")], ...facts };
+  const own = {
+    ...running("c"),
+    isReplica: false,
+    hasCorruptAlarm: false,
+    linkedIds: [idOf("a")],
+    ...facts,
+  };
   return readyObstacle(own, answersOf(...reports))?.text ?? "ready";
 }
 
@@ -38,4 +44,10 @@ test("a peer that is down, starting, a learner or of another cluster holds nobod
   assert.equal(stateOfC({}, running("b", { clusterId: 7n })), "ready");
   const members = [...membersOf("ac"), memberOf("b", { isLearner: true })];
   assert.equal(stateOfC({ members }, running("b")), "ready");
+});
+
+test("a replica needs a leader, but no vote and no link with the other voters", () => {
+  const replica = { isReplica: true, members: BEFORE_PROMOTION };
+  assert.equal(stateOfC(replica, running("b")), "ready");
+  assert.match(stateOfC({ ...replica, leader: 0n }), /no leader/);
 });

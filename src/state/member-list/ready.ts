@@ -4,7 +4,8 @@
  *
  * A voter that is down or starting does not count against this member, because it is itself not
  * ready. Otherwise one failure would take all members out of a load balancer, and members that
- * start together would wait for each other.
+ * start together would wait for each other. A replica makes up for nobody, so it needs neither a
+ * vote nor links.
  */
 import type { ClusterMember } from "../cluster/index.ts";
 import type { Answers, InCluster, MemberData } from "./report.ts";
@@ -12,6 +13,7 @@ import { type Wait, waits } from "./waits.ts";
 
 /** What a member that serves clients knows about itself. */
 export interface ReadyFacts extends Pick<InCluster, "id" | "clusterId" | "leader" | "members"> {
+  readonly isReplica: boolean;
   readonly hasCorruptAlarm: boolean;
   /** The peers with which it has a stream. One direction is enough to elect and to commit. */
   readonly linkedIds: readonly bigint[];
@@ -21,9 +23,10 @@ export interface ReadyFacts extends Pick<InCluster, "id" | "clusterId" | "leader
 export function readyObstacle(own: ReadyFacts, answers: Answers): Wait | undefined {
   const knowsVote = ({ members }: Pick<MemberData, "members">): boolean =>
     members.some(({ id, isLearner }) => id === own.id && !isLearner);
-  if (!knowsVote(own)) return waits.notReady("is a learner, and has no vote yet");
+  if (!own.isReplica && !knowsVote(own)) return waits.notReady("is a learner, and has no vote yet");
   if (own.leader === 0n) return waits.notReady("has no leader");
   if (own.hasCorruptAlarm) return waits.corruptAlarm();
+  if (own.isReplica) return undefined;
   const reports = [...answers.values()]
     .filter((one) => one.state === "member")
     .filter((one) => one.clusterId === own.clusterId);

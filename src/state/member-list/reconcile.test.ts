@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ClusterMember } from "../cluster/index.ts";
+import type { ClusterMember, MemberRole } from "../cluster/index.ts";
 import { type ClusterState, reconcile, urlsToAsk } from "./reconcile.ts";
 import type { Report } from "./report.ts";
 import {
@@ -18,6 +18,7 @@ import {
 
 interface Story {
   readonly list: string;
+  readonly roles?: Record<string, MemberRole>;
   readonly members: readonly ClusterMember[];
   readonly active: string;
   /** Active members that are not named here answer as members with the same list. */
@@ -28,12 +29,14 @@ interface Story {
 }
 
 /** The next step of a, such as "remove c", or the reason for which it waits. */
-function stepOfA({ list, members, active, reports = [], leader = "a", more }: Story): string {
+function stepOfA(story: Story): string {
+  const { members, active, reports = [], leader = "a", more } = story;
+  const list = listOf(story.list, story.roles);
   const isActive = (id: bigint): boolean => [...active].map(idOf).includes(id);
   const ids = { id: idOf("a"), clusterId: CLUSTER_ID, leader: idOf(leader), removedIds: [] };
   const cluster = { ...ids, members, isActive, isGone: () => false, isCaughtUp: isActive };
-  const answers = answersOf(...[...active].map((name) => serving(name, list)), ...reports);
-  const step = reconcile(listOf(list), { ...cluster, ...more }, answers);
+  const answers = answersOf(...[...active].map((name) => serving(name, "", { list })), ...reports);
+  const step = reconcile(list, { ...cluster, ...more }, answers);
   const nameOf = (id: bigint): string => String.fromCharCode(Number(id));
   if (step.kind === "change") return `${step.change.kind} ${nameOf(step.change.id)}`;
   if (step.kind === "transfer") return `transfer ${nameOf(step.to)}`;
@@ -107,10 +110,10 @@ test("an unlisted leader hands over, also while a removed member waits for a lis
   assert.equal(stepOfA({ list: "bcd", members: ABC, active: "abc", reports }), "transfer c");
 });
 
-test("a learner that a person has added stays, unless a listed process needs its place", () => {
+test("a learner that a person has added stays, also beside a listed one", () => {
   const story = { list: "a", members: [memberOf("a"), learner("x")], active: "a" };
   assert.equal(stepOfA(story), "settled");
-  assert.equal(stepOfA({ ...story, list: "ab", reports: [empty("b", "ab")] }), "remove x");
+  assert.equal(stepOfA({ ...story, list: "ab", reports: [empty("b", "ab")] }), "add b");
   const members = [...membersOf("ab"), learner("x")];
   assert.equal(stepOfA({ list: "ab", members, active: "ab", leader: "b" }), "settled");
 });
@@ -155,7 +158,62 @@ const QUEUED = { ...JOINING, list: "abc", reports: [empty("c", "abc")] };
 const LEAVING = { list: "a", members: membersOf("ab"), active: "ab" };
 const GONE = { isGone: () => true };
 
+const roles = { r: "replica" } as const;
+const REPLICA = { list: "abcr", roles, members: [...ABC, learner("r")], active: "abcr" };
+const AWAY = { ...REPLICA, active: "abc", more: GONE };
+const NEW = { ...AWAY, members: ABC, reports: [empty("r", "r")] };
+const knowing = (name: string): Report => serving(name, "", { list: listOf("abcr", roles) });
+
 const STORIES: readonly (readonly [claim: string, story: Story, step: string])[] = [
+  ["a replica stays a learner", REPLICA, "settled"],
+  ["a replica is not promoted for a silent voter", { ...REPLICA, active: "abr" }, "member"],
+  ["a silent replica stays", AWAY, "member"],
+  ["a replica is added", NEW, "add r"],
+  ["a replica is added while a voter is down", { ...NEW, active: "ab" }, "add r"],
+  [
+    "a replica waits for a voter with an old list",
+    { ...NEW, reports: [empty("r", "r"), serving("c", "abc")] },
+    "lists-differ",
+  ],
+  [
+    "a replica's lost disk is replaced",
+    { ...AWAY, reports: [empty("r", "r", { id: 7n })] },
+    "remove r",
+  ],
+  ["a damaged replica is replaced", { ...AWAY, reports: [damaged("r", "r")] }, "remove r"],
+  [
+    "a silent replica does not delay growing",
+    { ...AWAY, list: "abcdr", reports: [empty("d", "d")] },
+    "add d",
+  ],
+  ["a silent replica does not delay shrinking", { ...AWAY, list: "abr" }, "remove c"],
+  ["a replica without its word is promoted", { ...REPLICA, roles: {} }, "promote r"],
+  [
+    "the leader's file alone promotes no replica",
+    { ...REPLICA, roles: {}, reports: [knowing("r")] },
+    "lists-differ",
+  ],
+  ["a replica without its line leaves", { ...REPLICA, list: "abc" }, "remove r"],
+  [
+    "the leader's file alone removes no replica",
+    { ...AWAY, list: "abc", reports: [..."bc"].map(knowing) },
+    "settled",
+  ],
+  [
+    "a voter does not become a replica",
+    { ...REPLICA, members: membersOf("abcr") },
+    "voter-as-replica",
+  ],
+  [
+    "a person's learner beside a replica is no cause to wait",
+    { ...REPLICA, members: [...REPLICA.members, learner("x")], leader: "b" },
+    "settled",
+  ],
+  [
+    "an unlisted leader prefers a plain voter",
+    { list: "bc", roles: { b: "follower" }, members: ABC, active: "abc" },
+    "transfer c",
+  ],
   [
     "a learner that lags is not promoted",
     { ...JOINING, active: "ab", more: { isCaughtUp: () => false } },

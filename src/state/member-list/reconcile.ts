@@ -1,9 +1,10 @@
 /**
  * The decisions of a running member. Only the leader changes the members, by its own list, and one
- * change at a time. It repairs and grows the cluster before it shrinks it.
+ * change at a time. It repairs and grows the cluster before it shrinks it. No step waits for a
+ * replica.
  */
 import type { Change, ClusterMember } from "../cluster/index.ts";
-import { isSameList, type Line, lineOf, type MemberList } from "./list.ts";
+import { isSameList, type Line, lineOf, type MemberList, roleIn } from "./list.ts";
 import { isMajority } from "./quorum.ts";
 import {
   type Answer,
@@ -42,6 +43,8 @@ export type MemberStep =
   /** The leader is not listed, so another voter must lead and remove it. */
   | { readonly kind: "transfer"; readonly to: bigint };
 
+const SETTLED: MemberStep = { kind: "settled" };
+
 /** A line, with the answer at its URL and the member that it stands for, if there is one. */
 interface Slot {
   readonly line: Line;
@@ -52,12 +55,12 @@ interface Slot {
 /** Whether the cluster is what the list says, so that there is no need to ask anybody. */
 export function isSettled(list: MemberList, cluster: ClusterState): boolean {
   const { id: self, leader, members, isActive } = cluster;
-  const isInPlace = ({ id, isLearner }: ClusterMember): boolean =>
-    !isLearner && (leader !== self || isActive(id));
+  const present = members.filter(({ id }) => leader !== self || isActive(id));
   const ids = list.map((line) => {
-    const member = memberAt(line.url, members.filter(isInPlace));
+    const member = memberAt(line.url, present);
+    if (member?.isLearner !== isReplica(line)) return undefined;
     // Members that have swapped their URLs still have all the listed ones.
-    return member && (lineOf(list, member.name) ?? line) === line ? member.id : undefined;
+    return (lineOf(list, member.name) ?? line) === line ? member.id : undefined;
   });
   const isOneToOne = new Set(ids).size === members.length && list.length === members.length;
   return leader !== 0n && isOneToOne && !ids.includes(undefined);
@@ -84,6 +87,8 @@ export function urlsToAsk(list: MemberList, members: readonly ClusterMember[]): 
 const memberAt = (url: string, members: readonly ClusterMember[]): ClusterMember | undefined =>
   members.find(({ peerUrls }) => peerUrls.includes(url));
 
+const isReplica = (line: Line | undefined): boolean => line?.role === "replica";
+
 const waitFor = (wait: Wait): MemberStep => ({ kind: "wait", wait });
 
 const remove = ({ id }: ClusterMember, why: string): MemberStep => {
@@ -92,7 +97,7 @@ const remove = ({ id }: ClusterMember, why: string): MemberStep => {
 
 /** The next step of a running member. `answers` has its own report under its own URLs. */
 export function reconcile(list: MemberList, cluster: ClusterState, answers: Answers): MemberStep {
-  if (isSettled(list, cluster)) return { kind: "settled" };
+  if (isSettled(list, cluster)) return SETTLED;
   const all = new Set([cluster.clusterId, ...clusterIdsOf(list, answers)]);
   if (all.size > 1) return waitFor(waits.twoClusters([...all], list, answers));
   if (cluster.leader !== cluster.id) return follow(list, cluster, answers);
@@ -103,14 +108,20 @@ export function reconcile(list: MemberList, cluster: ClusterState, answers: Answ
   const unlisted = cluster.members.filter(
     (member) => !slots.some((slot) => slot.member === member),
   );
-  const round = { list, cluster, answers, slots, unlisted };
+  const voting = slots.filter(({ line }) => !isReplica(line));
+  const replicas = slots.filter(({ line }) => isReplica(line));
+  const round = { list, cluster, answers, voters, voting, replicas, unlisted };
   return (
     firstOf(slots, (slot) => correctUrl(slot, cluster) ?? repair(slot, cluster)) ??
     firstOf(slots, (slot) => freeUrl(slot, slots)) ??
+    dropUnlistedLearner(round) ??
     grow(round) ??
+    firstOf(replicas, (slot) => addReplica(slot, round)) ??
     handOver(round) ??
-    firstOf(slots, (slot) => waitAt(slot, cluster)) ??
-    shrink(round)
+    firstOf(voting, (slot) => waitAt(slot, cluster)) ??
+    shrink(round) ??
+    firstOf(replicas, (slot) => waitAtReplica(slot, round)) ??
+    SETTLED
   );
 }
 
@@ -118,8 +129,10 @@ function follow(list: MemberList, cluster: ClusterState, answers: Answers): Memb
   const reports = servingReports(list, answers);
   if (cluster.leader === 0n) return waitFor(waits.noQuorum(list, answers));
   // The leader may keep a learner that a person has added.
-  const members = cluster.members.filter(({ isLearner }) => !isLearner);
-  if (isSettled(list, { ...cluster, members })) return { kind: "settled" };
+  const members = cluster.members.filter(
+    (one) => !one.isLearner || roleIn(list, one) === "replica",
+  );
+  if (isSettled(list, { ...cluster, members })) return SETTLED;
   const report = leaderAmong(reports);
   if (report === undefined) return waitFor(waits.silentLeader(list, answers));
   if (!isSameList(report.list, list)) return waitFor(waits.otherLists([report.name]));
@@ -143,6 +156,10 @@ function slotOf(line: Line, answer: Answer, { members }: ClusterState): Slot {
 /** Whether the member of a line has itself answered at the line's URL, as a running member. */
 const hasAnswered = ({ answer, member }: Slot): boolean =>
   answer.state === "member" && answer.id === member?.id;
+
+/** Whether a member's own file makes it a replica. The leader's may be stale or half written. */
+const claimsReplica = ({ line, answer }: Slot): boolean =>
+  answer.state === "member" && isReplica(lineOf(answer.list, line.name));
 
 /** Gives a member the URL at which it answers, unless a member has that URL already. */
 function correctUrl(slot: Slot, { members }: ClusterState): MemberStep | undefined {
@@ -176,6 +193,7 @@ function repair(slot: Slot, cluster: ClusterState): MemberStep | undefined {
     return remove(member, `${line.name} has lost its data`);
   if (answer.state === "damaged" && answer.wantsReplacement && !cluster.isActive(id))
     return remove(member, `${line.name} has damaged data`);
+  if (isReplica(line) || claimsReplica(slot)) return undefined;
   // A learner that has lost its power stays active for seconds, and caught up if nobody writes.
   if (!isLearner || !cluster.isCaughtUp(id) || !hasAnswered(slot)) return undefined;
   // It may have the log, and yet be applying it. The next step could remove the voters that serve.
@@ -187,35 +205,65 @@ interface Round {
   readonly list: MemberList;
   readonly cluster: ClusterState;
   readonly answers: Answers;
-  readonly slots: readonly Slot[];
+  readonly voters: readonly ClusterMember[];
+  /** The slots of the lines that should vote, and of those that should not. */
+  readonly voting: readonly Slot[];
+  readonly replicas: readonly Slot[];
   /** The members for which no line stands. */
   readonly unlisted: readonly ClusterMember[];
 }
 
-/**
- * Adds an empty process as the only learner, or removes a learner that is not needed. An unlisted
- * learner without a members file was added by a person, and stays unless it is gone or in the way.
- */
+/** An unlisted learner without a members file was added by a person, and stays until it is gone. */
+function dropUnlistedLearner(round: Round): MemberStep | undefined {
+  const isLeaving = (member: ClusterMember): boolean =>
+    member.isLearner && (round.cluster.isGone(member.id) || listOf(member, round) !== undefined);
+  return dropLearner(round.unlisted.find(isLeaving), "the learner is not listed", round);
+}
+
+/** It takes a majority with the leader's list, because a wrong file may have lost a replica. */
+function dropLearner(
+  learner: ClusterMember | undefined,
+  why: string,
+  round: Round,
+): MemberStep | undefined {
+  const isConfirmed = isMajority(round.voters, (voter) => agrees(voter, round));
+  return learner !== undefined && isConfirmed ? remove(learner, why) : undefined;
+}
+
+/** Adds the future voters as learners, one at a time. One that is gone gives way to the next. */
 function grow(round: Round): MemberStep | undefined {
-  const { cluster, slots, unlisted } = round;
-  const addition = firstOf(slots, ({ line, answer, member }): MemberStep | undefined => {
-    if (member !== undefined || answer.state !== "empty") return undefined;
-    const { id } = answer;
-    if (cluster.removedIds.includes(id)) return undefined;
-    const learner = { id, peerUrls: [line.url], isLearner: true, name: "", clientUrls: [] };
-    const change: Change = { kind: "add", id, member: learner };
-    return { kind: "change", change, why: `${line.name} is listed and empty` };
+  const { cluster, voting } = round;
+  const addition = firstOf(voting, (slot) => add(slot, cluster));
+  const learners = voting.flatMap((slot) =>
+    slot.member?.isLearner && !claimsReplica(slot) ? slot.member : [],
+  );
+  if (addition === undefined || learners.length === 0) return addition;
+  const gone = learners.find(({ id }) => cluster.isGone(id));
+  return dropLearner(gone, "the learner is gone", round);
+}
+
+/** A release that cannot read the word keeps its old list, and as a leader could remove a replica. */
+function addReplica(slot: Slot, round: Round): MemberStep | undefined {
+  return unawareOf(slot.line, round).length === 0 ? add(slot, round.cluster) : undefined;
+}
+
+/** The voters that have reported a list in which this line is not a replica's. */
+function unawareOf({ name }: Line, round: Round): ClusterMember[] {
+  return round.voters.filter((voter) => {
+    const list = listOf(voter, round);
+    return list !== undefined && !isReplica(lineOf(list, name));
   });
-  const learners = cluster.members.filter(({ isLearner }) => isLearner);
-  if (learners.length === 0) return addition;
-  return firstOf(learners, (learner) => {
-    const isInTheWay = addition !== undefined;
-    const isGone = cluster.isGone(learner.id);
-    if (!unlisted.includes(learner))
-      return isGone && isInTheWay ? remove(learner, "the learner is gone") : undefined;
-    const isLeaving = isGone || isInTheWay || listOf(learner, round) !== undefined;
-    return isLeaving ? remove(learner, "the learner is not listed") : undefined;
-  });
+}
+
+/** Adds an empty process as a learner, however many learners there are. */
+function add({ line, answer, member }: Slot, cluster: ClusterState): MemberStep | undefined {
+  if (member !== undefined || answer.state !== "empty") return undefined;
+  const { id } = answer;
+  if (cluster.removedIds.includes(id)) return undefined;
+  const learner = { id, peerUrls: [line.url], isLearner: true, name: "", clientUrls: [] };
+  const learnersMax = cluster.members.filter(({ isLearner }) => isLearner).length + 1;
+  const change: Change = { kind: "add", id, member: learner, learnersMax };
+  return { kind: "change", change, why: `${line.name} is listed and empty` };
 }
 
 /**
@@ -223,40 +271,51 @@ function grow(round: Round): MemberStep | undefined {
  * for anybody, because a removed member that is listed again waits for a listed leader.
  */
 function handOver(round: Round): MemberStep | undefined {
-  const { cluster, slots, unlisted } = round;
+  const { cluster, voting, unlisted } = round;
   if (!unlisted.some(({ id }) => id === cluster.id)) return undefined;
-  return firstOf(slots, ({ member }): MemberStep | undefined =>
+  const plain = voting.filter(({ line }) => line.role === undefined);
+  return firstOf([...plain, ...voting], ({ member }): MemberStep | undefined =>
     member?.isLearner === false && agrees(member, round)
       ? { kind: "transfer", to: member.id }
       : undefined,
   );
 }
 
-/** What the leader waits for, unless the line stands for an active voter. */
+/** What the leader waits for, unless the line stands for an active member in its role. */
 function waitAt(slot: Slot, cluster: ClusterState): MemberStep | undefined {
   const { line, answer, member } = slot;
   const isActive = member !== undefined && cluster.isActive(member.id);
   if (isActive && answer.state === "empty" && answer.id !== member.id)
     return waitFor(waits.nameInUse(line.name));
-  if (isActive && member.isLearner && hasAnswered(slot))
-    return waitFor(waits.catchingUp(line.name));
-  return isActive && !member.isLearner && member.peerUrls.includes(line.url)
+  const lacksVote = member?.isLearner === true && !isReplica(line);
+  if (isActive && lacksVote && hasAnswered(slot))
+    return waitFor(
+      claimsReplica(slot) ? waits.otherLists([line.name]) : waits.catchingUp(line.name),
+    );
+  return isActive && !lacksVote && member.peerUrls.includes(line.url)
     ? undefined
     : waitFor(waits.member(line, answer));
 }
 
+function waitAtReplica(slot: Slot, round: Round): MemberStep | undefined {
+  const { line, member } = slot;
+  if (member?.isLearner === false) return waitFor(waits.voterAsReplica(line.name));
+  const unaware = member === undefined ? unawareOf(line, round) : [];
+  if (unaware.length > 0) return waitFor(waits.unknownReplica(line.name, namesOf(unaware)));
+  return waitAt(slot, round.cluster);
+}
+
 /**
- * Removes one unlisted voter. All listed members and a majority of the voters must have the
+ * Removes one unlisted voter. All listed voters and a majority of the voters must have the
  * leader's list, so one stale or half-written file removes nobody. Voters that do not confirm the
  * list go first, so the majority that has confirmed it stays a quorum.
  */
-function shrink(round: Round): MemberStep {
-  const { cluster, slots, unlisted } = round;
-  const voters = cluster.members.filter(({ isLearner }) => !isLearner);
+function shrink(round: Round): MemberStep | undefined {
+  const { voters, unlisted } = round;
   const leaving = voters.filter((voter) => unlisted.includes(voter));
-  if (leaving.length === 0) return { kind: "settled" };
+  if (leaving.length === 0) return undefined;
   const confirms = (member: ClusterMember): boolean => agrees(member, round);
-  const staying = slots.flatMap(({ member }) => member ?? []);
+  const staying = voters.filter((voter) => !leaving.includes(voter));
   if (!staying.every(confirms) || !isMajority(voters, confirms)) {
     const missing = (staying.every(confirms) ? leaving : staying).filter((one) => !confirms(one));
     return waitFor(waits.agreement(namesOf(leaving), namesOf(missing)));

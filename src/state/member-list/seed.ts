@@ -1,5 +1,5 @@
 /** Whether a member without data may begin the cluster with a restore. */
-import { isSameList } from "./list.ts";
+import { isSameList, votingLines } from "./list.ts";
 import { answerOf } from "./report.ts";
 import type { Survey } from "./standby.ts";
 import { type Wait, waits } from "./waits.ts";
@@ -10,19 +10,24 @@ export type SeedStep =
   | { readonly kind: "wait"; readonly wait: Wait };
 
 /**
- * One member restores, and the others join it, so all get the same state. It is the last one,
- * because Kubernetes gives new settings to the last pod first. As for founding, all others must
- * say that they are empty and have the same list. The member's own answer is not needed.
+ * One member restores, and the others join it, so all get the same state. It is the last voter,
+ * because Kubernetes gives new settings to the last pod first. As for founding, all other voters
+ * must say that they are empty and have the same list, and no replica may answer with data. The
+ * member's own answer is not needed.
  */
 export function decideSeed({ name, list, answers }: Survey): SeedStep {
-  const seeder = list.at(-1)!.name;
+  const voters = votingLines(list);
+  const seeder = voters.at(-1)!.name;
   if (name !== seeder) return { kind: "skip", reason: `that is the task of ${seeder}` };
-  const others = list.slice(0, -1);
+  const holder = list.find((line) => {
+    const { state } = answerOf(line, answers);
+    return line.name !== name && state !== "silent" && state !== "empty";
+  });
+  if (holder !== undefined) return { kind: "skip", reason: `${holder.name} has data` };
+  const others = voters.slice(0, -1);
   const reports = others
     .map((line) => answerOf(line, answers))
     .filter((one) => one.state !== "silent");
-  const holder = reports.find(({ state }) => state !== "empty");
-  if (holder !== undefined) return { kind: "skip", reason: `${holder.name} has data` };
   if (reports.length < others.length)
     return { kind: "wait", wait: waits.founders(others, answers) };
   const differing = reports.filter((one) => !isSameList(one.list, list)).map((one) => one.name);

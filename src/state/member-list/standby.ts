@@ -10,7 +10,15 @@
  * to take its promise back draws a new id.
  */
 import { type ClusterMember, idToHex, membersToJson } from "../cluster/index.ts";
-import { hasLine, isSameList, type Line, lineOf, type MemberList, standsFor } from "./list.ts";
+import {
+  hasLine,
+  isSameList,
+  type Line,
+  lineOf,
+  type MemberList,
+  standsFor,
+  votingLines,
+} from "./list.ts";
 import { type Answers, answerOf, clusterIdsOf, leaderAmong, servingReports } from "./report.ts";
 import { type Wait, waits } from "./waits.ts";
 
@@ -106,16 +114,20 @@ export function obstacleAtLeader({ list, answers }: Survey, line: Line): Wait | 
   return hasLine(leader.list, line) ? undefined : waits.otherLists([leader.name]);
 }
 
-function decideFounding({ list, answers }: Survey, claim: Claim): EmptyStep {
-  const reports = list
+function decideFounding(survey: Survey, claim: Claim): EmptyStep {
+  const { list, answers } = survey;
+  const voters = votingLines(list);
+  if (lineOf(voters, survey.name) === undefined)
+    return waitFor(waits.replicaFoundsNone(voters, answers));
+  const reports = voters
     .map((line) => answerOf(line, answers))
     .filter((one) => one.state === "empty");
-  if (reports.length < list.length) return waitFor(waits.founders(list, answers));
+  if (reports.length < voters.length) return waitFor(waits.founders(voters, answers));
   const differing = reports.filter((report) => !isSameList(report.list, list));
   if (differing.length > 0) return waitFor(waits.otherLists(differing.map(({ name }) => name)));
   // Volumes that were copied from one image have the same id.
   if (reports.filter(({ id }) => id === claim.id).length > 1) return { kind: "redraw" };
-  const founders = list
+  const founders = voters
     .map(({ name, url }, at): ClusterMember => {
       return { id: reports[at]!.id, name, peerUrls: [url], clientUrls: [], isLearner: false };
     })
@@ -127,7 +139,7 @@ function decideFounding({ list, answers }: Survey, claim: Claim): EmptyStep {
   if (reports.every(hasPromised)) return { kind: "found" };
   // A process with an outdated promise will draw a new id, which would outdate a promise made now.
   const mustWait = hasPromised(claim) || reports.some(isOutdated);
-  if (!mustWait && new Set(founders.map(({ id }) => id)).size === list.length)
+  if (!mustWait && new Set(founders.map(({ id }) => id)).size === voters.length)
     return { kind: "promise", founders };
   return waitFor(
     waits.promises(reports.filter((one) => !hasPromised(one)).map(({ name }) => name)),

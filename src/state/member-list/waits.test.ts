@@ -49,6 +49,15 @@ const EXAMPLES: Record<keyof typeof waits, [Wait, RegExp]> = {
   notReady: [waits.notReady("is starting"), /^not-ready: the member is starting Stop no other/],
   unlinked: [waits.unlinked("a"), /^not-ready: a runs, .*certificates/],
   corruptAlarm: [waits.corruptAlarm(), /^not-ready: .*CORRUPT.*alarm list/],
+  unknownReplica: [
+    waits.unknownReplica("r", ["a", "b"]),
+    /^lists-differ: .* of a, b does not list r as/,
+  ],
+  voterAsReplica: [waits.voterAsReplica("a"), /^voter-as-replica: a is listed as a replica/],
+  replicaFoundsNone: [
+    waits.replicaFoundsNone(listOf("a"), new Map()),
+    /^founders: a replica joins .*: a does not answer/,
+  ],
   nameInUse: [waits.nameInUse("a"), /^name-in-use: a answers .*the name a,/],
   agreement: [
     waits.agreement(["a", "b"], ["c", "d"]),

@@ -94,6 +94,21 @@ export const waits = {
     text: `the members file of ${names.join(", ")} differs from this member's`,
     advice: "Give all members the same file.",
   }),
+  unknownReplica: (name: string, voters: readonly string[]): Wait => ({
+    reason: "lists-differ",
+    text: `the members file of ${voters.join(", ")} does not list ${name} as a replica`,
+    advice: "Give all members the same file. A release before 0.9.0 cannot read it, so upgrade.",
+  }),
+  voterAsReplica: (name: string): Wait => ({
+    reason: "voter-as-replica",
+    text: `${name} is listed as a replica, but has a vote, and keeps it`,
+    advice: `Take the word away. Or take the line out, wait until ${name} is removed, and list it again as a replica.`,
+  }),
+  replicaFoundsNone: (voters: MemberList, answers: Answers): Wait => ({
+    reason: "founders",
+    text: `a replica joins when the voters have founded a cluster: ${statesText(voters, answers)}`,
+    advice: "Start the missing members with --members-file, and check their URLs and certificates.",
+  }),
   admission: (): Wait => ({
     reason: "leader",
     text: "the leader has yet to add this member",

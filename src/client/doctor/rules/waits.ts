@@ -26,6 +26,7 @@ const KINDS: ReadonlyMap<string, Kind> = new Map([
   ["not-listed", { level: "warning", what: "for a line in the members file" }],
   ["lists-differ", { level: "warning", what: "for the members files to agree" }],
   ["bad-file", { level: "warning", what: "for a valid members file" }],
+  ["voter-as-replica", { level: "warning", what: "for a list that calls no voter a replica" }],
   ["name-in-use", { level: "warning", what: "for a name that is in use" }],
   ["change-failed", { level: "warning", what: "to change the members" }],
   ["removed", { level: "warning", what: "for old data to be moved away" }],

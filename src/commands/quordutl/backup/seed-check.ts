@@ -3,7 +3,12 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
-import { type Answer, decideSeed, type Line } from "../../../state/member-list/index.ts";
+import {
+  type Answer,
+  decideSeed,
+  type Line,
+  votingLines,
+} from "../../../state/member-list/index.ts";
 import { FlagError, makeConfig, parseFlags, withCerts } from "../../../server/config/index.ts";
 import { askPeer, backupCheck, readList } from "../../../server/members-file/index.ts";
 import { exitOnFileError } from "../database.ts";
@@ -29,10 +34,11 @@ export async function awaitSeedDecision(utl: Utl, flags: MemberFlags): Promise<L
   for (;;) {
     const list = await readList(flags["members-file"]);
     if (typeof list === "string") throw new Exit(EXIT.error, list);
-    const last = list.at(-1)!;
+    const last = votingLines(list).at(-1)!;
     if (last.name === name) {
       const ask = askerOf(last, flags.certs);
-      await Promise.all(list.slice(0, -1).map(async ({ url }) => answers.set(url, await ask(url))));
+      const others = list.filter((line) => line !== last);
+      await Promise.all(others.map(async ({ url }) => answers.set(url, await ask(url))));
     }
     const step = decideSeed({ name, list, answers });
     if (step.kind === "skip") return step.reason;

@@ -1,6 +1,13 @@
 /** What goes wrong in a run, and what the operator does. */
 import { ANSWER_MS } from "../../../../src/server/members-file/observer.ts";
-import { type Line, type MemberList, parseList } from "../../../../src/state/member-list/index.ts";
+import type { MemberRole } from "../../../../src/state/cluster/index.ts";
+import { listText } from "../../../../src/state/member-list/list.ts";
+import {
+  type Line,
+  lineOf,
+  type MemberList,
+  parseList,
+} from "../../../../src/state/member-list/index.ts";
 import { type Mistake, MISTAKES } from "./mistakes.ts";
 import { type Operation, OPERATIONS } from "./operations.ts";
 import { Pod, type Site } from "./pod.ts";
@@ -14,6 +21,17 @@ const NAMES = ["a", "b", "c", "d", "e", "f", "g"];
 
 export const firstLines = (count: number): MemberList =>
   NAMES.slice(0, count).map((name) => ({ name, url: `http://${name}:2380` }));
+
+export const withRole = ({ name, url }: Line, role: MemberRole | undefined): Line =>
+  role === undefined ? { name, url } : { name, url, role };
+
+/** Makes followers of some voters but the first, and adds up to two replicas. */
+export function withRoles(voters: MemberList, world: Site["world"]): MemberList {
+  return firstLines(voters.length + world.between(0, 2)).map((line, at) => {
+    if (at >= voters.length) return withRole(line, "replica");
+    return at > 0 && world.random.oneIn(2) ? withRole(line, "follower") : line;
+  });
+}
 
 const newUrl = ({ world }: Site, name: string): string => `http://${name}${world.nowMs}:2380`;
 
@@ -46,9 +64,11 @@ function replaceDisk(pod: Pod, disk: Pod["disk"], what: string): void {
 function publish(site: Site, lines: readonly Line[]): void {
   const { world, judge } = site;
   const list = lines.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  if (list.every(({ role }) => role !== undefined)) list[0] = withRole(list[0]!, undefined);
   site.list = list;
+  judge.noteRoles(list);
   judge.noteListChange();
-  world.note(`the list is ${list.map(({ name, url }) => `${name}=${url.slice(7, -5)}`)}`);
+  world.note(`the list is ${listText(list).replaceAll(/http:\/\/|:2380/g, "")}`);
   for (const line of list)
     if (!site.pods.some(({ name }) => name === line.name)) site.pods.push(new Pod(site, line));
   const stopsAtOnce = world.random.oneIn(2);
@@ -64,6 +84,7 @@ function publish(site: Site, lines: readonly Line[]): void {
 
 /** The line of a name, with the URL at which its pod listens if it has one. */
 const currentLine = (site: Site, name: string): Line => ({
+  ...lineOf(site.list, name),
   name,
   url: site.pods.find((pod) => pod.name === name)?.url ?? newUrl(site, name),
 });
@@ -169,7 +190,7 @@ export const FAULTS = {
   "half-written": ({ site }) => {
     const { world, list, pods } = site;
     const pod = pods.find(({ name }) => name === site.earlyReader);
-    const text = list.map(({ name, url }) => `${name}=${url}\n`).join("");
+    const text = `${listText(list)}\n`;
     const half = parseList(text.slice(0, world.random.below(text.length)));
     if (pod === undefined || typeof half === "string") return;
     pod.note(`reads ${half.length} lines, up to ${half.at(-1)!.url}`);
@@ -185,11 +206,23 @@ export const FAULTS = {
       [...names].slice(0, count).map((name) => currentLine(site, name)),
     );
   }),
+  /** A replica is added, or a line gets another role. With this fault, the first list has roles. */
+  roles: editing(({ site, name }) => {
+    const { world, list } = site;
+    const added = world.random.oneIn(3) ? unusedName(site) : undefined;
+    if (added !== undefined)
+      return publish(site, [...list, withRole(currentLine(site, added), "replica")]);
+    const role = world.pick([undefined, "follower", "replica"] as const);
+    publish(
+      site,
+      list.map((line) => (line.name === name ? withRole(line, role) : line)),
+    );
+  }),
   /** A line gives way to that of a new pod, or of one that was listed before. */
   "replace-line": editing(({ site, name }) => {
     const { world, list } = site;
-    const next = world.pick(NAMES.filter((one) => !list.some((line) => line.name === one)))!;
-    if (list.length === 1) return;
+    const next = world.pick(NAMES.filter((one) => !list.some((line) => line.name === one)));
+    if (list.length === 1 || next === undefined) return;
     publish(
       site,
       list.map((line) => (line.name === name ? currentLine(site, next) : line)),

@@ -12,9 +12,11 @@ import type { Server } from "./server.ts";
 /** The run has met a combination of faults that `main.ts` lists as inherent. */
 export class Inherent extends Error {}
 
+const HAND_OVER_MS_MIN = 60_000;
+
 interface Founding {
   readonly ids: readonly bigint[];
-  /** Whether each line of the list led to an empty process of its name that had no witness. */
+  /** Whether each voter's line led to an empty process of its name that had no witness. */
   readonly wasUnaware: boolean;
 }
 
@@ -30,6 +32,10 @@ export class Judge {
   readonly #foundings = new Map<bigint, Founding>();
   /** The names that a list of the operator has left out, or that two processes have had. */
   readonly doubted = new Set<string>();
+  /** The names that a list of the operator has had as a replica, and as a voter. */
+  readonly #replicas = new Set<string>();
+  readonly #voters = new Set<string>();
+  readonly #handedOverAtMs = new Map<Server, number>();
   readonly #world: World;
   readonly #pods: () => readonly Pod[];
   readonly #logs = new Map<bigint, Log>();
@@ -48,6 +54,35 @@ export class Judge {
     return BigInt(this.#world.between(1, 15) << 12) + ++this.#lastId;
   }
 
+  noteRoles(list: MemberList): void {
+    for (const { name, role } of list)
+      (role === "replica" ? this.#replicas : this.#voters).add(name);
+  }
+
+  /** Whether this member has its data on a pod that the operator has never listed as a voter. */
+  #isReplica(id: bigint): boolean {
+    return this.#pods().some(
+      ({ name, disk }) =>
+        disk.log?.memberId === id && this.#replicas.has(name) && !this.#voters.has(name),
+    );
+  }
+
+  /** Only a follower gives a sound lead away, and seldom, whatever the files of the others say. */
+  handsOver(leader: Server): void {
+    const { pod } = leader;
+    const { nowMs } = this.#world;
+    pod.note("hands over");
+    if (
+      !pod.list.some(
+        ({ name, url, role }) => (name === pod.name || url === pod.url) && role === "follower",
+      )
+    )
+      throw new Violation(`${pod.name} hands over, and is no follower`);
+    if (nowMs - (this.#handedOverAtMs.get(leader) ?? -Infinity) < HAND_OVER_MS_MIN)
+      throw new Violation(`${pod.name} hands over twice within a minute`);
+    this.#handedOverAtMs.set(leader, nowMs);
+  }
+
   noteListChange(): void {
     const founders = this.#foundings.get(this.clusterId ?? 0n)?.ids ?? [];
     if (this.clusterId === undefined || founders.some((id) => !this.#logs.has(id)))
@@ -61,7 +96,7 @@ export class Judge {
   founds({ ids: { clusterId }, members }: Bootstrap, list: MemberList): void {
     const ids = members.map(({ id }) => id);
     const names = new Set(ids.map((id) => this.#promisers.get(id)));
-    const wasUnaware = list.every(({ name }) => names.has(name));
+    const wasUnaware = list.every(({ name, role }) => role === "replica" || names.has(name));
     if (!this.#foundings.has(clusterId)) this.#foundings.set(clusterId, { ids, wasUnaware });
   }
 
@@ -92,7 +127,7 @@ export class Judge {
 
   becomesReady({ id, pod, members }: Server): void {
     pod.note("is ready");
-    if (members.get(id)?.isLearner !== false)
+    if (members.get(id)?.isLearner !== false && !this.#replicas.has(pod.name))
       throw new Violation(`${pod.name} is ready without a vote`);
   }
 
@@ -101,6 +136,11 @@ export class Judge {
     if (log.isStray || log.clusterId !== this.clusterId) return;
     const known = this.entries[entry.index];
     if (entry.index >= this.entries.length) this.members = members.allKnown();
+    if (
+      known === undefined &&
+      this.members.some((one) => !one.isLearner && this.#isReplica(one.id))
+    )
+      throw new Violation(`a replica has a vote after entry ${entry.index}`);
     if (known === undefined) this.entries[entry.index] = entry;
     else if (known.term !== entry.term || !equalBytes(known.data, entry.data))
       throw new Violation(`${pod.name} applies another entry ${entry.index}`);
@@ -143,6 +183,9 @@ export class Judge {
     const { kind, id } = change;
     const before = leader.listed.filter(({ isLearner }) => !isLearner).map((one) => one.id);
     if (kind === "remove" && before.includes(id)) this.#checkRemoval(leader, id);
+    // A lone voter is the majority that confirms its own half-written file.
+    const isMisled = before.length === 1 && leader.pod.list !== leader.pod.site.list;
+    if (kind === "remove" && this.#isReplica(id) && !isMisled) this.#checkRemoval(leader, id);
     if (kind === "update") return;
     if (kind === "promote" && leader.members.get(id)?.clientUrls.length === 0)
       throw new Violation(`${idToHex(id)} is promoted before it has served clients`);
@@ -153,7 +196,7 @@ export class Judge {
       throw new Violation(`to ${kind} ${idToHex(id)} leaves ${up.length} of ${after.length} up`);
   }
 
-  /** A voter that has its data is removed only for a reason. */
+  /** A voter or a replica that has its data is removed only for a reason. */
   #checkRemoval(leader: Server, id: bigint): void {
     const pod = this.#pods().find(({ disk }) => disk.log?.memberId === id);
     if (pod === undefined) return;

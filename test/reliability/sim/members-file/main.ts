@@ -2,9 +2,9 @@
  * The loops and decisions of `--members-file` (`server/members-file`, `state/member-list`) over the
  * real raft and the real rules for changes of the members. `process.ts` has the ports of the loops,
  * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
- * under writes. Then the faults end, and the voters have to become the list. Last, a person may
- * make one of the mistakes of `mistakes.ts`, or a change of `operations.ts`. These are chosen like
- * faults, but not mixed with them.
+ * under writes. Then the faults end, and the members have to become the list, under a plain voter.
+ * Last, a person may make one of the mistakes of `mistakes.ts`, or a change of `operations.ts`.
+ * These are chosen like faults, but not mixed with them.
  *
  *   npm run suite -- sim-members [--seeds 5000] [--from 1] [--faults wipe,twin]
  *   npm run suite -- sim-members --seed 7                 one seed again, with its log
@@ -13,7 +13,7 @@
  * One combination of faults can give a second cluster, because it looks like a first start. A run
  * that meets it ends there, and is counted:
  *
- * - "all listed processes were empty": each line of a list leads to an empty process of its name
+ * - "all listed processes were empty": each voter's line leads to an empty process of its name
  *   that has this list and no flag against founding. That takes the loss of all disks, a second
  *   process for each name, a list that keeps no member with data (also a half-written one that has
  *   only the reader's own line), or a mix of these.

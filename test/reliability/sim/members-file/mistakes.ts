@@ -12,8 +12,9 @@ const SETTLE_MS = 25_000;
 
 const pass = ({ world }: Site, ms: number): Promise<unknown> => world.runUntil(world.nowMs + ms);
 
+/** The pods of the listed voters. */
 export const listedPods = ({ pods, list }: Site): Pod[] =>
-  pods.filter((pod) => list.some(({ name }) => name === pod.name));
+  pods.filter((pod) => list.some(({ name, role }) => name === pod.name && role !== "replica"));
 
 /** Starts the pods within seconds of each other, if `isCutOff` each among silent peers at first. */
 async function start(site: Site, pods: readonly Pod[], { isCutOff = false } = {}): Promise<void> {
@@ -62,9 +63,10 @@ export const MISTAKES = {
     const { site } = pod;
     const peers = site.world.pick(["up", "cut off", "down", "too few"] as const);
     const others = listedPods(site).filter((other) => other !== pod);
+    // Replicas go down, too. While the old voters are silent, they would join the forced member.
     const down =
       peers === "down"
-        ? others
+        ? site.pods.filter((other) => other !== pod)
         : peers === "too few"
           ? others.slice(Math.ceil(others.length / 2))
           : [];

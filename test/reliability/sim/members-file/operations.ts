@@ -1,4 +1,5 @@
 /** Planned changes of a healed cluster of three or more, by a script that goes only by readiness. */
+import { lineOf } from "../../../../src/state/member-list/index.ts";
 import { Violation } from "../backup/world.ts";
 import { listedPods } from "./mistakes.ts";
 import type { Pod, Site } from "./pod.ts";
@@ -10,16 +11,16 @@ const POLL_MS = 5;
 /** Lists the pods at their present URLs. A running pod may get the file seconds later. */
 function relist(site: Site): void {
   const { world } = site;
-  const pods = listedPods(site);
-  site.list = site.list.map(({ name }) => ({
-    name,
-    url: pods.find((pod) => pod.name === name)!.url,
+  const pods = site.pods.filter(({ name }) => lineOf(site.list, name) !== undefined);
+  site.list = site.list.map((line) => ({
+    ...line,
+    url: pods.find((pod) => pod.name === line.name)!.url,
   }));
   for (const pod of pods)
     world.after(pod.isRunning ? world.between(1, 5000) : 0, () => (pod.list = site.list));
 }
 
-/** Changes one pod after the other, and stops the next one as soon as the last one is ready. */
+/** Changes one voter after the other, and stops the next one as soon as the last one is ready. */
 async function roll(site: Site, change: (pod: Pod) => void): Promise<void> {
   const { world } = site;
   const pods = listedPods(site);
@@ -42,7 +43,12 @@ async function roll(site: Site, change: (pod: Pod) => void): Promise<void> {
 }
 
 export const OPERATIONS = {
-  "roll-disks": (site) => roll(site, (pod) => (pod.disk = {})),
+  /** The replicas are down meanwhile, which must delay nothing, and must not cost them their place. */
+  "roll-disks": (site) => {
+    for (const pod of site.pods)
+      if (lineOf(site.list, pod.name)?.role === "replica") pod.kill("silent");
+    return roll(site, (pod) => (pod.disk = {}));
+  },
   /** TLS is turned on, and in half of the runs off again. */
   "roll-tls": async (site) => {
     await roll(site, (pod) => (pod.url = pod.url.replace("http:", "https:")));

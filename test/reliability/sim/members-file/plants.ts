@@ -27,10 +27,10 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-majority-founds",
       "a majority of empty processes founds a cluster",
       STANDBY,
-      "  if (reports.length < list.length) return",
-      `  if (2 * reports.length > list.length) {
-        list = list.filter((line) => answerOf(line, answers).state === "empty");
-        reports.forEach((report, at) => (reports[at] = { ...report, list }));
+      "  if (reports.length < voters.length) return",
+      `  if (2 * reports.length > voters.length) {
+        const empty = voters.filter((line) => answerOf(line, answers).state === "empty");
+        voters.splice(0, Infinity, ...empty);
       } else return`,
     ),
     plant(
@@ -188,8 +188,8 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-hands-over-last",
       "an unlisted leader waits for a removed member, which waits for a listed leader",
       RECONCILE,
-      "handOver(round) ??\n    firstOf(slots, (slot) => waitAt(slot, cluster)) ??",
-      "firstOf(slots, (slot) => waitAt(slot, cluster)) ?? handOver(round) ??",
+      "handOver(round) ??\n    firstOf(voting, (slot) => waitAt(slot, cluster)) ??",
+      "firstOf(voting, (slot) => waitAt(slot, cluster)) ?? handOver(round) ??",
     ),
   ),
   ...under(
@@ -402,6 +402,44 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       READY,
       "!own.linkedIds.includes(id)",
       "false",
+    ),
+  ),
+  ...under(
+    ["roles", "half-written", "crash", "roll-disks"],
+    plant(
+      "members-replica-promoted",
+      "a replica is promoted by a file that ends before its role",
+      RECONCILE,
+      " || claimsReplica(slot))",
+      ")",
+    ),
+    plant(
+      "members-one-file-drops-replica",
+      "a replica is removed by a list that only the leader has",
+      RECONCILE,
+      " && isConfirmed",
+      "",
+    ),
+    plant(
+      "members-replica-in-the-way",
+      "a silent replica gives way to the repair of a voter",
+      RECONCILE,
+      "learners = voting.",
+      "learners = [...voting, ...round.replicas].",
+    ),
+    plant(
+      "members-replica-fills-limit",
+      "a replica leaves no room for another learner",
+      RECONCILE,
+      "learner, learnersMax }",
+      "learner }",
+    ),
+    plant(
+      "members-follower-leads-on",
+      "a follower keeps the lead",
+      "consensus/member/health/verdict.ts",
+      "!facts.wantsToFollow",
+      "true",
     ),
   ),
   ...under(

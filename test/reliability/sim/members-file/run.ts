@@ -1,9 +1,18 @@
 /** One seed: a start, a time of faults under writes, and the wait for the voters to be the list. */
 import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
 import { type ClusterMember, idToHex } from "../../../../src/state/cluster/index.ts";
-import type { Line } from "../../../../src/state/member-list/index.ts";
+import { type Line, lineOf, votingLines } from "../../../../src/state/member-list/index.ts";
 import { Violation, World } from "../backup/world.ts";
-import { ALL_FAULTS, destroy, type Fault, FAULT_MS_MAX, FAULTS, firstLines } from "./faults.ts";
+import {
+  ALL_FAULTS,
+  destroy,
+  type Fault,
+  FAULT_MS_MAX,
+  FAULTS,
+  firstLines,
+  withRole,
+  withRoles,
+} from "./faults.ts";
 import { Inherent, Judge } from "./judge.ts";
 import { isMistake, makeMistake } from "./mistakes.ts";
 import { isOperation, OPERATIONS } from "./operations.ts";
@@ -13,6 +22,8 @@ import type { Server } from "./server.ts";
 const FAULTS_MS = 40_000;
 /** The time for the cluster to become the list, once nothing fails any more. */
 const HEALING_MS = 60_000;
+/** A follower that has handed over during the faults may pause for some minutes. */
+const HAND_OVER_MS = 400_000;
 const WRITE_MS = 1500;
 const DESTRUCTIVE: readonly Fault[] = ["wipe", "lose-log", "rename", "damage"];
 
@@ -38,6 +49,8 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
     namesFlap: false,
     earlyReader: world.random.oneIn(2) ? "a" : "b",
   };
+  if (faults.includes("roles")) site.list = withRoles(site.list, world);
+  site.judge.noteRoles(site.list);
   const result = { faults, end: undefined, violation: undefined, lines: world.lines };
   try {
     begin(site, { isAdopting: faults.includes("toggle-file") && world.random.oneIn(2) });
@@ -47,13 +60,14 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
     );
     await heal(site);
     const last = world.pick(faults.filter((fault) => isMistake(fault) || isOperation(fault)));
-    if (last !== undefined && site.list.length >= 3) {
+    if (last !== undefined && votingLines(site.list).length >= 3) {
       // Timers of earlier faults must not end a partition or start a pod meanwhile.
       await world.runUntil(world.nowMs + FAULT_MS_MAX);
       site.judge.mayLoseQuorum = false;
       await (isMistake(last) ? makeMistake(site, last) : OPERATIONS[last](site));
       await heal(site);
     }
+    await expectPlainLeader(site);
     return { ...result, end: "healed" };
   } catch (error) {
     if (error instanceof Inherent) return { ...result, end: error.message };
@@ -65,14 +79,14 @@ export async function simulate(seed: number, given?: readonly Fault[]): Promise<
 /** The pods begin empty, or as members of a cluster that was founded without the file. */
 function begin(site: Site, { isAdopting }: { readonly isAdopting: boolean }): void {
   const { world, judge, list } = site;
-  const members = list.map(({ name, url }): ClusterMember => {
+  const members = votingLines(list).map(({ name, url }): ClusterMember => {
     return { id: judge.drawId(), name, peerUrls: [url], clientUrls: [], isLearner: false };
   });
   for (const [at, line] of list.entries()) {
     const pod = new Pod(site, line);
     site.pods.push(pod);
     pod.startIn(world.between(1, 2000));
-    if (!isAdopting) continue;
+    if (!isAdopting || line.role === "replica") continue;
     const ids = { memberId: members[at]!.id, clusterId: 1n };
     const start = { ids, members, isFounder: true, hasServed: false };
     const claim = { id: ids.memberId, founders: [], start, isUsed: true };
@@ -162,13 +176,13 @@ async function heal(site: Site): Promise<void> {
 
 /** Waits until the listed pods are the only members, are ready, and have all that was applied. */
 async function becomesList(site: Site): Promise<boolean> {
-  const { world, judge, list } = site;
+  const { world, judge } = site;
   const [endMs, index] = [world.nowMs + HEALING_MS, judge.entries.length];
-  const isInPlace = ({ name, url }: Line): boolean => {
+  const isInPlace = ({ name, url, role }: Line): boolean => {
     const server = site.pods.find((pod) => pod.name === name)?.server;
     const member = judge.members.find(({ id }) => id === server?.id);
     return (
-      member?.isLearner === false &&
+      member?.isLearner === (role === "replica") &&
       member.peerUrls[0] === url &&
       server!.appliedIndex > index &&
       server!.alarms.size === 0 &&
@@ -176,13 +190,32 @@ async function becomesList(site: Site): Promise<boolean> {
     );
   };
   const hasLeft = ({ name, server }: Pod): boolean =>
-    server === undefined || list.some((line) => line.name === name);
+    server === undefined || site.list.some((line) => line.name === name);
   while (world.nowMs < endMs) {
     await world.runUntil(world.nowMs + 1000);
-    const isList = judge.members.length === list.length && list.every(isInPlace);
+    correctRoles(site);
+    const isList = judge.members.length === site.list.length && site.list.every(isInPlace);
     if (isList && site.pods.every(hasLeft)) return true;
   }
   return false;
+}
+
+/** The operator takes the word "replica" off the line of a voter, as the leader advises. */
+function correctRoles(site: Site): void {
+  const voters = podsOf(site, votersOf(site.judge.members));
+  const isWrong = ({ name, role }: Line): boolean =>
+    role === "replica" && voters.some((pod) => pod.name === name);
+  if (!site.list.some(isWrong)) return;
+  site.list = site.list.map((line) => (isWrong(line) ? withRole(line, undefined) : line));
+  for (const pod of site.pods) pod.list = site.list;
+}
+
+async function expectPlainLeader({ world, pods, list }: Site): Promise<void> {
+  const endMs = world.nowMs + HAND_OVER_MS;
+  while (!pods.some(({ name, server }) => server?.isLeader && !lineOf(list, name)?.role)) {
+    if (world.nowMs > endMs) throw new Violation("no plain voter leads");
+    await world.runUntil(world.nowMs + 1000);
+  }
 }
 
 /** Whether there is no leader, or the listed voters are too few to remove the others. */

@@ -1,5 +1,7 @@
-/** A running member: the real raft and the real member list, with a model of the transport. */
+/** A running member: the real raft, member list and health monitor, with a model of the transport. */
 import { bytesToText, textToBytes } from "../../../../src/common/base/index.ts";
+import { HealthMonitor } from "../../../../src/consensus/member/health/health-monitor.ts";
+import { requestTimeoutMs } from "../../../../src/consensus/member/timeouts.ts";
 import {
   decodeConfChange,
   ENTRY_TYPE,
@@ -11,7 +13,8 @@ import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
 import { changeMembers } from "../../../../src/state/apply/member-change.ts";
 import { type ClusterMember, Members, memberToJson } from "../../../../src/state/cluster/index.ts";
 import { newDb } from "../../../../src/state/cluster/testkit.ts";
-import type { Routes } from "../../../../src/state/member-list/index.ts";
+import { roleIn, type Routes } from "../../../../src/state/member-list/index.ts";
+import { MESSAGE_TYPE } from "../../../../src/wire/proto/index.ts";
 import type { Log } from "./log.ts";
 import type { Pod } from "./pod.ts";
 
@@ -48,6 +51,7 @@ export class Server {
   end: "closed" | "silent" | undefined;
   /** The streams that this member reads, by the id of the peer. */
   readonly streams = new Map<bigint, Stream>();
+  readonly #health: HealthMonitor;
   readonly #readers = new Map<bigint, Server>();
   /** The URLs of senders that this member's list does not have yet. */
   readonly #strangers = new Map<bigint, string>();
@@ -74,6 +78,7 @@ export class Server {
       checkQuorum: true,
       preVote: true,
     });
+    this.#health = newHealthMonitor(this);
     this.members.expect(start?.members ?? []);
     this.listed = this.members.list();
     if (start?.isFounder !== true || log.storage.lastIndex > 0) return;
@@ -124,6 +129,7 @@ export class Server {
     if (this.end !== undefined) return;
     for (const peer of this.listed) if (peer.id !== this.id) this.#tendStream(peer);
     this.node.tick();
+    this.#health.ticked();
     if (!this.isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
     this.work();
     for (const [holds, notify] of this.#awaited) {
@@ -239,8 +245,37 @@ export class Server {
       if (!this.reaches(to) || to.members.isRemoved(this.id)) return;
       if (!isOpen) to.#meet(this);
       to.#heardAt.set(this.id, world.nowMs);
+      if (m.type === MESSAGE_TYPE.heartbeatResp) to.#health.heartbeatAnswered(m);
       to.node.step(m);
       to.work();
     });
   }
+}
+
+/** Disks take no time here, so a leader hands over only because of its role. */
+function newHealthMonitor(server: Server): HealthMonitor {
+  const { id: memberId, node, members, pod } = server;
+  const { world, judge } = pod.site;
+  const electionMs = ELECTION_TICKS * TICK_MS;
+  const resign = async (successors: readonly bigint[]): Promise<void> =>
+    node.transferLeader(world.pick(successors)!);
+  const flags = { isLogSlow: false, isApplyingStuck: false, isStalled: false, isBlocking: false };
+  return new HealthMonitor({
+    memberId,
+    node,
+    tickMs: TICK_MS,
+    electionMs,
+    requestTimeoutMs: requestTimeoutMs(electionMs),
+    time: { now: () => world.nowMs },
+    diskMonitor: { ...flags, waitMs: 0, refusal: undefined },
+    receivesSnapshot: () => false,
+    roleOf: (id) => {
+      const member = members.get(id);
+      return member && pod.getsFile ? roleIn(pod.list, member) : undefined;
+    },
+    leaderTransfer: { isResigning: false, resign },
+    logger: { warn: () => judge.handsOver(server) },
+    spawn: () => {},
+    wake: () => {},
+  });
 }
