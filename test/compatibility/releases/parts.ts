@@ -5,6 +5,7 @@ import { FLAGS } from "./flags.ts";
 import type { Part } from "./part.ts";
 import { GRPC } from "./requests/grpc.ts";
 import { V1, V3 } from "./requests/http.ts";
+import { ROLES } from "./roles.ts";
 import { BACKUP, RETENTION } from "./stored/of-backups.ts";
 import { AGENT_STATE, CACHE_FILE, LAST_LISTS, REGISTRATIONS } from "./stored/of-clients.ts";
 import { DATA_DIR, LISTED_CLUSTER, SNAPSHOT } from "./stored/of-members.ts";
@@ -30,6 +31,8 @@ export const PARTS: readonly Part[] = [
   CACHE_FILE,
   AGENT_STATE,
   LAST_LISTS,
+  // A release does no harm where it meets a later feature.
+  ROLES,
 ];
 
 /** The parts of `--quick`, which has about a minute. */
