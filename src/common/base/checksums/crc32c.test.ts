@@ -23,7 +23,7 @@ test("crc32c gives the check values of the standard (RFC 3720 B.4)", () => {
 });
 
 test("crc32c agrees with the definition around each length at which its way changes", () => {
-  assert.ok(new CrcFolder(), "this Node.js folds");
+  assert.ok(new CrcFolder(new Int32Array(0)), "this Node.js folds");
   const random = new Prng(1);
   const bytes = Uint8Array.from({ length: 2 * FOLD_BYTES_MAX + 1000 }, () => random.below(256));
   for (const [previous, start] of [

@@ -3,10 +3,10 @@
  * Eight table lookups process eight bytes at a time; long inputs are folded first.
  */
 import { viewBytes } from "../bytes.ts";
-import { FOLD_BYTES_MAX, CrcFolder, REST_BYTES } from "./crc32c-fold.ts";
+import { FOLD_BYTES_MAX, CrcFolder } from "./crc32c-fold.ts";
 
-/** Shorter inputs are not folded, because the tables alone are as fast for them. */
-const FOLD_BYTES_MIN = 640;
+/** For shorter inputs, the copy into WebAssembly costs more than it saves. */
+const COPIED_BYTES_MIN = 192;
 
 /**
  * The entry at `256 * k + byte` is the CRC register after that byte followed by k zero bytes. The
@@ -25,10 +25,12 @@ let folder: CrcFolder | false | undefined;
 export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
   let register = ~previous;
   let at = start;
-  while (end - at >= FOLD_BYTES_MIN && (folder ??= newFolder()) !== false) {
+  while (end - at >= COPIED_BYTES_MIN && (folder ??= newFolder()) !== false) {
     const length = Math.min(end - at, FOLD_BYTES_MAX);
-    folder.fold(register, viewBytes(bytes, at, length));
-    register = byTables(0, folder.rest, 0, REST_BYTES);
+    register = folder.update(
+      register,
+      length === bytes.length ? bytes : viewBytes(bytes, at, length),
+    );
     at += length;
   }
   return ~byTables(register, bytes, at, end) >>> 0;
@@ -36,7 +38,7 @@ export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = byt
 
 function newFolder(): CrcFolder | false {
   try {
-    return new CrcFolder();
+    return new CrcFolder((madeTables ??= makeTables()));
   } catch {
     return false;
   }
