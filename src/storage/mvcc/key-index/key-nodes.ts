@@ -133,7 +133,12 @@ export class KeyNodes {
     this.set(node, index, KEY, slot << 1);
     const count = this.count(node);
     const other = index === 0 ? count - 1 : 0;
-    if (this.#table.shared(slot, this.slot(node, other)) < this.#prefix(node) || count < 3) {
+    // A key between two others has the prefix that these share.
+    const isOuter = index === 0 || index === count - 1;
+    if (
+      count < 3 ||
+      (isOuter && this.#table.shared(slot, this.slot(node, other)) < this.#prefix(node))
+    ) {
       this.#renewDigests(node);
     } else {
       this.set(node, index, DIGEST, this.#table.digest(slot, this.#prefix(node)));
@@ -151,13 +156,19 @@ export class KeyNodes {
   split(node: number, index: number): number {
     const right = this.add();
     this.#moveTail(node, index, right);
-    if (this.count(right) > 0) this.#renewDigests(node);
+    if (this.count(right) === 0) return right;
+    const prefix = this.#prefix(node);
+    this.#words(right)[this.#base(right) + PREFIX] = prefix;
+    // New digests need every key of a node, and those lie far apart in memory.
+    for (const half of [node, right])
+      if (this.#longestPrefix(half) > prefix) this.#renewDigests(half);
     return right;
   }
 
   /** Moves all entries of `from` to the end of `to`, and frees `from`. */
   merge(to: number, from: number): void {
     this.#moveTail(from, 0, to);
+    this.#renewDigests(to);
     this.free(from);
   }
 
@@ -230,15 +241,20 @@ export class KeyNodes {
     return index;
   }
 
+  #longestPrefix(node: number): number {
+    return this.#table.shared(this.slot(node, 0), this.slot(node, this.count(node) - 1));
+  }
+
   #renewDigests(node: number): void {
     const last = this.count(node) - 1;
-    const prefix = this.#table.shared(this.slot(node, 0), this.slot(node, last));
+    const prefix = this.#longestPrefix(node);
     this.#words(node)[this.#base(node) + PREFIX] = prefix;
     for (let i = 0; i <= last; i++) {
       this.set(node, i, DIGEST, this.#table.digest(this.slot(node, i), prefix));
     }
   }
 
+  /** The moved digests are still those for the prefix of `from`. */
   #moveTail(from: number, index: number, to: number): void {
     const moved = this.count(from) - index;
     const count = this.count(to);
@@ -249,7 +265,6 @@ export class KeyNodes {
     for (let i = 0; i < moved * this.#entryWords; i++) target[at + i] = source[start + i]!;
     this.#setCount(from, index);
     this.#setCount(to, count + moved);
-    if (moved > 0) this.#renewDigests(to);
   }
 
   #prefix(node: number): number {
