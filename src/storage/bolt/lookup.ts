@@ -6,11 +6,14 @@ import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
 /**
  * Looks up many keys in sequence, for callers that copy each value at once. It reads leaves into
  * memory that it reuses: a walk over millions of values makes no garbage and evicts nothing from
- * the cache. Keys in the same leaf are found without a new descent.
+ * the cache. Keys in the same leaf are found without a new descent, and those in its siblings
+ * by a descent from its branch.
  */
 export class Lookup {
   readonly #tree: Tree;
   #leaf: Level | undefined;
+  /** The branch above the leaf. Unlike the leaf, it does not lie in reused memory. */
+  #branch: Level | undefined;
   /** `pager.briefReads` when the leaf was found. Any later brief read invalidates the leaf. */
   #readAt = 0;
   /** The version of the tree when the leaf was found. */
@@ -39,23 +42,32 @@ export class Lookup {
     if (leaf === undefined || this.#version !== this.#tree.version) return false;
     // Another reader may have reused the memory.
     if (this.#readAt !== this.#tree.pager.briefReads) return false;
-    const last = countOf(leaf) - 1;
-    return last >= 0 && this.#order(leaf, 0, key) <= 0 && this.#order(leaf, last, key) >= 0;
+    return this.#spans(leaf, key);
   }
 
-  /** Order of a leaf's key against `key`. */
-  #order(leaf: Level, index: number, key: Uint8Array): number {
-    if (leaf instanceof Node) return leaf.rows.compareKey(this.#tree.pager.sources, index, key);
-    const start = keyStart(leaf, index);
-    return compareRegions(leaf, start, start + keyBytes(leaf, index), key, 0, key.length);
+  /** Whether the key lies between the first and the last key of a leaf or branch. */
+  #spans(level: Level, key: Uint8Array): boolean {
+    const last = countOf(level) - 1;
+    return last >= 0 && this.#order(level, last, key) >= 0 && this.#order(level, 0, key) <= 0;
+  }
+
+  /** Order of an entry's key against `key`. */
+  #order(level: Level, index: number, key: Uint8Array): number {
+    if (level instanceof Node) return level.rows.compareKey(this.#tree.pager.sources, index, key);
+    const start = keyStart(level, index);
+    return compareRegions(level, start, start + keyBytes(level, index), key, 0, key.length);
   }
 
   #descend(key: Uint8Array): Level {
-    const { pager } = this.#tree;
-    this.#leaf = undefined;
-    let level = this.#tree.rootLevel();
-    for (let depth = 0; depth < DEPTH_MAX; depth++) {
+    const { pager, version } = this.#tree;
+    const isValid = this.#leaf !== undefined && this.#version === version;
+    const branch = isValid ? this.#branch : undefined;
+    const isNear = branch !== undefined && this.#spans(branch, key);
+    this.#leaf = this.#branch = undefined;
+    let level = isNear ? branch : this.#tree.rootLevel();
+    for (let depth = isNear ? this.#leafDepth - 1 : 0; depth < DEPTH_MAX; depth++) {
       if (isLeaf(level)) return this.#keep(level, depth);
+      this.#branch = level;
       level = this.#child(level, childIndex(find(pager, level, key)), depth + 1);
     }
     throw tooDeep(this.#tree.root);
