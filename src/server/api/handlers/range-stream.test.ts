@@ -46,23 +46,39 @@ testWith({ flags: ["--max-request-bytes=200"] })(
   },
 );
 
+/** The keys in each message, for a client that pauses at the first one. */
+async function chunkSizes(server: Server, pause: () => Promise<void>): Promise<number[]> {
+  const call = server.open(RangeStream, OWN);
+  call.bytesMax = 0;
+  await pause();
+  call.drain();
+  await call.over;
+  return call.answers.map(({ rangeResponse }) => rangeResponse!.kvs.length);
+}
+
 serverTest("the chunks double while the client keeps up", async ({ leader, sleep }) => {
   await fill(leader);
   for (const [pauseMs, sizes] of [
     [100, [10, 20, 40, 5]],
     [600, [10, 10, 20, 35]],
   ] as const) {
-    const call = leader.open(RangeStream, OWN);
-    call.bytesMax = 0;
-    await sleep(pauseMs);
-    call.drain();
-    await call.over;
-    assert.deepEqual(
-      call.answers.map(({ rangeResponse }) => rangeResponse!.kvs.length),
-      sizes,
-    );
+    assert.deepEqual(await chunkSizes(leader, () => sleep(pauseMs)), sizes);
   }
 });
+
+testWith({ flags: ["--max-request-bytes=8000000"] })(
+  "after a chunk of a mebibyte, the chunks of a fast client grow faster",
+  async ({ leader, sleep }) => {
+    for (let i = 0; i < 10; i++) await leader.put(`own/0${i}`, "v".repeat(110_000));
+    await fill(leader);
+    for (const [pauseMs, sizes] of [
+      [10, [10, 75]],
+      [200, [10, 20, 40, 15]],
+    ] as const) {
+      assert.deepEqual(await chunkSizes(leader, () => sleep(pauseMs)), sizes);
+    }
+  },
+);
 
 serverTest("what a stream cannot do is refused", async ({ leader }) => {
   for (const [options, refusal] of [

@@ -26,10 +26,15 @@ const CHUNK_KEYS_FIRST = 10;
 /** If a client takes longer than this for a chunk, the chunks do not grow. */
 const SLOW_MS = 500;
 /**
- * The size that a chunk aims at. Large chunks need fewer reads, because a page of the file is read
- * once for all of its pairs in the chunk (`BulkPairs`).
+ * A chunk ends with the pair that reaches this size. Large chunks need fewer reads, because a page
+ * of the file is read once for all of its pairs in the chunk (`BulkPairs`).
  */
 const CHUNK_BYTES = 64 * 1024 * 1024;
+/**
+ * From this size on, chunks grow by this factor if the client's pace allows it. Shorter ones say
+ * little about that pace, since they fit into the buffers on the way.
+ */
+const FAST_GROWTH = { bytes: 1024 * 1024, factor: 8 };
 
 /**
  * Reads a range in chunks, all at one revision, and sends each chunk in messages of about the size
@@ -79,7 +84,6 @@ class RangeSender {
   readonly #context: HandlerContext;
   readonly #call: ServerCall;
   readonly #request: RangeRequest;
-  readonly #chunkBytes: number;
   #keys = CHUNK_KEYS_FIRST;
   #sent = 0;
 
@@ -87,10 +91,6 @@ class RangeSender {
     this.#context = context;
     this.#call = call;
     this.#request = request;
-    // When each chunk is sorted by itself, clients can observe the size of chunks, so etcd's size
-    // is used.
-    const isSeen = request.sortTarget !== SORT_TARGET.key;
-    this.#chunkBytes = isSeen ? context.limits.requestBytesMax : CHUNK_BYTES;
   }
 
   async run(): Promise<void> {
@@ -110,7 +110,7 @@ class RangeSender {
       // A limit of 0 means all keys. They are read in chunks, too.
       const limit = total === 0 ? this.#keys : Math.min(this.#keys, total - this.#sent);
       const query = { ...this.#request, key, revision, limit, withoutCount: !countOnly };
-      const result = await this.#read(() => store.range(query));
+      const result = await this.#read(() => store.range({ ...query, bytesMax: CHUNK_BYTES }));
       if (typeof result === "string") return this.#call.end(fail(result));
       activity.read(this.#request.key, result.kvs.byteLength, this.#sent === 0 ? 1 : 0);
       this.#sent += result.kvs.length;
@@ -149,8 +149,12 @@ class RangeSender {
    * not grow for a slow client, since they would wait in memory.
    */
   #fit(bytes: number, ms: number): void {
-    if (bytes < this.#chunkBytes / 2) this.#keys *= ms < SLOW_MS ? 2 : 1;
-    else if (bytes > 2 * this.#chunkBytes) this.#keys = Math.max(1, this.#keys >>> 1);
+    // When each chunk is sorted by itself, clients can observe its size, so etcd's sizes are used.
+    const isSeen = this.#request.sortTarget !== SORT_TARGET.key;
+    const aim = isSeen ? this.#context.limits.requestBytesMax : CHUNK_BYTES;
+    const isFast = !isSeen && bytes >= FAST_GROWTH.bytes && ms * FAST_GROWTH.factor < SLOW_MS;
+    if (bytes < aim / 2 && ms < SLOW_MS) this.#keys *= isFast ? FAST_GROWTH.factor : 2;
+    else if (bytes > 2 * aim) this.#keys = Math.max(1, this.#keys >>> 1);
   }
 
   #cut({ kvs }: RangeResult): Generator<Uint8Array[]> {

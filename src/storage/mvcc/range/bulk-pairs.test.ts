@@ -89,6 +89,18 @@ test("a limit cuts very many pairs, and the rest is counted", () => {
   assert.deepEqual([all.kvs.length, all.more, all.count], [KEYS, false, KEYS]);
 });
 
+test("a limit of bytes ends a result with the pair that reaches it", () => {
+  const file = new TestFile({ prng: new Prng(7), missEvery: 50 });
+  const store = filled(file, new Prng(8));
+  for (const options of [{}, { limit: 200 }, { keysOnly: true }]) {
+    const first = read(file, store, { ...ALL, ...options, limit: 100 });
+    for (const bytesMax of [first.kvs.byteLength - 1, first.kvs.byteLength]) {
+      const cut = read(file, store, { ...ALL, ...options, bytesMax });
+      assert.deepEqual([bytesOf(cut), cut.more, cut.count], [bytesOf(first), true, KEYS]);
+    }
+  }
+});
+
 test("a result is cut into pieces between pairs, none much larger than asked for", () => {
   const file = new TestFile({ prng: new Prng(9), missEvery: 0 });
   const store = filled(file, new Prng(10));

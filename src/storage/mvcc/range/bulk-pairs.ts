@@ -1,5 +1,5 @@
 import { assert, SliceBudget } from "../../../common/base/index.ts";
-import { MergeSort } from "./merge-sort.ts";
+import { RadixSort } from "./radix-sort.ts";
 import type { PairWriter } from "./pair-writer.ts";
 import type { StoreState } from "../store-state.ts";
 
@@ -23,13 +23,14 @@ export class BulkPairs {
   readonly #rows: Int32Array;
   /** Revisions, by which the batch is sorted. */
   readonly #mains: Float64Array;
-  readonly #subs: Int32Array;
+  readonly #subs: Float64Array;
+  #subMax = 0;
   /** Where the frame of each pair begins in the bytes of the batch. */
   readonly #starts: Uint32Array;
   #length = 0;
   #bytes = 0;
   #taken = 0;
-  #batch: { sort: MergeSort; target: Uint8Array; written: number } | undefined;
+  #batch: { sort: RadixSort; target: Uint8Array; written: number } | undefined;
   more = false;
 
   /** `expected`: about how many pairs there are. The memory for a batch depends on it. */
@@ -40,7 +41,7 @@ export class BulkPairs {
     const pairsMax = Math.min(BATCH_PAIRS, limit, expected);
     this.#rows = new Int32Array(pairsMax);
     this.#mains = new Float64Array(pairsMax);
-    this.#subs = new Int32Array(pairsMax);
+    this.#subs = new Float64Array(pairsMax);
     this.#starts = new Uint32Array(pairsMax);
   }
 
@@ -49,7 +50,7 @@ export class BulkPairs {
    * pair does not fit, `more` becomes true.
    */
   isFull(): boolean {
-    this.more = this.#taken === this.#limit;
+    this.more = this.#taken === this.#limit || this.#bytes >= this.#writer.bytesLeft;
     return this.more;
   }
 
@@ -64,6 +65,7 @@ export class BulkPairs {
     this.#rows[this.#length] = row;
     this.#mains[this.#length] = rows.main(row);
     this.#subs[this.#length] = rows.sub(row);
+    this.#subMax = Math.max(this.#subMax, rows.sub(row));
     this.#starts[this.#length++] = this.#bytes;
     this.#bytes += this.#writer.kvs.frameBytes(rows.recordBytes(row));
     this.#taken++;
@@ -74,10 +76,10 @@ export class BulkPairs {
   finish(): boolean {
     if (this.#length === 0) return true;
     this.#batch ??= {
-      sort: new MergeSort(
-        this.#length,
-        (a, b) => this.#mains[a]! - this.#mains[b]! || this.#subs[a]! - this.#subs[b]!,
-      ),
+      sort: new RadixSort(this.#length, [
+        { values: this.#mains, max: this.#state.index.newestMain },
+        { values: this.#subs, max: this.#subMax },
+      ]),
       target: this.#writer.kvs.reserveFrames(this.#bytes, this.#length),
       written: 0,
     };
@@ -88,7 +90,7 @@ export class BulkPairs {
     return true;
   }
 
-  #write(batch: { sort: MergeSort; target: Uint8Array; written: number }): boolean {
+  #write(batch: { sort: RadixSort; target: Uint8Array; written: number }): boolean {
     const order = batch.sort.items;
     for (; batch.written < order.length; batch.written++) {
       if (this.#budget.isSpent()) return false;

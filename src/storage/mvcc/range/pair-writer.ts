@@ -20,16 +20,23 @@ export class PairWriter {
   readonly #state: StoreState;
   readonly #keysOnly: boolean;
   readonly #needsRecords: boolean;
+  readonly #bytesMax: number;
   readonly kvs: KeyValueList;
 
   constructor(
     state: StoreState,
-    request: { keysOnly?: boolean; sortTarget?: number; tag?: number },
+    request: { keysOnly?: boolean; sortTarget?: number; tag?: number; bytesMax?: number },
   ) {
     this.#state = state;
     this.#keysOnly = request.keysOnly === true;
     this.#needsRecords = !this.#keysOnly || request.sortTarget === SORT_TARGET.value;
+    this.#bytesMax = request.bytesMax ?? Number.POSITIVE_INFINITY;
     this.kvs = new KeyValueList(state.replies, request.tag);
+  }
+
+  /** How far the result is below the request's `bytesMax`. */
+  get bytesLeft(): number {
+    return this.#bytesMax - this.kvs.byteLength;
   }
 
   /**

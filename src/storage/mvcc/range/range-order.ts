@@ -39,7 +39,7 @@ export class StreamedPairs {
    * pair does not fit, `more` becomes true.
    */
   isFull(): boolean {
-    this.more = this.#writer.kvs.length === this.#limit;
+    this.more = this.#writer.kvs.length === this.#limit || this.#writer.bytesLeft <= 0;
     return this.more;
   }
 

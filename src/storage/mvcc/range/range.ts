@@ -23,6 +23,11 @@ export interface RangeQuery {
   readonly rangeEnd?: Uint8Array;
   /** 0 or less: no limit. */
   readonly limit?: number;
+  /**
+   * A second limit: the result ends with the pair that brings it to this many bytes. It is ignored
+   * if the pairs are sorted by anything but their keys.
+   */
+  readonly bytesMax?: number;
   /** 0 or less: the current revision. */
   readonly revision?: number;
   readonly sortOrder?: number;
