@@ -1,13 +1,16 @@
-import { allocBytes, EMPTY_BYTES, spareMemory } from "../../common/base/index.ts";
+import { EMPTY_BYTES, spareMemory } from "../../common/base/index.ts";
 import type { OutputBuffer } from "./output.ts";
 
-/** Short messages of a slow stream share buffers of this size. */
-export const CHUNK_BYTES = 4096;
+/**
+ * Short messages of a slow stream share buffers. Each buffer that follows a full one is twice as
+ * long, so that a long queue lies in reused memory.
+ */
+const CHUNK_BYTES = { min: 4096, max: 64 * 1024 };
 
 /**
  * Who owns a chunk's bytes. The queue owns those that it has "copied" or was given ("owned",
- * "recycled"), and gives a "recycled" buffer to `spareMemory` once it is sent. The caller owns
- * "lent" bytes, which are valid for one call only.
+ * "recycled"), and gives a "copied" or "recycled" buffer to `spareMemory` once it is sent. The
+ * caller owns "lent" bytes, which are valid for one call only.
  */
 type Source = "copied" | "owned" | "recycled" | "lent";
 
@@ -41,7 +44,9 @@ export class SendQueue {
     if (source.length === 0) return;
     let last = this.#chunks.at(-1);
     if (last?.source !== "copied" || last.bytes.length - last.end < source.length) {
-      last = new Chunk(allocBytes(Math.max(source.length, CHUNK_BYTES)), "copied", 0);
+      const doubled = last?.source === "copied" ? 2 * last.bytes.length : CHUNK_BYTES.min;
+      const length = Math.max(source.length, Math.min(doubled, CHUNK_BYTES.max));
+      last = new Chunk(spareMemory.take(length), "copied", 0);
       this.#chunks.push(last);
     }
     last.bytes.set(source, last.end);
@@ -78,7 +83,7 @@ export class SendQueue {
       chunk.start += part;
       left -= part;
       if (chunk.start < chunk.end) continue;
-      if (chunk.source === "recycled") spareMemory.give(chunk.bytes);
+      if (chunk.source === "recycled" || chunk.source === "copied") spareMemory.give(chunk.bytes);
       this.#dropFirst();
     }
   }

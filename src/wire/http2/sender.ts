@@ -19,7 +19,6 @@ import {
   STREAM_QUEUE_BYTES,
 } from "./limits.ts";
 import { type OutputBuffer, writeFrameHeader } from "./output.ts";
-import { CHUNK_BYTES } from "./send-queue.ts";
 import type { Stream } from "./stream.ts";
 
 /**
@@ -126,7 +125,7 @@ export class Sender<Owner> {
     const queue = stream.ensureQueue();
     queue.push(head);
     if (ownership !== "copy") queue.pushUncopied(body, ownership);
-    else if (body.length <= CHUNK_BYTES) queue.push(body);
+    else if (body.length <= FRAME_PAYLOAD_BYTES) queue.push(body);
     else queue.pushUncopied(body, "lent");
     this.queuedBytes += length;
     this.#enqueue(stream);
