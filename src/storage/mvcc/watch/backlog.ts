@@ -14,7 +14,7 @@ export class Backlog {
   readonly first: number;
   /** The backlog covers the revisions from `first` up to, not including, this one. */
   end: number;
-  readonly #buffer = new EventBuffer();
+  readonly #buffer: EventBuffer;
   #bytes = 0;
   #isWhole = true;
   #missed = false;
@@ -23,6 +23,7 @@ export class Backlog {
   constructor(first: number) {
     this.first = first;
     this.end = first + 1;
+    this.#buffer = new EventBuffer(first);
   }
 
   /**

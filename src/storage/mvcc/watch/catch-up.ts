@@ -34,10 +34,16 @@ export interface PassSource {
 export class EventBuffer {
   readonly #events: WatchEvent[] = [];
   /** By the index of the first event: watchers that start at the same event share their batches. */
-  readonly #batches = new Map<number, Batches>();
+  #batches: Map<number, Batches> | undefined;
   #revisions = 0;
+  /** No watcher of the group needs a revision below this one. */
+  readonly first: number;
   /** The buffer has all events below this revision. */
   end = Number.POSITIVE_INFINITY;
+
+  constructor(first: number) {
+    this.first = first;
+  }
 
   get isOpen(): boolean {
     return this.end === Number.POSITIVE_INFINITY;
@@ -52,7 +58,7 @@ export class EventBuffer {
   }
 
   add(event: WatchEvent): void {
-    if (this.#batches.size > 0) this.#batches.clear();
+    this.#batches = undefined;
     this.#events.push(event);
   }
 
@@ -68,6 +74,8 @@ export class EventBuffer {
   /** The events that the watcher does not have yet; null when there are none. */
   batchOf(watcher: Watcher): EventBatch | null {
     const first = this.#firstFrom(watcher.next);
+    if (first === this.#events.length) return null;
+    this.#batches ??= new Map();
     let batches = this.#batches.get(first);
     if (batches === undefined) {
       batches = new Batches(this.#events.slice(first));
@@ -93,19 +101,26 @@ export class EventBuffer {
  * are kept elsewhere, in `HistoryPass`.
  */
 export class PassWatchers {
-  readonly watchers: readonly Watcher[];
+  readonly watchers: ReadonlySet<Watcher>;
   readonly index = new WatcherIndex();
   readonly groups: ReadonlySet<WatcherGroup>;
 
   constructor(watchers: readonly Watcher[]) {
-    this.watchers = watchers;
+    this.watchers = new Set(watchers);
     this.groups = new Set(watchers.map((watcher) => this.index.add(watcher)));
   }
 
   consistsOf(watchers: readonly Watcher[]): boolean {
-    const own = new Set(this.watchers);
+    const own = this.watchers;
     return own.size === watchers.length && watchers.every((watcher) => own.has(watcher));
   }
+}
+
+/** The lowest revision that any of the watchers needs. */
+function firstNeeded(watchers: ReadonlySet<Watcher>): number {
+  let first = Number.POSITIVE_INFINITY;
+  for (const { next } of watchers) first = Math.min(first, next);
+  return first;
 }
 
 /**
@@ -132,9 +147,10 @@ export class HistoryPass {
   readonly memory = new Loan(256 * 1024);
 
   constructor({ watchers, index, groups }: PassWatchers) {
-    this.#at = Math.min(...watchers.map((watcher) => watcher.next));
+    this.#at = firstNeeded(watchers);
     this.#index = index;
-    for (const group of groups) this.buffers.set(group, new EventBuffer());
+    for (const group of groups)
+      this.buffers.set(group, new EventBuffer(firstNeeded(group.watchers)));
     this.#open = this.buffers.size;
   }
 
@@ -162,7 +178,7 @@ export class HistoryPass {
       this.#at = scan.main;
       if (isNewRevision && this.#isFull()) return true;
       this.#take(scan);
-      this.#budget.spend(2 * SCAN_COST);
+      this.#budget.spend(2 * SCAN_COST + scan.keyValue.length);
     }
     return false;
   }
@@ -177,7 +193,7 @@ export class HistoryPass {
     let wantsPrevious = false;
     for (const group of this.#index.match(scan.key)) {
       const buffer = this.buffers.get(group)!;
-      if (!buffer.isOpen) continue;
+      if (!buffer.isOpen || scan.main < buffer.first) continue;
       if (!buffer.takes(scan.main)) {
         this.#open--;
         continue;

@@ -413,6 +413,16 @@ test("watchers that start far in the past wait for each other, and share their p
   assert.equal(scan.mock.callCount(), 1);
 });
 
+test("a pass makes no events for a watcher that has them already", () => {
+  const fixture = new Fixture();
+  for (let i = 0; i < 100; i++) fixture.apply({ put: "a" });
+  fixture.apply({ put: "b" });
+  fixture.watch({ key: "b", start: 1 });
+  fixture.watch({ key: "a", start: 101, prevKv: true });
+  assert.deepEqual(fixture.settle(), ["0 @102: 102 put b=", "1 @102: 101 put a= (a=)"]);
+  assert.equal(fixture.store.lookups, 1);
+});
+
 test("previous pairs that a slow disk must give are read in slices, and all arrive", (t) => {
   const fixture = new Fixture();
   const keys = Array.from({ length: 400 }, (_, i) => `k${i}`);
