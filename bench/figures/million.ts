@@ -37,15 +37,31 @@ interface Connected {
   readonly wire: Wire;
 }
 
-export async function millionKeys(kind: Kind, scale: number): Promise<Round> {
+export function millionKeys(kind: Kind, scale: number): Promise<Round> {
+  return withKeys(kind, scale, requests);
+}
+
+export function streamAndRestart(kind: Kind, scale: number): Promise<Round> {
+  return withKeys(kind, scale, async (to) => ({
+    stream: await besidePuts(to, RANGE_STREAM, rangeRequest()),
+  }));
+}
+
+/** Fills a member, runs `measure`, and times a restart. */
+async function withKeys(
+  kind: Kind,
+  scale: number,
+  measure: (to: Connected) => Promise<Round>,
+): Promise<Round> {
+  const keys = Math.ceil(KEYS * scale);
   const folder = freshDir();
   const options = { dir: join(folder, "data"), isTimed: true };
   const member = await startMember(kind, options);
   const wire = await Wire.connect(member.endpoint);
-  await fill(wire, shuffled(KEYS * scale));
-  await fill(wire, [...shuffled(KEYS * scale)].slice(0, REWRITTEN * scale).values());
+  await fill(wire, shuffled(keys));
+  await fill(wire, [...shuffled(keys)].slice(0, REWRITTEN * scale).values());
   await sleep(REST_MS * scale);
-  const round = await requests({ member, wire });
+  const round = await measure({ member, wire });
   wire.close();
   await member.stop();
   const again = await startMember(kind, options);
