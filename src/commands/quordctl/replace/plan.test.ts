@@ -28,8 +28,8 @@ function parseMembers(text: string): Member[] {
     const parts = /^([?+]?)(\w*)(?:@(\w+))?:?(\w*)$/.exec(word)!;
     const [, mark, name = "", host = name, state = ""] = parts;
     const health = name === "" ? UNSTARTED : HEALTHS[state]!;
-    const role = { isLearner: mark !== "", isReplica: mark === "+" };
-    return { id: idOf(at + 1), name, peerUrls: [urlOf(host)], ...role, health };
+    const [isLearner, isReplica] = [mark !== "", mark === "+"];
+    return { id: idOf(at + 1), name, peerUrls: [urlOf(host)], isLearner, isReplica, health };
   });
 }
 
