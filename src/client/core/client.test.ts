@@ -221,6 +221,26 @@ test("a call that a stopping server has not begun goes to another server, even a
   stopping.close();
 });
 
+test("`sync` keeps the replicas that are in use, and adds no others", async () => {
+  const members = ["voter", "given", "answering", "far", "learner"].map((name, i) => ({
+    ID: BigInt(i + 1),
+    name,
+    clientURLs: [`http://${name}:1`],
+    isLearner: i > 0,
+  }));
+  const { client } = clusterOf(["given:1", "alias:1", "learner:1"], (_endpoint, path) =>
+    path.endsWith("/Peers")
+      ? encodeMessage(api.PeersResponse, { replicas: [{ ID: 2n }, { ID: 3n }, { ID: 4n }] })
+      : encodeMessage(api.MemberListResponse, { header: { memberId: 3n }, members }),
+  );
+  await client.sync();
+  client.close();
+  assert.equal(
+    client.endpoints.toSorted().join(),
+    "http://answering:1,http://given:1,http://voter:1",
+  );
+});
+
 test("after `sync`, calls go to the voting members only", async () => {
   const used: string[] = [];
   const members = [

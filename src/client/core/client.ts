@@ -3,7 +3,7 @@ import { sleep } from "../../common/timers/index.ts";
 import { CODE, encodeMessage, errorNames, fail, type Init, RPC } from "../../wire/proto/index.ts";
 import { Balancer, type BalancerOptions } from "./balancer.ts";
 import { type MessageStream, type Method, type Unary, unary } from "./calls/call.ts";
-import { cluster } from "./calls/methods.ts";
+import { cluster, insight } from "./calls/methods.ts";
 import {
   type CallOptions,
   type ClientConnection,
@@ -14,6 +14,7 @@ import { decodeReply, throwUndecodable } from "./calls/reply.ts";
 import { type CallContext, canceled, late, within } from "./context.ts";
 import { Deadline } from "./deadline.ts";
 import { type Credentials, isStaleToken, Login } from "./login.ts";
+import { memberUrls } from "./member-urls.ts";
 import { Namespace } from "./namespace.ts";
 import { WriteGate } from "./write-gate.ts";
 
@@ -242,16 +243,16 @@ export class Client {
   }
 
   /**
-   * Sends all later calls to the voting members that the cluster lists, or to the URLs that
+   * Sends all later calls to the voters and to the replicas that are in use, or to the URLs that
    * `choose` returns for them. If that leaves no URL, the endpoints stay as they are.
    */
   async sync(
     context: CallContext = {},
     choose = (urls: string[]): string[] => urls,
   ): Promise<void> {
-    const { members } = await this.call(cluster.memberList, { linearizable: true }, context);
-    const voting = members.filter(({ name, isLearner }) => name !== "" && !isLearner);
-    const endpoints = choose(voting.flatMap(({ clientURLs }) => clientURLs));
+    const list = await this.call(cluster.memberList, { linearizable: true }, context);
+    const askPeers = () => this.call(insight.peers, {}, context);
+    const endpoints = choose(await memberUrls(list, this.endpoints, askPeers));
     if (endpoints.length > 0) this.#balancer.setEndpoints(endpoints);
   }
 
