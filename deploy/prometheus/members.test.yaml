@@ -42,6 +42,18 @@ tests:
         eval_time: 10m
         exp_samples: [{ labels: "{}", value: 1 }]
 
+  - name: a replica that stays behind alerts, and one that catches up does not
+    interval: 1m
+    input_series:
+      - { series: 'quord_replica_lag_seconds{job="quord", instance="m1", replica="d1"}', values: 0+60x3 }
+      - { series: 'quord_replica_lag_seconds{job="quord", instance="m1", replica="d2"}', values: 0 60 0 0 }
+    alert_rule_test:
+      - { alertname: QuordReplicaIsBehind, eval_time: 2m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (job, replica) (ALERTS{alertname="QuordReplicaIsBehind", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{job="quord", replica="d1"}', value: 1 }]
+
   - name: a damaged member alerts at once
     interval: 1m
     input_series:

@@ -419,3 +419,27 @@ test("the certificates between members are unchecked only if a member does not r
   assert.deepEqual(withDaysLeft(300), []);
   assert.deepEqual(withDaysLeft(3), ["The certificate in p.crt of m1 expires in 3 days"]);
 });
+
+test("a replica is shown with its lag, and nobody is told to promote it", () => {
+  const replica = (one: ExaminedMember, lagMs?: number, lagEntries?: number): ExaminedMember => ({
+    ...one,
+    isLearner: true,
+    replica: { lagMs, lagEntries },
+  });
+  const [down, leader] = [silent(2, "down"), sees(listed(m1))];
+  const cases: [ExaminedMember[], RegExp][] = [
+    [[m1, replica(m2, 100, 0)], /^note m2 is a replica .* 0 writes and 0\.1 s/],
+    [[m1, replica(m2, 31_000, 0)], /^warning The replica m2 is behind/],
+    [[ahead, replica(at(2, 10), 100, 0)], /^warning .* 5,000 writes/],
+    [[leader, replica(down, 600_000, 7)], /^warning .* is down .* 7 writes and 10 minutes/],
+    [[leader, replica(down, 5000)], /for at least 5\.0 s/],
+    [[silent(1, "down"), replica(sees(lost(2)))], /^warning .* `quordutl takeover`/],
+    [[m1, replica(lost(2), 2000, 0)], /^warning The replica m2 is behind/],
+  ];
+  for (const [members, expected] of cases) {
+    const { findings } = of(members);
+    const { level, title, detail, next } = findings.find(({ check }) => check === "replica")!;
+    assert.match(`${level} ${title} ${detail} ${next}`, expected);
+    assert.doesNotMatch(JSON.stringify(findings), /promot|learner/);
+  }
+});

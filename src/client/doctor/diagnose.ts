@@ -8,6 +8,7 @@ import { absences, endpoints, lag, leader, learners, versions, voters } from "./
 import { origins } from "./rules/origins.ts";
 import { policies, uncheckedPolicies } from "./rules/policies.ts";
 import { isAbsent, presenceOf } from "./rules/presence.ts";
+import { replicas } from "./rules/replicas.ts";
 import { shares } from "./rules/shares.ts";
 import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.ts";
 import { waits } from "./rules/waits.ts";
@@ -43,6 +44,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   lag,
   voters,
   learners,
+  replicas,
   versions,
   origins,
 ];

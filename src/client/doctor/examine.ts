@@ -47,12 +47,20 @@ export interface ExaminedMember extends Reading, Situated {
    * The ids of the members to which this one is connected. Undefined if it has not reported them.
    */
   readonly peers?: readonly bigint[] | undefined;
+  /** Set if a member that has answered lists this one as a replica. */
+  readonly replica?: ReplicaFacts | undefined;
   /** Whether its client port lets the scripts of all web pages read its answers. */
   readonly allowsAllOrigins?: boolean;
   /** Whether this client has shown it a token, or a certificate that it has asked for. */
   readonly demandsIdentity?: boolean;
   /** The certificate of its client port, then those of the authorities. */
   readonly certificates: readonly CertificateFacts[];
+}
+
+/** What the leader says of a replica, see `ReplicaLag` in `insight.proto`. */
+interface ReplicaFacts {
+  readonly lagMs: number | undefined;
+  readonly lagEntries: number | undefined;
 }
 
 export interface CertificateFacts {
@@ -91,6 +99,7 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
       enforcement: enforcements[at],
       resources: resources[at],
       peers: reported.find(({ memberId }) => memberId === member.id)?.peers,
+      replica: replicaFacts(member, reported),
     }),
   );
   const ownPem = options.metricsRefusal ? "" : (options.tls?.certificate ?? "");
@@ -101,6 +110,16 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
   const largest =
     counter && isFilling(members) ? await largestPrefix(counter.endpoint, survey) : undefined;
   return { nowMs, members, failedEndpoints, ownCertificates, largest };
+}
+
+function replicaFacts(
+  { id, isLearner }: Reading,
+  reported: readonly Connections[],
+): ReplicaFacts | undefined {
+  const reports = reported.flatMap(({ replicas = [] }) => replicas.filter(({ ID }) => ID === id));
+  if (!isLearner || reports.length === 0) return undefined;
+  const lag = reports.find((report) => report.lag !== undefined)?.lag;
+  return { lagMs: lag?.ms, lagEntries: lag && lag.entries >= 0 ? lag.entries : undefined };
 }
 
 /**

@@ -74,6 +74,7 @@ export interface Connections {
   readonly memberId: bigint;
   /** The members to which it is connected. */
   readonly peers: readonly bigint[];
+  readonly replicas?: readonly api.Replica[];
 }
 
 /** The status that an endpoint has returned, or why it has returned none. */
@@ -159,7 +160,8 @@ export class Survey {
   async connections(endpoint: string): Promise<Connections | undefined> {
     const answer = await this.#call(endpoint, insight.peers).catch(asStatusError);
     if (answer instanceof StatusError) return undefined;
-    return { memberId: answer.header?.memberId ?? 0n, peers: answer.connected };
+    const { header, connected, replicas } = answer;
+    return { memberId: header?.memberId ?? 0n, peers: connected, replicas };
   }
 
   /** Undefined if the call fails, as at etcd, or if a load balancer has chosen another member. */

@@ -72,11 +72,13 @@ export async function checkQueries(): Promise<void> {
   const members = cluster.nodes.map(({ endpoint }) => endpoint);
   const [backup, prometheus] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const waiting = await startWaitingMember();
+  const replicated = await startVoterAndReplica();
   const limited = await startLimitedMember();
   const damaged = await startMember("quord");
   renameSync(damaged.dir, `${damaged.dir}.moved`);
   const daemons = [
     waiting.daemon,
+    ...replicated.daemons,
     new Daemon(serverProgram("quord"), [
       "backup",
       `--to=${freshDir()}`,
@@ -84,7 +86,7 @@ export async function checkQueries(): Promise<void> {
       `--metrics-addr=${backup}`,
     ]),
     startPrometheus(prometheus, {
-      quord: [...members, waiting.address, limited.endpoint, damaged.endpoint],
+      quord: [...members, waiting.address, replicated.address, limited.endpoint, damaged.endpoint],
       "quord-backup": [backup],
     }),
   ];
@@ -133,12 +135,23 @@ async function startLimitedMember(): Promise<Member> {
 async function startWaitingMember(): Promise<{ daemon: Daemon; address: string }> {
   const [port, absent] = [await freePortPair(), await freePort()];
   const lines = `waiting=http://127.0.0.1:${port + 1}\nabsent=http://127.0.0.1:${absent}\n`;
-  const daemon = new Daemon(serverProgram("quord"), [
-    "--name=waiting",
+  return { daemon: startListed("waiting", lines), address: `127.0.0.1:${port}` };
+}
+
+/** `address` serves the voter's metrics. */
+async function startVoterAndReplica(): Promise<{ daemons: Daemon[]; address: string }> {
+  const [voter, replica] = [await freePortPair(), await freePortPair()];
+  const lines = `a=http://127.0.0.1:${voter + 1}\nd=http://127.0.0.1:${replica + 1} replica\n`;
+  const daemons = ["a", "d"].map((name) => startListed(name, lines));
+  return { daemons, address: `127.0.0.1:${voter}` };
+}
+
+function startListed(name: string, lines: string): Daemon {
+  return new Daemon(serverProgram("quord"), [
+    `--name=${name}`,
     `--members-file=${freshFile("members", lines)}`,
     `--data-dir=${freshDir()}`,
   ]);
-  return { daemon, address: `127.0.0.1:${port}` };
 }
 
 function startPrometheus(address: string, jobs: Record<string, readonly string[]>): Daemon {

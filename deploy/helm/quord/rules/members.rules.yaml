@@ -54,6 +54,17 @@ groups:
             The cluster is not what the file says, and the member will not guess. Its log and `quordctl doctor` say whom it waits for,
             and what you can do. A restart does not help. Delete no data before you have read that advice.
 
+      # Only the leader has the metric, and a new leader counts from zero.
+      - alert: QuordReplicaIsBehind
+        expr: max by (job, replica) (quord_replica_lag_seconds) > 30
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The replica {{ $labels.replica }} is {{ $value | humanizeDuration }} behind."
+          description: >-
+            It is down, cut off or slow. The voters go on without it, but if their site is lost now, so are the writes of that time.
+            Run `quordctl doctor`, and check the replica's disk and the network between the sites.
+
       - alert: QuordHasNoLeader
         expr: etcd_server_has_leader{job=~".*quord.*"} == 0
         for: 1m

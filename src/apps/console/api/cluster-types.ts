@@ -39,7 +39,11 @@ export interface MemberInfo {
   readonly name: string;
   readonly endpoint: string;
   /** "unknown" if the member may be running, but has not reported its status. */
-  readonly role: "leader" | "follower" | "learner" | "leaderless" | "down" | "unknown";
+  readonly role: "leader" | "follower" | "learner" | "replica" | "leaderless" | "down" | "unknown";
+  /** Set for a replica, also for one that is down. The lag is what the leader reports. */
+  readonly replica?:
+    | { readonly lagMs: number | undefined; readonly lagEntries: number | undefined }
+    | undefined;
   readonly status: MemberStatus | undefined;
   readonly metrics: MemberMetrics | undefined;
 }

@@ -74,14 +74,15 @@ async function isRoot({ client, context }: ApiRequest): Promise<boolean> {
 }
 
 function memberInfo(member: ExaminedMember, all: readonly ExaminedMember[]): MemberInfo {
-  const { id, name, endpoint, status, metrics, error } = member;
+  const { id, name, endpoint, status, metrics, error, replica } = member;
   const isLeaderless = status?.leader === 0n || error?.kind === "leaderless";
   const isDown = ["down", "disconnected", "unstarted"].includes(presenceOf(member, all));
   return {
     id: id.toString(16),
     name,
     endpoint,
-    role: isDown ? "down" : isLeaderless ? "leaderless" : roleOf(member),
+    role: isDown ? "down" : isLeaderless ? "leaderless" : replica ? "replica" : roleOf(member),
+    replica,
     status: status && {
       version: programOf(member),
       term: Number(status.raftTerm),

@@ -23,7 +23,8 @@ const BY_COMMANDS: Advice = {
 const BY_FILE: Advice = {
   replace: "start it with `--members-file` and an empty data directory, and the leader replaces it",
   remove: () => "see that no members file lists it, and the leader removes it",
-  promote: () => "If the members file lists it, the leader promotes it when it has caught up.",
+  promote: () =>
+    "If the members file lists it as a voter, the leader promotes it when it has caught up.",
   makeOdd: (voters) =>
     `List ${voters + 1} or ${voters - 1} members in the members file, and see that all of them run.`,
 };

@@ -26,6 +26,7 @@ export type Check =
   | "endpoint"
   | "lag"
   | "learner"
+  | "replica"
   | "voters"
   | "versions"
   | "alarm"

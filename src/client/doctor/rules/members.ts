@@ -13,7 +13,7 @@ import { isAbsent, majorityOf, presenceOf } from "./presence.ts";
 import { situationsOf } from "./waits.ts";
 
 /** etcd refuses requests at a member that has this many committed entries left to apply. */
-const LAG_ENTRIES_MAX = 5000;
+export const LAG_ENTRIES_MAX = 5000;
 
 export function leader({ members, failedEndpoints }: Examination): Finding[] {
   const lost = [
@@ -74,7 +74,7 @@ export function absences(examination: Examination): Finding[] {
 }
 
 /** The texts for an absent member. They claim only what its `Presence` proves. */
-function absenceOf(
+export function absenceOf(
   member: ExaminedMember,
   examination: Examination,
 ): { title: string; seen: string; next: string } {
@@ -83,13 +83,13 @@ function absenceOf(
   if (presence === "unstarted") {
     return {
       title: `${name} was added, but has never started`,
-      seen: "It counts as a voter.",
+      seen: member.isLearner ? "It has no vote." : "It counts as a voter.",
       next: `Start it, or ${advice.remove(member)}.`,
     };
   }
   if (member.damage !== undefined) {
     return {
-      title: `${name} does not vote`,
+      title: `${name} does not ${member.isLearner ? "serve" : "vote"}`,
       seen: "Its data is damaged.",
       next: "Keep the other members running until it is replaced.",
     };
@@ -154,14 +154,17 @@ export function endpoints({ members, failedEndpoints }: Examination): Finding[] 
 }
 
 /**
- * The number of entries that the leader has committed, and this member has not applied. Undefined
- * if the status of this member or of the leader is missing.
+ * The number of entries that the leader has committed, and this member has not applied. For a
+ * replica that does not answer, it is the leader's count. Undefined if neither is known.
  */
-export function lagOf({ status }: Reading, all: readonly Reading[]): number | undefined {
+export function lagOf(
+  { status, replica }: ExaminedMember,
+  all: readonly Reading[],
+): number | undefined {
   // Two members can claim to lead, because a leader that was cut off notices that only after a
   // moment. The highest of their indexes counts.
   const leaders = all.flatMap((each) => (roleOf(each) === "leader" ? each.status!.raftIndex : []));
-  if (status === undefined || leaders.length === 0) return undefined;
+  if (status === undefined || leaders.length === 0) return replica?.lagEntries;
   return Math.max(0, Math.max(...leaders) - status.raftAppliedIndex);
 }
 
@@ -185,7 +188,7 @@ export function learners(examination: Examination): Finding[] {
   const { members } = examination;
   const advice = adviceFor(examination);
   return members
-    .filter(({ isLearner }) => isLearner)
+    .filter(({ isLearner, replica }) => isLearner && replica === undefined)
     .map((member) => {
       if (isAbsent(member, members)) {
         const { title, seen } = absenceOf(member, examination);

@@ -18,7 +18,7 @@ reached, no compaction, a slow disk, certificates that expire, an even number
 of voters, learners, mixed versions, what members with a members file wait for,
 and policies that are broken, near a limit or not enforced. When the store
 fills, it names the largest prefix. It also says when a backup last read from
-the cluster. It changes nothing.
+the cluster, and how far each replica is behind. It changes nothing.
 
 The exit status is 0 if all is well, 1 for warnings, 2 if something is critical,
 and 3 if the members refused to tell anything.`,

@@ -13,6 +13,7 @@ const ROLES = {
   leader: { tone: "accent", icon: "crown", title: "Leader" },
   follower: { tone: "success", icon: "check", title: "Follower" },
   learner: { tone: "neutral", icon: "download", title: "Learner" },
+  replica: { tone: "success", icon: "download", title: "Replica" },
   leaderless: { tone: "warning", icon: "alert", title: "No leader" },
   down: { tone: "danger", icon: "close", title: "Down" },
   unknown: { tone: "neutral", icon: "info", title: "Unknown" },
@@ -84,6 +85,15 @@ function Figure({
   );
 }
 
+/** Such as "3 writes". The time is added for a replica that is a second or more behind. */
+function lagOf({ status, replica }: MemberInfo): string {
+  const writes = status?.lag ?? replica?.lagEntries;
+  const seconds = (replica?.lagMs ?? 0) / 1000;
+  const parts = writes === undefined ? [] : [counted(writes, "write")];
+  if (seconds >= 1) parts.push(formatSeconds(seconds));
+  return parts.join(", ") || UNKNOWN;
+}
+
 const COLUMNS: readonly Column<MemberInfo>[] = [
   {
     title: "Member",
@@ -121,12 +131,7 @@ const COLUMNS: readonly Column<MemberInfo>[] = [
   {
     title: "Lag",
     isRight: true,
-    cell: ({ status }) =>
-      status?.lag === undefined ? (
-        UNKNOWN
-      ) : (
-        <span class="number">{counted(status.lag, "write")}</span>
-      ),
+    cell: (member) => <span class="number">{lagOf(member)}</span>,
   },
   {
     title: "In use",
