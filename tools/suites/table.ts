@@ -149,6 +149,7 @@ export const BENCHMARKS: Groups = {
     ["copies", "copies.ts", 1, "", "services at rest; a configuration in a burst"],
     ["replay", "replay.ts", 1, "etcd", "the replay of a backup, beside live puts"],
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
+    ["slow-reads", "slow-reads.ts", 1, "cc", "gets, puts and lists when a read takes 2 ms"],
     ["cpu", "cpu.ts", 4, "git", "puts, lists and a start, --against a commit"],
     ["policies", "policies.ts", 3, "git", "a put under limits; a million keys are counted"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],

@@ -59,6 +59,8 @@ export {
 export {
   chargeBlocked,
   inSlices,
+  LOOK_AHEAD_MAX,
+  lookAhead,
   PageMiss,
   pageMissed,
   retry,

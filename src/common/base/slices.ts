@@ -25,11 +25,42 @@ export type SliceResult<T> = IteratorResult<PageMiss | undefined, T>;
 export class PageMiss extends Error {
   override readonly name = "PageMiss";
   readonly page: number;
+  /** Whether the disk is slow. Then it pays to load further pages at the same time. */
+  readonly isSlow: boolean;
+  /** What the work is going to miss next: see `lookAhead`. */
+  readonly later: PageMiss[] = [];
 
-  constructor(page: number) {
+  constructor(page: number, { isSlow = false } = {}) {
     super(`page ${page} is not in memory`);
     this.page = page;
+    this.isSlow = isSlow;
   }
+}
+
+/** How many items `lookAhead` tries. */
+export const LOOK_AHEAD_MAX = 31;
+
+/**
+ * As `pageMissed`, for a loop over items. On a slow disk, it also tries to `read` the following
+ * items, and notes their misses, so that all these pages are loaded at the same time.
+ */
+export function lookAhead<T>(
+  error: unknown,
+  following: Iterable<T>,
+  read: (item: T) => unknown,
+): PageMiss {
+  const miss = pageMissed(error);
+  if (!miss.isSlow) return miss;
+  let tried = 0;
+  for (const item of following) {
+    try {
+      read(item);
+    } catch (later) {
+      miss.later.push(pageMissed(later));
+    }
+    if (++tried === LOOK_AHEAD_MAX) break;
+  }
+  return miss;
 }
 
 /** How much work a slice does. Simulations shorten it, so that more can happen between slices. */

@@ -31,11 +31,11 @@ const ENDING: readonly NodeJS.Signals[] = ["SIGHUP", "SIGINT", "SIGTERM"];
 const STATUS_SIGNALLED = 2;
 
 /**
- * The size of libuv's thread pool. Name look-ups by the C library may take half of the threads. The
- * rest must outnumber the calls that can hang on a disk: one for each file that is written or
- * watched for changes.
+ * The size of libuv's thread pool. Name look-ups by the C library may take half of the threads, and
+ * a member's reads of pages three eighths. The rest is for the calls that can hang on a disk: one
+ * for each file that is written or watched for changes.
  */
-const POOL_THREADS = 24;
+const POOL_THREADS = { tool: 24, server: 48 };
 
 const SHELL = "/bin/sh";
 /**
@@ -60,7 +60,7 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   if (env["QUORD_TUNED"] !== undefined) delete env["GLIBC_TUNABLES"];
   delete env["QUORD_TUNED"];
   // libuv reads the variable at the first call that needs the pool.
-  env["UV_THREADPOOL_SIZE"] = String(POOL_THREADS);
+  env["UV_THREADPOOL_SIZE"] = String(isTool ? POOL_THREADS.tool : POOL_THREADS.server);
   exitWithoutThreads({ isTool });
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});

@@ -1,3 +1,4 @@
+import type { PageMiss } from "../../common/base/index.ts";
 import type {
   Entry,
   Failure,
@@ -57,11 +58,22 @@ export interface PageFilePort {
    * if more is left to cut. Never called during a write.
    */
   shrink(sizeInPages: number): Promise<boolean>;
-  /** Loads a page that the cache did not have. */
-  load(page: number): Promise<void>;
+  /** A loader for one piece of work. Urgent reads do not queue behind the others. */
+  loader(priority: { readonly isUrgent: boolean }): PageLoader;
   /** Opens the file itself, for snapshots. It stays readable after another file has replaced it. */
   open(): RawFile;
   close(): Promise<void>;
+}
+
+/** Loads the pages that one piece of work misses. */
+export interface PageLoader {
+  /**
+   * Resolves when the work should try again, which may miss again. It never rejects: if the read
+   * has failed, the next try throws its error.
+   */
+  load(miss: PageMiss): Promise<void>;
+  /** Gives up the loaded pages. Call this when the work has ended. */
+  end(): void;
 }
 
 /** A file call that is under way. It is the same object for as long as the call lasts. */

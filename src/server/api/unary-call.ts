@@ -32,6 +32,8 @@ export interface UnaryCall extends ProposalWaiter {
    * ends before.
    */
   whenCapacity(work: () => void): void;
+  /** Says that the reply is late but small, so the connection may begin more replies meanwhile. */
+  expectSmallReply?(): void;
   /**
    * `ownership`: "copy" if the handler will reuse the bytes, "owned" if not. Without it, a message
    * in one piece is copied and a message in parts is not.
@@ -71,6 +73,10 @@ export class RemoteCall implements UnaryCall {
   whenCapacity(work: () => void): void {
     if (this.#call.whenCapacity === undefined) work();
     else this.#call.whenCapacity(work);
+  }
+
+  expectSmallReply(): void {
+    this.#call.hasSmallAnswer = true;
   }
 
   reply(message: Message, ownership?: Ownership): void {

@@ -8,6 +8,7 @@ import {
   type OpenedWal,
   openWal,
   PageFiles,
+  ReadThreads,
   removeUnfinished,
   SnapshotFiles,
   type WalFiles,
@@ -142,6 +143,7 @@ async function boot(
   const files = new PageFiles(pageFile, {
     warn: (text) => logger.warn(text),
     onDamage: options.onFatal,
+    threads: host.reads && new ReadThreads(host.reads, host.time),
   });
   const ports = portsOf(options, host, {
     disk: host.io,

@@ -1,5 +1,11 @@
 import { wallMs } from "../../common/observe/index.ts";
-import { type FileIo, lockFile, nodeFileIo, PAGE_GROWTH_BYTES } from "../../storage/disk/index.ts";
+import {
+  type FileIo,
+  lockFile,
+  nodeFileIo,
+  PAGE_GROWTH_BYTES,
+  type ReadThreadsOptions,
+} from "../../storage/disk/index.ts";
 import { SEGMENT_BYTES } from "../../storage/wal/index.ts";
 import type { TimePort } from "../../consensus/member/index.ts";
 import { loopTime } from "./time.ts";
@@ -21,6 +27,13 @@ export interface Host {
   readonly segmentBytes: number;
   /** Bytes by which the page file grows at a time. */
   readonly pageGrowthBytes: number;
+  /** Lets a member that serves read pages in threads. Without it, all these reads block. */
+  readonly reads?: ReadThreadsOptions;
+}
+
+/** The size of libuv's thread pool. It is 4 if the sources are run without the launcher. */
+export function poolThreads(env: NodeJS.ProcessEnv): number {
+  return Math.max(1, Number.parseInt(env["UV_THREADPOOL_SIZE"] ?? "4", 10) || 1);
 }
 
 /** The real files, clock and random numbers of this process. */

@@ -3,7 +3,7 @@
  * `memory.ts` decides which requests are refused when memory is scarce.
  */
 export { collectGarbage, settleEngine } from "./engine.ts";
-export { type Host, machine } from "./host.ts";
+export { type Host, machine, poolThreads } from "./host.ts";
 export { commandPath, serverArguments } from "./installation.ts";
 export { checkMachine, connectionLimit } from "./machine-checks.ts";
 export { cgroupLimitBytes, MemoryGauge } from "./memory.ts";

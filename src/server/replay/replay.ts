@@ -1,7 +1,6 @@
 import {
   assert,
   EMPTY_BYTES,
-  PageMiss,
   retry,
   type SliceResult,
   type Slices,
@@ -302,8 +301,7 @@ export class Replay {
     const job = this.#state.store.runCompaction();
     for (let step = job.next(); step.done !== true; step = job.next()) {
       this.#signal?.throwIfAborted();
-      if (step.value instanceof PageMiss) await this.#file.load(step.value.page);
-      else if (this.#isCommitDue) await this.#commit();
+      if (this.#isCommitDue) await this.#commit();
       else await new Promise(setImmediate);
     }
     await this.#commit();

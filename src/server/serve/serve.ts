@@ -21,6 +21,7 @@ import {
   collectGarbage,
   connectionLimit,
   machine,
+  poolThreads,
   MemoryGauge,
 } from "../process/index.ts";
 import { openAudit } from "./audit.ts";
@@ -211,7 +212,8 @@ async function openServer(
   const fitting = { ...config, ...memory.fit(config) };
   await guard.read(dir.wal);
   const directoryId = (): string | undefined => guard.directoryId;
-  const server = await KvServer.open(dir, { ...options, config: fitting, directoryId }, machine());
+  const host = { ...machine(), reads: { poolThreads: poolThreads(process.env) } };
+  const server = await KvServer.open(dir, { ...options, config: fitting, directoryId }, host);
   server.api.connections.limit = connectionsMax;
   await guard.begin(server.member.ids.memberId, server.member.raftStatus().term);
   return server;

@@ -382,9 +382,12 @@ export class State {
     const version = versionOf(this.members.version) ?? 0;
     const persist =
       this.settings.persistCheckpoints || version >= versionOf(CHECKPOINTS_PERSIST_VERSION)!;
+    let done = 0;
     return retryIfMissed(() => {
       const now = this.#clock();
-      for (const checkpoint of checkpoints) this.lessor.checkpoint(checkpoint, now, { persist });
+      for (; done < checkpoints.length; done++) {
+        this.lessor.checkpoint(checkpoints[done]!, now, { persist });
+      }
       return this.#reply(term);
     });
   }

@@ -14,7 +14,7 @@ import {
 } from "./page.ts";
 import { Places } from "./places.ts";
 
-/** A cache over the file. */
+/** A cache over the file. Each read may throw a PageMiss that says what the source must load. */
 export interface PageSource {
   /**
    * Set by a source that checks each page as it comes from the file. The Db keeps the checksums up

@@ -60,6 +60,7 @@ export class Places {
   /**
    * A view of the key's value of `length` bytes, valid until the next read. Undefined if the place
    * is outdated, is that of another key, or cannot be read now: the caller must then ask the tree.
+   * Throws PageMiss.
    */
   read(place: FilePlace, key: Uint8Array, length: number): Uint8Array | undefined {
     const { page, generation, start } = place;

@@ -25,6 +25,7 @@ export { LockError, lockFile } from "./lock.ts";
 export { makeDirectories } from "../../common/files/index.ts";
 export { MemoryFiles } from "./memory-files.ts";
 export { PageFiles } from "./page-files.ts";
+export { ReadThreads, type ReadThreadsOptions } from "./slow-reads/read-threads.ts";
 export { SnapshotFiles, type SnapshotFilesOptions } from "./snapshot-files.ts";
 export {
   createWal,

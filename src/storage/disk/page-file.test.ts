@@ -7,7 +7,15 @@ import { pagesInUse } from "../bolt/testkit.ts";
 import { defragment } from "./defragment.ts";
 import { DiskError, type FileIo } from "./file-io.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
-import { commitTo, PageFile, runSlices, withPages, writeCommit } from "./page-file.ts";
+import {
+  commitTo,
+  PageFile,
+  type PageFileOptions,
+  runSlices,
+  withPages,
+  writeCommit,
+} from "./page-file.ts";
+import { slowThreads } from "./slow-reads/testkit.ts";
 
 const PATH = "/db";
 /** A small growth step, because resizing a file in memory is slow. */
@@ -33,9 +41,13 @@ class Writer {
     this.db = db;
   }
 
-  static async open(io: FileIo, options: object = {}): Promise<Writer> {
+  static async open(
+    io: FileIo,
+    options: PageFileOptions & { isSlow?: boolean } = {},
+  ): Promise<Writer> {
     const file = await PageFile.open(PATH, { io, growthBytes: GROWTH_BYTES, ...options });
     const db = await file.openDb();
+    if (options.isSlow === true) file.useThreads(slowThreads());
     await runSlices(file, db.recoverFreePages());
     const writer = new Writer(file, db);
     for (const [key, value] of await contentOf(file, db)) writer.content.set(key, value);
@@ -106,13 +118,13 @@ function bound(files: FileIo): FileIo {
   return Object.fromEntries(calls) as unknown as FileIo;
 }
 
-for (const synchronous of [true, false]) {
-  const how = synchronous ? "read at once" : "that must be fetched first";
+for (const isSlow of [false, true]) {
+  const how = isSlow ? "that must be fetched first" : "read at once";
   test(`a file with few pages in memory, ${how}, holds what was put`, async () => {
     const random = new Prng(7);
     const io = bound(new MemoryFiles());
     for (let opening = 0; opening < 3; opening++) {
-      const writer = await Writer.open(io, { synchronous, cacheBytes: 100_000 });
+      const writer = await Writer.open(io, { isSlow, cacheBytes: isSlow ? 0 : 100_000 });
       for (let commit = 0; commit < 4; commit++) {
         await writer.change(random, 300);
         await commitTo(writer.file, writer.db);
@@ -223,7 +235,7 @@ for (const [call, nth, code, text] of FAILURES) {
       return true;
     });
     await assert.rejects(writer.file.write({} as Commit), DiskError);
-    await assert.rejects(writer.file.load(2), DiskError);
+    await assert.rejects(writer.file.readRaw(0, 4096), DiskError);
     await assert.rejects(writer.file.readRaw(0, 1), DiskError);
     const found = await Writer.open(bound(files));
     assert.ok(found.content.size === 0 || isSame(found.content, writer.content));
@@ -263,56 +275,6 @@ test("pages of a commit are read from memory until it is durable", async () => {
   writer.db.committed(commit.commit.txid);
   await commitTo(writer.file, writer.db);
   await writer.verify();
-});
-
-test("a page that is written while it is being fetched is not kept as it was before", async () => {
-  const io = bound(new MemoryFiles());
-  let release: (() => void) | undefined;
-  let holdsReads = false;
-  const read: FileIo["read"] = async (fd, bytes, position) => {
-    const count = await io.read(fd, bytes, position);
-    if (!holdsReads) return count;
-    holdsReads = false;
-    await new Promise<void>((resolve) => (release = resolve));
-    return count;
-  };
-  const writer = await Writer.open({ ...io, read }, { synchronous: false });
-  await writer.change(new Prng(6), 300);
-  await commitTo(writer.file, writer.db);
-  const { page, bytes } = await leafOf(writer.file);
-  holdsReads = true;
-  const loaded = writer.file.load(page);
-  while (release === undefined) await new Promise((resolve) => setImmediate(resolve));
-  const changed = bytes.slice().fill(9, 16);
-  const meta = { page: 0, bytes: await writer.file.readRaw(0, 4096) };
-  const sizeInPages = writer.db.sizeInPages;
-  writer.file.checksums.write(page, changed);
-  await writer.file.write({ pages: [{ page, bytes: changed }], meta, sizeInPages, txid: 9 });
-  release();
-  await loaded;
-  assert.equal(writer.file.source.read(page), undefined);
-  await writer.file.load(page);
-  assert.deepEqual(Buffer.from(writer.file.source.read(page)!), Buffer.from(changed));
-});
-
-test("a page that is fetched while its commit is written is not kept as it was before", async () => {
-  const io = bound(new MemoryFiles());
-  let held: Promise<void> | undefined;
-  const write: FileIo["write"] = async (fd, bytes, position) => {
-    await held;
-    return io.write(fd, bytes, position);
-  };
-  const { file, db } = await Writer.open({ ...io, write }, { synchronous: false });
-  const { page, bytes } = await leafOf(file);
-  const changed = Buffer.from(bytes).fill(9, 16);
-  const meta = { page: 0, bytes: await file.readRaw(0, 4096) };
-  const { sizeInPages } = db;
-  held = new Promise((resolve) => setImmediate(resolve));
-  const written = file.write({ pages: [{ page, bytes: changed }], meta, sizeInPages, txid: 9 });
-  await file.load(page);
-  assert.ok(changed.equals(file.source.read(page)!));
-  await written;
-  assert.ok(changed.equals(file.source.read(page)!));
 });
 
 test("a defragmented file ends soon after its last page, and holds what it held", async () => {
@@ -396,36 +358,6 @@ test("the file keeps what a pinned commit may read, until it is released", async
   assert.ok(writer.file.sizeBytes < (pin.sizeInPages * 4096) / 2);
   await writer.verify();
 });
-
-test("a page that was missed and is gone when it is fetched is not fetched", async () => {
-  const files = new MemoryFiles();
-  const io = bound(files);
-  let overtake = async () => {};
-  const read: FileIo["read"] = async (fd, bytes, position) => {
-    const first = overtake;
-    overtake = async () => {};
-    await first();
-    return Math.max(1, await io.read(fd, bytes, position));
-  };
-  const writer = await Writer.open({ ...io, read }, { synchronous: false, cacheBytes: 50_000 });
-  await writer.change(new Prng(8), 3000);
-  await commitTo(writer.file, writer.db);
-  const { sizeInPages } = writer.db;
-  await writer.empty(new Prng(9));
-  overtake = () => defragment(writer.file, writer.db);
-  await writer.file.load(sizeInPages - 3);
-  assert.ok(writer.file.sizeBytes < (sizeInPages - 3) * 4096);
-  assert.equal(writer.file.source.read(sizeInPages - 3), undefined);
-  await writer.verify();
-});
-
-/** Finds any leaf that takes exactly one page. */
-async function leafOf(file: PageFile): Promise<{ page: number; bytes: Uint8Array }> {
-  for (let page = 2; ; page++) {
-    const bytes = await file.readRaw(page * file.pageSize, file.pageSize);
-    if (bytes[8] === 2 && bytes[12] === 0 && !file.checksums.isFree(page)) return { page, bytes };
-  }
-}
 
 test("pages that lie side by side are written in few pieces", async () => {
   const io = bound(new MemoryFiles());

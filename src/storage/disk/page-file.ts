@@ -21,6 +21,8 @@ import {
   writeFully,
 } from "./file-io.ts";
 import { PageReader } from "./page-reader.ts";
+import { FileLoader } from "./slow-reads/file-loader.ts";
+import type { ReadThreads } from "./slow-reads/read-threads.ts";
 
 const PAGE_BYTES = 4096;
 const CACHE_BYTES = 128 * 1024 * 1024;
@@ -47,8 +49,6 @@ export interface PageFileOptions {
    * as in etcd.
    */
   readonly growthBytes?: number;
-  /** If false, reading a page that is not cached is a miss, and the caller must call `load`. */
-  readonly synchronous?: boolean;
   /** Locks the file by its open descriptor, before anything is read. */
   readonly lock?: (fd: number) => Promise<void>;
   /** Trusts the file although its checksum is wrong. The next commit stores a right one. */
@@ -58,7 +58,7 @@ export interface PageFileOptions {
 /**
  * The page file. Commits are written so that a crash at any moment leaves the previous commit or
  * this one. After a failed write or sync the content is uncertain, so all later calls of `write`,
- * `shrink`, `load`, `readRaw` and `fill` fail, too.
+ * `shrink`, `readRaw` and `fill` fail, too.
  */
 export class PageFile {
   /** Changes when the file is renamed. */
@@ -88,7 +88,6 @@ export class PageFile {
     this.#reader = new PageReader(this, {
       io: this.#io,
       cacheBytes: options.cacheBytes ?? CACHE_BYTES,
-      isSynchronous: options.synchronous ?? true,
     });
   }
 
@@ -248,7 +247,6 @@ export class PageFile {
   }
 
   async #cut(goal: number): Promise<void> {
-    this.#reader.fileChanges();
     try {
       while (this.#sizeBytes > goal) {
         await this.#resize(Math.max(goal, this.#sizeBytes - CUT_PIECE_BYTES));
@@ -259,10 +257,14 @@ export class PageFile {
     }
   }
 
-  /** Loads a page that `source` does not have in memory. Rejects with DiskError. */
-  async load(page: number): Promise<void> {
-    this.#checkAlive();
-    await this.#reader.load(page);
+  /** From now on, `source` throws PageMiss for a read that may not block the event loop. */
+  useThreads(threads: ReadThreads): void {
+    this.#reader.useThreads(threads);
+  }
+
+  /** A loader for one piece of work. Urgent reads do not queue behind the others. */
+  loader(priority = { isUrgent: false }): FileLoader {
+    return new FileLoader(priority);
   }
 
   /** Bytes of the file itself, without the cache and without a check. */
@@ -312,6 +314,7 @@ export class PageFile {
     const what = { path: this.path, doing: "resize" };
     // Read-ahead must not reach into the part that is being cut off or added.
     this.#sizeBytes = Math.min(sizeBytes, this.#sizeBytes);
+    this.#reader.resizes(sizeBytes);
     await orDiskError(this.#io.truncate(this.fd, sizeBytes), what);
     this.#sizeBytes = sizeBytes;
   }
@@ -363,12 +366,17 @@ export async function runSlices<T>(
   slices: Slices<T>,
   onSlice = (): void => {},
 ): Promise<T> {
-  for (;;) {
-    const { done, value } = slices.next();
-    if (done === true) return value;
-    onSlice();
-    if (value === undefined) await new Promise((resolve) => setImmediate(resolve));
-    else await file.load(value.page);
+  const loader = file.loader();
+  try {
+    for (;;) {
+      const { done, value } = slices.next();
+      if (done === true) return value;
+      onSlice();
+      if (value === undefined) await new Promise((resolve) => setImmediate(resolve));
+      else await loader.load(value);
+    }
+  } finally {
+    loader.end();
   }
 }
 

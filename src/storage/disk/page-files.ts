@@ -2,6 +2,8 @@ import { assert } from "../../common/base/index.ts";
 import type { Commit } from "../bolt/index.ts";
 import { DiskError } from "./file-io.ts";
 import type { PageFile } from "./page-file.ts";
+import type { FileLoader } from "./slow-reads/file-loader.ts";
+import type { ReadThreads } from "./slow-reads/read-threads.ts";
 
 /** Reads the bytes of a file, even after another file has replaced it. The caller must close it. */
 export interface RawFile {
@@ -27,6 +29,8 @@ export interface PageFilesOptions {
   readonly warn: (text: string) => void;
   /** Called when a read finds damage, whatever the reader then does with its error. */
   readonly onDamage: (error: Error) => void;
+  /** Without them, all reads of pages block. */
+  readonly threads?: ReadThreads | undefined;
 }
 
 /** The page file in use. A file received from the leader can replace it. */
@@ -41,6 +45,7 @@ export class PageFiles {
 
   #use(file: PageFile): CountedFile {
     file.checksums.onDamage = this.#options.onDamage;
+    if (this.#options.threads !== undefined) file.useThreads(this.#options.threads);
     return new CountedFile(file);
   }
 
@@ -56,8 +61,8 @@ export class PageFiles {
     return this.#current.file.shrink(sizeInPages);
   }
 
-  load(page: number): Promise<void> {
-    return this.#current.file.load(page);
+  loader(priority: { readonly isUrgent: boolean }): FileLoader {
+    return this.#current.file.loader(priority);
   }
 
   open(): RawFile {
@@ -67,7 +72,7 @@ export class PageFiles {
     return {
       sizeBytes: counted.file.sizeBytes,
       read: (offset, bytes) =>
-        counted.file.fill(offset, bytes).catch((error: unknown) => {
+        this.#bounded(() => counted.file.fill(offset, bytes)).catch((error: unknown) => {
           if (error instanceof DiskError && error.isUnreadable) this.#options.onDamage(error);
           throw error;
         }),
@@ -80,6 +85,15 @@ export class PageFiles {
     };
   }
 
+  /** Many snapshots at once must not take the threads of the log, either. */
+  #bounded(read: () => Promise<void>): Promise<void> {
+    const { threads } = this.#options;
+    if (threads === undefined) return read();
+    return new Promise((resolve, reject) => {
+      threads.add(() => read().then(resolve, reject), { isUrgent: false });
+    });
+  }
+
   /** Replaces the file. No commit may be written at the same time. */
   exchange(file: PageFile): void {
     const counted = this.#current;
@@ -90,6 +104,7 @@ export class PageFiles {
   }
 
   close(): Promise<void> {
+    this.#options.threads?.stop();
     return this.#current.file.close();
   }
 

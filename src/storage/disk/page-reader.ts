@@ -1,4 +1,4 @@
-import { allocBytes, copyBytes } from "../../common/base/index.ts";
+import { allocBytes, assert, copyBytes } from "../../common/base/index.ts";
 import {
   BoltError,
   isLeafPage,
@@ -10,6 +10,9 @@ import {
 import { DiskError, type FileIo, readFully } from "./file-io.ts";
 import { PageCache } from "./page-cache.ts";
 import { ReadAhead } from "./read-ahead.ts";
+import { FileMiss } from "./slow-reads/file-loader.ts";
+import { LoadedPages } from "./slow-reads/loaded-pages.ts";
+import type { ReadThreads } from "./slow-reads/read-threads.ts";
 
 /** The size of the table `#seen`. Pages that hash to the same slot displace each other. */
 const SEEN_PAGES = 65_536;
@@ -18,6 +21,10 @@ const VALUE_GAP_BYTES = 4096;
 const LONG_RUN_BYTES = 1024 * 1024;
 /** Node reads no more in one call, and no request makes a longer page. */
 const RUN_BYTES_MAX = 2 ** 31 - 1;
+/** The memory for the pages of recent small commits, and its largest share of the cache's size. */
+const KEPT = { bytes: 512 * 1024, share: 1 / 4 };
+/** A missed page is assumed to be as long as the last leaf, up to this length. */
+const LIKELY_BYTES_MAX = 64 * 1024;
 
 /** The file to read. Path and sizes may change. */
 export interface ReadableFile {
@@ -30,18 +37,18 @@ export interface ReadableFile {
 
 /**
  * Reads pages through a bounded cache. While a commit is written, its pages are read from memory.
- * A synchronous reader reads missing pages at once; any other one leaves that to `load`. A page
- * that comes from the file with a wrong checksum causes a BoltError.
+ * A missing page is read at once, which blocks. After `useThreads`, a read that may not block
+ * throws PageMiss instead. A page from the file with a wrong checksum causes a BoltError.
  */
 export class PageReader implements PageSource {
   readonly #file: ReadableFile;
   readonly #io: FileIo;
   readonly #cache: PageCache;
-  readonly #isSynchronous: boolean;
+  readonly #keptBytesMax: number;
+  #loaded: LoadedPages | undefined;
+  #lastLeafBytes = 0;
   /** The pages of the commit that is being written. The file may not have them yet. */
   #inFlight: Map<number, Uint8Array> | undefined;
-  /** Counts changes of the file. What `load` reads during a change may be outdated. */
-  #changes = 0;
   #isClosed = false;
   readonly #ahead = new ReadAhead((bytes, offset) => this.#readNow(bytes, offset));
   /**
@@ -53,25 +60,32 @@ export class PageReader implements PageSource {
   /** Pages that were read briefly once. A page that is read again is put into the cache. */
   readonly #seen = new Uint32Array(SEEN_PAGES);
 
-  constructor(
-    file: ReadableFile,
-    options: { readonly io: FileIo; readonly cacheBytes: number; readonly isSynchronous: boolean },
-  ) {
+  constructor(file: ReadableFile, options: { readonly io: FileIo; readonly cacheBytes: number }) {
     this.#file = file;
     this.#io = options.io;
     this.#cache = new PageCache(options.cacheBytes);
-    this.#isSynchronous = options.isSynchronous;
+    this.#keptBytesMax = Math.min(KEPT.bytes, options.cacheBytes * KEPT.share);
+  }
+
+  useThreads(threads: ReadThreads): void {
+    assert(!this.isCommitting, "no commit is being written");
+    this.#loaded = new LoadedPages({
+      file: this.#file,
+      threads,
+      read: (offset, length) => this.readPart(offset, length),
+      keptBytesMax: this.#keptBytesMax,
+    });
   }
 
   get checksums(): PageChecksums {
     return this.#file.checksums;
   }
 
-  read(id: number): Uint8Array | undefined {
+  read(id: number): Uint8Array {
+    this.#loaded?.touch(id);
     const cached = this.#cache.get(id);
-    const unwritten = this.#inFlight?.get(id);
-    if (cached !== undefined || (unwritten === undefined && !this.#isSynchronous)) return cached;
-    const bytes = copyBytes(unwritten ?? this.#readRun(this.#aheadOfCache, id));
+    if (cached !== undefined) return cached;
+    const bytes = copyBytes(this.#inFlight?.get(id) ?? this.#readRun(this.#aheadOfCache, id));
     this.#cache.set(id, bytes);
     return bytes;
   }
@@ -80,11 +94,11 @@ export class PageReader implements PageSource {
    * Reads a page, perhaps without its overflow. The page is not put into the cache, because a walk
    * over all pages would evict everything else.
    */
-  readFirst(id: number): Uint8Array | undefined {
-    const held = this.#cache.peek(id) ?? this.#inFlight?.get(id);
-    if (held !== undefined || !this.#isSynchronous) return held;
-    const { pageSize, sizeBytes } = this.#file;
-    const page = this.#ahead.read(id * pageSize, pageSize, sizeBytes);
+  readFirst(id: number): Uint8Array {
+    const held = this.#held(id);
+    if (held !== undefined) return held;
+    const { pageSize } = this.#file;
+    const page = this.#bytes(this.#ahead, id * pageSize, pageSize);
     this.checksums.check(id, page);
     return page;
   }
@@ -94,9 +108,9 @@ export class PageReader implements PageSource {
    * only if it was read briefly before and has no overflow: new memory for a longer page costs more
    * than reading it from the system's cache again.
    */
-  readBriefly(id: number): Uint8Array | undefined {
-    const held = this.#cache.peek(id) ?? this.#inFlight?.get(id);
-    if (held !== undefined || !this.#isSynchronous) return held;
+  readBriefly(id: number): Uint8Array {
+    const held = this.#held(id);
+    if (held !== undefined) return held;
     const seen = id % SEEN_PAGES;
     const page = this.#readRun(this.#ahead, id);
     if (page.length > this.#file.pageSize) return page;
@@ -106,28 +120,8 @@ export class PageReader implements PageSource {
   }
 
   readExactly(offset: number, length: number): Uint8Array | undefined {
-    const { sizeBytes } = this.#file;
-    if (!this.#isSynchronous || offset + length > sizeBytes) return undefined;
-    return this.#aheadOfValues.read(offset, length, sizeBytes);
-  }
-
-  /**
-   * Reads a page with its overflow into the cache. When the file changes meanwhile, the result is
-   * dropped: the caller will ask again for the page that it needs then. Rejects with DiskError.
-   */
-  async load(page: number): Promise<void> {
-    // The file may still hold the old content of a page that is being written.
-    if (this.#inFlight?.has(page)) return;
-    const begun = this.#changes;
-    const isOutdated = (): boolean => begun !== this.#changes || this.checksums.isFree(page);
-    const offset = page * this.#file.pageSize;
-    const first = await this.readPart(offset, this.#file.pageSize);
-    if (isOutdated()) return;
-    const length = this.#runBytes(page, first);
-    const bytes = length === first.length ? first : await this.readPart(offset, length);
-    if (isOutdated()) return;
-    this.checksums.check(page, bytes);
-    this.#cache.set(page, bytes);
+    if (offset + length > this.#file.sizeBytes) return undefined;
+    return this.#bytes(this.#aheadOfValues, offset, length);
   }
 
   /** Reads bytes of the file, fewer where it ends. Rejects with DiskError. */
@@ -137,9 +131,9 @@ export class PageReader implements PageSource {
     return bytes;
   }
 
-  /** Call this before the file is cut, so that loads that are under way drop their results. */
-  fileChanges(): void {
-    this.#changes++;
+  /** Call this before the file gets another size. */
+  resizes(sizeBytes: number): void {
+    this.#loaded?.cut(sizeBytes);
   }
 
   /**
@@ -154,7 +148,7 @@ export class PageReader implements PageSource {
       if (isLeafPage(bytes)) this.#cache.delete(page);
       else this.#cache.set(page, copyBytes(bytes));
     }
-    this.#changes++;
+    this.#loaded?.commitBegins(pages);
     this.#forget();
   }
 
@@ -166,10 +160,18 @@ export class PageReader implements PageSource {
   commitEnds(): void {
     this.#forget();
     this.#inFlight = undefined;
+    this.#loaded?.commitEnds();
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#loaded?.close();
+    this.#loaded = undefined;
+  }
+
+  #held(id: number): Uint8Array | undefined {
+    this.#loaded?.touch(id);
+    return this.#cache.peek(id) ?? this.#inFlight?.get(id);
   }
 
   #forget(): void {
@@ -191,18 +193,40 @@ export class PageReader implements PageSource {
 
   /** A page with its overflow, valid until the next read of `ahead`. */
   #readRun(ahead: ReadAhead, id: number): Uint8Array {
-    const { pageSize, sizeBytes } = this.#file;
-    const first = ahead.read(id * pageSize, pageSize, sizeBytes);
+    const { pageSize } = this.#file;
+    const first = this.#bytes(ahead, id * pageSize, pageSize, this.#lastLeafBytes);
     const length = this.#runBytes(id, first);
-    const run = length === pageSize ? first : ahead.read(id * pageSize, length, sizeBytes);
+    if (isLeafPage(first)) this.#lastLeafBytes = Math.min(length, LIKELY_BYTES_MAX);
+    const run = length === pageSize ? first : this.#bytes(ahead, id * pageSize, length);
     this.checksums.check(id, run);
     return run;
+  }
+
+  /**
+   * Unchecked bytes of the file, valid until the next read of `ahead`. Throws DiskError, or a
+   * PageMiss whose load reads `likelyBytes` if these are more.
+   */
+  #bytes(ahead: ReadAhead, offset: number, length: number, likelyBytes = 0): Uint8Array {
+    const { pageSize, sizeBytes } = this.#file;
+    const loaded = this.#loaded;
+    const bytes = loaded?.get(offset, length);
+    if (bytes !== undefined) return bytes;
+    if (loaded !== undefined && !ahead.has(offset, length) && !loaded.threads.mayBlock) {
+      const first = Math.floor(offset / pageSize);
+      const end = Math.ceil((offset + length) / pageSize);
+      const likelyEnd = Math.max(end, first + likelyBytes / pageSize);
+      // Only damage leads to pages that cannot be loaded. The blocking read then reports it.
+      if (loaded.canLoad({ first, end })) throw new FileMiss(loaded, { first, end, likelyEnd });
+    }
+    return ahead.read(offset, length, sizeBytes);
   }
 
   /** Fills `bytes` from an offset of the file on. */
   #readNow(bytes: Uint8Array, offset: number): void {
     const { fd, path } = this.#file;
     const { length } = bytes;
+    const threads = this.#loaded?.threads;
+    const begun = threads?.time.now() ?? 0;
     let done = 0;
     try {
       // After a close, the system may have given the descriptor's number to another file.
@@ -216,6 +240,7 @@ export class PageReader implements PageSource {
     } catch (cause) {
       throw new DiskError({ path, offset: offset + done, doing: "read", cause });
     }
+    threads?.blocked(begun, length);
   }
 
   /** Length of a page with its overflow, by its first page. */

@@ -45,12 +45,17 @@ export class ReadAhead {
   read(offset: number, length: number, fileBytes: number): Uint8Array {
     const step = offset - this.#lastOffset;
     if (step !== 0) this.#isSequential = step > 0 && step <= this.#lastLength + this.#nearBytes;
-    if (offset < this.#start || offset + length > this.#end) {
+    if (!this.has(offset, length)) {
       this.#fill(offset, Math.max(length, Math.min(this.#guess(), fileBytes - offset)));
     }
     this.#lastOffset = offset;
     this.#lastLength = length;
     return viewBytes(this.#memory, offset - this.#start, length);
+  }
+
+  /** Whether `read` would return these bytes from memory. */
+  has(offset: number, length: number): boolean {
+    return offset >= this.#start && offset + length <= this.#end;
   }
 
   /** Call this when the file has changed. */

@@ -148,6 +148,12 @@ export class Store {
     return this.#recordAt(key, this.#state.currentRevision);
   }
 
+  /** The length of the key's encoded pair at the revision of a request; 0 if there is none. */
+  pairBytes(key: Uint8Array, revision: number): number {
+    const row = this.#rowAt(key, revision > 0 ? revision : this.currentRevision);
+    return row === NO_ROW ? 0 : this.#state.index.rows.recordBytes(row);
+  }
+
   range(request: RangeQuery): Slices<RangeResult | RevisionRefusal> {
     this.#state.counters.ranges++;
     return readRange(this.#state, request, this.#state.currentRevision);
@@ -263,9 +269,13 @@ export class Store {
   }
 
   #recordAt(key: Uint8Array, revision: number): Uint8Array | undefined {
+    const row = this.#rowAt(key, revision);
+    return row === NO_ROW ? undefined : this.#state.record(row);
+  }
+
+  #rowAt(key: Uint8Array, revision: number): number {
     const { index } = this.#state;
     const slot = index.find(key);
-    const row = slot === NO_SLOT ? NO_ROW : index.rowAt(slot, revision);
-    return row === NO_ROW ? undefined : this.#state.record(row);
+    return slot === NO_SLOT ? NO_ROW : index.rowAt(slot, revision);
   }
 }

@@ -15,3 +15,13 @@ test("the tokens of one connection take turns, and each keeps its order", () => 
   while (queue.canStep) queue.step();
   assert.deepEqual(made, ["a1", "b1", "a3", "b2", "a4"]);
 });
+
+test("8 answers are in progress at a time, or 32 small ones", () => {
+  const begun = [false, true].map((hasSmallAnswer) => {
+    const queue = new AnswerQueue({ hasCapacity: () => true });
+    let count = 0;
+    for (let i = 0; i < 100; i++) queue.add({ isOpen: true, hasSmallAnswer }, () => count++);
+    return count;
+  });
+  assert.deepEqual(begun, [8, 32]);
+});

@@ -7,6 +7,8 @@ interface AnsweredCall {
    * while its queued work runs.
    */
   readonly hasReleasedCapacity?: boolean;
+  /** See `ServerCall.hasSmallAnswer`. */
+  readonly hasSmallAnswer?: boolean;
 }
 
 export interface AnswerQueueOptions {
@@ -26,6 +28,8 @@ export interface AnswerQueueOptions {
  * may hold much memory.
  */
 const MAKING_MAX = 8;
+/** What a small answer counts for, so that one connection can keep a slow disk busy. */
+const SMALL_WEIGHT = 1 / 4;
 
 /**
  * Calls of one client that may wait for their answer. More are refused. The server cannot stop
@@ -124,7 +128,14 @@ export class AnswerQueue {
   }
 
   get #hasCapacity(): boolean {
-    return this.#making.size < MAKING_MAX && this.#options.hasCapacity();
+    return this.#hasSlot && this.#options.hasCapacity();
+  }
+
+  get #hasSlot(): boolean {
+    if (this.#making.size < MAKING_MAX) return true;
+    let weight = 0;
+    for (const call of this.#making) weight += call.hasSmallAnswer === true ? SMALL_WEIGHT : 1;
+    return weight < MAKING_MAX;
   }
 
   #begin(call: AnsweredCall, work: () => void): void {

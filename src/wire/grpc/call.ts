@@ -45,6 +45,8 @@ export interface ServerCall {
    * always has capacity.
    */
   whenCapacity?(work: () => void): void;
+  /** That work may set this if its answer takes several turns, but little memory. */
+  hasSmallAnswer?: boolean;
   /**
    * Stops large messages by flow control, so that a call that cannot be served yet takes no memory
    * that other calls wait for. Call it when the call begins, and `admitLargeMessages` once later.

@@ -69,6 +69,11 @@ export function hangDisk(pid: number): Promise<Heal> {
   return inject(pid, delayOf(HANG_MS));
 }
 
+/** No read of a file at an offset returns until the disk is healed. Writes go on. */
+export function hangReads(pid: number): Promise<Heal> {
+  return inject(pid, { ...delayOf(HANG_MS), calls: "pread64" });
+}
+
 function delayOf(ms: number): Injection {
   return { calls: `${WRITES},${SYNCS}`, effect: `delay_enter=${ms}ms` };
 }

@@ -1,7 +1,7 @@
 import { PageMiss } from "../../../common/base/index.ts";
 import type { CompactionResult, Store } from "../../../storage/mvcc/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
-import type { TimePort } from "../ports.ts";
+import type { PageLoader, TimePort } from "../ports.ts";
 import type { Slicer } from "../work/slices.ts";
 import type { PageCommitter } from "./page-committer.ts";
 
@@ -39,6 +39,7 @@ export class Compactor {
   /** When the last pause after a batch ended, or the compaction began. */
   #batchBegunAt = 0;
   #job: Job | undefined;
+  #loader: PageLoader | undefined;
   #isResting = false;
   /** The current revision of the store when the last pause, or the compaction, began. */
   #revision = 0;
@@ -78,7 +79,7 @@ export class Compactor {
 
   /** A snapshot of the leader has replaced the store. */
   restart(): void {
-    this.#job = undefined;
+    this.#endJob();
     if (this.#store.compactionsPending > 0) this.#wake();
     else this.#finish(this.#store.compactedRevision);
   }
@@ -101,14 +102,18 @@ export class Compactor {
     this.#workMs += stepMs;
     this.#metrics.storage.compactionStepMs.observe(stepMs);
     if (step.done === true) {
-      this.#job = undefined;
+      this.#endJob();
       this.#measure(step.value);
       this.#finish(step.value.revision);
       return;
     }
     if (step.value === "indexed") this.#metrics.storage.indexCompactionMs.observe(this.#workMs);
-    const miss = step.value instanceof PageMiss ? step.value : undefined;
-    const mayTakeLong = miss === undefined && this.#mayTakeLong();
+    if (step.value instanceof PageMiss) {
+      // Entries are applied while the page is loaded.
+      this.#loader ??= this.#slicer.loader();
+      return this.#rest(this.#loader.load(step.value).then(() => write));
+    }
+    const mayTakeLong = this.#mayTakeLong();
     const pauseMs = Math.max(
       step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0,
       stepMs > SLOW_SLICE.ms ? Math.min(stepMs, SLOW_SLICE.pauseMsMax) : 0,
@@ -116,7 +121,12 @@ export class Compactor {
     if (pauseMs > 0) this.#rest(this.#time.sleep(pauseMs).then(() => write));
     else if (write !== undefined) this.#rest(write);
     else if (mayTakeLong) this.#rest(this.#time.sleep(CALM.slicePauseMs));
-    else await this.#slicer.giveWay(miss, pausing);
+    else await this.#slicer.giveWay(undefined, pausing);
+  }
+
+  #endJob(): void {
+    this.#job = undefined;
+    this.#loader?.end();
   }
 
   /**

@@ -8,7 +8,8 @@ import { Slicer } from "./slices.ts";
 async function eventsOf(pace: "run" | "runInBackground"): Promise<string> {
   const events: string[] = [];
   const time = { turnIsSpent: () => false, nextTurn: async () => void events.push("turn") };
-  const pageFile = { load: async (page: number) => void events.push(`load-${page}`) };
+  const load = async ({ page }: PageMiss) => void events.push(`load-${page}`);
+  const pageFile = { loader: () => ({ load, end: () => void events.push("release") }) };
   function* work(): Slices<string> {
     for (const miss of [undefined, new PageMiss(7), undefined]) {
       events.push("slice");
@@ -21,16 +22,22 @@ async function eventsOf(pace: "run" | "runInBackground"): Promise<string> {
 }
 
 test("work goes on while the turn has time left", async () => {
-  assert.equal(await eventsOf("run"), "slice slice load-7 slice end");
+  assert.equal(await eventsOf("run"), "slice slice load-7 slice release end");
 });
 
 test("work in the background takes one slice in a turn, also after a load", async () => {
-  assert.equal(await eventsOf("runInBackground"), "slice turn slice load-7 turn slice turn end");
+  assert.equal(
+    await eventsOf("runInBackground"),
+    "slice turn slice load-7 turn slice turn release end",
+  );
 });
 
 test("long work does not queue behind work in the background", async () => {
   const time = { turnIsSpent: () => true, nextTurn: async () => {} } as unknown as TimePort;
-  const slicer = Slicer.shared({ time, pageFile: { load: async () => {} } });
+  const slicer = Slicer.shared({
+    time,
+    pageFile: { loader: () => assert.fail("no page is missed") },
+  });
   const ended: string[] = [];
   function* work(name: string, slices: number): Slices<void> {
     while (slices-- > 0) yield;

@@ -1,10 +1,16 @@
-import { PageMiss, retry, type SliceResult, type Slices } from "../../../common/base/index.ts";
-import type { PageFilePort, TimePort } from "../ports.ts";
+import {
+  assert,
+  type PageMiss,
+  retry,
+  type SliceResult,
+  type Slices,
+} from "../../../common/base/index.ts";
+import type { PageFilePort, PageLoader, TimePort } from "../ports.ts";
 import { type Job, DedicatedScheduler, SharedScheduler } from "./job-scheduler.ts";
 
 interface SlicerPorts {
   readonly time: TimePort;
-  readonly pageFile: Pick<PageFilePort, "load">;
+  readonly pageFile: Pick<PageFilePort, "loader">;
 }
 
 /**
@@ -13,28 +19,30 @@ interface SlicerPorts {
  */
 export class Slicer {
   readonly #time: TimePort;
-  readonly #pageFile: Pick<PageFilePort, "load">;
+  readonly #pageFile: Pick<PageFilePort, "loader">;
+  readonly #isUrgent: boolean;
   readonly #scheduler: { begin(): Job };
   /** Jobs in the background last for many turns, so other jobs must not queue behind them. */
   readonly #background: SharedScheduler;
 
-  private constructor({ time, pageFile }: SlicerPorts, scheduler: { begin(): Job }) {
+  private constructor({ time, pageFile }: SlicerPorts, { isUrgent }: { isUrgent: boolean }) {
     this.#time = time;
     this.#pageFile = pageFile;
-    this.#scheduler = scheduler;
+    this.#isUrgent = isUrgent;
+    this.#scheduler = isUrgent ? new DedicatedScheduler(time) : new SharedScheduler(time);
     this.#background = new SharedScheduler(time);
   }
 
-  /** For work that must not wait for the work of requests. */
+  /** For work that must not wait for the work of requests, or for their reads. */
   static alone(ports: SlicerPorts): Slicer {
-    return new Slicer(ports, new DedicatedScheduler(ports.time));
+    return new Slicer(ports, { isUrgent: true });
   }
 
   /**
    * For the work of requests. Its jobs take turns: one continues in each turn of the event loop.
    */
   static shared(ports: SlicerPorts): Slicer {
-    return new Slicer(ports, new SharedScheduler(ports.time));
+    return new Slicer(ports, { isUrgent: false });
   }
 
   async run<T>(slices: Slices<T>): Promise<T> {
@@ -44,14 +52,24 @@ export class Slicer {
   /** Continues work whose last slice returned `step`. `pausing` is called before each pause. */
   async resume<T>(slices: Slices<T>, step: SliceResult<T>, pausing?: () => void): Promise<T> {
     const job = this.#scheduler.begin();
+    let loader: PageLoader | undefined;
     try {
       while (!step.done) {
-        const miss = step.value;
-        if (miss !== undefined || this.#time.turnIsSpent()) await this.#pause(job, miss, pausing);
+        if (step.value !== undefined) {
+          pausing?.();
+          await (loader ??= this.loader()).load(step.value);
+        }
+        // The turn is checked after a load too, since the pages of many jobs may arrive in the same
+        // turn.
+        if (this.#time.turnIsSpent()) {
+          pausing?.();
+          await job.next();
+        }
         step = slices.next();
       }
       return step.value;
     } finally {
+      loader?.end();
       job.end();
     }
   }
@@ -62,38 +80,36 @@ export class Slicer {
    */
   async runInBackground<T>(slices: Slices<T>): Promise<T> {
     const job = this.#background.begin();
+    let loader: PageLoader | undefined;
     try {
       for (let step = slices.next(); ; step = slices.next()) {
         if (step.done) return step.value;
-        if (step.value !== undefined) await this.#pageFile.load(step.value.page);
+        if (step.value !== undefined) await (loader ??= this.loader()).load(step.value);
         await job.next();
       }
     } finally {
+      loader?.end();
       job.end();
     }
   }
 
   /**
-   * Pauses between two slices of background work: loads the missing page, or waits for the next
-   * turn even if this one is not spent. That keeps the turns short for the requests that are being
-   * served.
+   * Pauses between two slices of background work that reads no page: waits for the next turn even
+   * if this one is not spent. That keeps the turns short for the requests that are being served.
    */
   async giveWay(miss: PageMiss | undefined, pausing?: () => void): Promise<void> {
+    assert(miss === undefined, "work that misses pages has a loader");
     pausing?.();
-    if (miss === undefined) await this.#time.nextTurn();
-    else await this.#pageFile.load(miss.page);
+    await this.#time.nextTurn();
+  }
+
+  /** A loader for work whose slices the caller runs itself. */
+  loader(): PageLoader {
+    return this.#pageFile.loader({ isUrgent: this.#isUrgent });
   }
 
   /** Repeats an operation until it misses no page. */
   async retry<T>(operation: () => T): Promise<T> {
     return this.run(retry(operation));
-  }
-
-  async #pause(job: Job, miss: PageMiss | undefined, pausing?: () => void): Promise<void> {
-    pausing?.();
-    if (miss !== undefined) await this.#pageFile.load(miss.page);
-    // The turn is checked after a load too, since the pages of many jobs may arrive in the same
-    // turn.
-    if (miss === undefined || this.#time.turnIsSpent()) await job.next();
   }
 }

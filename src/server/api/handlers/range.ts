@@ -16,6 +16,8 @@ import { type RangeReply, rangeDetails } from "../stats/slow-requests.ts";
 import { rangeSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
+const SMALL_PAIR_BYTES = 64 * 1024;
+
 export function range(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const request = decodeRangeRequest(new Reader(bytes));
   const refusal = checkRange(request);
@@ -72,11 +74,20 @@ class RangeRead {
   }
 
   #read(): void {
-    const { member, lists } = this.#context;
+    const { lists } = this.#context;
     const result = lists.run(this.#call, this);
-    if (result instanceof Promise) return member.spawn(result.then((late) => this.#done(late)));
+    if (result instanceof Promise) return this.#await(result);
     if (typeof result !== "string") lists.noteShort(this.#call.caller, result.kvs.byteLength);
     this.#done(result);
+  }
+
+  #await(result: Promise<RangeResult | ErrorName>): void {
+    const { member, state } = this.#context;
+    const { key, rangeEnd, revision } = this.#request;
+    if (rangeEnd.length === 0 && state.store.pairBytes(key, revision) <= SMALL_PAIR_BYTES) {
+      this.#call.expectSmallReply?.();
+    }
+    member.spawn(result.then((late) => this.#done(late)));
   }
 
   *begin(): Slices<RangeResult | ErrorName> {

@@ -50,6 +50,15 @@ class BucketHasher {
 
   /** Continues after the last key. Returns true at the end. */
   step(): boolean {
+    try {
+      return this.#hashOn();
+    } finally {
+      // Also after a PageMiss: the key may lie in memory that the next commit gives back.
+      this.#lastKey &&= copyBytes(this.#lastKey);
+    }
+  }
+
+  #hashOn(): boolean {
     const cursor = this.#bucket().cursor();
     const last = this.#lastKey;
     let isThere = last === undefined ? cursor.first() : cursor.seek(keyAfter(last));
@@ -60,10 +69,7 @@ class BucketHasher {
       }
       this.#lastKey = key;
       this.#budget.spend(SCAN_COST + value.length);
-      if (this.#budget.isSpent()) {
-        this.#lastKey = copyBytes(key);
-        return false;
-      }
+      if (this.#budget.isSpent()) return false;
       isThere = cursor.next();
     }
     return true;

@@ -70,6 +70,13 @@ export class KeyWalk {
     this.#slot = this.#nextSlot();
   }
 
+  /** A second walk, over the keys that follow the current one. Valid only in this slice. */
+  fork(): KeyWalk {
+    const key = this.#index.keys.key(this.slot);
+    const rest = { ...this.#range, ...(this.#backward ? { to: key } : { from: keyAfter(key) }) };
+    return new KeyWalk(this.#index, rest, { revision: this.#revision, backward: this.#backward });
+  }
+
   /** Remembers the current key. Afterwards the tree may change. */
   park(): void {
     if (this.#slot === NO_SLOT) return;

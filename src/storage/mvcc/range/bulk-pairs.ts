@@ -1,4 +1,4 @@
-import { assert, SliceBudget } from "../../../common/base/index.ts";
+import { assert, lookAhead, SliceBudget } from "../../../common/base/index.ts";
 import { RadixSort } from "./radix-sort.ts";
 import type { PairWriter } from "./pair-writer.ts";
 import type { StoreState } from "../store-state.ts";
@@ -92,9 +92,14 @@ export class BulkPairs {
 
   #write(batch: { sort: RadixSort; target: Uint8Array; written: number }): boolean {
     const order = batch.sort.items;
-    for (; batch.written < order.length; batch.written++) {
-      if (this.#budget.isSpent()) return false;
-      this.#budget.spend(this.#writer.cost(this.#writeOne(order[batch.written]!, batch.target)));
+    try {
+      for (; batch.written < order.length; batch.written++) {
+        if (this.#budget.isSpent()) return false;
+        this.#budget.spend(this.#writer.cost(this.#writeOne(order[batch.written]!, batch.target)));
+      }
+    } catch (error) {
+      const following = order.subarray(batch.written + 1);
+      throw lookAhead(error, following, (item) => this.#state.record(this.#rows[item]!));
     }
     return true;
   }

@@ -1,4 +1,4 @@
-import { compareBytes, SliceBudget } from "../../../common/base/index.ts";
+import { compareBytes, lookAhead, SliceBudget } from "../../../common/base/index.ts";
 import { SORT_ORDER, SORT_TARGET } from "../../../wire/proto/index.ts";
 import { decodeKeyValue } from "../records/key-value.ts";
 import { MergeSort } from "./merge-sort.ts";
@@ -125,7 +125,12 @@ export class SortedPairs {
       this.#rows.length,
       this.#descends ? (a, b) => this.#compare(b, a) : (a, b) => this.#compare(a, b),
     );
-    return this.#sort.step() && this.#write(this.#sort.items);
+    try {
+      return this.#sort.step() && this.#write(this.#sort.items);
+    } catch (error) {
+      const following = this.#sort.items.subarray(this.#writer.kvs.length + 1, this.#limit);
+      throw lookAhead(error, following, (item) => this.#state.record(this.#rows[item]!));
+    }
   }
 
   #loadRecord(row: number): number {

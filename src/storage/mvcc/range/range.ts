@@ -1,4 +1,11 @@
-import { inSlices, retry, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import {
+  inSlices,
+  LOOK_AHEAD_MAX,
+  lookAhead,
+  retry,
+  SliceBudget,
+  type Slices,
+} from "../../../common/base/index.ts";
 import { BulkPairs } from "./bulk-pairs.ts";
 import { countAt } from "./count.ts";
 import { NO_SLOT } from "../key-index/key-table.ts";
@@ -158,10 +165,22 @@ class RangeReader {
     if (this.#isWalked) return true;
     try {
       this.#isWalked = this.#walkOn();
+    } catch (error) {
+      throw lookAhead(error, this.#followingRows(), (row) => this.#state.record(row));
     } finally {
       this.#walk.park();
     }
     return this.#isWalked && this.#pairs.finish();
+  }
+
+  /** The wanted rows among the next few keys of the walk, which stays where it is. */
+  *#followingRows(): Generator<number> {
+    const walk = this.#walk.fork();
+    const keys = Math.min(LOOK_AHEAD_MAX, limitOf(this.#request) - this.kvs.length - 1);
+    for (let i = 0; i < keys && walk.slot !== NO_SLOT; i++, walk.advance()) {
+      const row = this.#state.index.rowAt(walk.slot, this.#revision);
+      if (row !== NO_ROW && isWithinBounds(this.#state, this.#request, row)) yield row;
+    }
   }
 
   /**

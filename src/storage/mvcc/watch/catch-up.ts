@@ -1,4 +1,12 @@
-import { copyBytes, inSlices, Loan, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import {
+  copyBytes,
+  inSlices,
+  Loan,
+  LOOK_AHEAD_MAX,
+  lookAhead,
+  SliceBudget,
+  type Slices,
+} from "../../../common/base/index.ts";
 import { RECORD_COST, SCAN_COST } from "../costs.ts";
 import { Batches, type EventBatch, WatchEvent } from "./events.ts";
 import type { History, HistoryScan } from "./history.ts";
@@ -222,18 +230,30 @@ export class HistoryPass {
     while (!this.#budget.isSpent()) {
       const next = this.#lookups[this.#lookedUp];
       if (next === undefined) return true;
-      const { event, key } = next;
+      const { event } = next;
       const isNewRevision = event.revision !== this.#lookups[this.#lookedUp - 1]?.event.revision;
       if (isNewRevision && this.#previousBytes >= PASS_BYTES_MAX) {
         this.#at = Math.min(this.#at, event.revision);
         return true;
       }
-      const previous = history.previousOf(key, event.revision);
+      const previous = this.#readPrevious(history);
       event.addPrevious(previous);
       this.#lookedUp++;
       this.#previousBytes += previous?.length ?? 0;
       this.#budget.spend(RECORD_COST);
     }
     return false;
+  }
+
+  /** The previous pair of the next event that needs one. Throws PageMiss. */
+  #readPrevious(history: History): Uint8Array | undefined {
+    const at = this.#lookedUp;
+    const { key, event } = this.#lookups[at]!;
+    try {
+      return history.previousOf(key, event.revision);
+    } catch (error) {
+      const following = this.#lookups.slice(at + 1, at + 1 + LOOK_AHEAD_MAX);
+      throw lookAhead(error, following, (one) => history.previousOf(one.key, one.event.revision));
+    }
   }
 }

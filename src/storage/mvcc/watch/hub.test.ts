@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { chargeBlocked, textToBytes } from "../../../common/base/index.ts";
+import { chargeBlocked, PageMiss, textToBytes } from "../../../common/base/index.ts";
 import { WatchHub } from "./hub.ts";
 import { WatcherIndex } from "./watcher-index.ts";
 import type { WatchRefusal, WatchSink, WatchStream } from "./stream.ts";
@@ -442,6 +442,22 @@ test("previous pairs that a slow disk must give are read in slices, and all arri
   assert.ok(most <= 5, `${most} reads in one slice`);
   const deletes = keys.map((key) => `402 delete ${key} (${key}=v)`);
   assert.deepEqual(fixture.sink.take(), [`0 @402: ${deletes.join(", ")}`]);
+});
+
+test("a request for progress waits for a previous pair that is being loaded", (t) => {
+  const fixture = new Fixture();
+  fixture.apply({ put: "a", value: "v" });
+  fixture.watch({ key: "a", prevKv: true });
+  t.mock.method(fixture.store, "previousOf").mock.mockImplementationOnce(() => {
+    throw new PageMiss(7);
+  });
+  fixture.apply({ delete: "a" });
+  fixture.stream.requestProgress();
+  assert.deepEqual(fixture.sink.take(), []);
+  const [event, ...rest] = fixture.settle();
+  assert.equal(event, "0 @3: 3 delete a (a=v)");
+  assert.equal(rest.length, 1);
+  assert.match(rest[0]!, /progress/);
 });
 
 test("long previous pairs of deletes do not make a response larger than its bound", () => {

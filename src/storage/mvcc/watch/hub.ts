@@ -222,6 +222,7 @@ export class WatchHub {
       const batch = batches.of(watcher.filter);
       if (batch === null) continue;
       if (!watcher.stream.hasCapacity || (missed && watcher.wantsPrevious)) {
+        if (missed) watcher.stream.missedPrevious();
         this.#fallBehind(watcher, revision);
         continue;
       }
@@ -263,6 +264,7 @@ export class WatchHub {
     if (watcher.next >= backlog.end) return 0;
     const isAway = !backlog.isWhole || (backlog.missed && watcher.wantsPrevious);
     if (isAway || !watcher.stream.hasCapacity) {
+      if (backlog.missed) watcher.stream.missedPrevious();
       this.#fallBehind(watcher, Math.max(watcher.next, backlog.first));
       return WATCHER_COST;
     }
@@ -358,6 +360,7 @@ export class WatchHub {
       watcher.stream.deliver(watcher, this.#revision, batch);
     }
     if (watcher.state === "behind") this.#requeue(watcher);
+    else stream.caughtUp();
     return WATCHER_COST + (batch?.byteLength ?? 0) * BYTE_COST;
   }
 

@@ -37,6 +37,8 @@ export class WatchStream {
    */
   readonly #ended = new Set<bigint>();
   #nextId = 0n;
+  /** Set while watchers are behind after one has missed a previous pair. */
+  #loading: { owesProgress: boolean } | undefined;
   /** Whether the sink takes more. */
   hasCapacity = true;
   /** How many watchers of this stream are behind. */
@@ -83,16 +85,35 @@ export class WatchStream {
   /**
    * Sends one progress notice for the whole stream, if every watcher has all events up to the
    * published revision. Sends none if the stream is full or has no watcher, or if a watcher is
-   * behind or starts at a future revision.
+   * behind or starts at a future revision. If a previous pair is being loaded, the request waits
+   * for it, since that watcher would not be behind in etcd.
    */
   requestProgress(): void {
-    if (!this.hasCapacity || this.#watchers.size === 0 || this.behind > 0) return;
+    if (this.#sendBacklogs()) this.hasCapacity = this.#sink.progress(undefined, this.#hub.revision);
+    else if (this.#loading !== undefined) this.#loading.owesProgress = true;
+  }
+
+  /** Returns whether a progress notice may follow. */
+  #sendBacklogs(): boolean {
+    if (!this.hasCapacity || this.#watchers.size === 0 || this.behind > 0) return false;
     for (const watcher of this.#watchers.values()) {
-      if (watcher.startRevision > this.#hub.revision) return;
+      if (watcher.startRevision > this.#hub.revision) return false;
       this.#hub.sendNow(watcher);
     }
-    if (!this.hasCapacity || this.behind > 0) return;
-    this.hasCapacity = this.#sink.progress(undefined, this.#hub.revision);
+    return this.hasCapacity && this.behind === 0;
+  }
+
+  /** Called by the hub when a watcher falls behind because a previous pair is not in memory. */
+  missedPrevious(): void {
+    this.#loading ??= { owesProgress: false };
+  }
+
+  /** Called by the hub when a watcher that was behind has got all its events. */
+  caughtUp(): void {
+    if (this.behind > 0) return;
+    const owesProgress = this.#loading?.owesProgress === true;
+    this.#loading = undefined;
+    if (owesProgress) this.requestProgress();
   }
 
   /**

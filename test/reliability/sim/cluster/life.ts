@@ -15,6 +15,7 @@ import type { ClientCall, Host } from "./call.ts";
 import { LifeTime, type MachineClock } from "./machine-time.ts";
 import type { Peer, PeerLinks } from "./peer-links.ts";
 import { simulatedCredentials } from "./users.ts";
+import { randomReads } from "../random-reads.ts";
 
 /** Small sizes, so that rare events such as a new segment happen often. */
 const SEGMENT_BYTES = 8 * 1024;
@@ -177,6 +178,7 @@ export class Life implements Host, Peer {
       random: (bound) => random.below(bound),
       segmentBytes: SEGMENT_BYTES,
       pageGrowthBytes: PAGE_GROWTH_BYTES,
+      reads: randomReads(seed),
     });
     this.#server = server;
     this.#options.begun(server.member);

@@ -16,6 +16,7 @@ import { type Life, live, type Outcome } from "./life.ts";
 import type { Change, Pair } from "../model.ts";
 import { put } from "./requests.ts";
 import { SimTime } from "./time.ts";
+import { withBlockingReads } from "../random-reads.ts";
 
 /**
  * Starts the next process on a disk. It must start, have everything that was promised and nothing
@@ -53,8 +54,11 @@ export function check({ member }: Life, ledger: Ledger): void {
   assert.equal(state.appliedIndex, ledger.lastIndex, "entries were applied once and are gone");
   assert.equal(state.store.currentRevision, model.revision);
   assert.equal(Math.max(0, state.store.compactedRevision), model.compacted);
-  assert.deepEqual(changesOf(state), model.history);
-  const pairs = pairsOf(state);
+  assert.deepEqual(
+    withBlockingReads(() => changesOf(state)),
+    model.history,
+  );
+  const pairs = withBlockingReads(() => pairsOf(state));
   assert.deepEqual(pairs, new Map([...model.pairs].toSorted(byName)));
   assert.deepEqual(leasesOf(state, pairs), new Map([...model.leases].toSorted(byName)));
 }
@@ -63,7 +67,10 @@ export function check({ member }: Life, ledger: Ledger): void {
 export function checkHashes({ member }: Life, ledger: Ledger): void {
   const { store } = member.state;
   const replay = ledger.replay();
-  assert.deepEqual(hashOf(store), replay.hash());
+  assert.deepEqual(
+    withBlockingReads(() => hashOf(store)),
+    replay.hash(),
+  );
   const known = replay.state.store.compactionHashes();
   for (const hash of store.compactionHashes()) {
     const same = known.find(({ hashRevision }) => hashRevision === hash.hashRevision);
@@ -87,7 +94,7 @@ async function checkSnapFiles(disk: Disk): Promise<void> {
 /** Checks the newest commit of the page file. */
 export function checkPages({ member }: Pick<Life, "member">): void {
   const pages = member.db.check();
-  toEnd(pages.run());
+  withBlockingReads(() => toEnd(pages.run()));
   assert.deepEqual(pages.problems, []);
 }
 

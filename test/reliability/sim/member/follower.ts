@@ -25,6 +25,7 @@ import { DiskCalls, type Fault } from "../disk-calls.ts";
 import { CONFIG, PAGE_GROWTH_BYTES, SEGMENT_BYTES } from "./life.ts";
 import { put, type Request } from "./requests.ts";
 import { SimTime } from "./time.ts";
+import { randomReads, withBlockingReads } from "../random-reads.ts";
 
 const LEADER = 99n;
 const LEADER_TERM = 50;
@@ -151,7 +152,7 @@ export class Follower {
 export function contentOf({ state }: Member): { keys: string[]; hash: number } {
   const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), keysOnly: true };
   const found = toEnd(state.store.range(everything));
-  const hash = toEnd(state.store.hashKv(0));
+  const hash = withBlockingReads(() => toEnd(state.store.hashKv(0)));
   if (typeof found === "string" || typeof hash === "string") throw new Error("cannot be read");
   const { kvs } = decodeMessage(api.RangeResponse, concatBytes(found.kvs.chunks));
   return { keys: kvs.map(({ key }) => bytesToKey(key)), hash: hash.hash };
@@ -194,6 +195,7 @@ export async function follow(options: {
         random: (bound) => seed % bound,
         segmentBytes: SEGMENT_BYTES,
         pageGrowthBytes: PAGE_GROWTH_BYTES,
+        reads: randomReads(seed),
       },
     );
     member.start();

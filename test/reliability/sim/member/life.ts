@@ -10,6 +10,7 @@ import { DiskCalls, type Fault } from "../disk-calls.ts";
 import type { Ledger } from "./ledger.ts";
 import { answerOf, type Request } from "./requests.ts";
 import { SimTime } from "./time.ts";
+import { randomReads } from "../random-reads.ts";
 
 /** Small, so that everything that happens once in a while happens soon. */
 export const CONFIG: Config = {
@@ -168,6 +169,7 @@ async function begin(world: {
       random: (bound) => seed % bound,
       segmentBytes: SEGMENT_BYTES,
       pageGrowthBytes: PAGE_GROWTH_BYTES,
+      reads: randomReads(seed),
     },
   );
   revision = store.currentRevision;

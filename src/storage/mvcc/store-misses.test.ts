@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { concatBytes, PageMiss, Prng, textToBytes } from "../../common/base/index.ts";
+import { toEnd } from "../../common/base/testkit.ts";
+import { SORT_ORDER, SORT_TARGET } from "../../wire/proto/index.ts";
+import { hashAll } from "./compaction/file-hash.ts";
+import { TestFile } from "./testkit.ts";
+
+const KEYS = 600;
+
+/** After `cool`, each page is missing until it is loaded. */
+class SlowFile extends TestFile {
+  #loaded: Set<number> | undefined;
+  loads = 0;
+
+  cool(): void {
+    this.#loaded = new Set();
+  }
+
+  override read(id: number): Uint8Array | undefined {
+    if (this.#loaded?.has(id) === false) throw new PageMiss(id, { isSlow: true });
+    return super.read(id);
+  }
+
+  override load(miss: PageMiss): void {
+    this.loads++;
+    for (const { page } of [miss, ...miss.later]) this.#loaded?.add(page);
+  }
+}
+
+const ORDERS = {
+  "of all keys": {},
+  "with a limit": { limit: 200 },
+  "in descending order": { limit: 200, sortOrder: SORT_ORDER.descend },
+  "by revision": { sortOrder: SORT_ORDER.descend, sortTarget: SORT_TARGET.mod },
+  "by value": { sortOrder: SORT_ORDER.ascend, sortTarget: SORT_TARGET.value },
+};
+
+for (const [name, order] of Object.entries(ORDERS)) {
+  test(`a cold list ${name} asks for many pages at a time, and equals the warm one`, () => {
+    const file = new SlowFile({ prng: new Prng(1), missEvery: 0 });
+    const store = file.openStore();
+    for (let i = 0; i < KEYS; i++) {
+      const txn = store.begin();
+      txn.put(textToBytes(`k${(i * 371) % KEYS}`), new Uint8Array(900).fill(i), 0n);
+      txn.end();
+    }
+    file.commit();
+    const list = (): Uint8Array => {
+      const query = { key: textToBytes("k"), rangeEnd: textToBytes("l"), ...order };
+      const result = file.run(store.range(query));
+      assert.ok(typeof result !== "string");
+      return concatBytes(result.kvs.chunks);
+    };
+    const warm = list();
+    file.cool();
+    assert.deepEqual(list(), warm);
+    assert.ok(file.loads > 0 && file.loads <= 25, `${file.loads} loads`);
+  });
+}
+
+test("the hash of the file keeps its place if a commit is made while it waits for a page", () => {
+  const file = new SlowFile({ prng: new Prng(1), missEvery: 0 });
+  const put = (key: number) =>
+    file.call(() => file.db.bucket("lease").put(Uint8Array.of(key), new Uint8Array(900)));
+  for (let key = 0; key < 20; key++) put(key);
+  file.commit();
+  const expected = toEnd(hashAll(file.db));
+  file.cool();
+  put(0);
+  const hashing = hashAll(file.db);
+  assert.ok(hashing.next().value instanceof PageMiss);
+  file.commit();
+  put(19);
+  assert.equal(file.run(hashing), expected);
+});
