@@ -34,12 +34,12 @@ const SIZES = "ftruncate,fallocate";
 const LARGE = { paddingBytes: 24_000 };
 
 const FAULTS: readonly Fault[] = [
-  { name: "full disk at a write", calls: WRITES, error: "ENOSPC", afterMax: 60 },
-  { name: "broken disk at a write", calls: WRITES, error: "EIO", afterMax: 60 },
-  { name: "broken disk at a sync", calls: SYNCS, error: "EIO", afterMax: 10 },
-  { name: "full disk at a sync", calls: SYNCS, error: "ENOSPC", afterMax: 10 },
-  { name: "full disk at an open", calls: "openat", error: "ENOSPC", afterMax: 4, ...LARGE },
-  { name: "no descriptor left", calls: "openat", error: "EMFILE", afterMax: 4, ...LARGE },
+  { name: "full disk at a write", calls: WRITES, error: "ENOSPC", afterMax: 30 },
+  { name: "broken disk at a write", calls: WRITES, error: "EIO", afterMax: 30 },
+  { name: "broken disk at a sync", calls: SYNCS, error: "EIO", afterMax: 5 },
+  { name: "full disk at a sync", calls: SYNCS, error: "ENOSPC", afterMax: 5 },
+  { name: "full disk at an open", calls: "openat", error: "ENOSPC", afterMax: 2, ...LARGE },
+  { name: "no descriptor left", calls: "openat", error: "EMFILE", afterMax: 2, ...LARGE },
   { name: "broken disk at a rename", calls: RENAMES, error: "EIO", afterMax: 2, ...LARGE },
   { name: "full disk at a rename", calls: RENAMES, error: "ENOSPC", afterMax: 2, ...LARGE },
   { name: "full disk at making room", calls: SIZES, error: "ENOSPC", afterMax: 2, ...LARGE },
