@@ -5,12 +5,12 @@ import { type DamageKind, drawDamagePlan } from "./plan.ts";
 
 // For more seeds: npm run suite -- sim --damage
 
-/** Repeats the damage, because a single one may hit a free page. */
+/** Repeats the damage over many commits, because it may hit a page that is never read again. */
 function under(...kinds: DamageKind[]): Promise<Outcome> {
   const faults = Array.from({ length: 40 }, (_, i) => ({
     kind: kinds[i % kinds.length]!,
     who: "leader" as const,
-    at: 2000 + 20 * i,
+    at: 2000 + 60 * i,
     ms: 200,
   }));
   return run({ ...drawDamagePlan(2, 5000, kinds), faults });

@@ -242,9 +242,9 @@ const STATE_PLANTS: readonly Plant[] = [
     "progress-overtakes",
     "a notice of progress overtakes events that wait (etcd #15220)",
     "storage/mvcc/watch/stream.ts",
-    "    if (!this.hasCapacity || this.#watchers.size === 0 || this.behind > 0) return;",
-    "    if (!this.hasCapacity || this.#watchers.size === 0) return;\n" +
-      "    if (this.behind > 0) return void this.#sink.progress(undefined, this.#hub.revision);",
+    "    if (!this.hasCapacity || this.#watchers.size === 0 || this.behind > 0) return false;",
+    "    if (!this.hasCapacity || this.#watchers.size === 0) return false;\n" +
+      "    if (this.behind > 0) return (this.#sink.progress(undefined, this.#hub.revision), false);",
   ),
   plant(
     "directory-not-synced",
