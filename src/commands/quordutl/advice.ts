@@ -20,6 +20,7 @@ export const HABITS: Habits = [
     "$ quordctl doctor",
   ],
   [/^verify --data-dir$/, "The directory is its argument:", "$ quordutl verify DATA-DIR"],
+  [/^takeover --data-dir$/, "The directory is its argument:", "$ quordutl takeover DATA-DIR"],
   [/(^| )--endpoints?$/, "quordutl works on files. Use quordctl for a running server."],
 ];
 

@@ -21,7 +21,7 @@ import type { Utl } from "./utl.ts";
 
 const LOCK_RETRY_MS = 100;
 /** Commands read each page once or twice, so a larger cache would not make them faster. */
-const CACHE_BYTES = 32 * 1024 * 1024;
+export const CACHE_BYTES = 32 * 1024 * 1024;
 /** The exit status if a database cannot be opened, as in etcdutl. */
 const CANNOT_OPEN = 2;
 /** The errors that damaged files and failing disks cause. */

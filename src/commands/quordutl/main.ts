@@ -43,6 +43,9 @@ quordutl snapshot status backup.db`,
         lazy("backup", 'List, verify, restore or read what "quord backup" has stored', () =>
           import("./commands/backup.ts").then((m) => m.backup),
         ),
+        lazy("takeover", "Make a replica, or the last voter, a new cluster", () =>
+          import("./commands/takeover.ts").then((m) => m.takeover),
+        ),
         lazy("certs", "Make or renew the certificates of a cluster", () =>
           import("./commands/certs.ts").then((m) => m.certs),
         ),

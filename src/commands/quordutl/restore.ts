@@ -11,6 +11,7 @@ import {
   stringFlag,
 } from "../../common/command-line/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
+import { api } from "../../wire/proto/index.ts";
 import { nodeFileIo } from "../../storage/disk/index.ts";
 import { lineOf, parseList, votingLines } from "../../state/member-list/index.ts";
 import {
@@ -102,6 +103,14 @@ async function withMembersFile(given: BootstrapOptions, path: string): Promise<B
   const hasUrls = given.advertisedPeerUrls.join() !== DEFAULT_PEER_URL;
   const advertisedPeerUrls = hasUrls ? given.advertisedPeerUrls : [line.url];
   return { ...given, initialCluster: voters.join(), advertisedPeerUrls };
+}
+
+/** Names the alarms of the old cluster, which the new one does not have. */
+export function warnOfAlarms(utl: Utl, alarms: readonly api.AlarmMember[]): void {
+  for (const { memberID, alarm } of alarms) {
+    const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
+    utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
+  }
 }
 
 export interface RestoreOptions extends Targets {

@@ -18,7 +18,7 @@ const PEER_URLS = ["http://localhost:2380"];
 
 const REVISIONS_WARNING =
   "this member may use revisions again that the removed members have used, so watches may miss " +
-  "writes; restart the clients, or bump the revision as docs/guides/recovery.md shows";
+  'writes; restart the clients, or use "quordutl takeover" as docs/guides/recovery.md shows';
 
 const NO_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
 

@@ -160,7 +160,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "a learner that is to be the only member",
     prepare: inPages(put("members", MEMBER, '{"peerURLs":["http://a:1"],"isLearner":true}')),
     flags: ["--force-new-cluster"],
-    says: /^a learner cannot become the only member/,
+    says: /^a learner cannot become the only member.*"quordutl takeover"/,
   },
   {
     what: "a member under a damaged id",

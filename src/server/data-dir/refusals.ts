@@ -103,7 +103,10 @@ export function refuseMember(
   const { memberId: id } = ids;
   if (removedIds.includes(id)) throw new RemovedError(ids);
   if (config.forceNewCluster && members.some((member) => member.id === id && member.isLearner)) {
-    throw new BootError("a learner cannot become the only member of its cluster: it has no vote");
+    throw new BootError(
+      "a learner cannot become the only member of its cluster: it has no vote. " +
+        'Remove the flag, and run "quordutl takeover" on its directory; see docs/guides/two-sites.md',
+    );
   }
 }
 

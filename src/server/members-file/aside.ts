@@ -12,7 +12,7 @@ const UNFINISHED = /^wal\.(.+)\.unfinished$/;
 /** The files of a member in the log's directory. Other files there may be the operator's. */
 export const LOG_FILE = /\.wal(\.broken)?$|^(\d\.tmp|member-claim|directory-ids(\.crc)?|damaged)$/;
 
-const isLogSeparate = ({ path, wal }: DataDir): boolean =>
+export const isLogSeparate = ({ path, wal }: DataDir): boolean =>
   !(wal + sep).startsWith(join(path, "member") + sep);
 
 /** Resolves to the new path of `member`. A label that is in use gets `-2`, `-3` and so on. */

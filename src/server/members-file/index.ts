@@ -5,6 +5,7 @@
  * ready, and `repair.ts` after damage. These reach the disk, the sockets and the server only through
  * `ports.ts`, so the simulation runs them, too. `serve/listed.ts` assembles a real process.
  */
+export { finishPuttingAside, isLogSeparate, putAside } from "./aside.ts";
 export { backupCheck } from "./backup-check.ts";
 export { diskOf } from "./disk.ts";
 export { followList } from "./lifecycle.ts";

@@ -23,12 +23,14 @@ import {
   type RangeQuery,
 } from "../../storage/mvcc/index.ts";
 import { assembleState, readState, type State, Unsupported } from "../../state/apply/index.ts";
-import { confStateOf } from "../../state/cluster/index.ts";
+import { type ClusterMember, confStateOf } from "../../state/cluster/index.ts";
 import { changesWithin, described } from "./changes.ts";
 import { type Fingerprint, fingerprintOf } from "./fingerprint.ts";
 import { openWorkFile, ReplayError, type WorkFileOptions } from "./work-file.ts";
 
-export interface ReplayOptions extends WorkFileOptions {
+export interface ReplayOptions extends WorkFileOptions, StateOptions {}
+
+interface StateOptions {
   /** The settings of the member that made the snapshot. They matter only if entries are applied. */
   readonly settings?: Omit<api.ReplaySettings, "quotaBytes"> | undefined;
   /** Ends the work, which then throws the signal's reason. */
@@ -83,7 +85,7 @@ export class Replay {
   /** The changes that the last entry has made in the range of `follow`. */
   #newChanges: PastChange[] = [];
 
-  private constructor(file: PageFile, db: Db, { settings = NO_SETTINGS, signal }: ReplayOptions) {
+  private constructor(file: PageFile, db: Db, { settings = NO_SETTINGS, signal }: StateOptions) {
     this.#file = file;
     this.#db = db;
     this.#signal = signal;
@@ -109,7 +111,11 @@ export class Replay {
    * a failure, the caller must remove the copy, unless it is temporary.
    */
   static async open(snapshot: AsyncIterable<Uint8Array>, options: ReplayOptions): Promise<Replay> {
-    const file = await openWorkFile(snapshot, options);
+    return Replay.on(await openWorkFile(snapshot, options), options);
+  }
+
+  /** Opens a replay that changes `file` itself. After a failure, the file is closed. */
+  static async on(file: PageFile, options: StateOptions): Promise<Replay> {
     try {
       if (await file.isBlank()) throw new ReplayError("the snapshot is empty");
       const replay = new Replay(file, await file.openDb(), options);
@@ -137,9 +143,15 @@ export class Replay {
     return Math.max(0, this.#state.store.compactedRevision);
   }
 
+  get members(): readonly ClusterMember[] {
+    return this.#state.members.roster().members;
+  }
+
   get counts(): { readonly keys: number; readonly leases: number; readonly users: number } {
     const { store, lessor, auth } = this.#state;
-    return { keys: store.keyCount, leases: lessor.size, users: auth.users.names().length };
+    // A bump of the revision leaves a record with an empty key, which this range leaves out.
+    const keys = store.count(Uint8Array.of(0), Uint8Array.of(0));
+    return { keys, leases: lessor.size, users: auth.users.names().length };
   }
 
   /** Applies the entries that follow `index`, and stops after the one that makes `revisionMax`. */

@@ -52,6 +52,12 @@ export async function foundCluster(
   };
 }
 
+/** A new cluster whose only member has the name and the URLs of an old one. */
+export function foundAlone({ name, peerUrls }: ClusterMember, token: string): Founding {
+  const self = founder(name, peerUrls, token);
+  return { clusterId: clusterId([self.id]), self, members: [self] };
+}
+
 function refuse(message: string): never {
   throw new Exit(EXIT.error, message);
 }

@@ -5,3 +5,6 @@ export interface RestoreLog {
   log(caller: string, message: string, fields?: Fields): void;
   warn(caller: string, message: string, fields?: Fields): void;
 }
+
+/** For commands that etcdutl does not have. */
+export const SILENT_LOG: RestoreLog = { log: () => {}, warn: () => {} };

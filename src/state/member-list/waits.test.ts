@@ -36,7 +36,7 @@ const EXAMPLES: Record<keyof typeof waits, [Wait, RegExp]> = {
     waits.twoClusters([254n, 255n], list, heard),
     /^two-clusters: .* fe and ff .*: a is empty/,
   ],
-  noQuorum: [waits.noQuorum(list, heard), /^no-quorum: .*--force-new-cluster/],
+  noQuorum: [waits.noQuorum(list, heard), /^no-quorum: .*quordutl takeover/],
   silentLeader: [waits.silentLeader(list, heard), /^silent-leader: .*: a is empty .*move-leader/],
   otherLists: [waits.otherLists(["a", "b"]), /^lists-differ: .* of a, b differs/],
   admission: [waits.admission(), /^leader: .*add this member/],

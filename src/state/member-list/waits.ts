@@ -82,7 +82,7 @@ export const waits = {
     text: `the cluster has no leader with a quorum: ${statesText(list, answers)}`,
     advice:
       "Bring back a majority of the members with their data. If that data is lost, restore a " +
-      `backup, or start one survivor once with --force-new-cluster. ${RECOVERY}`,
+      `backup, or stop one survivor or replica and run "quordutl takeover" there. ${RECOVERY}`,
   }),
   silentLeader: (list: MemberList, answers: Answers): Wait => ({
     reason: "silent-leader",

@@ -1,4 +1,4 @@
-import { readdirSync, type Stats, statSync, unlinkSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, type Stats, statSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
@@ -11,6 +11,9 @@ import { type FileIo, nodeFileIo, syncDirectory } from "./file-io.ts";
 //     snap/<index>.snap.db          a database that a leader sent, until it takes db's place
 //     snap/tmp*, snap/db.tmp*       unfinished; removed at start
 //     wal/<sequence>-<index>.wal    the log, unless --wal-dir gives it another directory
+
+/** A file beside `member`, which exists while `quordutl takeover` exchanges the member's files. */
+export const TAKEOVER_RECORD = "takeover.json";
 
 /** The data directory cannot be used. The message says which directory, and why. */
 export class DataDirError extends Error {}
@@ -39,6 +42,11 @@ export async function prepareDataDir(options: {
   warn: (text: string) => void;
 }): Promise<DataDir> {
   const paths = dataDirPaths(options);
+  if (existsSync(join(paths.path, TAKEOVER_RECORD))) {
+    throw new DataDirError(
+      `the takeover of ${paths.path} is not finished: run "quordutl takeover" again`,
+    );
+  }
   const needed = [
     ["cannot access data directory", paths.path],
     ["cannot access member directory", join(paths.path, "member")],

@@ -9,6 +9,7 @@ export {
   dataDirPaths,
   prepareDataDir,
   removeUnfinished,
+  TAKEOVER_RECORD,
 } from "./data-dir.ts";
 export { defragment } from "./defragment.ts";
 export { DurableLog } from "./durable-log.ts";

@@ -33,7 +33,7 @@ const LONG_SECONDS = 2;
 /** The exit status of `timeout` when the time was over. */
 const STATUS_TIMEOUT = "124";
 /** These work on the files of a member that is stopped. */
-const NEEDS_STOPPED = /^quordutl (defrag|migrate|verify)$/;
+const NEEDS_STOPPED = /^quordutl (defrag|migrate|takeover|verify)$/;
 const NEEDS_LEARNER = /^quordctl member promote$/;
 const NEEDS_BACKUP = /^quordutl backup /;
 

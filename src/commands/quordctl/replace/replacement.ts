@@ -223,7 +223,7 @@ function refuseWithoutList(error: unknown): never {
   const { message, isOutage } = asStatusError(error);
   const advice =
     "\nCheck that --endpoints names a member that runs. A replacement needs a running majority;" +
-    "\nonly if that is lost for good, use --force-new-cluster or a backup.";
+    "\nonly if that is lost for good, use quordutl takeover or a backup.";
   throw new Refusal(`cannot list the members: ${message}${isOutage ? advice : ""}`);
 }
 

@@ -10,7 +10,9 @@ import type { Catalog } from "../../../storage/archive/index.ts";
  * A bound on the revisions that a cluster can write in a millisecond: six times the rate of a
  * member that takes puts as fast as it can.
  */
-const REVISIONS_PER_MS_MAX = 200;
+export const REVISIONS_PER_MS_MAX = 200;
+
+export const BUMP_DEFAULT = 1_000_000_000;
 
 export interface RevisionOptions {
   /** The value of `--bump-revision`; always above 0. */

@@ -11,23 +11,28 @@ import {
   type Founding,
   latestRevision,
   rewriteDatabase,
+  SILENT_LOG,
   writeLog,
 } from "../../../server/restore/index.ts";
 import { changeDatabase, databasePath, syncPath } from "../database.ts";
 import { defineSub } from "../define.ts";
-import { checkTargets, foundingOf, MEMBER_FLAGS, type Targets, targetsOf } from "../restore.ts";
+import {
+  checkTargets,
+  foundingOf,
+  MEMBER_FLAGS,
+  type Targets,
+  targetsOf,
+  warnOfAlarms,
+} from "../restore.ts";
 import { atMoment, MOMENT_FLAGS, type Moment, type MomentQuery, momentQueryOf } from "./moment.ts";
-import { type NewRevision, newRevisionOf } from "./new-revision.ts";
+import { BUMP_DEFAULT, type NewRevision, newRevisionOf } from "./new-revision.ts";
 import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 import { NO_CONTENT, Staging } from "./staging.ts";
 
-export const BUMP_DEFAULT = 1_000_000_000;
 /**
  * Revisions are exact only up to 2^53, and the new cluster needs some of that range for its writes.
  */
 const BUMP_MAX = 10 ** 15;
-/** Logs nothing, because the log messages of a restore would name the temporary directory. */
-const SILENT = { log: () => {}, warn: () => {} };
 
 interface RestoreRequest extends MomentQuery, Targets {
   readonly founding: Founding;
@@ -106,10 +111,7 @@ export async function restoreBackup(source: Source, request: RestoreRequest): Pr
   const restored = await restoreWhole(source, request);
   if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
   if (request.bump > 0) await record(source, request, restored);
-  for (const { memberID, alarm } of restored.alarms) {
-    const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
-    utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
-  }
+  warnOfAlarms(utl, restored.alarms);
   return restored;
 }
 
@@ -175,7 +177,7 @@ async function restoreInto(source: Source, request: RestoreRequest): Promise<Res
     const origin = { timeMs: replayed.knownMs, author: "", cause: api.CAUSE.ROLLBACK };
     const bump = request.bump > 0 ? newRevision - latest : 0;
     if (bump > 0) await withPages(opened.file, () => storeOrigin(opened.db, newRevision, origin));
-    await rewriteDatabase(SILENT, opened, founding, bump);
+    await rewriteDatabase(SILENT_LOG, opened, founding, bump);
   });
   makeDirectories(dirname(request.walDir), 0o700);
   await writeLog({ directory: request.walDir, io: nodeFileIo }, snapDir, founding);

@@ -7,7 +7,8 @@ import { foundCluster } from "../../../server/restore/index.ts";
 import { defineSub } from "../define.ts";
 import { restore as restoreSnapshot, type Targets } from "../restore.ts";
 import { MOMENT_FLAGS, momentQueryOf } from "./moment.ts";
-import { BUMP_DEFAULT, restoreBackup } from "./restore.ts";
+import { BUMP_DEFAULT } from "./new-revision.ts";
+import { restoreBackup } from "./restore.ts";
 import { isGiven, reasonOf, SOURCE_FLAGS, withSource } from "./source.ts";
 import { Staging } from "./staging.ts";
 

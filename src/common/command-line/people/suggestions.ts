@@ -12,7 +12,7 @@ export const COMMAND_NAMES: Readonly<Record<ProgramName, string>> = {
     "alarm apply auth check compaction completion console defrag del diff doctor downgrade elect " +
     "endpoint export get help history import lease lock make-mirror member move-leader options " +
     "policy put role rollback run service snapshot top tree txn usage user version watch",
-  quordutl: "backup certs completion defrag hashkv help migrate snapshot verify version",
+  quordutl: "backup certs completion defrag hashkv help migrate snapshot takeover verify version",
 };
 
 const SUGGESTIONS_MAX = 3;

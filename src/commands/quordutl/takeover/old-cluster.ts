@@ -1,0 +1,143 @@
+/** Asks the members of the old cluster, at their peer URLs, whether they could still serve. */
+import { quoteText, systemErrorText } from "../../../common/base/index.ts";
+import {
+  EXIT,
+  Exit,
+  type FlagValues,
+  offering,
+  stringFlag,
+} from "../../../common/command-line/index.ts";
+import { dial, parseAddress } from "../../../wire/sockets/index.ts";
+import { type ClusterMember, membersFromJson } from "../../../state/cluster/index.ts";
+import { isMajority } from "../../../state/member-list/index.ts";
+import { fetchMembers } from "../../../consensus/peer/index.ts";
+import { routeTo } from "../../../server/bootstrap/index.ts";
+import { type Config, makeConfig, parseFlags, withCerts } from "../../../server/config/index.ts";
+import { askPeer } from "../../../server/members-file/index.ts";
+import type { Utl } from "../utl.ts";
+import type { OldState } from "./old-state.ts";
+
+/** These flags have the names and the meanings of the member's. */
+export const PEER_TLS_FLAGS = {
+  certs: offering("directories", stringFlag("the folder with the member's certificate")),
+  "peer-cert-file": stringFlag("the certificate to show to the old members"),
+  "peer-key-file": stringFlag("the key of that certificate"),
+  "peer-trusted-ca-file": stringFlag("the authority of the old members' certificates"),
+};
+
+export type PeerTlsFlags = FlagValues<typeof PEER_TLS_FLAGS>;
+
+/** Enough for a lost packet and for a second name server, which is asked after 5 s. */
+const DIAL_MS = 10_000;
+
+type OldCluster = Pick<OldState, "clusterId" | "self" | "memberLists">;
+
+/** What is at a peer URL. */
+interface Finding {
+  /** "unknown" has taken the connection, so it counts as running. */
+  readonly state: "running" | "unknown" | "gone";
+  readonly text: string;
+  /** The list of a running member. */
+  readonly members?: readonly ClusterMember[];
+}
+
+type Findings = ReadonlyMap<string, Finding>;
+
+/**
+ * Prints what it finds at each URL. Throws `Exit` if the old cluster may have a quorum, now or as
+ * soon as this member starts, and FlagError if `--certs` lacks the member's certificate.
+ */
+export async function checkOldCluster(utl: Utl, old: OldCluster, tls: PeerTlsFlags): Promise<void> {
+  const config = configOf(old.self, tls);
+  const findings = new Map<string, Finding>();
+  const askNewUrls = async (): Promise<void> => {
+    const urls = new Set(
+      listsOf(old, findings)
+        .flat()
+        .flatMap(({ peerUrls }) => peerUrls),
+    );
+    const unasked = [...urls].filter((url) => !findings.has(url));
+    await Promise.all(unasked.map(async (url) => findings.set(url, await ask(url, old, config))));
+  };
+  await askNewUrls();
+  // Those that answer may know of members that have joined since this one was cut off.
+  await askNewUrls();
+  for (const url of [...findings.keys()].toSorted()) {
+    if (!old.self.peerUrls.includes(url)) utl.err(`${quoteText(url)} ${findings.get(url)!.text}\n`);
+  }
+  const refusal = refusalOf(old, findings);
+  if (refusal !== undefined) throw new Exit(EXIT.error, refusal);
+  if ([...findings.values()].some(({ state }) => state !== "gone"))
+    utl.err("Warning: an old member may still run, and have later writes; stop it\n");
+}
+
+function listsOf({ memberLists }: OldCluster, findings: Findings): OldCluster["memberLists"] {
+  return [...memberLists, ...[...findings.values()].map(({ members = [] }) => members)];
+}
+
+function refusalOf(old: OldCluster, findings: Findings): string | undefined {
+  type Test = (member: ClusterMember) => boolean;
+  const isSelf: Test = ({ id }) => id === old.self.id;
+  const runs: Test = ({ peerUrls }) =>
+    peerUrls.some((url) => findings.get(url)?.state === "running");
+  const mayRun: Test = ({ peerUrls }) =>
+    peerUrls.some((url) => findings.get(url)?.state !== "gone");
+  const hasQuorum = (counts: Test): boolean =>
+    listsOf(old, findings)
+      .map((members) => members.filter(({ isLearner }) => !isLearner))
+      .some((voters) => !voters.every(isSelf) && isMajority(voters, counts));
+  if (hasQuorum(runs))
+    return "the old cluster still has a quorum. Stop its members, or use --force if no client can reach them";
+  // A member that stands by has its ports open, but does not lock its files.
+  if (runs(old.self)) return "this member still answers at its URL. Stop it first";
+  if (hasQuorum((member) => isSelf(member) || runs(member)))
+    return "the old cluster has a quorum with this member. Start it again, and nothing is lost";
+  if (!hasQuorum((member) => isSelf(member) || mayRun(member))) return undefined;
+  return (
+    "the old cluster may still have a quorum. With TLS, give the member's --certs or its " +
+    "--peer-* flags. If you know that the old members are gone, use --force"
+  );
+}
+
+function configOf({ name, peerUrls }: ClusterMember, flags: PeerTlsFlags): Config {
+  const defaults = makeConfig(parseFlags([], {}));
+  const peerTls = {
+    ...defaults.peerTls,
+    certFile: flags["peer-cert-file"],
+    keyFile: flags["peer-key-file"],
+    trustedCaFile: flags["peer-trusted-ca-file"],
+  };
+  return withCerts({ ...defaults, name, peerTls, certs: flags.certs, advertisePeerUrls: peerUrls });
+}
+
+async function ask(url: string, { clusterId }: OldCluster, config: Config): Promise<Finding> {
+  try {
+    // A connection without TLS tells an absent member from one that refuses the handshake.
+    (await dial(parseAddress(url), { timeoutMs: DIAL_MS })).destroy();
+  } catch (error) {
+    return { state: "gone", text: `is not reached: ${quoteText(systemErrorText(error as Error))}` };
+  }
+  try {
+    const data = await dataAt(url, config);
+    return data?.clusterId === clusterId
+      ? { state: "running", text: "runs with the old cluster's data", members: data.members }
+      : { state: "gone", text: "runs, but has no usable data of the old cluster" };
+  } catch (error) {
+    const reason = quoteText((error as Error).message);
+    return { state: "unknown", text: `takes connections, but does not say who it is: ${reason}` };
+  }
+}
+
+/** Undefined for a process that is empty, removed or damaged. Throws if there is no valid answer. */
+async function dataAt(
+  url: string,
+  config: Config,
+): Promise<{ readonly clusterId: bigint; readonly members: readonly ClusterMember[] } | undefined> {
+  const report = await askPeer(config)(url);
+  if (report.state !== "silent") return "members" in report ? report : undefined;
+  // etcd, and quord without a members file, give no report.
+  const reply = await fetchMembers(routeTo([url], config));
+  if (reply.kind !== "value")
+    throw new Error(reply.kind === "unreached" ? reply.reason : reply.failure.message);
+  return { clusterId: reply.value.clusterId, members: membersFromJson(reply.value.json) };
+}

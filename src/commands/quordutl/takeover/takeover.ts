@@ -1,0 +1,125 @@
+/**
+ * The steps of a takeover. `old-state.ts` replays the member's log on a copy of its database,
+ * `old-cluster.ts` asks the other members, and `replacement.ts` exchanges the files.
+ */
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { api } from "../../../wire/proto/index.ts";
+import {
+  type DataDir,
+  lockFile,
+  nodeFileIo,
+  walExists,
+  withPages,
+} from "../../../storage/disk/index.ts";
+import { idToHex } from "../../../state/cluster/index.ts";
+import { storeOrigin } from "../../../state/times/index.ts";
+import {
+  foundAlone,
+  latestRevision,
+  rewriteDatabase,
+  SILENT_LOG,
+  writeLog,
+} from "../../../server/restore/index.ts";
+import { BUMP_DEFAULT, REVISIONS_PER_MS_MAX } from "../backup/new-revision.ts";
+import { changeDatabase, databasePath } from "../database.ts";
+import { warnOfAlarms } from "../restore.ts";
+import type { Utl } from "../utl.ts";
+import { checkOldCluster, type PeerTlsFlags } from "./old-cluster.ts";
+import { type OldState, replayDirectory } from "./old-state.ts";
+import { Replacement } from "./replacement.ts";
+
+export interface TakeoverOptions {
+  readonly tls: PeerTlsFlags;
+  readonly isDryRun: boolean;
+  readonly isForced: boolean;
+}
+
+/** The command's answer, as `-w json` prints it. */
+export interface Outcome extends Pick<OldState, "index" | "term" | "revision"> {
+  readonly name: string;
+  /** The time of the last write, in RFC 3339. Undefined if its leader was etcd. */
+  readonly time: string | undefined;
+  readonly keys: number;
+  readonly leases: number;
+  readonly users: number;
+  /** In hex. A dry run has neither this nor `newRevision`. */
+  readonly clusterId?: string;
+  readonly newRevision?: number;
+}
+
+/**
+ * Makes the directory that of a new cluster, or finishes an interrupted takeover. Throws `Exit`,
+ * DamagedError, FlagError, LockError, ReplayError and the errors of files.
+ */
+export function takeOver(utl: Utl, dir: DataDir, options: TakeoverOptions): Promise<Outcome> {
+  // The directory's lock keeps a second takeover out, also while the database file is moved.
+  return whileLocked(dir.path, dir, async () => {
+    const replacement = new Replacement<Outcome>(dir);
+    if (replacement.isDecided) {
+      if (options.isDryRun) refuse("a takeover was interrupted; finish it without --dry-run");
+      return replacement.finish();
+    }
+    if (!existsSync(dir.snap)) refuse(`${dir.path} is not a data directory: it has no member/snap`);
+    if (!(await walExists(nodeFileIo, dir.wal)))
+      refuse(`${dir.wal} has no log; if the log is elsewhere, use --wal-dir`);
+    return whileLocked(databasePath(dir.path), dir, async () => {
+      try {
+        await replacement.begin();
+        const old = await replayDirectory(utl, dir, join(replacement.snap, "db"));
+        if (!options.isForced) await checkOldCluster(utl, old, options.tls);
+        if (options.isDryRun) return outcomeOf(old);
+        const founded = await writeNewCluster(utl, old, replacement);
+        await replacement.decide({ ...outcomeOf(old), ...founded });
+        warnOfAlarms(utl, old.alarms);
+        return await replacement.finish();
+      } finally {
+        // If removing fails, too, the first error is the one to report.
+        if (!replacement.isDecided) await replacement.discard().catch(() => {});
+      }
+    });
+  });
+}
+
+function refuse(message: string): never {
+  throw new Exit(EXIT.error, message);
+}
+
+/** Does not wait for the lock: a running member may replace the file, and so release the old one. */
+async function whileLocked<T>(path: string, dir: DataDir, work: () => Promise<T>): Promise<T> {
+  const handle = await open(path, "r");
+  try {
+    await lockFile(handle.fd, dir.path);
+    return await work();
+  } finally {
+    await handle.close();
+  }
+}
+
+function outcomeOf({ self, index, term, revision, timeMs, counts }: OldState): Outcome {
+  const time = timeMs === 0 ? undefined : new Date(timeMs).toISOString();
+  return { name: self.name, index, term, revision, time, ...counts };
+}
+
+async function writeNewCluster(
+  utl: Utl,
+  { self, revision, timeMs }: OldState,
+  { snap, wal }: Pick<DataDir, "snap" | "wal">,
+): Promise<Pick<Outcome, "clusterId" | "newRevision">> {
+  const founding = foundAlone(self, randomUUID());
+  // The old cluster may have gone on writing ever since this member last heard of it.
+  const missedMs = timeMs === 0 ? 0 : Math.max(0, Date.now() - timeMs);
+  const newRevision = revision + BUMP_DEFAULT + REVISIONS_PER_MS_MAX * missedMs;
+  await changeDatabase(utl, join(snap, "db"), async (opened) => {
+    const { file, db } = opened;
+    const latest = await withPages(file, () => latestRevision(db.bucket("key")));
+    const origin = { timeMs, author: "", cause: api.CAUSE.ROLLBACK };
+    await withPages(file, () => storeOrigin(db, newRevision, origin));
+    await rewriteDatabase(SILENT_LOG, opened, founding, newRevision - latest);
+  });
+  await writeLog({ directory: wal, io: nodeFileIo }, snap, founding);
+  return { clusterId: idToHex(founding.clusterId), newRevision };
+}
