@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { guideCommands } from "../../lib/manual/commands.ts";
 import { eventually } from "../../lib/until.ts";
-import { bootSite, type Machine, MEMBERS, type Shell } from "./site.ts";
+import { bootSite, type Machine, MEMBERS, runSteps, type Shell, type Steps } from "./site.ts";
 
 const cluster = guideCommands("docs/guides/cluster.md");
 const CLUSTER = cluster("A secure cluster on three machines", ["certify", "start", "check"]);
@@ -27,7 +27,7 @@ const BEGIN = recovery("Before you begin", ["variables"]);
 const DELETED = recovery("Keys were deleted or overwritten", ["rollback"]);
 const COMPACTED = recovery("The history is compacted", ["rollback", "import"]);
 const MAJORITY = recovery("A majority is left", ["startEmpty"]);
-const ONE = recovery("One member is left", ["stop", "force"]);
+const ONE = recovery("One member is left", ["stop", "takeOver"]);
 const RESTORE = recovery("Restoring a backup", ["stop", "restore", "start"]);
 const SNAPSHOT = recovery("Restoring a snapshot", ["restore"]);
 const AFTER = recovery("After a restore", ["backUp"]);
@@ -38,7 +38,7 @@ const BY_HAND = {
   ...variant("2. Start the members", ["start"]),
   ...variant("3. Check the cluster", ["guard"]),
   ...variant("Replace a member", ["replace"]),
-  ...variant("Recovery", ["list", "add"]),
+  ...variant("Recovery", ["list", "takeOver", "add"]),
 };
 
 /** The guides keep one shell on the workstation, which has the variables of this line. */
@@ -51,7 +51,7 @@ const atWorkstation = (script: string) => on("workstation", `${EXPORTS}\n${scrip
 const inRecovery = (member: Machine, script: string) => on(member, `${BEGIN.variables}\n${script}`);
 const onAll = (script: string) => Promise.all(MEMBERS.map((member) => inRecovery(member, script)));
 
-const STEPS: Readonly<Record<string, () => Promise<void>>> = {
+const STEPS: Steps = {
   async "systemd finds no mistake in the units"() {
     const units = "quord.service quord-backup.service quord-agent.service";
     assert.equal(await on("m1", `systemd-analyze verify --man=no ${units} 2>&1`), "");
@@ -109,7 +109,7 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
     prints(`${METRICS.query} | grep -c '=> 1 '`, /^4$/),
 
   async "one member goes on alone, and the others join it"() {
-    await goOnWithThird();
+    await goOnWithThird(ONE.takeOver);
     await inRecovery("m1", MAJORITY.startEmpty);
     await inRecovery("m2", MAJORITY.startEmpty);
     await finishRestore("blue");
@@ -159,7 +159,7 @@ const STEPS: Readonly<Record<string, () => Promise<void>>> = {
 
   async "by hand: one member goes on alone, and gets a second one"() {
     await onAll(BY_HAND.list);
-    await goOnWithThird();
+    await goOnWithThird(BY_HAND.takeOver);
     const append = "grep -o 'ETCD_.*' /mnt/printed >> /etc/default/quord";
     await replace(BY_HAND.add, "m2", `${append}\n${MAJORITY.startEmpty}`);
     await serves("m2", "blue");
@@ -170,12 +170,7 @@ test("the guides work as they are typed", async (t) => {
   const shell = await bootSite(t);
   if (shell === undefined) return t.skip("systemd needs control groups of version 2");
   on = shell;
-  for (const [claim, step] of Object.entries(STEPS)) {
-    // Each step needs those before it, so the first failure ends the test.
-    const done = step();
-    await t.test(claim, () => done);
-    await done;
-  }
+  await runSteps(t, STEPS);
 });
 
 async function setUp(certify: string, start: string): Promise<void> {
@@ -199,12 +194,11 @@ async function pinClusterId(): Promise<void> {
   for (const member of MEMBERS) await on(member, PIN.set.replace(/^ID=\w+/, `ID=${id}`));
 }
 
-async function goOnWithThird(): Promise<void> {
+async function goOnWithThird(command: string): Promise<void> {
   await Promise.all([on("m1", LOSE_DISK), on("m2", LOSE_DISK)]);
   await onAll(ONE.stop);
-  await inRecovery("m3", ONE.force);
-  assert.match(await eventually(revision), /^10000000\d\d$/);
-  await on("m3", "! grep FORCE /etc/default/quord");
+  await inRecovery("m3", command);
+  assert.ok(Number(await eventually(revision)) > 1e9);
 }
 
 async function restore(command: string): Promise<void> {

@@ -1,4 +1,4 @@
-/** The machines that the guides speak of: m1.example to m3.example, and a workstation. */
+/** The machines that the guides speak of: m1.example to m3.example, a workstation, and a second site. */
 import { readFileSync } from "node:fs";
 import type { TestContext } from "node:test";
 import { run, writeTree } from "../../../tools/release/system.ts";
@@ -6,7 +6,9 @@ import { type Box, RELEASE } from "./box.ts";
 import { boot, makeGroup, shellOn, UNITS } from "./systemd.ts";
 
 export const MEMBERS = ["m1", "m2", "m3"] as const;
-const MACHINES = [...MEMBERS, "workstation"] as const;
+const FIRST_SITE = [...MEMBERS, "workstation"] as const;
+export const SECOND_SITE = ["d1", "e1"] as const;
+const MACHINES = [...FIRST_SITE, ...SECOND_SITE] as const;
 
 export type Machine = (typeof MACHINES)[number];
 
@@ -24,22 +26,30 @@ const SCP = 'scp() { cp "$@"; }';
 /** Debian's unit without its sandbox, which systemd cannot set up in these machines. */
 const PROMETHEUS_UNIT = "[Service]\nUser=prometheus\nExecStart=/usr/bin/prometheus\n";
 
+/** Runs ip(8) outside the machines. There, each has a link of its name on the bridge `machines`. */
+export function ip(words: string): void {
+  run(["ip", ...words.split(" ")]);
+}
+
 /**
  * Boots the machines, each with systemd, the package and its own address. They share /mnt. Resolves
  * to undefined without control groups of version 2.
  */
-export async function bootSite(t: TestContext): Promise<Shell | undefined> {
+export async function bootSite(
+  t: TestContext,
+  { hasSecondSite = false } = {},
+): Promise<Shell | undefined> {
   const shared = writeTree({
     ...UNITS,
     "units/prometheus.service": PROMETHEUS_UNIT,
     "quord.deb": readFileSync(`${RELEASE}.deb`),
   });
-  const ip = (words: string) => run(["ip", ...words.split(" ")]);
+  const machines = hasSecondSite ? MACHINES : FIRST_SITE;
   const boxes = new Map<Machine, Box>();
-  // main.ts has given the checks a network of their own.
+  // checks.ts has given the checks a network of their own.
   ip("link add machines up type bridge");
   t.after(() => ip("link delete machines"));
-  for (const machine of MACHINES) {
+  for (const machine of machines) {
     const group = makeGroup();
     if (group === undefined) return undefined;
     const box = await boot(t, shared, group, ["--net"]);
@@ -53,6 +63,18 @@ export async function bootSite(t: TestContext): Promise<Shell | undefined> {
   }
   const shell: Shell = (machine, script) =>
     shellOn(boxes.get(machine)!, `cd ${homeOf(machine)}; ${SCP}\n${script}`);
-  await Promise.all(MACHINES.map((machine) => shell(machine, "dpkg -i /mnt/quord.deb")));
+  await Promise.all(machines.map((machine) => shell(machine, "dpkg -i /mnt/quord.deb")));
   return shell;
+}
+
+/** Steps by their claims. */
+export type Steps = Readonly<Record<string, () => Promise<void>>>;
+
+export async function runSteps(t: TestContext, steps: Steps): Promise<void> {
+  for (const [claim, step] of Object.entries(steps)) {
+    // Each step needs those before it, so the first failure ends the test.
+    const done = step();
+    await t.test(claim, () => done);
+    await done;
+  }
 }

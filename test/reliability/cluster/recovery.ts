@@ -1,5 +1,5 @@
 /**
- * Runs the recoveries of docs/guides/recovery.md with real processes: from one surviving member,
+ * Runs the recoveries of docs/guides/recovery.md with real processes: by `--force-new-cluster`,
  * and from a snapshot. Nothing that was acknowledged, or that the snapshot holds, may be missing.
  *
  *   npm run suite -- recovery [--programs quord,quord,quord]    the members' programs after the
