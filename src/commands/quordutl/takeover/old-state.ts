@@ -25,7 +25,7 @@ const SETTINGS = { leaseTtlSecondsMin: 2, learnersMax: Infinity, persistCheckpoi
 export interface OldState {
   readonly clusterId: bigint;
   readonly self: ClusterMember;
-  /** The members before and after the replay. A change among the last entries may never have counted. */
+  /** The members before and after the replay. The last change may never have been committed. */
   readonly memberLists: readonly (readonly ClusterMember[])[];
   /** The position of the last entry. */
   readonly index: number;
@@ -40,8 +40,8 @@ export interface OldState {
 
 /**
  * Checks a locked directory, copies its database to `path`, and applies the whole log to the copy.
- * That includes entries which are not marked as committed: a member hears of a commit later than the
- * client does. Throws `Exit`, DamagedError, ReplayError and the errors of files.
+ * That includes entries which are not marked as committed: a member hears of a commit later than
+ * the client does. Throws `Exit`, DamagedError, ReplayError and the errors of files.
  */
 export async function replayDirectory(utl: Utl, dir: DataDir, path: string): Promise<OldState> {
   const progress = (bytes: number) => utl.longProgress("verifying", bytes);
