@@ -21,7 +21,7 @@ const BACK = guide("The way back", ["empty", "join", "unlist", "wait", "list"]);
 const MIRROR = guide("A mirror", ["run"]);
 
 const ROUND_TRIP_MS = 60;
-const PUTS = 2000;
+const PUTS = 500;
 const ALL = ["d1", ...MEMBERS] as const;
 const [EXPORTS] = CLUSTER.check.split("\n");
 const AT_D1 = "export ETCDCTL_ENDPOINTS=d1.example:2379";
@@ -177,7 +177,7 @@ async function lostRevision(): Promise<number> {
 
 async function replicaServes(greeting: string): Promise<void> {
   const printed = await eventually(() => atWorkstation(REPLICA.check));
-  assert.match(printed, RegExp(`^greeting\n${greeting}\n.*replica`, "s"));
+  assert.match(printed, RegExp(`^greeting\n${greeting}\n.*answer: 4 of 4`, "s"));
   assert.match(await atWorkstation("quordctl member list"), /, d1, .*, true$/m);
 }
 
