@@ -171,7 +171,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports:
         "base timers files command-line points proto sockets x509 tls key-files policy core recipes history transfer directory doctor policies archive console-loader keys changes quordutl",
-      folders: "printers people top replace program rollback apply commands",
+      folders: "printers people top replace program rollback apply mirror commands",
     },
   },
 };

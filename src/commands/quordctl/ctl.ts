@@ -43,8 +43,8 @@ export interface ConnectOptions {
   readonly isQuiet?: boolean;
   /** Leaves the sign-in to the first call, so that the command runs while the cluster is down. */
   readonly signsInLater?: boolean;
-  /** If the cluster has no leader, leaves the sign-in to the first call instead of failing. */
-  readonly waitsForLeader?: true;
+  /** As in `ClientOptions`. With it, a member without a leader refuses a sign-in at once. */
+  readonly leaderlessMs?: number;
 }
 
 /** The credentials of the user, and the settings for TLS. */
@@ -236,20 +236,16 @@ export class Ctl {
     const report = failureReport(targets[0]!, options.logger ?? "etcd-client");
     const observer = this.narrator && new (await import("./people/observer.ts")).Observer();
     const open = observer?.dial.bind(observer) ?? dial;
-    let hasMissedLeader = false;
     const client = new Client({
       endpoints: targets,
       dial: async (endpoint, limits) => open(endpoint, { ...limits, tls: await tls?.fresh() }),
       ...credentials,
       ...this.#limits(status),
       tls: undefined,
-      // With `leaderlessMs`, a member without a leader says so, and does not keep a sign-in waiting.
-      leaderlessMs: options.waitsForLeader && Infinity,
+      leaderlessMs: options.leaderlessMs,
       onFailedAttempt: (failed) => {
-        const waits = options.waitsForLeader === true && failed.error.is("noLeader");
-        hasMissedLeader ||= waits;
         if (this.narrator) this.narrator.noteError(failed.error.withCode);
-        else if (!options.isQuiet && !(waits && failed.attempt > 0)) this.err(report(failed));
+        else if (!options.isQuiet) this.err(report(failed));
       },
     });
     if (observer) this.narrator?.follow(client, observer);
@@ -257,10 +253,8 @@ export class Ctl {
     try {
       if (options.signsInLater !== true) await client.authenticate(deadline);
     } catch (error) {
-      if (!hasMissedLeader) {
-        client.close();
-        throw new Exit(status, describeError(error, deadline));
-      }
+      client.close();
+      throw new Exit(status, describeError(error, deadline));
     }
     this.#clients.push(client);
     return client;

@@ -1,159 +1,285 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { api, decodeMessage, fail, type Init, type Schema } from "../../../wire/proto/index.ts";
-import { type Canned, CannedServer, reply, type Run, runCtl } from "../testkit.ts";
+import { test, type TestContext } from "node:test";
+import { textToBytes } from "../../../common/base/index.ts";
+import { api } from "../../../wire/proto/index.ts";
+import { auth, kv, lease, prefixRange } from "../../../client/core/index.ts";
+import { cluster, type TestOptions } from "../../../server/embedded/index.ts";
+import { runCtl } from "../testkit.ts";
+import { ctlProgram } from "../../../../test/lib/binaries.ts";
+import { PATIENT, startFixture } from "../../../../test/lib/clients/fixture.ts";
+import { Daemon } from "../../../../test/lib/daemon.ts";
+import { until } from "../../../../test/lib/until.ts";
+import { Relay } from "../../../../test/reliability/mirror/relay.ts";
 
-const header = { revision: 7 };
-const put = (key: string, modRevision: number) => ({
-  type: api.EVENT_TYPE.PUT,
-  kv: { key: Buffer.from(key), value: Buffer.from(`${key} now`), modRevision },
-});
-const deletion = (key: string, modRevision: number) => ({
-  type: api.EVENT_TYPE.DELETE,
-  kv: { key: Buffer.from(key), modRevision },
-});
+type Site = Awaited<ReturnType<typeof site>>;
 
-function replyToTxn(request: Uint8Array) {
-  const responses = decodeMessage(api.TxnRequest, request).success.map(({ requestPut }) =>
-    requestPut ? { responsePut: {} } : { responseDeleteRange: {} },
-  );
-  return reply(api.TxnResponse, { header, succeeded: true, responses });
-}
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+const ALL = prefixRange(new Uint8Array());
 
-/** How many more calls of each method the source refuses for lack of a leader. */
-const refusalsLeft = new Map<string, number>();
-
-function withLeader(method: string, answer: Canned): Canned {
-  const to = (): Canned => {
-    const left = refusalsLeft.get(method) ?? 0;
-    if (left === 0) return answer;
-    refusalsLeft.set(method, left - 1);
-    return fail("noLeader");
+/** A server, which mirrors reach through a relay. `pairs` are as for `write`. */
+async function site(t: TestContext, pairs = "", options: TestOptions = {}) {
+  const root = options.users && { user: { name: "root", password: "pw" } };
+  const { server, fixture } = await startFixture(t, options, root);
+  const { rpc } = fixture;
+  const relay = await Relay.to(Number(new URL(fixture.endpoint).port));
+  t.after(() => relay.close());
+  /** One transaction, in which `a=1` is a put and `a` a deletion. */
+  const write = async (words: string, id = 0n): Promise<void> => {
+    const success = words.split(" ").map((word) => {
+      const [key, value] = word.split("=").map((part) => textToBytes(part));
+      return value ? { requestPut: { key, value, lease: id } } : { requestDeleteRange: { key } };
+    });
+    // A read is repeated until the server is back from a restart, and a write is not.
+    await revision();
+    await rpc.call(kv.txn, { success });
   };
-  return { ...answer, to };
+  const revision = async () => (await rpc.call(kv.range, { key: ALL.key })).header.revision;
+  if (pairs !== "") await write(pairs);
+  return {
+    server,
+    rpc,
+    relay,
+    write,
+    revision,
+    writeLeased: async (words: string) =>
+      write(words, (await rpc.call(lease.grant, { TTL: 900 })).ID),
+    compact: async () => rpc.call(kv.compact, { revision: await revision() }),
+    async pairs(at = 0): Promise<string> {
+      const { kvs } = await rpc.call(kv.range, { ...ALL, revision: at });
+      return kvs.map(({ key, value }) => `${text(key)}=${text(value)}`).join(" ");
+    },
+  };
 }
 
-/** Two keys, changes of three revisions, and the end of the watch by a compaction. */
-let source: CannedServer;
-let target: CannedServer;
-before(async () => {
-  const watched = (answer: Init<api.WatchResponse>) => ({ header, watchId: 0, ...answer });
-  source = await CannedServer.start({
-    "/etcdserverpb.Auth/Authenticate": withLeader(
-      "Authenticate",
-      reply(api.AuthenticateResponse, { header, token: "t" }),
-    ),
-    "/etcdserverpb.KV/Range": withLeader(
-      "Range",
-      reply(api.RangeResponse, {
-        header,
-        kvs: ["a/1", "a/2"].map((key) => ({ key: Buffer.from(key), value: Buffer.from("v") })),
-        count: 2,
-      }),
-    ),
-    "/etcdserverpb.Watch/Watch": withLeader("Watch", {
-      ...reply(
-        api.WatchResponse,
-        watched({ created: true }),
-        watched({
-          events: [put("a/1", 8), put("a/3", 9), deletion("a/1", 9), put("a/4", 9), put("a/5", 10)],
-        }),
-        watched({ canceled: true, compactRevision: 20 }),
-      ),
-      isAtOnce: true,
-    }),
-  });
-  target = await CannedServer.start({
-    "/etcdserverpb.KV/Put": reply(api.PutResponse, { header }),
-    "/etcdserverpb.KV/Txn": { to: replyToTxn },
-  });
-});
-after(() => {
-  source.stop();
-  target.stop();
-});
-
-async function mirror(...flags: string[]): Promise<Run> {
-  for (const server of [source, target]) server.requests.length = 0;
-  const endpoints = ["--endpoints", source.endpoint];
-  const run = await runCtl([...endpoints, "make-mirror", ...flags, target.endpoint]);
-  const compacted = "etcdserver: mvcc: required revision has been compacted";
-  assert.deepEqual([run.status, run.err], [1, `Error: ${compacted}\n`]);
-  return run;
+function words(from: Site, to: Site, flags: readonly string[]): string[] {
+  return [
+    "make-mirror",
+    `--endpoints=${from.relay.endpoint}`,
+    ...PATIENT,
+    ...flags,
+    to.relay.endpoint,
+  ];
 }
 
-function sent<T>(server: CannedServer, method: string, schema: Schema<T>): T[] {
-  return server.requests
-    .filter(({ path }) => path.endsWith(`/${method}`))
-    .map(({ bytes }) => decodeMessage(schema, bytes));
+const once = (from: Site, to: Site, ...flags: string[]) =>
+  runCtl(words(from, to, ["--once", ...flags]));
+
+function start(t: TestContext, from: Site, to: Site, ...flags: string[]) {
+  const daemon = new Daemon(ctlProgram("quord"), words(from, to, flags));
+  t.after(() => daemon.stop());
+  return {
+    copies: (pairs: string) => daemon.until(async () => (await to.pairs()) === pairs),
+    says: (line: RegExp) => until(() => line.test(daemon.log)).catch(() => assert.fail(daemon.log)),
+  };
 }
 
-const text = (bytes: Uint8Array) => Buffer.from(bytes).toString();
-const copied = () => sent(target, "Put", api.PutRequest).map(({ key }) => text(key));
+const numbered = (count: number, value: string): string[] =>
+  Array.from({ length: count }, (_, at) => `k${1000 + at}=${value}`);
 
-/** The changes of each transaction: `+key` and `-key`. */
-const carriedOver = () =>
-  sent(target, "Txn", api.TxnRequest).map(({ success }) =>
-    success
-      .map(({ requestPut, requestDeleteRange }) =>
-        requestPut ? `+${text(requestPut.key)}` : `-${text(requestDeleteRange!.key)}`,
-      )
-      .join(" "),
+test("a comparison writes only what differs, and counts or prunes extra keys", async (t) => {
+  const [from, to] = [
+    await site(t, "a/1=x a/3=x a/4= b=x"),
+    await site(t, "a/0=y a/1=y a/2=y a/5=y c=y"),
+  ];
+  assert.match(
+    (await once(from, to, "--prefix=a/")).err,
+    /has 3 keys that the source lacks; --prune/,
   );
-
-test("all keys are copied; then each later revision becomes a transaction, with its deletions", async () => {
-  await mirror("--prefix", "a/");
-  assert.deepEqual(copied(), ["a/1", "a/2"]);
-  assert.deepEqual(carriedOver(), ["+a/1", "+a/3 -a/1 +a/4", "+a/5"]);
-  const [first, page] = sent(source, "Range", api.RangeRequest);
-  assert.equal(text(first!.key), "a/");
-  assert.deepEqual([page!.revision, page!.limit, text(page!.rangeEnd)], [7, 1000, "a0"]);
+  assert.equal(await to.pairs(), "a/0=y a/1=x a/2=y a/3=x a/4= a/5=y c=y");
+  await once(from, to, "--prefix=a/", "--prune");
+  assert.equal(await to.pairs(), "a/1=x a/3=x a/4= c=y");
+  const revision = await to.revision();
+  const { status, out } = await once(from, to, "--prefix=a/", "--prune");
+  assert.deepEqual([status, String(out), await to.revision()], [0, "3\n", revision]);
 });
 
-test("a revision with too many changes becomes several transactions", async () => {
-  await mirror("--prefix", "a/", "--max-txn-ops", "2");
-  assert.deepEqual(carriedOver(), ["+a/1", "+a/3 -a/1", "+a/4", "+a/5"]);
+test("keys can get another prefix, or none", async (t) => {
+  const [from, to] = [await site(t, "a/1=x"), await site(t)];
+  await once(from, to, "--prefix=a/", "--no-dest-prefix");
+  await once(from, to, "--prefix=a/", "--dest-prefix=b/", "--prune");
+  await once(from, to, "--dest-prefix=old/");
+  assert.equal(await to.pairs(), "1=x b/1=x old/a/1=x");
 });
 
-test("keys can get another prefix, or none", async () => {
-  await mirror("--prefix", "a/", "--dest-prefix", "b/");
-  assert.deepEqual(copied(), ["b/1", "b/2"]);
-  assert.deepEqual(carriedOver().at(-1), "+b/5");
-  await mirror("--prefix", "a/", "--no-dest-prefix");
-  assert.deepEqual(copied(), ["1", "2"]);
-  await mirror("--dest-prefix", "old/");
-  assert.deepEqual(copied(), ["old/a/1", "old/a/2"]);
+test("from --rev on, each revision becomes transactions of at most --max-txn-ops", async (t) => {
+  const [from, to] = [await site(t, "a/0=x"), await site(t)];
+  for (const txn of ["a/1=x", "a/2=x a/1 a/3=x"]) await from.write(txn);
+  const mirror = start(t, from, to, "--prefix=a/", "--rev=3", "--max-txn-ops=2");
+  await mirror.copies("a/2=x a/3=x");
+  assert.deepEqual([await to.pairs(2), await to.pairs(3)], ["a/1=x", "a/2=x"]);
+  await from.server.restart();
+  await mirror.says(/differs in 1 key from before --rev/);
+  assert.equal(await to.pairs(), "a/2=x a/3=x");
+  await from.compact();
+  const { status, err } = await runCtl(words(from, to, ["--rev=3"]));
+  assert.equal(status, 1);
+  assert.match(err, /Error: etcdserver: mvcc: required revision has been compacted\n$/);
 });
 
-test("with a revision, only later changes are copied, to the same keys as without one", async () => {
-  await mirror("--prefix", "a/", "--rev", "8");
-  assert.deepEqual([copied(), sent(source, "Range", api.RangeRequest)], [[], []]);
-  const [watch] = sent(source, "Watch", api.WatchRequest);
-  assert.equal(watch!.createRequest!.startRevision, 8);
-  assert.deepEqual(carriedOver()[0], "+a/1");
-  await mirror("--prefix", "a/", "--rev", "8", "--dest-prefix", "b/");
-  assert.equal(carriedOver()[1], "+b/3 -b/1 +b/4");
-  await mirror("--prefix", "a/", "--rev", "8", "--no-dest-prefix");
-  assert.equal(carriedOver()[1], "+3 -1 +4");
+test("pages and transactions shrink to fit large values and a destination's limits", async (t) => {
+  const [from, to] = [
+    await site(t, "a=1 b=1 c=1 d=1"),
+    await site(t, "", { flags: ["--max-txn-ops=2"] }),
+  ];
+  for (const pair of [`e=${"x".repeat(400_000)}`, ...numbered(7, "x".repeat(1_400_000))])
+    await from.write(pair);
+  assert.equal((await once(from, to)).status, 0);
+  assert.ok((await from.pairs()) === (await to.pairs()));
 });
 
-// A call gives up after 100 attempts.
-for (const [method, times] of [
-  ["Authenticate", 101],
-  ["Range", 101],
-  ["Watch", 2],
+test("a comparison goes on after a compaction", async (t) => {
+  const [from, to] = [await site(t, numbered(40, "x").join(" ")), await site(t)];
+  const held = to.relay.holdAt("k1000");
+  const run = once(from, to, "--max-txn-ops=1");
+  await held;
+  await from.write("k1038 k1039=new");
+  await from.compact();
+  to.relay.heal();
+  assert.match((await run).err, /the copy mixes revisions 2 to 3/);
+  assert.equal(await to.pairs(), await from.pairs());
+});
+
+test("without --prune, deletions during an outage are copied, and other keys stay", async (t) => {
+  const [from, to] = [await site(t, "a=1 b=1"), await site(t, "own=1")];
+  const mirror = start(t, from, to);
+  await mirror.copies("a=1 b=1 own=1");
+  from.relay.cut();
+  await mirror.says(/waiting for the source 127/);
+  for (const txn of ["a=2", "a=3"]) await from.write(txn);
+  await from.compact();
+  for (const txn of ["b", "b=2", "a"]) await from.write(txn);
+  from.relay.heal();
+  await mirror.copies("b=2 own=1");
+});
+
+for (const [options, evidence] of [
+  [{}, /restored: its revision has gone back from 3 to 2/],
+  [{ catchUp: true }, /restored: its revision 3 holds another write/],
+  [{ newClusterId: true, bumpRevision: 100 }, /restored: its cluster id was/],
 ] as const) {
-  test(`a mirror waits while its source has no leader for ${method}`, async () => {
-    refusalsLeft.set(method, times);
-    target.requests.length = 0;
-    const flags = ["--endpoints", source.endpoint, "--user=a:b"];
-    const { err } = await runCtl([...flags, "make-mirror", target.endpoint]);
-    assert.match(err, /required revision has been compacted\n$/);
-    assert.deepEqual([refusalsLeft.get(method), copied().length, carriedOver().length], [0, 2, 3]);
+  test(`a source restored with ${JSON.stringify(options)} is copied, but stops --prune`, async (t) => {
+    const [from, to, pruned] = [await site(t, "a=1"), await site(t), await site(t)];
+    const snapshot = await from.server.snapshot();
+    await from.write("a=2 b=2");
+    const mirrors = [start(t, from, to), start(t, from, pruned, "--prune")];
+    for (const mirror of mirrors) await mirror.copies("a=2 b=2");
+    await from.server.restore(snapshot, options);
+    for (const mirror of mirrors) await mirror.says(evidence);
+    await from.write("c=3");
+    await mirrors[0]!.copies("a=1 b=2 c=3");
+    assert.equal(await pruned.pairs(), "a=2 b=2");
   });
 }
 
-// The texts are etcdctl's.
+test("nothing is pruned from a source that is empty, or has only skipped keys", async (t) => {
+  const [from, to] = [await site(t), await site(t)];
+  assert.equal((await once(from, to, "--prune")).status, 0);
+  await to.write("a=1");
+  assert.match((await once(from, to, "--prune")).err, /Error: the source is empty/);
+  await from.writeLeased("lock=1");
+  assert.equal((await once(from, to, "--prune", "--skip-leased")).status, 3);
+  assert.equal(await to.pairs(), "a=1");
+});
+
+test("only a mirror of policies prunes the policies of the destination", async (t) => {
+  const [p, q] = ["p", "q"].map(
+    (name) => `quord-policies/${name}={"version":1,"prefix":"z","maxKeys":1}`,
+  );
+  const [from, to] = [await site(t, `a=1 ${p}`), await site(t, q)];
+  assert.match((await once(from, to, "--prune")).err, /policies are not pruned/);
+  assert.equal(await to.pairs(), `a=1 ${p} ${q}`);
+  await once(from, to, "--prune", "--prefix=quord-policies/");
+  assert.equal(await to.pairs(), `a=1 ${p}`);
+});
+
+test("a write that arrives after later ones is undone", async (t) => {
+  const [from, to] = [await site(t, "a=1"), await site(t)];
+  const mirror = start(t, from, to);
+  await mirror.copies("a=1");
+  await Promise.all([to.relay.holdAt("delayed"), from.write("a=delayed")]);
+  const deliver = to.relay.abandon();
+  await from.write("a=2");
+  await mirror.copies("a=2");
+  deliver();
+  await mirror.says(/another write has reached the copy/);
+  await mirror.copies("a=2");
+});
+
+test("with --skip-leased, a key that gains a lease leaves the copy, and own locks stay", async (t) => {
+  const [from, to] = [await site(t, "a=1 b=1"), await site(t)];
+  await from.writeLeased("c=1 lock=theirs");
+  await to.writeLeased("lock=own");
+  const mirror = start(t, from, to, "--skip-leased", "--prune");
+  await mirror.copies("a=1 b=1 lock=own");
+  await from.writeLeased("a=2 d=2 lock=again");
+  await from.write("lock c=2");
+  await mirror.copies("b=1 c=2 lock=own");
+  await to.write("b stray=1");
+  await mirror.copies("b=1 c=2 lock=own");
+});
+
+test("a user who may only write keeps a copy, also after the destination's restore", async (t) => {
+  const users = {
+    root: "pw",
+    reader: { password: "pw", read: ["a/"] },
+    writer: { password: "pw" },
+  };
+  const [from, to] = [await site(t, "a/1=x", { users }), await site(t, "", { users })];
+  const perm = { ...prefixRange(textToBytes("a/")), permType: api.PERMISSION_TYPE.WRITE };
+  await to.rpc.call(auth.roleGrantPermission, { name: "writer", perm });
+  const snapshot = await to.server.snapshot();
+  const flags = ["--prefix=a/", "--user=reader:pw", "--dest-user=writer:pw"];
+  const mirror = start(t, from, to, ...flags);
+  await mirror.copies("a/1=x");
+  await from.write("a/1 a/2=x");
+  await mirror.copies("a/2=x");
+  await to.server.restore(snapshot);
+  await mirror.copies("a/2=x");
+  assert.match((await once(from, to, ...flags, "--prune")).err, /--prune has to read/);
+  assert.match(
+    (await once(from, to, ...flags, "--dest-prefix=b/")).err,
+    /destination has refused a call\n.*permission denied/,
+  );
+  assert.equal((await once(from, to, ...flags, "--dest-user=writer:wrong")).status, 2);
+});
+
+test("a range is not mirrored into itself, but into a cluster with the same id and keys", async (t) => {
+  const [from, twin] = [await site(t, "a/1=x"), await site(t, "a/1=y")];
+  const alias = { ...from, relay: await Relay.to(Number(new URL(from.server.endpoints[0]!).port)) };
+  t.after(() => alias.relay.close());
+  for (const to of [from, alias]) {
+    assert.match((await once(from, to, "--dest-prefix=b/")).err, /a range into itself/);
+    assert.match(
+      (await once(from, to, "--prefix=a/", "--no-dest-prefix", "--prune")).err,
+      /the source's own keys/,
+    );
+  }
+  const idOf = async ({ rpc }: Site) => (await rpc.call(kv.range, ALL)).header.clusterId;
+  assert.equal(await idOf(from), await idOf(twin));
+  await once(from, twin);
+  assert.deepEqual([await from.pairs(), await twin.pairs()], ["a/1=x", "a/1=x"]);
+});
+
+test("a mirror waits for a leader to sign in, and uses the members that have one", async (t) => {
+  await using three = await cluster(3, { users: { root: "pw" } });
+  const all = three.endpoints.join();
+  const ctl = [`--endpoints=${three.endpoints[1]}`, "--user=root:pw", ...PATIENT];
+  await runCtl([...ctl, "put", "a", "1"]);
+  await three.partition(...three.members.map((member) => [member]));
+  const flags = ["--user=root:pw", "--dest-user=root:pw", "--prefix=a", "--dest-prefix=b"];
+  const mirror = new Daemon(ctlProgram("quord"), [
+    "make-mirror",
+    `--endpoints=${all}`,
+    ...flags,
+    all,
+  ]);
+  t.after(() => mirror.stop());
+  await mirror.until(() => /waiting for the .*no leader/.test(mirror.log));
+  await three.partition([three.members[0]!]);
+  await mirror.until(async () => String((await runCtl([...ctl, "get", "b"])).out) === "b\n1\n");
+});
+
+// Where etcdctl refuses a line, too, the text is etcdctl's.
 test("a mirror that cannot work ends with a reason", async () => {
   const refusals: readonly (readonly [argv: string[], error: string])[] = [
     [[], "make-mirror takes one destination argument"],
@@ -161,6 +287,11 @@ test("a mirror that cannot work ends with a reason", async () => {
     [
       ["127.0.0.1:1", "--dest-prefix=a", "--no-dest-prefix"],
       "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one",
+    ],
+    [["127.0.0.1:1,"], "the destination has an empty endpoint"],
+    [
+      ["127.0.0.1:1", "--rev=2", "--once"],
+      "--prune and --once compare all keys, so they do not go with --rev",
     ],
     [["127.0.0.1:1", "--dest-cert=c"], "KeyFile and CertFile must both be present[key: , cert: c]"],
     [["127.0.0.1:1", "--dest-cacert=/no/file"], "open /no/file: no such file or directory"],

@@ -1,24 +1,26 @@
-import { concatBytes } from "../../../common/base/index.ts";
+import { readableText } from "../../../common/base/index.ts";
 import {
   argBytes,
   boolFlag,
-  EXIT,
-  Exit,
   type FlagValues,
   intFlag,
   stringFlag,
   uintFlag,
 } from "../../../common/command-line/index.ts";
 import { every } from "../../../common/timers/index.ts";
-import type { Access, Ctl } from "../ctl.ts";
-import { badArgs, define, orExit } from "../define.ts";
-import type { Mirror } from "./make-mirror-sync.ts";
+import type { Access } from "../ctl.ts";
+import { badArgs, define } from "../define.ts";
 
 const TOTAL_EVERY_MS = 30_000;
+/** The mirror waits for both clusters, also to sign in, and says so itself. */
+const WAITING = { isQuiet: true, signsInLater: true, leaderlessMs: 3_000 };
 
 const flags = {
   prefix: stringFlag("copy only keys that begin with this"),
   rev: intFlag("copy the changes from this revision on; 0 begins with all keys"),
+  prune: boolFlag("delete keys that only the destination has under the prefix of the copies"),
+  once: boolFlag("end after the comparison, and print the count of keys"),
+  "skip-leased": boolFlag("leave out keys that have a lease, such as locks"),
   "max-txn-ops": uintFlag("copy at most this many changes in one transaction", 128),
   "dest-prefix": stringFlag("let the copies begin with this, in place of --prefix"),
   "no-dest-prefix": boolFlag("cut --prefix from the names of the copies"),
@@ -36,29 +38,40 @@ type MirrorFlags = FlagValues<typeof flags>;
 export const makeMirror = define({
   use: "make-mirror [options] <destination>",
   long: `
-Copies all keys to the server at <destination>, then each change, until Ctrl-C.
-Every 30 seconds it prints how many keys it has copied so far.
-While the source has no leader, it waits.`,
+Compares the keys with those at <destination>, writes what differs, and then
+copies each change, until Ctrl-C. <destination> names members of one cluster,
+with commas between them. The mirror waits while either cluster is away, and
+then compares again. Every 30 seconds it prints how many keys it has copied.`,
   example: `
 quordctl make-mirror 127.0.0.1:2379 --prefix=config/ --dest-prefix=copy/`,
   flags,
   run: async ({ args, context: ctl }, values) => {
     if (args.length !== 1) badArgs("make-mirror takes one destination argument");
-    const to = await ctl.connect(args, { access: destinationAccess(values) });
-    const from = await ctl.connect(undefined, { waitsForLeader: true });
+    const afterRevision = Math.max(0, values.rev - 1);
+    if (afterRevision > 0 && (values.prune || values.once))
+      badArgs("--prune and --once compare all keys, so they do not go with --rev");
+    const endpoints = args[0]!.split(",").map((endpoint) => endpoint.trim());
+    if (endpoints.includes("")) badArgs("the destination has an empty endpoint");
+    const to = await ctl.connect(endpoints, { ...WAITING, access: destinationAccess(values) });
+    const from = await ctl.connect(undefined, WAITING);
     if (values["no-dest-prefix"] && values["dest-prefix"] !== "") {
       badArgs("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
     }
-    const { Mirror } = await import("./make-mirror-sync.ts");
-    const prefix = argBytes(values.prefix);
-    const mirror = new Mirror({
-      from,
-      to,
-      prefix,
-      rename: renamer(prefix, argBytes(destinationPrefix(values))),
-      opsMax: values["max-txn-ops"],
-    });
-    await run(ctl, mirror, Math.max(0, values.rev - 1));
+    const { Mirror } = await import("../mirror/mirror.ts");
+    const settings = {
+      source: { client: from, prefix: argBytes(values.prefix) },
+      destination: { client: to, prefix: argBytes(destinationPrefix(values)) },
+      afterRevision,
+      opsMax: values["max-txn-ops"] || Infinity,
+      prunes: values.prune,
+      skipsLeased: values["skip-leased"],
+      isOnce: values.once,
+    };
+    const mirror = new Mirror(settings, (line) => ctl.err(`make-mirror: ${readableText(line)}\n`));
+    const report = (): void => ctl.out(`${mirror.total}\n`);
+    const reporting = every(TOTAL_EVERY_MS, report);
+    await mirror.run().finally(() => reporting.stop());
+    report();
   },
 });
 
@@ -82,24 +95,4 @@ function destinationAccess(values: MirrorFlags): Access {
 function destinationPrefix(values: MirrorFlags): string {
   const { prefix, "dest-prefix": other, "no-dest-prefix": none } = values;
   return other === "" && !none ? prefix : other;
-}
-
-function renamer(from: Uint8Array, to: Uint8Array): (key: Uint8Array) => Uint8Array {
-  return (key) => concatBytes([to, key.subarray(from.length)]);
-}
-
-/**
- * Copies all keys if `revision` is 0, and then follows the changes. Throws `Exit` when a call fails
- * or the watch ends. Every 30 s it prints a running total of the copied keys, puts and deletions.
- */
-async function run(ctl: Ctl, mirror: Mirror, revision: number): Promise<void> {
-  const reporting = every(TOTAL_EVERY_MS, () => ctl.out(`${mirror.total}\n`));
-  try {
-    const reason = await orExit(async () => {
-      return mirror.follow(revision === 0 ? await mirror.copy() : revision);
-    });
-    throw new Exit(EXIT.error, reason);
-  } finally {
-    reporting.stop();
-  }
 }

@@ -63,7 +63,7 @@ export function startNote(command: string, { args, values }: Line): Advice | und
   }
   if (command === "elect")
     return ["Waiting for the election's result. The command runs until Ctrl-C."];
-  if (command === "make-mirror")
+  if (command === "make-mirror" && values["once"] !== true)
     return ["Copying keys until Ctrl-C. Their count follows every 30 s."];
   return undefined;
 }

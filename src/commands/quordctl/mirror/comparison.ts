@@ -1,0 +1,80 @@
+import { compareBytes, copyBytes, equalBytes } from "../../../common/base/index.ts";
+import { isPolicyKey } from "../../../wire/policy/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
+import { Batch, type Change, isSkipped, renamed, type Settings } from "./changes.ts";
+
+/** A transaction ends with the change that reaches this size. */
+const BATCH_BYTES = 512 * 1024;
+
+type Pairs = AsyncGenerator<api.KeyValue, void>;
+
+/** Finds the changes that make the destination equal to the source, in one walk of both. */
+export class Comparison {
+  /** Keys whose copies are right. */
+  equal = 0;
+  /** Keys that only the destination has, and that stay there. */
+  extra = 0;
+  /** Keys whose copies are wrong or missing, and stay so because of `afterRevision`. */
+  tooOld = 0;
+  readonly #settings: Settings;
+  readonly #onOriginal: (pair: api.KeyValue) => void;
+
+  constructor(settings: Settings, onOriginal: (pair: api.KeyValue) => void) {
+    this.#settings = settings;
+    this.#onOriginal = onOriginal;
+  }
+
+  /** Yields transactions, no two of which have a key in common. Without `copies`, all keys differ. */
+  async *batches(originals: Pairs, copies: Pairs | undefined): AsyncGenerator<Change[], void> {
+    const batch = new Batch({ ops: this.#settings.opsMax, bytes: BATCH_BYTES });
+    for await (const change of this.#changes(originals, copies)) {
+      batch.add(change);
+      if (batch.isFull) yield batch.take();
+    }
+    yield batch.take();
+  }
+
+  /** The changes own their bytes, because a view would keep its whole page in memory. */
+  async *#changes(originals: Pairs, copies: Pairs | undefined): AsyncGenerator<Change, void> {
+    const settings = this.#settings;
+    const nextCopy = async () => (await copies?.next())?.value ?? undefined;
+    let copy = await nextCopy();
+    for await (const original of originals) {
+      this.#onOriginal(original);
+      if (isSkipped(original, settings)) continue;
+      const key = renamed(original.key, settings);
+      for (; copy && compareBytes(copy.key, key) < 0; copy = await nextCopy())
+        yield* this.#prune(copy);
+      const match = copy && equalBytes(copy.key, key) ? copy : undefined;
+      if (match) copy = await nextCopy();
+      // A copy with a lease would vanish.
+      if (match?.lease === 0n && equalBytes(match.value, original.value)) this.equal++;
+      else if (original.modRevision <= settings.afterRevision) this.tooOld++;
+      else yield { key, value: copyBytes(original.value) };
+    }
+    for (; copy; copy = await nextCopy()) yield* this.#prune(copy);
+  }
+
+  #prune(copy: api.KeyValue): Change[] {
+    const settings = this.#settings;
+    if (isSkipped(copy, settings)) return [];
+    if (settings.prunes && !isSparedPolicy(copy.key, settings))
+      return [{ key: copyBytes(copy.key) }];
+    this.extra++;
+    return [];
+  }
+}
+
+/** Whether the source has data. Policies and skipped keys soon return to a cluster that lost all. */
+export async function hasData(originals: Pairs, settings: Settings): Promise<boolean> {
+  for await (const pair of originals) {
+    const isPolicy = isSparedPolicy(renamed(pair.key, settings), settings);
+    if (!isPolicy && !isSkipped(pair, settings)) return true;
+  }
+  return false;
+}
+
+/** The policies of the destination guard it, so only a mirror of policies alone prunes them. */
+function isSparedPolicy(key: Uint8Array, { destination }: Settings): boolean {
+  return isPolicyKey(key) && !isPolicyKey(destination.prefix);
+}

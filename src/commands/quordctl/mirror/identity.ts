@@ -1,0 +1,75 @@
+/** A cluster's id does not identify it: clusters with the same flags have the same id. */
+import { copyBytes, crc32c, equalBytes } from "../../../common/base/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
+import { kv, lease } from "../../../client/core/index.ts";
+import { type Side, unless } from "./side.ts";
+
+const LEASE_SECONDS = 60;
+
+/** What the mirror has seen of the source's history, by which it recognizes the source. */
+export class SeenHistory {
+  #clusterId = 0n;
+  #revision = 0;
+  #newestPut: { key: Uint8Array; revision: number; valueHash: number } | undefined;
+
+  /** Notes a stored pair, or the pair of an event. That of a deletion has version 0. */
+  note({ key, value, modRevision: revision, version }: api.KeyValue): void {
+    this.#revision = Math.max(this.#revision, revision);
+    if (version === 0 || revision <= (this.#newestPut?.revision ?? 0)) return;
+    this.#newestPut = { key: copyBytes(key), revision, valueHash: crc32c(0, value) };
+  }
+
+  /**
+   * Goes on with the source at its present `revision`. If that is not the source that was seen,
+   * resolves with the evidence. A restore that keeps the id, raises the revision and compacts
+   * leaves none.
+   */
+  async continueWith(source: Side, revision: number): Promise<string | undefined> {
+    const evidence = await this.#contradiction(source, revision);
+    if (evidence !== undefined) this.#newestPut = undefined;
+    this.#clusterId = source.clusterId;
+    this.#revision = revision;
+    return evidence;
+  }
+
+  async #contradiction(source: Side, revision: number): Promise<string | undefined> {
+    const [was, is] = [this.#clusterId, source.clusterId];
+    if (was && is && was !== is)
+      return `its cluster id was ${was.toString(16)}, and is ${is.toString(16)}`;
+    if (revision < this.#revision)
+      return `its revision has gone back from ${this.#revision} to ${revision}`;
+    const put = this.#newestPut;
+    if (put === undefined) return undefined;
+    const request = { key: put.key, revision: put.revision };
+    const answer = await unless("compacted", source.call(kv.range, request));
+    if (answer === undefined) return undefined;
+    const [pair] = answer.kvs;
+    if (pair?.modRevision === put.revision && crc32c(0, pair.value) === put.valueHash)
+      return undefined;
+    return `its revision ${put.revision} holds another write than before`;
+  }
+}
+
+/** Whether both sides are known to be the same keys of the same cluster, whatever their prefixes. */
+export async function isOneStore(source: Side, destination: Side): Promise<boolean> {
+  if (source.clusterId !== destination.clusterId) return false;
+  const { endpoints } = source.client;
+  if (destination.client.endpoints.some((endpoint) => endpoints.includes(endpoint))) return true;
+  // Through a proxy with a namespace, one cluster shows different keys.
+  const [pair] = (await source.call(kv.range, { ...source.range, limit: 1, keysOnly: true })).kvs;
+  if (pair === undefined) return false;
+  const request = { key: pair.key, keysOnly: true };
+  const other = await unless("permissionDenied", destination.call(kv.range, request));
+  if (other?.kvs[0]?.createRevision !== pair.createRevision) return false;
+  // Two clusters may come from one snapshot. A new lease tells them apart, and changes no key.
+  const { ID } = await destination.call(lease.grant, { TTL: LEASE_SECONDS });
+  const { grantedTTL } = await source.call(lease.timeToLive, { ID });
+  // If the revoke fails, the lease expires.
+  await destination.call(lease.revoke, { ID }).catch(() => {});
+  return grantedTTL > 0;
+}
+
+/** Whether all keys with the prefix of `inner` also have that of `outer`. */
+export function covers(outer: Side, inner: Side): boolean {
+  return equalBytes(inner.prefix.subarray(0, outer.prefix.length), outer.prefix);
+}

@@ -1,0 +1,237 @@
+/**
+ * `make-mirror` works in sessions. A session compares both clusters, and then follows the source's
+ * changes until a stream to either one breaks. Nothing is stored, so nothing can be wrong after a
+ * restart or a restore. `side.ts` has the calls, `comparison.ts` the walk, `writer.ts` the writes,
+ * and `identity.ts` tells clusters apart.
+ */
+import { setMaxListeners } from "node:events";
+import { RepeatedFailures } from "../../../common/base/index.ts";
+import { badArgs, EXIT, Exit } from "../../../common/command-line/index.ts";
+import { sleep } from "../../../common/timers/index.ts";
+import { type api, fail } from "../../../wire/proto/index.ts";
+import { kv, pipelined } from "../../../client/core/index.ts";
+import { Batch, type Change, effectOf, isSkipped, renamed, type Settings } from "./changes.ts";
+import { Comparison, hasData } from "./comparison.ts";
+import { covers, isOneStore, SeenHistory } from "./identity.ts";
+import { Interruption, type NextResponse, Refusal, Side, unless } from "./side.ts";
+import { UnansweredKeys, Writer } from "./writer.ts";
+
+/** The pause between two sessions. */
+const RETRY_MS = 500;
+/** The transactions that a comparison has under way at a time. */
+const WRITES_MAX = 8;
+/** A larger revision is copied in several transactions. */
+const REVISION_BYTES_MAX = 16 << 20;
+
+interface Session {
+  readonly source: Side;
+  readonly destination: Side;
+  readonly writer: Writer;
+  /** The revision of the source at the start. */
+  readonly revision: number;
+  /** Whether the user may read the copies. */
+  readonly isReadable: boolean;
+  /** Whether the source's range lies inside that of the copies, in one cluster. */
+  readonly isNested: boolean;
+}
+
+/** Copies the keys of one cluster to another, and keeps the copy current. */
+export class Mirror {
+  /** The keys of the first comparison, and the changes that were written after it. */
+  total = 0;
+  #settings: Settings;
+  readonly #say: (line: string) => void;
+  readonly #seen = new SeenHistory();
+  readonly #unanswered = new UnansweredKeys();
+  readonly #failures = new RepeatedFailures();
+  /**
+   * The deletions up to this revision of the source are copied. Without `prunes`, a comparison
+   * deletes nothing, so the next session takes the later ones from the history.
+   */
+  #deletedUpTo: number | undefined;
+  /** Whether a session has come as far as following. */
+  #hasFollowed = false;
+
+  /** `say` gets lines for the operator, which may contain a server's text. */
+  constructor(settings: Settings, say: (line: string) => void) {
+    this.#settings = settings;
+    this.#say = say;
+    this.#deletedUpTo = settings.afterRevision || undefined;
+  }
+
+  /** Outlasts all outages, and resolves only with `isOnce`. Rejects with `Exit`. */
+  async run(): Promise<void> {
+    for (; ; await sleep(RETRY_MS)) {
+      const ending = new AbortController();
+      // Each call under way listens to the signal.
+      setMaxListeners(0, ending.signal);
+      try {
+        return await this.#runSession(await this.#begin(ending));
+      } catch (error) {
+        if (error instanceof Refusal) {
+          this.#say(`the ${error.side} has refused a call`);
+          const status = error.status.is("authFailed") ? EXIT.badConnection : EXIT.error;
+          throw new Exit(status, error.message);
+        }
+        if (!(error instanceof Interruption)) throw error;
+        if (this.#failures.isNew(error)) this.#say(error.message);
+      } finally {
+        ending.abort();
+      }
+    }
+  }
+
+  /** The streams open before anything is read, so that a restore after a read always breaks one. */
+  async #begin(ending: AbortController): Promise<Session> {
+    const { prunes, isOnce } = this.#settings;
+    const source = new Side("source", this.#settings.source, ending);
+    const destination = new Side("destination", this.#settings.destination, ending);
+    await Promise.all([source.endSessionWithStream(), destination.endSessionWithStream()]);
+    const revision = await source.revision();
+    await this.#recognize(source, revision);
+    const count = destination.call(kv.range, { ...destination.range, countOnly: true });
+    const copies = await unless("permissionDenied", count);
+    if (prunes && copies === undefined)
+      throw new Exit(EXIT.error, "permission denied: --prune has to read the destination's prefix");
+    const overlaps = covers(source, destination) || covers(destination, source);
+    const isNested = overlaps && (await isOneStore(source, destination));
+    if (isNested && covers(source, destination))
+      badArgs("the mirror would copy a range into itself: choose a --dest-prefix outside --prefix");
+    if (isNested && prunes)
+      badArgs("--prune would delete the source's own keys: choose another --dest-prefix");
+    const writer = new Writer(destination, this.#settings, this.#unanswered);
+    if (copies !== undefined && !isOnce) await writer.watchAfter(copies.header.revision);
+    return { source, destination, writer, revision, isReadable: copies !== undefined, isNested };
+  }
+
+  async #recognize(source: Side, revision: number): Promise<void> {
+    const evidence = await this.#seen.continueWith(source, revision);
+    if (evidence === undefined) return;
+    const what = `the source was replaced or restored: ${evidence}`;
+    if (this.#settings.prunes)
+      refuseToPrune(what, "If the source has the right keys, start the mirror again");
+    this.#say(what);
+    // Revisions of the old history mean nothing in the new one.
+    this.#settings = { ...this.#settings, afterRevision: 0 };
+    this.#deletedUpTo = undefined;
+  }
+
+  async #runSession(session: Session): Promise<void> {
+    const { afterRevision, isOnce, prunes } = this.#settings;
+    if (prunes || this.#deletedUpTo === undefined) this.#deletedUpTo = session.revision;
+    if (isOnce) {
+      await this.#compare(session);
+      if (!this.#unanswered.isEmpty) this.#say("a write that got no answer may still be applied");
+      return;
+    }
+    // The watch opens first, because a compaction does not end a watch that has kept up.
+    const next = await this.#watch(session.source, this.#deletedUpTo + 1);
+    const compares = afterRevision === 0 || this.#hasFollowed;
+    if (compares) await this.#compare(session);
+    this.#hasFollowed = true;
+    if (this.#failures.end()) this.#say("following the source");
+    session.destination.inBackground(async () => {
+      await session.writer.disturbed;
+      throw new Interruption("another write has reached the copy; comparing again");
+    });
+    await this.#follow(session, next, compares ? session.revision : 0);
+  }
+
+  #watch(source: Side, startRevision: number): Promise<NextResponse> {
+    return source.watch({ startRevision, prevKv: this.#settings.skipsLeased });
+  }
+
+  async #compare(session: Session): Promise<void> {
+    const { source, destination, revision, isReadable, isNested } = session;
+    const settings = this.#settings;
+    const at = { revision };
+    const mayDelete = settings.prunes && (await hasData(source.pairs(at), settings));
+    const comparison = new Comparison(settings, (pair) => this.#seen.note(pair));
+    const copies = isReadable ? destination.pairs({ revision: 0 }) : undefined;
+    const write = async (changes: Change[]): Promise<number> => {
+      if (!mayDelete && changes.some(({ value }) => value === undefined))
+        refuseToPrune(
+          "the source is empty",
+          "Check --endpoints and --prefix, or delete the copies",
+        );
+      await session.writer.write(changes);
+      return changes.length;
+    };
+    if (!this.#hasFollowed) this.total = 0;
+    const batches = comparison.batches(source.pairs(at), copies);
+    for await (const count of pipelined(batches, write, WRITES_MAX)) this.total += count;
+    const { equal, extra, tooOld } = comparison;
+    if (!this.#hasFollowed) this.total += equal;
+    if (extra > 0 && !isNested)
+      this.#say(
+        `the destination has ${keys(extra)} that the source lacks; ${this.#fateOfExtras()}`,
+      );
+    if (tooOld > 0 && isReadable)
+      this.#say(`the copy differs in ${keys(tooOld)} from before --rev, which are left alone`);
+    if (at.revision > revision && settings.isOnce)
+      this.#say(
+        `the source was compacted, so the copy mixes revisions ${revision} to ${at.revision}`,
+      );
+  }
+
+  #fateOfExtras(): string {
+    if (this.#settings.prunes) return "policies are not pruned";
+    if (!this.#hasFollowed) return "--prune deletes such keys";
+    return "missed deletions are copied now if the history has them, and --prune deletes the rest";
+  }
+
+  /** Copies each revision as one transaction. `comparedAt` is 0 if there was no comparison. */
+  async #follow(session: Session, watch: NextResponse, comparedAt: number): Promise<never> {
+    const { source, writer } = session;
+    const batch = new Batch({ ops: this.#settings.opsMax, bytes: REVISION_BYTES_MAX });
+    const flush = async (): Promise<void> => {
+      const changes = batch.take();
+      await writer.write(changes);
+      this.total += changes.length;
+    };
+    const examine = async (event: api.Event) =>
+      [event.kv, await this.#changeOf(event, source, comparedAt)] as const;
+    let revision = 0;
+    for (let next = watch; ; ) {
+      const { events, fragment, compactRevision } = await next();
+      if (compactRevision > 0) {
+        if (comparedAt === 0 && revision === 0)
+          throw new Exit(EXIT.error, fail("compacted").message);
+        if (compactRevision > comparedAt)
+          throw new Interruption("the source has compacted changes before they were copied");
+        next = await this.#watch(source, compactRevision);
+      }
+      for await (const [pair, change] of pipelined(events, examine)) {
+        if (pair.modRevision > revision || batch.isFull) await flush();
+        revision = pair.modRevision;
+        this.#seen.note(pair);
+        if (change !== undefined) batch.add(change);
+      }
+      if (fragment || events.length === 0) continue;
+      await flush();
+      this.#deletedUpTo = revision;
+    }
+  }
+
+  async #changeOf(event: api.Event, source: Side, comparedAt: number): Promise<Change | undefined> {
+    const settings = this.#settings;
+    const effect = effectOf(event, settings);
+    const isCompared = event.kv.modRevision <= comparedAt;
+    if (effect === "none" || (effect === "put" && isCompared)) return undefined;
+    const key = renamed(event.kv.key, settings);
+    if (effect === "put") return { key, value: event.kv.value };
+    if (!isCompared) return { key };
+    // The key may have been written again, and then the comparison has copied it. With `keysOnly`,
+    // etcd may leave out the lease.
+    const request = { key: event.kv.key, keysOnly: !settings.skipsLeased };
+    const [present] = (await source.call(kv.range, request)).kvs;
+    return present === undefined || isSkipped(present, settings) ? { key } : undefined;
+  }
+}
+
+/** The status differs from that of other errors, so that a supervisor need not start it again. */
+function refuseToPrune(cause: string, advice: string): never {
+  throw new Exit(EXIT.invalidInput, `${cause}. Nothing is pruned. ${advice}`);
+}
+
+const keys = (count: number): string => (count === 1 ? "1 key" : `${count} keys`);

@@ -1,0 +1,230 @@
+import { keyAfter } from "../../../common/base/index.ts";
+import { type api, CODE, type Init, type KeyRange } from "../../../wire/proto/index.ts";
+import {
+  BadReply,
+  type CallContext,
+  type Client,
+  Deadline,
+  describeError,
+  errorNameOf,
+  kv,
+  lastKeyOf,
+  prefixRange,
+  StatusError,
+  type Unary,
+  within,
+} from "../../../client/core/index.ts";
+import { isTooLarge, NO_RESUME, WATCH, whyCanceled } from "../../../client/recipes/index.ts";
+
+/** The time for a call that carries no data. After it, the mirror says what it waits for. */
+const PROBE_MS = 5_000;
+/** The time for a page or a transaction, which may cross a slow link. */
+const CALL_MS = 120_000;
+/** Pages aim at `bytes`. One above `bytesMax` is not received, and a single key is read instead. */
+const PAGE = { keysFirst: 16, keysMax: 1_000, growth: 8, bytes: 1 << 20, bytesMax: 8 << 20 };
+
+/** Ends a session. The mirror prints the message, and begins another session. */
+export class Interruption extends Error {}
+
+/** An error of a cluster that waiting does not mend. */
+export class Refusal extends Error {
+  readonly side: string;
+  readonly status: StatusError;
+
+  constructor(side: string, status: StatusError) {
+    super(describeError(status));
+    this.side = side;
+    this.status = status;
+  }
+}
+
+/** Resolves with undefined if the call is refused for this reason. */
+export async function unless<T>(
+  reason: "compacted" | "permissionDenied",
+  call: Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (error instanceof Refusal && errorNameOf(error.status) === reason) return undefined;
+    throw error;
+  }
+}
+
+/** The keys of one cluster that begin with `prefix`. */
+export interface Place {
+  readonly client: Client;
+  readonly prefix: Uint8Array;
+}
+
+/** The revision at which pages are read; 0 is the present one of each page. */
+export interface ReadPoint {
+  revision: number;
+}
+
+/** Resolves with the next response of a watch. */
+export type NextResponse = () => Promise<api.WatchResponse>;
+
+/**
+ * The source or the destination, for one session. All calls and streams end with the session. The
+ * methods reject with `Interruption` or `Refusal`.
+ */
+export class Side implements Place {
+  readonly client: Client;
+  readonly prefix: Uint8Array;
+  readonly range: KeyRange;
+  /** It is 0 until an answer has named it. */
+  clusterId = 0n;
+  readonly #name: string;
+  readonly #session: AbortController;
+
+  constructor(name: "source" | "destination", place: Place, session: AbortController) {
+    this.client = place.client;
+    this.prefix = place.prefix;
+    this.range = prefixRange(place.prefix);
+    this.#name = name;
+    this.#session = session;
+  }
+
+  async call<Q, R extends { header?: api.ResponseHeader | undefined }>(
+    method: Unary<Q, R>,
+    request: Init<Q>,
+    limits: CallContext = {},
+  ): Promise<R> {
+    const { signal } = this.#session;
+    const context = { signal, requireLeader: true, deadline: Deadline.in(CALL_MS), ...limits };
+    const answer = await this.client.call(method, request, context).catch(this.#fail);
+    this.#checkCluster(answer.header);
+    return answer;
+  }
+
+  /** The present revision, by a linearizable read. */
+  async revision(): Promise<number> {
+    const request = { key: this.range.key, countOnly: true };
+    const { header } = await this.call(kv.range, request, { deadline: Deadline.in(PROBE_MS) });
+    return header.revision;
+  }
+
+  /**
+   * Yields the pairs in key order. After a compaction it moves `at` to the present and goes on,
+   * because a list that began again might never end between two compactions.
+   */
+  async *pairs(at: ReadPoint): AsyncGenerator<api.KeyValue, void> {
+    let { key } = this.range;
+    for (let limit = PAGE.keysFirst; ; ) {
+      const page = await unless("compacted", this.#page({ ...this.range, ...at, key, limit }));
+      if (page === undefined) {
+        at.revision = await this.revision();
+        continue;
+      }
+      const { kvs, more } = page;
+      yield* kvs;
+      if (!more) return;
+      key = keyAfter(lastKeyOf(kvs));
+      const bytes = kvs.reduce((sum, pair) => sum + pair.key.length + pair.value.length, 0);
+      const growth = Math.min(PAGE.growth, PAGE.bytes / bytes);
+      limit = Math.min(PAGE.keysMax, Math.ceil(kvs.length * growth));
+    }
+  }
+
+  async #page(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {
+    try {
+      return await this.call(kv.range, request, { receiveBytesMax: PAGE.bytesMax });
+    } catch (error) {
+      if (!(error instanceof Refusal && isTooLarge(error.status))) throw error;
+      return this.call(kv.range, { ...request, limit: 1 });
+    }
+  }
+
+  /**
+   * Ends the session as soon as a stream to this cluster breaks, which is the only sure sign of a
+   * restore. A stream stays open if its watch is refused, so this needs no permission.
+   */
+  async endSessionWithStream(): Promise<void> {
+    const { next } = await this.#open({ key: this.range.key });
+    this.inBackground(async () => {
+      for (;;) await next();
+    });
+  }
+
+  /** Runs work whose failure ends the session. */
+  inBackground(work: () => Promise<void>): void {
+    work().catch((error: unknown) => this.#session.abort(error));
+  }
+
+  /** Watches the range on one stream. A response with a `compactRevision` is the last. */
+  async watch(request: { startRevision: number; prevKv: boolean }): Promise<NextResponse> {
+    const { first, next, cancel } = await this.#open({ ...this.range, ...request, fragment: true });
+    const unread = [first];
+    return async () => {
+      const response = unread.pop() ?? (await next());
+      if (response.compactRevision > 0) cancel();
+      else if (response.canceled) this.#fail(whyCanceled(response));
+      return response;
+    };
+  }
+
+  /** Opens a stream, and waits for its first response. */
+  async #open(
+    createRequest: Init<api.WatchCreateRequest>,
+  ): Promise<{ first: api.WatchResponse; next: NextResponse; cancel: () => void }> {
+    const { client } = this;
+    const { signal } = this.#session;
+    const context = { signal, requireLeader: true, metadata: { [NO_RESUME]: "true" } };
+    const deadline = Deadline.in(PROBE_MS);
+    const inTime = <T>(work: Promise<T>) => within(work, { deadline }, () => client.lateError());
+    // Each member may lack a leader or be a learner, and the token may have expired.
+    for (let retries = client.endpoints.length; ; retries--) {
+      const stream = await inTime(client.stream(WATCH, context)).catch(this.#fail);
+      const read = async (): Promise<api.WatchResponse> => {
+        const response = await stream.next();
+        if (response === undefined) throw new StatusError(CODE.unavailable, "the watch has ended");
+        this.#checkCluster(response.header);
+        return response;
+      };
+      try {
+        stream.send({ createRequest });
+        const first = await inTime(read());
+        if (!(first.canceled && retries > 0 && stream.report(whyCanceled(first))))
+          return { first, next: () => read().catch(this.#fail), cancel: stream.cancel };
+      } catch (error) {
+        if (!(error instanceof StatusError && retries > 0 && stream.report(error)))
+          this.#fail(error);
+      }
+      stream.cancel();
+    }
+  }
+
+  /** A proxy's answers may lack the id. */
+  #checkCluster(header: api.ResponseHeader | undefined): void {
+    const id = header?.clusterId || this.clusterId;
+    this.clusterId ||= id;
+    if (id !== this.clusterId) throw this.#waiting("two different clusters have answered");
+  }
+
+  readonly #fail = (error: unknown): never => {
+    this.#session.signal.throwIfAborted();
+    if (!(error instanceof StatusError)) throw error;
+    if (!isTransient(error)) throw new Refusal(this.#name, error);
+    this.#session.abort(this.#waiting(error.message));
+    // After a silent cut, a connection or an attempt to connect would hang for much longer.
+    if (error.code === CODE.deadlineExceeded) this.client.reconnect(this.client.endpoints);
+    throw this.#session.signal.reason;
+  };
+
+  #waiting(why: string): Interruption {
+    return new Interruption(
+      `waiting for the ${this.#name} ${this.client.endpoints.join()}: ${why}`,
+    );
+  }
+}
+
+function isTransient(error: StatusError): boolean {
+  if (error.isOutage) return true;
+  // A stream that was reset has this code.
+  if (error.code === CODE.internal) return !(error instanceof BadReply);
+  const name = errorNameOf(error);
+  if (name === "tooManyRequests" || name === "proposalDropped" || name === "futureRev") return true;
+  // etcd and its proxy report some timeouts and outages as Unknown.
+  return /^context (deadline exceeded|canceled)$/.test(error.message) || name === "noLeader";
+}
