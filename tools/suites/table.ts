@@ -81,6 +81,7 @@ export const SUITES: Groups = {
     ["restore", "restore/main.ts", 1, "etcd", "restores: opened by etcd, killed, out of space"],
     ["backup-store", "backup-store/main.ts", 1, "etcd, micromamba, root", "backups in real S3"],
     ["backup", "backup/main.ts", 5, "etcd", "100 restores from a backup through kills"],
+    ["mirror", "mirror/main.ts", 3, "etcd", "make-mirror through 100 faults of both sides"],
     ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],
   ]),
   "Do the tests notice bugs?": table("tools", [
