@@ -22,6 +22,8 @@ const PROBE_MS = 5_000;
 const CALL_MS = 120_000;
 /** Pages aim at `bytes`. One above `bytesMax` is not received, and a single key is read instead. */
 const PAGE = { keysFirst: 16, keysMax: 1_000, growth: 8, bytes: 1 << 20, bytesMax: 8 << 20 };
+/** A larger response of a watch is not received, and is asked for again in fragments. */
+const WATCH_BYTES_MAX = 64 << 20;
 
 /** Ends a session. The mirror prints the message, and begins another session. */
 export class Interruption extends Error {}
@@ -141,7 +143,7 @@ export class Side implements Place {
    * restore. A stream stays open if its watch is refused, so this needs no permission.
    */
   async endSessionWithStream(): Promise<void> {
-    const { next } = await this.#open({ key: this.range.key });
+    const { next } = await this.#open({ key: this.range.key, fragment: true });
     this.inBackground(async () => {
       for (;;) await next();
     });
@@ -152,14 +154,26 @@ export class Side implements Place {
     work().catch((error: unknown) => this.#session.abort(error));
   }
 
-  /** Watches the range on one stream. A response with a `compactRevision` is the last. */
+  /**
+   * Watches the range. A response with a `compactRevision` is the last. The watch asks for
+   * fragments only after a response was too large, because etcd takes quadratic time to split one.
+   */
   async watch(request: { startRevision: number; prevKv: boolean }): Promise<NextResponse> {
-    const { first, next, cancel } = await this.#open({ ...this.range, ...request, fragment: true });
-    const unread = [first];
+    const rest = { ...this.range, ...request, fragment: false };
+    let stream = await this.#open(rest);
+    const unread = [stream.first];
+    const askForFragments = async (error: unknown): Promise<api.WatchResponse> => {
+      if (rest.fragment || !(error instanceof Refusal && isTooLarge(error.status))) throw error;
+      rest.fragment = true;
+      stream = await this.#open(rest);
+      return stream.first;
+    };
     return async () => {
-      const response = unread.pop() ?? (await next());
-      if (response.compactRevision > 0) cancel();
+      const response = unread.pop() ?? (await stream.next().catch(askForFragments));
+      if (response.compactRevision > 0) stream.cancel();
       else if (response.canceled) this.#fail(whyCanceled(response));
+      const last = response.events.at(-1);
+      if (last !== undefined) rest.startRevision = last.kv.modRevision + 1;
       return response;
     };
   }
@@ -170,7 +184,9 @@ export class Side implements Place {
   ): Promise<{ first: api.WatchResponse; next: NextResponse; cancel: () => void }> {
     const { client } = this;
     const { signal } = this.#session;
-    const context = { signal, requireLeader: true, metadata: { [NO_RESUME]: "true" } };
+    const receiveBytesMax = createRequest.fragment ? undefined : WATCH_BYTES_MAX;
+    const metadata = { [NO_RESUME]: "true" };
+    const context = { signal, requireLeader: true, metadata, receiveBytesMax };
     const deadline = Deadline.in(PROBE_MS);
     const inTime = <T>(work: Promise<T>) => within(work, { deadline }, () => client.lateError());
     // Each member may lack a leader or be a learner, and the token may have expired.

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { CODE } from "../../../wire/proto/index.ts";
+import { StatusError } from "../../../client/core/index.ts";
+import { fakeClient, watchAnswer, watchRequest } from "../../../client/core/testkit.ts";
+import { Side } from "./side.ts";
+
+test("a watch asks for fragments only from the response on that was too large", async (t) => {
+  const asked: [number, boolean][] = [];
+  const client = fakeClient({
+    stream: (_, stream) => {
+      stream.onSend = (bytes) => {
+        const { startRevision, fragment } = watchRequest(bytes).createRequest!;
+        asked.push([startRevision, fragment]);
+        stream.answer(watchAnswer({ created: true }));
+        stream.answer(watchAnswer({ events: [{ kv: { modRevision: startRevision + 2 } }] }));
+        stream.finish(new StatusError(CODE.resourceExhausted, "received message larger than max"));
+      };
+    },
+  });
+  t.after(() => client.close());
+  const side = new Side("source", { client, prefix: Uint8Array.of(1) }, new AbortController());
+  const next = await side.watch({ startRevision: 5, prevKv: false });
+  await assert.rejects(async () => {
+    for (;;) await next();
+  }, /larger than max/);
+  assert.deepEqual(asked, [
+    [5, false],
+    [8, true],
+  ]);
+});
