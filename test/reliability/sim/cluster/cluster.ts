@@ -1,4 +1,5 @@
 import { Prng } from "../../../../src/common/base/index.ts";
+import type { ClusterMember, MemberRole } from "../../../../src/state/cluster/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { type Config, makeConfig } from "../../../../src/server/config/config.ts";
 import { parseFlags } from "../../../../src/server/config/flags.ts";
@@ -24,6 +25,9 @@ export class Cluster {
   readonly network: Network;
   readonly agreement: Agreement;
   readonly machines: Machine[] = [];
+  /** The last of `machines`, and one of the founders, if the plan has roles. */
+  readonly replica: Machine | undefined;
+  readonly follower: Machine | undefined;
   readonly violations: string[] = [];
   readonly founding: Bootstrap;
   readonly say = (who: string, what: string): void => this.trace.say(who, what);
@@ -45,6 +49,11 @@ export class Cluster {
       const isSpare = number > plan.machines;
       this.machines.push(new Machine(`m${number}`, this, random.next(), isSpare));
     }
+    if (plan.hasRoles) {
+      this.replica = new Machine(`m${this.machines.length + 1}`, this, random.next(), true);
+      this.machines.push(this.replica);
+      if (plan.machines > 1) this.follower = this.machines[random.below(plan.machines)];
+    }
     this.founding = foundByConfig(this.configOf("m1"));
   }
 
@@ -53,6 +62,12 @@ export class Cluster {
     for (const { name, id } of this.founding.members) {
       this.machines.find((machine) => machine.name === name)!.found(id);
     }
+  }
+
+  /** What a members file on every machine would say. */
+  listedRole({ id }: ClusterMember): MemberRole | undefined {
+    if (id === this.replica?.memberId) return "replica";
+    return id === this.follower?.memberId ? "follower" : undefined;
   }
 
   violate(what: string): void {
@@ -125,6 +140,7 @@ export class Cluster {
       "heartbeat-interval": `${TICK_MS}`,
       "election-timeout": `${ELECTION_MS}`,
       "max-snapshots": "2",
+      "max-learners": `${this.#plan.hasRoles ? 1 + Math.max(1, this.#plan.spares) : 1}`,
       "max-wals": "2",
       "watch-progress-notify-interval": "1s",
     };

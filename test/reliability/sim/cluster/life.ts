@@ -34,6 +34,7 @@ export interface LifeOptions {
   readonly config: Config;
   /** Set for a member that joins a running cluster. */
   readonly bootstrap: Bootstrap | undefined;
+  readonly listedRole: KvServerOptions["listedRole"];
   readonly seed: number;
   readonly wallMs: () => number;
   readonly bornAt: number;
@@ -204,6 +205,7 @@ export class Life implements Host, Peer {
       },
       credentials: simulatedCredentials(new Prng(seed ^ 0xa07), (ms) => this.time.sleep(ms)),
       fragmentBytes: FRAGMENT_BYTES,
+      listedRole: this.#options.listedRole,
       onRevision: revised,
       onRestored: restored,
       ...(bootstrap && { bootstrap: async () => bootstrap }),

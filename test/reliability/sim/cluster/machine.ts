@@ -78,6 +78,7 @@ export class Machine {
       disk: this.#disk,
       config: cluster.configOf(this.name),
       bootstrap: this.#bootstrap,
+      listedRole: (member) => cluster.listedRole(member),
       seed: this.#random.next(),
       wallMs: () => this.#wallMs(),
       bornAt: cluster.clock.now,

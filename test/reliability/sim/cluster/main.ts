@@ -16,6 +16,7 @@ import { drawDamagePlan, isDamage } from "../damage/plan.ts";
 import { findPlants } from "../planted/planted.ts";
 import { drawProgressPlan } from "../progress/plan.ts";
 import { spread } from "./processes.ts";
+import { withRoles } from "../roles/plan.ts";
 import { run } from "./run.ts";
 import { readable, shrink } from "./shrink.ts";
 
@@ -39,14 +40,17 @@ const { values, positionals } = parseArgs({
     progress: { type: "boolean", default: false },
     /** Damages members with each seed. Without `--kinds`, another fifth of the seeds does anyway. */
     damage: { type: "boolean", default: false },
+    /** Adds a replica and a follower. Without `--kinds`, three of seven seeds have them anyway. */
+    roles: { type: "boolean", default: false },
   },
   allowPositionals: true,
 });
 
 function planOf(seed: number): Plan {
   const kinds = values.kinds?.split(",") as Fault["kind"][] | undefined;
-  const plan = drawerOf(seed, kinds)(seed, undefined, kinds);
-  return values.machines === undefined ? plan : { ...plan, machines: Number(values.machines) };
+  const drawn = drawerOf(seed, kinds)(seed, undefined, kinds);
+  const plan = { ...drawn, machines: Number(values.machines ?? drawn.machines) };
+  return values.roles || (kinds === undefined && seed % 7 >= 4) ? withRoles(plan) : plan;
 }
 
 function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof drawDamagePlan {
@@ -65,6 +69,7 @@ async function tell(plan: Plan): Promise<boolean> {
   const replaced = trace.filter((line) => line.includes("op has replaced")).length;
   console.log(
     `seed ${plan.seed}: ${plan.machines} machines, ${plan.faults.length} faults, ` +
+      (plan.hasRoles ? `${outcome.answeredByReplica} answers of a replica, ` : "") +
       (replaced > 0 ? `${replaced} damaged members replaced, ` : "") +
       `${answered} of ${operations} requests answered, ${entries} entries, revision ${revision}, ` +
       `trace ${digest.slice(0, 16)} of ${trace.length} lines, ` +
@@ -108,7 +113,7 @@ async function main(): Promise<boolean> {
   }
   const jobs = Number(values.jobs);
   if (jobs === 1 || values.first) return runSeeds(from, count);
-  const shared = (["progress", "damage", "kinds", "machines"] as const).flatMap((name) => {
+  const shared = (["progress", "damage", "roles", "kinds", "machines"] as const).flatMap((name) => {
     const value = values[name];
     return value === true ? [`--${name}`] : value ? [`--${name}`, value] : [];
   });

@@ -52,8 +52,14 @@ export class Operator {
   }
 
   join(): void {
-    const spare = this.#cluster.machines.find((machine) => machine.isSpare);
+    const { machines, replica } = this.#cluster;
+    const spare = machines.find((machine) => machine.isSpare && machine !== replica);
     if (spare !== undefined) this.#spawn(this.#join(spare));
+  }
+
+  /** Adds the replica, and adds it again whenever it was removed. */
+  keep(replica: Machine): void {
+    this.#spawn(this.#keep(replica));
   }
 
   /** Replaces the machine's member by a new one on an empty disk. Calls `done` when that votes. */
@@ -82,8 +88,8 @@ export class Operator {
   }
 
   /**
-   * Completes the changes that were interrupted, once the faults are over: learners are promoted or
-   * removed.
+   * Completes the changes that were interrupted, once the faults are over: learners other than the
+   * replica are promoted or removed.
    */
   async finish(): Promise<void> {
     this.#isOver = true;
@@ -92,7 +98,9 @@ export class Operator {
     const until = this.#cluster.clock.now + 3 * TRY_MS;
     while (this.#cluster.clock.now < until) {
       const members = await this.#list();
-      const odd = members?.filter(({ id, isLearner }) => isLearner || !this.#machineOf(id));
+      const odd = members
+        ?.filter(({ id }) => id !== this.#cluster.replica?.memberId)
+        .filter(({ id, isLearner }) => isLearner || !this.#machineOf(id));
       if (odd?.length === 0) return;
       for (const { id, isLearner } of odd ?? []) {
         if (isLearner && this.#machineOf(id)?.host !== undefined) await this.#promote(id);
@@ -105,6 +113,16 @@ export class Operator {
 
   #machineOf(id: bigint): Machine | undefined {
     return this.#cluster.machines.find((machine) => machine.memberId === id);
+  }
+
+  async #keep(replica: Machine): Promise<void> {
+    while (!this.#isOver) {
+      if (replica.isSpare) {
+        this.#replacing = this.#replacing.then(() => this.#replace(replica));
+        await this.#replacing;
+      }
+      await this.#cluster.clock.sleep(RETRY_MS);
+    }
   }
 
   async #join(spare: Machine): Promise<void> {
@@ -126,6 +144,7 @@ export class Operator {
       isFounder: false,
       hasServed: false,
     });
+    if (spare === this.#cluster.replica) return;
     const until = this.#cluster.clock.now + TRY_MS;
     while (this.#cluster.clock.now < until && !this.#isOver) {
       await this.#cluster.clock.sleep(this.#random.below(2 * RETRY_MS));
@@ -134,7 +153,8 @@ export class Operator {
   }
 
   async #replace(machine: Machine): Promise<void> {
-    for (;;) {
+    // A replica needs no promotion.
+    while (machine !== this.#cluster.replica || machine.memberId === undefined) {
       await this.#cluster.clock.sleep(RETRY_MS);
       const members = await this.#list();
       if (members === undefined) continue;

@@ -78,6 +78,8 @@ export interface Plan {
   readonly faults: readonly Fault[];
   /** Whether calls must finish in time, see `drawProgressPlan`. */
   readonly checksProgress?: boolean;
+  /** Whether there are a replica and a follower, see `withRoles`. */
+  readonly hasRoles?: boolean;
 }
 
 export const PLAN_MS = 40_000;

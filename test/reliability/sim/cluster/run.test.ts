@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { drawProgressPlan } from "../progress/plan.ts";
 import { drawPlan, type Fault } from "./plan.ts";
+import { withRoles } from "../roles/plan.ts";
 import { type Outcome, run } from "./run.ts";
 
 const MS = 8000;
@@ -12,6 +13,7 @@ const MS = 8000;
 const outcomes: Outcome[] = [];
 for (let seed = 1; seed <= 3; seed++) outcomes.push(await run(drawPlan(seed, MS)));
 const again = await run(drawPlan(2, MS));
+const replicated = await run(withRoles(drawPlan(4, MS)));
 const under = (fault: Fault): Promise<Outcome> =>
   run({ ...drawProgressPlan(1, 12_000, [fault.kind]), faults: [fault] });
 const OF_LEADER = { at: 3000, ms: 8500, who: "leader" } as const;
@@ -25,6 +27,11 @@ test("a cluster keeps its word while everything goes wrong", () => {
     outcomes.map(() => []),
   );
   assert.ok(outcomes.every(({ answered }) => answered > 20));
+});
+
+test("calls through a replica pass the same checks", () => {
+  assert.deepEqual(replicated.violations, []);
+  assert.ok(replicated.answeredByReplica > 5, `${replicated.answeredByReplica} answers`);
 });
 
 test("a healthy majority serves in time while a disk hangs", () => {

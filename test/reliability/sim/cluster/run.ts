@@ -25,6 +25,7 @@ export interface Outcome {
   readonly digest: string;
   readonly operations: number;
   readonly answered: number;
+  readonly answeredByReplica: number;
   readonly revision: number;
   readonly entries: number;
 }
@@ -33,14 +34,16 @@ export interface Outcome {
 export async function run(plan: Plan): Promise<Outcome> {
   const one = new Run(plan);
   await one.run();
-  const { trace, violations, agreement } = one.cluster;
+  const { trace, violations, agreement, replica } = one.cluster;
   const { operations } = one.load;
+  const answered = operations.filter(({ answer }) => answer !== undefined);
   return {
     violations,
     trace: trace.lines,
     digest: trace.digest(),
     operations: operations.length,
-    answered: operations.filter(({ answer }) => answer !== undefined).length,
+    answered: answered.length,
+    answeredByReplica: answered.filter(({ by }) => by.endsWith(`@${replica?.name}`)).length,
     revision: agreement.revision,
     entries: agreement.lastIndex,
   };
@@ -87,6 +90,7 @@ class Run {
     const random = new Prng(this.#plan.seed ^ 0xc11e);
     cluster.boot();
     const operator = new Operator(cluster, random.next());
+    if (cluster.replica !== undefined) operator.keep(cluster.replica);
     const damages = new Damages(cluster, operator, this.#plan.seed ^ 0xda3a);
     const faults = new Faults(cluster, this.#plan, operator, damages);
     this.#watchLeaders();

@@ -5,6 +5,7 @@ import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
 import { leaseOf } from "../cluster/encode.ts";
 import type { Machine } from "../cluster/machine.ts";
+import { JOINED_MS } from "../roles/plan.ts";
 import type { Incident } from "./health.ts";
 
 /** What one fault may cost a call. With the default timing that is three seconds. */
@@ -40,8 +41,8 @@ export class Progress {
 
   /** Calls through every member until the load is over. */
   async run(): Promise<void> {
-    const { clock, machines } = this.#cluster;
-    await clock.sleep(BEGIN_MS);
+    const { clock, machines, replica } = this.#cluster;
+    await clock.sleep(BEGIN_MS + (replica === undefined ? 0 : JOINED_MS));
     await this.#call(machines[0]!, { kind: "grant", lease: KEPT, ttlSeconds: KEPT_SECONDS });
     const callers = machines.flatMap((machine) => [
       this.#repeat(this.#writer(machine)),
@@ -169,19 +170,29 @@ export class Progress {
     }
   }
 
-  /** Without a fault, with a slow log, and while all disks are equally slow, there is no election. */
+  /**
+   * There is no election without a fault of a voter, with a slow log, and while all disks are
+   * equally slow. Only a member with the role "follower" may give its lead away.
+   */
   #watchTerm(): Promise<void> {
-    const { health, clock } = this.#cluster;
+    const { health, clock, replica, follower } = this.#cluster;
+    let leader: Machine | undefined;
     let term: number | undefined;
     return this.#repeat(() => {
-      const before = term;
-      term = this.#cluster.leader?.life?.member?.raftStatus().term;
+      const [former, before] = [leader, term];
+      leader = this.#cluster.leader;
+      term = leader?.life?.member?.raftStatus().term;
       const incidents = health.during(clock.now - PAUSE_MS, clock.now);
       if (before === undefined || term === before) return;
+      if (former === follower) {
+        const fault = { kind: "move", who: "leader", at: clock.now, ms: 0 } as const;
+        return health.add({ fault, machine: former?.name, from: fault.at, until: fault.at });
+      }
+      const isOfVoter = ({ machine }: Incident): boolean => !replica || machine !== replica.name;
       // When the disks become fast again, the leader's may be the last that is slow.
       const isReason = ({ fault, until }: Incident): boolean =>
         fault.kind === "slowDisks" ? until < clock.now : fault.kind !== "slowLog";
-      if (incidents.some(isReason)) return;
+      if (incidents.filter(isOfVoter).some(isReason)) return;
       this.#cluster.violate(`the leader of term ${before} lost its lead without need`);
     });
   }
