@@ -16,7 +16,7 @@ import {
   WatchHub,
 } from "../../../storage/mvcc/index.ts";
 import { FakeCall } from "../testkit.ts";
-import { type WatchPorts, WatchService } from "./watch.ts";
+import { gatherPendingWatchers, type WatchPorts, WatchService } from "./watch.ts";
 
 /** A history of puts of one value each, of which the first ones may be compacted. */
 class PutHistory implements History {
@@ -365,4 +365,21 @@ test("a client that makes requests without end and reads nothing is cut off at 4
   }
   assert.deepEqual(client.call.ended, fail("tooManyRequests"));
   assert.equal(server.hub.counters.streams, 0);
+});
+
+test("pending watchers wait through short gaps between arrivals, but not for ever", async () => {
+  for (const [gapMs, waitMs] of [
+    [20, 15],
+    [15, 300],
+  ] as const) {
+    let nowMs = 0;
+    const admittedAt: number[] = [];
+    const pendingWatchers = { count: 1, admit: (): void => void admittedAt.push(nowMs) };
+    const sleep = async (ms: number): Promise<void> => {
+      nowMs += ms;
+      if (nowMs % gapMs === 0) pendingWatchers.count++;
+    };
+    await gatherPendingWatchers({ pendingWatchers }, { sleep });
+    assert.deepEqual(admittedAt, [waitMs]);
+  }
 });

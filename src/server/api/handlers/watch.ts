@@ -104,26 +104,24 @@ export class WatchService {
 }
 
 /**
- * Pending watchers are admitted when no further one has come for one step, or after 100 ms, as in
- * etcd.
+ * Pending watchers are admitted when no further one has come for `quietSteps`, or after `stepsMax`.
+ * One quiet step says little, since a collection of garbage on either side can take as long. Each
+ * group that is admitted too early reads the whole history again.
  */
-const GATHERING = { stepMs: 5, stepsMax: 20 };
+const GATHERING = { stepMs: 5, quietSteps: 3, stepsMax: 60 };
 
 /**
  * Holds back new watchers that start far in the past while more of them keep arriving, and then
  * admits all of them together, so that each need not read the history alone.
  */
 export async function gatherPendingWatchers(
-  hub: WatchHub,
+  hub: { readonly pendingWatchers: Pick<WatchHub["pendingWatchers"], "count" | "admit"> },
   time: { sleep(ms: number): Promise<void> },
 ): Promise<void> {
-  for (
-    let step = 0, seen = 0;
-    step < GATHERING.stepsMax && hub.pendingWatchers.count > seen;
-    step++
-  ) {
-    seen = hub.pendingWatchers.count;
+  for (let step = 0, quiet = 0; step < GATHERING.stepsMax && quiet < GATHERING.quietSteps; step++) {
+    const seen = hub.pendingWatchers.count;
     await time.sleep(GATHERING.stepMs);
+    quiet = hub.pendingWatchers.count > seen ? 0 : quiet + 1;
   }
   hub.pendingWatchers.admit();
 }
