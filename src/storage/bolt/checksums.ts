@@ -55,11 +55,6 @@ export class PageChecksums {
     }
   }
 
-  /** Whether a commit has freed the page, or is about to write it. */
-  isFree(page: number): boolean {
-    return this.#used.length > 0 && !bitOf(this.#used, page);
-  }
-
   /**
    * Begins with the pages that a commit uses, which must all have been read. Throws DamageError if
    * they do not give the checksum of its meta. A meta without one is trusted.
