@@ -95,7 +95,9 @@ test("an operation that needs all pages at once ends without a cache, and reads 
 
 test("a commit of other pages does not repeat a read, and readers of one page share it", async () => {
   const { io, file, db, check } = await fixture({ cacheBytes: 1e6 });
-  const other = await withPages(file, () => (check(0), db.bucket("other")));
+  const other = await withPages(file, () => db.bucket("other"));
+  // This shows the reader how long the leaves are.
+  await withPages(file, () => check(0));
   const held = Promise.withResolvers<void>();
   [io.reads, io.delay] = [0, () => held.promise];
   const reading = Array.from({ length: 5 }, () => withPages(file, () => check(100)));
