@@ -1,19 +1,11 @@
 import { constants } from "node:fs";
 import { join } from "node:path";
-import { allocBytes } from "../../common/base/index.ts";
+import { type BlockSink, BlockWriter } from "../../common/files/index.ts";
 import { snapDatabaseName } from "../wal/index.ts";
 import { type FileIo, orDiskError, renameFile, writeFully } from "./file-io.ts";
 
-/**
- * The file is synced after this many bytes, so that the final sync is short and other files do not
- * wait long for theirs. The next bytes are written meanwhile.
- */
+/** Few, because the log is often on the same disk, and its writes wait for a sync. */
 const SYNC_BYTES = 4 * 1024 * 1024;
-/**
- * Bytes are written in blocks of this size. A socket delivers 64 KiB at a time, too little to be
- * worth a call to the thread pool.
- */
-const BLOCK_BYTES = 1024 * 1024;
 
 /**
  * A database that a leader sends. It has a temporary name until it is complete and synced. One call
@@ -24,15 +16,7 @@ export class ReceivedFile {
   readonly #directory: string;
   readonly #name: string;
   readonly #fd: number;
-  /** One block gathers bytes while the other is written. */
-  #gathering = allocBytes(BLOCK_BYTES);
-  #other = allocBytes(BLOCK_BYTES);
-  #gathered = 0;
-  /** The file offset of the block that is being gathered. */
-  #offset = 0;
-  #unsynced = 0;
-  #writing: Promise<void> = Promise.resolve();
-  #syncing: Promise<void> = Promise.resolve();
+  readonly #writer: BlockWriter;
   #isClosed = false;
 
   private constructor(io: FileIo, directory: string, name: string, fd: number) {
@@ -40,6 +24,11 @@ export class ReceivedFile {
     this.#directory = directory;
     this.#name = name;
     this.#fd = fd;
+    const sink: BlockSink = {
+      write: (block, offset) => writeFully(io, { fd, path: this.#path }, block, offset),
+      sync: () => this.#sync(),
+    };
+    this.#writer = new BlockWriter(sink, { syncBytes: SYNC_BYTES });
   }
 
   /** Throws DiskError. */
@@ -51,21 +40,15 @@ export class ReceivedFile {
   }
 
   get sizeBytes(): number {
-    return this.#offset + this.#gathered;
+    return this.#writer.sizeBytes;
   }
 
   /**
    * Appends bytes. The caller may reuse their memory afterwards. Throws DiskError, which may
    * concern earlier bytes.
    */
-  async write(bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
-      const part = bytes.subarray(at, at + BLOCK_BYTES - this.#gathered);
-      this.#gathering.set(part, this.#gathered);
-      this.#gathered += part.length;
-      at += part.length;
-      if (this.#gathered === BLOCK_BYTES) await this.#sendBlock();
-    }
+  write(bytes: Uint8Array): Promise<void> {
+    return this.#writer.write(bytes);
   }
 
   /**
@@ -74,9 +57,7 @@ export class ReceivedFile {
    */
   async finish(index: number): Promise<void> {
     try {
-      await this.#sendBlock();
-      await this.#writing;
-      await this.#syncing;
+      await this.#writer.flush();
       await this.#sync();
       await this.#close();
       const to = snapDatabaseName(index);
@@ -97,36 +78,14 @@ export class ReceivedFile {
     return join(this.#directory, this.#name);
   }
 
-  /** Begins to write the gathered bytes, once the block before them is written. */
-  async #sendBlock(): Promise<void> {
-    await this.#writing;
-    this.#writing = this.#writeBlock(this.#gathering.subarray(0, this.#gathered), this.#offset);
-    // The next wait for this write reports its error.
-    this.#writing.catch(() => {});
-    [this.#gathering, this.#other] = [this.#other, this.#gathering];
-    this.#offset += this.#gathered;
-    this.#gathered = 0;
-  }
-
-  async #writeBlock(block: Uint8Array, offset: number): Promise<void> {
-    await writeFully(this.#io, { fd: this.#fd, path: this.#path }, block, offset);
-    this.#unsynced += block.length;
-    if (this.#unsynced < SYNC_BYTES) return;
-    await this.#syncing;
-    this.#syncing = this.#sync();
-    this.#syncing.catch(() => {});
-  }
-
   async #sync(): Promise<void> {
-    this.#unsynced = 0;
     await orDiskError(this.#io.sync(this.#fd), { path: this.#path, doing: "sync" });
   }
 
   async #close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await this.#writing.catch(() => {});
-    await this.#syncing.catch(() => {});
+    await this.#writer.settled();
     await this.#io.close(this.#fd);
   }
 }
