@@ -128,7 +128,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports: "base command-line proto sockets wal bolt mvcc disk cluster member-ids",
     },
-    replay: { kind: "edge", imports: "base proto bolt mvcc disk cluster apply" },
+    replay: { kind: "edge", imports: "base files proto bolt mvcc disk cluster apply" },
     embedded: { kind: "edge", imports: "*" },
   },
   apps: {

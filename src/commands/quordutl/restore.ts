@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { open, readdir, readFile, rm, stat } from "node:fs/promises";
+import { type FileHandle, open, readdir, readFile, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { encodingOf, errnoText, quoteText } from "../../common/base/index.ts";
+import { encodingOf, errnoText, quoteText, spareMemory } from "../../common/base/index.ts";
 import {
   EXIT,
   Exit,
@@ -10,7 +9,7 @@ import {
   offering,
   stringFlag,
 } from "../../common/command-line/index.ts";
-import { makeDirectories } from "../../common/files/index.ts";
+import { BlockWriter, fileSink, makeDirectories, readBlocks } from "../../common/files/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import { nodeFileIo } from "../../storage/disk/index.ts";
 import { lineOf, parseList, votingLines } from "../../state/member-list/index.ts";
@@ -26,7 +25,8 @@ import type { Utl } from "./utl.ts";
 
 const SHA256_BYTES = 32;
 const SECTOR_BYTES = 512;
-const COPY_BYTES = 1024 * 1024;
+/** The disk takes the copy in steps of this size, while the rest is still hashed. */
+const SYNC_BYTES = 32 * 1024 * 1024;
 
 const LOST_META =
   "Warning: one of the file's two meta pages is damaged, so its last commit may be missing.\n";
@@ -227,21 +227,21 @@ async function copyAndHash(utl: Utl, path: string, target: string, bytes: number
   const progress = utl.progress("restoring", bytes);
   const hash = createHash("sha256");
   const file = await open(target, "wx", 0o600);
+  let source: FileHandle | undefined;
   try {
-    const range = { end: bytes - 1, highWaterMark: COPY_BYTES };
-    const source: AsyncIterable<Buffer> | [] = bytes === 0 ? [] : createReadStream(path, range);
-    let done = 0;
-    for await (const chunk of source) {
-      hash.update(chunk);
-      await file.writeFile(chunk).catch((error: Error) => {
-        throw Object.assign(error, { path: target });
-      });
-      done += chunk.length;
-      progress.update(done);
+    source = await open(path, "r");
+    const writer = new BlockWriter(fileSink(file, target), { syncBytes: SYNC_BYTES });
+    for await (const block of readBlocks(source, bytes)) {
+      hash.update(block);
+      await writer.write(block);
+      spareMemory.give(block);
+      progress.update(writer.sizeBytes);
     }
+    await writer.flush();
     await file.sync();
   } finally {
     progress.clear();
+    await source?.close();
     await file.close();
   }
   return hash.digest();

@@ -244,6 +244,14 @@ export class Replay {
     return raised;
   }
 
+  /**
+   * The file, for changes after `finish`: to open it anew would read all its pages again. The
+   * replay does not see such changes, so only `close` may follow them. Commits are not synced.
+   */
+  get database(): { readonly file: PageFile; readonly db: Db } {
+    return { file: this.#file, db: this.#db };
+  }
+
   close(): Promise<void> {
     return this.#file.close();
   }

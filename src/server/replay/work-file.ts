@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { open, unlink } from "node:fs/promises";
-import { EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
+import { BlockWriter, fileSink } from "../../common/files/index.ts";
 import { nodeFileIo, PageFile } from "../../storage/disk/index.ts";
 
 /** A snapshot or an entry that cannot be replayed. The message says which, and why. */
@@ -9,6 +10,8 @@ export class ReplayError extends Error {}
 const SHA256_BYTES = 32;
 /** A replay appends, and reads most pages once, so a larger cache would not make it faster. */
 const CACHE_BYTES = 16 * 1024 * 1024;
+/** The disk takes a file that stays in steps of this size, while the rest is still unpacked. */
+const SYNC_BYTES = 32 * 1024 * 1024;
 
 export interface WorkFileOptions {
   /** The file to make. */
@@ -20,7 +23,7 @@ export interface WorkFileOptions {
 }
 
 /**
- * Copies a snapshot, as `snapshot save` writes it, and opens the copy. Nothing is ever synced: an
+ * Copies a snapshot, as `snapshot save` writes it, and opens the copy. Commits are not synced: an
  * interrupted replay begins again. Throws ReplayError, the stream's errors, and the system's.
  */
 export async function openWorkFile(
@@ -30,11 +33,10 @@ export async function openWorkFile(
   const handle = await open(path, "wx+", 0o600);
   try {
     if (isTemporary) await unlink(path);
-    for await (const chunk of checked(snapshot)) {
-      await handle.writeFile(chunk).catch((error: Error) => {
-        throw Object.assign(error, { path });
-      });
-    }
+    const syncBytes = isTemporary ? Infinity : SYNC_BYTES;
+    const writer = new BlockWriter(fileSink(handle, path), { syncBytes });
+    for await (const chunk of checked(snapshot)) await writer.write(chunk);
+    await writer.flush();
     const own = { open: async () => handle.fd, close: () => handle.close(), sync: async () => {} };
     return await PageFile.open(path, { io: { ...nodeFileIo, ...own }, cacheBytes: CACHE_BYTES });
   } catch (error) {
@@ -52,12 +54,14 @@ async function* checked(snapshot: AsyncIterable<Uint8Array>): AsyncIterable<Uint
   let tail = EMPTY_BYTES;
   let pagesBytes = 0;
   for await (const chunk of snapshot) {
-    const bytes = Buffer.concat([tail, chunk]);
-    const pages = bytes.subarray(0, -SHA256_BYTES);
-    tail = bytes.subarray(pages.length);
-    pagesBytes += pages.length;
-    hash.update(pages);
-    yield pages;
+    const [before, last] =
+      chunk.length < SHA256_BYTES ? [EMPTY_BYTES, concatBytes([tail, chunk])] : [tail, chunk];
+    tail = last.subarray(-SHA256_BYTES);
+    for (const pages of [before, last.subarray(0, -SHA256_BYTES)]) {
+      pagesBytes += pages.length;
+      hash.update(pages);
+      yield pages;
+    }
   }
   if (pagesBytes > 0 && equalBytes(hash.digest(), tail)) return;
   throw new ReplayError("the snapshot does not match the SHA-256 at its end");

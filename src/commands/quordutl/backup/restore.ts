@@ -14,7 +14,7 @@ import {
   SILENT_LOG,
   writeLog,
 } from "../../../server/restore/index.ts";
-import { changeDatabase, databasePath, syncPath } from "../database.ts";
+import { databasePath, syncPath } from "../database.ts";
 import { defineSub } from "../define.ts";
 import {
   checkTargets,
@@ -164,25 +164,34 @@ async function restoreInto(source: Source, request: RestoreRequest): Promise<Res
   const path = databasePath(request.dataDir);
   const snapDir = dirname(path);
   makeDirectories(snapDir, 0o700);
-  const replayed = await atMoment(source, { ...request, path }, async (replay, moment) => ({
-    ...moment,
-    counts: replay.counts,
-    alarms: await replay.finish(),
-  }));
-  const { revision: newRevision, warning } = revisionOf(source, request, replayed);
-  const founding = boundToState(request.founding, [replayed.index, replayed.revision, newRevision]);
-  await changeDatabase(source.utl, path, async (opened) => {
-    const latest = await withPages(opened.file, () => latestRevision(opened.db.bucket("key")));
-    // The new revision has the state of the moment, and all members must give it the same time.
-    const origin = { timeMs: replayed.knownMs, author: "", cause: api.CAUSE.ROLLBACK };
-    const bump = request.bump > 0 ? newRevision - latest : 0;
-    if (bump > 0) await withPages(opened.file, () => storeOrigin(opened.db, newRevision, origin));
-    await rewriteDatabase(SILENT_LOG, opened, founding, bump);
-  });
+  const { founding, ...restored } = await atMoment(source, { ...request, path }, (replay, moment) =>
+    beginCluster(source, request, replay, moment),
+  );
   makeDirectories(dirname(request.walDir), 0o700);
   await writeLog({ directory: request.walDir, io: nodeFileIo }, snapDir, founding);
   for (const made of [path, snapDir, dirname(snapDir)]) await syncPath(made);
-  return { ...replayed, newRevision, warning, clusterId: founding.clusterId };
+  return { ...restored, clusterId: founding.clusterId };
+}
+
+/** Turns the file of a replay into the database of the new cluster, but does not sync it. */
+async function beginCluster(
+  source: Source,
+  request: RestoreRequest,
+  replay: Replay,
+  moment: Moment,
+): Promise<Omit<Restored, "clusterId"> & { readonly founding: Founding }> {
+  const { counts } = replay;
+  const alarms = await replay.finish();
+  const { revision: newRevision, warning } = revisionOf(source, request, moment);
+  const founding = boundToState(request.founding, [moment.index, moment.revision, newRevision]);
+  const { file, db } = replay.database;
+  const latest = await withPages(file, () => latestRevision(db.bucket("key")));
+  // The new revision has the state of the moment, and all members must give it the same time.
+  const origin = { timeMs: moment.knownMs, author: "", cause: api.CAUSE.ROLLBACK };
+  const bump = request.bump > 0 ? newRevision - latest : 0;
+  if (bump > 0) await withPages(file, () => storeOrigin(db, newRevision, origin));
+  await rewriteDatabase(SILENT_LOG, { file, db }, founding, bump);
+  return { ...moment, counts, alarms, newRevision, warning, founding };
 }
 
 function revisionOf({ catalog }: Source, request: RestoreRequest, moment: Moment): NewRevision {
