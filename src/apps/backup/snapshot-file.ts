@@ -1,7 +1,8 @@
 import { createHash, hash, randomUUID } from "node:crypto";
-import { type FileHandle, open, unlink, writeFile } from "node:fs/promises";
+import { type FileHandle, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { allocBytes, EMPTY_BYTES, equalBytes, systemErrorText } from "../../common/base/index.ts";
+import { EMPTY_BYTES, equalBytes, spareMemory, systemErrorText } from "../../common/base/index.ts";
+import { BlockWriter, fileSink, readBlocks } from "../../common/files/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { type Identity, StoreError } from "../../storage/archive/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
@@ -11,7 +12,6 @@ import { storedIndexOf } from "../../state/apply/index.ts";
 import { oldestTimeOf } from "../../state/times/index.ts";
 import type { SnapshotFile } from "./steps/events.ts";
 
-const CHUNK_BYTES = 256 * 1024;
 const CACHE_BYTES = 1024 * 1024;
 /**
  * The file is synced in steps of this size. The system would write gigabytes of it at once, and the
@@ -25,7 +25,8 @@ const SAMPLE_RATIO = 1.05;
  * Stores the pieces of a snapshot in a temporary file, and checks them against the SHA-256 in the
  * last piece. The file is needed for two reasons: the snapshot's index and revision can be read
  * only from the complete snapshot, and a slow destination must not keep the member from reusing
- * pages. The file is unlinked at once, so a killed process leaves no copy on the disk.
+ * pages. The file is unlinked at once, so a killed process leaves no copy on the disk. The pieces
+ * are given back to `spareMemory`.
  */
 export function fetchSnapshot(
   pieces: AsyncIterable<Uint8Array>,
@@ -58,6 +59,7 @@ async function* checked(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8A
   let last = EMPTY_BYTES;
   for await (const piece of pieces) {
     sum.update(last);
+    spareMemory.give(last);
     yield (last = piece);
   }
   if (!equalBytes(sum.digest(), last)) throw new Error("the snapshot has a wrong checksum");
@@ -71,7 +73,7 @@ async function keep(pieces: AsyncIterable<Uint8Array>, directory: string): Promi
     await unlink(path);
     const timeMs = await store(pieces, opened);
     const facts = await factsOf(path, opened);
-    return { ...facts, timeMs, chunks: () => chunksOf(opened), close: () => opened.close() };
+    return { ...facts, timeMs, chunks: () => readBlocks(opened), close: () => opened.close() };
   } catch (error) {
     await file?.close();
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
@@ -84,18 +86,12 @@ async function keep(pieces: AsyncIterable<Uint8Array>, directory: string): Promi
 
 async function store(pieces: AsyncIterable<Uint8Array>, file: FileHandle): Promise<number> {
   let timeMs = 0;
-  let unsynced = 0;
-  async function* synced(): AsyncIterable<Uint8Array> {
-    for await (const piece of pieces) {
-      timeMs ||= Date.now();
-      yield piece;
-      unsynced += piece.length;
-      if (unsynced < SYNC_BYTES) continue;
-      await file.datasync();
-      unsynced = 0;
-    }
+  const writer = new BlockWriter(fileSink(file), { syncBytes: SYNC_BYTES });
+  for await (const piece of pieces) {
+    timeMs ||= Date.now();
+    await writer.write(piece);
   }
-  await writeFile(file, synced());
+  await writer.flush();
   return timeMs;
 }
 
@@ -132,13 +128,4 @@ async function sampleChanges(pages: PageFile, db: Db): Promise<Identity["changes
     if (!(await withPages(pages, () => sample(next)))) break;
   }
   return changes;
-}
-
-async function* chunksOf(file: FileHandle): AsyncIterable<Uint8Array> {
-  for (let position = 0; ; ) {
-    const { buffer, bytesRead } = await file.read(allocBytes(CHUNK_BYTES), { position });
-    if (bytesRead === 0) return;
-    position += bytesRead;
-    yield buffer.subarray(0, bytesRead);
-  }
 }

@@ -4,9 +4,15 @@
  * zero byte and the compressed bytes. Either way a changed, cut or renamed object is noticed.
  */
 import { createHash } from "node:crypto";
-import { pipeline, type Transform } from "node:stream";
-import { constants, createZstdCompress, createZstdDecompress } from "node:zlib";
-import { concatBytes, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
+import { pipeline, type Transform, type TransformOptions } from "node:stream";
+import {
+  constants,
+  createZstdCompress,
+  createZstdDecompress,
+  type Zlib,
+  type ZstdOptions,
+} from "node:zlib";
+import { concatBytes, EMPTY_BYTES, equalBytes, spareMemory } from "../../common/base/index.ts";
 import { type Chunks, StoreError } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import { decrypt, encrypt } from "./encryption.ts";
@@ -15,20 +21,36 @@ import type { Key } from "./keys.ts";
 import type { DataObject } from "./names.ts";
 
 const DIGEST_BYTES = 32;
-const CHUNK_BYTES = 64 * 1024;
 /** A reader allows a Zstandard window of at most 8 MiB. The writer's level needs 512 KiB. */
 const WINDOW_LOG_MAX = 23;
 
-/** Stores an object, and returns its size. */
+type Buffering = ZstdOptions & TransformOptions;
+
+/** For a segment, or the beginning of a snapshot. */
+const SHORT: Buffering = { chunkSize: 64 * 1024 };
+/**
+ * For a whole snapshot. Chunks queue on both sides of Zstandard, so that its thread goes on while
+ * the event loop hashes. Without the object mode, Node would copy the queued output into one chunk.
+ */
+export const LONG: Buffering = {
+  chunkSize: 1024 * 1024,
+  writableHighWaterMark: 2 * 1024 * 1024,
+  readableObjectMode: true,
+  readableHighWaterMark: 4,
+};
+
+/** Stores an object, and returns its size. The content is given back to `spareMemory`. */
 export async function writeObject(
   { store, keys: [key], signal }: Archive,
   name: string,
   content: Chunks | Iterable<Uint8Array>,
+  buffering: Buffering = SHORT,
 ): Promise<number> {
   let bytes = 0;
   async function* sealed(): Chunks {
     const params = { [constants.ZSTD_c_compressionLevel]: 1 };
-    const packed = through(content, createZstdCompress({ params, chunkSize: CHUNK_BYTES }));
+    const compressor = createZstdCompress({ params, ...buffering });
+    const packed = through(lentTo(compressor, content), compressor);
     for await (const chunk of key ? encrypt(packed, key.secret, name) : withDigest(packed, name)) {
       bytes += chunk.length;
       yield chunk;
@@ -38,14 +60,30 @@ export async function writeObject(
   return bytes;
 }
 
+/** Passes chunks on, and gives each back to `spareMemory` when the compressor has read it. */
+async function* lentTo(compressor: Zlib, chunks: Chunks | Iterable<Uint8Array>): Chunks {
+  const lent: { readonly chunk: Uint8Array; readonly end: number }[] = [];
+  let end = 0;
+  for await (const chunk of chunks) {
+    end += chunk.length;
+    lent.push({ chunk, end });
+    yield chunk;
+    while (lent[0] && lent[0].end <= compressor.bytesWritten) spareMemory.give(lent.shift()!.chunk);
+  }
+}
+
 /** Streams the content of an object. The content is verified only when the stream has ended. */
-export async function* readObject(archive: Archive, object: DataObject): Chunks {
+export async function* readObject(
+  archive: Archive,
+  object: DataObject,
+  buffering: Buffering = SHORT,
+): Chunks {
   const key = keyFor(archive, object);
   const stored = archive.store.get(object.name, archive.signal);
   const packed = key ? decrypt(stored, key.secret, object.name) : checked(stored, object.name);
   const params = { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG_MAX };
   try {
-    yield* through(packed, createZstdDecompress({ params, chunkSize: CHUNK_BYTES }));
+    yield* through(packed, createZstdDecompress({ params, ...buffering }));
   } catch (error) {
     if (error instanceof Damage) throw damaged(archive, object, error.message);
     if (/^Z(STD)?_/.test(String((error as NodeJS.ErrnoException).code))) {
@@ -90,7 +128,7 @@ export function keyFor(archive: Archive, object: DataObject): Key | undefined {
  * Pipes `source` through `transform`. The result ends only when the source has ended too, because
  * the source may verify a checksum in its last step.
  */
-async function* through(source: Chunks | Iterable<Uint8Array>, transform: Transform): Chunks {
+async function* through(source: Chunks, transform: Transform): Chunks {
   let failure: unknown;
   const fed = new Promise<void>((resolve) => {
     pipeline(source, transform, (error) => {

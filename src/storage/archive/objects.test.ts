@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import fc from "fast-check";
 import { freshFile } from "../../../test/lib/daemon.ts";
+import { spareMemory } from "../../common/base/index.ts";
 import { type Archive, openArchive } from "./archive.ts";
 import { checkKeys, readCatalog } from "./catalog.ts";
 import { decrypt, encrypt } from "./encryption.ts";
@@ -79,6 +80,22 @@ test("encryption notices a cut between two blocks, also when the last one is ful
     assert.ok(plain.equals(await open(sealed)));
     await assert.rejects(open(sealed.subarray(0, sealed.length > MIB ? MIB : 40)), Damage);
   }
+});
+
+test("the memory of a snapshot is reused, but only after it is compressed", async () => {
+  const [archive, file] = [inMemory(), randomBytes(12 * MIB)];
+  const buffers = new Set<ArrayBufferLike>();
+  async function* blocks(): AsyncIterable<Uint8Array> {
+    for (let at = 0; at < file.length; at += MIB / 2) {
+      const block = spareMemory.take(MIB / 2);
+      file.copy(block, 0, at);
+      buffers.add(block.buffer);
+      yield block;
+    }
+  }
+  const snapshot = await snap(new RunWriter(archive, CLUSTER), 1, blocks());
+  assert.ok(file.equals(await buffer((await readSnapshot(archive, snapshot)).file)));
+  assert.ok(buffers.size <= 8, `${buffers.size} buffers`);
 });
 
 test("a snapshot whose source fails leaves no object", async () => {

@@ -4,7 +4,7 @@ import type { Entry } from "../../wire/proto/index.ts";
 import type { Chunks } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import type { LogTail } from "./entries.ts";
-import { writeObject } from "./envelope.ts";
+import { LONG, writeObject } from "./envelope.ts";
 import {
   parseName,
   type Run,
@@ -54,7 +54,10 @@ export class RunWriter {
     this.#shipped = parent?.index;
   }
 
-  /** `file` has the format of `snapshot save`. If reading it throws, no object is stored. */
+  /**
+   * `file` has the format of `snapshot save`, and its chunks are given back to `spareMemory`. If
+   * reading it throws, no object is stored.
+   */
   async putSnapshot(file: Chunks, facts: SnapshotFacts): Promise<Snapshot> {
     const name = snapshotName(this.run, facts);
     return (await this.#put(name, encodeSnapshot(file, facts))) as Snapshot;
@@ -77,6 +80,7 @@ export class RunWriter {
   async #put(name: string, content: Chunks | Uint8Array[]): Promise<Snapshot | Segment> {
     const object = parseName({ name, bytes: 0 });
     assert(object !== undefined, `the catalog could not read the name ${name}`);
-    return { ...object, bytes: await writeObject(this.#archive, name, content) };
+    const buffering = object.kind === "snapshot" ? LONG : undefined;
+    return { ...object, bytes: await writeObject(this.#archive, name, content, buffering) };
   }
 }

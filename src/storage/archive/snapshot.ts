@@ -8,7 +8,7 @@
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { ByteStream, type Chunks } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
-import { damaged, readObject } from "./envelope.ts";
+import { damaged, LONG, readObject } from "./envelope.ts";
 import type { Snapshot } from "./names.ts";
 import type { Identity } from "./plans/identity.ts";
 
@@ -56,7 +56,7 @@ export interface OpenedSnapshot {
  * fail with an `ArchiveError` or a `StoreError`.
  */
 export async function readSnapshot(archive: Archive, snapshot: Snapshot): Promise<OpenedSnapshot> {
-  const stream = new ByteStream(readObject(archive, snapshot));
+  const stream = new ByteStream(readObject(archive, snapshot, LONG));
   const { settings } = await takeDescription(archive, snapshot, stream);
   return { settings, file: stream.rest() };
 }

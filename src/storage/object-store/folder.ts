@@ -3,7 +3,13 @@ import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, rename, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { type SystemError, systemErrorText } from "../../common/base/index.ts";
-import { makeDirectoriesInPool, syncFolderOf } from "../../common/files/index.ts";
+import {
+  type BlockSink,
+  BlockWriter,
+  fileSink,
+  makeDirectoriesInPool,
+  syncFolderOf,
+} from "../../common/files/index.ts";
 import type { Chunks } from "./byte-stream.ts";
 import { FileCalls } from "./file-calls.ts";
 import {
@@ -70,18 +76,21 @@ export class FolderStore implements ObjectStore {
     try {
       const file = await this.#calls.wait(opening, signal);
       await this.#calls.wait(handOver(file, part, FILE_MODE), signal);
-      let [bytes, synced] = [0, 0];
+      const sink = fileSink(file);
+      const timed: BlockSink = {
+        write: (block, offset) => this.#calls.wait(sink.write(block, offset), signal),
+        sync: () => this.#calls.wait(sink.sync(), signal),
+      };
+      const writer = new BlockWriter(timed, { syncBytes: SYNC_BYTES });
       for await (const chunk of body) {
-        await this.#calls.wait(file.writeFile(chunk), signal);
-        bytes += chunk.length;
-        if (bytes - synced < SYNC_BYTES) continue;
-        await this.#calls.wait(file.datasync(), signal);
-        synced = bytes;
+        signal?.throwIfAborted();
+        await writer.write(chunk);
       }
+      await writer.flush();
       await this.#calls.wait(file.sync(), signal);
       await this.#calls.wait(file.close(), signal);
       await this.#calls.wait(rename(part, path), signal);
-      return bytes;
+      return writer.sizeBytes;
     } catch (error) {
       const removal = opening.then((file) => file.close().finally(() => unlink(part)));
       await this.#calls.waitBriefly(removal);

@@ -1,5 +1,5 @@
 import { open, rename, rm, stat } from "node:fs/promises";
-import { errnoText, formatDuration, formatBytes } from "../../../common/base/index.ts";
+import { errnoText, formatDuration, formatBytes, spareMemory } from "../../../common/base/index.ts";
 import {
   type Command,
   EXIT,
@@ -7,6 +7,7 @@ import {
   lazy,
   type Progress,
 } from "../../../common/command-line/index.ts";
+import { BlockWriter, fileSink } from "../../../common/files/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import type { Client, Deadline, MessageStream } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
@@ -15,6 +16,8 @@ import type { LogEntry } from "../log-line.ts";
 
 const SHA256_BYTES = 32;
 const SECTOR_BYTES = 512;
+/** The file is synced in small steps, because the log of a member may be on the same disk. */
+const SYNC_BYTES = 8 * 1024 * 1024;
 
 const save = defineSub({
   use: "save <filename>",
@@ -57,7 +60,10 @@ type Snapshot = MessageStream<api.SnapshotRequest, api.SnapshotResponse>;
 
 interface File {
   readonly path: string;
-  readonly handle: { writeFile(bytes: Uint8Array): Promise<void>; sync?(): Promise<void> };
+  /** The bytes then belong to the file. */
+  write(bytes: Uint8Array): Promise<void>;
+  flush?(): Promise<void>;
+  sync?(): Promise<void>;
 }
 
 /** Downloads one snapshot. A file gets its name only when it is complete and synced. */
@@ -90,8 +96,15 @@ class Download {
       refuse(`could not open ${partPath} (open ${partPath}: ${errnoText(error)})`),
     );
     this.#log({ caller: SAVE(83), msg: "created temporary db file", fields: { path: partPath } });
+    const writer = new BlockWriter(fileSink(handle), { syncBytes: SYNC_BYTES });
+    const file: File = {
+      path: partPath,
+      write: (bytes) => writer.write(bytes).then(() => spareMemory.give(bytes)),
+      flush: () => writer.flush(),
+      sync: () => handle.sync(),
+    };
     try {
-      const version = await this.#fetch({ path: partPath, handle }).finally(() => {
+      const version = await this.#fetch(file).finally(() => {
         this.#progress?.clear();
         return handle.close();
       });
@@ -105,13 +118,11 @@ class Download {
 
   /** Writes the snapshot to standard output, at the pace of its reader. Throws if it breaks off. */
   async print(): Promise<void> {
-    const writeFile = async (bytes: Uint8Array): Promise<void> => {
+    const write = async (bytes: Uint8Array): Promise<void> => {
       this.#ctl.out(bytes);
       await this.#ctl.io.stdout.flushed?.();
     };
-    await this.#fetch({ path: "/dev/stdout", handle: { writeFile } }).finally(() =>
-      this.#progress?.clear(),
-    );
+    await this.#fetch({ path: "/dev/stdout", write }).finally(() => this.#progress?.clear());
   }
 
   async #rename(partPath: string, path: string): Promise<void> {
@@ -134,7 +145,7 @@ class Download {
     if (bytes % SECTOR_BYTES !== SHA256_BYTES) {
       refuse(`sha256 checksum not found [bytes: ${bytes}]`);
     }
-    await file.handle.sync?.().catch((error: NodeJS.ErrnoException) => {
+    await file.sync?.().catch((error: NodeJS.ErrnoException) => {
       refuse(`could not fsync snapshot: ${errnoText(error)}`);
     });
     const size = formatBytes(bytes);
@@ -192,10 +203,11 @@ class Download {
     try {
       let piece: api.SnapshotResponse | undefined = first;
       for (; piece !== undefined; piece = await stream.next()) {
-        await file.handle.writeFile(piece.blob);
+        await file.write(piece.blob);
         bytes += piece.blob.length;
         this.#progress.update(bytes);
       }
+      await file.flush?.();
     } catch (error) {
       if (error instanceof StatusError) this.#logBroken(error.withCode);
       const why =
