@@ -138,6 +138,7 @@ export const BENCHMARKS: Groups = {
     ["proxy", "proxy.ts", 2, "etcd", "the same through the two grpc-proxies"],
     ["storage", "storage.ts", 5, "etcd", "a file that shrinks, big values, restarts"],
     ["snapshot", "snapshot.ts", 5, "etcd", "a gigabyte reaches an empty member"],
+    ["restore", "restore.ts", 4, "etcd", "a backup and its restore, at a size of --gb"],
     ["dns", "dns/main.ts", 4, "etcd, root, dnsperf, micromamba", "beside Consul and CoreDNS"],
     ["client", "client.ts", 3, "etcd", "CPU time of quord/client beside etcd3"],
   ]),
