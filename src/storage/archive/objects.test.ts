@@ -177,7 +177,8 @@ test("fuzz: any content is decoded exactly, or refused as damaged", async () => 
       );
     },
   );
-  await fc.assert(property, { numRuns: 150 });
+  const digit = Buffer.from("\0\0\0\x010");
+  await fc.assert(property, { numRuns: 150, examples: [[digit]] });
 });
 
 test("fuzz: a changed name is read, ignored, or of another version", async () => {

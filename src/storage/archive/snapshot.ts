@@ -89,7 +89,9 @@ async function takeDescription(
 
 function parseDescription(bytes: Uint8Array): Description | undefined {
   try {
-    const { settings, identity: found } = JSON.parse(bytesToText(bytes));
+    const parsed = JSON.parse(bytesToText(bytes));
+    if (typeof parsed !== "object" || Array.isArray(parsed)) return undefined;
+    const { settings, identity: found } = parsed;
     const identity = found?.changes instanceof Object ? found : undefined;
     if (settings === undefined) return { identity };
     const types = Object.entries(SETTING_TYPES);
