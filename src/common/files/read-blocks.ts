@@ -4,8 +4,8 @@ import { spareMemory } from "../base/index.ts";
 const BLOCK_BYTES = 512 * 1024;
 
 /**
- * Yields a file from its beginning, up to `bytesMax`. A thread reads the next block while the caller
- * works on this one. The blocks are from `spareMemory`, and the caller may give them back.
+ * Yields a file from its beginning, up to `bytesMax`. A thread reads the next block while the
+ * caller works on this one. The blocks are from `spareMemory`, and the caller may give them back.
  */
 export async function* readBlocks(
   file: FileHandle,
