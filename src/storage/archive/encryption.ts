@@ -11,6 +11,7 @@
  * nobody can reorder blocks or cut them off. The associated data is the name of the object.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from "node:crypto";
+import { spareMemory } from "../../common/base/index.ts";
 import { ByteStream, type Chunks } from "../object-store/index.ts";
 import { Damage } from "./errors.ts";
 
@@ -66,16 +67,17 @@ function objectKey(secret: Uint8Array, header: Uint8Array, name: string): Uint8A
 /**
  * Cuts a stream into one or more blocks, and gives each its nonce. A block has at most
  * `BLOCK_BYTES` less `spare`, which leaves room for the tag that encryption adds. The first block
- * also leaves room for the header.
+ * also leaves room for the header. A block is valid until the next one is asked for.
  */
 async function* blocksOf(
   stream: ByteStream,
   header: Uint8Array,
   spare: number,
 ): AsyncIterable<{ block: Uint8Array; nonce: Uint8Array }> {
+  const memory = spareMemory.take(BLOCK_BYTES - spare);
   try {
     for (let number = 0, isLast = false; !isLast; number++) {
-      const block = await stream.take(BLOCK_BYTES - spare - (number === 0 ? HEADER_BYTES : 0));
+      const block = await stream.fill(memory.subarray(number === 0 ? HEADER_BYTES : 0));
       isLast = await stream.isOver();
       const nonce = Buffer.alloc(12);
       nonce.set(header.subarray(SALT_END));
@@ -84,6 +86,7 @@ async function* blocksOf(
       yield { block, nonce };
     }
   } finally {
+    spareMemory.give(memory);
     await stream.close();
   }
 }
