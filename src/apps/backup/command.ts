@@ -49,7 +49,7 @@ async function run(set: FlagSet, stdout: Output): Promise<void> {
   const { url } = options.archive.store;
   const backup = new Runner(options);
   // Node reads a snapshot into new buffers, and would collect the whole heap for each 8 MB of them.
-  settleEngine({ isMemoryAmple: true });
+  settleEngine({ isStreaming: true });
   logger.info("starting the backup", { to: url, encrypted: options.archive.keys.length > 0 });
   if (flags.once) {
     await backup.run();

@@ -24,8 +24,13 @@ const FREEING = {
  * V8 collects the whole heap whenever new buffers add up to a share of the heap's size. The heap is
  * small, so with values of a few KiB the collections take a third of the CPU time. `ample` sets
  * V8's largest growth factor, with which 64 MiB of buffers pile up first; `usual` lets V8 choose.
+ * `streaming` is between them, for a process that moves gigabytes and must stay small.
  */
-const GROWTH = { ample: "--heap-growing-percent=300", usual: "--heap-growing-percent=0" };
+const GROWTH = {
+  ample: "--heap-growing-percent=300",
+  streaming: "--heap-growing-percent=100",
+  usual: "--heap-growing-percent=0",
+};
 
 /**
  * The lean settings are for a process that runs on every machine, where memory matters more than
@@ -49,8 +54,12 @@ const REST_MS = 4000;
  * Sets V8's flags for a long-running process. Call it once the program is loaded: V8 accepts cached
  * code only under the flags with which it was written, and those must be the default ones.
  */
-export function settleEngine({ isMemoryAmple = false, isLean = false } = {}): void {
-  const growth = isMemoryAmple ? GROWTH.ample : GROWTH.usual;
+export function settleEngine({
+  isMemoryAmple = false,
+  isStreaming = false,
+  isLean = false,
+} = {}): void {
+  const growth = isMemoryAmple ? GROWTH.ample : isStreaming ? GROWTH.streaming : GROWTH.usual;
   const own = `${FREEING.atOnce} ${growth} ${isLean ? SIZE.lean : SIZE.usual}`;
   const usual = `${FREEING.late} ${GROWTH.usual} ${SIZE.usual}`;
   setFlagsFromString(own);
