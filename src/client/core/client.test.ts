@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { compareBytes } from "../../common/base/index.ts";
-import { MockTimers } from "../../common/timers/testkit.ts";
+import { MockTimers, useVirtualTime } from "../../common/timers/testkit.ts";
 import {
   api,
   decodeMessage,
@@ -330,6 +330,22 @@ test("a lease is kept alive over a lost connection, until it is gone", async () 
   for await (const { TTL } of keepAlive(client, 7n)) renewed.push(TTL);
   assert.deepEqual(renewed, [1, 1]);
   assert.equal(at, 4);
+  client.close();
+});
+
+test("a renewal that is answered late keeps the lease", async (t) => {
+  useVirtualTime(t);
+  const answer = encodeMessage(api.LeaseKeepAliveResponse, { ID: 7n, TTL: 3 });
+  const client = fakeClient({
+    stream: (_path, stream) => {
+      stream.onSend = () => void setTimeout(() => stream.answer(answer), 1200);
+    },
+  });
+  let streams = 0;
+  const renewals = keepAlive(client, 7n, { onStream: () => streams++ });
+  for (let count = 0; count < 5; count++) assert.equal((await renewals.next()).value?.TTL, 3);
+  await renewals.return();
+  assert.equal(streams, 1);
   client.close();
 });
 

@@ -56,39 +56,112 @@ export async function* keepAlive(
 ): AsyncGenerator<Renewal & { readonly expiry: Deadline }, void> {
   const { signal, renewalsPerTtl = 3 } = options;
   let expiry = options.expiry ?? Deadline.in(firstAnswerMs(client));
-  const goesOn = (): boolean => !expiry.expired && signal?.aborted !== true && !client.isClosed;
-  while (goesOn()) {
-    const attempt = new AbortController();
-    let hasRenewed = false;
-    let stream: Renewals | undefined;
-    try {
-      const context = { requireLeader: true, signal: attempt.signal };
-      stream = await within(client.stream(lease.keepAlive, context), { deadline: expiry, signal });
-      let next = answerOn(stream);
-      do {
-        const sentAt = performance.now();
-        const leftMs = expiry.remainingMs!;
-        const deadline = Deadline.in(Math.min(leftMs, Math.max(leftMs / 3, ATTEMPT_MS_MIN)));
-        stream.send({ ID: id });
-        const answer = await within(next, { deadline, signal });
-        if (answer.TTL <= 0) return;
-        const [ttlMs, tookMs] = [answer.TTL * 1_000, performance.now() - sentAt];
-        expiry = Deadline.in(ttlMs - tookMs);
-        if (!hasRenewed) options.onStream?.();
-        hasRenewed = true;
-        yield { ...answer, expiry };
-        // If the stream breaks during the pause, the lease is renewed elsewhere at once.
-        next = answerOn(stream);
-        const pause = sleep(ttlMs / renewalsPerTtl - tookMs, attempt.signal);
-        await within(Promise.race([pause, next]), { signal });
-      } while (goesOn());
-    } catch (error) {
-      if (!(error instanceof StatusError)) throw error;
-      if (goesOn()) stream?.report(error);
-      await sleep(hasRenewed ? 0 : Math.min(RETRY_MS, expiry.remainingMs!), signal);
-    } finally {
-      attempt.abort();
+  let stream: RenewalStream | undefined;
+  try {
+    for (;;) {
+      const renewed = await renewAnywhere(client, id, stream, { deadline: expiry, signal });
+      if (renewed === undefined) return;
+      const { answer, sentAt } = renewed;
+      const isNewStream = renewed.stream !== stream;
+      stream = renewed.stream;
+      if (answer.TTL <= 0) return;
+      const [ttlMs, tookMs] = [answer.TTL * 1_000, performance.now() - sentAt];
+      expiry = Deadline.in(ttlMs - tookMs);
+      if (isNewStream) options.onStream?.();
+      yield { ...answer, expiry };
+      await stream.pause(ttlMs / renewalsPerTtl - tookMs, signal);
     }
+  } finally {
+    stream?.close();
+  }
+}
+
+/**
+ * Renews a lease on `usual`, and on one further stream after each failure or timeout. A late answer
+ * still counts, since all members may be equally slow. Only the stream that has answered stays
+ * open. Resolves with undefined if none has answered within `limit`, or the client is closed.
+ */
+async function renewAnywhere(
+  client: Client,
+  id: bigint,
+  usual: RenewalStream | undefined,
+  limit: { readonly deadline: Deadline; readonly signal: AbortSignal | undefined },
+): Promise<Renewed | undefined> {
+  const { deadline, signal } = limit;
+  const goesOn = (): boolean => !deadline.expired && signal?.aborted !== true && !client.isClosed;
+  const asked = new Set<RenewalStream>();
+  const first = Promise.withResolvers<Renewed>();
+  try {
+    for (let known = usual; goesOn(); known = undefined) {
+      const stream = known ?? new RenewalStream(client);
+      asked.add(stream);
+      const own = stream.renew(id);
+      own.then(first.resolve, () => {
+        asked.delete(stream);
+        stream.close();
+      });
+      try {
+        await within(Promise.race([first.promise, stream.opened]), limit);
+        const leftMs = deadline.remainingMs!;
+        const attemptMs = Math.min(leftMs, Math.max(leftMs / 3, ATTEMPT_MS_MIN));
+        const attempt = { deadline: Deadline.in(attemptMs), signal };
+        const renewed = await within(Promise.race([first.promise, own]), attempt);
+        asked.delete(renewed.stream);
+        return renewed;
+      } catch (error) {
+        if (!(error instanceof StatusError)) throw error;
+        if (goesOn()) stream.report(error);
+        await sleep(known ? 0 : Math.min(RETRY_MS, deadline.remainingMs!), signal);
+      }
+    }
+    return undefined;
+  } finally {
+    for (const stream of asked) stream.close();
+  }
+}
+
+interface Renewed {
+  readonly stream: RenewalStream;
+  readonly answer: Renewal;
+  /** By `performance.now()`. */
+  readonly sentAt: number;
+}
+
+/** A stream to one member, with one renewal at a time. */
+class RenewalStream {
+  readonly opened: Promise<Renewals>;
+  readonly #closing = new AbortController();
+  #open: Renewals | undefined;
+  /** The read that a pause has begun. It rejects as soon as the stream breaks. */
+  #next: Promise<Renewal> | undefined;
+
+  constructor(client: Client) {
+    const context = { requireLeader: true, signal: this.#closing.signal };
+    this.opened = client.stream(lease.keepAlive, context).then((open) => (this.#open = open));
+  }
+
+  /** Rejects with `StatusError`. */
+  async renew(id: bigint): Promise<Renewed> {
+    const open = await this.opened;
+    const sentAt = performance.now();
+    open.send({ ID: id });
+    return { stream: this, answer: await (this.#next ?? answerOn(open)), sentAt };
+  }
+
+  /** Ends early if the stream breaks, so that the lease is renewed elsewhere at once. */
+  async pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+    this.#next = answerOn(this.#open!);
+    const end = Promise.race([sleep(ms, this.#closing.signal), this.#next]);
+    // The next renewal meets the same failure, and reports it.
+    await within(end, { signal }).catch(() => {});
+  }
+
+  report(error: StatusError): void {
+    this.#open?.report(error);
+  }
+
+  close(): void {
+    this.#closing.abort();
   }
 }
 
