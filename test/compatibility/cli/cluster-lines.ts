@@ -214,11 +214,11 @@ const ALONE: readonly (string | Line)[] = [
 const MOVING: readonly Line[] = [
   {
     // The tools must run for longer than the lock's TTL after the kill. The sleep is only a
-    // minimum.
+    // minimum. The TTL outlasts an election that takes several rounds.
     line:
-      "lock x -- sh -c 'cd {dir}; $CTL watch a >w & w=$!; $CTL lock k --ttl 3 >l & l=$!; " +
+      "lock x -- sh -c 'cd {dir}; $CTL watch a >w & w=$!; $CTL lock k --ttl 10 >l & l=$!; " +
       `$CTL elect e leads >e & e=$!; ${untilShown("l", "k/")}; ${untilShown("e", "leads")}; ` +
-      `$CTL elect -l e >o & o=$!; ${untilWatchers(2)}; kill -9 {p3}; sleep 4; ` +
+      `$CTL elect -l e >o & o=$!; ${untilWatchers(2)}; kill -9 {p3}; sleep 11; ` +
       `$CTL put a last; ${untilShown("w", "last")}; exec 2>/dev/null; kill $w $l $e $o; ` +
       "wait $w; echo watch $?; wait $l; echo lock $?; wait $e; echo elect $?; cat w l e o'",
   },

@@ -10,7 +10,7 @@ import { candidateNames, helpOutline } from "./help-outline.ts";
 const EXTRAS =
   /^ *(apply|backup|certs|console|diff|doctor|export|history|import|policy|replace|rollback|run|service|takeover|top|tree|usage|--at(?: string)?|--(?:dest-)?certs(?: string)?|--human|--once|--prune|--skip-leased|--ttl string|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
-const TIMEOUT_MS = 20_000;
+const TIMEOUT_MS = 60_000;
 /**
  * How long a command keeps running after the awaited text, so that the rest of its output arrives.
  */
