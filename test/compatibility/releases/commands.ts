@@ -22,6 +22,10 @@ const inForms = (line: string, ...forms: readonly string[]): string[] => [
 ];
 const statusOf = (line: string): string => `${line} > /dev/null || echo status $?`;
 
+/** `service run` starts its program without waiting for the cluster. */
+const UNTIL_REGISTERED =
+  "until quordctl service show api -w json | grep zone > /dev/null; do sleep 0.2; done";
+
 const LINES: ByRelease<string> = {
   a6b5825: [
     "quordctl put k/a 1",
@@ -81,7 +85,7 @@ const LINES: ByRelease<string> = {
     "quordctl service drain api 127.0.0.8:80 --force --reason 'new disk'",
     ...["list", "list -w json", "show api -w json"].map(
       (command) =>
-        `quordctl service run api :80 --tag v2 --meta zone=b -- quordctl service ${command}`,
+        `quordctl service run api :80 --tag v2 --meta zone=b -- sh -c '${UNTIL_REGISTERED}; quordctl service ${command}'`,
     ),
     "quordctl service drain api 127.0.0.8:80 --undo",
     "quord backup --to backups --once | sed s,$PWD,.,",
