@@ -64,8 +64,11 @@ export const SAMPLES: readonly string[] = [
   "policies --quick",
 ];
 
-/** Most samples wait for servers much of the time, so more of them run than there are cores. */
-const LANES = 2 * availableParallelism();
+/**
+ * Most samples wait for servers much of the time, so more of them run than there are cores. With
+ * twice as many, members wait so long for a core that they lose their leaders and leases.
+ */
+const LANES = Math.ceil(1.5 * availableParallelism());
 
 /** A sample that hangs fails after this time. On two slow cores the longest takes under 10 minutes. */
 const DEADLINE_MS = 30 * 60_000;
