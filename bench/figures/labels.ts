@@ -7,6 +7,7 @@ export const label = (en: string, zh: string): Label => ({ en, zh });
 
 /** The English label is also the part's heading in docs/reference/benchmarks.md. */
 export const PART_LABELS = {
+  production: label("A large Kubernetes cluster", "大型 Kubernetes 集群"),
   one: label("Small values on one member", "单节点，小 value"),
   three: label("Small values on three members", "三节点，小 value"),
   startup: label("Startup", "启动"),
@@ -20,6 +21,8 @@ export const PART_LABELS = {
   watchers: label("Many watchers", "大量 watcher"),
   burst: label("After a burst", "突发负载之后"),
   idle: label("Idle members", "空闲节点"),
+  compaction: label("A small compaction", "小规模压缩历史"),
+  "20gb-compaction": label("A compaction at 20 GB", "20 GB 数据的历史压缩"),
   "8gb": label("A store of 8 GB", "8 GB 数据"),
   "20gb": label("A store of 20 GB", "20 GB 数据"),
   "20gb-wal": label("With the log on another disk", "日志位于另一块磁盘"),
@@ -27,6 +30,8 @@ export const PART_LABELS = {
 export type PartName = keyof typeof PART_LABELS;
 
 export const LOAD_LABELS = {
+  traffic: label("ten minutes of traffic", "十分钟的流量"),
+
   "put-100": label("put, 100 clients", "写入，100 个客户端"),
   "put-1000": label("put, 1,000 clients", "写入，1,000 个客户端"),
   "put-alone": label("put, one client", "写入，单个客户端"),
@@ -111,13 +116,17 @@ export const SHORT_LOAD_LABELS: Readonly<Partial<Record<LoadName, Label>>> = {
 export const METRIC_LABELS = {
   perSecond: { ...label("rate", "吞吐量"), unit: "1/s" },
   seconds: { ...label("time", "耗时"), unit: "s" },
+  medianMs: { ...label("median latency", "延迟中位数"), unit: "ms" },
   p99Ms: { ...label("p99 latency", "p99 延迟"), unit: "ms" },
+  p999Ms: { ...label("p99.9 latency", "p99.9 延迟"), unit: "ms" },
   longestPutMs: { ...label("slowest put", "最慢写入"), unit: "ms" },
   cpuSeconds: { ...label("CPU time", "CPU 时间"), unit: "s" },
   cpuMicros: { ...label("CPU time per request", "每个请求的 CPU 时间"), unit: "µs" },
   cpuMsPerSecond: { ...label("CPU time", "CPU 时间"), unit: "ms/s" },
   memoryMib: { ...label("memory", "内存"), unit: "MiB" },
   heldMib: { ...label("held memory", "不可回收内存"), unit: "MiB" },
+  writtenMb: { ...label("written", "写入量"), unit: "MB" },
+  readMb: { ...label("read", "读取量"), unit: "MB" },
   fileGb: { ...label("database file", "数据库文件"), unit: "GB" },
 } as const;
 export type Metric = keyof typeof METRIC_LABELS;

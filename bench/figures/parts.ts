@@ -1,9 +1,11 @@
 /** The parts of the published figures. docs/reference/benchmarks.md describes their sizes. */
 import type { Kind } from "../../test/lib/binaries.ts";
 import { emptyMember, firstStart, idleMembers } from "./at-rest.ts";
+import { compactionAfter } from "./compaction.ts";
 import type { LoadName, PartName } from "./labels.ts";
 import { millionKeys } from "./million.ts";
 import { objects } from "./objects.ts";
+import { production } from "./production.ts";
 import type { Round } from "./results.ts";
 import { largeStore } from "./size/measure.ts";
 import { oneMember, threeMembers } from "./small-values.ts";
@@ -65,6 +67,13 @@ export const PARTS: Readonly<Record<PartName, Part>> = {
     isOptional: true,
   },
   idle: { measure: idleMembers, isOptional: true },
+  production: { measure: production, ...SINGLE_RUN },
+  compaction: { measure: compactionAfter({ objects: 300_000, updates: 100 }), isOptional: true },
+  "20gb-compaction": {
+    measure: compactionAfter({ objects: 5e6, updates: 50_000 }),
+    ...SINGLE_RUN,
+    isQuordOnly: true,
+  },
   "8gb": { measure: largeStore({ gb: 8 }), ...SINGLE_RUN },
   // etcd advises no more than 8 GB.
   "20gb": { measure: largeStore({ gb: 20 }), ...SINGLE_RUN, isQuordOnly: true },

@@ -19,6 +19,22 @@ export const BENCHMARKS_PAGE = "docs/reference/benchmarks.md";
 const COMMAND = "npm run bench -- figures";
 
 const HEADLINES: readonly (readonly [PartName, LoadName, Metric, Label])[] = [
+  [
+    "production",
+    "traffic",
+    "cpuSeconds",
+    label(
+      "Kubernetes with 5,000 nodes: CPU time in ten minutes",
+      "5,000 节点的 Kubernetes：十分钟的 CPU 时间",
+    ),
+  ],
+  [
+    "production",
+    "traffic",
+    "memoryMib",
+    label("The same: memory of a member", "同上：单个节点的内存占用"),
+  ],
+  ["production", "traffic", "p999Ms", label("The same: p99.9 latency", "同上：p99.9 延迟")],
   ["one", "put-100", "perSecond", label("Puts a second, one member", "每秒写入，单节点")],
   ["three", "put-100", "perSecond", label("Puts a second, three members", "每秒写入，三节点")],
   ["three", "linearizable", "perSecond", label("Gets a second, three members", "每秒读取，三节点")],

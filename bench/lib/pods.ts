@@ -10,17 +10,30 @@ const V2 = "/sys/fs/cgroup";
 /** A limit of 150m, in the kernel's default period of 100 ms. */
 const QUOTA_US = 15_000;
 /** The flag stands for the limit of memory that a member of the chart reads from its cgroup. */
-const CHART_FLAGS = ["--auto-disarm-nospace", `--memory-limit-bytes=${2 ** 30}`];
+const MEMORY_LIMIT = `--memory-limit-bytes=${2 ** 30}`;
 
 export interface Pod {
   readonly pid: number;
+  /** The URL for clients. */
+  readonly url: string;
   isLeader(): Promise<boolean>;
   stop(): Promise<void>;
 }
 
+interface PodOptions {
+  /** The authority that signs the members' certificate, and that they trust. */
+  readonly pki?: Pki;
+  /** Whether the members have limits of CPU and memory. By default they do. */
+  readonly isLimited?: boolean;
+}
+
 /** Starts three members. quord gets a members file and `--certs`, and etcd the same in its flags. */
-export async function startPods(program: "quord" | "etcd"): Promise<Pod[]> {
-  const [root, pki] = [freshDir(), new Pki()];
+export async function startPods(
+  program: "quord" | "etcd",
+  { pki = new Pki(), isLimited = true }: PodOptions = {},
+): Promise<Pod[]> {
+  const root = freshDir();
+  const chartFlags = ["--auto-disarm-nospace", ...(isLimited ? [MEMORY_LIMIT] : [])];
   pki.issue("tls");
   const places: { name: string; client: number; metrics: number }[] = [];
   for (const name of ["m1", "m2", "m3"]) {
@@ -31,7 +44,7 @@ export async function startPods(program: "quord" | "etcd"): Promise<Pod[]> {
   writeFileSync(join(root, "members"), `${list.join("\n")}\n`);
   const tls = pki.serverFlags("tls");
   const shared = {
-    quord: [`--members-file=${root}/members`, `--certs=${pki.folder}`, ...CHART_FLAGS],
+    quord: [`--members-file=${root}/members`, `--certs=${pki.folder}`, ...chartFlags],
     etcd: [`--initial-cluster=${list}`, ...tls, ...tls.map((flag) => `--peer-${flag.slice(2)}`)],
   }[program];
 
@@ -53,9 +66,10 @@ export async function startPods(program: "quord" | "etcd"): Promise<Pod[]> {
       flags,
       isBare: true,
     });
-    const group = limitCpu(member.pid);
+    const group = isLimited ? limitCpu(member.pid) : undefined;
     return {
       pid: member.pid,
+      url: url(client),
       async isLeader() {
         const response = await fetch(`http://127.0.0.1:${metrics}/metrics`);
         return /^etcd_server_is_leader 1$/m.test(await response.text());

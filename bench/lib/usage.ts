@@ -1,4 +1,5 @@
-/** What work and clusters use: time, CPU time and memory. */
+/** What work and clusters use: time, CPU time, memory, and I/O. */
+import { readFileSync } from "node:fs";
 import type { Cluster } from "../../test/lib/cluster/cluster.ts";
 import { cpuSeconds } from "../../test/lib/cpu.ts";
 import { memoryMib } from "../../test/lib/memory.ts";
@@ -17,4 +18,15 @@ export function cpuSecondsOf({ nodes }: Cluster): number {
 /** The highest resident memory that any one member has had. */
 export function peakMibOf({ nodes }: Cluster): number {
   return Math.max(...nodes.map(({ pid }) => memoryMib(pid).peak));
+}
+
+/**
+ * The megabytes that a process has had written to disks, and those that it has read by system
+ * calls, from files and sockets. See `io` in proc(5).
+ */
+export function ioMbOf(pid: number): { written: number; read: number } {
+  const text = readFileSync(`/proc/${pid}/io`, "latin1");
+  const mb = (name: string): number =>
+    Number(new RegExp(`^${name}: (.+)`, "m").exec(text)![1]) / 1e6;
+  return { written: mb("write_bytes"), read: mb("rchar") };
 }

@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// All loads but "create" need the objects, and "catch-up" must follow "update".
+// All loads but "create" and "populate" need the objects, and "catch-up" must follow "update".
 var loads = map[string]func(){
 	"create":          create,
 	"update":          update,
@@ -36,6 +36,8 @@ var loads = map[string]func(){
 	"clear":           clearAll,
 	"burst":           burst,
 	"calm":            calm,
+	"populate":        populate,
+	"production":      production,
 }
 
 const (
