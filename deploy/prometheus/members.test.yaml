@@ -45,8 +45,14 @@ tests:
   - name: a replica that stays behind alerts, and one that catches up does not
     interval: 1m
     input_series:
-      - { series: 'quord_replica_lag_seconds{job="quord", instance="m1", replica="d1"}', values: 0+60x3 }
-      - { series: 'quord_replica_lag_seconds{job="quord", instance="m1", replica="d2"}', values: 0 60 0 0 }
+      - {
+          series: 'quord_replica_lag_seconds{job="quord", instance="m1", replica="d1"}',
+          values: 0+60x3,
+        }
+      - {
+          series: 'quord_replica_lag_seconds{job="quord", instance="m1", replica="d2"}',
+          values: 0 60 0 0,
+        }
     alert_rule_test:
       - { alertname: QuordReplicaIsBehind, eval_time: 2m, exp_alerts: [] }
     promql_expr_test:
