@@ -110,8 +110,8 @@ export class Events implements LoopEvents, ApplierEvents {
     // have other members than its cluster.
     const { change: wanted } = change;
     const { settings, appliedIndex } = context.state;
-    if (wanted.kind === "add" && (wanted.learnersMax ?? 0) > settings.learnersMax)
-      logSnapshotter.withhold(appliedIndex);
+    const isRaised = wanted.kind === "add" && (wanted.learnersMax ?? 0) > settings.learnersMax;
+    if (isRaised && error === undefined) logSnapshotter.withhold(appliedIndex);
     if (set !== undefined) peers.set(set);
     if (removed === undefined) return;
     if (removed.id === context.memberId) {

@@ -44,6 +44,17 @@ clusterTest(
   },
 );
 
+clusterTest("an addition that is refused does not cut the log", async (cluster) => {
+  await cluster.join("replica");
+  const { leader } = cluster;
+  const peerURLs = [...leader.member.state.members.get(leader.id)!.peerUrls];
+  const cuts = leader.logged("triggering snapshot").length;
+  const outcome = await leader.outcome(RPC.Cluster.MemberAdd, { peerURLs, isLearner: true });
+  assert.equal(outcome, "peerUrlExist");
+  await cluster.sleep(1000);
+  assert.equal(leader.logged("triggering snapshot").length, cuts);
+});
+
 clusterTest("a person cannot promote a replica until its role is gone", async (cluster) => {
   const replica = await cluster.join("replica");
   const { leader, follower } = cluster;
