@@ -207,6 +207,7 @@ test("a replica and a person's learner stay through a repair, and the file promo
       `--endpoints=${cluster.process("a").endpoint}`,
       "member",
       "replace",
+      "--dry-run",
       "r",
     ]);
     assert.match(err, /is a replica/);
