@@ -61,7 +61,10 @@ export async function writeObject(
 }
 
 /** Passes chunks on, and gives each back to `spareMemory` when the compressor has read it. */
-async function* lentTo(compressor: Zlib, chunks: Chunks | Iterable<Uint8Array>): Chunks {
+async function* lentTo(
+  compressor: Transform & Zlib,
+  chunks: Chunks | Iterable<Uint8Array>,
+): Chunks {
   const lent: { readonly chunk: Uint8Array; readonly end: number }[] = [];
   let end = 0;
   for await (const chunk of chunks) {
@@ -70,6 +73,9 @@ async function* lentTo(compressor: Zlib, chunks: Chunks | Iterable<Uint8Array>):
     yield chunk;
     while (lent[0] && lent[0].end <= compressor.bytesWritten) spareMemory.give(lent.shift()!.chunk);
   }
+  // If the input ends while chunks are queued, Node appends a second, empty frame. Its decompressor
+  // fails when that frame arrives in two pieces. So the queue must be empty first.
+  await new Promise((resolve) => compressor.write(EMPTY_BYTES, resolve));
 }
 
 /** Streams the content of an object. The content is verified only when the stream has ended. */

@@ -98,6 +98,15 @@ test("the memory of a snapshot is reused, but only after it is compressed", asyn
   assert.ok(buffers.size <= 8, `${buffers.size} buffers`);
 });
 
+test("a snapshot is read wherever the store splits its last bytes", async () => {
+  const [archive, file] = [inMemory(), randomBytes(MIB / 4)];
+  const snapshot = await snap(new RunWriter(archive, CLUSTER), 1, chunksOf(file));
+  for (let rest = 1; rest <= 48; rest++) {
+    archive.store.chunkBytes = snapshot.bytes - rest;
+    assert.ok(file.equals(await buffer((await readSnapshot(archive, snapshot)).file)));
+  }
+});
+
 test("a snapshot whose source fails leaves no object", async () => {
   const archive = inMemory(KEY);
   async function* breaking(): AsyncIterable<Uint8Array> {
