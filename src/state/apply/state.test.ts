@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesToText, EMPTY_BYTES, textToBytes } from "../../common/base/index.ts";
+import { bytesToText, EMPTY_BYTES, Prng, textToBytes } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
-import { api, decodeMessage, type Init } from "../../wire/proto/index.ts";
-import { Bench, keys, outcome } from "./testkit.ts";
+import { api, decodeMessage, ENTRY_TYPE, type Init } from "../../wire/proto/index.ts";
+import { TestFile } from "../../storage/mvcc/testkit.ts";
+import { assembleState, readState } from "./assemble.ts";
+import { Bench, entryData, keys, outcome, SETTINGS } from "./testkit.ts";
 
 const value = textToBytes("new");
 
@@ -162,4 +164,26 @@ test("a replay skips exactly the entries that the page file holds", () => {
   assert.deepEqual([contentOf(bench), state.hasUnstoredIndex], [UNCHANGED, false]);
   bench.deleteRange("a");
   assert.deepEqual([contentOf(bench), state.hasUnstoredIndex], ["b=v@0", true]);
+});
+
+test("while a revoke waits for a page, no lease outlives its keys", () => {
+  const file = new TestFile({ prng: new Prng(1), missEvery: 3 });
+  const state = assembleState(file.db, SETTINGS);
+  file.run(readState(state, file.db));
+  const send = (request: Init<api.InternalRaftRequest>, between?: () => void): void => {
+    const index = state.appliedIndex + 1;
+    const entry = { type: ENTRY_TYPE.normal, term: 1, index, data: entryData(request) };
+    const applied = state.apply(entry, { has: () => true });
+    if ("next" in applied) file.run(applied, between);
+  };
+  for (let ID = 1n; ID <= 100n; ID++) send({ leaseGrant: { ID, TTL: 60 } });
+  for (let ID = 1n; ID <= 30n; ID++) {
+    send({ put: { key: value, lease: ID } });
+    file.commit();
+    const before = state.store.currentRevision;
+    send({ leaseRevoke: { ID } }, () => {
+      assert.equal(state.lessor.get(ID) === undefined, state.store.currentRevision > before);
+    });
+  }
+  assert.deepEqual([state.lessor.size, state.store.keyCount], [70, 0]);
 });

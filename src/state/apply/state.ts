@@ -368,6 +368,8 @@ export class State {
     const denial = yield* this.#check().useLease(ID);
     if (denial !== undefined) return refuse(denial);
     if (lease.keys.size > 0) {
+      // Nobody may renew a lease whose keys are visibly gone.
+      yield* this.lessor.prepareRemoval(ID);
       const txn = this.store.begin();
       yield* this.#transaction.removeKeysOf(lease, txn);
       this.#end(txn);

@@ -162,11 +162,16 @@ export class Lessor {
     return lease;
   }
 
+  /** Deletes the stored lease. `remove` must follow before the next commit, and misses no page. */
+  *prepareRemoval(id: bigint): Slices<void> {
+    yield* retry(() => this.#bucket.delete(encodeLeaseKey(id)));
+  }
+
   /** Removes the lease. The caller must have deleted its keys. */
   *remove(id: bigint): Slices<void> {
     const lease = this.#leases.get(id);
     assert(lease !== undefined, "an unknown lease cannot be removed");
-    yield* retry(() => this.#bucket.delete(encodeLeaseKey(id)));
+    yield* this.prepareRemoval(id);
     this.#leases.delete(id);
     this.#digest.remove(checksumOf(lease));
     this.revoked++;
