@@ -156,3 +156,15 @@ test("a failed read and a wrong checksum reach the reader", async () => {
     DiskError,
   );
 });
+
+test("a long value that was just committed is read from the file, so its damage shows", async () => {
+  const { io, file, db, bucket, values, check, missOf } = await fixture({ cacheBytes: 1e7 });
+  const value = (values[7] = Buffer.alloc(70_000, 7));
+  await withPages(file, () => bucket.put(keyOf(7), value));
+  await commitTo(file, db);
+  await io.write(file.fd, Uint8Array.of(255), missOf(7).page * 4096 + 2000);
+  await assert.rejects(
+    withPages(file, () => check(7)),
+    /wrong checksum/,
+  );
+});

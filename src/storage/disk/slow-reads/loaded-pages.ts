@@ -7,6 +7,8 @@ import type { ReadThreads } from "./read-threads.ts";
  * would otherwise wait for the disk after each commit.
  */
 const KEPT_COMMIT_BYTES_MAX = 128 * 1024;
+/** A longer leaf would displace many pages, and its copy would hide damage from hash checks. */
+const KEPT_LEAF_BYTES_MAX = 64 * 1024;
 
 /** Adjacent pages that are read in one call. */
 export interface Extent {
@@ -112,7 +114,7 @@ export class LoadedPages {
     for (const { page, bytes } of pages) {
       const end = page + bytes.length / pageSize;
       for (let each = page; each < end; each++) this.#extents.delete(each);
-      if (isKept) this.#keep(this.#add(page, end), bytes);
+      if (isKept && bytes.length <= KEPT_LEAF_BYTES_MAX) this.#keep(this.#add(page, end), bytes);
     }
     this.#writing = pages;
   }
