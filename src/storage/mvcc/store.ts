@@ -234,7 +234,10 @@ export class Store {
    * Runs the oldest scheduled compaction. After each "batch", commit the page file and pause for 10
    * ms.
    */
-  runCompaction(): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
+  runCompaction(): Generator<
+    PageMiss | "pinned" | "indexed" | "batch" | undefined,
+    CompactionResult
+  > {
     assert(this.#compactions.pending > 0, "a compaction is pending");
     return this.#compactions.run(this.onRemove, this.onCount);
   }

@@ -309,3 +309,20 @@ test("a physical compaction is answered only when its last removals are on the d
   disk.endWrite();
   await answer;
 });
+
+test("a compaction rests while an older read hangs, and ends after it", async () => {
+  const store = newStore();
+  for (let i = 0; i < KEYS; i++) put(store, `key ${i}`);
+  const read = store.hashKv(0);
+  assert.equal(read.next().done, false);
+  const time = new Turns();
+  const compactor = newCompactor(store, time);
+  assert.equal(store.compact(KEYS), undefined);
+  await compactor.step(() => {});
+  await time.sleep(5000);
+  await compactor.step(() => {});
+  assert.ok(time.now() > 5000, "it has rested");
+  Array.from(read);
+  while (store.compactionsPending > 0) await compactor.step(() => {});
+  await compactor.finished(KEYS);
+});

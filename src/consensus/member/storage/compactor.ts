@@ -19,6 +19,8 @@ const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
  * long pause. A write needs several turns, and would otherwise wait for such a slice in each.
  */
 const SLOW_SLICE = { ms: 10, pauseMsMax: 100 };
+/** Older reads that last beyond `afterMs` may hang, so they are then polled only at intervals. */
+const LONG_WAIT = { afterMs: 1000, pauseMs: 10 };
 
 /**
  * Decides when the work of the store's compactions is done: a batch of records, a pause, the next
@@ -115,6 +117,7 @@ export class Compactor {
     }
     const mayTakeLong = this.#mayTakeLong();
     const pauseMs = Math.max(
+      step.value === "pinned" && begun - this.#begunAt > LONG_WAIT.afterMs ? LONG_WAIT.pauseMs : 0,
       step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0,
       stepMs > SLOW_SLICE.ms ? Math.min(stepMs, SLOW_SLICE.pauseMsMax) : 0,
     );

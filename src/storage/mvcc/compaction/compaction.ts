@@ -142,15 +142,15 @@ export class Compactions {
 
   /**
    * Runs the oldest compaction. Yields "indexed" when the index is done, and "batch" when the page
-   * file should be committed, followed by a pause. First waits for reads that need what it would
-   * remove. `onRemove` is called with the revision of each removed record.
+   * file should be committed, followed by a pause. First yields "pinned" while reads need what it
+   * would remove. `onRemove` is called with the revision of each removed record.
    */
   *run(
     onRemove: (revision: number) => void,
     count: RecordCounter,
-  ): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
+  ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
-    while (this.#state.isPinnedBefore(job.revision)) yield undefined;
+    while (this.#state.isPinnedBefore(job.revision)) yield "pinned";
     const { obsolete, tombstones, made } = yield* this.#compactIndex(job);
     const { keys, rows } = this.#state.index;
     if (keys.isSparse) yield* packKeys(this.#state);

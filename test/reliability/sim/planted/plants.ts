@@ -172,7 +172,7 @@ const STATE_PLANTS: readonly Plant[] = [
     "compaction-races-range",
     "a compaction removes records that a range is reading",
     "storage/mvcc/compaction/compaction.ts",
-    "    while (this.#state.isPinnedBefore(job.revision)) yield undefined;\n",
+    '    while (this.#state.isPinnedBefore(job.revision)) yield "pinned";\n',
     "",
   ),
   plant(
