@@ -27,6 +27,8 @@ const CASES: readonly (readonly [claim: string, members: string, says: RegExp])[
   ["the only voter", "down", /^$/],
   ["a voter that completes a quorum", "down, up, down", /Error: .* a quorum with this member/],
   ["a member that stands by", "up learner, down", /Error: this member still answers/],
+  ["a member that stands by behind TLS", "handshake, down, down", /Error: this member still/],
+  ["a member whose process reports no data", "empty, down, down", /Error: this member still/],
 ];
 
 for (const [claim, description, says] of CASES) {

@@ -37,6 +37,8 @@ interface Finding {
   /** "unknown" has taken the connection, so it counts as running. */
   readonly state: "running" | "unknown" | "gone";
   readonly text: string;
+  /** Set if nothing has taken the connection. */
+  readonly isUnreached?: true;
   /** The list of a running member. */
   readonly members?: readonly ClusterMember[];
 }
@@ -89,7 +91,8 @@ function refusalOf(old: OldCluster, findings: Findings): string | undefined {
   if (hasQuorum(runs))
     return "the old cluster still has a quorum. Stop its members, or use --force if no client can reach them";
   // A member that stands by has its ports open, but does not lock its files.
-  if (runs(old.self)) return "this member still answers at its URL. Stop it first";
+  if (!old.self.peerUrls.every((url) => findings.get(url)?.isUnreached))
+    return "this member still answers at its URL. Stop it first, or use --force if that is another process";
   if (hasQuorum((member) => isSelf(member) || runs(member)))
     return "the old cluster has a quorum with this member. Start it again, and nothing is lost";
   if (!hasQuorum((member) => isSelf(member) || mayRun(member))) return undefined;
@@ -115,7 +118,8 @@ async function ask(url: string, { clusterId }: OldCluster, config: Config): Prom
     // A connection without TLS tells an absent member from one that refuses the handshake.
     (await dial(parseAddress(url), { timeoutMs: DIAL_MS })).destroy();
   } catch (error) {
-    return { state: "gone", text: `is not reached: ${quoteText(systemErrorText(error as Error))}` };
+    const reason = quoteText(systemErrorText(error as Error));
+    return { state: "gone", text: `is not reached: ${reason}`, isUnreached: true };
   }
   try {
     const data = await dataAt(url, config);
