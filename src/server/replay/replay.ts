@@ -23,7 +23,12 @@ import {
   type RangeQuery,
 } from "../../storage/mvcc/index.ts";
 import { assembleState, readState, type State, Unsupported } from "../../state/apply/index.ts";
-import { type ClusterMember, confStateOf } from "../../state/cluster/index.ts";
+import {
+  type ClusterMember,
+  confStateOf,
+  refusalOfClusterVersion,
+  refusalOfStorageVersion,
+} from "../../state/cluster/index.ts";
 import { changesWithin, described } from "./changes.ts";
 import { type Fingerprint, fingerprintOf } from "./fingerprint.ts";
 import { openWorkFile, ReplayError, type WorkFileOptions } from "./work-file.ts";
@@ -145,6 +150,12 @@ export class Replay {
 
   get members(): readonly ClusterMember[] {
     return this.#state.members.roster().members;
+  }
+
+  /** Why a member of this release would refuse the state for its version; undefined if it fits. */
+  get versionRefusal(): string | undefined {
+    const { storageVersion, version } = this.#state.members;
+    return refusalOfStorageVersion(storageVersion) ?? refusalOfClusterVersion(version);
   }
 
   get counts(): { readonly keys: number; readonly leases: number; readonly users: number } {

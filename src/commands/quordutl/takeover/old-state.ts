@@ -57,6 +57,9 @@ export async function replayDirectory(utl: Utl, dir: DataDir, path: string): Pro
 }
 
 async function replayLog(replay: Replay, dir: DataDir): Promise<OldState> {
+  const refusal = replay.versionRefusal;
+  if (refusal !== undefined)
+    throw new Exit(EXIT.error, `this release cannot use the data in ${dir.path}: ${refusal}`);
   const log = await readWal(readOnlyFileIo, dir.wal);
   const before = replay.members;
   let { term } = log.snapshot;

@@ -20,7 +20,12 @@ const LAST_WRITE = new Date(START_MS + 5000).toISOString();
  * its two keys are only in its log, and are not marked as committed. Its peers have invented URLs,
  * so these tests use `--force`.
  */
-async function crashed({ wal = INSIDE, nodeId = 3n, isReceiving = false } = {}): Promise<string> {
+async function crashed({
+  wal = INSIDE,
+  nodeId = 3n,
+  isReceiving = false,
+  version = "3.7.0",
+} = {}): Promise<string> {
   const root = freshDir();
   const dir = await prepare(root, wal);
   const original = await Original.open(join(freshDir(), "db"));
@@ -31,6 +36,7 @@ async function crashed({ wal = INSIDE, nodeId = 3n, isReceiving = false } = {}):
   await save("db");
   original.addMember(3n, { isLearner: true });
   original.put("first", "stored value");
+  original.state.members.setVersion(version, { store: true });
   await save(isReceiving ? "0000000000000004.snap.db" : "db");
   original.request(REQUEST.leaseGrant, api.LeaseGrantRequest, { ID: 0x77n, TTL: 600 });
   const user = { name: "ann", hashedPassword: "aGFzaA==" };
@@ -143,6 +149,7 @@ test("a dry run and a refusal change nothing", async () => {
     [await crashed(), ["--dry-run"], 0, /writes up to 2026-03-0.*:05.*, revision 3\n.*\n.*dry run/],
     [await crashed({ wal: "log" }), [], 1, /has no log; .* --wal-dir/],
     [await crashed({ nodeId: 9n }), [], 1, /never caught up/],
+    [await crashed({ version: "3.8.0" }), [], 1, /cannot use the data .*version/],
     [damaged, [], 1, /member\/snap\/db is damaged/],
     [freshDir(), [], 1, /no such file/],
   ] as const) {
