@@ -1,20 +1,14 @@
 import { dirname, join, relative } from "node:path";
 import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
-import { api } from "../../../wire/proto/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
 import { StoreError, writeRecord } from "../../../storage/archive/index.ts";
-import { nodeFileIo, withPages } from "../../../storage/disk/index.ts";
+import { nodeFileIo } from "../../../storage/disk/index.ts";
 import { clusterId } from "../../../state/member-ids/index.ts";
-import { storeOrigin } from "../../../state/times/index.ts";
 import type { Replay } from "../../../server/replay/index.ts";
-import {
-  type Founding,
-  latestRevision,
-  rewriteDatabase,
-  SILENT_LOG,
-  writeLog,
-} from "../../../server/restore/index.ts";
+import { type Founding, writeLog } from "../../../server/restore/index.ts";
 import { databasePath, syncPath } from "../database.ts";
+import { foundDatabase } from "../new-database.ts";
 import { defineSub } from "../define.ts";
 import {
   checkTargets,
@@ -184,13 +178,9 @@ async function beginCluster(
   const alarms = await replay.finish();
   const { revision: newRevision, warning } = revisionOf(source, request, moment);
   const founding = boundToState(request.founding, [moment.index, moment.revision, newRevision]);
-  const { file, db } = replay.database;
-  const latest = await withPages(file, () => latestRevision(db.bucket("key")));
-  // The new revision has the state of the moment, and all members must give it the same time.
-  const origin = { timeMs: moment.knownMs, author: "", cause: api.CAUSE.ROLLBACK };
-  const bump = request.bump > 0 ? newRevision - latest : 0;
-  if (bump > 0) await withPages(file, () => storeOrigin(db, newRevision, origin));
-  await rewriteDatabase(SILENT_LOG, { file, db }, founding, bump);
+  // All members must give the new revision the same time.
+  const first = { revision: newRevision, timeMs: moment.knownMs };
+  await foundDatabase(replay.database, founding, request.bump > 0 ? first : undefined);
   return { ...moment, counts, alarms, newRevision, warning, founding };
 }
 

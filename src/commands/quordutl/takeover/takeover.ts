@@ -7,25 +7,12 @@ import { existsSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
-import { api } from "../../../wire/proto/index.ts";
-import {
-  type DataDir,
-  lockFile,
-  nodeFileIo,
-  walExists,
-  withPages,
-} from "../../../storage/disk/index.ts";
+import { type DataDir, lockFile, nodeFileIo, walExists } from "../../../storage/disk/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
-import { storeOrigin } from "../../../state/times/index.ts";
-import {
-  foundAlone,
-  latestRevision,
-  rewriteDatabase,
-  SILENT_LOG,
-  writeLog,
-} from "../../../server/restore/index.ts";
+import { foundAlone, writeLog } from "../../../server/restore/index.ts";
 import { BUMP_DEFAULT, REVISIONS_PER_MS_MAX } from "../backup/new-revision.ts";
 import { changeDatabase, databasePath } from "../database.ts";
+import { foundDatabase } from "../new-database.ts";
 import { warnOfAlarms } from "../restore.ts";
 import type { Utl } from "../utl.ts";
 import { checkOldCluster, type PeerTlsFlags } from "./old-cluster.ts";
@@ -113,13 +100,8 @@ async function writeNewCluster(
   // The old cluster may have gone on writing ever since this member last heard of it.
   const missedMs = timeMs === 0 ? 0 : Math.max(0, Date.now() - timeMs);
   const newRevision = revision + BUMP_DEFAULT + REVISIONS_PER_MS_MAX * missedMs;
-  await changeDatabase(utl, join(snap, "db"), async (opened) => {
-    const { file, db } = opened;
-    const latest = await withPages(file, () => latestRevision(db.bucket("key")));
-    const origin = { timeMs, author: "", cause: api.CAUSE.ROLLBACK };
-    await withPages(file, () => storeOrigin(db, newRevision, origin));
-    await rewriteDatabase(SILENT_LOG, opened, founding, newRevision - latest);
-  });
+  const first = { revision: newRevision, timeMs };
+  await changeDatabase(utl, join(snap, "db"), (opened) => foundDatabase(opened, founding, first));
   await writeLog({ directory: wal, io: nodeFileIo }, snap, founding);
   return { clusterId: idToHex(founding.clusterId), newRevision };
 }
