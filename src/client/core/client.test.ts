@@ -349,6 +349,22 @@ test("a renewal that is answered late keeps the lease", async (t) => {
   client.close();
 });
 
+test("an answer that is older than the TTL gives way to that of a later renewal", async (t) => {
+  useVirtualTime(t);
+  const answer = encodeMessage(api.LeaseKeepAliveResponse, { ID: 7n, TTL: 2 });
+  // The first two renewals wait for the same election.
+  const delays = [2200, 800];
+  const client = fakeClient({
+    stream: (_path, stream) => {
+      stream.onSend = () => void setTimeout(() => stream.answer(answer), delays.shift() ?? 0);
+    },
+  });
+  const renewals = keepAlive(client, 7n);
+  for (let count = 0; count < 3; count++) assert.equal((await renewals.next()).value?.TTL, 2);
+  await renewals.return();
+  client.close();
+});
+
 /** A server that renews a lease at every request, and counts the renewals. */
 function renewing(TTL: number, options: { dialTimeoutMs: number }) {
   const counts = { renewals: 0 };

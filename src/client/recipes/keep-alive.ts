@@ -145,7 +145,11 @@ class RenewalStream {
     const open = await this.opened;
     const sentAt = performance.now();
     open.send({ ID: id });
-    return { stream: this, answer: await (this.#next ?? answerOn(open)), sentAt };
+    const answer = await (this.#next ?? answerOn(open));
+    // Such an answer does not show that the lease still lives, but that of a later renewal may.
+    if (answer.TTL > 0 && performance.now() - sentAt >= answer.TTL * 1_000)
+      throw new StatusError(CODE.deadlineExceeded, "the renewal took longer than the TTL");
+    return { stream: this, answer, sentAt };
   }
 
   /** Ends early if the stream breaks, so that the lease is renewed elsewhere at once. */
