@@ -1,8 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { CODE } from "../../../wire/proto/index.ts";
+import { sleep } from "../../../common/timers/index.ts";
+import { useVirtualTime } from "../../../common/timers/testkit.ts";
+import { api, CODE, encodeMessage } from "../../../wire/proto/index.ts";
 import { StatusError } from "../../../client/core/index.ts";
-import { fakeClient, watchAnswer, watchRequest } from "../../../client/core/testkit.ts";
+import {
+  fakeClient,
+  FakeConnection,
+  watchAnswer,
+  watchRequest,
+} from "../../../client/core/testkit.ts";
 import { Side } from "./side.ts";
 
 test("a watch asks for fragments only from the response on that was too large", async (t) => {
@@ -28,4 +35,14 @@ test("a watch asks for fragments only from the response on that was too large", 
     [5, false],
     [8, true],
   ]);
+});
+
+test("a connection may take as long to open as --dial-timeout allows", async (t) => {
+  useVirtualTime(t);
+  const unary = () => encodeMessage(api.RangeResponse, { header: { revision: 7 } });
+  const dial = () => sleep(6_000).then(() => new FakeConnection({ unary }));
+  const client = fakeClient({}, { dial, dialTimeoutMs: 10_000 });
+  t.after(() => client.close());
+  const side = new Side("source", { client, prefix: Uint8Array.of(1) }, new AbortController());
+  assert.equal(await side.revision(), 7);
 });

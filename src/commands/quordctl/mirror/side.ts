@@ -16,14 +16,12 @@ import {
 } from "../../../client/core/index.ts";
 import { isTooLarge, NO_RESUME, WATCH, whyCanceled } from "../../../client/recipes/index.ts";
 
-/** The time for a call that carries no data. After it, the mirror says what it waits for. */
+/** The least time for a call that carries no data. After it, the mirror says what it waits for. */
 const PROBE_MS = 5_000;
 /** The time for a page or a transaction, which may cross a slow link. */
 const CALL_MS = 120_000;
 /** Pages aim at `bytes`. One above `bytesMax` is not received, and a single key is read instead. */
 const PAGE = { keysFirst: 16, keysMax: 1_000, growth: 8, bytes: 1 << 20, bytesMax: 8 << 20 };
-/** A larger response of a watch is not received, and is asked for again in fragments. */
-const WATCH_BYTES_MAX = 64 << 20;
 
 /** Ends a session. The mirror prints the message, and begins another session. */
 export class Interruption extends Error {}
@@ -103,7 +101,7 @@ export class Side implements Place {
   /** The present revision, by a linearizable read. */
   async revision(): Promise<number> {
     const request = { key: this.range.key, countOnly: true };
-    const { header } = await this.call(kv.range, request, { deadline: Deadline.in(PROBE_MS) });
+    const { header } = await this.call(kv.range, request, { deadline: this.#probeDeadline() });
     return header.revision;
   }
 
@@ -184,10 +182,9 @@ export class Side implements Place {
   ): Promise<{ first: api.WatchResponse; next: NextResponse; cancel: () => void }> {
     const { client } = this;
     const { signal } = this.#session;
-    const receiveBytesMax = createRequest.fragment ? undefined : WATCH_BYTES_MAX;
     const metadata = { [NO_RESUME]: "true" };
-    const context = { signal, requireLeader: true, metadata, receiveBytesMax };
-    const deadline = Deadline.in(PROBE_MS);
+    const context = { signal, requireLeader: true, metadata };
+    const deadline = this.#probeDeadline();
     const inTime = <T>(work: Promise<T>) => within(work, { deadline }, () => client.lateError());
     // Each member may lack a leader or be a learner, and the token may have expired.
     for (let retries = client.endpoints.length; ; retries--) {
@@ -209,6 +206,11 @@ export class Side implements Place {
       }
       stream.cancel();
     }
+  }
+
+  /** A probe may have to connect and to sign in. */
+  #probeDeadline(): Deadline {
+    return Deadline.in(Math.max(PROBE_MS, this.client.dialTimeoutMs));
   }
 
   /** A proxy's answers may lack the id. */
