@@ -97,7 +97,7 @@ export const waits = {
   unknownReplica: (name: string, voters: readonly string[]): Wait => ({
     reason: "lists-differ",
     text: `the members file of ${voters.join(", ")} does not list ${name} as a replica`,
-    advice: "Give all members the same file. A release before 0.9.0 cannot read it, so upgrade.",
+    advice: "Give all members the same file. A release before 0.8.0 cannot read it, so upgrade.",
   }),
   voterAsReplica: (name: string): Wait => ({
     reason: "voter-as-replica",
