@@ -16,7 +16,6 @@ export const SAMPLES: readonly string[] = [
   "oracle --seed 1 --requests 2000",
   "client --quick --seed 1",
   "releases --quick --seed 1",
-  "releases --quick --part roles",
   "endpoints",
   "install-check",
   "old-node",
