@@ -415,8 +415,8 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     plant(
       "backup-restored-without-time",
       "a restored cluster knows no time before its first write",
-      `${COMMANDS}/restore.ts`,
-      "if (bump > 0) await withPages(",
+      "commands/quordutl/new-database.ts",
+      "if (revision > latest) await withPages(",
       "if (false) await withPages(",
     ),
   ),
