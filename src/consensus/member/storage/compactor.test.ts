@@ -164,17 +164,24 @@ test("a compaction that goes on for long takes no more time than it must", async
   assert.deepEqual(rests, new Set([0, 10]));
 });
 
-for (const [sliceMs, pauseMs] of [
-  [2, 0],
-  [40, 40],
-  [60_000, 100],
+for (const [clients, sliceMs, pauseMs] of [
+  ["rest", 2, 0],
+  ["rest", 40, 40],
+  ["rest", 60_000, 100],
+  ["write", 1, 10],
+  ["write", 8, 40],
+  ["write", 60_000, 100],
 ] as const) {
-  test(`a slice that has held the event loop for ${sliceMs} ms is followed by a pause of ${pauseMs} ms`, async () => {
+  test(`while clients ${clients}, a slice of ${sliceMs} ms is followed by a pause of ${pauseMs} ms`, async () => {
     const store = newStore();
     for (let i = 0; i < REVISIONS; i++) put(store, `key ${i % 100}`);
     const time = new Turns();
-    const pages = { compact: <T>(slice: () => T) => (void time.sleep(sliceMs), { step: slice() }) };
-    const compactor = newCompactor(store, time, () => {}, pages);
+    const compact = <T>(slice: () => T): { step: T } => {
+      void time.sleep(sliceMs);
+      if (clients === "write") put(store, "key");
+      return { step: slice() };
+    };
+    const compactor = newCompactor(store, time, () => {}, { compact });
     store.compact(REVISIONS);
     await compactor.step(() => {});
     assert.equal(time.now() - sliceMs, pauseMs);

@@ -10,10 +10,11 @@ type Job = ReturnType<Store["runCompaction"]>;
 /**
  * Compaction slows down while clients write, unless a client waits for it. Pauses between batches
  * are then `pauses` times as long, and each slice is followed by a pause, so that a request waits
- * for one slice at most. After `maxMs` these pauses end, so that compaction is finished before the
- * next one is due.
+ * for one slice at most. That pause lasts at least `slices` times the slice, because a member that
+ * is short of CPU time would otherwise fall behind with its entries. After `maxMs` these pauses
+ * end, so that compaction is finished before the next one is due.
  */
-const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
+const CALM = { pauses: 4, slicePauseMs: 10, slices: 5, maxMs: 120_000 };
 /**
  * A slice that takes longer than `ms`, as when it waits for a busy disk, is followed by an equally
  * long pause. A write needs several turns, and would otherwise wait for such a slice in each.
@@ -21,6 +22,12 @@ const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
 const SLOW_SLICE = { ms: 10, pauseMsMax: 100 };
 /** Older reads that last beyond `afterMs` may hang, so they are then polled only at intervals. */
 const LONG_WAIT = { afterMs: 1000, pauseMs: 10 };
+
+function pauseAfterSlice(sliceMs: number, { mayTakeLong }: { mayTakeLong: boolean }): number {
+  if (!mayTakeLong && sliceMs <= SLOW_SLICE.ms) return 0;
+  const pauseMs = mayTakeLong ? Math.max(CALM.slicePauseMs, CALM.slices * sliceMs) : sliceMs;
+  return Math.min(pauseMs, SLOW_SLICE.pauseMsMax);
+}
 
 /**
  * Decides when the work of the store's compactions is done: a batch of records, a pause, the next
@@ -119,11 +126,10 @@ export class Compactor {
     const pauseMs = Math.max(
       step.value === "pinned" && begun - this.#begunAt > LONG_WAIT.afterMs ? LONG_WAIT.pauseMs : 0,
       step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0,
-      stepMs > SLOW_SLICE.ms ? Math.min(stepMs, SLOW_SLICE.pauseMsMax) : 0,
+      pauseAfterSlice(stepMs, { mayTakeLong }),
     );
     if (pauseMs > 0) this.#rest(this.#time.sleep(pauseMs).then(() => write));
     else if (write !== undefined) this.#rest(write);
-    else if (mayTakeLong) this.#rest(this.#time.sleep(CALM.slicePauseMs));
     else await this.#slicer.giveWay(undefined, pausing);
   }
 
