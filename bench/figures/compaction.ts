@@ -4,7 +4,7 @@ import { kv } from "../../src/client/core/index.ts";
 import { cpuSeconds } from "../../test/lib/cpu.ts";
 import { dropDir, freshDir } from "../../test/lib/processes.ts";
 import { shuffled } from "../lib/data.ts";
-import { ioMbOf, secondsOf } from "../lib/usage.ts";
+import { readMbOf, secondsOf } from "../lib/usage.ts";
 import type { Measure } from "./parts.ts";
 import { Store } from "./size/store.ts";
 
@@ -23,10 +23,10 @@ export function compactionAfter(setup: { objects: number; updates: number }): Me
     const { pid } = store.member;
     const fileGb = Number((await store.status()).dbSize) / 1e9;
     const request = { revision: await store.revision(), physical: true };
-    const [cpuBefore, readBefore] = [cpuSeconds(pid), ioMbOf(pid).read];
+    const [cpuBefore, readBefore] = [cpuSeconds(pid), readMbOf(pid)];
     const seconds = await secondsOf(() => store.client.call(kv.compact, request));
     // etcd reads through a mapping of its file, which no counter shows.
-    const read = kind === "quord" ? { readMb: ioMbOf(pid).read - readBefore } : {};
+    const read = kind === "quord" ? { readMb: readMbOf(pid) - readBefore } : {};
     const compaction = { seconds, cpuSeconds: cpuSeconds(pid) - cpuBefore, ...read, fileGb };
     await store.checkCount();
     await store.close();

@@ -8,11 +8,13 @@ import { memoryMib, resetPeak } from "../../test/lib/memory.ts";
 import { Pki } from "../../test/lib/pki.ts";
 import { run } from "../../test/lib/processes.ts";
 import { type Pod, startPods } from "../lib/pods.ts";
-import { ioMbOf } from "../lib/usage.ts";
+import { readMbOf, writtenMbOfMachine } from "../lib/usage.ts";
 import type { Measure } from "./parts.ts";
 import type { Values } from "./results.ts";
 
-const PODS = 100_000;
+/** With 100,000 pods, three members of either program need more than two cores. */
+const PODS = 40_000;
+const WARM_UP_SECONDS = 60;
 const SECONDS = 600;
 const LOAD_MS_MAX = 2 * SECONDS * 1000;
 
@@ -23,17 +25,18 @@ export const production: Measure = async (kind, scale) => {
   const flags = [
     `--endpoints=${members.map(({ url }) => url)}`,
     `--count=${PODS * scale}`,
-    `--duration=${SECONDS * scale}s`,
     ...pki.clientFlags("client"),
   ];
-  const load = async (name: string): Promise<string> => {
-    const ran = await run(needPeer("objects"), [...flags, name], { timeoutMs: LOAD_MS_MAX });
+  const load = async (name: string, seconds = 0): Promise<string> => {
+    const args = [...flags, `--duration=${seconds * scale}s`, name];
+    const ran = await run(needPeer("objects"), args, { timeoutMs: LOAD_MS_MAX });
     if (ran.code !== 0) throw new Error(`${kind}, ${name}: exit code ${ran.code}\n${ran.stderr}`);
     return ran.stdout.split("\n")[0]!;
   };
   await load("populate");
+  await load("production", WARM_UP_SECONDS);
   const usage = startUsage(members);
-  const latencies = JSON.parse(await load("production")) as Values;
+  const latencies = JSON.parse(await load("production", SECONDS)) as Values;
   const traffic = { ...latencies, ...usage() };
   await Promise.all(members.map((member) => member.stop()));
   return { traffic };
@@ -48,14 +51,14 @@ function startUsage(members: readonly Pod[]): () => Values {
     return () => total() - before;
   };
   const cpu = growthOf(cpuSeconds);
-  const written = growthOf((pid) => ioMbOf(pid).written);
-  const read = growthOf((pid) => ioMbOf(pid).read);
+  const writtenBefore = writtenMbOfMachine();
+  const read = growthOf(readMbOf);
   for (const pid of pids) resetPeak(pid);
   return () => ({
     cpuSeconds: cpu(),
     memoryMib: Math.max(...pids.map((pid) => memoryMib(pid).peak)),
     heldMib: Math.max(...pids.map((pid) => memoryMib(pid).anonymous)),
-    writtenMb: written(),
+    writtenMb: writtenMbOfMachine() - writtenBefore,
     readMb: read(),
   });
 }

@@ -24,8 +24,8 @@ const HEADLINES: readonly (readonly [PartName, LoadName, Metric, Label])[] = [
     "traffic",
     "cpuSeconds",
     label(
-      "Kubernetes with 5,000 nodes: CPU time in ten minutes",
-      "5,000 节点的 Kubernetes：十分钟的 CPU 时间",
+      "Kubernetes with 2,000 nodes: CPU time in ten minutes",
+      "2,000 节点的 Kubernetes：十分钟的 CPU 时间",
     ),
   ],
   [

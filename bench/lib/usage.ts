@@ -20,13 +20,19 @@ export function peakMibOf({ nodes }: Cluster): number {
   return Math.max(...nodes.map(({ pid }) => memoryMib(pid).peak));
 }
 
+/** The megabytes that the system calls of a process have read, from files and sockets. */
+export function readMbOf(pid: number): number {
+  return counterIn(`/proc/${pid}/io`, "rchar") / 1e6;
+}
+
 /**
- * The megabytes that a process has had written to disks, and those that it has read by system
- * calls, from files and sockets. See `io` in proc(5).
+ * The megabytes that all disks have received. A process's own `write_bytes` would mislead: for a
+ * small write into a large folio of the system's cache, it counts the whole folio.
  */
-export function ioMbOf(pid: number): { written: number; read: number } {
-  const text = readFileSync(`/proc/${pid}/io`, "latin1");
-  const mb = (name: string): number =>
-    Number(new RegExp(`^${name}: (.+)`, "m").exec(text)![1]) / 1e6;
-  return { written: mb("write_bytes"), read: mb("rchar") };
+export function writtenMbOfMachine(): number {
+  return (counterIn("/proc/vmstat", "pgpgout") * 1024) / 1e6;
+}
+
+function counterIn(path: string, name: string): number {
+  return Number(new RegExp(`^${name}:? (.+)`, "m").exec(readFileSync(path, "latin1"))![1]);
 }

@@ -1,7 +1,7 @@
 package main
 
 // The traffic of a Kubernetes cluster with 20 pods on each node, and one API server for each member.
-// All rates grow with the number of pods. The comments give them for 100,000.
+// All rates grow with the number of pods. The comments give them for 40,000.
 
 import (
 	"encoding/json"
@@ -140,7 +140,8 @@ func (s *schedule) eachMinute(second time.Duration, work func()) {
 // production prints the latencies of the calls on single objects, as a line of JSON.
 func production() {
 	pods, nodes, nodeLeases := resources()
-	events := newResource("/registry/events/", 0, eventBytes)
+	// The events of an earlier run may still exist.
+	events := newResource(fmt.Sprintf("/registry/events/run-%d/", revision()), 0, eventBytes)
 	var delivered, eventLease atomic.Int64
 	for _, r := range []*resource{pods, nodes, nodeLeases} {
 		r.watch(&delivered)
@@ -151,10 +152,10 @@ func production() {
 	older := revision()
 
 	s, random := schedule{start: time.Now()}, rand.New(rand.NewSource(1))
-	// A kubelet renews its lease every 10 s, and reports its status every 300 s: 517 writes a second.
+	// A kubelet renews its lease every 10 s, and reports its status every 300 s: 207 writes a second.
 	updates := s.atRate(float64(nodes.count)/10, random, nodeLeases.update)
 	updates += s.atRate(float64(nodes.count)/300, random, nodes.update)
-	// Each second, 100 pods change, 100 are read, and 100 events are created.
+	// Each second, 40 pods change, 40 are read, and 40 events are created.
 	churn := float64(pods.count) / 1000
 	updates += s.atRate(churn, random, pods.update)
 	s.atRate(churn, random, func(i int) {
