@@ -1,5 +1,6 @@
 import { readableKey } from "../../common/base/index.ts";
-import { type HolderRow, holderRows } from "./holders.ts";
+import type { HolderRow } from "../../wire/policy/index.ts";
+import { holderRows } from "./holders.ts";
 import { type Reading, roleOf } from "./survey.ts";
 
 /**

@@ -1,19 +1,5 @@
-import { amountText } from "../../wire/policy/index.ts";
+import { amountText, type HolderRow } from "../../wire/policy/index.ts";
 import type { api } from "../../wire/proto/index.ts";
-
-/** `top` and `usage` print these as JSON, so the field names are a public interface. */
-export interface HolderRow {
-  /** One of `RESOURCES`, or a name that a newer member knows. */
-  readonly resource: string;
-  /** `user NAME` or `host ADDRESS`, as the member has sent it. `holderText` makes it safe to show. */
-  readonly holder: string;
-  /** At the member where it is largest, whose `used` and `limit` the row has. 0 is no limit. */
-  readonly amount: number;
-  readonly used: number;
-  readonly limit: number;
-  /** The recent refusals of all members. */
-  readonly refusals: number;
-}
 
 /** Joins the members' answers. Refused holders come first; then, by resource, the largest. */
 export function holderRows(

@@ -17,7 +17,7 @@ export {
 export { enforcementOf } from "./contents.ts";
 export { type Diagnosis, diagnose } from "./diagnose.ts";
 export { type Examination, examine, type ExaminedMember } from "./examine.ts";
-export { heldText, type HolderRow, holderRows } from "./holders.ts";
+export { heldText, holderRows } from "./holders.ts";
 export type { BackupReport } from "./rules/backup.ts";
 export { damageFindings } from "./rules/damage.ts";
 export type { Finding, Unchecked } from "./rules/finding.ts";

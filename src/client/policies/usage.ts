@@ -1,6 +1,7 @@
+import type { HolderRow } from "../../wire/policy/index.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
 import { insight, present, StatusError } from "../core/index.ts";
-import { type HolderRow, holderRows } from "../doctor/index.ts";
+import { holderRows } from "../doctor/index.ts";
 import { ifImplemented } from "../history/index.ts";
 import type { Caller } from "./policies.ts";
 

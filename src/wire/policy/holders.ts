@@ -18,6 +18,20 @@ export const RESOURCES = [
 ] as const;
 export type Resource = (typeof RESOURCES)[number];
 
+/** `top` and `usage` print these as JSON, so the field names are a public interface. */
+export interface HolderRow {
+  /** One of `RESOURCES`, or a name that a newer member knows. */
+  readonly resource: string;
+  /** `user NAME` or `host ADDRESS`, as the member has sent it. `holderText` makes it safe to show. */
+  readonly holder: string;
+  /** At the member where it is largest, whose `used` and `limit` the row has. 0 is no limit. */
+  readonly amount: number;
+  readonly used: number;
+  readonly limit: number;
+  /** The recent refusals of all members. */
+  readonly refusals: number;
+}
+
 /** A text shows at most this many characters of a holder, since a status must fit into a header. */
 const SHOWN_LENGTH_MAX = 128;
 

@@ -7,6 +7,7 @@ export {
   amountText,
   exceededShare,
   type Holder,
+  type HolderRow,
   holderText,
   isStoreShareExceeded,
   type Resource,

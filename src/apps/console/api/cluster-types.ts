@@ -1,3 +1,5 @@
+import type { HolderRow } from "../../../wire/policy/index.ts";
+
 /** `GET /api/cluster`. It succeeds even if no member answers, and then says so in its findings. */
 export interface ClusterInfo {
   /** When the members were asked, in ms since 1970. */
@@ -11,17 +13,7 @@ export interface ClusterInfo {
   readonly members: readonly MemberInfo[];
   readonly alarms: readonly { readonly type: string; readonly member: string }[];
   /** Missing if no member was asked. */
-  readonly holders?: readonly HolderInfo[];
-}
-
-/** A row of `quordctl usage --holders -w json`, for all members together. */
-export interface HolderInfo {
-  readonly resource: string;
-  readonly holder: string;
-  readonly amount: number;
-  readonly used: number;
-  readonly limit: number;
-  readonly refusals: number;
+  readonly holders?: readonly HolderRow[];
 }
 
 export interface FindingInfo {

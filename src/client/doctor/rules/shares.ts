@@ -1,7 +1,7 @@
 /** Findings on users and hosts that members have lately refused for holding too much. */
-import { holderText, type Resource } from "../../../wire/policy/index.ts";
+import { type HolderRow, holderText, type Resource } from "../../../wire/policy/index.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
-import { heldText, type HolderRow, holderRows } from "../holders.ts";
+import { heldText, holderRows } from "../holders.ts";
 import { counted, type Finding, listOf } from "./finding.ts";
 
 /** A finding names this many holders. */

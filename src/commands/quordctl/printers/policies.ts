@@ -2,8 +2,14 @@
 import { readableKey, readableText } from "../../../common/base/index.ts";
 import { columnsOf, type Table } from "../../../common/command-line/index.ts";
 import { writeValueFile } from "../../../wire/key-files/index.ts";
-import { amountText, formatSize, holderText, type Policy } from "../../../wire/policy/index.ts";
-import { heldText, type HolderRow } from "../../../client/doctor/index.ts";
+import {
+  amountText,
+  formatSize,
+  type HolderRow,
+  holderText,
+  type Policy,
+} from "../../../wire/policy/index.ts";
+import { heldText } from "../../../client/doctor/index.ts";
 import type { ListedPolicy, MemberState, Trial, Usage } from "../../../client/policies/index.ts";
 import type { AnswerView } from "./view.ts";
 

@@ -1,10 +1,9 @@
 import { formatBytes, formatDuration, readableText } from "../../../common/base/index.ts";
 import { columnsOf } from "../../../common/command-line/index.ts";
-import { holderText } from "../../../wire/policy/index.ts";
+import { type HolderRow, holderText } from "../../../wire/policy/index.ts";
 import {
   type ClientRow,
   heldText,
-  type HolderRow,
   type MemberRow,
   type PrefixRow,
   type Report,

@@ -1,15 +1,14 @@
-import { amountText, holderText } from "../../../../wire/policy/index.ts";
-import type { HolderInfo } from "../../../console/api/cluster-types.ts";
+import { amountText, type HolderRow, holderText } from "../../../../wire/policy/index.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { formatNumber } from "../../parts/bytes.tsx";
 import { Empty } from "../../parts/states.tsx";
 import { type Column, Table } from "../../parts/table.tsx";
 
-const amountOf = ({ resource }: HolderInfo, amount: number) => (
+const amountOf = ({ resource }: HolderRow, amount: number) => (
   <span class="number">{amountText(resource, amount)}</span>
 );
 
-const COLUMNS: readonly Column<HolderInfo>[] = [
+const COLUMNS: readonly Column<HolderRow>[] = [
   { title: "Holder", cell: (row) => <span class="mono">{holderText(row.holder)}</span> },
   { title: "Resource", cell: (row) => row.resource },
   { title: "Held", isRight: true, cell: (row) => amountOf(row, row.amount) },
@@ -28,7 +27,7 @@ const COLUMNS: readonly Column<HolderInfo>[] = [
   },
 ];
 
-export function Holders({ holders }: { holders: readonly HolderInfo[] }) {
+export function Holders({ holders }: { holders: readonly HolderRow[] }) {
   if (holders.length === 0) {
     return (
       <Empty icon="info" title="No member reports a holder">
