@@ -74,10 +74,8 @@ class RangeRead {
   }
 
   #read(): void {
-    const { lists } = this.#context;
-    const result = lists.run(this.#call, this);
+    const result = this.#context.lists.run<RangeResult | ErrorName>(this.#call, this);
     if (result instanceof Promise) return this.#await(result);
-    if (typeof result !== "string") lists.noteShort(this.#call.caller, result.kvs.byteLength);
     this.#done(result);
   }
 
@@ -94,6 +92,10 @@ class RangeRead {
     const { authorizer, state } = this.#context;
     const denial = authorizer.refusalToRead(this.#call.caller, this.#request);
     return denial ?? (yield* state.store.range(this.#request));
+  }
+
+  bytesOf(result: RangeResult | ErrorName): number {
+    return typeof result === "string" ? 0 : result.kvs.byteLength;
   }
 
   #done(result: RangeResult | ErrorName): void {

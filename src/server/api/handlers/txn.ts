@@ -93,8 +93,9 @@ async function readTxn(
   const { store, lessor } = context.state;
   const begun = context.member.now();
   for (;;) {
-    const reading = context.lists.run(call, {
+    const reading = context.lists.run<Applied | ErrorName | "again">(call, {
       begin: () => runReadTxn(context, new Transaction(store, lessor), request, call),
+      bytesOf: (answer) => (typeof answer === "string" ? 0 : (answer.message?.length ?? 0)),
     });
     const result = reading instanceof Promise ? await reading : reading;
     if (result === "again") continue;

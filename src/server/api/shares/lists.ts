@@ -24,6 +24,8 @@ type Gauge = Pick<MemoryPort, "admits">;
 interface Read<T> {
   /** Begins the read. It is called a second time if the read has to wait. */
   begin(): Slices<T>;
+  /** The size of a result. Without this method, only long reads count for their holder. */
+  bytesOf?(result: T): number;
   /** Is asked before each slice but the first; the member's own by default. */
   readonly memory?: Gauge;
 }
@@ -62,11 +64,6 @@ export class Lists {
     return (isSpared && shares.memory.admits(SMALL_BYTES)) || mayRead(request, shares.memory);
   }
 
-  /** Counts the answer of a read that took one slice. */
-  noteShort(caller: Caller, bytes: number): void {
-    if (bytes >= SMALL_BYTES) this.#shares.listed.add(this.#shares.holders.of(caller), bytes);
-  }
-
   /**
    * The result of a read; a promise if it has to pause. That resolves to "tooManyRequests" if
    * memory is scarce, or if the call has ended, which a refusal of the largest holder does.
@@ -74,7 +71,15 @@ export class Lists {
   run<T>(call: ListCall, read: Read<T>): T | Promise<T | "tooManyRequests"> {
     const slices = read.begin();
     const step = slices.next();
-    return step.done === true ? step.value : this.#runRest(call, read, slices, step);
+    if (step.done === true) return this.#endShort(call, read, step.value);
+    return this.#runRest(call, read, slices, step);
+  }
+
+  /** Counts the result of a short read, and returns it. */
+  #endShort<T>(call: ListCall, read: Read<T>, result: T): T {
+    const bytes = read.bytesOf?.(result) ?? 0;
+    if (bytes >= SMALL_BYTES) this.#shares.listed.add(this.#shares.holders.of(call.caller), bytes);
+    return result;
   }
 
   async #runRest<T>(
@@ -85,7 +90,7 @@ export class Lists {
   ): Promise<T | "tooManyRequests"> {
     const { slicer } = this.#member;
     const step = await slicer.run(whileLoading(slices, first));
-    if (step.done === true) return step.value;
+    if (step.done === true) return this.#endShort(call, read, step.value);
     const { memory = this.#shares.memory } = read;
     const holder = this.#shares.holders.of(call.caller);
     const gauge: Gauge = {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { textToBytes } from "../../../common/base/index.ts";
+import { PageMiss, textToBytes } from "../../../common/base/index.ts";
 import { prefixRange, RPC } from "../../../wire/proto/index.ts";
 import {
   OWNER,
@@ -215,4 +215,22 @@ for (const [kind, list] of Object.entries(LISTS)) {
     leader.memory.usedShare = 0.7;
     assert.equal((await list(leader).over).code, 0);
   });
+
+  for (const misses of [0, 1]) {
+    serverTest(`short ${kind} count, with ${misses} page loads`, async ({ leader, enableAuth }) => {
+      await enableAuth();
+      await leader.call(RPC.KV.Put, { key: OWN.key, value: new Uint8Array(40_000) }, OWNER);
+      const { store } = leader.member.state;
+      leader.member.slicer.loader = () => ({ load: async () => {}, end: () => {} });
+      const range = store.range.bind(store);
+      store.range = function* (query) {
+        if (misses > 0) yield new PageMiss(2);
+        return yield* range(query);
+      };
+      for (let i = 0; i < 8; i++) assert.equal((await list(leader).over).code, 0);
+      // Only a caller who is known not to have taken the memory may list now.
+      fill(leader, 0.8);
+      assert.equal(await leader.outcome(RPC.KV.Range, OWN, READER), "ok");
+    });
+  }
 }
