@@ -34,6 +34,12 @@ const HEADLINES: readonly (readonly [PartName, LoadName, Metric, Label])[] = [
     "memoryMib",
     label("The same: memory of a member", "同上：单个节点的内存占用"),
   ],
+  [
+    "production",
+    "traffic",
+    "heldMib",
+    label("The same: memory without mapped files", "同上：不含映射文件的内存占用"),
+  ],
   ["production", "traffic", "p999Ms", label("The same: p99.9 latency", "同上：p99.9 延迟")],
   ["one", "put-100", "perSecond", label("Puts a second, one member", "每秒写入，单节点")],
   ["three", "put-100", "perSecond", label("Puts a second, three members", "每秒写入，三节点")],

@@ -171,6 +171,8 @@ func production() {
 	s.eachMinute(40, func() { older = must(client.Compact(ctx, older)).Header.Revision })
 	s.eachMinute(59, grant)
 	s.calls.Wait()
+	// This compaction waits for the earlier ones, so that their whole cost is measured.
+	must(client.Compact(ctx, older, clientv3.WithCompactPhysical()))
 
 	wanted := updates * len(urls())
 	for end := time.Now().Add(deliveryLimit); int(delivered.Load()) < wanted && time.Now().Before(end); {
