@@ -7,6 +7,8 @@ import { NO_ROW } from "../key-index/row-slab.ts";
 
 /** The number of buckets in a pass of the sort. */
 const RADIX = 4096;
+/** The number of items between two checks of a slice's budget. */
+const BLOCK = 256;
 
 /**
  * The rows of the index up to the revision of a compaction, and what it does with their records.
@@ -17,6 +19,8 @@ export class HistoryRows {
   #entries: Int32Array;
   /** The target of the next pass of the sort. */
   #spare: Int32Array;
+  /** The digit of each entry in the current pass. */
+  readonly #digits: Uint16Array;
   /** The keys that lose rows. */
   readonly #slots: Int32Array;
   #slotCount = 0;
@@ -31,6 +35,7 @@ export class HistoryRows {
     // The system provides memory only for the parts that are written.
     this.#entries = new Int32Array(rows.count);
     this.#spare = new Int32Array(rows.count);
+    this.#digits = new Uint16Array(rows.count);
     this.#slots = new Int32Array(tree.size);
   }
 
@@ -95,19 +100,38 @@ export class HistoryRows {
 
   /**
    * A stable radix sort by a number from 0 to `max`. Rows are seldom in the processor's cache, and
-   * a sort by comparisons would read each of a million twenty times.
+   * a sort by comparisons would read each of a million twenty times. A pass reads each row once,
+   * in a short loop of its own, where the processor fetches several rows at a time.
    */
   *#sortBy(numberOf: (row: number) => number, max: number): Slices<void> {
+    const digits = this.#digits;
     for (let unit = 1; unit <= max; unit *= RADIX) {
-      const digitAt = (at: number): number => (numberOf(this.row(at)) / unit) & (RADIX - 1);
       const starts = new Int32Array(RADIX + 1);
-      yield* eachIndex(this.length, COMPARE_COST, (at) => starts[digitAt(at) + 1]!++);
+      yield* eachBlock(this.length, 2 * COMPARE_COST, (first, end) => {
+        for (let at = first; at < end; at++) {
+          digits[at] = (numberOf(this.row(at)) / unit) & (RADIX - 1);
+        }
+        for (let at = first; at < end; at++) starts[digits[at]! + 1]!++;
+      });
       for (let digit = 1; digit < RADIX; digit++) starts[digit]! += starts[digit - 1]!;
       const [from, to] = [this.#entries, this.#spare];
-      yield* eachIndex(this.length, COMPARE_COST, (at) => (to[starts[digitAt(at)]!++] = from[at]!));
+      yield* eachBlock(this.length, COMPARE_COST / 2, (first, end) => {
+        for (let at = first; at < end; at++) to[starts[digits[at]!]!++] = from[at]!;
+      });
       [this.#entries, this.#spare] = [to, from];
     }
   }
+}
+
+/** As `eachIndex`, but `visit` gets the numbers from `first` up to `end` at once. */
+function eachBlock(
+  count: number,
+  cost: number,
+  visit: (first: number, end: number) => void,
+): Slices<void> {
+  return eachIndex(Math.ceil(count / BLOCK), BLOCK * cost, (block) =>
+    visit(block * BLOCK, Math.min(count, (block + 1) * BLOCK)),
+  );
 }
 
 /** Calls `visit` with each number below `count`. A call takes about `cost` nanoseconds. */
