@@ -119,6 +119,7 @@ export const METRIC_LABELS = {
   medianMs: { ...label("median latency", "延迟中位数"), unit: "ms" },
   p99Ms: { ...label("p99 latency", "p99 延迟"), unit: "ms" },
   p999Ms: { ...label("p99.9 latency", "p99.9 延迟"), unit: "ms" },
+  failedCalls: { ...label("failed", "失败的调用"), unit: "calls" },
   longestPutMs: { ...label("slowest put", "最慢写入"), unit: "ms" },
   cpuSeconds: { ...label("CPU time", "CPU 时间"), unit: "s" },
   cpuMicros: { ...label("CPU time per request", "每个请求的 CPU 时间"), unit: "µs" },

@@ -5,6 +5,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -15,7 +16,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/codes"
 )
 
 var duration = flag.Duration("duration", 10*time.Minute, "how long the load \"production\" lasts")
@@ -30,6 +33,18 @@ const (
 	// This limit only turns a lost watch event into a failure.
 	deliveryLimit = time.Minute
 )
+
+var failures atomic.Int64
+
+// isAnswered counts the errors of a cluster that is in trouble, such as timeouts. Others end the load.
+func isAnswered(err error) bool {
+	var refusal rpctypes.EtcdError
+	if errors.As(err, &refusal) && refusal.Code() == codes.Unavailable {
+		failures.Add(1)
+		return false
+	}
+	return must(true, err)
+}
 
 // A resource is a kind of object. Each API server has a connection of its own for each resource.
 type resource struct {
@@ -64,7 +79,8 @@ func (r *resource) update(i int) {
 	name := r.pick(i)
 	exists := clientv3.Compare(clientv3.ModRevision(name), ">", 0)
 	put := clientv3.OpPut(name, value(i, r.bytes))
-	if !must(r.client(i).Txn(ctx).If(exists).Then(put).Else(clientv3.OpGet(name)).Commit()).Succeeded {
+	reply, err := r.client(i).Txn(ctx).If(exists).Then(put).Else(clientv3.OpGet(name)).Commit()
+	if isAnswered(err) && !reply.Succeeded {
 		log.Fatalf("%s is missing", name)
 	}
 }
@@ -74,7 +90,7 @@ func (r *resource) watch(delivered *atomic.Int64) {
 	options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithRev(revision() + 1)}
 	for _, one := range r.clients {
 		go func() {
-			for response := range one.Watch(clientv3.WithRequireLeader(ctx), r.prefix, options...) {
+			for response := range one.Watch(ctx, r.prefix, options...) {
 				must(0, response.Err())
 				delivered.Add(int64(len(response.Events)))
 			}
@@ -159,27 +175,40 @@ func production() {
 	churn := float64(pods.count) / 1000
 	updates += s.atRate(churn, random, pods.update)
 	s.atRate(churn, random, func(i int) {
-		expect("bytes", len(must(pods.client(i).Get(ctx, pods.pick(7*i))).Kvs[0].Value), pods.bytes)
+		if reply, err := pods.client(i).Get(ctx, pods.pick(7*i)); isAnswered(err) {
+			expect("bytes", len(reply.Kvs[0].Value), pods.bytes)
+		}
 	})
 	s.atRate(churn, random, func(i int) {
 		isNew := clientv3.Compare(clientv3.ModRevision(events.name(i)), "=", 0)
 		put := clientv3.OpPut(events.name(i), value(i, events.bytes), clientv3.WithLease(clientv3.LeaseID(eventLease.Load())))
-		must(events.client(i).Txn(ctx).If(isNew).Then(put).Commit())
+		_, err := events.client(i).Txn(ctx).If(isNew).Then(put).Commit()
+		isAnswered(err)
 	})
 	s.eachMinute(5, func() { listAll(pageLimit) })
 	// As in Kubernetes, a compaction keeps the revisions since the compaction before it.
-	s.eachMinute(40, func() { older = must(client.Compact(ctx, older)).Header.Revision })
+	s.eachMinute(40, func() {
+		_, err := client.Compact(ctx, older)
+		isAnswered(err)
+		older = revision()
+	})
 	s.eachMinute(59, grant)
 	s.calls.Wait()
 	// This compaction waits for the earlier ones, so that their whole cost is measured.
 	must(client.Compact(ctx, older, clientv3.WithCompactPhysical()))
 
-	wanted := updates * len(urls())
-	for end := time.Now().Add(deliveryLimit); int(delivered.Load()) < wanted && time.Now().Before(end); {
+	// A failed update may have happened or not.
+	most := updates * len(urls())
+	least := most - int(failures.Load())*len(urls())
+	for end := time.Now().Add(deliveryLimit); int(delivered.Load()) < least && time.Now().Before(end); {
 		time.Sleep(10 * time.Millisecond)
 	}
-	expect("watch events", int(delivered.Load()), wanted)
+	if got := int(delivered.Load()); got < least || got > most {
+		log.Fatalf("%d watch events, but %d to %d were expected", got, least, most)
+	}
 	slices.Sort(s.latencies)
 	ms := func(share float64) float64 { return s.latencies[int(share*float64(len(s.latencies)))].Seconds() * 1000 }
-	must(0, json.NewEncoder(os.Stdout).Encode(map[string]float64{"medianMs": ms(0.5), "p99Ms": ms(0.99), "p999Ms": ms(0.999)}))
+	must(0, json.NewEncoder(os.Stdout).Encode(map[string]float64{
+		"medianMs": ms(0.5), "p99Ms": ms(0.99), "p999Ms": ms(0.999), "failedCalls": float64(failures.Load()),
+	}))
 }
