@@ -34,7 +34,7 @@ const (
 	deliveryLimit = time.Minute
 )
 
-var failures atomic.Int64
+var failures, failedUpdates atomic.Int64
 
 // isAnswered counts the errors of a cluster that is in trouble, such as timeouts. Others end the load.
 func isAnswered(err error) bool {
@@ -80,7 +80,9 @@ func (r *resource) update(i int) {
 	exists := clientv3.Compare(clientv3.ModRevision(name), ">", 0)
 	put := clientv3.OpPut(name, value(i, r.bytes))
 	reply, err := r.client(i).Txn(ctx).If(exists).Then(put).Else(clientv3.OpGet(name)).Commit()
-	if isAnswered(err) && !reply.Succeeded {
+	if !isAnswered(err) {
+		failedUpdates.Add(1)
+	} else if !reply.Succeeded {
 		log.Fatalf("%s is missing", name)
 	}
 }
@@ -199,7 +201,7 @@ func production() {
 
 	// A failed update may have happened or not.
 	most := updates * len(urls())
-	least := most - int(failures.Load())*len(urls())
+	least := most - int(failedUpdates.Load())*len(urls())
 	for end := time.Now().Add(deliveryLimit); int(delivered.Load()) < least && time.Now().Before(end); {
 		time.Sleep(10 * time.Millisecond)
 	}
