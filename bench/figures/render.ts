@@ -98,7 +98,7 @@ function cell(figure: Figure | undefined): string {
 }
 
 function headline(results: Results, language: Language): string {
-  const captions = new Set<string>();
+  const partsByCaption = new Map<string, Set<PartName>>();
   const rows: string[][] = [];
   for (const [part, load, metric, title] of HEADLINES) {
     const result = results[part];
@@ -106,10 +106,13 @@ function headline(results: Results, language: Language): string {
     const { quord, etcd } = find(result.figures, load, metric)!;
     const unit = metric === "perSecond" ? "" : ` ${METRIC_LABELS[metric].unit}`;
     rows.push([link(title[language], part), number(etcd!) + unit, number(quord) + unit]);
-    captions.add(caption(result)[language]);
+    const text = caption(result)[language];
+    partsByCaption.set(text, (partsByCaption.get(text) ?? new Set<PartName>()).add(part));
   }
   if (rows.length === 0) return WORDS.missing[language];
-  const source = `\`${COMMAND}\`${WORDS.colon[language]}${[...captions].join("\n")}`;
+  const source = [...partsByCaption]
+    .map(([text, parts]) => `\`${COMMAND} ${[...parts].join(" ")}\`${WORDS.colon[language]}${text}`)
+    .join("\n");
   return `${table([WORDS.figure[language], "etcd", "quord"], rows)}\n\n${WORDS.setup[language]}\n${source}`;
 }
 
