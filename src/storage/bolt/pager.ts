@@ -40,6 +40,8 @@ export interface PageSource {
    * they cannot be had at once. They are not checked: the caller needs a checksum of its own.
    */
   readExactly?(offset: number, length: number): Uint8Array | undefined;
+  /** The page has left the tree, so a cache should not keep it. */
+  evict?(id: number): void;
 }
 
 /** The size of the chunks in which memory for new keys and values is allocated. */
@@ -220,6 +222,7 @@ export class Pager {
    */
   finish(limit: number): number[] {
     const freed = this.#freed;
+    for (let i = 0; i < freed.length; i += 2) this.source.evict?.(freed[i]!);
     this.limit = limit;
     this.#freed = [];
     this.sources = [];

@@ -7,6 +7,7 @@ import { pagesInUse } from "../bolt/testkit.ts";
 import { defragment } from "./defragment.ts";
 import { DiskError, type FileIo } from "./file-io.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
+import { PageCache } from "./page-cache.ts";
 import {
   commitTo,
   PageFile,
@@ -452,4 +453,20 @@ test("the lock is taken before anything is read, and a refused file is closed", 
   const refusal = () => Promise.reject(new Error("held"));
   await assert.rejects(PageFile.open(PATH, { io, lock: refusal }), /held/);
   assert.deepEqual(calls, ["lock", "size", "close"]);
+});
+
+test("the cache does not keep the pages that a commit has replaced", async (t) => {
+  const { file, db } = await Writer.open(new MemoryFiles());
+  const bucket = db.bucket("key");
+  for (let i = 0; i < 500; i++) bucket.put(keyOf(i), new Uint8Array(4096));
+  await commitTo(file, db);
+  const set = t.mock.method(PageCache.prototype, "set");
+  for (let i = 0; i < 500; i += 2) {
+    assert.ok(bucket.get(keyOf(i)));
+    bucket.delete(keyOf(i));
+  }
+  const cache = set.mock.calls[0]!.this as PageCache;
+  const before = cache.bytes;
+  await commitTo(file, db);
+  assert.ok(cache.bytes < before / 10, `${cache.bytes} of ${before} bytes`);
 });

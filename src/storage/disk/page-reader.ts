@@ -124,6 +124,10 @@ export class PageReader implements PageSource {
     return this.#bytes(this.#aheadOfValues, offset, length);
   }
 
+  evict(id: number): void {
+    this.#cache.delete(id);
+  }
+
   /** Reads bytes of the file, fewer where it ends. Rejects with DiskError. */
   async readPart(offset: number, length: number): Promise<Uint8Array> {
     const bytes = allocBytes(Math.max(0, Math.min(length, this.#file.sizeBytes - offset)));
