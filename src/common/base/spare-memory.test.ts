@@ -35,11 +35,11 @@ test("spare memory is bounded, and dropped when nobody takes any", () => {
     return [...cycle()].filter((buffer) => before.has(buffer)).length;
   };
   assert.equal(
-    reused(() => memory.dropIfUnused()),
+    reused(() => memory.dropUnused()),
     2,
   );
   assert.equal(
-    reused(() => [1, 2].forEach(() => memory.dropIfUnused())),
+    reused(() => [1, 2].forEach(() => memory.dropUnused())),
     0,
   );
 });
@@ -61,4 +61,17 @@ test("buffers of an earlier load make space for those of the next", () => {
   const larger = memory.take(128 * KIB);
   memory.give(larger);
   assert.equal(memory.take(128 * KIB).buffer, larger.buffer);
+});
+
+test("light use does not keep the buffers of an earlier burst", () => {
+  const memory = new SpareMemory();
+  const use = (count: number): unknown[] => {
+    const taken = Array.from({ length: count }, () => memory.take(64 * KIB));
+    for (const bytes of taken) memory.give(bytes);
+    memory.dropUnused();
+    return taken.map(({ buffer }) => buffer);
+  };
+  const burst = use(10);
+  use(2);
+  assert.equal(use(10).filter((buffer) => burst.includes(buffer)).length, 2);
 });

@@ -21,17 +21,15 @@ export class SpareMemory {
   readonly #spare = new Map<number, ArrayBufferLike[]>();
   readonly #taken = new WeakSet<ArrayBufferLike>();
   #bytes = 0;
-  #wasUsed = false;
+  /** For each length, how many spare buffers were not taken since the last `dropUnused`. */
+  readonly #unused = new Map<number, number>();
 
   /** Uninitialised memory that is not shared. The caller must fill all of it. */
   take(length: number): Uint8Array {
     const size = 2 ** Math.ceil(Math.log2(length));
     if (length < SPARE_BYTES_MIN || size > this.bytesMax) return allocBytes(length);
-    const spare = this.#spare.get(size)?.pop();
-    if (spare !== undefined) this.#bytes -= size;
-    const buffer = spare ?? allocBytes(size).buffer;
+    const buffer = this.#pop(size) ?? allocBytes(size).buffer;
     this.#taken.add(buffer);
-    this.#wasUsed = true;
     return new Uint8Array(buffer, 0, length);
   }
 
@@ -56,18 +54,25 @@ export class SpareMemory {
     const fits = (): boolean => this.#bytes + size <= this.bytesMax;
     if (fits()) return true;
     for (const [other, buffers] of this.#spare) {
-      while (other !== size && !fits() && buffers.pop() !== undefined) this.#bytes -= other;
+      while (other !== size && !fits() && buffers.length > 0) this.#pop(other);
     }
     return fits();
   }
 
-  /** Drops all spare buffers, unless one was taken since the last call. */
-  dropIfUnused(): void {
-    if (!this.#wasUsed) {
-      this.#spare.clear();
-      this.#bytes = 0;
+  #pop(size: number): ArrayBufferLike | undefined {
+    const buffers = this.#spare.get(size);
+    if (buffers === undefined || buffers.length === 0) return undefined;
+    this.#bytes -= size;
+    if (this.#unused.get(size) === buffers.length) this.#unused.set(size, buffers.length - 1);
+    return buffers.pop();
+  }
+
+  /** Drops the buffers that have been spare all the time since the last call. */
+  dropUnused(): void {
+    for (const [size, buffers] of this.#spare) {
+      this.#bytes -= size * buffers.splice(0, this.#unused.get(size) ?? 0).length;
+      this.#unused.set(size, buffers.length);
     }
-    this.#wasUsed = false;
   }
 }
 

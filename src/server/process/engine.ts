@@ -73,7 +73,7 @@ export function settleEngine({
   // Node also writes to the compile cache at the exit, so the default flags must be back by then.
   process.on("exit", () => setFlagsFromString(usual));
   every(REST_MS, showRest).unref();
-  every(REST_MS, () => spareMemory.dropIfUnused()).unref();
+  every(REST_MS, () => spareMemory.dropUnused()).unref();
 }
 
 /**
