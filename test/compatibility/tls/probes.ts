@@ -115,7 +115,7 @@ export const startError: Probe = async (fixture) => {
   if (member.alive()) return "started";
   // Other goroutines of etcd may log after its fatal line.
   const lines = member.log().split("\n");
-  return JSON.parse(lines.findLast((line) => line.includes('"error":'))!).error;
+  return JSON.parse(lines.findLast((line) => line.includes('"level":"fatal"'))!).error;
 };
 
 /**
