@@ -54,6 +54,19 @@ test("a compaction reads the pages of what it removes, and gets the hash of a sc
   assert.ok(pages.size <= 30, `${pages.size} of 2,500 pages were read`);
 });
 
+test("a compaction does not put the leaves that it replaces into the cache", (t) => {
+  const fixture = new Fixture();
+  for (let i = 0; i < 1000; i++) fixture.put([`${i}`], 4096);
+  for (let i = 0; i < 1000; i += 20) fixture.put([`${i}`]);
+  fixture.restart();
+  const { file, store } = fixture;
+  const { mock } = t.mock.method(file.db.bucket("key").tree.pager, "read");
+  store.compact(store.currentRevision);
+  assert.equal(file.run(store.runCompaction()).deleted, 50);
+  const pages = new Set(mock.calls.map((call) => call.arguments[0]));
+  assert.ok(pages.size <= 10, `${pages.size} pages were cached`);
+});
+
 test("of the compactions that wait, the newest does the work of all", () => {
   const fixture = new Fixture();
   const { file, store } = fixture;

@@ -5,6 +5,7 @@ import {
   type Slices,
   textToBytes,
 } from "../../../common/base/index.ts";
+import { Lookup } from "../../bolt/index.ts";
 import { eachIndex, HistoryRows } from "./history-rows.ts";
 import { hashOfRows, type KvHash, recreatedAt } from "./kv-hash.ts";
 import { packKeys } from "./pack-keys.ts";
@@ -204,13 +205,14 @@ export class Compactions {
   ): Generator<PageMiss | "batch" | undefined, void> {
     const budget = new SliceBudget();
     const { records } = this.#state;
+    const lookup = new Lookup(records.tree);
     const pair = new KeyValueReader();
     let [removed, previous] = [0, 0];
     for (const { main, sub, isTombstone } of keys) {
       budget.spend(RECORD_COST + Math.min(DISTANT_COST, (main - previous) * SCAN_COST));
       previous = main;
       const bytes = yield* retry(() => {
-        const record = records.get(recordKey(main, sub, isTombstone));
+        const record = lookup.get(recordKey(main, sub, isTombstone));
         if (record === undefined) throw new StoreError(`a record of revision ${main} is missing`);
         pair.read(record);
         count(sizeOfRecord(main, record, pair), -1);
