@@ -4,6 +4,7 @@ import {
   BYTES,
   CODE,
   decodeRangeRequest,
+  type ErrorName,
   type Failure,
   fail,
   type RangeRequest,
@@ -18,6 +19,7 @@ import type { HandlerContext } from "../context.ts";
 import { rangeStreamSpan } from "../stats/spans.ts";
 import { sendPaced } from "../streams.ts";
 import { RemoteCall } from "../unary-call.ts";
+import { rangeBytes } from "./range.ts";
 
 /**
  * Keys in the first chunk. Later chunks have more or fewer keys, depending on their size in bytes.
@@ -128,9 +130,10 @@ class RangeSender {
   }
 
   /** Reads a chunk. When memory is scarce, only the stream of the largest holder is refused. */
-  async #read<T>(begin: () => Slices<T>): Promise<T | "tooManyRequests"> {
+  async #read(begin: () => Slices<RangeResult | ErrorName>): Promise<RangeResult | ErrorName> {
     const { lists, member } = this.#context;
-    return lists.run(new RemoteCall(this.#call, member), { begin, memory: { admits: () => true } });
+    const read = { begin, bytesOf: rangeBytes, memory: { admits: () => true } };
+    return lists.run(new RemoteCall(this.#call, member), read);
   }
 
   /**

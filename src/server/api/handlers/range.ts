@@ -39,6 +39,11 @@ export function isSerializableRange(bytes: Uint8Array): boolean {
   return decodeRangeRequest(new Reader(bytes)).serializable;
 }
 
+/** The bytes with which a result counts in its holder's share. */
+export function rangeBytes(result: RangeResult | ErrorName): number {
+  return typeof result === "string" ? 0 : result.kvs.byteLength;
+}
+
 /** One Range. The member calls `ready` when a linearizable read may run, or else `fail`. */
 class RangeRead {
   readonly #context: HandlerContext;
@@ -95,7 +100,7 @@ class RangeRead {
   }
 
   bytesOf(result: RangeResult | ErrorName): number {
-    return typeof result === "string" ? 0 : result.kvs.byteLength;
+    return rangeBytes(result);
   }
 
   #done(result: RangeResult | ErrorName): void {

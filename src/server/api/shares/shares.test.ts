@@ -195,6 +195,7 @@ const LISTS = {
   ranges: (server: Server) => server.open(RPC.KV.Range, OWN, OWNER),
   txns: (server: Server) => server.open(RPC.KV.Txn, { success: [{ requestRange: OWN }] }, OWNER),
 };
+const stream = (server: Server) => server.open(RPC.KV.RangeStream, OWN, OWNER);
 
 for (const [kind, list] of Object.entries(LISTS)) {
   slicedTest(`a user's long ${kind} wait for each other`, async ({ leader, enableAuth }) => {
@@ -215,7 +216,9 @@ for (const [kind, list] of Object.entries(LISTS)) {
     leader.memory.usedShare = 0.7;
     assert.equal((await list(leader).over).code, 0);
   });
+}
 
+for (const [kind, list] of Object.entries({ ...LISTS, streams: stream })) {
   for (const misses of [0, 1]) {
     serverTest(`short ${kind} count, with ${misses} page loads`, async ({ leader, enableAuth }) => {
       await enableAuth();
