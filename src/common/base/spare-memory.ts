@@ -67,12 +67,14 @@ export class SpareMemory {
     return buffers.pop();
   }
 
-  /** Drops the buffers that have been spare all the time since the last call. */
-  dropUnused(): void {
+  /** Drops the buffers that have been spare all the time since the last call. Returns their bytes. */
+  dropUnused(): number {
+    const before = this.#bytes;
     for (const [size, buffers] of this.#spare) {
       this.#bytes -= size * buffers.splice(0, this.#unused.get(size) ?? 0).length;
       this.#unused.set(size, buffers.length);
     }
+    return before - this.#bytes;
   }
 }
 

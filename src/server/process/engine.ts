@@ -1,8 +1,9 @@
 import { flushCompileCache } from "node:module";
-import { setFlagsFromString } from "node:v8";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
 import { spareMemory } from "../../common/base/index.ts";
 import { after, every } from "../../common/timers/index.ts";
+import { GarbageEstimate } from "./garbage.ts";
 
 /**
  * The compile cache is written this long after the start, and not only at the exit: the process may
@@ -47,7 +48,7 @@ const SIZE = {
 /** New buffers of this size together make V8 collect garbage. */
 const OUTSIDE_BYTES = 65 * 1024 * 1024;
 
-/** How often `showRest` runs, and how often unused spare buffers are dropped. */
+/** How often `showRest` and `freeBuffers` run. */
 const REST_MS = 4000;
 
 /**
@@ -73,7 +74,15 @@ export function settleEngine({
   // Node also writes to the compile cache at the exit, so the default flags must be back by then.
   process.on("exit", () => setFlagsFromString(usual));
   every(REST_MS, showRest).unref();
-  every(REST_MS, () => spareMemory.dropUnused()).unref();
+  const garbage = new GarbageEstimate();
+  every(REST_MS, () => freeBuffers(garbage)).unref();
+}
+
+/** Drops unused spare buffers, and has V8 collect garbage if there is enough of it. */
+function freeBuffers(garbage: GarbageEstimate): void {
+  const droppedBytes = spareMemory.dropUnused();
+  const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
+  if (garbage.isDue({ heapBytes, bufferBytes, droppedBytes })) collectGarbage();
 }
 
 /**
