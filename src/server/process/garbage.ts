@@ -19,7 +19,10 @@ export interface MemorySample {
  * stays, too.
  */
 export class GarbageEstimate {
-  /** The bytes of buffers that are assumed to be in use. */
+  /**
+   * The bytes of buffers that are assumed to be in use. A buffer that was both made and dropped
+   * since the last collection counts twice as garbage, which only brings the next one forward.
+   */
   #usedBytes = Number.POSITIVE_INFINITY;
   #samples = 0;
 

@@ -129,7 +129,7 @@ class RangeSender {
     }
   }
 
-  /** Reads a chunk. When memory is scarce, only the stream of the largest holder is refused. */
+  /** Reads a chunk. When memory is scarce, only a long read of the largest holder is refused. */
   async #read(begin: () => Slices<RangeResult | ErrorName>): Promise<RangeResult | ErrorName> {
     const { lists, member } = this.#context;
     const read = { begin, bytesOf: rangeBytes, memory: { admits: () => true } };

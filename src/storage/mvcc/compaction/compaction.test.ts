@@ -54,7 +54,7 @@ test("a compaction reads the pages of what it removes, and gets the hash of a sc
   assert.ok(pages.size <= 30, `${pages.size} of 2,500 pages were read`);
 });
 
-test("a compaction does not put the leaves that it replaces into the cache", (t) => {
+test("a compaction does not put the leaves of large values into the cache", (t) => {
   const fixture = new Fixture();
   for (let i = 0; i < 1000; i++) fixture.put([`${i}`], 4096);
   for (let i = 0; i < 1000; i += 20) fixture.put([`${i}`]);
