@@ -14,9 +14,9 @@ export interface MemorySample {
 }
 
 /**
- * Decides when to collect buffers that V8 would keep for long. V8 waits for 64 MiB of new ones, which
- * suits a burst. Under steady traffic that takes a minute, in which the garbage of the last burst
- * stays, too.
+ * Decides when to collect buffers that V8 would keep for long. V8 waits for 64 MiB of new ones,
+ * which suits a burst. Under steady traffic that takes a minute, in which the garbage of the last
+ * burst stays, too.
  */
 export class GarbageEstimate {
   /**
