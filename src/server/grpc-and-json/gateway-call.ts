@@ -15,7 +15,7 @@ import {
   type ServerCall,
   type Ownership,
 } from "../../wire/grpc/index.ts";
-import { METHODS } from "../api/index.ts";
+import { RPC } from "../../wire/proto/index.ts";
 import type { Route } from "./gateway-routes.ts";
 import { jsonParts } from "./json-parts.ts";
 import { errorLine, type JsonReply } from "./json-reply.ts";
@@ -26,10 +26,13 @@ const AT_ONCE_BYTES = 64 * 1024;
 
 /**
  * How long a client that has closed its sending side may wait for a reply. Such a client may in
- * fact have disconnected. So one that waits for a lock or an election gets less time, because it
- * holds up the clients after it in the queue.
+ * fact have disconnected.
  */
 const HALF_CLOSED_MS = 5000;
+/**
+ * The same for a lock or an election, but counted from the start of the call. A client that has
+ * timed out may try again with the same lease, and a late clean-up would delete that attempt's key.
+ */
 const HALF_CLOSED_IN_QUEUE_MS = 50;
 
 export interface GatewayCallOptions {
@@ -58,6 +61,7 @@ export class GatewayCall implements ServerCall {
   readonly #reply: JsonReply;
   readonly #writer: PartWriter;
   readonly #timer: Timer | undefined;
+  readonly #begunAt = performance.now();
   #isOpen = true;
   #hasBegun = false;
 
@@ -160,9 +164,13 @@ export class GatewayCall implements ServerCall {
    */
   #halfClosed(): void {
     const { type, path } = this.#route;
-    const isInQueue = METHODS.get(path)?.kind === "waiting";
-    const unaryMs = isInQueue ? HALF_CLOSED_IN_QUEUE_MS : HALF_CLOSED_MS;
-    after(type === "unary" ? unaryMs : 0, () => this.end(CANCELED)).unref();
+    const isInQueue = path === RPC.Lock.Lock.path || path === RPC.Election.Campaign.path;
+    const ageMs = performance.now() - this.#begunAt;
+    const unaryMs = isInQueue ? HALF_CLOSED_IN_QUEUE_MS - ageMs : HALF_CLOSED_MS;
+    const cancel = (): void => this.end(CANCELED);
+    // A retry could arrive before even the shortest timer.
+    if (unaryMs <= 0) queueMicrotask(cancel);
+    else after(type === "unary" ? unaryMs : 0, cancel).unref();
   }
 
   #gone(): void {

@@ -6,6 +6,7 @@ import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { Logger } from "../../common/observe/index.ts";
 import { makeConfig } from "../config/config.ts";
@@ -316,21 +317,44 @@ test("a client that has closed its half gets its responses, and streams end", as
   assert.match(watch, /^HTTP\/1.1 200 OK/);
 });
 
-test("a client that goes while it waits for a lock leaves the queue at once", async (t) => {
-  const queue = async () => {
-    const body = JSON.stringify({ key: btoa("queue/"), range_end: btoa("queue0") });
-    const answer = await ask("/v3/kv/range", { method: "POST", body });
-    return (JSON.parse(answer.body.toString()) as { kvs?: unknown[] }).kvs?.length ?? 0;
-  };
-  const body = JSON.stringify({ name: btoa("queue") });
-  await ask("/v3/lock/lock", { method: "POST", body });
+function call(path: string, request: object): Promise<Answer> {
+  return post(`/v3/${path}`, JSON.stringify(request));
+}
+
+/** How many clients hold the lock of this name, or wait for it. */
+async function queueLength(name: string): Promise<number> {
+  const answer = await call("kv/range", { key: btoa(`${name}/`), range_end: btoa(`${name}0`) });
+  return (JSON.parse(answer.body.toString()) as { kvs?: unknown[] }).kvs?.length ?? 0;
+}
+
+/** Queues a call behind a holder. Resolves with the function that disconnects its client. */
+async function queueBehindHolder(path: string, name: string, lease = 0): Promise<() => void> {
+  await call(path, { name: btoa(name) });
+  const body = JSON.stringify({ name: btoa(name), lease });
   const socket = connect(socketOf("http"));
-  socket.write(`POST /v3/lock/lock HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`);
+  socket.write(`POST /v3/${path} HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`);
   socket.write(body);
-  while ((await queue()) < 2);
+  while ((await queueLength(name)) < 2);
+  return () => socket.destroy();
+}
+
+test("a client that goes while it waits for a lock leaves the queue at once", async (t) => {
+  const disconnect = await queueBehindHolder("lock/lock", "queue");
   const timers = t.mock.method(globalThis, "setTimeout");
-  socket.destroy();
-  while ((await queue()) > 1);
-  const delays = timers.mock.calls.map((call) => call.arguments[1]);
+  disconnect();
+  while ((await queueLength("queue")) > 1);
+  const delays = timers.mock.calls.map((timer) => timer.arguments[1]);
   assert.ok(!delays.includes(5000), "only clients that wait for a quick answer have 5 s");
 });
+
+for (const [path, lease] of Object.entries({ "lock/lock": 101, "election/campaign": 102 })) {
+  test(`a ${path} that timed out has left the queue before its client can try again`, async () => {
+    await call("lease/grant", { ID: lease, TTL: 600 });
+    const disconnect = await queueBehindHolder(path, path, lease);
+    await sleep(100);
+    disconnect();
+    // The first write lets the server notice the disconnection. The second follows the clean-up.
+    for (let i = 0; i < 2; i++) await call("kv/put", { key: btoa("other") });
+    assert.equal(await queueLength(path), 1, "a later clean-up would delete the key of a retry");
+  });
+}
