@@ -37,7 +37,7 @@ test("behind a proxy on the same machine, one guesser locks nobody else out", as
   assert.equal(await signIn("first", "192.0.2.101"), 200);
 });
 
-test("a password that is set anew during a check fails all later checks", async (t) => {
+test("a password that is set anew during a check fails it, and all later checks", async (t) => {
   await using team = await teamWith("quord", "simple");
   await addUser(team.root, "ann");
   const client = checkingClient({ endpoints: team.endpoints });
@@ -53,7 +53,6 @@ test("a password that is set anew during a check fails all later checks", async 
     return call(...args);
   };
   t.mock.method(client, "call").mock.mockImplementationOnce(changeFirst, 1);
-  await check.run();
   await assert.rejects(check.run(), /was reset/);
   await assert.rejects(check.run(), /was reset/);
 });

@@ -44,3 +44,48 @@ test("where only root may read the status, a refused read shows a change of pass
   await assert.rejects(check.run(), /authentication failed/);
   await assert.rejects(check.run(), /authentication failed/);
 });
+
+const statusAt = (authRevision: number): Uint8Array =>
+  encodeMessage(api.AuthStatusResponse, { header: {}, enabled: true, authRevision });
+
+interface Change {
+  /** Whether the user has the role root afterwards. Without it, etcd before 3.7 gives no status. */
+  readonly isRoot: boolean;
+  /** The answer to a read of the status whose token was checked just before the change. */
+  readonly overtaken?: Uint8Array | StatusError;
+}
+
+const CHANGES: Readonly<Record<string, Change>> = {
+  "made anew, and has no role yet": { isRoot: false },
+  "made anew during a check": { isRoot: true, overtaken: refusal("userNotFound") },
+  "given the same password during a check": { isRoot: true, overtaken: statusAt(2) },
+};
+
+for (const [name, { isRoot, overtaken }] of Object.entries(CHANGES)) {
+  test(`a simple token shows that its user was ${name}`, async (t) => {
+    let authRevision = 1;
+    const early: (Uint8Array | StatusError)[] = [];
+    const answerTo = (path: string, token: unknown): Uint8Array | StatusError => {
+      const valid = `simple.${authRevision}`;
+      if (path === AUTHENTICATE.path) {
+        return encodeMessage(api.AuthenticateResponse, { header: {}, token: valid });
+      }
+      if (token !== valid) return early.pop() ?? refusal("invalidAuthToken");
+      return authRevision === 1 || isRoot ? statusAt(authRevision) : refusal("permissionDenied");
+    };
+    const client = fakeClient({
+      unary: (path, _request, options) => {
+        const answer = answerTo(path, options?.metadata?.["token"]);
+        if (answer instanceof StatusError) throw answer;
+        return answer;
+      },
+    });
+    t.after(() => client.close());
+    const check = new PasswordCheck(client, "ann", "secret");
+    assert.equal(await check.run(), true);
+    authRevision++;
+    if (overtaken !== undefined) early.push(overtaken);
+    await assert.rejects(check.run(), /was reset, or the user was deleted/);
+    await assert.rejects(check.run(), /was reset, or the user was deleted/);
+  });
+}

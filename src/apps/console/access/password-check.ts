@@ -81,8 +81,10 @@ export class PasswordCheck {
       authRevision === undefined ? await this.#isOld(context) : authRevision !== this.authRevision;
     if (isChanged) {
       const token = await this.#signIn(context);
-      // A simple token that still works is kept: its revocation reveals a change made just now.
-      if (isJwt(token) || authRevision === undefined) this.#token = token;
+      // A simple token is kept, because its revocation reveals a new password. It is tried again,
+      // since the change may have come between the member's check of the token and its answer.
+      if (isJwt(token)) this.#token = token;
+      else await this.#status(context);
     }
     this.authRevision = authRevision;
     return true;
@@ -102,9 +104,10 @@ export class PasswordCheck {
       const status = await authStatus(this.#client, { ...context, metadata: { token } });
       // Members revoke a user's simple tokens when the password is set, even to the same value. The
       // new login then succeeds, but the session must still end. The revoked token is kept, so
-      // that checks which are already queued fail, too.
+      // that checks which are already queued fail, too. If the revision is withheld now, the user
+      // has lost the role root, which is a change as well.
       const before = this.authRevision ?? status.authRevision;
-      if (mayBeRevoked && (status.authRevision ?? before) !== before) throw REVOKED;
+      if (mayBeRevoked && status.authRevision !== before) throw REVOKED;
       this.#token = token;
       return status;
     }
