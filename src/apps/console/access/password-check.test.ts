@@ -89,3 +89,21 @@ for (const [name, { isRoot, overtaken }] of Object.entries(CHANGES)) {
     await assert.rejects(check.run(), /was reset, or the user was deleted/);
   });
 }
+
+test("a lost token ends no sign-in where only some members withhold the revision", async (t) => {
+  const withheld = refusal("permissionDenied");
+  const statuses = [withheld, statusAt(1), statusAt(1), refusal("invalidAuthToken"), withheld];
+  const client = fakeClient({
+    unary: (path) => {
+      if (path === AUTHENTICATE.path) {
+        return encodeMessage(api.AuthenticateResponse, { header: {}, token: "simple.1" });
+      }
+      const answer = path === auth.status.path ? statuses.shift()! : withheld;
+      if (answer instanceof StatusError) throw answer;
+      return answer;
+    },
+  });
+  t.after(() => client.close());
+  const check = new PasswordCheck(client, "ann", "secret");
+  while (statuses.length > 0) assert.equal(await check.run(), true);
+});

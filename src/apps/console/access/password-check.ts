@@ -42,6 +42,8 @@ export class PasswordCheck {
   readonly #user: { readonly name: string; readonly password: string };
   /** The check holds its own token, because a `Client` would silently replace a refused one. */
   #token: string | undefined;
+  /** Whether some member has withheld the revision from this user, as etcd before 3.7 does. */
+  #wasWithheld = false;
   readonly #queue = new SerialQueue();
   #next: Promise<boolean> | undefined;
 
@@ -87,6 +89,7 @@ export class PasswordCheck {
       else await this.#status(context);
     }
     this.authRevision = authRevision;
+    this.#wasWithheld ||= authRevision === undefined;
     return true;
   }
 
@@ -104,13 +107,17 @@ export class PasswordCheck {
       const status = await authStatus(this.#client, { ...context, metadata: { token } });
       // Members revoke a user's simple tokens when the password is set, even to the same value. The
       // new login then succeeds, but the session must still end. The revoked token is kept, so
-      // that checks which are already queued fail, too. If the revision is withheld now, the user
-      // has lost the role root, which is a change as well.
-      const before = this.authRevision ?? status.authRevision;
-      if (mayBeRevoked && status.authRevision !== before) throw REVOKED;
+      // that checks which are already queued fail, too.
+      if (mayBeRevoked && this.#showsChange(status)) throw REVOKED;
       this.#token = token;
       return status;
     }
+  }
+
+  /** A revision that is withheld for the first time shows that the user has lost the role root. */
+  #showsChange({ authRevision }: AuthStatus): boolean {
+    if (this.authRevision === undefined) return false;
+    return authRevision === undefined ? !this.#wasWithheld : authRevision !== this.authRevision;
   }
 
   /**
