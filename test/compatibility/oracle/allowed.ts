@@ -11,6 +11,7 @@ import {
   type RangeRequest,
   RangeRequest_SortTarget as Target,
   type RangeResponse,
+  type RangeStreamResponse,
   type StatusResponse,
   type TxnRequest,
   type TxnResponse,
@@ -111,7 +112,12 @@ function sortValue(request: RangeRequest, kv: KeyValue): string | undefined {
 }
 
 /** Sorts each run of equal sort values by key; a run that the limit cut keeps only its length. */
-function forgiveTies(request: RangeRequest, a: RangeResponse, b: RangeResponse): void {
+function forgiveTies(
+  request: RangeRequest,
+  a: RangeResponse,
+  b: RangeResponse,
+  isCut = a.more && b.more,
+): void {
   if (request.sortTarget === Target.KEY || a.kvs.length !== b.kvs.length) return;
   for (const answer of [a, b]) {
     const runs: KeyValue[][] = [];
@@ -123,12 +129,33 @@ function forgiveTies(request: RangeRequest, a: RangeResponse, b: RangeResponse):
     for (const run of runs) run.sort((x, y) => byText(x.key, y.key));
     answer.kvs = runs.flat();
   }
-  if (!a.more || !b.more) return;
+  if (!isCut) return;
   const last = sortValue(request, b.kvs.at(-1)!);
   for (let i = b.kvs.length - 1; i >= 0; i--) {
     const cut = sortValue(request, a.kvs[i]!) === last && sortValue(request, b.kvs[i]!) === last;
     if (!cut) return;
     a.kvs[i] = b.kvs[i]!;
+  }
+}
+
+/**
+ * The same for the chunks of two RangeStreams, each of which is sorted and cut by itself. A chunk
+ * begins after the last key of the previous one. Where a tie has decided that key differently, the
+ * later chunks cannot be compared, and are dropped.
+ */
+export function forgiveChunks(
+  request: RangeRequest,
+  a: RangeStreamResponse[],
+  b: RangeStreamResponse[],
+): void {
+  for (let i = 0; i < Math.min(a.length, b.length); i++) {
+    const [left, right] = [a[i]!.rangeResponse, b[i]!.rangeResponse];
+    const [x, y] = [left?.kvs.at(-1), right?.kvs.at(-1)];
+    if (!left || !right || !x || !y) return;
+    const goesOn = i + 1 < a.length && i + 1 < b.length;
+    forgiveTies(request, left, right, goesOn || (left.more && right.more));
+    const isTie = sortValue(request, x) === sortValue(request, y);
+    if (isTie && bytesText(x.key) !== bytesText(y.key)) a.length = b.length = i + 1;
   }
 }
 

@@ -3,9 +3,9 @@ import { create, fromBinary, fromJsonString, toBinary } from "@bufbuild/protobuf
 import type { DescMessage, DescMethod, Message, MessageInitShape } from "@bufbuild/protobuf";
 import type { MessageShape } from "@bufbuild/protobuf";
 import { Prng } from "../../../src/common/base/index.ts";
-import { CompactionResponseSchema } from "../../lib/api.ts";
+import { CompactionResponseSchema, KV, type RangeRequestSchema } from "../../lib/api.ts";
 import { pathOf } from "../../lib/grpc.ts";
-import { forgive, sameSpaces } from "./allowed.ts";
+import { forgive, forgiveChunks, sameSpaces } from "./allowed.ts";
 import { avoidFaultsOfProxy, forgiveCached, isSameRefusal } from "./allowed-proxy.ts";
 import { gatewayPaths } from "./gateway-paths.ts";
 import { jsonText } from "./json-text.ts";
@@ -183,11 +183,9 @@ export class World {
     this.model.learn(fromBinary(CompactionResponseSchema, b.body));
   }
 
-  /** A server stream, message by message. */
-  async stream<I extends DescMessage, O extends DescMessage>(
-    method: Method<I, O>,
-    init: MessageInitShape<I>,
-  ): Promise<MessageShape<O>[]> {
+  /** A RangeStream, message by message. */
+  async rangeStream(init: MessageInitShape<typeof RangeRequestSchema>): Promise<void> {
+    const method = KV.method.rangeStream;
     this.requests++;
     const request = create(method.input, init);
     const bytes = toBinary(method.input, request);
@@ -198,8 +196,8 @@ export class World {
       { ...a, messages: decode(a.messages) },
       { ...b, messages: decode(b.messages) },
     ];
+    forgiveChunks(request, left.messages, right.messages);
     this.same(pathOf(method), plain(request), plain(left), plain(right));
-    return right.messages;
   }
 
   /** Two answers that must be equal in everything that is not in the table of allowed differences. */

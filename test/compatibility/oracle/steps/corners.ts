@@ -19,7 +19,7 @@ export async function emptyStore(world: World): Promise<void> {
     await world.call(range, { key: key("a"), revision });
     await world.call(range, { key: OPEN, rangeEnd: OPEN, revision, countOnly: true });
     await world.call(hashKV, { revision });
-    await world.stream(KV.method.rangeStream, { key: OPEN, rangeEnd: OPEN, revision });
+    await world.rangeStream({ key: OPEN, rangeEnd: OPEN, revision });
   }
   await world.call(deleteRange, { key: OPEN, rangeEnd: OPEN, prevKv: true });
   await world.call(txn, {});

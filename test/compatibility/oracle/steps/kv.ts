@@ -63,7 +63,7 @@ export async function rangeStream(world: World, draw: Draw): Promise<void> {
     Object.assign(request, { minModRevision: 0n, maxModRevision: 0n });
     Object.assign(request, { minCreateRevision: 0n, maxCreateRevision: 0n });
   }
-  await world.stream(KV.method.rangeStream, request);
+  await world.rangeStream(request);
 }
 
 /**
@@ -111,5 +111,5 @@ export async function checkpoint(world: World): Promise<void> {
   }
   const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
   await world.call(KV.method.range, everything);
-  await world.stream(KV.method.rangeStream, everything);
+  await world.rangeStream(everything);
 }
