@@ -61,7 +61,7 @@ export const V1: Part = {
       until: "41e0e260",
       name: /quord-policies\/own/,
       after: REFUSED,
-      reason: "The prefix is reserved for policies. The changelog of 0.3.0 says what to do.",
+      reason: "The prefix is reserved for policies. The changelog of 0.9.1 says what to do.",
     },
   ],
   run: onEachBuild(async (build) => {
