@@ -77,7 +77,7 @@ export class ApiServer {
     const holders = new Holders(member, authorizer);
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
     this.hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(this.hub, member));
-    const shares = new MemoryShares(memory, holders, () => member.state.auth.isEnabled);
+    const shares = new MemoryShares(memory, holders);
     const storms = new LoginStorms(member, holders);
     this.connections = new Connections(shares);
     const watches = new WatchService({

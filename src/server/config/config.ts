@@ -77,6 +77,7 @@ export interface Config {
   readonly quotaBytes: number;
   readonly autoDisarmNoSpace: boolean;
   readonly memoryLimitBytes: number;
+  readonly hasFairShares: boolean;
   /** Factor for the bytes of log entries kept in memory: below 1 where there is little memory. */
   readonly memoryScale?: number;
   /** The memory for entries that members need after a snapshot. Without it, there is no limit. */
@@ -318,6 +319,7 @@ function limits(settings: Settings) {
     quotaBytes: settings.number("quota-backend-bytes"),
     autoDisarmNoSpace: settings.isOn("auto-disarm-nospace"),
     memoryLimitBytes: settings.number("memory-limit-bytes"),
+    hasFairShares: settings.isOn("fair-shares"),
     bootstrapDefragThresholdMb: settings.number("bootstrap-defrag-threshold-megabytes"),
     compactionBatch: settings.number("compaction-batch-limit"),
   };

@@ -208,6 +208,11 @@ const LIMITS = {
     0,
     "refuse requests when close to this much memory; 0 is the system's limit (quord's own)",
   ),
+  "fair-shares": flag(
+    "bool",
+    false,
+    "when space or memory runs short, refuse the user that holds the most first (quord's own)",
+  ),
   "backend-cache-bytes": flag(
     "uint64",
     268_435_456,

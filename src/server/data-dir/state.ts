@@ -32,6 +32,7 @@ export function newState(db: Db, { config, logger, ids, time, onRevision }: Stat
     clock: () => time.now(),
     onRevision,
     quotaBytes: config.quotaBytes,
+    hasFairShares: config.hasFairShares,
     persistCheckpoints: leaseCheckpointPersist,
     learnersMax: config.learnersMax,
   });

@@ -63,6 +63,8 @@ export interface StateOptions {
    * state.
    */
   readonly quotaBytes: number;
+  /** `--fair-shares`; off by default. Members may differ in it, see `Holdings`. */
+  readonly hasFairShares?: boolean;
   /** Whether lease checkpoints are stored even below cluster version 3.6. */
   readonly persistCheckpoints: boolean;
   /**
@@ -132,7 +134,7 @@ export class State {
     this.alarms = new Alarms(options.db.bucket("alarm"));
     this.quota = new Quota(options.db, options.quotaBytes);
     this.times = new Times(options.db.bucket(TIMES_BUCKET), options.store);
-    this.holdings = new Holdings(options.db, this);
+    this.holdings = new Holdings(options, this);
     this.settings = options;
     this.#stored = new StoredPosition(options.db.bucket("meta"));
     this.#clock = options.clock;

@@ -16,8 +16,8 @@ export const LEASE_BYTES = { space: 140, memory: 400 } as const;
 const KEY_BYTES = { indexed: 24, attached: 300 } as const;
 
 /**
- * A holder that no share limits gets rows for only this many leases. More rows would
- * protect nobody, and would take from its quota.
+ * The lease of a user that no share limits gets a row only in a store with at most this many leases.
+ * Such rows serve only the reports, and each takes as much of the quota as its lease.
  */
 const UNSHARED_ROWS_MAX = 100;
 
@@ -32,6 +32,11 @@ export interface Account {
   memory: number;
 }
 
+interface Options {
+  readonly db: Db;
+  readonly hasFairShares?: boolean;
+}
+
 interface Parts {
   readonly store: Store;
   readonly lessor: Lessor;
@@ -41,17 +46,19 @@ interface Parts {
 
 /** The accounts of all holders. An account ends with its last record or lease. */
 export class Holdings {
+  /** `--fair-shares`. Without it, holders are only reported. */
+  readonly hasFairShares: boolean;
   readonly #db: Db;
   readonly #parts: Parts;
   #bucket: Bucket;
   #accounts = new Map<string, Account>();
   /** All records, also those without a holder. */
   #records = 0;
-  #leaseHolders = 0;
   /** The space that holders have taken since the commit `txid`. */
   #growth = { txid: 0, bytes: 0 };
 
-  constructor(db: Db, parts: Parts) {
+  constructor({ db, hasFairShares = false }: Options, parts: Parts) {
+    this.hasFairShares = hasFairShares;
     this.#db = db;
     this.#parts = parts;
     this.#bucket = db.bucket(LEASE_HOLDERS_BUCKET);
@@ -71,7 +78,6 @@ export class Holdings {
     this.#bucket = other.#bucket;
     this.#accounts = other.#accounts;
     this.#records = other.#records;
-    this.#leaseHolders = other.#leaseHolders;
     this.#growth = other.#growth;
   }
 
@@ -84,9 +90,10 @@ export class Holdings {
     return this.#accounts.values();
   }
 
-  /** How many holders have a lease. */
-  get leaseHolders(): number {
-    return this.#leaseHolders;
+  /** Whether a share limits what the user may have of the store. */
+  limits(user: string): boolean {
+    const { auth } = this.#parts;
+    return this.hasFairShares && auth.isEnabled && auth.sharesStore(user);
   }
 
   /** The bytes of the page file that are in use, as of its newest commit. */
@@ -113,13 +120,12 @@ export class Holdings {
     if (author !== "") this.#grow(spaceOf(size));
   }
 
-  /** Gives a new lease to the maker of `request`. Throws PageMiss, and then has changed nothing. */
-  granted(lease: Lease, { user, host }: InternalRequest): void {
-    const { auth } = this.#parts;
-    if ((auth.isEnabled ? user : host) === "") return;
-    const holder: Holder = auth.isEnabled ? `user ${user}` : `host ${host}`;
-    const isShared = auth.isEnabled ? auth.sharesStore(user) : this.#leaseHolders > 1;
-    if (isShared || this.of(holder).leases < UNSHARED_ROWS_MAX) {
+  /** Gives a new lease to the user of `request`. Throws PageMiss, and then has changed nothing. */
+  granted(lease: Lease, { user }: InternalRequest): void {
+    const { auth, lessor } = this.#parts;
+    if (!auth.isEnabled || user === "") return;
+    const holder: Holder = `user ${user}`;
+    if (this.limits(user) || lessor.size <= UNSHARED_ROWS_MAX) {
       storeHolder(this.#bucket, lease, holder);
     }
     this.#countLease(holder, lease, 1);
@@ -148,7 +154,6 @@ export class Holdings {
     const account: Account = this.of(holder);
     // All leases of an account share one string.
     lease.holder = account.holder;
-    this.#leaseHolders += Math.sign(account.leases + sign) - Math.sign(account.leases);
     account.leases += sign;
     account.space += sign * LEASE_BYTES.space;
     account.memory += sign * LEASE_BYTES.memory;

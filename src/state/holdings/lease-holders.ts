@@ -1,6 +1,7 @@
 /**
  * The stored holders of leases. A row has the key of its lease in the bucket `lease`. Its value
  * is a byte with the version, 1, and then the holder as text. A lease without a row has no holder.
+ * New rows name users. Those of quord 0.9.1 may also name hosts.
  */
 import {
   anyTextToBytes,

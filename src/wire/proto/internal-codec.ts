@@ -13,9 +13,9 @@ import { BYTES, ProtoError, Reader, VARINT, varintBytes, Writer } from "./wire.t
  * that the client has sent, and a header with an id and the user. This codec is written by hand,
  * because each write needs it.
  *
- * quord adds three fields to the header, which etcd and older versions of quord skip: the time, the
- * cause of a change, and the host of a client. An unknown field at the top level of an entry would
- * stop them.
+ * quord adds two fields to the header, which etcd and older versions of quord skip: the time and the
+ * cause of a change. An unknown field at the top level of an entry would stop them. Field 1002 of
+ * the header is reserved: entries of quord 0.9.1 may have a client's host there.
  */
 
 /** Field numbers of the requests inside (etcdserverpb/raft_internal.proto). */
@@ -64,7 +64,6 @@ export const V2Request = message("etcdserverpb.Request", {
 const HEADER_FIELD = REQUEST.header * 8 + BYTES;
 const TIME_FIELD = 1000 * 8 + VARINT;
 const CAUSE_FIELD = 1001 * 8 + VARINT;
-const HOST_FIELD = 1002 * 8 + BYTES;
 
 /**
  * A request id of 64 bits. The upper 16 identify the member that has created it, the lower 48 are a
@@ -82,8 +81,6 @@ export interface Identity {
   readonly authRevision: number;
   /** `api.CAUSE.ROLLBACK` or `LEASE_EXPIRED`, which the request itself does not show. */
   readonly cause?: number;
-  /** The client's address, without a port. Only a grant without authentication has it. */
-  readonly host?: string;
 }
 
 const scratch = new Writer(64);
@@ -111,13 +108,12 @@ function nameOf(bytes: Uint8Array): string {
  */
 function encodeIdentity(identity: Identity | undefined): Uint8Array {
   if (identity === undefined) return EMPTY_BYTES;
-  const { user, authRevision, cause = 0, host } = identity;
-  if (user === "" && authRevision === 0 && cause === 0 && host === undefined) return EMPTY_BYTES;
+  const { user, authRevision, cause = 0 } = identity;
+  if (user === "" && authRevision === 0 && cause === 0) return EMPTY_BYTES;
   scratch.reset();
   scratch.bytesField(2, nameToBytes(user));
   scratch.intField(3, authRevision);
   scratch.intField(CAUSE_FIELD >> 3, cause);
-  if (host !== undefined) scratch.bytesField(HOST_FIELD >> 3, nameToBytes(host));
   return scratch.view();
 }
 
@@ -252,7 +248,6 @@ export class InternalRequest implements Identity {
   user = "";
   authRevision = 0;
   cause = 0;
-  host = "";
   /** When the entry was proposed, in milliseconds since 1970; 0 if it has no stamp. */
   timeMs = 0;
 
@@ -265,7 +260,6 @@ export class InternalRequest implements Identity {
     this.user = "";
     this.authRevision = 0;
     this.cause = 0;
-    this.host = "";
     this.timeMs = 0;
     let hasHeader = false;
     while (r.next()) {
@@ -303,7 +297,6 @@ export class InternalRequest implements Identity {
       else if (r.tag === 24 + VARINT) this.authRevision = r.uint();
       else if (r.tag === TIME_FIELD) this.timeMs = r.uint();
       else if (r.tag === CAUSE_FIELD) this.cause = r.uint();
-      else if (r.tag === HOST_FIELD) this.host = nameOf(r.view());
       else r.skip();
     }
     r.end = end;

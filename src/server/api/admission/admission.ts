@@ -2,7 +2,6 @@
 import { spareMemory } from "../../../common/base/index.ts";
 import { api, type Failure, type Identity, REQUEST } from "../../../wire/proto/index.ts";
 import type { HandlerContext } from "../context.ts";
-import { hostOf } from "../load/fair-queue.ts";
 import { type TracedWaiter, writeSpan } from "../stats/spans.ts";
 import { firstRefusal, OVER_QUOTA } from "./checks.ts";
 import { type KeyWrite, ofDelete, ofPut, type Write } from "./write.ts";
@@ -70,15 +69,14 @@ function propose(
   identity: Identity | undefined,
   waiter: TracedWaiter,
 ): void {
-  const author = identity && authorOf(context, write, identity);
+  const author = identity && authorOf(write, identity);
   const reserving = context.storeShares.reserve(write, waiter);
   context.propose(author, FIELDS[write.kind], write.request, reserving);
   spareMemory.give(write.request);
 }
 
 /** The identity for the log, with what the request itself does not show. */
-function authorOf({ state }: HandlerContext, write: Write, identity: Identity): Identity {
-  if (write.kind === "txn" && write.isRollback) return { ...identity, cause: api.CAUSE.ROLLBACK };
-  if (write.kind !== "grant" || state.auth.isEnabled) return identity;
-  return { ...identity, host: hostOf(write.call.caller.address) || "@" };
+function authorOf(write: Write, identity: Identity): Identity {
+  const isRollback = write.kind === "txn" && write.isRollback;
+  return isRollback ? { ...identity, cause: api.CAUSE.ROLLBACK } : identity;
 }

@@ -44,13 +44,24 @@ export class Holders {
 
   /** The caller's user if authentication is on and knows the caller, and otherwise its host. */
   of(caller: Caller): Holder {
-    const user = this.#member.state.auth.isEnabled && this.#authorizer.identify(caller)?.user;
+    const user = this.hasUsers && this.#authorizer.identify(caller)?.user;
     return user ? `user ${user}` : `host ${hostOf(caller.address) || "@"}`;
   }
 
-  /** See `AuthStore.isShared`. */
+  /** Whether authentication is on. */
+  get hasUsers(): boolean {
+    return this.#member.state.auth.isEnabled;
+  }
+
+  /** Whether shares of watches, connections and lists apply. See also `AuthStore.isShared`. */
   get areUsersSharing(): boolean {
-    return this.#member.state.auth.isShared;
+    const { auth, holdings } = this.#member.state;
+    return holdings.hasFairShares && auth.isShared;
+  }
+
+  /** Whether those shares limit this holder. A host is only reported: it may be a proxy. */
+  limits(holder: Holder): boolean {
+    return this.areUsersSharing && holder.startsWith("user ");
   }
 
   /** Adds a resource to the reports. `use` is called for each report. */

@@ -6,12 +6,12 @@ import {
   GUEST,
   OWNER,
   ROOT,
-  serverTest,
   testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 
-const flags = ["--quota-backend-bytes=524288"];
+const QUOTA = "--quota-backend-bytes=524288";
+const flags = [QUOTA, "--fair-shares"];
 const smallTest = testWith({ flags });
 const REFUSED = /share of space exceeded: user "owner" holds /;
 const OWN = prefixRange(bytes("own/"));
@@ -126,7 +126,7 @@ for (const policy of [{ prefix: "other/" }, { prefix: "own/", maxKeys: 150 }]) {
   );
 }
 
-serverTest("a user whose keys fill the memory stops only itself", async (cluster) => {
+smallTest("a user whose keys fill the memory stops only itself", async (cluster) => {
   const { leader } = cluster;
   leader.memory.limitBytes = 400_000;
   await twoWriters(cluster);
@@ -159,25 +159,46 @@ smallTest("without users, several hosts may fill the whole quota with keys", asy
   assert.equal(await fill(cluster, 3, write), "noSpace");
 });
 
-for (const [other, end] of [
-  ["10.0.0.1", /^noSpace/],
-  ["10.0.0.11:7", /host 10.0.0.1 holds/],
-] as const) {
-  smallTest(
-    `without users, leases are limited only for another host's sake (${other})`,
+smallTest("without users, one of several hosts may fill the quota with leases", async (cluster) => {
+  const { leader } = cluster;
+  await grant(leader, { address: "10.0.0.2:1" });
+  assert.equal(await fill(cluster, 500, () => grant(leader, { address: "10.0.0.1:1" })), "noSpace");
+});
+
+for (const [kind, write] of Object.entries({
+  keys: (server: Server, i: number) => put(server, `${i}`, 100),
+  leases: (server: Server) => grant(server, OWNER),
+})) {
+  testWith({ flags: [QUOTA] })(
+    `by default, a user's ${kind} may fill the quota`,
     async (cluster) => {
       const { leader } = cluster;
-      await grant(leader, { address: "10.0.0.1:1" });
-      await put(leader, "a", 0, { address: other });
-      assert.match(
-        await fill(cluster, 500, (i) => grant(leader, { address: `10.0.0.1:${i}` })),
-        end,
-      );
+      leader.memory.limitBytes = 400_000;
+      await twoWriters(cluster);
+      await cluster.setPolicy("p", { prefix: "own/", maxDelete: 9 });
+      assert.equal(await fill(cluster, 500, (i) => write(leader, i)), "noSpace");
+      assert.partialDeepStrictEqual((await holdingsAt(leader))[0], {
+        holder: "user owner",
+        refusals: 0,
+      });
     },
   );
 }
 
-testWith({ size: 3, flags: ["--snapshot-count=10", "--snapshot-catchup-entries=1"] })(
+testWith({ flags: [...flags, "--max-request-bytes=50000"] })(
+  "a proposal that fails no longer counts for its user",
+  async (cluster) => {
+    await twoWriters(cluster);
+    for (let i = 0; i < 10; i++)
+      assert.equal(await put(cluster.leader, "a", 60_000), "requestTooLarge");
+    assert.equal(await put(cluster.leader, "a", 40_000), "ok");
+  },
+);
+
+testWith({
+  size: 3,
+  flags: ["--fair-shares", "--snapshot-count=10", "--snapshot-catchup-entries=1"],
+})(
   "all members count the same after a snapshot, a restart and a compaction",
   async ({ leader, followers, servers, enableAuth, sleep }) => {
     const [absent, writer] = followers as [Server, Server];

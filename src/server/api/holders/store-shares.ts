@@ -3,7 +3,6 @@ import type { Failure } from "../../../wire/proto/index.ts";
 import { type Account, LEASE_BYTES, RECORD_BYTES } from "../../../state/holdings/index.ts";
 import type { Write } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
-import { hostOf } from "../load/fair-queue.ts";
 import type { TracedWaiter } from "../stats/spans.ts";
 import { allowance, storeMemory, type StoreResource } from "./allowance.ts";
 
@@ -12,15 +11,12 @@ const PAGE_SLACK = 1.5;
 
 type Context = Pick<HandlerContext, "state" | "memory" | "holders">;
 
-/** Refuses the writes of a holder that has too much of the page file, or of the memory for keys. */
+/** Refuses the writes of a user that has too much of the page file, or of the memory for keys. */
 export class StoreShares {
   readonly #context: Context;
   /** The bytes of this member's proposals under way, by holder and in all. No entry is 0. */
   readonly #proposed = new Map<Holder, number>();
   #proposedBytes = 0;
-  /** The first host that has written here without authentication, and how its addresses begin. */
-  #first: { readonly host: string; readonly prefix: string } | undefined;
-  #hasSeenTwoHosts = false;
 
   constructor(context: Context) {
     this.#context = context;
@@ -51,7 +47,6 @@ export class StoreShares {
 
   /** Call for each write that is proposed. It counts until the returned waiter has its result. */
   reserve(write: Write, waiter: TracedWaiter): TracedWaiter {
-    if (!this.#context.state.auth.isEnabled) this.#noteHost(write.call.caller.address);
     const holder = this.#limitedHolder(write);
     if (holder === undefined) return waiter;
     const bytes = spaceOf(write);
@@ -71,18 +66,10 @@ export class StoreShares {
     };
   }
 
-  /**
-   * The holder whose share limits the write, if there is one. Without users that is only so for
-   * leases, since the replicas of one program write the same keys from several hosts.
-   */
-  #limitedHolder({ kind, cost, identity, call }: Write): Holder | undefined {
-    const { auth, holdings } = this.#context.state;
-    if (!auth.isEnabled) {
-      const isLimited = kind === "grant" && (this.#hasSeenTwoHosts || holdings.leaseHolders > 1);
-      return isLimited ? this.#context.holders.of(call.caller) : undefined;
-    }
+  /** The user whose share limits the write, if there is one. */
+  #limitedHolder({ cost, identity }: Write): Holder | undefined {
     if (cost === 0 || !identity?.user) return undefined;
-    return auth.sharesStore(identity.user) ? `user ${identity.user}` : undefined;
+    return this.#context.state.holdings.limits(identity.user) ? `user ${identity.user}` : undefined;
   }
 
   #shortage(account: Account, write: Write): StoreResource | undefined {
@@ -120,14 +107,6 @@ export class StoreShares {
     if (sum > 0) this.#proposed.set(holder, sum);
     else this.#proposed.delete(holder);
     this.#proposedBytes += bytes;
-  }
-
-  #noteHost(address: string): void {
-    // The prefix saves each put the parsing of its address.
-    if (this.#hasSeenTwoHosts || (this.#first && address.startsWith(this.#first.prefix))) return;
-    const host = hostOf(address);
-    this.#first ??= { host, prefix: host.includes(":") ? `[${host}]:` : `${host}:` };
-    this.#hasSeenTwoHosts = host !== this.#first.host;
   }
 }
 

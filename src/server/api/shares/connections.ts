@@ -22,11 +22,10 @@ interface Connection {
 /**
  * The connections of clients by holder. A connection belongs to its host until a call shows a
  * user. Nobody knows whose a new connection is, so it is always accepted; if descriptors or memory
- * are short, the largest holder loses one in exchange. That happens only where several users share
- * the cluster: a single user or several hosts may be one program.
+ * are short, and a share limits the largest holder, that user loses one in exchange.
  */
 export class Connections {
-  /** How many may be open while several users share the cluster. */
+  /** How many may be open where shares apply. */
   limit = Infinity;
   readonly #shares: MemoryShares;
   readonly #open = new Set<Connection>();
@@ -61,12 +60,12 @@ export class Connections {
   noteCall(caller: Caller, user?: Holder): void {
     const connection = this.#byAddress.get(caller.connection ?? caller.address);
     if (connection?.holder === undefined) return;
-    const isKnown = connection.callers === (this.#shares.hasUsers ? "one user" : "anonymous");
+    const isKnown =
+      connection.callers === (this.#shares.holders.hasUsers ? "one user" : "anonymous");
     if (isKnown && user === undefined && connection.token === caller.token) return;
     connection.token = caller.token;
     const holder = user ?? this.#shares.holders.of(caller);
     if (holder.startsWith("host ")) {
-      this.#shares.noteHost(holder);
       if (connection.callers === "none") connection.callers = "anonymous";
     } else if (holder !== connection.holder) {
       const isFirst = connection.callers !== "one user";
@@ -77,6 +76,7 @@ export class Connections {
 
   #makeRoom(): void {
     const largest = this.#counts.largest()!;
+    if (!this.#shares.holders.limits(largest)) return;
     if (this.#open.size > this.limit || this.#takesTooMuchMemory(largest)) this.#closeOne(largest);
   }
 
@@ -86,13 +86,9 @@ export class Connections {
     return 2 * bytes >= this.#shares.held.of(holder) && this.#shares.isExceeded(holder);
   }
 
-  /**
-   * Closes the holder's newest connection, so that its running programs go on. A host loses its
-   * oldest, since the newest may be about to log in. But the host "@" also has those that did.
-   */
+  /** Closes the user's newest connection, so that its running programs go on. */
   #closeOne(holder: Holder): void {
-    const isAnonymous = holder.startsWith("host ") && holder !== "host @";
-    const connection = this.#byHolder.get(holder)!.at(isAnonymous ? 0 : -1)!;
+    const connection = this.#byHolder.get(holder)!.at(-1)!;
     this.#shares.holders.noteRefusal("connections", holder);
     this.#remove(connection);
     connection.close();

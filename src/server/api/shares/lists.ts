@@ -11,8 +11,6 @@ import { Tally } from "./tally.ts";
 
 /** Long reads of one holder that run at a time in a shared cluster: as many as of one connection. */
 const RUNNING_MAX = 8;
-/** The reports name a holder of whom this many long reads wait. */
-const WAITING_REPORTED = 16;
 /** A read may load this many pages without counting as long: a single key can need several. */
 const SHORT_LOADS_MAX = 8;
 /** A shorter answer is not counted. A request of this size is a light one for `MemoryPort`. */
@@ -36,9 +34,9 @@ interface Waiter {
 }
 
 /**
- * Runs the reads of ranges. A read of more than one slice is long. Where several users share the
- * cluster, the long reads of each wait for each other, so that they neither fill the memory nor
- * queue up before those of others.
+ * Runs the reads of ranges. A read of more than one slice is long. Where shares apply, the long
+ * reads of each user wait for each other, so that they neither fill the memory nor queue up before
+ * those of others.
  */
 export class Lists {
   readonly #member: Member;
@@ -112,7 +110,7 @@ export class Lists {
 
   #hasSlot(holder: Holder): boolean {
     const running = this.#counts.of(holder) - (this.#waiting.get(holder)?.length ?? 0);
-    if (running === 0 || !this.#shares.holders.areUsersSharing) return true;
+    if (running === 0 || !this.#shares.holders.limits(holder)) return true;
     return running < RUNNING_MAX && !this.#isLargestAt(SHORT_SHARE, holder);
   }
 
@@ -124,9 +122,9 @@ export class Lists {
       else earlier.wake();
     }
     this.#waiting.set(holder, waiting);
-    if (waiting.push(waiter) >= WAITING_REPORTED || this.#isLargestAt(SHORT_SHARE, holder)) {
-      this.#shares.holders.noteRefusal("lists", holder);
-    }
+    waiting.push(waiter);
+    // While memory is plentiful, a read that waits for its turn is no sign of trouble.
+    if (this.#isLargestAt(SHORT_SHARE, holder)) this.#shares.holders.noteRefusal("lists", holder);
   }
 
   #wake(holder: Holder): void {
@@ -141,7 +139,7 @@ export class Lists {
   #maySlice(holder: Holder, call: ListCall, bytes: number): boolean {
     const { holders, listed } = this.#shares;
     listed.add(holder, bytes);
-    if (!holders.areUsersSharing || !this.#isLargestAt(HEAVY_SHARE, holder)) return true;
+    if (!holders.limits(holder) || !this.#isLargestAt(HEAVY_SHARE, holder)) return true;
     const detail = "reads the most at this member, whose memory is short; read in pages, or later";
     call.fail(holders.refuse("lists", holder, detail));
     return false;

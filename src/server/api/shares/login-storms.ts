@@ -46,9 +46,12 @@ export class LoginStorms {
     this.#underWay.add(named, 1);
     const result = await logIn();
     const isWrong = result === fail("authFailed");
-    this.#recent.add(named, isWrong ? WRONG_WEIGHT : 1);
+    // Without shares, right passwords are ordinary load: a fleet logs in after each restart.
+    const isCounted = isWrong || this.#holders.limits(named);
+    if (isCounted) this.#recent.add(named, isWrong ? WRONG_WEIGHT : 1);
     const isCrowded = isWrong && this.#underWay.of(named) >= STORM_AT_ONCE;
-    if (isCrowded || this.#recent.of(named) >= STORM_WEIGHT) {
+    const isStorm = isCrowded || this.#recent.of(named) >= STORM_WEIGHT;
+    if (isStorm && isCounted) {
       this.#holders.noteRefusal("log-ins", named);
       if (isWrong) {
         this.#holders.noteRefusal("log-ins", this.#holders.of({ address, token: undefined }));

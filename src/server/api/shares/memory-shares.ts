@@ -24,33 +24,16 @@ export class MemoryShares {
   readonly listed = new Tally<Holder>();
   readonly memory: MemoryPort;
   readonly holders: Holders;
-  readonly #hasUsers: () => boolean;
-  /** The first two hosts that have made calls without a user. */
-  readonly #hosts = new Set<Holder>();
 
-  constructor(memory: MemoryPort, holders: Holders, hasUsers: () => boolean) {
+  constructor(memory: MemoryPort, holders: Holders) {
     this.memory = memory;
     this.holders = holders;
-    this.#hasUsers = hasUsers;
   }
 
-  /** Whether authentication is on. */
-  get hasUsers(): boolean {
-    return this.#hasUsers();
-  }
-
-  /** Whether several users share the member or, without users, several hosts have called it. */
-  get #isShared(): boolean {
-    return this.hasUsers ? this.holders.areUsersSharing : this.#hosts.size > 1;
-  }
-
-  noteHost(host: Holder): void {
-    if (this.#hosts.size < 2) this.#hosts.add(host);
-  }
-
-  /** Whether any holder has enough to be called the largest. */
+  /** Whether shares apply, and some holder has enough to be called the largest. */
   get hasLargest(): boolean {
-    return this.#isNotable(this.held) || this.#isNotable(this.listed);
+    const isNotable = this.#isNotable(this.held) || this.#isNotable(this.listed);
+    return isNotable && this.holders.areUsersSharing;
   }
 
   isLargest(holder: Holder, kind: "held" | "listed"): boolean {
@@ -63,12 +46,12 @@ export class MemoryShares {
   }
 
   /**
-   * Whether the holder may open nothing further. A user can be stopped from `shortShare` of the
-   * limit on. Hosts may all belong to one program, so they go on as long as heavy requests do.
+   * Whether the holder may open nothing further. It is stopped early only if watches and
+   * connections are the main use of memory.
    */
   isExceeded(holder: Holder, shortShare = SHORT_SHARE): boolean {
-    if (!this.isLargest(holder, "held") || !this.#isShared) return false;
-    const isEarly = this.hasUsers && this.held.total >= MAIN_SHARE * this.memory.limitBytes;
+    if (!this.isLargest(holder, "held") || !this.holders.limits(holder)) return false;
+    const isEarly = this.held.total >= MAIN_SHARE * this.memory.limitBytes;
     return this.memory.usedShare >= (isEarly ? shortShare : HEAVY_SHARE);
   }
 

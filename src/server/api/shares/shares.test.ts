@@ -5,14 +5,16 @@ import {
   OWNER,
   READER,
   ROOT,
-  serverTest,
   testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 
 const OWN = prefixRange(textToBytes("own/"));
 const LIMIT_BYTES = 1024 * 1024;
-const slicedTest = testWith({ hasShortSlices: true });
+const flags = ["--fair-shares"];
+const sharesTest = testWith({ flags });
+const slicedTest = testWith({ flags, hasShortSlices: true });
+const defaultTest = testWith({ hasShortSlices: true });
 
 /** As with the real gauge, heavy requests are refused from 75 % on. */
 function fill({ memory }: Server, usedShare: number): void {
@@ -48,7 +50,7 @@ function connector(server: Server) {
   return { closed, connect };
 }
 
-serverTest("the user with the most watches is refused first", async ({ leader, enableAuth }) => {
+sharesTest("the user with the most watches is refused first", async ({ leader, enableAuth }) => {
   await enableAuth();
   const leak = watchMany(leader, OWNER, 300);
   fill(leader, 0.6);
@@ -66,14 +68,14 @@ serverTest("the user with the most watches is refused first", async ({ leader, e
   assert.equal(watchMany(leader, OWNER, 0).another(), "");
 });
 
-serverTest("streams without watches count, too", async ({ leader, enableAuth }) => {
+sharesTest("streams without watches count, too", async ({ leader, enableAuth }) => {
   await enableAuth();
   fill(leader, 0.72);
   const calls = Array.from({ length: 50 }, () => watchMany(leader, OWNER, 0).call);
   assert.equal(calls.filter(({ isOpen }) => isOpen).length, 32);
 });
 
-serverTest(
+sharesTest(
   "a single user keeps all its watches and connections",
   async ({ leader, enableAuth }) => {
     await enableAuth();
@@ -90,18 +92,43 @@ serverTest(
   },
 );
 
-serverTest("without users, the host with the most watches is refused", async ({ leader }) => {
+sharesTest("without users, all hosts meet the same bound", async ({ leader }) => {
   const { connect } = connector(leader);
   for (const address of ["a:1", "b:1"]) connect(address, {});
   const leak = watchMany(leader, { address: "a:1" }, 300);
   fill(leader, 0.74);
   assert.equal(leak.another(), "");
   fill(leader, 0.8);
-  assert.match(leak.another(), /host a has 301 watches/);
-  assert.equal(watchMany(leader, { address: "b:1" }, 0).another(), "");
+  assert.match(leak.another(), /etcdserver: too many requests$/);
+  assert.match(watchMany(leader, { address: "b:1" }, 0).another(), /too many requests$/);
 });
 
-serverTest(
+defaultTest("by default, users meet only the bounds for all", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
+  const leak = watchMany(leader, OWNER, 300);
+  fill(leader, 0.72);
+  assert.deepEqual([leak.another(), watchMany(leader, OWNER, 0).another()], ["", ""]);
+  const { closed, connect } = connector(leader);
+  leader.api.connections.limit = 5;
+  for (let port = 0; port < 50; port++) connect(`a:${port}`, OWNER);
+  assert.deepEqual(closed, []);
+  await Promise.all(Array.from({ length: 40 }, () => leader.call(RPC.KV.Range, OWN, OWNER)));
+  assert.deepEqual(await report(leader, "lists"), []);
+  assert.deepEqual(await report(leader, "watches"), ["user owner 302"]);
+  // Further watches of anybody would take the memory that is left for small writes.
+  fill(leader, 0.8);
+  assert.match(watchMany(leader, READER, 0).another(), /etcdserver: too many requests$/);
+});
+
+defaultTest("by default, many right passwords are no storm", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  const logIn = () => leader.call(RPC.Auth.Authenticate, { name: "owner", password: "owner" });
+  await Promise.all(Array.from({ length: 4000 }, logIn));
+  assert.deepEqual(await report(leader, "log-ins"), []);
+});
+
+sharesTest(
   "the user with the most connections loses its newest",
   async ({ leader, enableAuth }) => {
     await enableAuth();
@@ -121,8 +148,8 @@ serverTest(
   },
 );
 
-serverTest(
-  "connections without a log-in do not keep a user out",
+sharesTest(
+  "connections without a log-in are not closed, and cost no user one",
   async ({ leader, enableAuth }) => {
     await enableAuth();
     const { closed, connect } = connector(leader);
@@ -131,12 +158,12 @@ serverTest(
     await leader.outcome(RPC.Auth.Authenticate, { name: "owner" }, { address: "a:1" });
     fill(leader, 0.66);
     connect("a:10", OWNER);
-    assert.deepEqual(closed, ["a:1"]);
-    assert.deepEqual(await report(leader, "connections"), ["host a 8!", "user owner 2"]);
+    assert.deepEqual(closed, []);
+    assert.deepEqual(await report(leader, "connections"), ["host a 9", "user owner 2"]);
   },
 );
 
-serverTest(
+sharesTest(
   "a storm in a user's name does not lock that user out",
   async ({ leader, enableAuth }) => {
     await enableAuth();
@@ -152,7 +179,7 @@ serverTest(
   },
 );
 
-serverTest("without users, no host loses a connection", async ({ leader }) => {
+sharesTest("without users, no host loses a connection", async ({ leader }) => {
   const { closed, connect } = connector(leader);
   fill(leader, 0.8);
   for (let port = 0; port < 20; port++) connect(`${"ab"[port % 2]}:${port}`, {});
@@ -160,14 +187,6 @@ serverTest("without users, no host loses a connection", async ({ leader }) => {
   leader.api.connections.limit = 5;
   connect("probe:1");
   assert.deepEqual(closed, []);
-});
-
-serverTest("a leak on a Unix socket closes no older connection", async ({ leader, enableAuth }) => {
-  await enableAuth();
-  const closed: number[] = [];
-  leader.api.connections.limit = 2;
-  for (const i of [1, 2, 3]) leader.api.connections.accept("@", () => closed.push(i));
-  assert.deepEqual(closed, [3]);
 });
 
 slicedTest("without users, the lists of a host do not wait for each other", async ({ leader }) => {
@@ -187,7 +206,7 @@ slicedTest("cancelled lists do not pile up", async ({ leader, enableAuth }) => {
   const flood = Array.from({ length: 40 }, list);
   for (let i = 0; i < 100; i++) list().cancel();
   await flood[0]!.over;
-  assert.match((await report(leader, "lists"))[0]!, /^user owner [34]\d!$/);
+  assert.match((await report(leader, "lists"))[0]!, /^user owner [34]\d$/);
   await Promise.all(flood.map(({ over }) => over));
 });
 
@@ -208,7 +227,7 @@ for (const [kind, list] of Object.entries(LISTS)) {
     flood.splice(30, 1)[0]!.cancel();
     await Promise.all(flood.map(({ over }) => over));
     assert.deepEqual(new Set(flood.map(({ outcome }) => outcome)), new Set(["ok"]));
-    assert.deepEqual(await report(leader, "lists"), ["user owner 0!"]);
+    assert.deepEqual(await report(leader, "lists"), []);
 
     Object.assign(leader.memory, { limitBytes: 1024 * LIMIT_BYTES, usedShare: 0.76 });
     assert.match((await list(leader).over).message, /share of lists exceeded: user "owner"/);
@@ -220,7 +239,7 @@ for (const [kind, list] of Object.entries(LISTS)) {
 
 for (const [kind, list] of Object.entries({ ...LISTS, streams: stream })) {
   for (const misses of [0, 1]) {
-    serverTest(`short ${kind} count, with ${misses} page loads`, async ({ leader, enableAuth }) => {
+    sharesTest(`short ${kind} count, with ${misses} page loads`, async ({ leader, enableAuth }) => {
       await enableAuth();
       await leader.call(RPC.KV.Put, { key: OWN.key, value: new Uint8Array(40_000) }, OWNER);
       const { store } = leader.member.state;

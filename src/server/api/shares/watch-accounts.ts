@@ -64,7 +64,7 @@ export class WatchAccounts {
     // reserve all free memory, and so have the requests of others refused.
     const isLight = shares.memory.usedShare < HEAVY_SHARE || shares.isSpared(holder);
     if (shares.memory.admits(isLight ? WATCH_BYTES : HEAVY_BYTES)) return undefined;
-    // The only user of a cluster gets etcd's error, but the reports name it.
+    // A holder without a share gets etcd's error, but the reports name it.
     if (shares.isLargest(holder, "held")) this.#refuse(holder);
     return fail("tooManyRequests");
   }
