@@ -28,6 +28,7 @@ export async function threeTeams(
     programs: ["quord", "quord", "quord"],
     node: () => ({ namespace: { address: "127.0.0.1", enter } }),
     flags: [
+      "--fair-shares",
       `--memory-limit-bytes=${512 * MIB}`,
       `--quota-backend-bytes=${bug.quotaBytes ?? 256 * MIB}`,
       `--bcrypt-cost=${isQuick ? 4 : 10}`,

@@ -5,7 +5,7 @@ import { startFixture } from "../../../../test/lib/clients/fixture.ts";
 test("usage, top and doctor name a refused user to root, and not to another team", async (t) => {
   const team = (prefix: string) => ({ password: "pw", readWrite: [prefix] });
   const { fixture } = await startFixture(t, {
-    flags: ["--quota-backend-bytes=1048576"],
+    flags: ["--quota-backend-bytes=1048576", "--fair-shares"],
     users: { root: "pw", shop: team("s/"), billing: team("b/") },
   });
   const [root, shop, billing] = [fixture.as("root"), fixture.as("shop"), fixture.as("billing")];

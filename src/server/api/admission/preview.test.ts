@@ -59,7 +59,7 @@ testWith({
   },
 );
 
-serverTest(
+testWith({ flags: ["--fair-shares"] })(
   "sums and a reader's verdicts tell only of readable prefixes",
   async ({ leader, setPolicy, enableAuth }) => {
     await setPolicy("own", { prefix: "own/", maxKeys: 2 });
