@@ -152,6 +152,10 @@ export class Replay {
     return this.#state.members.roster().members;
   }
 
+  get removedIds(): readonly bigint[] {
+    return this.#state.members.removedIds();
+  }
+
   /** Why a member of this release would refuse the state for its version; undefined if it fits. */
   get versionRefusal(): string | undefined {
     const { storageVersion, version } = this.#state.members;

@@ -19,6 +19,8 @@ export interface Founding {
   readonly self: ClusterMember;
   /** Ascending by id. */
   readonly members: readonly ClusterMember[];
+  /** The ids that the cluster stores as removed from its beginning. None by default. */
+  readonly removedIds?: readonly bigint[];
 }
 
 /**

@@ -84,6 +84,8 @@ function bump(logger: RestoreLog, db: Db, amount: number): void {
 }
 
 function storeMembers(logger: RestoreLog, db: Db, founding: Founding): void {
+  for (const id of founding.removedIds ?? [])
+    db.bucket("members_removed").put(textToBytes(idToHex(id)), textToBytes("removed"));
   const bucket = db.bucket("members");
   for (const member of founding.members) {
     const id = idToHex(member.id);
@@ -139,7 +141,7 @@ export async function writeLog(
     confState: { ...EMPTY_CONF_STATE, voters: members.map((member) => member.id) },
   };
   const files = new SnapshotFiles({ directory: snapDir, io: log.io, kept: 0, warn: () => {} });
-  await files.save({ meta, data: v2StoreJson(members, "") });
+  await files.save({ meta, data: v2StoreJson(members, "", founding.removedIds) });
   await wal.saveSnapshot(meta);
   await wal.close();
 }

@@ -4,6 +4,7 @@ import { conflictWhileRunning, decideStart, rememberAnswers } from "./conflicts.
 import type { Answer, DataReport, Report } from "./report.ts";
 import {
   answersOf,
+  CLUSTER_ID,
   damaged,
   empty,
   idOf,
@@ -26,6 +27,9 @@ const forced = (name: string): object => ({
   ...alone(name),
   removedIds: [..."abc".replace(name, "")].map(idOf),
 });
+/** The cluster that a takeover has made on c. */
+const NEW = { ...foreign("c"), removedIds: [CLUSTER_ID] };
+const WITH_LEARNER = { members: [...membersOf("ab"), memberOf("c", { isLearner: true })] };
 const RESTORED = { id: idOf("x"), ...alone("x") };
 const CLONE = { id: idOf("c"), list: listOf("abcd") };
 const MOVED = { list: [...listOf("ab"), { name: "c", url: urlOf("x") }], processId: 1n };
@@ -82,9 +86,20 @@ const STARTS: readonly Row[] = [
   [
     "a silent member makes the other cluster as large",
     idle("c", { ...GROWING, members: membersOf("bc") }),
-    [idle("d", PAIR)],
+    [up("d", PAIR)],
     "two-clusters",
   ],
+  ["the other cluster cannot serve", idle("c", foreign("c")), [up("a", { leader: 0n })], "start"],
+  ["it has taken over, and one old member is back", idle("c", NEW), [idle("a")], "start"],
+  ["it has taken over, and the old quorum is back", idle("c", NEW), AB, "start"],
+  [
+    "only its peer knows of the takeover",
+    idle("d", { ...foreign("c"), ...GROWING }),
+    [...AB, up("c", NEW)],
+    "start",
+  ],
+  ["a voter has taken over", idle("a"), [up("b"), idle("c", NEW)], "two-clusters"],
+  ["a learner has taken over", idle("a", WITH_LEARNER), [up("c", NEW)], "start"],
   ["it has missed the growth of its cluster", idle("c", alone("c")), AB, "start"],
 ];
 
@@ -127,6 +142,9 @@ const RUNNING: readonly Row[] = [
   ["the other cluster has no leader", STRAY, [up("a", { leader: 0n }), idle("b")], "serve"],
   ["the other cluster does not list it", STRAY, [up("a", { list: listOf("ab") })], "serve"],
   ["it has got the file of another cluster", STRAY, [...AB, up("c")], "serve"],
+  ["it has taken over, and the old quorum is back", up("c", NEW), AB, "serve"],
+  ["a voter has taken over", up("a"), [up("b"), up("c", NEW)], "two-clusters"],
+  ["a learner has taken over", up("a", WITH_LEARNER), [up("b"), up("c", NEW)], "serve"],
   ["it is in the majority", up("a"), [up("b"), STRAY], "serve"],
   ["it was forced away from a quorum", up("c", forced("c")), AB, "two-clusters"],
   [

@@ -1,9 +1,10 @@
 /**
  * Whether a process may serve the data that it has. It stands by if the data is a copy of another
- * member's, if the listed members have split and it is not with the majority, or if it is to force
- * a new cluster beside a working one. Each rule needs an answer or the member's own data as its
- * evidence, so silence never stops a member. Stopping a running member takes more evidence than
- * refusing a start. The lines of replicas count toward no majority.
+ * member's, if a takeover has replaced its cluster, if the listed members have split and it is not
+ * with the majority, or if it is to force a new cluster beside a working one. Each rule needs an
+ * answer or the member's own data as its evidence, so silence never stops a member. Stopping a
+ * running member takes more evidence than refusing a start. The lines of replicas, and the members
+ * of a cluster that this one has replaced, count toward no majority.
  */
 import type { ClusterMember } from "../cluster/index.ts";
 import { hasLine, type Line, lineOf, standsFor, votingLines } from "./list.ts";
@@ -14,6 +15,7 @@ import {
   answerOf,
   type DataReport,
   hasData,
+  hasReplaced,
   leaderAmong,
   servingReports,
 } from "./report.ts";
@@ -32,8 +34,13 @@ export function decideStart(
   { isForced }: { readonly isForced: boolean },
 ): StartStep {
   const peers = peersOf(own, answers);
+  const canServe = (other: DataReport): boolean =>
+    hasLeader(other) || isQuorum(other.members, [other, ...peersOf(other, answers)]);
   const wait =
-    copyAtStart(own, peers) ?? splitOff(own, answers) ?? inMinority(own, answers, () => true);
+    replaced(own, answers) ??
+    copyAtStart(own, peers) ??
+    splitOff(own, answers) ??
+    inMinority(own, answers, canServe);
   if (wait !== undefined) return { kind: "wait", wait };
   return isForced ? decideForcing(own, peers) : { kind: "start" };
 }
@@ -45,10 +52,12 @@ export function conflictWhileRunning(own: DataReport, answers: Answers): Wait | 
   // A file that was meant for another cluster must not stop this one.
   const atLine = answerOf(line, answers);
   if (hasData(atLine) && atLine.clusterId !== own.clusterId) return undefined;
-  const isRival = (other: DataReport): boolean =>
-    other.state === "member" && other.leader !== 0n && hasLine(other.list, line);
+  const isRival = (other: DataReport): boolean => hasLeader(other) && hasLine(other.list, line);
   return (
-    copyWhileRunning(own, answers) ?? splitOff(own, answers) ?? inMinority(own, answers, isRival)
+    replaced(own, answers) ??
+    copyWhileRunning(own, answers) ??
+    splitOff(own, answers) ??
+    inMinority(own, answers, isRival)
   );
 }
 
@@ -75,6 +84,21 @@ const peersOf = (own: DataReport, answers: Answers): DataReport[] =>
 
 const memberIn = (report: DataReport | undefined, id: bigint): ClusterMember | undefined =>
   report?.members.find((member) => member.id === id);
+
+const hasLeader = (report: DataReport): boolean =>
+  report.state === "member" && report.leader !== 0n;
+
+/**
+ * A cluster gives way when its successor answers in the place of one of its voters, because clients
+ * reach both. The stored members say who votes, so that no wrong file lets a drill stop a cluster.
+ */
+function replaced(own: DataReport, answers: Answers): Wait | undefined {
+  const voters = own.members.filter(({ isLearner }) => !isLearner);
+  const successor = own.list
+    .filter((line) => voters.some((voter) => standsFor(line, voter)))
+    .find((line) => hasReplaced(answerOf(line, answers), own.clusterId));
+  return successor && waits.replaced(successor.name);
+}
 
 /**
  * A copy stands by while the id runs elsewhere, or while its owner is listed under another name. Of
@@ -138,7 +162,13 @@ function inMinority(
   answers: Answers,
   isRival: (other: DataReport) => boolean,
 ): Wait | undefined {
-  const lines = votingLines(own.list);
+  // A member that has just joined knows of a takeover only through its peers.
+  const ownSide = [own, ...peersOf(own, answers)];
+  const isReplaced = (answer: Answer): boolean =>
+    hasData(answer) && ownSide.some((one) => hasReplaced(one, answer.clusterId));
+  const lines = votingLines(own.list).filter(
+    (line) => line.name === own.name || !isReplaced(answerOf(line, answers)),
+  );
   const reports = lines.map((line) => answerOf(line, answers)).filter(hasData);
   const strangers = reports.filter((one) => isOtherCluster(own, one));
   if (!strangers.some(isRival)) return undefined;

@@ -11,6 +11,8 @@ import {
   type Answers,
   answerOf,
   clusterIdsOf,
+  hasData,
+  hasReplaced,
   leaderAmong,
   servingReports,
 } from "./report.ts";
@@ -284,6 +286,9 @@ function handOver(round: Round): MemberStep | undefined {
 /** What the leader waits for, unless the line stands for an active member in its role. */
 function waitAt(slot: Slot, cluster: ClusterState): MemberStep | undefined {
   const { line, answer, member } = slot;
+  if (hasReplaced(answer, cluster.clusterId)) return waitFor(waits.replicaTookOver(line.name));
+  if (hasData(answer) && answer.clusterId !== cluster.clusterId)
+    return waitFor(waits.leftOver(line.name, answer));
   const isActive = member !== undefined && cluster.isActive(member.id);
   if (isActive && answer.state === "empty" && answer.id !== member.id)
     return waitFor(waits.nameInUse(line.name));

@@ -45,10 +45,13 @@ export function decideDamaged(survey: Survey, { expectedClusterId }: Witness): W
   const { name, list, answers } = survey;
   const line = lineOf(list, name);
   if (line === undefined) return waits.notListed(name);
-  const all = withExpected(clusterIdsOf(list, answers), expectedClusterId);
+  const seen = [...clusterIdsOf([line], answers), ...clusterIdsOf(list, answers)];
+  const all = withExpected(seen, expectedClusterId);
   if (all.size > 1) return waits.twoClusters([...all], list, answers);
-  const leader = leaderWithQuorum(answers.values());
-  if (leader === undefined || !all.has(leader.clusterId)) return waits.lastCopy(list, answers);
+  const leader = leaderWithQuorum(
+    [...answers.values()].filter((one) => "clusterId" in one && all.has(one.clusterId)),
+  );
+  if (leader === undefined) return waits.lastCopy(list, answers);
   const isRemoved = !leader.members.some((member) => standsFor(line, member));
   return obstacleAtLeader(survey, line) ?? (isRemoved ? undefined : waits.replacement(leader.name));
 }

@@ -1,6 +1,6 @@
 import { quoteText } from "../../common/base/index.ts";
 import { type ClusterMember, idToHex, membersFromJson, membersToJson } from "../cluster/index.ts";
-import { type Line, lineOf, listText, type MemberList, parseList } from "./list.ts";
+import { type Line, lineOf, listText, type MemberList, parseList, votingLines } from "./list.ts";
 
 /** A process without data. `id` is the one that it has drawn, and will have as a member. */
 interface Empty {
@@ -15,6 +15,7 @@ export interface MemberData {
   readonly id: bigint;
   readonly clusterId: bigint;
   readonly members: readonly ClusterMember[];
+  /** After a takeover, these include the ids of the clusters that this one has replaced. */
   readonly removedIds: readonly bigint[];
 }
 
@@ -88,9 +89,17 @@ export const hasData = (answer: Answer): answer is DataReport =>
 
 const silence = (reason: string): Answer => ({ state: "silent", reason });
 
-/** The reports of the listed members that serve data. */
+/** Whether an answer is from a cluster that a takeover has made of the one with this id. */
+export const hasReplaced = (answer: Answer, clusterId: bigint): boolean =>
+  hasData(answer) && answer.removedIds.includes(clusterId);
+
+/** The reports of the listed members that serve a cluster which the list may mean. */
 export function servingReports(list: MemberList, answers: Answers): Report<InCluster>[] {
-  return list.map((line) => answerOf(line, answers)).filter((one) => one.state === "member");
+  const ids = clusterIdsOf(list, answers);
+  return list
+    .map((line) => answerOf(line, answers))
+    .filter((one) => one.state === "member")
+    .filter(({ clusterId }) => ids.includes(clusterId));
 }
 
 /** The report of the leader among these. */
@@ -98,11 +107,21 @@ export function leaderAmong(reports: readonly Report<InCluster>[]): Report<InClu
   return reports.find(({ id, leader }) => id === leader);
 }
 
-/** The distinct ids of the clusters of which listed members have data. */
+/**
+ * The distinct ids of the clusters that the list may mean: those of its voters, except one that a
+ * voter has replaced. Replicas count only while no voter shows a cluster, because a takeover on a
+ * replica may be a drill.
+ */
 export function clusterIdsOf(list: MemberList, answers: Answers): bigint[] {
-  const reports = list.map((line) => answerOf(line, answers));
-  const ids = reports.flatMap((one) => ("clusterId" in one ? [one.clusterId] : []));
-  return [...new Set(ids)].filter((id) => id !== 0n);
+  const idsAt = (lines: MemberList): bigint[] => {
+    const reports = lines.map((line) => answerOf(line, answers));
+    const ids = reports.flatMap((one) => ("clusterId" in one ? [one.clusterId] : []));
+    return [...new Set(ids)].filter(
+      (id) => id !== 0n && !reports.some((one) => hasReplaced(one, id)),
+    );
+  };
+  const ofVoters = idsAt(votingLines(list));
+  return ofVoters.length > 0 ? ofVoters : idsAt(list);
 }
 
 const VERSION = 1;

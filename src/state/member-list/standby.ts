@@ -87,6 +87,8 @@ export function decideEmpty(survey: Survey, claim: Claim, witness: Witness): Emp
 
 function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {
   const reports = servingReports(survey.list, survey.answers);
+  const drill = possibleDrill(survey);
+  if (drill !== undefined) return waitFor(drill);
   // A member publishes its client URLs when it has started, so an id that has them is used up.
   // So is the id of another line's member, whose volume was copied from the same image.
   const isOwn = (member: ClusterMember): boolean => standsFor(line, member);
@@ -101,6 +103,15 @@ function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {
   const isInUse = leaderAmong(reports)?.members.some(isOwn);
   const delay = isInUse ? waits.nameInUse(line.name) : waits.admission();
   return waitFor(obstacleAtLeader(survey, line) ?? delay);
+}
+
+/** A replica that leads may be in a drill, while the silent voters have the real cluster. */
+function possibleDrill({ list, answers }: Survey): Wait | undefined {
+  const voters = votingLines(list);
+  const leader = leaderAmong(servingReports(list, answers));
+  if (leader === undefined || clusterIdsOf(voters, answers).length > 0) return undefined;
+  const isAnySilent = voters.some((line) => answerOf(line, answers).state === "silent");
+  return isAnySilent ? waits.replicaLeads(leader.name, voters, answers) : undefined;
 }
 
 /** Why the leader cannot add this line; undefined if it can. */

@@ -36,6 +36,13 @@ const EXAMPLES: Record<keyof typeof waits, [Wait, RegExp]> = {
     waits.twoClusters([254n, 255n], list, heard),
     /^two-clusters: .* fe and ff .*: a is empty/,
   ],
+  replaced: [
+    waits.replaced("a"),
+    /^two-clusters: a takeover .* a has the new one .*old cluster, stop/,
+  ],
+  leftOver: [waits.leftOver("a", serving("a", "a")), /^two-clusters: a has data of cluster c1,/],
+  replicaTookOver: [waits.replicaTookOver("r"), /^two-clusters: .*replica r .*drill, stop it/],
+  replicaLeads: [waits.replicaLeads("r", list, heard), /^voter-as-replica: r is .*: a is empty/],
   noQuorum: [waits.noQuorum(list, heard), /^no-quorum: .*quordutl takeover/],
   silentLeader: [waits.silentLeader(list, heard), /^silent-leader: .*: a is empty .*move-leader/],
   otherLists: [waits.otherLists(["a", "b"]), /^lists-differ: .* of a, b differs/],

@@ -77,12 +77,32 @@ export const waits = {
     text: `the clusters ${ids.map(idToHex).join(" and ")} cannot both be meant: ${statesText(list, answers)}`,
     advice: "Decide which one is right. Stop the members of the other, and move their data away.",
   }),
+  replaced: (successor: string): Wait => ({
+    reason: "two-clusters",
+    text: `a takeover has replaced this member's cluster, and ${successor} has the new one`,
+    advice: `For each member of the old cluster, ${JOIN_ANEW} To give up the new cluster and its writes, do that with its members instead. ${RECOVERY}`,
+  }),
+  leftOver: (name: string, answer: Answer): Wait => ({
+    reason: "two-clusters",
+    text: `${name} ${stateText(answer)}, and this cluster goes on without it`,
+    advice: `Keep clients away from ${name}. Unless you need its data, ${JOIN_ANEW}`,
+  }),
+  replicaTookOver: (name: string): Wait => ({
+    reason: "two-clusters",
+    text: `a takeover has made the replica ${name} a new cluster, and this one goes on without it`,
+    advice: `If clients have moved to ${name}, stop this cluster. If ${name} was in a drill, ${JOIN_ANEW}`,
+  }),
+  replicaLeads: (name: string, voters: MemberList, answers: Answers): Wait => ({
+    reason: "voter-as-replica",
+    text: `${name} is listed as a replica, but leads a cluster that no listed voter confirms: ${statesText(voters, answers)}`,
+    advice: `Start the voters. If ${name} has taken over for good, take the word off its line.`,
+  }),
   noQuorum: (list: MemberList, answers: Answers): Wait => ({
     reason: "no-quorum",
     text: `the cluster has no leader with a quorum: ${statesText(list, answers)}`,
     advice:
-      "Bring back a majority of the members with their data. If that data is lost, restore a " +
-      `backup, or stop one survivor or replica and run "quordutl takeover" there. ${RECOVERY}`,
+      "Bring back a majority of the voters with their data. Only if they are lost for good, stop " +
+      `the member with the newest data, and run "quordutl takeover" there. ${RECOVERY}`,
   }),
   silentLeader: (list: MemberList, answers: Answers): Wait => ({
     reason: "silent-leader",

@@ -62,5 +62,6 @@ function linesOf(outcome: Outcome): string[] {
     ...found,
     `The cluster ${clusterId} begins at revision ${newRevision}; all before it is compacted`,
     "Update the members file and --expected-cluster-id, if you use them, and start the member",
+    "A backup of the old cluster does not go on: start one with an empty destination",
   ];
 }

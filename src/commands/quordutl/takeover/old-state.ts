@@ -27,6 +27,7 @@ export interface OldState {
   readonly self: ClusterMember;
   /** The members before and after the replay. The last change may never have been committed. */
   readonly memberLists: readonly (readonly ClusterMember[])[];
+  readonly removedIds: readonly bigint[];
   /** The position of the last entry. */
   readonly index: number;
   readonly term: number;
@@ -74,7 +75,7 @@ async function replayLog(replay: Replay, dir: DataDir): Promise<OldState> {
     }
   }
   const { clusterId, nodeId } = log.metadata;
-  const { members, index, revision, counts } = replay;
+  const { members, removedIds, index, revision, counts } = replay;
   const self = [...members, ...before].find(({ id }) => id === nodeId);
   if (self === undefined) {
     throw new Exit(
@@ -85,5 +86,13 @@ async function replayLog(replay: Replay, dir: DataDir): Promise<OldState> {
   }
   const position = { index, term, revision, timeMs };
   const alarms = await replay.finish();
-  return { clusterId, self, memberLists: [before, members], ...position, counts, alarms };
+  return {
+    clusterId,
+    self,
+    memberLists: [before, members],
+    removedIds,
+    ...position,
+    counts,
+    alarms,
+  };
 }

@@ -93,10 +93,12 @@ function outcomeOf({ self, index, term, revision, timeMs, counts }: OldState): O
 
 async function writeNewCluster(
   utl: Utl,
-  { self, revision, timeMs }: OldState,
+  { self, clusterId, removedIds, revision, timeMs }: OldState,
   { snap, wal }: Pick<DataDir, "snap" | "wal">,
 ): Promise<Pick<Outcome, "clusterId" | "newRevision">> {
-  const founding = foundAlone(self, randomUUID());
+  // Members tell the new cluster from the old by this id. Among the removed ids, every release and
+  // etcd keep it, and pass it to those that join. The earlier ids cover repeated takeovers.
+  const founding = { ...foundAlone(self, randomUUID()), removedIds: [...removedIds, clusterId] };
   // The old cluster may have gone on writing ever since this member last heard of it.
   const missedMs = timeMs === 0 ? 0 : Math.max(0, Date.now() - timeMs);
   const newRevision = revision + BUMP_DEFAULT + REVISIONS_PER_MS_MAX * missedMs;

@@ -8,6 +8,8 @@ export interface Log extends Readonly<Bootstrap["ids"]> {
   readonly storage: MemoryStorage;
   /** The members that were applied last, as the database file would have them. */
   roster?: Roster;
+  /** The cluster of which a takeover has made this one. */
+  replacedId?: bigint;
   /** Set if a person has made this a second history, which `mistakes.ts` judges. */
   isStray?: boolean;
 }

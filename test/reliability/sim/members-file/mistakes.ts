@@ -3,6 +3,7 @@
  * cluster of three or more, checks who serves, and ends with the person's correction.
  */
 import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
+import { type Line, lineOf } from "../../../../src/state/member-list/index.ts";
 import { Violation } from "../backup/world.ts";
 import { copyOf } from "./log.ts";
 import { Pod, type Site } from "./pod.ts";
@@ -43,9 +44,13 @@ async function expectStandby(odd: Pod): Promise<void> {
 }
 
 /** The pod gets a cluster of its own, as from a restore without the list of members. */
-function restoreAlone(pod: Pod, id: bigint): void {
+function restoreAlone(
+  pod: Pod,
+  id: bigint,
+  { name, url }: Line = { name: "default", url: "-" },
+): void {
   const ids = { memberId: id, clusterId: id };
-  const members = [{ id, name: "default", peerUrls: ["-"], clientUrls: [], isLearner: false }];
+  const members = [{ id, name, peerUrls: [url], clientUrls: [], isLearner: false }];
   const log = {
     ...ids,
     storage: new MemoryStorage(),
@@ -58,7 +63,53 @@ function restoreAlone(pod: Pod, id: bigint): void {
   pod.disk = { claim, log };
 }
 
+/** The pod gets what `quordutl takeover` leaves. Its file may go on listing the old members. */
+function takeOver(pod: Pod): void {
+  const { name, url, site } = pod;
+  const replacedId = pod.disk.log!.clusterId;
+  restoreAlone(pod, site.judge.drawId(), { name, url });
+  const log = pod.disk.log!;
+  log.replacedId = replacedId;
+  log.roster = { ...log.roster!, removedIds: [replacedId] };
+  if (site.world.random.oneIn(2)) pod.list = [{ name, url }];
+}
+
 export const MISTAKES = {
+  /** Some or all lost machines boot again. In the end, the person gives up the new cluster. */
+  "take-over": async (pod) => {
+    const { site } = pod;
+    const { random } = site.world;
+    const back = listedPods(site).filter((other) => other !== pod && !random.oneIn(4));
+    for (const one of site.pods) one.kill();
+    takeOver(pod);
+    for (const group of random.oneIn(2) ? [[pod], back] : [back, [pod]])
+      await start(site, group, { isCutOff: random.oneIn(2) });
+    if (!pod.server?.isLeader) throw new Violation(`the old cluster stops ${pod.name}`);
+    pod.kill();
+    await start(site, [pod]);
+    if (!pod.server?.isLeader) throw new Violation(`${pod.name} does not start again`);
+    const old = back.find(({ server }) => server !== undefined);
+    if (old !== undefined) throw new Violation(`${old.name} serves the replaced cluster`);
+    pod.kill();
+    pod.disk = {};
+  },
+  /** A replica takes over beside its cluster, in which a voter then loses its disk. */
+  drill: async (pod) => {
+    const { site } = pod;
+    const replica = site.pods.find(({ name }) => lineOf(site.list, name)?.role === "replica");
+    if (replica === undefined) return;
+    const voters = listedPods(site);
+    takeOver(replica);
+    await start(site, [replica]);
+    for (const one of site.world.pick([[pod], voters])!) one.kill();
+    pod.disk = {};
+    await start(site, [pod]);
+    await start(site, voters);
+    if (pod.disk.log?.clusterId !== site.judge.clusterId || !pod.process?.isReady)
+      throw new Violation(`the drill on ${replica.name} keeps ${pod.name} from its cluster`);
+    replica.kill();
+    replica.disk = {};
+  },
   "force-flag": async (pod) => {
     const { site } = pod;
     const peers = site.world.pick(["up", "cut off", "down", "too few"] as const);

@@ -346,7 +346,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-minority-starts",
       "a member starts although most listed ones are of another cluster",
       CONFLICTS,
-      "answers, () => true)",
+      "answers, canServe)",
       "answers, () => false)",
     ),
     plant(
@@ -362,6 +362,33 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       CONFLICTS,
       "copyWhileRunning(own, answers) ??",
       "",
+    ),
+  ),
+  ...under(
+    ["take-over"],
+    plant(
+      "members-old-overrules-new",
+      "the members of a replaced cluster stop the one that has taken over",
+      CONFLICTS,
+      "!isReplaced(answerOf(line, answers))",
+      "true",
+    ),
+    plant(
+      "members-replaced-serves-on",
+      "a cluster serves beside the voter that has replaced it",
+      CONFLICTS,
+      "return successor &&",
+      "return undefined &&",
+    ),
+  ),
+  ...under(
+    ["roles", "drill"],
+    plant(
+      "members-drill-blocks-repair",
+      "a replica that has taken over keeps the voters from a repair",
+      REPORT,
+      "ofVoters.length > 0 ?",
+      "false ?",
     ),
   ),
   ...under(

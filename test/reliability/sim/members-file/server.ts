@@ -79,6 +79,7 @@ export class Server {
       preVote: true,
     });
     this.#health = newHealthMonitor(this);
+    if (log.replacedId !== undefined) this.members.remove(log.replacedId);
     this.members.expect(start?.members ?? []);
     this.listed = this.members.list();
     if (start?.isFounder !== true || log.storage.lastIndex > 0) return;
