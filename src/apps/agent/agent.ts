@@ -37,7 +37,10 @@ export class Agent implements AgentContext {
 
   /** Resolves when all ports are open, whether or not the cluster is reachable. */
   start(): Promise<void> {
-    return this.#queue.run(() => this.#run(this.#plan));
+    return this.#queue.run(async () => {
+      await this.cluster.seen.load();
+      await this.#run(this.#plan);
+    });
   }
 
   /** Switches to the plan that `read` gives. If that fails, the current plan stays in force. */

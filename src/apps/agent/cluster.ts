@@ -15,6 +15,7 @@ import {
 import { Catalog, Registrar } from "../../client/directory/index.ts";
 import { gauge } from "../shared/index.ts";
 import { type ClusterSettings, passwordOf } from "./cluster-settings.ts";
+import { SeenClusters } from "./seen-clusters.ts";
 import { followTls } from "./tls.ts";
 
 const CLIENT_OPTIONS = { ...LONG_LIVED_CLIENT, timeoutMs: 5_000, silenceMs: 5_000 };
@@ -31,6 +32,7 @@ interface ClusterOptions {
  */
 export class Cluster {
   readonly client: Client;
+  readonly seen: SeenClusters;
   readonly #options: ClusterOptions;
   #settings: ClusterSettings;
   #tls: Reloaded<ClientTls> | undefined;
@@ -43,6 +45,8 @@ export class Cluster {
     this.#options = options;
     this.#settings = settings;
     this.#tls = settings.tls && followTls(settings.tls);
+    const { stateDir, logger } = options;
+    this.seen = new SeenClusters(stateDir && join(stateDir, "clusters"), logger);
     this.client = new Client({
       ...CLIENT_OPTIONS,
       endpoints: settings.endpoints,
@@ -50,6 +54,7 @@ export class Cluster {
         dial(endpoint, { ...limits, tls: await this.#tls?.fresh() }),
       askCredentials: () => this.#credentials(),
       onConnection: (event) => this.#log(event),
+      onHeader: (header) => this.seen.note(header),
     });
   }
 
@@ -87,11 +92,12 @@ export class Cluster {
   }
 
   /**
-   * Reconnects if the settings have changed. The catalog and the lease are kept, as in a short
-   * outage.
+   * Reconnects if the settings have changed, or if a stream may be left in another cluster. The
+   * catalog and the lease are kept, as in a short outage.
    */
   change(settings: ClusterSettings): void {
-    if (isDeepStrictEqual(settings, this.#settings)) return;
+    if (isDeepStrictEqual(settings, this.#settings) && this.seen.problem === undefined) return;
+    this.seen.accept();
     this.#tls = settings.tls && followTls(settings.tls);
     this.#settings = settings;
     this.#failing.clear();
@@ -100,6 +106,7 @@ export class Cluster {
 
   problems(): string[] {
     return [
+      ...(this.seen.problem === undefined ? [] : [this.seen.problem]),
       ...(this.#catalog?.isStale ? ["the copy of the services is not current"] : []),
       ...(this.#owner?.registrar.isRegistered === false ? ["not all instances are stored"] : []),
     ];
@@ -127,6 +134,7 @@ export class Cluster {
   async close(): Promise<void> {
     await Promise.all([this.#catalog?.close(), this.#owner?.registrar.close({ withdraw: false })]);
     this.client.close();
+    await this.seen.close();
   }
 
   /**

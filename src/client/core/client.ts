@@ -1,6 +1,14 @@
 import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { CODE, encodeMessage, errorNames, fail, type Init, RPC } from "../../wire/proto/index.ts";
+import {
+  type api,
+  CODE,
+  encodeMessage,
+  errorNames,
+  fail,
+  type Init,
+  RPC,
+} from "../../wire/proto/index.ts";
 import { Balancer, type BalancerOptions } from "./balancer.ts";
 import { type MessageStream, type Method, type Unary, unary } from "./calls/call.ts";
 import { cluster, insight } from "./calls/methods.ts";
@@ -48,6 +56,8 @@ export interface ClientOptions extends BalancerOptions, Credentials {
    */
   readonly prefersLeader?: boolean;
   readonly onFailedAttempt?: ((attempt: FailedAttempt) => void) | undefined;
+  /** Called with the header of each reply that `call` or `stream` has decoded. */
+  readonly onHeader?: (header: api.ResponseHeader) => void;
 }
 
 /** The texts of etcd's own errors. */
@@ -135,7 +145,7 @@ export class Client {
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, context: CallContext = {}): Promise<R> {
     refuseBrokenTexts(request as object);
     const answer = await this.forward(method, encodeMessage(method.request, request), context);
-    return decodeReply(method, answer, request);
+    return this.#noteHeader(decodeReply(method, answer, request));
   }
 
   /**
@@ -191,7 +201,7 @@ export class Client {
       next: async () => {
         try {
           const bytes = await stream.next();
-          return bytes === undefined ? undefined : decodeReply(method, bytes);
+          return bytes === undefined ? undefined : this.#noteHeader(decodeReply(method, bytes));
         } catch (error) {
           stream.cancel();
           throw error;
@@ -334,6 +344,12 @@ export class Client {
     const leftMs = Math.min(deadline?.remainingMs ?? Infinity, attemptMs);
     const timeoutMs = leftMs === Infinity ? undefined : leftMs;
     return { metadata, signal, timeoutMs, receiveBytesMax };
+  }
+
+  #noteHeader<R>(reply: R): R {
+    const { header } = reply as { readonly header?: api.ResponseHeader };
+    if (header !== undefined) this.#options.onHeader?.(header);
+    return reply;
   }
 
   #enter({ path, request }: Method<unknown, unknown>, bytes: Uint8Array): Uint8Array {

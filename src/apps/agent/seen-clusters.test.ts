@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { SeenClusters } from "./seen-clusters.ts";
+
+/** One life of an agent, to which these clusters answer. */
+async function meet(
+  ids: readonly bigint[],
+  path?: string,
+): Promise<{ seen: SeenClusters; log: string[] }> {
+  const log: string[] = [];
+  const seen = new SeenClusters(path, { warn: (text) => void log.push(text.split(";")[0]!) });
+  await seen.load();
+  for (const clusterId of ids) seen.note({ clusterId, revision: 1 });
+  await seen.close();
+  return { seen, log };
+}
+
+test("a new cluster is logged, and is no problem", async () => {
+  const { seen, log } = await meet([1n, 0n, 1n, 2n, 2n]);
+  assert.deepEqual([log, seen.problem], [["another cluster answers"], undefined]);
+});
+
+test("two clusters that answer in turn are one problem, until a person accepts either", async () => {
+  const { seen, log } = await meet([1n, 2n, 1n, 2n, 1n, 2n]);
+  assert.deepEqual(log, ["another cluster answers", "went back to an earlier cluster"]);
+  assert.match(seen.problem!, /from the cluster 2 to the earlier cluster 1/);
+  seen.accept();
+  seen.note({ clusterId: 2n, revision: 1 });
+  assert.equal(seen.problem, undefined);
+});
+
+test("a return is noticed after a restart, and an unusable file is replaced", async () => {
+  const path = join(freshDir(), "clusters");
+  for (const text of ["{", "null", '{"version":2,"ids":["1","2"]}']) {
+    writeFileSync(path, text);
+    assert.equal((await meet([1n, 2n], path)).seen.problem, undefined);
+    assert.deepEqual((await meet([1n], path)).log, ["went back to an earlier cluster"]);
+  }
+});

@@ -1,0 +1,84 @@
+/**
+ * Notices when another cluster answers the agent, as after a takeover or a restore. The agent
+ * follows that cluster, because only a person can tell the end of a drill from old members that
+ * have booted again. The file lets it notice that across its own restarts:
+ *
+ *     {"version":1,"ids":["7e2a","c1"]}
+ */
+import { systemErrorText } from "../../common/base/index.ts";
+import { readFileInTime, replacePrivateFile } from "../../common/files/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import type { api } from "../../wire/proto/index.ts";
+
+const VERSION = 1;
+/** Earlier clusters are forgotten. */
+const IDS_MAX = 8;
+
+export class SeenClusters {
+  /** Set from the return to an earlier cluster until `accept`. */
+  problem: string | undefined;
+  readonly #path: string | undefined;
+  readonly #logger: Pick<Logger, "warn">;
+  /** In hexadecimal. The last one has answered last. */
+  #ids: readonly string[] = [];
+  #saving: Promise<void> | undefined;
+
+  /** Without a path, nothing is stored. */
+  constructor(path: string | undefined, logger: Pick<Logger, "warn">) {
+    this.#path = path;
+    this.#logger = logger;
+  }
+
+  /** Call before the first `note`. A file that is missing, damaged or newer counts as empty. */
+  async load(): Promise<void> {
+    if (this.#path === undefined) return;
+    const stored = await readFileInTime(this.#path)
+      .then((bytes) => JSON.parse(`${bytes}`))
+      .catch(() => undefined);
+    if (stored?.version === VERSION && Array.isArray(stored.ids)) this.#ids = stored.ids;
+  }
+
+  /** A proxy makes some replies itself, and those name no cluster. */
+  note({ clusterId, revision }: Pick<api.ResponseHeader, "clusterId" | "revision">): void {
+    const [id, previous] = [clusterId.toString(16), this.#ids.at(-1)];
+    if (clusterId === 0n || id === previous) return;
+    const isReturn = this.#ids.includes(id);
+    // With endpoints of two clusters, they answer in turn. That is reported once.
+    if (isReturn && this.problem !== undefined) return;
+    const fields = { "cluster-id": id, "previous-cluster-id": previous, revision };
+    if (isReturn) {
+      this.problem = `went back from the cluster ${previous} to the earlier cluster ${id}`;
+      const advice = "Give the agent the endpoints of one cluster, and reload it.";
+      this.#logger.warn("went back to an earlier cluster; its settings may be old", {
+        ...fields,
+        advice,
+      });
+    } else if (previous !== undefined) {
+      this.#logger.warn("another cluster answers; its settings now apply", fields);
+    }
+    this.#ids = [...this.#ids.filter((other) => other !== id), id].slice(-IDS_MAX);
+    if (this.#path !== undefined) this.#saving ??= this.#save(this.#path);
+  }
+
+  /** After a problem, takes the next cluster that answers for the one that a person wants. */
+  accept(): void {
+    if (this.problem !== undefined) this.#ids = [];
+    this.problem = undefined;
+  }
+
+  /** Resolves when the last write of the file has ended. */
+  async close(): Promise<void> {
+    await this.#saving;
+  }
+
+  async #save(path: string): Promise<void> {
+    for (let ids: readonly string[] | undefined; ids !== this.#ids; ) {
+      ids = this.#ids;
+      await replacePrivateFile(path, JSON.stringify({ version: VERSION, ids })).catch(
+        (error: Error) =>
+          this.#logger.warn("cannot store the cluster's id", { error: systemErrorText(error) }),
+      );
+    }
+    this.#saving = undefined;
+  }
+}
