@@ -65,9 +65,9 @@ export class Link {
   }
 
   /** Yields the member's responses. The stream has no normal end: it ends only by throwing. */
-  async *entries(fromIndex: number): AsyncGenerator<Batch, never> {
+  async *entries(request: api.EntriesRequest): AsyncGenerator<Batch, never> {
     const silent = (): Error => new Error("the member does not show that it is up to date");
-    const stream = await this.#open(this.#client.stream(backup.entries), { fromIndex });
+    const stream = await this.#open(this.#client.stream(backup.entries), request);
     let settings: api.ReplaySettings | undefined;
     try {
       // Only the time spent waiting for the member counts toward its timeout, not the time that the

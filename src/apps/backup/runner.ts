@@ -95,7 +95,10 @@ export class Runner {
         return this.#disconnect();
       case "stream":
         void this.#batches?.return(undefined as never);
-        this.#batches = this.#link!.entries(effect.fromIndex);
+        this.#batches = this.#link!.entries({
+          fromIndex: effect.fromIndex,
+          continuous: !this.#options.isOnce,
+        });
         return this.#perform({ kind: "read" });
       case "read":
         return this.#batches!.next().then(({ value }) => ({ kind: "batch", batch: value }), left);

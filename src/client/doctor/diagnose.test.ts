@@ -443,3 +443,26 @@ test("a replica is shown with its lag, and nobody is told to promote it", () => 
     assert.doesNotMatch(JSON.stringify(findings), /promot|learner/);
   }
 });
+
+test("a backup has stopped if it has left a member, and can be at no other", () => {
+  const backed = (id: number, continuousBackups: number): ExaminedMember =>
+    member(id, { metrics: { continuousBackups } });
+  assert.equal(brief([backed(1, 0), m2, m3]), "warning backup");
+  assert.equal(brief([backed(1, 0), m2, silent(3, "down")]), "warning member, warning backup");
+  assert.equal(brief([backed(1, 0), backed(2, 1), m3]), "");
+  assert.equal(brief([backed(1, 0), readBy(2, NOW, 0), m3]), "note versions");
+  assert.equal(brief([sees(backed(1, 0), 2, 3), m2, silent(3, "down")]), "");
+});
+
+test("a cluster with bumped revisions gets a note until a backup reads", () => {
+  assert.equal(brief(store(2e9, { compactedRevision: 2e9 })), "note backup");
+  assert.equal(brief(store(2e9, { compactedRevision: 2e9, snapshotsSent: 1 })), "");
+});
+
+test("without a quorum, the only way out that doctor names is a takeover", () => {
+  const advice = of([sees(lost(1)), ...away(2, 3)])
+    .findings.map(({ next }) => next)
+    .join();
+  assert.match(advice, /quordutl takeover/);
+  assert.doesNotMatch(advice, /restore/);
+});

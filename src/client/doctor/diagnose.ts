@@ -1,6 +1,7 @@
 import type { Examination, ExaminedMember } from "./examine.ts";
-import { type BackupReport, backupReport } from "./rules/backup.ts";
+import { type BackupReport, backupReport, backups } from "./rules/backup.ts";
 import { certificates } from "./rules/certificates.ts";
+import { clusters } from "./rules/clusters.ts";
 import { damages } from "./rules/damage.ts";
 import { comparison, uncheckedComparison } from "./rules/comparison.ts";
 import { byLevel, type Finding, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
@@ -27,6 +28,7 @@ export interface Diagnosis {
 
 /** Among findings of one level, this order puts causes before their effects. */
 const RULES: readonly ((examination: Examination) => Finding[])[] = [
+  clusters,
   certificates,
   damages,
   stalledDisks,
@@ -36,6 +38,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   comparison,
   absences,
   endpoints,
+  backups,
   shares,
   quota,
   policies,

@@ -4,7 +4,14 @@ import { type Enforcement, enforcementOf, type Largest, largestPrefix } from "./
 import { type Metrics, parseMetrics } from "./metrics.ts";
 import { isFilling } from "./rules/storage.ts";
 import { type DamageReport, fetchDamage, fetchSituation, type Situation } from "./situation.ts";
-import type { Connections, EndpointError, FailedEndpoint, Reading, Survey } from "./survey.ts";
+import type {
+  Connections,
+  EndpointError,
+  FailedEndpoint,
+  GivenEndpoint,
+  Reading,
+  Survey,
+} from "./survey.ts";
 
 /** Matches the client's messages for a server that says nothing, such as a paused one. */
 const TIMED_OUT = /deadline exceeded|timeout|timed out|opened in time|no answer from/;
@@ -26,6 +33,7 @@ export interface Examination {
    * status are left out, because the member's `error` covers them.
    */
   readonly failedEndpoints: readonly (FailedEndpoint & Situated)[];
+  readonly givenEndpoints?: readonly GivenEndpoint[];
   /** The certificates that this client presents: its own first, then those of the authorities. */
   readonly ownCertificates: readonly CertificateFacts[];
   /** Only sought while the store is filling, and only if a member can count it. */
@@ -84,7 +92,7 @@ export interface ExamineOptions {
  * The failure of a member is recorded in the result, and does not cause a rejection.
  */
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
-  const { readings, failedEndpoints: failed } = await survey.look();
+  const { readings, failedEndpoints: failed, givenEndpoints } = await survey.look();
   const situate = (each: Reading | FailedEndpoint) => situationAt(each, survey, options);
   const [results, situations, enforcements, resources, failedEndpoints] = await Promise.all([
     Promise.all(readings.map((each) => examineMember(each, survey, options))),
@@ -109,7 +117,7 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
   const counter = members.find(({ enforcement }) => enforcement?.kind === "enforces");
   const largest =
     counter && isFilling(members) ? await largestPrefix(counter.endpoint, survey) : undefined;
-  return { nowMs, members, failedEndpoints, ownCertificates, largest };
+  return { nowMs, members, failedEndpoints, givenEndpoints, ownCertificates, largest };
 }
 
 function replicaFacts(

@@ -38,6 +38,8 @@ export interface Metrics {
    * The list is empty for etcd, and for quord before 0.5.0.
    */
   readonly backupReads: readonly { readonly kind: BackupKind; readonly atMs: number }[];
+  /** The continuous backups that read now. Undefined if none has announced itself since the start. */
+  readonly continuousBackups: number | undefined;
   /** The snapshots that were sent whole to clients. */
   readonly snapshotsSent: number;
   readonly droppedAuditLines: number;
@@ -82,6 +84,7 @@ export function parseMetrics(page: string): Metrics {
       const kind = BACKUP_KINDS.find((each) => each === labelOf(sample, "kind"));
       return kind === undefined ? [] : { kind, atMs: timeOf(sample) };
     }),
+    continuousBackups: samplesOf(lines, "quord_continuous_backups")[0]?.value,
     snapshotsSent: samplesOf(lines, "grpc_server_handled_total").find(isSentSnapshot)?.value ?? 0,
     droppedAuditLines: sum("quord_audit_dropped_total"),
     auditDroppedAtMs: sum("quord_audit_last_drop_timestamp_seconds") * 1000,

@@ -55,6 +55,13 @@ export interface FailedEndpoint {
   readonly error: EndpointError;
 }
 
+/** One of the user's endpoints that has returned its status. */
+export interface GivenEndpoint {
+  readonly endpoint: string;
+  readonly clusterId: bigint;
+  readonly revision: number;
+}
+
 /** A member's answers. It has either a `status` or an `error`. */
 export interface Reading extends Target {
   readonly status?: api.StatusResponse;
@@ -127,9 +134,13 @@ export class Survey {
    * Reads the status of all members. Also returns the user's endpoints that have not answered,
    * except for URLs of members whose reading has an error already.
    */
-  async look(): Promise<{ readings: Reading[]; failedEndpoints: FailedEndpoint[] }> {
-    const { found, misses } = await this.#open();
-    if (!this.#hasList) return { readings: found, failedEndpoints: misses };
+  async look(): Promise<{
+    readings: Reading[];
+    failedEndpoints: FailedEndpoint[];
+    givenEndpoints: GivenEndpoint[];
+  }> {
+    const { found, misses, givenEndpoints } = await this.#open();
+    if (!this.#hasList) return { readings: found, failedEndpoints: misses, givenEndpoints };
     const answers: Answer[] = [];
     const ask = async (url: string): Promise<Answer> => {
       const answer = misses.find(({ endpoint }) => isSame(endpoint, url)) ?? (await this.#ask(url));
@@ -150,7 +161,7 @@ export class Survey {
     const failedEndpoints = misses.filter(
       (miss) => !urls.some((url) => isSame(url, miss.endpoint)),
     );
-    return { readings, failedEndpoints };
+    return { readings, failedEndpoints, givenEndpoints };
   }
 
   /**
@@ -185,9 +196,20 @@ export class Survey {
     return this.#advertised.size > 0;
   }
 
-  async #open(): Promise<{ found: Reading[]; misses: FailedEndpoint[] }> {
+  async #open(): Promise<{
+    found: Reading[];
+    misses: FailedEndpoint[];
+    givenEndpoints: GivenEndpoint[];
+  }> {
     const answers = await Promise.all(this.#model.endpoints.map((each) => this.#ask(each)));
-    const clusterId = answers.find((each) => "status" in each)?.status.header.clusterId;
+    const givenEndpoints = answers
+      .filter((each) => "status" in each)
+      .map(({ endpoint, status: { header } }) => ({
+        endpoint,
+        clusterId: header.clusterId,
+        revision: header.revision,
+      }));
+    const clusterId = givenEndpoints[0]?.clusterId;
     const misses: FailedEndpoint[] = [];
     const found = new Map<bigint, Reading>();
     for (const answer of answers) {
@@ -210,7 +232,7 @@ export class Survey {
       ({ length }) => length > 0,
     );
     await this.#listMembers(sources ?? []);
-    return { found: readings, misses };
+    return { found: readings, misses, givenEndpoints };
   }
 
   /** Measures the work of all members at once, for `request.durationMs`. */

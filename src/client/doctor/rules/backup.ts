@@ -1,11 +1,15 @@
 /** What the members know of backups. */
 import type { Examination, ExaminedMember } from "../examine.ts";
 import type { BackupKind } from "../metrics.ts";
-import { counted, nameOf, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
+import { counted, type Finding, nameOf, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
+import { isAbsent } from "./presence.ts";
+
+/** A takeover, and the restore of a backup, raise the revision by at least this, and compact it. */
+const BUMPED_REVISION_MIN = 1e9;
 
 /**
- * `doctor -w json` prints this object. It is no finding: a member sees that a backup reads, but not
- * whether the backup is stored, and it forgets the reads when it restarts.
+ * `doctor -w json` prints this object. A member sees that a backup reads, but not whether the
+ * backup is stored, and it forgets the reads when it restarts.
  */
 export interface BackupReport {
   /** "none" if the members that have given their metrics know of no read; "unknown" if none has. */
@@ -20,6 +24,42 @@ interface BackupRead {
   readonly kind: BackupKind;
   readonly atMs: number;
   readonly member: string;
+}
+
+export function backups(examination: Examination): Finding[] {
+  const { members } = examination;
+  const running = members.filter((member) => !isAbsent(member, members));
+  // A backup may be reading from a member that could not be asked.
+  if (running.some(({ metrics }) => !metrics || metrics.continuousBackups)) return [];
+  const left = running.filter(({ metrics }) => metrics!.continuousBackups === 0);
+  const [last] = running
+    .flatMap(readsOf)
+    .filter(({ kind }) => kind === "continuous")
+    .sort((a, b) => b.atMs - a.atMs);
+  // It may also have moved to a member of a release that does not count backups.
+  if (left.some((member) => last === undefined || last.member === nameOf(member))) {
+    return [
+      {
+        check: "backup",
+        level: "warning",
+        title: "The continuous backup has stopped",
+        detail: `It was connected to ${namesOf(left)}, and reads from no member now.`,
+        next: `Read the log of \`quord backup\`, and start it again. After a takeover or a restore, it needs an empty destination. If you have ended it for good, a restart of ${namesOf(left)} ends this warning.`,
+      },
+    ];
+  }
+  const isBumped = running.some(({ metrics }) => metrics!.compactedRevision >= BUMPED_REVISION_MIN);
+  if (!isBumped || backupReport(examination).state !== "none") return [];
+  return [
+    {
+      check: "backup",
+      level: "note",
+      title: "The backup may have stopped",
+      detail:
+        "The revisions are as high as after a takeover or a restore, and no member knows of a backup. That of the old cluster does not go on.",
+      next: "Start `quord backup` with these endpoints and an empty destination.",
+    },
+  ];
 }
 
 export function backupReport({ members, nowMs }: Examination): BackupReport {

@@ -24,6 +24,8 @@ export type Check =
   | "leader"
   | "member"
   | "endpoint"
+  | "clusters"
+  | "backup"
   | "lag"
   | "learner"
   | "replica"

@@ -43,7 +43,7 @@ export function leader({ members, failedEndpoints }: Examination): Finding[] {
       detail: isSure
         ? `No leader is known to ${listOf(lost)}. Nothing can be written until a majority of the voters has elected one.`
         : "Nothing can be written there. Either the cluster has no leader, or the members that do not answer here have one among themselves.",
-      next: "An election takes seconds. If this lasts, look on each machine whether its member runs, and check the network between them. Only if a majority is lost for good, restore a snapshot with `quordutl snapshot restore`.",
+      next: "An election takes seconds. If this lasts, look on each machine whether its member runs, and check the network between them. Only if a majority is lost for good, stop the member with the newest data, and run `quordutl takeover` there; see docs/guides/recovery.md.",
     },
   ];
 }
@@ -104,7 +104,8 @@ export function absenceOf(
   const here =
     member.error?.kind === "plain" ? "" : `It does not answer here (${member.error?.reason}). `;
   const witnesses = namesOf(all.filter(({ peers }) => peers !== undefined));
-  const look = "Look on its machine whether it runs. If it does, check the network";
+  const look =
+    "Look on its machine whether it runs. If it does, read its log, and check the network";
   if (presence === "down") {
     return {
       title: `${name} is down`,

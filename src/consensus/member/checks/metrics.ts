@@ -63,6 +63,8 @@ export class StorageMetrics {
    * are in milliseconds since 1970, or 0.
    */
   readonly backupReadAtMs = { continuous: 0, snapshot: 0 };
+  /** The open streams of continuous backups. Undefined until the first one. */
+  backupStreams: number | undefined;
   /** Snapshots of leaders that are being installed. */
   snapshotsApplying = 0;
   readonly snapshotSave = new Histogram(FROM_1_MS);

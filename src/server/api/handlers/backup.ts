@@ -26,9 +26,17 @@ const ENTRIES_FIELD = 3;
 
 /** Streams applied entries from an index on. `proto/quordpb/backup.proto` has the contract. */
 export function entries(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
-  const { fromIndex } = decodeMessage(api.EntriesRequest, bytes);
+  const { fromIndex, continuous } = decodeMessage(api.EntriesRequest, bytes);
   const stream = new EntryStream(context, call, fromIndex || Infinity);
-  context.member.spawn(context.slots.serve(call, () => stream.run()));
+  const { storage } = context.member.metrics;
+  const count = (change: number): void => {
+    if (continuous) storage.backupStreams = (storage.backupStreams ?? 0) + change;
+  };
+  const run = (): Promise<void> => {
+    count(1);
+    return stream.run().finally(() => count(-1));
+  };
+  context.member.spawn(context.slots.serve(call, run));
 }
 
 class EntryStream {

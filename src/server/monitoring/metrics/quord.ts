@@ -54,6 +54,7 @@ export function quordFamilies(sources: Sources): Family[] {
       samples: () => [[{}, (audit.droppedAtMs ?? 0) / 1000]],
     },
     backupReadFamily(sources),
+    backupStreamsFamily(sources),
     comparisonFamily(sources),
     replicaLagFamily(sources),
     waitingFamily(situation),
@@ -90,6 +91,16 @@ function backupReadFamily({ member }: Sources): Family {
       Object.entries(member.metrics.storage.backupReadAtMs).map(
         ([kind, ms]): Sample => [{ kind }, ms / 1000],
       ),
+  };
+}
+
+function backupStreamsFamily({ member }: Sources): Family {
+  const { storage } = member.metrics;
+  return {
+    name: "quord_continuous_backups",
+    type: "gauge",
+    help: "Continuous backups that read from this member now; absent until the first has come.",
+    samples: () => (storage.backupStreams === undefined ? [] : [[{}, storage.backupStreams]]),
   };
 }
 

@@ -1303,9 +1303,11 @@ export const LeaseInternalResponse: Schema<LeaseInternalResponse> = message("lea
 
 export type EntriesRequest = {
   fromIndex: number;
+  continuous: boolean;
 };
 export const EntriesRequest: Schema<EntriesRequest> = message("quordpb.EntriesRequest", {
   from_index: uint64(1),
+  continuous: bool(2),
 });
 
 export type ReplaySettings = {

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file quordpb/backup.proto.
  */
 export const file_quordpb_backup: GenFile = /*@__PURE__*/
-  fileDesc("ChRxdW9yZHBiL2JhY2t1cC5wcm90bxIHcXVvcmRwYiIkCg5FbnRyaWVzUmVxdWVzdBISCgpmcm9tX2luZGV4GAEgASgEIrwBCg9FbnRyaWVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEikKCHNldHRpbmdzGAIgASgLMhcucXVvcmRwYi5SZXBsYXlTZXR0aW5ncxIPCgdlbnRyaWVzGAMgASgMEhAKCHJldmlzaW9uGAQgASgDEhcKD2NvbmZpcm1lZF9pbmRleBgFIAEoBBIUCgxkaXJlY3RvcnlfaWQYBiABKAkidwoOUmVwbGF5U2V0dGluZ3MSHQoVbGVhc2VfdHRsX3NlY29uZHNfbWluGAEgASgDEhQKDGxlYXJuZXJzX21heBgCIAEoDRIbChNwZXJzaXN0X2NoZWNrcG9pbnRzGAMgASgIEhMKC3F1b3RhX2J5dGVzGAQgASgDMkgKBkJhY2t1cBI+CgdFbnRyaWVzEhcucXVvcmRwYi5FbnRyaWVzUmVxdWVzdBoYLnF1b3JkcGIuRW50cmllc1Jlc3BvbnNlMAFiBnByb3RvMw", [file_etcdserverpb_header]);
+  fileDesc("ChRxdW9yZHBiL2JhY2t1cC5wcm90bxIHcXVvcmRwYiI4Cg5FbnRyaWVzUmVxdWVzdBISCgpmcm9tX2luZGV4GAEgASgEEhIKCmNvbnRpbnVvdXMYAiABKAgivAEKD0VudHJpZXNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISKQoIc2V0dGluZ3MYAiABKAsyFy5xdW9yZHBiLlJlcGxheVNldHRpbmdzEg8KB2VudHJpZXMYAyABKAwSEAoIcmV2aXNpb24YBCABKAMSFwoPY29uZmlybWVkX2luZGV4GAUgASgEEhQKDGRpcmVjdG9yeV9pZBgGIAEoCSJ3Cg5SZXBsYXlTZXR0aW5ncxIdChVsZWFzZV90dGxfc2Vjb25kc19taW4YASABKAMSFAoMbGVhcm5lcnNfbWF4GAIgASgNEhsKE3BlcnNpc3RfY2hlY2twb2ludHMYAyABKAgSEwoLcXVvdGFfYnl0ZXMYBCABKAMySAoGQmFja3VwEj4KB0VudHJpZXMSFy5xdW9yZHBiLkVudHJpZXNSZXF1ZXN0GhgucXVvcmRwYi5FbnRyaWVzUmVzcG9uc2UwAWIGcHJvdG8z", [file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.EntriesRequest
@@ -26,6 +26,13 @@ export type EntriesRequest = Message<"quordpb.EntriesRequest"> & {
    * @generated from field: uint64 from_index = 1;
    */
   fromIndex: bigint;
+
+  /**
+   * Set by a backup that means to keep reading, so that the member can report its end.
+   *
+   * @generated from field: bool continuous = 2;
+   */
+  continuous: boolean;
 };
 
 /**
