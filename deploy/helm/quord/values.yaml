@@ -153,7 +153,9 @@ restore:
 recovery:
   # The name of a pod that still has its data. Only this pod runs.
   survivor: ""
-  # The survivor starts with --force-new-cluster, which removes all other members.
+  # The survivor runs `quordutl takeover` before it starts, and so becomes a new cluster.
+  takeover: false
+  # The survivor starts with --force-new-cluster instead, which may use revisions twice.
   force: false
 
 # The web console. People sign in with their own users, so give them passwords in auth.users.

@@ -83,6 +83,14 @@ const MISTAKES: readonly (readonly [values: object, message: RegExp])[] = [
   [{ extraArgs: ["--force-new-cluster"] }, /throw the others out.*recovery.survivor/],
   [{ extraArgs: ["-force-new-cluster=1"] }, /throw the others out/],
   [{ extraEnv: [{ name: "ETCD_FORCE_NEW_CLUSTER", valueFrom: {} }] }, /throw the others out/],
+  [{ recovery: { takeover: true } }, /needs recovery.survivor/],
+  [
+    {
+      recovery: { survivor: "store-quord-1", takeover: true },
+      expectedClusterId: "cdf818194e3a8c32",
+    },
+    /unset expectedClusterId/,
+  ],
   [{ recovery: { force: true } }, /needs recovery.survivor/],
   [{ recovery: { survivor: "store-quord-3" } }, /one of the members' pods/],
   [{ tls: { existingSecret: "a", issuerRef: { name: "b" } } }, /either/],

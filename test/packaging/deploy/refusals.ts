@@ -64,6 +64,8 @@ export async function checkRecovery(server: ApiServer): Promise<void> {
   assert.equal(await maxUnavailable(), 2, "a survivor that is not ready would never restart");
   assert.throws(() => recover("", false), /First upgrade with only recovery.force=false/);
   assert.throws(() => recover("store-quord-2", true), /First upgrade with only/);
+  release.apply({ recovery: { survivor: "store-quord-1", takeover: true } });
+  assert.throws(() => recover("", false), /First upgrade with only recovery.takeover=false/);
   await release.report("store-quord-1", "True");
   recover("store-quord-1", false);
   recover("", false);

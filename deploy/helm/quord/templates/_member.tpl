@@ -29,7 +29,9 @@ spec:
         - weight: 100
           podAffinityTerm: {{- toYaml $apart | nindent 12 }}
       {{- end }}
-  {{- if and $source (not .Values.expectedClusterId) }}
+  {{- if (.Values.recovery).takeover }}
+  initContainers: {{- include "quord.takeover" . | nindent 4 }}
+  {{- else if and $source (not .Values.expectedClusterId) }}
   initContainers: {{- include "quord.restore" . | nindent 4 }}
   {{- end }}
   containers:

@@ -89,6 +89,9 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- if and $recovery.force (not $survivor) }}
 {{- fail "recovery.force needs recovery.survivor" }}
 {{- end }}
+{{- if and $recovery.takeover (or (not $survivor) $recovery.force .Values.expectedClusterId) }}
+{{- fail "recovery.takeover needs recovery.survivor. It makes a cluster with a new id, so unset expectedClusterId and recovery.force" }}
+{{- end }}
 {{- if $survivor }}
 {{- if not (regexMatch (printf "^%s-[0-%d]$" $name (sub $listed 1)) $survivor) }}
 {{- fail (printf "recovery.survivor must be one of the members' pods, such as %s-0" $name) }}
@@ -104,8 +107,13 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- end }}
 {{- end }}
 {{- /* Kubernetes starts further pods before it replaces the one that has the flag. */}}
-{{- range dig "spec" "template" "spec" "containers" list $statefulSet }}
 {{- $forcing := print $name "-" (dig "spec" "ordinals" "start" 0 $statefulSet) }}
+{{- range dig "spec" "template" "spec" "initContainers" list $statefulSet }}
+{{- if and (eq .name "takeover") (ne $survivor $forcing) }}
+{{- fail (printf "%s would take over again at a restart, and leave the others behind. First upgrade with only recovery.takeover=false" $forcing) }}
+{{- end }}
+{{- end }}
+{{- range dig "spec" "template" "spec" "containers" list $statefulSet }}
 {{- if and (has "--force-new-cluster" (.args | default list)) (ne $survivor $forcing) }}
 {{- fail (printf "%s still has --force-new-cluster, and a restart would throw the others out. First upgrade with only recovery.force=false" $forcing) }}
 {{- end }}

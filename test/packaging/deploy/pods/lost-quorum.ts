@@ -6,7 +6,16 @@ import { ROOT } from "../../../lib/binaries.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { CHART } from "../helm.ts";
 import type { Pod } from "../kubelet/pod.ts";
-import { hashAt, membersAt, reach, rollOut, type Settled, settle, situationOf } from "./checks.ts";
+import {
+  assertEqualHashes,
+  hashAt,
+  membersAt,
+  reach,
+  rollOut,
+  type Settled,
+  settle,
+  situationOf,
+} from "./checks.ts";
 import type { Release } from "./release.ts";
 
 /** How often the pods must have looked up their peer before "nothing happens" counts as seen. */
@@ -52,13 +61,16 @@ export async function recoverQuorum(release: Release): Promise<void> {
   const guide = readFileSync(join(ROOT, "docs/guides/kubernetes.md"), "utf8");
   // A person comes after Kubernetes has noticed, and a survivor that is not ready is the hard case.
   await reach(release, () => assert.ok(!release.isReady(release.pod(1)), "the survivor is ready"));
+  const [oldId] = release.journal.clusterIds;
   for (const [, flags] of guide.matchAll(/^helm upgrade store \S+ (.* --set recovery\..*)/gm))
     await release.helm("upgrade", "store", CHART, ...flags!.split(" "));
+  release.journal.clusterIds.delete(oldId!);
   const { ids } = await settle(release);
   assert.deepEqual(
     ids.map((id) => before.ids.includes(id)),
-    [false, true, false],
+    [false, false, false],
   );
+  await assertEqualHashes(release, 0);
   say("two of three volumes lost for good: the guide's upgrades bring three voters back");
   // The recovery has let the controller stop more than one pod at a time.
   await rollOut(release, () => release.upgrade("image.tag=recovered"));

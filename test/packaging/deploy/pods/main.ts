@@ -86,9 +86,8 @@ async function runAll(release: Release): Promise<void> {
   await judge(release, load);
   await loseQuorum(release, world.before, load.revision);
   await assertEqualHashes(release, load.revision);
-  if (!args.quick) await recoverQuorum(release);
-  await assertEqualHashes(release, load.revision);
   say(`the only cluster was ${[...release.journal.clusterIds].join()}`);
+  if (!args.quick) await recoverQuorum(release);
 }
 
 await runOnKubernetes("pods", { seed, gate: args.gate, pull: () => ROOT }, runAll);

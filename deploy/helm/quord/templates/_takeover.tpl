@@ -1,0 +1,11 @@
+{{/* Makes the survivor a new cluster. A second run, after a restart of the pod, loses nothing. */}}
+{{- define "quord.takeover" -}}
+- name: takeover
+  {{- include "quord.container" . | nindent 2 }}
+  command: [/usr/local/bin/quordutl, takeover]
+  # The chart stops the other pods, so there is nobody to ask.
+  args: [/var/lib/etcd/data, --force]
+  resources: {{- toYaml .Values.resources | nindent 4 }}
+  volumeMounts:
+    - { name: data, mountPath: /var/lib/etcd }
+{{- end }}
