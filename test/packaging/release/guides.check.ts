@@ -27,7 +27,7 @@ const BEGIN = recovery("Before you begin", ["variables"]);
 const DELETED = recovery("Keys were deleted or overwritten", ["rollback"]);
 const COMPACTED = recovery("The history is compacted", ["rollback", "import"]);
 const MAJORITY = recovery("A majority is left", ["startEmpty"]);
-const ONE = recovery("One member is left", ["stop", "takeOver"]);
+const ONE = recovery("One member is left", ["takeOver", "empty", "join"]);
 const RESTORE = recovery("Restoring a backup", ["stop", "restore", "start"]);
 const SNAPSHOT = recovery("Restoring a snapshot", ["restore"]);
 const AFTER = recovery("After a restore", ["backUp"]);
@@ -110,8 +110,7 @@ const STEPS: Steps = {
 
   async "one member goes on alone, and the others join it"() {
     await goOnWithThird(ONE.takeOver);
-    await inRecovery("m1", MAJORITY.startEmpty);
-    await inRecovery("m2", MAJORITY.startEmpty);
+    for (const member of MEMBERS.toReversed()) await on(member, ONE.join);
     await finishRestore("blue");
   },
 
@@ -196,8 +195,8 @@ async function pinClusterId(): Promise<void> {
 
 async function goOnWithThird(command: string): Promise<void> {
   await Promise.all([on("m1", LOSE_DISK), on("m2", LOSE_DISK)]);
-  await onAll(ONE.stop);
   await inRecovery("m3", command);
+  await Promise.all([on("m1", ONE.empty), on("m2", ONE.empty)]);
   assert.ok(Number(await eventually(revision)) > 1e9);
 }
 

@@ -16,8 +16,12 @@ const PIN = guideCommands("docs/guides/production.md")("Pin the cluster id", ["p
 
 const guide = guideCommands("docs/guides/two-sites.md");
 const REPLICA = guide("Add a replica", ["certify", "list", "start", "check"]);
-const TAKEOVER = guide("Take over", ["run", "check"]);
-const BACK = guide("The way back", ["empty", "join", "unlist", "wait", "list"]);
+const recovery = guideCommands("docs/guides/recovery.md");
+const TAKEOVER = {
+  ...recovery("One member is left", ["run", "empty", "join"]),
+  ...guide("Take over", ["check"]),
+};
+const BACK = guide("The way back", ["join", "unlist", "wait", "list"]);
 const MIRROR = guide("A mirror", ["run"]);
 
 const ROUND_TRIP_MS = 60;
@@ -125,7 +129,7 @@ const STEPS: Steps = {
   },
 
   async "the way back loses no write"() {
-    await onEach(MEMBERS, BACK.empty);
+    await onEach(MEMBERS, TAKEOVER.empty);
     const keys = await writingDuring(async () => {
       for (const machine of ALL) await on(machine, BACK.join);
       await onEach(ALL, BACK.unlist);
