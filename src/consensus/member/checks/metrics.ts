@@ -58,13 +58,10 @@ export class StorageMetrics {
   readonly defragment = new Histogram(exponentialBounds(0.1, 2, 13));
   /** Sending snapshots to clients. */
   readonly snapshotSend = new Histogram(exponentialBounds(0.01, 2, 17));
-  /**
-   * When a client last had all applied entries, and when one last got a whole snapshot. The times
-   * are in milliseconds since 1970, or 0.
-   */
-  readonly backupReadAtMs = { continuous: 0, snapshot: 0 };
-  /** The open streams of continuous backups. Undefined until the first one. */
-  backupStreams: number | undefined;
+  readonly backups: BackupMetrics = {
+    readAtMs: { continuous: 0, snapshot: 0 },
+    streams: undefined,
+  };
   /** Snapshots of leaders that are being installed. */
   snapshotsApplying = 0;
   readonly snapshotSave = new Histogram(FROM_1_MS);
@@ -119,4 +116,14 @@ export class MemberMetrics {
   comparison: StateVerdict["kind"] | undefined;
 
   readonly storage = new StorageMetrics();
+}
+
+interface BackupMetrics {
+  /**
+   * When a client last had all applied entries, and when one last got a whole snapshot. The times
+   * are in milliseconds since 1970, or 0.
+   */
+  readonly readAtMs: { continuous: number; snapshot: number };
+  /** The open streams of continuous backups. Undefined until the first one. */
+  streams: number | undefined;
 }

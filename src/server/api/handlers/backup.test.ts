@@ -64,7 +64,7 @@ test("entries come in order from the files, from memory, and as they are applied
 
 test("only a stream that asks for entries counts as the read of a backup", async (t) => {
   const server = await start(t);
-  const times = server.member.metrics.storage.backupReadAtMs;
+  const times = server.member.metrics.storage.backups.readAtMs;
   const probe = follow(server, 0);
   await until(() => probe.responses().length > 1);
   assert.equal(times.continuous, 0);

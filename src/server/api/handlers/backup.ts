@@ -28,9 +28,9 @@ const ENTRIES_FIELD = 3;
 export function entries(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
   const { fromIndex, continuous } = decodeMessage(api.EntriesRequest, bytes);
   const stream = new EntryStream(context, call, fromIndex || Infinity);
-  const { storage } = context.member.metrics;
+  const { backups } = context.member.metrics.storage;
   const count = (change: number): void => {
-    if (continuous) storage.backupStreams = (storage.backupStreams ?? 0) + change;
+    if (continuous) backups.streams = (backups.streams ?? 0) + change;
   };
   const run = (): Promise<void> => {
     count(1);
@@ -68,7 +68,7 @@ class EntryStream {
       });
       // A stream without entries only probes the member, and backs up nothing.
       if (this.#call.isOpen && first !== Infinity) {
-        member.metrics.storage.backupReadAtMs.continuous = member.wallMs();
+        member.metrics.storage.backups.readAtMs.continuous = member.wallMs();
       }
       const fittingMs = (roundMs * ROUND_ENTRIES) / (this.#next - first || 1);
       roundMs = Math.min(ROUND_MS, Math.max(ROUND_MS_MIN, fittingMs));

@@ -193,7 +193,7 @@ async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<
     if (!call.isOpen) return;
     call.send(encodeMessage(api.SnapshotResponse, { blob: image.digest(), version }));
     context.member.metrics.storage.snapshotSend.observe((context.member.now() - begun) / 1000);
-    context.member.metrics.storage.backupReadAtMs.snapshot = context.member.wallMs();
+    context.member.metrics.storage.backups.readAtMs.snapshot = context.member.wallMs();
     call.end({ code: CODE.ok, message: "" });
     sending.sent();
   } finally {

@@ -53,8 +53,7 @@ export function quordFamilies(sources: Sources): Family[] {
       help: "When an audit line was last dropped; 0 if none was.",
       samples: () => [[{}, (audit.droppedAtMs ?? 0) / 1000]],
     },
-    backupReadFamily(sources),
-    backupStreamsFamily(sources),
+    ...backupFamilies(sources),
     comparisonFamily(sources),
     replicaLagFamily(sources),
     waitingFamily(situation),
@@ -82,26 +81,23 @@ function gauge(name: string, help: string, value: () => number): Family {
   return { name, type: "gauge", help, samples: () => [[{}, value()]] };
 }
 
-function backupReadFamily({ member }: Sources): Family {
-  return {
-    name: "quord_last_backup_read_timestamp_seconds",
-    type: "gauge",
-    help: "Unix time at which a backup last read from this member; 0 if none has since its start.",
-    samples: () =>
-      Object.entries(member.metrics.storage.backupReadAtMs).map(
-        ([kind, ms]): Sample => [{ kind }, ms / 1000],
-      ),
-  };
-}
-
-function backupStreamsFamily({ member }: Sources): Family {
-  const { storage } = member.metrics;
-  return {
-    name: "quord_continuous_backups",
-    type: "gauge",
-    help: "Continuous backups that read from this member now; absent until the first has come.",
-    samples: () => (storage.backupStreams === undefined ? [] : [[{}, storage.backupStreams]]),
-  };
+function backupFamilies({ member }: Sources): Family[] {
+  const { backups } = member.metrics.storage;
+  return [
+    {
+      name: "quord_last_backup_read_timestamp_seconds",
+      type: "gauge",
+      help: "Unix time at which a backup last read from this member; 0 if none has since its start.",
+      samples: () =>
+        Object.entries(backups.readAtMs).map(([kind, ms]): Sample => [{ kind }, ms / 1000]),
+    },
+    {
+      name: "quord_continuous_backups",
+      type: "gauge",
+      help: "Continuous backups that read from this member now; absent until the first has come.",
+      samples: () => (backups.streams === undefined ? [] : [[{}, backups.streams]]),
+    },
+  ];
 }
 
 function comparisonFamily({ member }: Sources): Family {
