@@ -40,8 +40,9 @@ function newMember({ isAlone = false } = {}) {
 }
 
 test("a write of the log stalls the disk when it has taken longer than a request may", () => {
-  const { monitor, told, ticks, beginWrite } = newMember();
+  const { monitor, told, ticks, beginWrite, commit } = newMember();
   beginWrite();
+  commit();
   ticks(70);
   assert.deepEqual([told, monitor.refusal], [[], undefined]);
   ticks(1);
@@ -100,15 +101,17 @@ test("entries may wait for a page file that hangs for an election timeout", () =
 });
 
 test("a member alone reports its disk, and refuses nothing", () => {
-  const { monitor, ticks, beginWrite } = newMember({ isAlone: true });
+  const { monitor, ticks, beginWrite, commit } = newMember({ isAlone: true });
   beginWrite();
+  commit();
   ticks(71);
   assert.deepEqual([monitor.isStalled, monitor.refusal], [true, undefined]);
 });
 
 test("a disk works again two election timeouts after its call has returned", () => {
-  const { monitor, told, ticks, beginWrite, endWrite } = newMember();
+  const { monitor, told, ticks, beginWrite, commit, endWrite } = newMember();
   beginWrite();
+  commit();
   ticks(100);
   endWrite();
   ticks(20);

@@ -38,8 +38,8 @@ type Condition =
  * Decides whether the disk of this member is stalled, and whether the member refuses calls for that
  * reason. A disk is stalled when a single file call takes longer than a request may. Up to that
  * limit it is only slow, and a request that waits for it can still succeed. The member refuses
- * calls if entries wait for the stalled disk. A call that hangs while nothing waits is only
- * reported.
+ * calls if entries wait for the stalled disk, so that its clients turn to other members. It only
+ * reports the disk if nothing waits for it, or if the others commit nothing either.
  *
  * Time is counted in ticks, so a pause of the whole process does not count against the disk.
  */
@@ -50,11 +50,12 @@ export class DiskMonitor {
   readonly #call = new Streak();
   readonly #write = new Streak();
   readonly #applying = new Streak();
+  readonly #uncommitted = new Streak();
+  #leaderCommit = 0;
   #condition: Condition = { kind: "working" };
   /**
    * The error with which calls of clients are refused while the disk blocks entries or is
-   * recovering from that. It stays undefined if there is no other voter to which clients could
-   * turn.
+   * recovering from that. It stays undefined while no other member would serve them better.
    */
   refusal: Failure | undefined;
   /** How often the disk has stalled since the start. */
@@ -109,6 +110,11 @@ export class DiskMonitor {
     return `${fail("diskStalled").message}: ${condition.call.doing} ${condition.call.path} ${how}`;
   }
 
+  /** Notes the commit index of an append, which raft does not get while the disk blocks. */
+  leaderCommitted(index: number): void {
+    this.#leaderCommit = Math.max(this.#leaderCommit, index);
+  }
+
   /** To be called with each tick of raft's clock. */
   ticked(): void {
     const { disk, node, state, oldestWrite } = this.#options;
@@ -117,6 +123,8 @@ export class DiskMonitor {
     this.#call.ticked(call);
     this.#write.ticked(oldestWrite());
     this.#applying.ticked(status.commit > state.appliedIndex ? state.appliedIndex : undefined);
+    const commit = Math.max(status.commit, this.#leaderCommit);
+    this.#uncommitted.ticked(commit < status.lastIndex ? commit : undefined);
     this.#enter(this.#next(this.#condition, call));
   }
 
@@ -137,7 +145,7 @@ export class DiskMonitor {
   }
 
   #enter(after: Condition): void {
-    const { state, memberId, logger, text, events } = this.#options;
+    const { logger, text, events } = this.#options;
     const before = this.#condition;
     this.#condition = after;
     if (before.kind === "working" && after.kind !== "working") {
@@ -148,11 +156,17 @@ export class DiskMonitor {
     } else if (before.kind !== "working" && after.kind === "working") {
       logger.info("disk works again", { path: before.call.path });
     }
-    const isUnfit = after.kind === "blocking" || after.kind === "recovering";
-    const refuses = isUnfit && state.members.hasVoterBesides(memberId);
-    const refusal = refuses ? fail("diskStalled") : undefined;
+    const refusal = this.#refuses(after) ? fail("diskStalled") : undefined;
     if (refusal === this.refusal) return;
     this.refusal = refusal;
     events.refusalChanged(refusal);
+  }
+
+  #refuses({ kind }: Condition): boolean {
+    const { state, memberId } = this.#options;
+    if (kind !== "blocking" && kind !== "recovering") return false;
+    if (!state.members.hasVoterBesides(memberId)) return false;
+    const isMajorityStuck = this.#uncommitted.ticks > this.#electionTicks;
+    return this.refusal !== undefined || (kind === "blocking" && !isMajorityStuck);
   }
 }

@@ -67,7 +67,8 @@ export class HealthMonitor {
     if (status.softState.lead !== NONE) this.#abstainsUntil = Number.NEGATIVE_INFINITY;
     const facts = this.#observe(status);
     if (status.softState.role === "leader") this.#act(judgeLeader(facts, this.#options));
-    node.abstain(diskMonitor.refusal !== undefined || time.now() < this.#abstainsUntil);
+    const isUnfit = diskMonitor.isBlocking || diskMonitor.refusal !== undefined;
+    node.abstain(isUnfit || time.now() < this.#abstainsUntil);
   }
 
   #observe(status: Status): LeaderFacts {

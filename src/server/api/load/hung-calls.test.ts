@@ -44,6 +44,38 @@ clusterTest(
   },
 );
 
+clusterTest("when all disks hang, calls wait for them, as in etcd", async (cluster) => {
+  const { leader, servers, clock, sleep } = cluster;
+  const key = bytes("a");
+  const watches = servers.map((one) => one.open(RPC.Watch.Watch, { createRequest: { key } }));
+  const endsAt = clock.now + 10_050;
+  for (const server of servers) server.diskMs = () => Math.max(0.1, endsAt - clock.now);
+  leader.open(RPC.KV.Put, { key });
+  await sleep(9000);
+  for (const server of servers) {
+    assert.equal((await server.call(RPC.Maintenance.Status, {})).errors.length, 1);
+    assert.deepEqual(await server.list(), []);
+  }
+  await Promise.all(servers.map((server) => server.put("a")));
+  await sleep(5000);
+  for (const { answers } of watches)
+    assert.equal(answers.flatMap(({ events }) => events).length, 4);
+});
+
+for (const role of ["leader", "follower"] as const) {
+  clusterTest(`a ${role} withdraws when only the other disks have returned`, async (cluster) => {
+    const { leader, servers, clock, sleep, [role]: last } = cluster;
+    const key = bytes("a");
+    const watch = last.open(RPC.Watch.Watch, { createRequest: { key } });
+    const endsAt = clock.now + 10_000;
+    for (const server of servers) server.diskMs = () => Math.max(0.1, endsAt - clock.now);
+    last.diskMs = () => 60_000;
+    leader.open(RPC.KV.Put, { key });
+    await sleep(15_000);
+    assert.equal(watch.outcome, "diskStalled");
+  });
+}
+
 test("only a refused write of etcd's Go client gets the error that makes it try again", () => {
   const go = { "user-agent": "grpc-go/1.70", "client-api-version": "3.6" };
   for (const [method, metadata, error, isReworded] of [

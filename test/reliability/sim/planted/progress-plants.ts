@@ -20,7 +20,7 @@ const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
       "stalled-member-campaigns",
       "a member whose disk hangs takes the lead",
       `${MEMBER}/health/health-monitor.ts`,
-      "node.abstain(diskMonitor.refusal !== undefined || ",
+      "node.abstain(isUnfit || ",
       "node.abstain(",
     ),
     "hungDisk,move",
