@@ -54,7 +54,8 @@ export class Access {
    */
   admits(head: Head): boolean {
     if (this.#hasLoopbackPages && this.refuse(head) !== undefined) return false;
-    return this.#origins === undefined || !isFromPage(head) || this.#isNamedIn(head);
+    if (this.#origins === undefined || !isFromPage(head)) return true;
+    return this.#isNamedIn(head) || this.#isOwnOrigin(head);
   }
 
   /** Whether this origin is allowed explicitly. A `*` in the list does not count. */
@@ -67,6 +68,16 @@ export class Access {
   corsFields(head: Head): Fields {
     if (this.#origins === undefined) return fieldsFor("*");
     return this.#isNamedIn(head) ? fieldsFor(head.field("origin")!) : NONE;
+  }
+
+  /**
+   * WebSocket libraries, such as Python's websocket-client, send the URL that they call as their
+   * origin. A foreign page gets that origin only by DNS rebinding.
+   */
+  #isOwnOrigin(head: Head): boolean {
+    const scheme = head.tls === undefined ? "http" : "https";
+    if (head.field("origin") !== `${scheme}://${head.field("host")}`) return false;
+    return head.tls !== undefined || hasKnownHost(head, [...(this.#hosts ?? [])]);
   }
 
   #isNamedIn(head: Head): boolean {
