@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { sleep } from "../../common/timers/index.ts";
 import { until } from "../../../test/lib/until.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import {
@@ -151,8 +152,20 @@ test("connections that do not say what they want are closed", async (t) => {
   silent[2]!.write("GET / HTTP/1.1\r\nhost:");
   for (const socket of silent) socket.resume();
   await Promise.all(silent.map((socket) => once(socket, "close")));
-  assert.ok(performance.now() - begun < 3_000, "the default of 10 s has decided");
+  assert.ok(performance.now() - begun < 3_000, "the default has decided");
   await until(() => listener.connections === 0);
+});
+
+test("a client may connect half a minute before its first request", async (t) => {
+  useVirtualTime(t);
+  const listener = await listen({});
+  const socket = await dial(listener);
+  await until(() => listener.connections === 1);
+  await sleep(30_000);
+  assert.equal(listener.connections, 1);
+  socket.write(PREFACE);
+  await once(socket, "data");
+  socket.destroy();
 });
 
 test("a connection that has said what it wants stays", async (t) => {

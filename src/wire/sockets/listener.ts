@@ -42,7 +42,8 @@ export interface ListenerOptions extends PortOptions {
   readonly onHttp1?: Takeover | undefined;
   /**
    * How long a client has to send its first request head or its HTTP/2 settings, counted from the
-   * accept, or with TLS from the end of the handshake. Default: 10 s.
+   * accept, or with TLS from the end of the handshake. Default: a minute, because a pool or a
+   * proxy may connect long before it has a request.
    */
   readonly headTimeoutMs?: number;
   /** Runs the TLS handshake of each connection. Without it, connections are not encrypted. */
@@ -69,7 +70,7 @@ export class Listener {
 
   constructor(options: ListenerOptions) {
     this.#options = options;
-    this.#headTimeoutMs = options.headTimeoutMs ?? 10_000;
+    this.#headTimeoutMs = options.headTimeoutMs ?? 60_000;
   }
 
   /** Opens the port and serves it. Rejects with etcd's text if the address is not available. */
