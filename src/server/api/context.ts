@@ -41,12 +41,28 @@ export interface Limits {
   readonly stopsOnDefragment: boolean;
 }
 
+/**
+ * How near the process is to its memory limit, in rising order. From "short" on, a share slows or
+ * refuses the largest holder, and from "veryShort" on also its watch streams. From "scarce" on,
+ * everybody's heavy requests are refused.
+ */
+export type MemoryLevel = "short" | "veryShort" | "scarce";
+
+/** The amounts with which estimates of memory are compared. All are infinite without a limit. */
+export interface MemoryBudget {
+  /** What keys and leases may take. */
+  readonly storeBytes: number;
+  /** Holdings that add up to less are not why memory is short. */
+  readonly notableBytes: number;
+  /** Holdings that add up to this much are the main reason why memory is short. */
+  readonly mainBytes: number;
+}
+
 /** How much memory the process may still use. */
 export interface MemoryPort {
-  /** Infinite if there is no limit. */
-  readonly limitBytes: number;
-  /** The measured memory as a share of the limit; 0 without a limit. */
-  readonly usedShare: number;
+  readonly budget: MemoryBudget;
+  /** Whether the measured memory is at this level or above; false without a limit. */
+  hasReached(level: MemoryLevel): boolean;
   /** Whether the system kills the process at some amount of memory. */
   readonly hasHardLimit: boolean;
   /** Whether the process would stay below that hard limit with this many more bytes. */

@@ -14,7 +14,7 @@ export type {
 } from "./access/ports.ts";
 export type { AuditPort } from "./audit/auditor.ts";
 export { ApiServer } from "./api-server.ts";
-export type { MemoryPort } from "./context.ts";
+export type { MemoryBudget, MemoryLevel, MemoryPort } from "./context.ts";
 export type { SchemaAnswer, SchemaJob, SchemaPort } from "./schemas/port.ts";
 export { ClientRequests, type RequestTally } from "./stats/client-requests.ts";
 export { METHODS, type Method } from "./methods.ts";

@@ -1,18 +1,27 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { sleep } from "../../common/timers/index.ts";
-import type { MemoryPort } from "../api/index.ts";
+import type { MemoryBudget, MemoryLevel, MemoryPort } from "../api/index.ts";
 
 /** Requests that need more than this are the heavy ones: they are the first to be refused. */
 const LIGHT_BYTES = 64 * 1024;
-/** Shares of the limit that heavy and light requests may fill. `api/shares` relies on them. */
-const HEAVY_SHARE = 0.75;
-const LIGHT_SHARE = 0.85;
-/**
- * The share of the limit for the last attempt of a heavy request that has waited `WAIT_MS` in vain.
- * It is above `HEAVY_SHARE`, since the allocator may never return free memory.
- */
-const WAITED_SHARE = 0.8;
+/** The share of the limit at which each level begins. `MemoryLevel` explains the first three. */
+export const LEVELS = {
+  short: 0.65,
+  veryShort: 0.7,
+  scarce: 0.75,
+  /**
+   * A heavy request that has waited `WAIT_MS` in vain is refused only here, since the allocator may
+   * never return free memory.
+   */
+  veryScarce: 0.8,
+  /** Light requests are refused, too. */
+  full: 0.85,
+} as const;
+/** The shares of the limit that make a `MemoryBudget`. */
+const BUDGET = { storeMin: 1 / 4, notable: 1 / 16, main: 1 / 4 } as const;
+/** Under load a member needs this much beside its keys and leases. A small one makes do with less. */
+const WORK_BYTES = 192 * 1024 * 1024;
 /** Garbage is collected when memory has grown by this share of the limit since the last collection. */
 const GROWTH_SHARE = 1 / 16;
 /** Time between two collections while heavy requests are refused. */
@@ -51,6 +60,7 @@ export interface MemoryGaugeOptions {
   readonly hardLimitBytes?: number;
   readonly heldBytes?: () => number;
   readonly now?: () => number;
+  readonly sleep?: (ms: number) => Promise<unknown>;
   /** Milliseconds that the event loop has waited for events so far. */
   readonly idleMs?: () => number;
   /** Starts a collection of garbage. */
@@ -62,9 +72,11 @@ export interface MemoryGaugeOptions {
 /** Compares the memory that the process holds with its limit, and refuses requests that do not fit. */
 export class MemoryGauge implements MemoryPort {
   readonly limitBytes: number;
+  readonly budget: MemoryBudget;
   readonly #hardLimitBytes: number;
   readonly #heldBytes: () => number;
   readonly #now: () => number;
+  readonly #sleep: (ms: number) => Promise<unknown>;
   readonly #idleMs: () => number;
   readonly #collect: () => void;
   readonly #onScarce: (fields: object) => void;
@@ -83,9 +95,11 @@ export class MemoryGauge implements MemoryPort {
 
   constructor(options: MemoryGaugeOptions) {
     this.limitBytes = options.limitBytes;
+    this.budget = budgetOf(options.limitBytes);
     this.#hardLimitBytes = options.hardLimitBytes ?? Number.POSITIVE_INFINITY;
     this.#heldBytes = options.heldBytes ?? heldBytes;
     this.#now = options.now ?? (() => performance.now());
+    this.#sleep = options.sleep ?? sleep;
     this.#idleMs = options.idleMs ?? (() => performance.nodeTiming.idleTime);
     this.#collect = options.collect ?? (() => {});
     this.#onScarce = options.onScarce ?? (() => {});
@@ -104,9 +118,9 @@ export class MemoryGauge implements MemoryPort {
     return Number.isFinite(this.#hardLimitBytes);
   }
 
-  get usedShare(): number {
+  hasReached(level: MemoryLevel): boolean {
     if (Number.isFinite(this.limitBytes)) this.#measure(SAMPLE_AGAIN_MS);
-    return this.#used / this.limitBytes;
+    return this.#used >= LEVELS[level] * this.limitBytes;
   }
 
   get isAmple(): boolean {
@@ -136,18 +150,18 @@ export class MemoryGauge implements MemoryPort {
   admits(bytes: number, hasBegun = false): boolean {
     // A read that has begun and does not seem to fit gets a new measurement first: its earlier
     // slices usually took far less memory than was reserved for them.
-    if (hasBegun && this.#promised > 0 && !this.#hasCapacity(bytes, LIGHT_SHARE)) this.#measure(0);
-    const share = hasBegun || bytes <= LIGHT_BYTES ? LIGHT_SHARE : HEAVY_SHARE;
+    if (hasBegun && this.#promised > 0 && !this.#hasCapacity(bytes, LEVELS.full)) this.#measure(0);
+    const share = hasBegun || bytes <= LIGHT_BYTES ? LEVELS.full : LEVELS.scarce;
     return this.#fits(bytes, share) || this.#refuse();
   }
 
   survives(bytes: number): boolean {
-    const share = (LIGHT_SHARE * this.#hardLimitBytes) / this.limitBytes;
+    const share = (LEVELS.full * this.#hardLimitBytes) / this.limitBytes;
     return !this.hasHardLimit || this.#fits(bytes, share) || this.#refuse();
   }
 
   waitFor(bytes: number): true | Promise<boolean> {
-    if (this.#fits(bytes, HEAVY_SHARE)) return true;
+    if (this.#fits(bytes, LEVELS.scarce)) return true;
     return this.#waiting < WAITING_MAX ? this.#wait(bytes) : Promise.resolve(this.#refuse());
   }
 
@@ -156,11 +170,11 @@ export class MemoryGauge implements MemoryPort {
     this.#waiting++;
     let fits = false;
     while (!fits && this.#now() < until) {
-      await sleep(WAIT_STEP_MS);
-      fits = this.#fits(bytes, HEAVY_SHARE);
+      await this.#sleep(WAIT_STEP_MS);
+      fits = this.#fits(bytes, LEVELS.scarce);
     }
     this.#waiting--;
-    return fits || this.#fits(bytes, WAITED_SHARE) || this.#refuse();
+    return fits || this.#fits(bytes, LEVELS.veryScarce) || this.#refuse();
   }
 
   #fits(bytes: number, share: number): boolean {
@@ -203,12 +217,20 @@ export class MemoryGauge implements MemoryPort {
   #maybeCollect(now: number): void {
     this.#least = Math.min(this.#least, this.#used);
     const hasGrown = this.#used > this.#least + GROWTH_SHARE * this.limitBytes;
-    const isScarce = this.#used > HEAVY_SHARE * this.limitBytes;
+    const isScarce = this.#used > LEVELS.scarce * this.limitBytes;
     if (!hasGrown && !(isScarce && now - this.#collectedAt >= COLLECT_MS)) return;
     this.#collectedAt = now;
     this.#least = this.#used;
     this.#collect();
   }
+}
+
+function budgetOf(limitBytes: number): MemoryBudget {
+  return {
+    storeBytes: Math.max(BUDGET.storeMin * limitBytes, LEVELS.scarce * limitBytes - WORK_BYTES),
+    notableBytes: BUDGET.notable * limitBytes,
+    mainBytes: BUDGET.main * limitBytes,
+  };
 }
 
 /**

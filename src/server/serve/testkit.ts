@@ -14,6 +14,7 @@ import { FakeCall } from "../api/testkit.ts";
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
 import { type Host, machine } from "../process/host.ts";
+import { ScriptedMemory } from "../process/memory-testkit.ts";
 import { openCredentials } from "./credentials.ts";
 import { KvServer } from "./kv-server.ts";
 
@@ -21,34 +22,14 @@ import { KvServer } from "./kv-server.ts";
 export const HOST: Host = { ...machine(), io: nodeFileIo, lock: async () => {} };
 const QUIET = new Logger({ level: "fatal" });
 
-/** Bytes that a request may need at most. */
-export class Memory {
-  bytes = Number.POSITIVE_INFINITY;
-  limitBytes = Infinity;
-  usedShare = 0;
-  readonly hasHardLimit = true;
-
-  survives(bytes: number): boolean {
-    return this.admits(bytes);
-  }
-
-  admits(bytes: number): boolean {
-    return bytes <= this.bytes;
-  }
-
-  waitFor(bytes: number): true | Promise<boolean> {
-    return this.admits(bytes) || Promise.resolve(false);
-  }
-}
-
 /** A server in the process of the test, called without a network. */
 export class TestServer {
   readonly member: KvServer["member"];
   readonly api: KvServer["api"];
-  readonly memory: Memory;
+  readonly memory: ScriptedMemory;
   readonly #server: KvServer;
 
-  private constructor(server: KvServer, memory: Memory) {
+  private constructor(server: KvServer, memory: ScriptedMemory) {
     this.#server = server;
     this.member = server.member;
     this.api = server.api;
@@ -64,9 +45,16 @@ export class TestServer {
     const config = makeConfig(parseFlags([`--data-dir=${dataDir}`, ...flags], {}));
     const dir = await prepareDataDir({ dataDir, walDir: "", warn: () => {} });
     const onFatal = (error: unknown) => assert.fail(error as Error);
-    const memory = new Memory();
+    const memory = new ScriptedMemory(config);
     const credentials = openCredentials(config, QUIET);
-    const options = { config, logger: QUIET, memory, credentials, flush: () => {}, onFatal };
+    const options = {
+      config,
+      logger: QUIET,
+      memory: memory.gauge,
+      credentials,
+      flush: () => {},
+      onFatal,
+    };
     const server = await KvServer.open(dir, { ...options, ...(audit && { audit }) }, host);
     await server.start();
     return new TestServer(server, memory);

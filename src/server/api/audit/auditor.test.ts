@@ -278,7 +278,7 @@ test("a lock that fails after it has stored its key has a line", async (t) => {
   const lock = () => begin("Lock", api.LockRequest, { name: bytes("shop/lock") }).over;
   await lock();
   // There is memory for the key, but not for the watch.
-  server.memory.bytes = 64 * 1024;
+  server.memory.leave(64 * 1024);
   const before = server.member.state.store.currentRevision;
   assert.equal((await lock()).message, fail("tooManyRequests").message);
   assert.ok(server.member.state.store.currentRevision > before);

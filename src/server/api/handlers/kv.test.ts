@@ -59,7 +59,7 @@ serverTest(
   async ({ leader }) => {
     await leader.put("k");
     await leader.call(RPC.Lease.LeaseGrant, { ID: 1n, TTL: 60 });
-    leader.memory.bytes = 0;
+    leader.memory.leave(0);
     await assertOutcomes(leader, [
       ["Put", { key }, "tooManyRequests"],
       ["Txn", { success: [{ requestPut: { key } }] }, "tooManyRequests"],

@@ -13,8 +13,6 @@ const FACTORS = { write: 4, rollback: 8 } as const;
  */
 const SMALL_PARTS = { space: 1 / 100, memory: 1 / 10 } as const;
 
-const MIB = 1024 * 1024;
-
 export type StoreResource = keyof typeof SMALL_PARTS;
 
 /** The bytes that a holder may have while `used` of `limit` are taken; infinite if the limit is. */
@@ -24,13 +22,4 @@ export function allowance(
   purpose: keyof typeof FACTORS,
 ): number {
   return Math.max(SMALL_PARTS[resource] * limit, FACTORS[purpose] * (limit - used));
-}
-
-/**
- * The memory for keys and leases in a member with this limit. At three quarters of the limit a
- * member begins to refuse everybody's heavy requests, and under load it needs 192 MiB for its work.
- * A small member makes do with less.
- */
-export function storeMemory(limitBytes: number): number {
-  return Math.max(limitBytes / 4, 0.75 * limitBytes - 192 * MIB);
 }

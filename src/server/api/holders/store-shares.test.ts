@@ -11,6 +11,7 @@ import {
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 
 const QUOTA = "--quota-backend-bytes=524288";
+const MEMORY = "--memory-limit-bytes=400000";
 const flags = [QUOTA, "--fair-shares"];
 const smallTest = testWith({ flags });
 const REFUSED = /share of space exceeded: user "owner" holds /;
@@ -126,13 +127,18 @@ for (const policy of [{ prefix: "other/" }, { prefix: "own/", maxKeys: 150 }]) {
   );
 }
 
-smallTest("a user whose keys fill the memory stops only itself", async (cluster) => {
-  const { leader } = cluster;
-  leader.memory.limitBytes = 400_000;
-  await twoWriters(cluster);
-  assert.match(await fill(cluster, 50, (i) => put(leader, `${i}`, 0)), /share of memory exceeded/);
-  assert.equal(await grant(leader, GUEST), "ok");
-});
+testWith({ flags: [MEMORY, "--fair-shares"] })(
+  "a user whose keys fill the memory stops only itself",
+  async (cluster) => {
+    const { leader } = cluster;
+    await twoWriters(cluster);
+    assert.match(
+      await fill(cluster, 50, (i) => put(leader, `${i}`, 0)),
+      /share of memory exceeded/,
+    );
+    assert.equal(await grant(leader, GUEST), "ok");
+  },
+);
 
 smallTest("one writer beside root and readers may fill the whole quota", async (cluster) => {
   const { leader } = cluster;
@@ -169,11 +175,10 @@ for (const [kind, write] of Object.entries({
   keys: (server: Server, i: number) => put(server, `${i}`, 100),
   leases: (server: Server) => grant(server, OWNER),
 })) {
-  testWith({ flags: [QUOTA] })(
+  testWith({ flags: [QUOTA, MEMORY] })(
     `by default, a user's ${kind} may fill the quota`,
     async (cluster) => {
       const { leader } = cluster;
-      leader.memory.limitBytes = 400_000;
       await twoWriters(cluster);
       await cluster.setPolicy("p", { prefix: "own/", maxDelete: 9 });
       assert.equal(await fill(cluster, 500, (i) => write(leader, i)), "noSpace");

@@ -4,7 +4,7 @@ import { type Account, LEASE_BYTES, RECORD_BYTES } from "../../../state/holdings
 import type { Write } from "../admission/write.ts";
 import type { HandlerContext } from "../context.ts";
 import type { TracedWaiter } from "../stats/spans.ts";
-import { allowance, storeMemory, type StoreResource } from "./allowance.ts";
+import { allowance, type StoreResource } from "./allowance.ts";
 
 /** Bytes that no commit has put into pages yet may take this many times their size there. */
 const PAGE_SLACK = 1.5;
@@ -99,7 +99,7 @@ export class StoreShares {
     const { state, memory } = this.#context;
     return resource === "space"
       ? { used: state.holdings.committedBytes, limit: state.quota.bytesMax }
-      : { used: state.holdings.memoryBytes, limit: storeMemory(memory.limitBytes) };
+      : { used: state.holdings.memoryBytes, limit: memory.budget.storeBytes };
   }
 
   #addProposed(holder: Holder, bytes: number): void {

@@ -24,7 +24,7 @@ testWith({ flags: ["--max-txn-ops=5000"] })(
       [[{ requestTxn: { success: [first(3000)], failure: [first(3000)] } }], 1000, "ok"],
       [[first(5000), first(5000)], 5000 * keyBytes, "ok"],
     ] as const) {
-      leader.memory.bytes = memoryBytes;
+      leader.memory.leave(memoryBytes);
       assert.equal(await leader.outcome(RPC.KV.Txn, { failure }), outcome);
     }
   },

@@ -73,14 +73,14 @@ test("a corrupt cluster refuses writes and answers reads", async () => {
 test("when memory is scarce, heavy requests are refused and light ones go on", async () => {
   const server = await start("memory");
   for (let i = 0; i < 40; i++) assert.equal(await server.put(`k${i}`, 300_000), "done");
-  server.memory.bytes = 1000;
+  server.memory.leave(1000);
   assert.equal(await server.put("big", 2000), TOO_MANY);
   assert.equal(await server.put("small", 100), "done");
   assert.equal(await server.list(), TOO_MANY, "a list of 12 MB takes several slices");
-  server.memory.bytes = 0;
+  server.memory.leave(0);
   assert.equal(await server.put("small", 100), TOO_MANY);
   assert.equal(await server.delete("k0"), "done", "what makes room is never refused");
-  server.memory.bytes = Number.POSITIVE_INFINITY;
+  server.memory.fill(0);
   assert.equal(await server.list(), "done");
   await server.stop();
 });
@@ -93,7 +93,7 @@ test("a delete of more keys than the memory can take is refused, also in a txn",
     server.call("KV/DeleteRange", [api.DeleteRangeRequest, range(end)], api.DeleteRangeResponse);
   const nested = { failure: [{ requestTxn: { success: [{ requestDeleteRange: range("l") }] } }] };
   const refusal = "etcdserver: too many keys for the memory limit; delete in parts";
-  server.memory.bytes = 1000;
+  server.memory.leave(1000);
   assert.equal(await remove("l"), refusal);
   assert.equal(await server.call("KV/Txn", [api.TxnRequest, nested], api.TxnResponse), refusal);
   assert.partialDeepStrictEqual(await remove("k3"), { deleted: 2223 });
@@ -105,7 +105,7 @@ test("long keys need more memory for their delete", async () => {
   const server = await start("delete-long");
   await Promise.all(Array.from({ length: 5000 }, (_, i) => server.put(`k${i}`.padEnd(200))));
   const all = { key: textToBytes("k"), rangeEnd: textToBytes("l") };
-  server.memory.bytes = 5000 * 600;
+  server.memory.leave(5000 * 600);
   const schema = api.DeleteRangeRequest;
   const answer = await server.call("KV/DeleteRange", [schema, all], api.DeleteRangeResponse);
   await server.stop();
@@ -113,7 +113,7 @@ test("long keys need more memory for their delete", async () => {
 });
 
 test("the refusal of a large delete tells a caller without rights nothing of the keys", async () => {
-  const server = await start("delete-rights");
+  const server = await start("delete-rights", "--memory-limit-bytes=2000000");
   await Promise.all(Array.from({ length: 5000 }, (_, i) => server.put(`k${i}`)));
   const root = { name: "root", options: { noPassword: true } };
   await server.call("Auth/UserAdd", [api.AuthUserAddRequest, root], api.AuthUserAddResponse);
@@ -123,7 +123,7 @@ test("the refusal of a large delete tells a caller without rights nothing of the
     api.AuthUserGrantRoleResponse,
   );
   await server.call("Auth/AuthEnable", [api.AuthEnableRequest, {}], api.AuthEnableResponse);
-  server.memory.bytes = 500_000;
+  server.memory.leave(500_000);
   const range = (key: string, end = "") => ({ key: textToBytes(key), rangeEnd: textToBytes(end) });
   const remove = (end: string) =>
     server.call(

@@ -3,10 +3,10 @@ import type { Caller } from "../../../wire/grpc/index.ts";
 import type { Holder } from "../../../wire/policy/index.ts";
 import type { RangeRequest } from "../../../wire/proto/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
-import type { MemoryPort } from "../context.ts";
+import type { MemoryLevel, MemoryPort } from "../context.ts";
 import { mayRead, shedding } from "../load/shedding.ts";
 import type { UnaryCall } from "../unary-call.ts";
-import { HEAVY_SHARE, type MemoryShares, SHORT_SHARE } from "./memory-shares.ts";
+import type { MemoryShares } from "./memory-shares.ts";
 import { Tally } from "./tally.ts";
 
 /** Long reads of one holder that run at a time in a shared cluster: as many as of one connection. */
@@ -111,7 +111,7 @@ export class Lists {
   #hasSlot(holder: Holder): boolean {
     const running = this.#counts.of(holder) - (this.#waiting.get(holder)?.length ?? 0);
     if (running === 0 || !this.#shares.holders.limits(holder)) return true;
-    return running < RUNNING_MAX && !this.#isLargestAt(SHORT_SHARE, holder);
+    return running < RUNNING_MAX && !this.#isLargestAt("short", holder);
   }
 
   #wait(holder: Holder, waiter: Waiter): void {
@@ -124,7 +124,7 @@ export class Lists {
     this.#waiting.set(holder, waiting);
     waiting.push(waiter);
     // While memory is plentiful, a read that waits for its turn is no sign of trouble.
-    if (this.#isLargestAt(SHORT_SHARE, holder)) this.#shares.holders.noteRefusal("lists", holder);
+    if (this.#isLargestAt("short", holder)) this.#shares.holders.noteRefusal("lists", holder);
   }
 
   #wake(holder: Holder): void {
@@ -139,14 +139,14 @@ export class Lists {
   #maySlice(holder: Holder, call: ListCall, bytes: number): boolean {
     const { holders, listed } = this.#shares;
     listed.add(holder, bytes);
-    if (!holders.limits(holder) || !this.#isLargestAt(HEAVY_SHARE, holder)) return true;
+    if (!holders.limits(holder) || !this.#isLargestAt("scarce", holder)) return true;
     const detail = "reads the most at this member, whose memory is short; read in pages, or later";
     call.fail(holders.refuse("lists", holder, detail));
     return false;
   }
 
-  #isLargestAt(share: number, holder: Holder): boolean {
-    return this.#shares.isLargest(holder, "listed") && this.#shares.memory.usedShare >= share;
+  #isLargestAt(level: MemoryLevel, holder: Holder): boolean {
+    return this.#shares.isLargest(holder, "listed") && this.#shares.memory.hasReached(level);
   }
 }
 

@@ -1,17 +1,7 @@
 import type { Holder } from "../../../wire/policy/index.ts";
-import type { MemoryPort } from "../context.ts";
+import type { MemoryLevel, MemoryPort } from "../context.ts";
 import type { Holders } from "../holders/holders.ts";
 import { Tally } from "./tally.ts";
-
-/** From this share of the memory limit on, the largest holder is slowed or refused. */
-export const SHORT_SHARE = 0.65;
-/** The share of the limit at which `MemoryPort` refuses heavy requests. Light ones go on. */
-export const HEAVY_SHARE = 0.75;
-
-/** Holdings that add up to less than this share of the limit are not why memory is short. */
-const NOTABLE_SHARE = 1 / 16;
-/** Holdings that add up to this share of the limit are the main reason why memory is short. */
-const MAIN_SHARE = 1 / 4;
 
 /**
  * Estimates for whom the member uses its memory. The estimates only rank the holders: whether
@@ -46,16 +36,16 @@ export class MemoryShares {
   }
 
   /**
-   * Whether the holder may open nothing further. It is stopped early only if watches and
-   * connections are the main use of memory.
+   * Whether the holder may open nothing further. It is stopped at the level `early` only if watches
+   * and connections are the main use of memory.
    */
-  isExceeded(holder: Holder, shortShare = SHORT_SHARE): boolean {
+  isExceeded(holder: Holder, early: MemoryLevel = "short"): boolean {
     if (!this.isLargest(holder, "held") || !this.holders.limits(holder)) return false;
-    const isEarly = this.held.total >= MAIN_SHARE * this.memory.limitBytes;
-    return this.memory.usedShare >= (isEarly ? shortShare : HEAVY_SHARE);
+    const isEarly = this.held.total >= this.memory.budget.mainBytes;
+    return this.memory.hasReached(isEarly ? early : "scarce");
   }
 
   #isNotable({ total }: Tally<Holder>): boolean {
-    return total >= NOTABLE_SHARE * this.memory.limitBytes;
+    return total >= this.memory.budget.notableBytes;
   }
 }

@@ -10,17 +10,13 @@ import {
 import type { Server, Who } from "../../../../test/reliability/sim/scripted/server.ts";
 
 const OWN = prefixRange(textToBytes("own/"));
-const LIMIT_BYTES = 1024 * 1024;
-const flags = ["--fair-shares"];
+const LIMIT = `--memory-limit-bytes=${32 * 1024 * 1024}`;
+/** 300 watches of this key count as over a quarter of the limit. */
+const LONG_KEY = textToBytes("own/".padEnd(14_000));
+const flags = [LIMIT, "--fair-shares"];
 const sharesTest = testWith({ flags });
 const slicedTest = testWith({ flags, hasShortSlices: true });
-const defaultTest = testWith({ hasShortSlices: true });
-
-/** As with the real gauge, heavy requests are refused from 75 % on. */
-function fill({ memory }: Server, usedShare: number): void {
-  const bytes = usedShare < 0.75 ? Infinity : 64 * 1024;
-  Object.assign(memory, { limitBytes: LIMIT_BYTES, usedShare, bytes });
-}
+const defaultTest = testWith({ flags: [LIMIT], hasShortSlices: true });
 
 function watchMany(server: Server, who: Who, count: number) {
   const call = server.open(RPC.Watch.Watch, undefined, who);
@@ -28,7 +24,7 @@ function watchMany(server: Server, who: Who, count: number) {
     call.write({ createRequest: OWN });
     return call.isOpen ? call.answers.at(-1)!.cancelReason : call.outcome;
   };
-  for (let i = 0; i < count; i++) call.write({ createRequest: OWN });
+  for (let i = 0; i < count; i++) call.write({ createRequest: { key: LONG_KEY } });
   return { call, another };
 }
 
@@ -53,26 +49,26 @@ function connector(server: Server) {
 sharesTest("the user with the most watches is refused first", async ({ leader, enableAuth }) => {
   await enableAuth();
   const leak = watchMany(leader, OWNER, 300);
-  fill(leader, 0.6);
+  leader.memory.fill(0.6);
   assert.equal(leak.another(), "");
-  fill(leader, 0.66);
+  leader.memory.fill(0.66);
   assert.match(leak.another(), /ResourceExhausted.*user "owner" has 301 watches/);
-  fill(leader, 0.8);
+  leader.memory.fill(0.8);
   assert.match(watchMany(leader, OWNER, 0).call.outcome, /share of watches/);
   assert.equal(watchMany(leader, READER, 0).another(), "");
   await leader.call(RPC.KV.Range, OWN, READER);
   leak.call.write({ cancelRequest: { watchId: 1 } });
   assert.deepEqual(await report(leader, "watches"), ["user owner 300!", "user reader 1"]);
   leak.call.cancel();
-  fill(leader, 0.74);
+  leader.memory.fill(0.74);
   assert.equal(watchMany(leader, OWNER, 0).another(), "");
 });
 
 sharesTest("streams without watches count, too", async ({ leader, enableAuth }) => {
   await enableAuth();
-  fill(leader, 0.72);
-  const calls = Array.from({ length: 50 }, () => watchMany(leader, OWNER, 0).call);
-  assert.equal(calls.filter(({ isOpen }) => isOpen).length, 32);
+  leader.memory.fill(0.72);
+  const calls = Array.from({ length: 1100 }, () => watchMany(leader, OWNER, 0).call);
+  assert.equal(calls.filter(({ isOpen }) => isOpen).length, 1024);
 });
 
 sharesTest(
@@ -81,9 +77,9 @@ sharesTest(
     await enableAuth();
     for (const name of ["reader", "guest"]) await leader.call(RPC.Auth.UserDelete, { name }, ROOT);
     const leak = watchMany(leader, OWNER, 300);
-    fill(leader, 0.74);
+    leader.memory.fill(0.74);
     assert.equal(leak.another(), "");
-    fill(leader, 0.8);
+    leader.memory.fill(0.8);
     assert.match(leak.another(), /etcdserver: too many requests$/);
     const { closed, connect } = connector(leader);
     leader.api.connections.limit = 5;
@@ -96,9 +92,9 @@ sharesTest("without users, all hosts meet the same bound", async ({ leader }) =>
   const { connect } = connector(leader);
   for (const address of ["a:1", "b:1"]) connect(address, {});
   const leak = watchMany(leader, { address: "a:1" }, 300);
-  fill(leader, 0.74);
+  leader.memory.fill(0.74);
   assert.equal(leak.another(), "");
-  fill(leader, 0.8);
+  leader.memory.fill(0.8);
   assert.match(leak.another(), /etcdserver: too many requests$/);
   assert.match(watchMany(leader, { address: "b:1" }, 0).another(), /too many requests$/);
 });
@@ -107,7 +103,7 @@ defaultTest("by default, users meet only the bounds for all", async ({ leader, e
   await enableAuth();
   await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
   const leak = watchMany(leader, OWNER, 300);
-  fill(leader, 0.72);
+  leader.memory.fill(0.72);
   assert.deepEqual([leak.another(), watchMany(leader, OWNER, 0).another()], ["", ""]);
   const { closed, connect } = connector(leader);
   leader.api.connections.limit = 5;
@@ -117,7 +113,7 @@ defaultTest("by default, users meet only the bounds for all", async ({ leader, e
   assert.deepEqual(await report(leader, "lists"), []);
   assert.deepEqual(await report(leader, "watches"), ["user owner 302"]);
   // Further watches of anybody would take the memory that is left for small writes.
-  fill(leader, 0.8);
+  leader.memory.fill(0.8);
   assert.match(watchMany(leader, READER, 0).another(), /etcdserver: too many requests$/);
 });
 
@@ -154,12 +150,12 @@ sharesTest(
     await enableAuth();
     const { closed, connect } = connector(leader);
     connect("a:0", OWNER);
-    for (let port = 1; port < 10; port++) connect(`a:${port}`);
+    for (let port = 1; port < 300; port++) connect(`a:${port}`);
     await leader.outcome(RPC.Auth.Authenticate, { name: "owner" }, { address: "a:1" });
-    fill(leader, 0.66);
-    connect("a:10", OWNER);
+    leader.memory.fill(0.66);
+    connect("a:300", OWNER);
     assert.deepEqual(closed, []);
-    assert.deepEqual(await report(leader, "connections"), ["host a 9", "user owner 2"]);
+    assert.deepEqual(await report(leader, "connections"), ["host a 299", "user owner 2"]);
   },
 );
 
@@ -181,8 +177,8 @@ sharesTest(
 
 sharesTest("without users, no host loses a connection", async ({ leader }) => {
   const { closed, connect } = connector(leader);
-  fill(leader, 0.8);
-  for (let port = 0; port < 20; port++) connect(`${"ab"[port % 2]}:${port}`, {});
+  leader.memory.fill(0.8);
+  for (let port = 0; port < 600; port++) connect(`${"ab"[port % 2]}:${port}`, {});
   assert.deepEqual(closed, []);
   leader.api.connections.limit = 5;
   connect("probe:1");
@@ -193,7 +189,7 @@ slicedTest("without users, the lists of a host do not wait for each other", asyn
   const { connect } = connector(leader);
   for (const address of ["a:1", "b:1"]) connect(address, {});
   await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
-  fill(leader, 0.7);
+  leader.memory.fill(0.7);
   const list = () => leader.call(RPC.KV.Range, OWN, { address: "a:1" });
   await Promise.all(Array.from({ length: 40 }, list));
   assert.deepEqual(await report(leader, "lists"), []);
@@ -229,10 +225,10 @@ for (const [kind, list] of Object.entries(LISTS)) {
     assert.deepEqual(new Set(flood.map(({ outcome }) => outcome)), new Set(["ok"]));
     assert.deepEqual(await report(leader, "lists"), []);
 
-    Object.assign(leader.memory, { limitBytes: 1024 * LIMIT_BYTES, usedShare: 0.76 });
+    leader.memory.fill(0.76);
     assert.match((await list(leader).over).message, /share of lists exceeded: user "owner"/);
     await leader.call(RPC.KV.Range, OWN, READER);
-    leader.memory.usedShare = 0.7;
+    leader.memory.fill(0.7);
     assert.equal((await list(leader).over).code, 0);
   });
 }
@@ -249,9 +245,9 @@ for (const [kind, list] of Object.entries({ ...LISTS, streams: stream })) {
         if (misses > 0) yield new PageMiss(2);
         return yield* range(query);
       };
-      for (let i = 0; i < 8; i++) assert.equal((await list(leader).over).code, 0);
+      for (let i = 0; i < 60; i++) assert.equal((await list(leader).over).code, 0);
       // Only a caller who is known not to have taken the memory may list now.
-      fill(leader, 0.8);
+      leader.memory.fill(0.8);
       assert.equal(await leader.outcome(RPC.KV.Range, OWN, READER), "ok");
     });
   }

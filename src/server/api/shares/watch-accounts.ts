@@ -1,7 +1,7 @@
 import type { Caller } from "../../../wire/grpc/index.ts";
 import type { Holder } from "../../../wire/policy/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
-import { HEAVY_SHARE, type MemoryShares } from "./memory-shares.ts";
+import type { MemoryShares } from "./memory-shares.ts";
 import { Tally } from "./tally.ts";
 
 /** The estimated memory of a stream, and of a watch without its keys. */
@@ -9,11 +9,6 @@ const STREAM_BYTES = 8 * 1024;
 const WATCH_BYTES = 1024;
 /** By this size a watch is a heavy request, and these are refused first when memory is scarce. */
 const HEAVY_BYTES = 128 * 1024;
-/**
- * Streams are refused later than watches. A proxy has a stream for each watch, and if one is
- * refused, it ends all watches of that client.
- */
-const STREAMS_SHARE = 0.7;
 
 /** Counts the watches of one stream for its holder. */
 export interface WatchAccount {
@@ -39,7 +34,9 @@ export class WatchAccounts {
   open(caller: Caller): WatchAccount | Failure {
     const { holders, held } = this.#shares;
     const holder = holders.of(caller);
-    if (this.#shares.isExceeded(holder, STREAMS_SHARE)) return this.#refuse(holder);
+    // Streams are refused later than watches. A proxy has a stream for each watch, and if one is
+    // refused, it ends all watches of that client.
+    if (this.#shares.isExceeded(holder, "veryShort")) return this.#refuse(holder);
     const own = { watches: 0, bytes: 0 };
     const change = (watches: number, bytes: number): void => {
       own.watches += watches;
@@ -60,9 +57,9 @@ export class WatchAccounts {
   #refusal(holder: Holder): Failure | undefined {
     const shares = this.#shares;
     if (shares.isExceeded(holder)) return this.#refuse(holder);
-    // Below `HEAVY_SHARE` a watch reserves only what it needs. A burst of heavy requests would
+    // Until memory is scarce, a watch reserves only what it needs. A burst of heavy requests would
     // reserve all free memory, and so have the requests of others refused.
-    const isLight = shares.memory.usedShare < HEAVY_SHARE || shares.isSpared(holder);
+    const isLight = !shares.memory.hasReached("scarce") || shares.isSpared(holder);
     if (shares.memory.admits(isLight ? WATCH_BYTES : HEAVY_BYTES)) return undefined;
     // A holder without a share gets etcd's error, but the reports name it.
     if (shares.isLargest(holder, "held")) this.#refuse(holder);

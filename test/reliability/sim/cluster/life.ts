@@ -7,6 +7,7 @@ import { fail } from "../../../../src/wire/proto/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { BootError, type Damage, DamagedError } from "../../../../src/server/data-dir/refusals.ts";
 import type { Config } from "../../../../src/server/config/config.ts";
+import { MemoryGauge } from "../../../../src/server/process/memory.ts";
 import { KvServer, type KvServerOptions } from "../../../../src/server/serve/kv-server.ts";
 import { DIR, isOfDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
@@ -195,14 +196,7 @@ export class Life implements Host, Peer {
     return {
       config,
       logger: new TraceLogger(say),
-      memory: {
-        limitBytes: Infinity,
-        usedShare: 0,
-        hasHardLimit: false,
-        survives: () => true,
-        admits: () => true,
-        waitFor: () => true,
-      },
+      memory: new MemoryGauge({ limitBytes: Infinity }),
       credentials: simulatedCredentials(new Prng(seed ^ 0xa07), (ms) => this.time.sleep(ms)),
       fragmentBytes: FRAGMENT_BYTES,
       listedRole: this.#options.listedRole,

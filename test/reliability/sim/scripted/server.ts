@@ -10,7 +10,7 @@ import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/
 import { makeConfig } from "../../../../src/server/config/config.ts";
 import { parseFlags } from "../../../../src/server/config/flags.ts";
 import { KvServer, type KvServerOptions } from "../../../../src/server/serve/kv-server.ts";
-import { Memory } from "../../../../src/server/serve/testkit.ts";
+import { ScriptedMemory } from "../../../../src/server/process/memory-testkit.ts";
 import { type Peer, PeerLinks } from "../cluster/peer-links.ts";
 import { simulatedCredentials } from "../cluster/users.ts";
 import { DIR, newDisk } from "../data-dir.ts";
@@ -35,9 +35,9 @@ export const peerUrlOf = ({ name }: Server): string => `http://${name}:2380`;
 /** One member of a scripted cluster. It keeps its disk when it stops. */
 export class Server implements Peer {
   readonly name: string;
-  readonly memory = new Memory();
   readonly auditLines: Line[] = [];
   inbox!: PeerInbox;
+  memory!: ScriptedMemory;
   files!: DiskCalls;
   isAlive = false;
   isRemoved = false;
@@ -166,6 +166,7 @@ export class Server implements Peer {
       ...(setup.flags ?? []),
     ];
     const config = makeConfig(parseFlags(flags, {}));
+    this.memory = new ScriptedMemory(config);
     const { passwords, tokens } = simulatedCredentials(this.#random, sleep);
     const sink = {
       write: (line: string) => this.#log.push(line),
@@ -179,7 +180,7 @@ export class Server implements Peer {
         write: (line) => this.auditLines.push(JSON.parse(JSON.stringify(line))),
         dropped: 0,
       },
-      memory: this.memory,
+      memory: this.memory.gauge,
       credentials: { passwords, tokens: setup.tokens ?? tokens },
       bootstrap: async () => foundByConfig(config),
       listedRole: ({ peerUrls }) => servers.find((one) => peerUrls.includes(peerUrlOf(one)))?.role,
