@@ -242,6 +242,18 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{job="quord", instance="m1"}', value: 1 }]
 
+  - name: a user's first refusal alerts
+    interval: 1m
+    input_series:
+      - { series: 'quord_share_refusals_total{job="quord", instance="m1", resource="space"}', values: 0x4 1 }
+      - { series: 'quord_share_refusals_total{job="quord", instance="m1", resource="lists"}', values: 0x5 }
+    alert_rule_test:
+      - { alertname: QuordRefusesAUser, eval_time: 4m, exp_alerts: [] }
+    promql_expr_test:
+      - expr: count by (resource) (ALERTS{alertname="QuordRefusesAUser", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{resource="space"}', value: 1 }]
+
   - name: too many open files alert
     interval: 1m
     input_series:

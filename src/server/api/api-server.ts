@@ -67,6 +67,8 @@ export class ApiServer {
   readonly connections: Connections;
   readonly requests: ClientRequests;
   readonly policies: PolicySet;
+  /** See `Holders.refused`. */
+  readonly shareRefusals: Readonly<Record<string, number>>;
   readonly audit: AuditPort;
   readonly #context: HandlerContext;
   readonly #auditor: Auditor;
@@ -75,6 +77,7 @@ export class ApiServer {
     const { member, memory, credentials, logger, electionMs } = options;
     const authorizer = new Authorizer(member, credentials, logger);
     const holders = new Holders(member, authorizer);
+    this.shareRefusals = holders.refused;
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
     this.hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(this.hub, member));
     const shares = new MemoryShares(memory, holders);

@@ -48,11 +48,11 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
     onError,
   });
   const loop = new LoopMeter();
-  const { hub, requests, policies, audit } = api;
+  const { hub, requests, policies, shareRefusals, audit } = api;
   const identities = [options.peerIdentity, options.tls.identity].filter(
     (one) => one !== undefined,
   );
-  const parts = { member, network, grpc, hub, stats, requests, policies, audit };
+  const parts = { member, network, grpc, hub, stats, requests, policies, shareRefusals, audit };
   const sources = { ...parts, config, loop, memory, situation, identities };
   const webs = newWebs({ sources, onCall, logger, onError });
   const ports = new ClientPorts({

@@ -55,6 +55,8 @@ export async function greedyUser(): Promise<void> {
   await untilRefused(overwrite, overShare, (4 * QUOTA_BYTES) / VALUE_BYTES);
   await putAndLease(modest);
   await assertNoAlarm(root);
+  const metrics = await (await fetch(`http://127.0.0.1:${member.ports.client}/metrics`)).text();
+  assert.match(metrics, /^quord_share_refusals_total\{resource="space"\} 1$/m);
   say("without the policy, that user is stopped by its share of the quota");
 
   for (const client of [root, greedy, modest]) client.close();

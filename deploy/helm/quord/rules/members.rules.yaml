@@ -154,6 +154,16 @@ groups:
             Clients get the error "too many requests". Raise the limit, or have clients read large ranges in pages. `quordctl top`
             shows the busy prefixes.
 
+      # A share can stop a user long before the alerts on the quota and the memory fire.
+      - alert: QuordRefusesAUser
+        expr: sum by (job, resource) (increase(quord_share_refusals_total[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Members refuse a user that has used up its share of {{ $labels.resource }}."
+          description: >-
+            With --fair-shares, the user that holds the most is refused first, and the others go on. Run `quordctl doctor` as
+            root: it names the user and the way out.
+
       - alert: QuordIsShortOfFiles
         expr: process_open_fds{job=~".*quord.*"} / process_max_fds > 0.8
         for: 5m

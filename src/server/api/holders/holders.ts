@@ -15,6 +15,9 @@ const LISTED_MAX = 20;
 /** The refusals of a holder are forgotten when it has had none for this long. */
 const REFUSALS_KEPT_MS = 10 * 60_000;
 
+/** The resources of which a share can refuse more. */
+type Limited = Exclude<Resource, "leases" | "log-ins">;
+
 /** The present use of a resource. */
 export interface Use {
   /** The whole use, with the part that has no holder. */
@@ -31,6 +34,14 @@ interface Refusals {
 
 /** Says which holder a caller is, and reports the holders of all resources of this member. */
 export class Holders {
+  /** What shares have refused since the start, by resource. Requests that only wait do not count. */
+  readonly refused: Record<Limited, number> = {
+    space: 0,
+    memory: 0,
+    watches: 0,
+    connections: 0,
+    lists: 0,
+  };
   readonly #member: Member;
   readonly #authorizer: Authorizer;
   readonly #uses = new Map<Resource, () => Use>();
@@ -69,13 +80,19 @@ export class Holders {
     this.#uses.set(resource, use);
   }
 
-  /** Counts a refusal for the reports, and returns its error. See `shareExceeded`. */
-  refuse(resource: Resource, holder: Holder, detail: string): Failure {
-    this.noteRefusal(resource, holder);
+  /** Counts a refusal by a share, and returns its error. See `shareExceeded`. */
+  refuse(resource: Limited, holder: Holder, detail: string): Failure {
+    this.countRefusal(resource, holder);
     return shareExceeded(resource, holder, detail);
   }
 
-  /** Counts for the reports that a holder was refused or slowed without an error of its own. */
+  /** Counts a refusal by a share, for the metric and the reports. */
+  countRefusal(resource: Limited, holder: Holder): void {
+    this.refused[resource]++;
+    this.noteRefusal(resource, holder);
+  }
+
+  /** Counts only for the reports that a holder was slowed, or has met a bound for all. */
   noteRefusal(resource: Resource, holder: Holder): void {
     const refusals = this.#refusals.get(resource)!;
     const count = this.#refusalsOf(resource, holder) + 1;

@@ -89,7 +89,7 @@ export class Connections {
   /** Closes the user's newest connection, so that its running programs go on. */
   #closeOne(holder: Holder): void {
     const connection = this.#byHolder.get(holder)!.at(-1)!;
-    this.#shares.holders.noteRefusal("connections", holder);
+    this.#shares.holders.countRefusal("connections", holder);
     this.#remove(connection);
     connection.close();
   }

@@ -97,6 +97,8 @@ sharesTest("without users, all hosts meet the same bound", async ({ leader }) =>
   leader.memory.fill(0.8);
   assert.match(leak.another(), /etcdserver: too many requests$/);
   assert.match(watchMany(leader, { address: "b:1" }, 0).another(), /too many requests$/);
+  assert.deepEqual(await report(leader, "watches"), ["host a 301!"]);
+  assert.equal(leader.api.shareRefusals.watches, 0);
 });
 
 defaultTest("by default, users meet only the bounds for all", async ({ leader, enableAuth }) => {
@@ -140,6 +142,7 @@ sharesTest(
     connect("a:5", READER)();
     connect("a:6", READER);
     assert.deepEqual(closed, ["a:4"]);
+    assert.equal(leader.api.shareRefusals.connections, 1);
     assert.deepEqual(await report(leader, "connections"), ["user owner 3!", "user reader 1"]);
   },
 );

@@ -62,7 +62,7 @@ export class WatchAccounts {
     const isLight = !shares.memory.hasReached("scarce") || shares.isSpared(holder);
     if (shares.memory.admits(isLight ? WATCH_BYTES : HEAVY_BYTES)) return undefined;
     // A holder without a share gets etcd's error, but the reports name it.
-    if (shares.isLargest(holder, "held")) this.#refuse(holder);
+    if (shares.isLargest(holder, "held")) shares.holders.noteRefusal("watches", holder);
     return fail("tooManyRequests");
   }
 

@@ -22,6 +22,7 @@ import { policyFamilies } from "./policies.ts";
 import { quordFamilies } from "./quord.ts";
 import { type Process, processFamilies, readProcess } from "./process.ts";
 import { runtimeFamilies } from "./runtime.ts";
+import { shareFamily } from "./shares.ts";
 import type { Health } from "../health.ts";
 import type { Probes } from "../probes.ts";
 import { Coalesced } from "../coalesced.ts";
@@ -35,6 +36,8 @@ export interface Sources {
   readonly requests: ClientRequests;
   readonly audit: { readonly dropped: number; readonly droppedAtMs?: number };
   readonly policies: PolicySet;
+  /** By resource. */
+  readonly shareRefusals: Readonly<Record<string, number>>;
   readonly loop: LoopMeter;
   readonly memory: MemoryGauge;
   readonly stats: ReadonlyMap<string, MethodStats>;
@@ -74,6 +77,7 @@ export class Metrics {
       ...grpcFamilies(sources),
       ...quordFamilies(sources),
       ...policyFamilies(sources.policies),
+      shareFamily(sources.shareRefusals),
       ...peerFamilies({
         metrics: sources.network,
         localId: idToHex(sources.member.ids.memberId),
