@@ -59,6 +59,8 @@ export function checkRendered(): void {
   assert.doesNotMatch(first, /WARNING/);
   assert.match(text({ quotaBytes: 2 ** 32 }), /WARNING: storage.size=8Gi is too small.* 9Gi/);
   say("with an issuer each rendering is the same, and a quota beyond the volume gets a warning");
+  assert.doesNotMatch(first, /- --fair-shares/);
+  assert.match(text({ fairShares: true }), /- --fair-shares\n/);
 }
 
 function find<T>(objects: readonly Manifest[], kind: string, prefix: string): T {
