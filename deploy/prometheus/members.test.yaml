@@ -245,8 +245,10 @@ tests:
   - name: a user's first refusal alerts
     interval: 1m
     input_series:
-      - { series: 'quord_share_refusals_total{job="quord", instance="m1", resource="space"}', values: 0x4 1 }
-      - { series: 'quord_share_refusals_total{job="quord", instance="m1", resource="lists"}', values: 0x5 }
+      - series: 'quord_share_refusals_total{job="quord", instance="m1", resource="space"}'
+        values: 0x4 1
+      - series: 'quord_share_refusals_total{job="quord", instance="m1", resource="lists"}'
+        values: 0x5
     alert_rule_test:
       - { alertname: QuordRefusesAUser, eval_time: 4m, exp_alerts: [] }
     promql_expr_test:

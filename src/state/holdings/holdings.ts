@@ -16,8 +16,8 @@ export const LEASE_BYTES = { space: 140, memory: 400 } as const;
 const KEY_BYTES = { indexed: 24, attached: 300 } as const;
 
 /**
- * The lease of a user that no share limits gets a row only in a store with at most this many leases.
- * Such rows serve only the reports, and each takes as much of the quota as its lease.
+ * The lease of a user that no share limits gets a row only in a store with at most this many
+ * leases. Such rows serve only the reports, and each takes as much of the quota as its lease.
  */
 const UNSHARED_ROWS_MAX = 100;
 
