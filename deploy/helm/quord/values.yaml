@@ -36,6 +36,10 @@ storage:
 # The size of the database at which puts are refused.
 quotaBytes: 2147483648
 
+# For a cluster that several teams share: when space or memory runs short, the user that holds the
+# most is refused first. One user can then fill only a part of the quota.
+fairShares: false
+
 # How long old values are kept. Set "0" if the application compacts, as Kubernetes does.
 compactionRetention: 24h
 

@@ -52,6 +52,9 @@ spec:
         - --quota-backend-bytes={{ int64 .Values.quotaBytes }}
         - --auto-compaction-retention={{ .Values.compactionRetention }}
         - --auto-disarm-nospace
+        {{- if .Values.fairShares }}
+        - --fair-shares
+        {{- end }}
         {{- if .Values.tls.enabled }}
         - --certs=/etc/quord/member-tls
         # DNS learns a pod's new address late, and a mesh or NAT hides it. So a peer is known by
