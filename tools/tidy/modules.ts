@@ -45,7 +45,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   client: {
     core: {
       kind: "edge",
-      imports: "base timers proto http2 grpc sockets tls",
+      imports: "base timers proto http2 grpc sockets tls policy",
       folders: "calls channel .",
     },
     recipes: { kind: "edge", imports: "base timers proto core" },

@@ -1,6 +1,37 @@
+import { exceededShare, isStoreShareExceeded } from "../../wire/policy/index.ts";
 import { CODE, type ErrorName, errorNames, fail } from "../../wire/proto/index.ts";
 import { UNREACHABLE } from "./balancer.ts";
 import type { StatusError } from "./calls/connection.ts";
+import { BadReply } from "./calls/reply.ts";
+
+type FailureKind =
+  /** The member, its leader or the connection has failed. A write may have been applied. */
+  | "outage"
+  /** The member sheds load. The same call may succeed in a moment. */
+  | "busy"
+  /** The store, or the caller's share of it, has no room until somebody makes some. */
+  | "full"
+  /** Waiting does not help. */
+  | "final";
+
+/** Whether, and when, a call that has failed may succeed if it is repeated unchanged. */
+export function failureKindOf(error: StatusError): FailureKind {
+  const { code, message } = error;
+  if (error instanceof BadReply) return "final";
+  // A stream that was reset has the code Internal.
+  if (error.isOutage || code === CODE.internal) return "outage";
+  // etcd and its proxy report some timeouts and outages as Unknown.
+  if (wasRefused(error) || /^context (deadline exceeded|canceled)$/.test(message)) return "outage";
+  const name = errorNameOf(error);
+  if (name === "noSpace" || isStoreShareExceeded(message)) return "full";
+  return name === "tooManyRequests" || exceededShare(message) !== undefined ? "busy" : "final";
+}
+
+/** Whether the failure is an outage or a busy member, which both pass by themselves. */
+export function isTransient(error: StatusError): boolean {
+  const kind = failureKindOf(error);
+  return kind === "outage" || kind === "busy";
+}
 
 /**
  * Which of etcd's errors this is, judged by its message. A refused watch, and an error that has

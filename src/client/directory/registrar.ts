@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { RepeatedFailures } from "../../common/base/index.ts";
-import { isStoreShareExceeded, ruleOfRefusal } from "../../wire/policy/index.ts";
+import { ruleOfRefusal } from "../../wire/policy/index.ts";
 import type { api, Init } from "../../wire/proto/index.ts";
 import {
   canceled,
   type Client,
   Deadline,
-  errorNameOf,
+  failureKindOf,
+  isTransient,
   kv,
   StatusError,
   within,
@@ -173,7 +174,7 @@ export class Registrar extends LeaseKeeper {
 
   protected failed(error: StatusError): Pause {
     if (this.#failures.isNew({ subject: error.message })) this.#onError(error);
-    if (isTransient(error)) return RETRY;
+    if (isRetriedSoon(error)) return RETRY;
     for (const flush of this.#flushes.splice(0)) flush.reject(error);
     // The database may stay full for hours, so retries are slow. A change of an instance ends
     // this pause early.
@@ -233,7 +234,7 @@ export class Registrar extends LeaseKeeper {
     try {
       await this.#reconcile(batch);
     } catch (error) {
-      if (!(error instanceof StatusError) || isTransient(error) || isFull(error)) throw error;
+      if (!(error instanceof StatusError) || isRetriedSoon(error) || isFull(error)) throw error;
       if (batch.length > 1) {
         const half = batch.length >>> 1;
         await this.#reconcileOrSplit(batch.slice(0, half));
@@ -322,17 +323,16 @@ export class Registrar extends LeaseKeeper {
 const idOf = ({ service, address }: Named): string => `${service}/${address}`;
 
 const isFull = (error: unknown): error is StatusError =>
-  error instanceof StatusError &&
-  (errorNameOf(error) === "noSpace" || isStoreShareExceeded(error.message));
+  error instanceof StatusError && failureKindOf(error) === "full";
 
 /** Whether a policy has refused a write for lack of room. Deletes and renewals may still work. */
 const isPrefixFull = (error: unknown): boolean =>
   error instanceof StatusError &&
   ["maxBytes", "maxKeys"].includes(ruleOfRefusal(error.message)?.rule ?? "");
 
-/** Whether the same call may succeed in a moment. */
-const isTransient = (error: StatusError): boolean =>
-  error.isOutage || error.is("leaseNotFound") || error.is("tooManyRequests");
+/** A lease that is gone counts, because the next attempt grants a new one. */
+const isRetriedSoon = (error: StatusError): boolean =>
+  isTransient(error) || error.is("leaseNotFound");
 
 /** Resolves with the error if `work` fails because the database is full. Other errors reject. */
 function noteFull(work: Promise<void>): Promise<StatusError | undefined> {

@@ -1,10 +1,10 @@
 import { sleep } from "../../common/timers/index.ts";
 import { type api, CODE, fail, type Init, RPC } from "../../wire/proto/index.ts";
 import {
-  BadReply,
   type CallContext,
   type Client,
   FROM_KEY,
+  isTransient,
   kv,
   type MessageStream,
   StatusError,
@@ -171,9 +171,9 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   }
 
   #mayResume(error: StatusError): boolean {
-    if (this.#client.isClosed || error instanceof BadReply) return false;
+    if (this.#client.isClosed) return false;
     if (error.is("noLeader") && this.#options.endsWithoutLeader === true) return false;
-    return this.#stream?.report(error) === true || error.isOutage || error.code === CODE.internal;
+    return this.#stream?.report(error) === true || isTransient(error);
   }
 }
 

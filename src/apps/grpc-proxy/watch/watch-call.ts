@@ -10,7 +10,7 @@ import {
   type Init,
   type WatchCreateRequest,
 } from "../../../wire/proto/index.ts";
-import { StatusError } from "../../../client/core/index.ts";
+import { isTransient, StatusError } from "../../../client/core/index.ts";
 import { NO_RESUME } from "../../../client/recipes/index.ts";
 import { WATCH_REFUSALS } from "../../../server/api/index.ts";
 import { statusOf, tokenOf } from "../calls.ts";
@@ -120,8 +120,7 @@ export class WatchCall implements Sink {
       return await this.#groups.check({ token: tokenOf(this.#call), request });
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
-      if (error.isOutage || error.is("tooManyRequests"))
-        throw new StatusError(CODE.unavailable, error.message);
+      if (isTransient(error)) throw new StatusError(CODE.unavailable, error.message);
       return error.withCode;
     }
   }

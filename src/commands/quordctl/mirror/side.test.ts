@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { sleep } from "../../../common/timers/index.ts";
 import { useVirtualTime } from "../../../common/timers/testkit.ts";
+import { shareExceeded } from "../../../wire/policy/index.ts";
 import { api, CODE, encodeMessage } from "../../../wire/proto/index.ts";
 import { StatusError } from "../../../client/core/index.ts";
 import {
@@ -10,7 +11,7 @@ import {
   watchAnswer,
   watchRequest,
 } from "../../../client/core/testkit.ts";
-import { Side } from "./side.ts";
+import { Interruption, Side } from "./side.ts";
 
 test("a watch asks for fragments only from the response on that was too large", async (t) => {
   const asked: [number, boolean][] = [];
@@ -45,4 +46,16 @@ test("a connection may take as long to open as --dial-timeout allows", async (t)
   t.after(() => client.close());
   const side = new Side("source", { client, prefix: Uint8Array.of(1) }, new AbortController());
   assert.equal(await side.revision(), 7);
+});
+
+test("a refusal for the share of lists interrupts the mirror, and does not end it", async (t) => {
+  const { code, message } = shareExceeded("lists", "user mirror", "reads the most");
+  const client = fakeClient({
+    unary: () => {
+      throw new StatusError(code, message);
+    },
+  });
+  t.after(() => client.close());
+  const side = new Side("source", { client, prefix: Uint8Array.of(1) }, new AbortController());
+  await assert.rejects(side.pairs({ revision: 0 }).next(), Interruption);
 });

@@ -1,12 +1,12 @@
 import { keyAfter } from "../../../common/base/index.ts";
 import { type api, CODE, type Init, type KeyRange } from "../../../wire/proto/index.ts";
 import {
-  BadReply,
   type CallContext,
   type Client,
   Deadline,
   describeError,
   errorNameOf,
+  isTransient,
   kv,
   lastKeyOf,
   prefixRange,
@@ -223,7 +223,9 @@ export class Side implements Place {
   readonly #fail = (error: unknown): never => {
     this.#session.signal.throwIfAborted();
     if (!(error instanceof StatusError)) throw error;
-    if (!isTransient(error)) throw new Refusal(this.#name, error);
+    // After a restore a revision may lie in the future, and the next session asks for another.
+    if (!isTransient(error) && errorNameOf(error) !== "futureRev")
+      throw new Refusal(this.#name, error);
     this.#session.abort(this.#waiting(error.message));
     // After a silent cut, a connection or an attempt to connect would hang for much longer.
     if (error.code === CODE.deadlineExceeded) this.client.reconnect(this.client.endpoints);
@@ -235,14 +237,4 @@ export class Side implements Place {
       `waiting for the ${this.#name} ${this.client.endpoints.join()}: ${why}`,
     );
   }
-}
-
-function isTransient(error: StatusError): boolean {
-  if (error.isOutage) return true;
-  // A stream that was reset has this code.
-  if (error.code === CODE.internal) return !(error instanceof BadReply);
-  const name = errorNameOf(error);
-  if (name === "tooManyRequests" || name === "proposalDropped" || name === "futureRev") return true;
-  // etcd and its proxy report some timeouts and outages as Unknown.
-  return /^context (deadline exceeded|canceled)$/.test(error.message) || name === "noLeader";
 }
