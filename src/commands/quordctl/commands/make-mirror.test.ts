@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { textToBytes } from "../../../common/base/index.ts";
 import { api } from "../../../wire/proto/index.ts";
-import { auth, kv, lease, prefixRange } from "../../../client/core/index.ts";
+import { auth, kv, lease, maintenance, prefixRange } from "../../../client/core/index.ts";
 import { cluster, type TestOptions } from "../../../server/embedded/index.ts";
 import { runCtl } from "../testkit.ts";
 import { ctlProgram } from "../../../../test/lib/binaries.ts";
@@ -192,17 +192,154 @@ test("only a mirror of policies prunes the policies of the destination", async (
   assert.equal(await to.pairs(), `a=1 ${p}`);
 });
 
-test("a write that arrives after later ones is undone", async (t) => {
-  const [from, to] = [await site(t, "a=1"), await site(t)];
+const INTERRUPTIONS: Record<string, (from: Site, to: Site) => Promise<unknown>> = {
+  "a restart of the source": (from) => from.server.restart(),
+  "a restart of the destination": (_, to) => to.server.restart(),
+  "a cut with a compaction": async (from) => {
+    from.relay.cut();
+    for (const txn of ["mark=2", "mark=3"]) await from.write(txn);
+    await from.compact();
+    from.relay.heal();
+  },
+  "a restore of the source": async (from, to) => {
+    const snapshot = await from.server.snapshot();
+    await from.write("mark=2");
+    await until(async () => (await to.pairs()).endsWith("mark=2"));
+    from.relay.cut();
+    await from.server.restore(snapshot);
+  },
+};
+
+for (const [name, interrupt] of Object.entries(INTERRUPTIONS)) {
+  test(`what clients wrote or deleted on the copy outlasts ${name}`, async (t) => {
+    const [from, to] = [await site(t, "a=1"), await site(t, "x/a=1 y/a=1")];
+    await from.write("b=1 c=1 d=1");
+    const both = (pairs: string): string =>
+      ["x/", "y/"].flatMap((prefix) => pairs.split(" ").map((pair) => prefix + pair)).join(" ");
+    const whole = start(t, from, to, "--dest-prefix=x/");
+    start(t, from, to, "--dest-prefix=y/", "--rev=3");
+    await whole.copies(both("a=1 b=1 c=1 d=1"));
+    await from.write("d e=1");
+    await whole.copies(both("a=1 b=1 c=1 e=1"));
+    await to.write(both("a=own b=own c d=own e=own mark=own"));
+    await interrupt(from, to);
+    await from.write("mark=last");
+    from.relay.heal();
+    await whole.says(/differs in 4 keys that the source has not changed/);
+    await from.write("z=1");
+    await whole.copies(both("a=own b=own d=own e=own mark=last z=1"));
+  });
+}
+
+test("a first copy that is interrupted writes no key twice", async (t) => {
+  const pairs = numbered(40, "x");
+  const [from, to] = [await site(t, pairs.join(" ")), await site(t)];
+  const held = to.relay.holdAt("k1020");
+  const run = once(from, to, "--max-txn-ops=1");
+  await held;
+  await to.write("k1000=own k1001");
+  await from.write("k1002=new");
+  to.relay.abandon();
+  assert.equal(String((await run).out), "40\n");
+  assert.equal(await to.pairs(), ["k1000=own k1002=new", ...pairs.slice(3)].join(" "));
+});
+
+test("changes that a comparison has read after a compaction are not written again", async (t) => {
+  const [from, to] = [await site(t, numbered(40, "x").join(" ")), await site(t)];
+  const held = to.relay.holdAt("k1001");
+  const mirror = start(t, from, to, "--max-txn-ops=1");
+  await held;
+  for (const txn of ["k1000=1 k1039=1", "k1039", "k1039=2"]) await from.write(txn);
+  await from.compact();
+  to.relay.heal();
+  await mirror.copies(await from.pairs());
+  await from.write("z=1");
+  await mirror.copies(await from.pairs());
+  // The empty store, 40 keys, k1000 and z each have one revision.
+  assert.equal(await to.revision(), 43);
+});
+
+test("a revision that is interrupted deletes no key twice", async (t) => {
+  const [from, to] = [await site(t, "a=1 second=1"), await site(t)];
+  const mirror = start(t, from, to, "--max-txn-ops=1");
+  await mirror.copies("a=1 second=1");
+  await Promise.all([to.relay.holdAt("second"), from.write("a second")]);
+  await to.write("a=own");
+  to.relay.abandon();
+  await mirror.says(/following the source/);
+  await from.write("z=1");
+  await mirror.copies("a=own z=1");
+});
+
+for (const [history, txns, rest] of [
+  ["idle", [], "a=own b c=own new"],
+  ["busy", ["y=1", "y=2", "y"], "a=own b c=own new=own"],
+  ["compacted", [], "a=own b=own c=own new=own"],
+] as const) {
+  test(`a write whose answer is lost is not repeated if the destination is ${history}`, async (t) => {
+    const [from, to] = [await site(t, "a=1 b=1 c=1"), await site(t)];
+    const mirror = start(t, from, to);
+    await mirror.copies("a=1 b=1 c=1");
+    for (const txn of txns) await to.write(txn);
+    await Promise.all([to.relay.holdAt("unanswered"), from.write("a=unanswered b=2 c new=2")]);
+    const deliver = to.relay.abandon();
+    to.relay.cut();
+    deliver();
+    await mirror.copies("a=unanswered b=2 new=2");
+    await to.write(rest);
+    if (history === "compacted") await to.compact();
+    const own = await to.pairs();
+    to.relay.heal();
+    await mirror.says(/following the source/);
+    await from.write("z=1");
+    await mirror.copies(`${own} z=1`);
+  });
+}
+
+test("a write that is lost is repeated, also over a client's earlier value", async (t) => {
+  const [from, to] = [await site(t, "a=1 b=1"), await site(t)];
   const mirror = start(t, from, to);
+  await mirror.copies("a=1 b=1");
+  await to.write("a=own b=own");
+  await Promise.all([to.relay.holdAt("unanswered"), from.write("a=unanswered b c=2")]);
+  to.relay.abandon();
+  await mirror.copies("a=unanswered c=2");
+});
+
+/** Lets a put of `a` reach the destination after the mirror has written `a=2`. */
+async function deliverLate(t: TestContext, ...flags: string[]) {
+  const [from, to] = [await site(t, "a=1"), await site(t)];
+  const mirror = start(t, from, to, ...flags);
   await mirror.copies("a=1");
   await Promise.all([to.relay.holdAt("delayed"), from.write("a=delayed")]);
   const deliver = to.relay.abandon();
   await from.write("a=2");
   await mirror.copies("a=2");
+  const applied = async () => (await to.rpc.call(maintenance.status, {})).raftAppliedIndex;
+  const [index, revision] = [await applied(), await to.revision()];
   deliver();
+  await until(async () => (await applied()) > index);
+  return { mirror, writes: (await to.revision()) - revision };
+}
+
+test("a write that arrives after later ones changes nothing", async (t) => {
+  assert.equal((await deliverLate(t)).writes, 0);
+});
+
+test("with --prune, a write that arrives after later ones is undone", async (t) => {
+  const { mirror } = await deliverLate(t, "--prune");
   await mirror.says(/another write has reached the copy/);
   await mirror.copies("a=2");
+});
+
+test("a value that fits into a put, but not into a transaction, is copied", async (t) => {
+  const pair = `${"k".repeat(500)}=${"x".repeat(1_200)}`;
+  const [from, to] = [
+    await site(t, pair),
+    await site(t, "", { flags: ["--max-request-bytes=2000"] }),
+  ];
+  await once(from, to);
+  assert.equal(await to.pairs(), pair);
 });
 
 test("with --skip-leased, a key that gains a lease leaves the copy, and own locks stay", async (t) => {
@@ -218,7 +355,7 @@ test("with --skip-leased, a key that gains a lease leaves the copy, and own lock
   await mirror.copies("b=1 c=2 lock=own");
 });
 
-test("a user who may only write keeps a copy, also after the destination's restore", async (t) => {
+test("a user who may only write keeps a copy, and is told that it goes unchecked", async (t) => {
   const users = {
     root: "pw",
     reader: { password: "pw", read: ["a/"] },
@@ -233,8 +370,14 @@ test("a user who may only write keeps a copy, also after the destination's resto
   await mirror.copies("a/1=x");
   await from.write("a/1 a/2=x");
   await mirror.copies("a/2=x");
+  // The mirror sends this only when it has the answer to the write before.
+  await from.write("a/3=x");
+  await mirror.copies("a/2=x a/3=x");
   await to.server.restore(snapshot);
-  await mirror.copies("a/2=x");
+  await mirror.says(/cannot be read, and may differ/);
+  assert.doesNotMatch(await to.pairs(), /a\/2/);
+  await once(from, to, ...flags);
+  assert.equal(await to.pairs(), "a/2=x a/3=x");
   assert.match((await once(from, to, ...flags, "--prune")).err, /--prune has to read/);
   assert.match(
     (await once(from, to, ...flags, "--dest-prefix=b/")).err,

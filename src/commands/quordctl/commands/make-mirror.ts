@@ -41,7 +41,8 @@ export const makeMirror = define({
 Compares the keys with those at <destination>, writes what differs, and then
 copies each change, until Ctrl-C. <destination> names members of one cluster,
 with commas between them. The mirror waits while either cluster is away, and
-then compares again. Every 30 seconds it prints how many keys it has copied.`,
+then copies what the source has changed; with --prune, all that differs. Every
+30 seconds it prints how many keys it has copied.`,
   example: `
 quordctl make-mirror 127.0.0.1:2379 --prefix=config/ --dest-prefix=copy/`,
   flags,

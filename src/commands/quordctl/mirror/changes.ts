@@ -20,6 +20,8 @@ export interface Settings {
 export interface Change {
   readonly key: Uint8Array;
   readonly value?: Uint8Array;
+  /** The source's revision of the change; 0 for a key that is pruned. */
+  readonly revision: number;
 }
 
 /** The destination's name for a key of the source. */

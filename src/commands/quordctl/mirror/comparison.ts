@@ -2,13 +2,14 @@ import { compareBytes, copyBytes, equalBytes } from "../../../common/base/index.
 import { isPolicyKey } from "../../../wire/policy/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import { Batch, type Change, isSkipped, renamed, type Settings } from "./changes.ts";
+import type { CopiedChanges } from "./copied.ts";
 
 /** A transaction ends with the change that reaches this size. */
 const BATCH_BYTES = 512 * 1024;
 
 type Pairs = AsyncGenerator<api.KeyValue, void>;
 
-/** Finds the changes that make the destination equal to the source, in one walk of both. */
+/** Finds the changes that the destination lacks, in one walk of both sides. */
 export class Comparison {
   /** Keys whose copies are right. */
   equal = 0;
@@ -16,11 +17,20 @@ export class Comparison {
   extra = 0;
   /** Keys whose copies are wrong or missing, and stay so because of `afterRevision`. */
   tooOld = 0;
+  /** Keys that were copied, and have changed since then only at the destination. They stay so. */
+  diverged = 0;
   readonly #settings: Settings;
+  readonly #copied: CopiedChanges | undefined;
   readonly #onOriginal: (pair: api.KeyValue) => void;
 
-  constructor(settings: Settings, onOriginal: (pair: api.KeyValue) => void) {
+  /** Changes in `copied` are left out, and keys that are found equal are added to it. */
+  constructor(
+    settings: Settings,
+    copied: CopiedChanges | undefined,
+    onOriginal: (pair: api.KeyValue) => void,
+  ) {
     this.#settings = settings;
+    this.#copied = copied;
     this.#onOriginal = onOriginal;
   }
 
@@ -47,10 +57,14 @@ export class Comparison {
         yield* this.#prune(copy);
       const match = copy && equalBytes(copy.key, key) ? copy : undefined;
       if (match) copy = await nextCopy();
+      const change = { key, value: original.value, revision: original.modRevision };
       // A copy with a lease would vanish.
-      if (match?.lease === 0n && equalBytes(match.value, original.value)) this.equal++;
-      else if (original.modRevision <= settings.afterRevision) this.tooOld++;
-      else yield { key, value: copyBytes(original.value) };
+      if (match?.lease === 0n && equalBytes(match.value, change.value)) {
+        this.equal++;
+        this.#copied?.add(change);
+      } else if (change.revision <= settings.afterRevision) this.tooOld++;
+      else if (this.#copied?.has(change)) this.diverged++;
+      else yield { ...change, value: copyBytes(change.value) };
     }
     for (; copy; copy = await nextCopy()) yield* this.#prune(copy);
   }
@@ -59,7 +73,7 @@ export class Comparison {
     const settings = this.#settings;
     if (isSkipped(copy, settings)) return [];
     if (settings.prunes && !isSparedPolicy(copy.key, settings))
-      return [{ key: copyBytes(copy.key) }];
+      return [{ key: copyBytes(copy.key), revision: 0 }];
     this.extra++;
     return [];
   }

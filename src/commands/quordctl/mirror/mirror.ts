@@ -1,8 +1,9 @@
 /**
  * `make-mirror` works in sessions. A session compares both clusters, and then follows the source's
- * changes until a stream to either one breaks. Nothing is stored, so nothing can be wrong after a
- * restart or a restore. `side.ts` has the calls, `comparison.ts` the walk, `writer.ts` the writes,
- * and `identity.ts` tells clusters apart.
+ * changes until a stream to either one breaks. Nothing is stored on disk. `side.ts` has the calls,
+ * `comparison.ts` the walk, `writer.ts` the writes, and `identity.ts` tells clusters apart. Without
+ * `--prune`, clients may write to the copy, so `copied.ts` and `unanswered.ts` keep the process
+ * from writing a change twice.
  */
 import { setMaxListeners } from "node:events";
 import { RepeatedFailures } from "../../../common/base/index.ts";
@@ -12,9 +13,11 @@ import { type api, fail } from "../../../wire/proto/index.ts";
 import { kv, pipelined } from "../../../client/core/index.ts";
 import { Batch, type Change, effectOf, isSkipped, renamed, type Settings } from "./changes.ts";
 import { Comparison, hasData } from "./comparison.ts";
+import { CopiedChanges } from "./copied.ts";
 import { covers, isOneStore, SeenHistory } from "./identity.ts";
 import { Interruption, type NextResponse, Refusal, Side, unless } from "./side.ts";
-import { UnansweredKeys, Writer } from "./writer.ts";
+import type { UnansweredWrite } from "./unanswered.ts";
+import { Writer } from "./writer.ts";
 
 /** The pause between two sessions. */
 const RETRY_MS = 500;
@@ -35,6 +38,14 @@ interface Session {
   readonly isNested: boolean;
 }
 
+/** The source's revisions at which a comparison has read. They differ only after a compaction. */
+interface Compared {
+  readonly first: number;
+  readonly last: number;
+}
+
+const NOT_COMPARED: Compared = { first: 0, last: 0 };
+
 /** Copies the keys of one cluster to another, and keeps the copy current. */
 export class Mirror {
   /** The keys of the first comparison, and the changes that were written after it. */
@@ -42,7 +53,9 @@ export class Mirror {
   #settings: Settings;
   readonly #say: (line: string) => void;
   readonly #seen = new SeenHistory();
-  readonly #unanswered = new UnansweredKeys();
+  /** Undefined with `prunes`, which undoes every difference. */
+  readonly #copied: CopiedChanges | undefined;
+  readonly #unanswered = new Set<UnansweredWrite>();
   readonly #failures = new RepeatedFailures();
   /**
    * The deletions up to this revision of the source are copied. Without `prunes`, a comparison
@@ -56,6 +69,7 @@ export class Mirror {
   constructor(settings: Settings, say: (line: string) => void) {
     this.#settings = settings;
     this.#say = say;
+    this.#copied = settings.prunes ? undefined : new CopiedChanges();
     this.#deletedUpTo = settings.afterRevision || undefined;
   }
 
@@ -99,8 +113,16 @@ export class Mirror {
       badArgs("the mirror would copy a range into itself: choose a --dest-prefix outside --prefix");
     if (isNested && prunes)
       badArgs("--prune would delete the source's own keys: choose another --dest-prefix");
-    const writer = new Writer(destination, this.#settings, this.#unanswered);
-    if (copies !== undefined && !isOnce) await writer.watchAfter(copies.header.revision);
+    const writer = new Writer(destination, {
+      settings: this.#settings,
+      revision: copies?.header.revision,
+      copied: this.#copied,
+      unanswered: this.#unanswered,
+    });
+    if (isOnce && this.#unanswered.size > 0)
+      this.#say("a write that got no answer may still be applied");
+    await writer.finishUnanswered();
+    if (prunes && !isOnce) await writer.watch();
     return { source, destination, writer, revision, isReadable: copies !== undefined, isNested };
   }
 
@@ -111,8 +133,9 @@ export class Mirror {
     if (this.#settings.prunes)
       refuseToPrune(what, "If the source has the right keys, start the mirror again");
     this.#say(what);
-    // Revisions of the old history mean nothing in the new one.
-    this.#settings = { ...this.#settings, afterRevision: 0 };
+    // The new history may use revisions from before --rev for new changes.
+    const afterRevision = Math.min(this.#settings.afterRevision, revision);
+    this.#settings = { ...this.#settings, afterRevision };
     this.#deletedUpTo = undefined;
   }
 
@@ -121,32 +144,31 @@ export class Mirror {
     if (prunes || this.#deletedUpTo === undefined) this.#deletedUpTo = session.revision;
     if (isOnce) {
       await this.#compare(session);
-      if (!this.#unanswered.isEmpty) this.#say("a write that got no answer may still be applied");
       return;
     }
     // The watch opens first, because a compaction does not end a watch that has kept up.
     const next = await this.#watch(session.source, this.#deletedUpTo + 1);
     const compares = afterRevision === 0 || this.#hasFollowed;
-    if (compares) await this.#compare(session);
+    const compared = compares ? await this.#compare(session) : NOT_COMPARED;
     this.#hasFollowed = true;
     if (this.#failures.end()) this.#say("following the source");
     session.destination.inBackground(async () => {
       await session.writer.disturbed;
       throw new Interruption("another write has reached the copy; comparing again");
     });
-    await this.#follow(session, next, compares ? session.revision : 0);
+    await this.#follow(session, next, compared);
   }
 
   #watch(source: Side, startRevision: number): Promise<NextResponse> {
     return source.watch({ startRevision, prevKv: this.#settings.skipsLeased });
   }
 
-  async #compare(session: Session): Promise<void> {
+  async #compare(session: Session): Promise<Compared> {
     const { source, destination, revision, isReadable, isNested } = session;
     const settings = this.#settings;
     const at = { revision };
     const mayDelete = settings.prunes && (await hasData(source.pairs(at), settings));
-    const comparison = new Comparison(settings, (pair) => this.#seen.note(pair));
+    const comparison = new Comparison(settings, this.#copied, (pair) => this.#seen.note(pair));
     const copies = isReadable ? destination.pairs({ revision: 0 }) : undefined;
     const write = async (changes: Change[]): Promise<number> => {
       if (!mayDelete && changes.some(({ value }) => value === undefined))
@@ -160,18 +182,23 @@ export class Mirror {
     if (!this.#hasFollowed) this.total = 0;
     const batches = comparison.batches(source.pairs(at), copies);
     for await (const count of pipelined(batches, write, WRITES_MAX)) this.total += count;
-    const { equal, extra, tooOld } = comparison;
-    if (!this.#hasFollowed) this.total += equal;
+    const { equal, extra, tooOld, diverged } = comparison;
+    if (!this.#hasFollowed) this.total += equal + diverged;
     if (extra > 0 && !isNested)
       this.#say(
         `the destination has ${keys(extra)} that the source lacks; ${this.#fateOfExtras()}`,
       );
     if (tooOld > 0 && isReadable)
       this.#say(`the copy differs in ${keys(tooOld)} from before --rev, which are left alone`);
+    if (diverged > 0)
+      this.#say(
+        `the copy ${isReadable ? "differs" : "cannot be read, and may differ"} in ${keys(diverged)} that the source has not changed; a new start of the mirror overwrites such keys`,
+      );
     if (at.revision > revision && settings.isOnce)
       this.#say(
         `the source was compacted, so the copy mixes revisions ${revision} to ${at.revision}`,
       );
+    return { first: revision, last: at.revision };
   }
 
   #fateOfExtras(): string {
@@ -180,8 +207,8 @@ export class Mirror {
     return "missed deletions are copied now if the history has them, and --prune deletes the rest";
   }
 
-  /** Copies each revision as one transaction. `comparedAt` is 0 if there was no comparison. */
-  async #follow(session: Session, watch: NextResponse, comparedAt: number): Promise<never> {
+  /** Copies each revision as one transaction. */
+  async #follow(session: Session, watch: NextResponse, compared: Compared): Promise<never> {
     const { source, writer } = session;
     const batch = new Batch({ ops: this.#settings.opsMax, bytes: REVISION_BYTES_MAX });
     const flush = async (): Promise<void> => {
@@ -190,20 +217,21 @@ export class Mirror {
       this.total += changes.length;
     };
     const examine = async (event: api.Event) =>
-      [event.kv, await this.#changeOf(event, source, comparedAt)] as const;
+      [event.kv, await this.#changeOf(event, source, compared)] as const;
     let revision = 0;
     for (let next = watch; ; ) {
       const { events, fragment, compactRevision } = await next();
       if (compactRevision > 0) {
-        if (comparedAt === 0 && revision === 0)
+        if (compared.first === 0 && revision === 0)
           throw new Exit(EXIT.error, fail("compacted").message);
-        if (compactRevision > comparedAt)
+        if (compactRevision > compared.first)
           throw new Interruption("the source has compacted changes before they were copied");
         next = await this.#watch(source, compactRevision);
       }
       for await (const [pair, change] of pipelined(events, examine)) {
         if (pair.modRevision > revision || batch.isFull) await flush();
         revision = pair.modRevision;
+        this.#deletedUpTo = revision - 1;
         this.#seen.note(pair);
         if (change !== undefined) batch.add(change);
       }
@@ -213,19 +241,21 @@ export class Mirror {
     }
   }
 
-  async #changeOf(event: api.Event, source: Side, comparedAt: number): Promise<Change | undefined> {
+  async #changeOf(event: api.Event, source: Side, compared: Compared): Promise<Change | undefined> {
     const settings = this.#settings;
     const effect = effectOf(event, settings);
-    const isCompared = event.kv.modRevision <= comparedAt;
-    if (effect === "none" || (effect === "put" && isCompared)) return undefined;
+    const { value, modRevision: revision } = event.kv;
+    if (effect === "none" || (effect === "put" && revision <= compared.first)) return undefined;
     const key = renamed(event.kv.key, settings);
-    if (effect === "put") return { key, value: event.kv.value };
-    if (!isCompared) return { key };
-    // The key may have been written again, and then the comparison has copied it. With `keysOnly`,
-    // etcd may leave out the lease.
+    const change = effect === "put" ? { key, value, revision } : { key, revision };
+    if (revision > compared.last) return change;
+    if (this.#copied?.has(change)) return undefined;
+    // The key may have been written again, and the comparison may have copied that. With
+    // `keysOnly`, etcd may leave out the lease.
     const request = { key: event.kv.key, keysOnly: !settings.skipsLeased };
     const [present] = (await source.call(kv.range, request)).kvs;
-    return present === undefined || isSkipped(present, settings) ? { key } : undefined;
+    if (effect === "put") return present?.modRevision === revision ? change : undefined;
+    return present === undefined || isSkipped(present, settings) ? change : undefined;
   }
 }
 

@@ -1,50 +1,51 @@
-import { crc32c } from "../../../common/base/index.ts";
-import type { api } from "../../../wire/proto/index.ts";
-import { kv } from "../../../client/core/index.ts";
+import { api, type Init } from "../../../wire/proto/index.ts";
+import { kv, pipelined } from "../../../client/core/index.ts";
 import { isTooLarge } from "../../../client/recipes/index.ts";
 import { type Change, effectOf, type Settings } from "./changes.ts";
+import type { CopiedChanges } from "./copied.ts";
 import { Interruption, type NextResponse, Refusal, type Side } from "./side.ts";
+import { type UnansweredWrite, wasApplied } from "./unanswered.ts";
 
-/** At this bound the oldest key is forgotten. */
-const UNANSWERED_MAX = 100_000;
+/** The next attempt has no condition, so that a key which clients keep writing stops no mirror. */
+const CONDITIONAL_ATTEMPTS = 3;
 /** Writes that the destination's watch has yet to show. At this bound the session ends. */
 const UNSEEN_MAX = 100_000;
 
-/** The keys of writes that got no answer. Such a write may still be applied, after later ones. */
-export class UnansweredKeys {
-  /** A collision costs only a needless comparison. */
-  readonly #hashes = new Set<number>();
-
-  get isEmpty(): boolean {
-    return this.#hashes.size === 0;
-  }
-
-  has(key: Uint8Array): boolean {
-    return this.#hashes.has(crc32c(0, key));
-  }
-
-  add(key: Uint8Array): void {
-    this.#hashes.add(crc32c(0, key));
-    if (this.#hashes.size > UNANSWERED_MAX) this.#hashes.delete(this.#hashes.keys().next().value!);
-  }
+export interface WriterOptions {
+  readonly settings: Settings;
+  /** The destination's present revision. Undefined if the user may not read there. */
+  readonly revision: number | undefined;
+  /** Gets each change that was written. */
+  readonly copied: CopiedChanges | undefined;
+  /** Gets the writes that are under way when the session ends. The next session empties it. */
+  readonly unanswered: Set<UnansweredWrite>;
 }
 
-/** Writes to the destination for one session, and tells its own writes from all others. */
+/**
+ * Writes to the destination for one session. A write that got no answer may arrive after later
+ * ones. A mirror that prunes sees that in its watch, and undoes it like any other write. Another
+ * mirror could not bring a client's value back, so its writes have the condition that their keys
+ * have not changed since the last known revision.
+ */
 export class Writer {
   /** Resolves when a write that is not of this session may have made the copy wrong. */
   readonly disturbed: Promise<void>;
   readonly #disturb: () => void;
   readonly #side: Side;
-  readonly #settings: Settings;
-  readonly #unanswered: UnansweredKeys;
+  readonly #options: WriterOptions;
+  /** A condition needs the permission to read. */
+  readonly #isConditional: boolean;
+  /** The last known revision of the destination. */
+  #revision: number;
   readonly #underWay = new Set<Promise<void>>();
   /** The revisions of own writes that the watch has yet to show. Undefined without a watch. */
   #unseen: Set<number> | undefined;
 
-  constructor(side: Side, settings: Settings, unanswered: UnansweredKeys) {
+  constructor(side: Side, options: WriterOptions) {
     this.#side = side;
-    this.#settings = settings;
-    this.#unanswered = unanswered;
+    this.#options = options;
+    this.#isConditional = !options.settings.prunes && options.revision !== undefined;
+    this.#revision = options.revision ?? 0;
     ({ promise: this.disturbed, resolve: this.#disturb } = Promise.withResolvers<void>());
   }
 
@@ -53,44 +54,76 @@ export class Writer {
     if (changes.length === 0) return;
     if ((this.#unseen?.size ?? 0) >= UNSEEN_MAX)
       throw new Interruption("the watch of the destination has fallen behind");
-    const sending = this.#send(changes);
+    const sending = this.#send(changes, this.#isConditional ? CONDITIONAL_ATTEMPTS : 0);
     this.#underWay.add(sending);
     try {
       await sending.finally(() => this.#underWay.delete(sending));
     } catch (error) {
-      if (!(error instanceof Refusal)) for (const { key } of changes) this.#unanswered.add(key);
-      if (!isOverLimit(error) || changes.length === 1) throw error;
+      if (!isOverLimit(error)) throw error;
+      // The largest value that fits into a put does not fit into a transaction.
+      if (changes.length === 1 && this.#isConditional) return this.#send(changes, 0);
+      if (changes.length === 1) throw error;
       const half = changes.length >> 1;
       await this.write(changes.slice(0, half));
       await this.write(changes.slice(half));
     }
   }
 
-  async #send(changes: readonly Change[]): Promise<void> {
+  /**
+   * Repeats what the last session's unanswered writes have not applied, which also makes their
+   * conditions fail from then on. Writes without a condition are left to the comparison.
+   */
+  async finishUnanswered(): Promise<void> {
+    const { unanswered, copied } = this.#options;
+    if (!this.#isConditional) return unanswered.clear();
+    for (const write of [...unanswered]) {
+      const examine = async (change: Change): Promise<Change[]> => {
+        if (!(await wasApplied(this.#side, change, write.after))) return [change];
+        copied?.add(change);
+        return [];
+      };
+      const missing = await Array.fromAsync(pipelined(write.changes, examine));
+      unanswered.delete(write);
+      await this.write(missing.flat());
+    }
+  }
+
+  async #send(changes: readonly Change[], conditionalAttempts: number): Promise<void> {
+    const { unanswered, copied } = this.#options;
+    const write = { changes, after: this.#revision };
+    const compare = conditionalAttempts > 0 ? conditionOf(write) : [];
+    const succeeded = await this.#call(changes, compare).catch((error: unknown) => {
+      if (!(error instanceof Refusal)) unanswered.add(write);
+      throw error;
+    });
+    if (!succeeded) return this.#send(changes, conditionalAttempts - 1);
+    for (const change of changes) copied?.add(change);
+  }
+
+  /** Resolves with whether the condition held. */
+  async #call(changes: readonly Change[], compare: Init<api.Compare>[]): Promise<boolean> {
     const hasPut = changes.some(({ value }) => value !== undefined);
-    // The largest value that fits into a put does not fit into a transaction.
-    if (hasPut && changes.length === 1) {
+    if (hasPut && changes.length === 1 && compare.length === 0) {
       const { header } = await this.#side.call(kv.put, changes[0]!);
+      this.#revision = Math.max(this.#revision, header.revision);
       this.#unseen?.add(header.revision);
-      return;
+      return true;
     }
     const success = changes.map((change) =>
       change.value === undefined ? { requestDeleteRange: change } : { requestPut: change },
     );
-    const { header, responses } = await this.#side.call(kv.txn, { success });
+    const { header, responses, succeeded } = await this.#side.call(kv.txn, { compare, success });
+    this.#revision = Math.max(this.#revision, header.revision);
     // A transaction that changes nothing reports the revision of another write.
     if (hasPut || responses.some((response) => response.responseDeleteRange?.deleted))
       this.#unseen?.add(header.revision);
+    return succeeded;
   }
 
-  /**
-   * Watches the destination after a revision, for `disturbed`. A mirror that prunes owns its range,
-   * so all writes count. Another one looks only for the late writes of its earlier sessions.
-   */
-  async watchAfter(revision: number): Promise<void> {
-    const { prunes, skipsLeased } = this.#settings;
-    if (!prunes && this.#unanswered.isEmpty) return;
-    const next = await this.#side.watch({ startRevision: revision + 1, prevKv: skipsLeased });
+  /** Watches the destination, for `disturbed`. To be called before the first write. */
+  async watch(): Promise<void> {
+    const prevKv = this.#options.settings.skipsLeased;
+    const next = await this.#side.watch({ startRevision: this.#revision + 1, prevKv });
     const unseen = (this.#unseen = new Set<number>());
     this.#side.inBackground(async () => {
       await this.#untilDisturbed(next, unseen);
@@ -109,15 +142,15 @@ export class Writer {
         const revision = event.kv.modRevision;
         if (revision === ownRevision) continue;
         if (unseen.delete(revision)) ownRevision = revision;
-        else if (this.#matters(event)) return;
+        else if (effectOf(event, this.#options.settings) !== "none") return;
       }
     }
   }
+}
 
-  #matters(event: api.Event): boolean {
-    if (effectOf(event, this.#settings) === "none") return false;
-    return this.#settings.prunes || this.#unanswered.has(event.kv.key);
-  }
+function conditionOf({ changes, after }: UnansweredWrite): Init<api.Compare>[] {
+  const [target, result] = [api.COMPARE_TARGET.MOD, api.COMPARE_RESULT.LESS];
+  return changes.map(({ key }) => ({ key, target, result, modRevision: after + 1 }));
 }
 
 function isOverLimit(error: unknown): boolean {
