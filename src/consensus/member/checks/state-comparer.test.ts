@@ -4,7 +4,7 @@ import {
   clusterTest,
   testWith,
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
-import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { peerUrlOf, Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { DamageError, textToBytes } from "../../../common/base/index.ts";
 import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
 
@@ -50,13 +50,27 @@ for (const role of ["leader", "follower", "learner"] as const) {
     const damages = diverge(odd);
     await cluster.leader.put("k");
     await cluster.sleep(3 * ROUND_MS);
-    assert.match(damages.join(), /^the state after entry \d+ differs .* in: leases$/);
+    assert.match(damages.join(), /^the state after entry \d+ differs .* in: leases\. .* only copy/);
     for (const other of cluster.servers.filter((one) => one !== odd)) {
       assert.equal(resultOf(other), "agreed");
       await other.put("k");
     }
   });
 }
+
+testWith({ size: 1 })(
+  "a learner's own state is no vote against its only voter",
+  async (cluster) => {
+    const learner = await cluster.join();
+    const damages = diverge(learner);
+    await cluster.leader.put("k");
+    await cluster.sleep(2 * ROUND_MS);
+    assert.deepEqual(
+      [resultOf(learner), resultOf(cluster.leader), damages],
+      ["disputed", "agreed", []],
+    );
+  },
+);
 
 testWith({ size: 5 })("voters that lag by different amounts still decide", async (cluster) => {
   const { leader, followers, sleep } = cluster;
@@ -88,7 +102,7 @@ clusterTest("a member with an altered file stops before it serves", async ({ fol
   const damages = damagesOf(follower);
   void restartAltered(follower).then(() => assert.ok(follower.member.isStopped));
   await follower.member.sleep(500);
-  assert.match(damages.join(), /in: keys$/);
+  assert.match(damages.join(), /in: keys\./);
 });
 
 clusterTest("a later write does not hide what a file had wrong", async (cluster) => {
@@ -171,6 +185,30 @@ snapshotTest(
   },
 );
 
+async function addVoter(cluster: Cluster): Promise<Server> {
+  const { leader, servers } = cluster;
+  const server = new Server(servers.length + 1, cluster);
+  const { member } = await leader.call(RPC.Cluster.MemberAdd, { peerURLs: [peerUrlOf(server)] });
+  servers.push(server);
+  const ids = { ...leader.member.ids, memberId: member!.ID };
+  const members = leader.member.state.members.list();
+  await server.start({ ids, members, isFounder: false, hasServed: false });
+  return server;
+}
+
+for (const role of ["learner", "voter"] as const) {
+  snapshotTest(`a new ${role} gets a snapshot although all voters differ`, async (cluster) => {
+    const { leader, followers, sleep } = cluster;
+    for (const [at, { member }] of followers.entries())
+      member.state.lessor.grant(BigInt(1 + at), 1000, 0);
+    for (let i = 0; i < 20; i++) await leader.put("k");
+    await sleep(3 * ROUND_MS);
+    assert.equal(resultOf(leader), "disputed");
+    const added = await (role === "learner" ? cluster.join() : addVoter(cluster));
+    assert.equal(added.logged("applied snapshot").length, 1);
+  });
+}
+
 const checkedTest = testWith({ size: 3, flags: ["--corrupt-check-time=1s"] });
 
 checkedTest("a member waits for a frequent check's alarm, and serves no data", async (cluster) => {
@@ -201,7 +239,7 @@ checkedTest("a member with other users waits for no alarm", async (cluster) => {
   follower.member.db.bucket("auth").delete(textToBytes("authEnabled"));
   void restartAltered(follower);
   await sleep(500);
-  assert.match(damages.join(), /in: keys, auth$/);
+  assert.match(damages.join(), /in: keys, auth\./);
 });
 
 testWith({ size: 3, flags: ["--corrupt-check-time=1h", "--feature-gates=CompactHashCheck=true"] })(
@@ -226,7 +264,7 @@ clusterTest("a member whose file has skipped an entry stops (etcd#13766)", async
   await leader.put("other");
   void follower.start();
   await sleep(500);
-  assert.match(damages.join(), /in: revision, keys$/);
+  assert.match(damages.join(), /in: revision, keys\./);
 });
 
 testWith({

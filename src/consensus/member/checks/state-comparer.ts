@@ -76,18 +76,27 @@ export class StateComparer {
   }
 
   /**
-   * Compares now, and resolves to false if this member's state is in doubt. The receiver of a
-   * snapshot becomes a vote for that state, so a wrong leader would outvote a sound member.
+   * Compares now, and resolves to false if this member is outvoted, or if its state is in doubt and
+   * would overwrite a voter's own. That voter would then help a wrong leader to outvote a sound
+   * member. A learner or an empty member gets a disputed state, or nobody could be replaced.
    */
   async maySendSnapshot(to: bigint): Promise<boolean> {
     const { history, metrics } = this.#options;
     const voters = connected(otherVoters(this.#options), this.#options);
     await this.#inTime(this.#compare(history.latest, voters));
     if (metrics.comparison !== "disputed") return metrics.comparison !== "outvoted";
+    if (!(await this.#hasVote(to))) return true;
     // A dispute with the receiver alone does not count, because a quorum may need that member.
     const others = voters.filter((id) => id !== to);
     const { kind } = await this.#judge(history.latest, others);
     return kind === "agreed" || kind === "unanswered";
+  }
+
+  /** Whether the member is a voter that has a state. One that gives no answer may have one. */
+  async #hasVote(id: bigint): Promise<boolean> {
+    if (!otherVoters(this.#options).includes(id)) return false;
+    const reply = await this.#options.network.stateSummary(id, Number.MAX_SAFE_INTEGER);
+    return reply.kind !== "value" || reply.value !== undefined;
   }
 
   #inTime(comparing: Promise<unknown>): Promise<unknown> {
@@ -169,7 +178,9 @@ export class StateComparer {
   async #stop(index: number, parts: readonly string[]): Promise<void> {
     const { time, isStopped, stopProcess } = this.#options;
     const found = `the state after entry ${index} differs from the majority's in: ${parts.join(", ")}`;
-    const damage = new DamageError("state", found);
+    const caveat =
+      "If they have gone back to older copies, this member may hold the only copy of newer writes";
+    const damage = new DamageError("state", `${found}. ${caveat}`);
     // Open streams would get wrong data during a wait, and wrong users could let anybody compact.
     const mayWait = !this.#isServing && !parts.includes("auth");
     const waitMs = mayWait ? alarmWaitMs(this.#options) : 0;
