@@ -328,6 +328,7 @@ const POLICY_CASES: typeof CASES = [
   ["a mixed cluster with a policy", [enforcing([{}]), ignoring(m2), m3], "warning policy-member"],
   ["only etcd, with a policy", [ignoring(m1, 1)], "warning policy-member"],
   ["audit lines dropped just now", [m1, member(2, { metrics: { droppedAuditLines: 1, auditDroppedAtMs: NOW } }), m3], "warning audit"],
+  ["requests refused for lack of memory", [m1, member(2, { metrics: { shedRequests: 3 } }), m3], "note memory"],
   ["audit lines dropped yesterday", store(1, { droppedAuditLines: 9, auditDroppedAtMs: NOW - DAY }), "note audit"],
   ["audit lines dropped at an unknown time", store(1, { droppedAuditLines: 9 }), "warning audit"],
   ["an unreadable policy", [enforcing([{}, { policy: "", problems: ["why"] }])], "warning policy-problem"],

@@ -11,7 +11,7 @@ import { policies, uncheckedPolicies } from "./rules/policies.ts";
 import { isAbsent, presenceOf } from "./rules/presence.ts";
 import { replicas } from "./rules/replicas.ts";
 import { shares } from "./rules/shares.ts";
-import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.ts";
+import { alarms, compaction, disk, memory, quota, stalledDisks } from "./rules/storage.ts";
 import { waits } from "./rules/waits.ts";
 
 export interface Diagnosis {
@@ -41,6 +41,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   backups,
   shares,
   quota,
+  memory,
   policies,
   compaction,
   disk,

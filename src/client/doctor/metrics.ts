@@ -24,6 +24,8 @@ export interface Metrics {
   readonly startedAtMs: number;
   readonly quotaBytes: number;
   readonly memoryBytes: number;
+  /** The requests that were refused for lack of memory. etcd refuses none. */
+  readonly shedRequests: number;
   readonly keys: number;
   /** The revision of the last compaction; 0 if the store was never compacted. */
   readonly compactedRevision: number;
@@ -73,6 +75,7 @@ export function parseMetrics(page: string): Metrics {
     startedAtMs: sum("process_start_time_seconds") * 1000,
     quotaBytes: sum("etcd_server_quota_backend_bytes"),
     memoryBytes: sum("process_resident_memory_bytes"),
+    shedRequests: sum("quord_requests_shed_total"),
     keys: sum("etcd_debugging_mvcc_keys_total"),
     compactedRevision: Math.max(0, sum("etcd_debugging_mvcc_compact_revision")),
     compactedAtMs: sum("etcd_debugging_mvcc_db_compaction_last") * 1000,

@@ -1,6 +1,8 @@
 /** What the members have found when they compared their state. */
 import type { Examination, ExaminedMember } from "../examine.ts";
+import { adviceFor } from "./advice.ts";
 import { type Finding, namesOf, type Unchecked } from "./finding.ts";
+import { followsFile } from "./waits.ts";
 
 export function comparison(examination: Examination): Finding[] {
   const disputed = withResult(examination, "disputed");
@@ -10,10 +12,17 @@ export function comparison(examination: Examination): Finding[] {
       check: "comparison",
       level: "critical",
       title: "The members' data differ, and no majority tells which is right",
-      detail: `The comparison of the state at ${namesOf(disputed)} has found a voter with other data after the same entry. Nobody is stopped, so clients may get different answers.`,
-      next: "Start the voters that are down, so that a majority decides. If that does not help, compare the keys, stop the member that is wrong, and use `quordctl member replace` on it. Do not restart the others before that.",
+      detail: `The comparison of the state at ${namesOf(disputed)} has found a voter with other data after the same entry. Nobody is stopped, so clients may get different answers. A voter that needs a snapshot gets none while another one disputes the leader's data.`,
+      next: `Start the voters that are down, so that a majority decides. If that does not help, run \`quordctl snapshot save\` at each member, and compare the keys. ${keepOneMember(examination)}`,
     },
   ];
+}
+
+/** How all members get the data of one. A new member copies the leader, so that comes first. */
+export function keepOneMember(examination: Examination): string {
+  // Given the name of a member that runs, `member replace` takes its work for done.
+  const how = adviceFor(examination).replace + (followsFile(examination) ? "" : " with its ID");
+  return `Let a member with the right data lead, with \`quordctl move-leader\`. Then, for each member that differs from it, one at a time, ${how}. If the right member cannot lead, or no quorum would be left, stop all members, run \`quordutl takeover\` on the right one, and add the others empty.`;
 }
 
 /** Too few answers are no finding, since a sound cluster with members of etcd has them, too. */

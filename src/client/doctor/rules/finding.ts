@@ -34,6 +34,7 @@ export type Check =
   | "alarm"
   | "comparison"
   | "quota"
+  | "memory"
   | "share"
   | "policy-member"
   | "policy-problem"

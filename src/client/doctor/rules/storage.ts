@@ -1,4 +1,4 @@
-/** Findings on the database and the disk under it. */
+/** Findings on the database, the disk under it, and memory. */
 import { formatBytes, readableKey } from "../../../common/base/index.ts";
 import { formatSize } from "../../../wire/policy/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
@@ -6,6 +6,7 @@ import type { Largest } from "../contents.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import type { Buckets } from "../metrics.ts";
 import { adviceFor } from "./advice.ts";
+import { keepOneMember } from "./comparison.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
 import { sentenceOnHolder } from "./shares.ts";
 
@@ -58,7 +59,8 @@ export function alarmsOf(members: readonly ExaminedMember[]): Alarm[] {
   });
 }
 
-export function alarms({ members, largest }: Examination): Finding[] {
+export function alarms(examination: Examination): Finding[] {
+  const { members, largest } = examination;
   return [...Map.groupBy(alarmsOf(members), ({ type }) => type)].map(([type, raised]) => {
     const where = `The alarm ${type} is raised for ${raised.map(({ member }) => member).join(", ")}.`;
     if (type === "NOSPACE") {
@@ -75,7 +77,7 @@ export function alarms({ members, largest }: Examination): Finding[] {
       level: "critical",
       title: type === "CORRUPT" ? "The members' data differ" : `The alarm ${type} is raised`,
       detail: `${where} The cluster refuses requests until it is cleared.`,
-      next: "Find the odd member with `quordctl endpoint hashkv --cluster`, replace it, and then run `quordctl alarm disarm`.",
+      next: `Compare the members with \`quordctl endpoint hashkv --cluster\`. ${keepOneMember(examination)} Finally run \`quordctl alarm disarm\`.`,
     };
   });
 }
@@ -132,6 +134,23 @@ export function quota({ members, largest }: Examination): Finding[] {
           : `${MAKE_SPACE} Or raise \`--quota-backend-bytes\`.`,
     },
   ];
+}
+
+/** This is only a note, because the counter does not tell whether the refusals go on. */
+export function memory({ members }: Examination): Finding[] {
+  return members.flatMap((member): Finding[] => {
+    if (!member.metrics?.shedRequests) return [];
+    const { shedRequests, memoryBytes } = member.metrics;
+    return [
+      {
+        check: "memory",
+        level: "note",
+        title: `${nameOf(member)} has been short of memory`,
+        detail: `Since its start it has refused ${counted(shedRequests, "request")} for that reason. It now takes ${formatBytes(memoryBytes)}.`,
+        next: `If clients still get "too many requests", raise \`--memory-limit-bytes\` or the limit of its container, and restart it. Or close watches, delete keys in parts, and run ${COMPACT}.`,
+      },
+    ];
+  });
 }
 
 export function compaction({ members, nowMs }: Examination): Finding[] {
