@@ -37,7 +37,10 @@ const SCENARIOS: Record<string, Scenario> = {
   "one member is outvoted": {
     members: ["right", "right", "wrong"],
     async run(cluster, first) {
-      await advice(first, "damage", /member replace/);
+      // The member may stop before it has told the others its client URL.
+      await advice(first, "member", /client URL to `--endpoints`|until it is replaced/);
+      const endpoint = cluster.nodes.map((node) => node.endpoint).join();
+      await advice({ endpoint }, "damage", /member replace/);
       await replace(cluster, cluster.nodes[2]!);
     },
   },
@@ -144,7 +147,7 @@ async function replace({ nodes }: Cluster, node: ClusterNode): Promise<void> {
 }
 
 /** Waits for a finding of this check, and returns the part of its advice that matches. */
-async function advice(node: ClusterNode, check: string, wayOut: RegExp): Promise<string> {
+async function advice(node: { endpoint: string }, check: string, wayOut: RegExp): Promise<string> {
   let next: string | undefined;
   await eventually(async () => {
     const { out } = await runCtl([`--endpoints=${node.endpoint}`, "doctor", "-w", "json"]);
