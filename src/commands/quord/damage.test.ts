@@ -4,7 +4,7 @@ import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { KV } from "../../../test/lib/api.ts";
-import { ctlProgram } from "../../../test/lib/binaries.ts";
+import { ctlProgram, utlProgram } from "../../../test/lib/binaries.ts";
 import { Cluster } from "../../../test/lib/cluster/cluster.ts";
 import type { ClusterNode } from "../../../test/lib/cluster/node.ts";
 import { Daemon } from "../../../test/lib/daemon.ts";
@@ -115,14 +115,56 @@ test("an older copy of a directory stops, and the command that it names replaces
   node.start("quord");
   const [, id] = /wal is damaged: .*tocommit.*member replace (\w+)/.exec(await reportOf(node))!;
   assert.match((await run(ctlProgram("quord"), ctl("doctor"))).stdout, /m3 has damaged data/);
-  const replace = new Daemon(ctlProgram("quord"), ctl("member", "replace", id!));
+  await replaceMember(cluster, node, id!);
+});
+
+test("a voter that is ahead of restored ones stops, and doctor's way out saves its writes", async (t) => {
+  const cluster = await Cluster.start({ programs: ["quord", "quord", "quord"] });
+  t.after(() => cluster.stop());
+  const [first, second, node] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  const key = Buffer.from(KEY);
+  for (const one of [first, second]) {
+    await one.stop();
+    cpSync(one.dir, `${one.dir}-copy`, { recursive: true });
+    one.start("quord");
+    await cluster.serving();
+  }
+  // With a page file that ends beyond the others' logs, no comparison of states comes first.
+  for (let i = 0; i < 20; i++) await node.client.call(KV.method.put, { key });
+  await node.stop();
+  await Promise.all([first.kill(), second.kill()]);
+  for (const one of [first, second]) {
+    one.dir += "-copy";
+    one.start("quord");
+  }
+  await Promise.all([first.serving(), second.serving()]);
+  node.start("quord");
+  await reportOf(node);
+  const { stdout } = await run(ctlProgram("quord"), [`--endpoints=${first.endpoint}`, "doctor"]);
+  const wayOut = /only copy of newer writes.*quordutl takeover --force.*member replace (\w+)/;
+  const [, id] = wayOut.exec(stdout.replace(/\s+/g, " ")) ?? assert.fail(stdout);
+
+  const dir = join(freshDir(), "data");
+  cpSync(node.dir, dir, { recursive: true });
+  const takeover = await run(utlProgram("quord"), ["takeover", "--force", dir]);
+  assert.equal(takeover.code, 0, takeover.stderr);
+  const saved = await startMember("quord", { dir });
+  t.after(() => saved.stop());
+  assert.match(`${await post(saved, "range", { key: base64(KEY) })}`, /"count":"1"/);
+  await replaceMember(cluster, node, id!);
+  assert.deepEqual((await first.client.call(KV.method.range, { key })).kvs, []);
+});
+
+async function replaceMember(cluster: Cluster, node: ClusterNode, id: string): Promise<void> {
+  const args = [`--endpoints=${cluster.nodes[0]!.endpoint}`, "member", "replace", id];
+  const replace = new Daemon(ctlProgram("quord"), args);
   await replace.until(() => replace.log.includes("ETCD_INITIAL_CLUSTER_STATE"));
   await node.stop();
   node.forget();
   const initialCluster = cluster.nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
   node.start("quord", { initialCluster, state: "existing" });
   await until(() => replace.log.includes("one of 3 voters"));
-});
+}
 
 test("a damaged certificate of --peer-auto-tls is named, with the way out", async () => {
   const dir = join(freshDir(), "data");

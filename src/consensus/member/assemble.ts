@@ -10,6 +10,7 @@ import { Events } from "./events.ts";
 import { ForwardedProposals } from "./writes/forwarded-proposals.ts";
 import { HealthMonitor } from "./health/health-monitor.ts";
 import { HeartbeatMonitor } from "./leader/heartbeat-monitor.ts";
+import { HistoryGuard } from "./history/history-guard.ts";
 import { Inbox } from "./membership/inbox.ts";
 import { Elections } from "./leader/elections.ts";
 import { LeaderTransfer } from "./leader/leader-transfer.ts";
@@ -96,6 +97,7 @@ interface WriteParts {
   readonly logWriter: LogWriter;
   readonly heartbeats: HeartbeatMonitor;
   readonly applier: Applier;
+  readonly historyGuard: HistoryGuard;
 }
 
 /** Parts for the page file, the log and the snapshots. */
@@ -254,9 +256,15 @@ function newWriteParts(base: Base): WriteParts {
     slicer: base.ownSlicer,
     reply: (applied) => loop.reply(applied),
   });
-  const loop = new RaftLoop({ ...base, proposals, changes, forwarded, outbox, log, applier });
+  const historyGuard = new HistoryGuard({
+    ...base,
+    nextId: () => proposals.nextId(),
+    send: (message) => outbox.add(message),
+  });
+  const shared = { applier, changes, forwarded, historyGuard, proposals };
+  const loop = new RaftLoop({ ...base, ...shared, outbox, log });
   const lost = new LostProposals({ ...base, proposals, changes });
-  return { applier, changes, forwarded, heartbeats, logWriter: log, loop, lost, proposals };
+  return { ...shared, heartbeats, logWriter: log, loop, lost };
 }
 
 function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableReads {
@@ -270,7 +278,7 @@ function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableRead
 
 function newStorageParts(
   base: Base,
-  { applier, logWriter }: WriteParts,
+  { applier, historyGuard, logWriter }: WriteParts,
   { comparer }: CheckParts,
 ): StorageParts {
   const { node, state, ownSlicer: slicer } = base;
@@ -307,6 +315,7 @@ function newStorageParts(
       compactor,
       logSnapshotter,
       applier,
+      historyGuard,
     }),
   };
 }

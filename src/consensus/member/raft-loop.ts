@@ -1,4 +1,4 @@
-import { DamageError, deferred } from "../../common/base/index.ts";
+import { deferred } from "../../common/base/index.ts";
 import {
   api,
   type ConfChange,
@@ -14,6 +14,7 @@ import type { RawNode, ReadState, Ready, SoftState } from "../raft/index.ts";
 import type { Applier } from "./writes/applier.ts";
 import type { DiskMonitor } from "./health/disk-monitor.ts";
 import type { HealthMonitor } from "./health/health-monitor.ts";
+import type { HistoryGuard } from "./history/history-guard.ts";
 import { type ForwardedProposals, withTerm } from "./writes/forwarded-proposals.ts";
 import type { Elections } from "./leader/elections.ts";
 import type { Leadership } from "./leader/leadership.ts";
@@ -66,6 +67,7 @@ export interface RaftLoopOptions {
   readonly elections: Pick<Elections, "electAlone" | "ticked" | "tickRaft">;
   readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isBlocking" | "isLogSlow">;
   readonly health: Pick<HealthMonitor, "reported">;
+  readonly historyGuard: Pick<HistoryGuard, "admit" | "marked" | "tick">;
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
   readonly forwarded: ForwardedProposals;
@@ -238,9 +240,9 @@ export class RaftLoop {
 
   #step(): void {
     if (this.#received.isEmpty) return;
-    for (const m of this.#received.take()) {
-      const contradiction = this.#node.contradiction(m);
-      if (contradiction !== undefined) throw new DamageError("log", contradiction);
+    for (const received of this.#received.take()) {
+      const m = this.#options.historyGuard.admit(received);
+      if (m === undefined) continue;
       if (m.type === MESSAGE_TYPE.heartbeatResp) this.#events.heartbeatAnswered(m);
       if (m.type === MESSAGE_TYPE.prop) this.#options.forwarded.propose(m);
       else if (m.type !== MESSAGE_TYPE.readIndex || !this.#events.readIndexAsked(m)) {
@@ -289,7 +291,7 @@ export class RaftLoop {
     for (const m of ready.messages) {
       if (m.type === MESSAGE_TYPE.storageAppend) write = m;
       else if (m.type === MESSAGE_TYPE.storageApply) apply = m;
-      else if (m.type === MESSAGE_TYPE.snap) this.#events.sendSnapshot(m);
+      else if (m.type === MESSAGE_TYPE.snap) this.#events.sendSnapshot(this.#annotated(m));
       else this.#outbox.add(this.#annotated(m));
     }
     // The messages are sent first: the other members work on them during the write.
@@ -305,10 +307,10 @@ export class RaftLoop {
    * former leader has a term already, and keeps it.
    */
   #annotated(m: Message): Message {
-    const { health, memberId } = this.#options;
+    const { health, historyGuard, memberId } = this.#options;
     if (m.type === MESSAGE_TYPE.heartbeatResp) return health.reported(m);
     const isOwnProposal = m.type === MESSAGE_TYPE.prop && m.from === memberId && m.logTerm === 0;
-    return isOwnProposal ? withTerm(m, this.#position().term) : m;
+    return isOwnProposal ? withTerm(m, this.#position().term) : historyGuard.marked(m);
   }
 
   // ---- 4. write
@@ -364,7 +366,7 @@ export class RaftLoop {
 
   /** Sends a message that does not come from a Ready. */
   send(m: Message): void {
-    this.#outbox.add(m);
+    this.#outbox.add(this.#options.historyGuard.marked(m));
     if (!this.#isInPass) this.#outbox.flush();
   }
 
@@ -375,6 +377,7 @@ export class RaftLoop {
   tick(): void {
     this.#options.elections.tickRaft();
     this.#options.elections.ticked();
+    this.#options.historyGuard.tick();
     this.#options.forwarded.retry();
     const now = this.#options.time.now();
     this.#proposals.expire(now);

@@ -62,7 +62,8 @@ export class MsgAppEncoder implements Encoder {
 
   encode(w: Writer, m: Message): void {
     const follows = this.#index === m.index && this.#term === m.logTerm && m.logTerm === m.term;
-    if (follows) this.#encodeEntries(w, m);
+    // The short frame has no room for a context.
+    if (follows && m.context.length === 0) this.#encodeEntries(w, m);
     else this.#encodeMessage(w, m);
   }
 

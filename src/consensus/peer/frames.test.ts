@@ -172,3 +172,10 @@ test("any bytes are messages or a ProtoError", () => {
     { numRuns: 1000 },
   );
 });
+
+test("an append that continues the one before keeps its context", () => {
+  const ends = { to: IDS.local, from: IDS.remote };
+  const first = messageOf({ ...ends, type: MESSAGE_TYPE.app, term: 2, logTerm: 2, index: 5 });
+  const bytes = bytesOf(new MsgAppEncoder(), [first, { ...first, context: hexToBytes("0102") }]);
+  assert.equal(bytesToHex(decoded(new MsgAppDecoder(IDS), bytes)[1]!.context), "0102");
+});

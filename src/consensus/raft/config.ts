@@ -50,6 +50,11 @@ export interface RaftConfig {
   readonly disableConfChangeValidation?: boolean;
   /** A leader steps down after it has applied its own removal or demotion. */
   readonly stepDownOnRemoval?: boolean;
+  /**
+   * If true, a follower acknowledges no entry beyond those that the leader's message has named.
+   * etcd's raft answers with its commit index, which ends a leader whose log has become shorter.
+   */
+  readonly acknowledgesOnlySent?: boolean;
 }
 
 /** Throws an Error if the configuration is invalid. */

@@ -136,7 +136,7 @@ function handleAppend(raft: Raft, m: Message): void {
   const type = MESSAGE_TYPE.appResp;
   const to = m.from;
   if (m.index < log.committed) {
-    raft.send(message({ type, to, index: log.committed }));
+    raft.send(message({ type, to, index: committedUpTo(raft, m.index + m.entries.length) }));
     return;
   }
   const previous = { index: m.index, term: m.logTerm };
@@ -165,6 +165,11 @@ function handleAppend(raft: Raft, m: Message): void {
   );
 }
 
+/** The index that answers a message which begins among the committed entries, and ends at `sent`. */
+function committedUpTo({ config, log }: Raft, sent: number): number {
+  return config.acknowledgesOnlySent === true ? Math.min(sent, log.committed) : log.committed;
+}
+
 function handleHeartbeat(raft: Raft, m: Message): void {
   raft.log.commitTo(m.commit);
   raft.send(message({ type: MESSAGE_TYPE.heartbeatResp, to: m.from, context: m.context }));
@@ -179,7 +184,7 @@ function handleSnapshot(raft: Raft, to: bigint, snapshot: Snapshot): void {
     `${hex(raft.id)} [commit: ${log.committed}] ${verb} snapshot ` +
       `[index: ${index}, term: ${term}]`,
   );
-  const answer = restored ? log.lastIndex : log.committed;
+  const answer = restored ? log.lastIndex : committedUpTo(raft, index);
   raft.send(message({ type: MESSAGE_TYPE.appResp, to, index: answer }));
 }
 

@@ -13,6 +13,7 @@ export {
   describeReady,
 } from "./describe.ts";
 export { payloadBytes } from "./entries.ts";
+export type { LogView } from "./log.ts";
 export { MemoryStorage } from "./memory-storage.ts";
 export type { Progress, ProgressState } from "./progress.ts";
 export { RawNode, type Ready, type Status } from "./raw-node.ts";

@@ -169,6 +169,8 @@ function handleRejectedAppend(raft: Raft, m: Message, progress: Progress): void 
 }
 
 function handleAcceptedAppend(raft: Raft, m: Message, progress: Progress): void {
+  // Only a follower with another history has entries beyond this log. It counts toward no commit.
+  if (m.index > raft.log.lastIndex) return;
   const isNews = progress.maybeUpdate(m.index);
   // The answer to a probe may confirm the known index, which shows that the logs are equal up to
   // there.

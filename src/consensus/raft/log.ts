@@ -16,6 +16,20 @@ interface LogSlice {
   readonly entries: readonly Entry[];
 }
 
+/** What the owner of a node may read of its log. */
+export type LogView = Readonly<
+  Pick<
+    RaftLog,
+    | "committed"
+    | "firstIndex"
+    | "lastIndex"
+    | "term"
+    | "entry"
+    | "matches"
+    | "hasUnappliedConfChange"
+  >
+>;
+
 /** The whole log: the entries in storage, then those that are not durable yet. */
 export class RaftLog {
   readonly storage: Storage;
@@ -75,6 +89,11 @@ export class RaftLog {
     if (term !== undefined) return term;
     if (index + 1 < this.firstIndex || index > this.lastIndex) return undefined;
     return this.storage.term(index);
+  }
+
+  /** An entry from `firstIndex` to `lastIndex`; undefined for other indexes. */
+  entry(index: number): Entry | undefined {
+    return index > this.lastIndex ? undefined : this.#slice(index, index + 1, 0)?.[0];
   }
 
   matches({ index, term }: EntryId): boolean {

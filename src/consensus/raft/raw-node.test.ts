@@ -403,30 +403,23 @@ test("a log that ends before what was said to be committed stops the member", ()
   assert.throws(() => new RawNode(config(storage)), /1 state.commit 7 is out of range \[0, 0\]/);
 });
 
-test("only a current leader that disagrees on what is committed contradicts the log", () => {
-  const { node } = member([1n, 2n, 3n]);
-  const append = (index: number, logTerm: number, ...terms: number[]): Message => {
-    const [type, data] = [ENTRY_TYPE.normal, bytes("")];
-    const entries = terms.map((term, i) => ({ type, data, term, index: index + 1 + i }));
-    return message({ type: MESSAGE_TYPE.app, from: 2n, to: 1n, term: 3, index, logTerm, entries });
-  };
-  const heartbeat = (commit: number, term = 3): Message =>
-    message({ type: MESSAGE_TYPE.heartbeat, from: 2n, to: 1n, term, commit });
-  node.step({ ...append(1, 1, 2, 2, 2), commit: 3 });
-  const harmless = {
-    "the last entry is committed": heartbeat(4),
-    "a former leader": heartbeat(5, 2),
-    "an uncommitted entry is replaced": append(1, 1, 2, 2, 3),
-    "a probe of an uncommitted entry": append(4, 3),
-    "a probe beyond the log": { ...append(9, 3), commit: 9 },
-    "a probe before the snapshot": append(0, 0),
-    "an unknown term": append(2, 0),
-  };
-  for (const [what, m] of Object.entries(harmless)) {
-    assert.equal(node.contradiction(m), undefined, what);
-  }
-  assert.match(node.contradiction(heartbeat(5))!, /tocommit\(5\) is out of range/);
-  for (const m of [append(3, 3), append(1, 1, 2, 3, 3)]) {
-    assert.match(node.contradiction(m)!, /entry 3 has term 2 here and term 3 at the leader/);
-  }
+test("a leader does not count an acknowledgement beyond its own log", () => {
+  const it = leader([1n, 2n, 3n]);
+  it.node.step(message({ type: MESSAGE_TYPE.appResp, from: 2n, to: 1n, term: 2, index: 3 }));
+  assert.deepEqual(settle(it), []);
+  const { commit, progress } = it.node.status();
+  assert.deepEqual([commit, progress.get(2n)!.match], [1, 0]);
+});
+
+test("with acknowledgesOnlySent, no answer goes beyond the leader's message", () => {
+  const it = member([1n, 2n], { acknowledgesOnlySent: true });
+  const entries = [2, 3, 4].map((index) => ({ index, term: 2, type: 0, data: bytes("") }));
+  const sent = { type: MESSAGE_TYPE.app, from: 2n, to: 1n, term: 2, index: 1, logTerm: 1 };
+  it.node.step(message({ ...sent, entries, commit: 4 }));
+  it.node.step(message({ ...sent, entries: entries.slice(0, 1) }));
+  it.node.step(message({ ...sent, type: MESSAGE_TYPE.snap, snapshot: it.storage.snapshot() }));
+  assert.deepEqual(
+    settle(it).map(({ index }) => index),
+    [4, 2, 1],
+  );
 });

@@ -1,7 +1,7 @@
 import { asConfChangeV2 } from "./confchange.ts";
 import type { RaftConfig } from "./config.ts";
-import { contradictionOf } from "./contradiction.ts";
 import { entriesBytes } from "./entries.ts";
+import type { LogView } from "./log.ts";
 import { Raft } from "./raft.ts";
 import { applyConfChange, step, tick } from "./step.ts";
 import type { Configuration, ProgressMap } from "./tracker.ts";
@@ -182,9 +182,8 @@ export class RawNode {
     return step(this.#raft, m);
   }
 
-  /** Says how a message shows that a log has lost entries. Such a message must not be stepped. */
-  contradiction(m: Message): string | undefined {
-    return contradictionOf(this.#raft, m);
+  get log(): LogView {
+    return this.#raft.log;
   }
 
   /**

@@ -22,7 +22,13 @@ import type { Damage } from "./refusals.ts";
 const FILE = "damaged";
 const VERSION = 1;
 const BYTES_MAX = 64 * 1024;
-const PARTS: ReadonlySet<DamagedPart> = new Set(["database", "log", "directory", "state"]);
+const PARTS: ReadonlySet<DamagedPart> = new Set([
+  "database",
+  "log",
+  "directory",
+  "state",
+  "history",
+]);
 
 /**
  * Writes the record, and returns the damage with its code. The file is written in place: even

@@ -49,7 +49,7 @@ export async function readingPages<T>(
 }
 
 export function pathOf(part: DamagedPart, dir: DataDir): string {
-  if (part === "directory") return dir.path;
+  if (part === "directory" || part === "history") return dir.path;
   return part === "log" ? dir.wal : join(dir.snap, "db");
 }
 

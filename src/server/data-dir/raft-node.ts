@@ -72,6 +72,7 @@ export function newNode(
     inflightBytesMax: INFLIGHT_BYTES_MAX,
     asyncStorageWrites: true,
     stepDownOnRemoval: true,
+    acknowledgesOnlySent: true,
     checkQuorum: true,
     preVote: config.preVote,
     logger: raftLog(logger),

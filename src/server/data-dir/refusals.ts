@@ -52,6 +52,13 @@ export const damageText = ({ path, reason }: Damage): string => `${path} is dama
 /** What a person can do about a damaged member that does not repair itself. */
 export function wayOutOf(damage: Damage): string {
   const id = damage.ids === undefined ? "" : ` ${idToHex(damage.ids.memberId)}`;
+  if (damage.part === "history") {
+    return (
+      `Keep a copy of its data: "quordutl takeover --force" makes that a cluster of its own, with ` +
+      `the newer writes. Then replace this member with "quordctl member replace${id}". ` +
+      "See docs/guides/damage.md"
+    );
+  }
   return (
     `If most members work, replace this one with "quordctl member replace${id}"; otherwise ` +
     `restore a backup or a snapshot with quordutl.${lastResortOf(damage)} See docs/guides/damage.md`

@@ -40,6 +40,8 @@ export interface VerifyOptions {
   readonly lock: (fd: number) => Promise<void>;
   /** Begins to show the progress through a file of this size. */
   readonly progress: (bytes: number) => Pick<Progress, "update" | "clear">;
+  /** Whether a member passes that has stopped for its history. Its files are intact. */
+  readonly acceptsOtherHistory?: boolean;
 }
 
 /**
@@ -60,7 +62,9 @@ export async function verifyDirectory(dir: DataDir, options: VerifyOptions): Pro
     const database = (isBehind && (await verifyReceived(dir, log, options))) || own;
     refuseGap(database, log, { database: database.path, log: dir.wal });
     const recorded = await readRecord(io, dir);
-    if (recorded !== undefined && !isOver(recorded, database)) throw new DamagedError(recorded);
+    const isAccepted = options.acceptsOtherHistory === true && recorded?.part === "history";
+    if (recorded !== undefined && !isAccepted && !isOver(recorded, database))
+      throw new DamagedError(recorded);
     return { database, log: { path: dir.wal, lastIndex: log.lastIndex, isTorn: log.tail.torn } };
   } catch (error) {
     throw namingDamage(error, dir);

@@ -46,7 +46,11 @@ export interface OldState {
  */
 export async function replayDirectory(utl: Utl, dir: DataDir, path: string): Promise<OldState> {
   const progress = (bytes: number) => utl.longProgress("verifying", bytes);
-  const { database } = await verifyDirectory(dir, { lock: async () => {}, progress });
+  const { database } = await verifyDirectory(dir, {
+    lock: async () => {},
+    progress,
+    acceptsOtherHistory: true,
+  });
   await copyFile(database.path, path, constants.COPYFILE_EXCL | constants.COPYFILE_FICLONE);
   const file = await PageFile.open(path, { cacheBytes: CACHE_BYTES });
   const replay = await Replay.on(file, { settings: SETTINGS });

@@ -11,6 +11,8 @@ import { ReadQueue, type ReadWaiter } from "./read-queue.ts";
 /** After this time raft is asked again (etcd: `readIndexRetryTime`). */
 const RETRY_MS = 500;
 
+export const CONTEXT_BYTES = 8;
+
 export interface LinearizableReadsOptions {
   readonly memberId: bigint;
   readonly state: State;
@@ -196,13 +198,13 @@ const TIMED_OUT = "timed out waiting for read index response (local node might h
  * Encodes the context of a read, in 8 bytes, big-endian. The context is a request id, so an answer
  * that was meant for an earlier run of this member cannot match it.
  */
-function contextBytes(context: bigint): Uint8Array {
-  const bytes = new Uint8Array(8);
+export function contextBytes(context: bigint): Uint8Array {
+  const bytes = new Uint8Array(CONTEXT_BYTES);
   new DataView(bytes.buffer).setBigUint64(0, context);
   return bytes;
 }
 
 function contextOf(bytes: Uint8Array): bigint {
-  if (bytes.length !== 8) return 0n;
-  return new DataView(bytes.buffer, bytes.byteOffset, 8).getBigUint64(0);
+  if (bytes.length !== CONTEXT_BYTES) return 0n;
+  return new DataView(bytes.buffer, bytes.byteOffset, CONTEXT_BYTES).getBigUint64(0);
 }

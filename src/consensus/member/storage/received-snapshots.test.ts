@@ -36,6 +36,8 @@ function newWorld({ wants = true, storedIndex = INDEX } = {}) {
     close: noteLater("closed"),
   };
   const options = {
+    historyGuard: { admitsSnapshot: () => true },
+    ownSlicer: { retry: async (work: () => unknown) => work() },
     received: {
       create: async () => ({
         write: async () => {

@@ -1,4 +1,4 @@
-import { assert } from "../../../common/base/index.ts";
+import { assert, DamageError } from "../../../common/base/index.ts";
 import {
   type Failure,
   fail,
@@ -12,6 +12,8 @@ import type { MemoryStorage, RawNode } from "../../raft/index.ts";
 import type { Applier } from "../writes/applier.ts";
 import type { Compactor } from "./compactor.ts";
 import type { DiskMonitor } from "../health/disk-monitor.ts";
+import type { HistoryGuard } from "../history/history-guard.ts";
+import type { Slicer } from "../work/slices.ts";
 import type { LogSnapshotter } from "./log-snapshotter.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
@@ -44,6 +46,9 @@ export interface ReceivedSnapshotsOptions {
   readonly logSnapshotter: Pick<LogSnapshotter, "restart" | "settled" | "snapshotIndex">;
   readonly diskMonitor: Pick<DiskMonitor, "isStalled">;
   readonly applier: Pick<Applier, "alone">;
+  readonly historyGuard: Pick<HistoryGuard, "admitsSnapshot">;
+  readonly ownSlicer: Pick<Slicer, "retry">;
+  readonly stopProcess: (error: unknown) => void;
   readonly isStopped: () => boolean;
   readonly node: Pick<RawNode, "restoringIndex" | "step">;
   readonly events: {
@@ -128,6 +133,7 @@ export class ReceivedSnapshots {
     let restored: ReceivedState | undefined;
     try {
       restored = await received.open(message.snapshot!);
+      await this.#checkHistory(message, restored.state);
       this.#check(restored.state, index);
       // This must be set before `step`: the next Ready may contain the snapshot.
       this.#accepted = { index, restored };
@@ -148,6 +154,19 @@ export class ReceivedSnapshots {
     node.step(message);
     wake();
     return node.restoringIndex === message.snapshot!.meta.index;
+  }
+
+  /** Throws if the snapshot is of another history, since it could replace the only copy of this one. */
+  async #checkHistory(message: Message, received: State): Promise<void> {
+    const { historyGuard, ownSlicer, stopProcess } = this.#options;
+    try {
+      if (await ownSlicer.retry(() => historyGuard.admitsSnapshot(message, received))) return;
+    } catch (error) {
+      // Any other damage may be that of the received file.
+      if (error instanceof DamageError && error.part === "history") stopProcess(error);
+      throw error;
+    }
+    throw new Error("the snapshot is of another history than this member's");
   }
 
   #check({ storedIndex }: State, index: number): void {
