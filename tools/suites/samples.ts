@@ -21,6 +21,7 @@ export const SAMPLES: readonly string[] = [
   "old-node",
   "pods --quick --seed 1",
   "sim --seeds 10",
+  "sim --copies --seeds 30",
   "sim-member --rounds 10 --seed 1",
   "flags --quick",
   "faults --rounds 1 --seed 1",

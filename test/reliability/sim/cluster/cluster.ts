@@ -43,7 +43,7 @@ export class Cluster {
     this.agreement = new Agreement({
       now: () => this.clock.now,
       founders: plan.machines,
-      say: (violation) => this.violate(violation),
+      say: (violation) => plan.copies === undefined && this.violate(violation),
     });
     for (let number = 1; number <= plan.machines + plan.spares; number++) {
       const isSpare = number > plan.machines;

@@ -2,7 +2,7 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import type { Member } from "../../../../src/consensus/member/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { DIR, drawSurvival, newDisk } from "../data-dir.ts";
-import type { SimFile } from "../disk.ts";
+import type { Disk, SimFile } from "../disk.ts";
 import type { Cluster } from "./cluster.ts";
 import { type End, Life } from "./life.ts";
 import { MachineClock } from "./machine-time.ts";
@@ -112,7 +112,19 @@ export class Machine {
     this.boot();
   }
 
-  /** Ends the member for good. Only `join` starts a process again. */
+  /** What a snapshot of the volume would hold now. */
+  copyDisk(): Disk {
+    return this.#disk.copy();
+  }
+
+  /** Ends the process, and starts again after `ms` on an earlier copy of the disk. */
+  putBack(copy: Disk, ms: number): void {
+    this.crash("killed", ms);
+    this.#disk = copy;
+    this.promises = new Promises();
+  }
+
+  /** Ends the member. Only `found` or `join` starts a process again. */
   retire(): void {
     this.#life?.end("killed");
     this.memberId = undefined;

@@ -7,11 +7,14 @@
  *   npm run suite -- sim --seed 7 --shrink        the smallest plan that still fails, as a trace
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --damage                 only seeds in which members are damaged
+ *   npm run suite -- sim --copies                 members go back to earlier copies of their disks
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { drawPlan, type Fault, type Plan } from "./plan.ts";
+import { drawCopiesPlan } from "../copies/plan.ts";
+import { runCopies } from "../copies/run.ts";
 import { drawDamagePlan, isDamage } from "../damage/plan.ts";
 import { findPlants } from "../planted/planted.ts";
 import { drawProgressPlan } from "../progress/plan.ts";
@@ -40,6 +43,8 @@ const { values, positionals } = parseArgs({
     progress: { type: "boolean", default: false },
     /** Damages members with each seed. Without `--kinds`, another fifth of the seeds does anyway. */
     damage: { type: "boolean", default: false },
+    /** Puts disks back with each seed, and causes no other faults. */
+    copies: { type: "boolean", default: false },
     /** Adds a replica and a follower. Without `--kinds`, three of seven seeds have them anyway. */
     roles: { type: "boolean", default: false },
   },
@@ -47,6 +52,7 @@ const { values, positionals } = parseArgs({
 });
 
 function planOf(seed: number): Plan {
+  if (values.copies) return drawCopiesPlan(seed);
   const kinds = values.kinds?.split(",") as Fault["kind"][] | undefined;
   const drawn = drawerOf(seed, kinds)(seed, undefined, kinds);
   const plan = { ...drawn, machines: Number(values.machines ?? drawn.machines) };
@@ -63,7 +69,7 @@ function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof dr
 /** Runs a plan and prints the result. */
 async function tell(plan: Plan): Promise<boolean> {
   const begun = process.cpuUsage();
-  const outcome = await run(plan);
+  const outcome = await (plan.copies === undefined ? run(plan) : runCopies(plan));
   const { user, system } = process.cpuUsage(begun);
   const { violations, operations, answered, revision, entries, digest, trace } = outcome;
   const replaced = trace.filter((line) => line.includes("op has replaced")).length;
@@ -113,10 +119,12 @@ async function main(): Promise<boolean> {
   }
   const jobs = Number(values.jobs);
   if (jobs === 1 || values.first) return runSeeds(from, count);
-  const shared = (["progress", "damage", "roles", "kinds", "machines"] as const).flatMap((name) => {
-    const value = values[name];
-    return value === true ? [`--${name}`] : value ? [`--${name}`, value] : [];
-  });
+  const shared = (["progress", "damage", "copies", "roles", "kinds", "machines"] as const).flatMap(
+    (name) => {
+      const value = values[name];
+      return value === true ? [`--${name}`] : value ? [`--${name}`, value] : [];
+    },
+  );
   return spread({ from, count, jobs, shared });
 }
 

@@ -1,4 +1,5 @@
 import { Prng } from "../../../../src/common/base/index.ts";
+import type { Copies } from "../copies/plan.ts";
 import type { DamageKind } from "../damage/plan.ts";
 import { GOOD_NETWORK, type NetworkConditions } from "./network.ts";
 
@@ -80,6 +81,8 @@ export interface Plan {
   readonly checksProgress?: boolean;
   /** Whether there are a replica and a follower, see `withRoles`. */
   readonly hasRoles?: boolean;
+  /** With these steps, the plan is one for `runCopies`, and members need not agree. */
+  readonly copies?: Copies;
 }
 
 export const PLAN_MS = 40_000;

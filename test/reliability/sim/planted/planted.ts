@@ -1,4 +1,5 @@
 import { fileURLToPath } from "node:url";
+import { COPIES_PLANTS } from "./copies-plants.ts";
 import type { Plant } from "./plant.ts";
 import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 import { PROGRESS_FOCUS } from "./progress-plants.ts";
@@ -43,7 +44,7 @@ async function bySimulation({ name }: Plant): Promise<Finding> {
   let what = "";
   let seeds = 0;
   const kinds = PROGRESS_FOCUS.get(name) ?? FOCUS[name] ?? "kill";
-  const args = ["--kinds", kinds];
+  const args = COPIES_PLANTS.some((one) => one.name === name) ? ["--copies"] : ["--kinds", kinds];
   if (PROGRESS_FOCUS.has(name)) args.push("--progress");
   await simulate(
     [...args, "--first", "--seeds", `${SEEDS_MAX}`],

@@ -3,6 +3,7 @@
  * of them; `npm run suite -- sim --planted` shows that it does.
  */
 
+import { COPIES_PLANTS } from "./copies-plants.ts";
 import { DAMAGE_FOCUS, DAMAGE_PLANTS } from "./damage-plants.ts";
 import { type Plant, plant } from "./plant.ts";
 import { PROGRESS_PLANTS } from "./progress-plants.ts";
@@ -463,6 +464,7 @@ export const PLANTS: readonly Plant[] = [
   ...ROLLBACK_PLANTS,
   ...PROGRESS_PLANTS,
   ...DAMAGE_PLANTS,
+  ...COPIES_PLANTS,
 ];
 
 /** The faults that expose each bug in the simulation. The default is kills. */
