@@ -13,7 +13,9 @@ function under(...kinds: DamageKind[]): Promise<Outcome> {
     at: 2000 + 60 * i,
     ms: 200,
   }));
-  return run({ ...drawDamagePlan(2, 5000, kinds), faults });
+  const plan = drawDamagePlan(2, 5000, kinds);
+  // So small a file stays in the cache, and commits soon replace all its pages.
+  return run({ ...plan, faults, settings: { ...plan.settings, verifyIntervalMs: 200 } });
 }
 
 // Runs before any test begins, because the hooks of the test runner make every promise slow.

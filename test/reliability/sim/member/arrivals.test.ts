@@ -23,7 +23,8 @@ async function images(): Promise<Image[]> {
       made.push(await member.image());
     }
   };
-  await follow({ disk: newDisk(), seed: 1, work });
+  // The seed sets the clock. With other times, the receiver would see another history.
+  await follow({ disk: newDisk(), seed: SEED, work });
   return made;
 }
 

@@ -22,7 +22,8 @@ async function leaderImage(): Promise<Image> {
   let made: Image | undefined;
   await follow({
     disk: newDisk(),
-    seed: 1,
+    // The seed sets the clock. With other times, the receiver would see another history.
+    seed: SEED,
     work: async (member) => {
       await member.ask(grant(7n, 600));
       for (let i = 0; i < 90; i++) await member.ask(put(`s${i % 40}`, "x".repeat(200), 7n));

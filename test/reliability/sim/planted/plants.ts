@@ -516,6 +516,7 @@ export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
   "password-in-line": "test/security/users/advisories.test.ts",
   "no-password-misreported": "test/security/users/advisories.test.ts",
   "any-signing-method": "src/server/credentials/jwt.test.ts",
+  "earlier-term-deposed": "test/reliability/sim/copies/run.test.ts",
   "old-term-counted": "src/consensus/raft/paper.test.ts",
   "commit-past-match": "src/consensus/raft/log.test.ts",
   "read-before-own-term": "src/consensus/raft/raw-node.test.ts",
