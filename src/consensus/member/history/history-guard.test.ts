@@ -106,7 +106,7 @@ test("a read index is judged by what was committed when it was asked for", () =>
   const early = guard.marked(read);
   assert.equal(guard.admit(answer(early, 11, 4)), undefined, "a new leader may lag");
   node.step({ ...append(13, 3, entry(14, 4)), commit: 14 });
-  assert.deepEqual(guard.admit(answer(early, 12, 4)), answer(read, 12, 4), "an answer may be late");
+  assert.deepEqual(guard.admit(answer(early, 13, 4)), answer(read, 13, 4), "an answer may be late");
   assert.throws(() => guard.admit(answer(guard.marked(read), 13, 4)), HISTORY);
 });
 
@@ -116,4 +116,13 @@ test("a leader of an earlier term reaches raft only after it has shown its histo
   assert.equal(sent.length, 1, "it is asked once in a tick");
   assert.deepEqual(guard.admit(answer(sent[0]!, 12, 3)), heartbeat(0, 3));
   assert.throws(() => guard.admit(answer(sent[0]!, 99, 2)), HISTORY);
+});
+
+test("a later leader's read index does not vouch for an earlier term's entry at that index", () => {
+  const { guard } = new Fixture();
+  const entries = [{ ...entry(0, 0), data: Buffer.from(contextBytes(5n)) }];
+  const read = message({ type: MESSAGE_TYPE.readIndex, from: 1n, to: 2n, entries });
+  // A leader that has lost entry 12 begins its term there, and marks pass over such an empty entry.
+  assert.equal(guard.admit(answer(guard.marked(read), 12, 4)), undefined);
+  assert.deepEqual(guard.admit(answer(guard.marked(read), 13, 4)), answer(read, 13, 4));
 });

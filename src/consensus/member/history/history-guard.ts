@@ -123,8 +123,9 @@ export class HistoryGuard {
     if (term < node.status().term) return message({ type: MESSAGE_TYPE.heartbeat, from, to, term });
     const { data } = m.entries[0]!;
     const hasReader = data.length === CONTEXT_BYTES + MARK_BYTES;
-    // A lower index does not vouch for what this member has applied. The reader will ask again.
-    if (!hasReader || m.index < asked.index) return undefined;
+    // A later leader vouches for what this member has applied only by an entry after it, which must
+    // arrive in an append. The reader will ask again.
+    if (!hasReader || (term > asked.term && m.index <= asked.index)) return undefined;
     return withData(m, data.subarray(0, CONTEXT_BYTES));
   }
 
