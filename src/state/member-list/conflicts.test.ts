@@ -30,6 +30,8 @@ const forced = (name: string): object => ({
 /** The cluster that a takeover has made on c. */
 const NEW = { ...foreign("c"), removedIds: [CLUSTER_ID] };
 const WITH_LEARNER = { members: [...membersOf("ab"), memberOf("c", { isLearner: true })] };
+/** A member that lags, and so has the replica c as the voter that it once was. */
+const LAGGING = { list: listOf("abc", { c: "replica" }) };
 const RESTORED = { id: idOf("x"), ...alone("x") };
 const CLONE = { id: idOf("c"), list: listOf("abcd") };
 const MOVED = { list: [...listOf("ab"), { name: "c", url: urlOf("x") }], processId: 1n };
@@ -100,6 +102,7 @@ const STARTS: readonly Row[] = [
   ],
   ["a voter has taken over", idle("a"), [up("b"), idle("c", NEW)], "two-clusters"],
   ["a learner has taken over", idle("a", WITH_LEARNER), [up("c", NEW)], "start"],
+  ["a former voter is in a drill", idle("b", LAGGING), [up("c", NEW)], "start"],
   ["it has missed the growth of its cluster", idle("c", alone("c")), AB, "start"],
 ];
 
@@ -145,6 +148,7 @@ const RUNNING: readonly Row[] = [
   ["it has taken over, and the old quorum is back", up("c", NEW), AB, "serve"],
   ["a voter has taken over", up("a"), [up("b"), up("c", NEW)], "two-clusters"],
   ["a learner has taken over", up("a", WITH_LEARNER), [up("b"), up("c", NEW)], "serve"],
+  ["a former voter is in a drill", up("b", LAGGING), [up("c", NEW)], "serve"],
   ["it is in the majority", up("a"), [up("b"), STRAY], "serve"],
   ["it was forced away from a quorum", up("c", forced("c")), AB, "two-clusters"],
   [

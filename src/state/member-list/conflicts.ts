@@ -90,11 +90,12 @@ const hasLeader = (report: DataReport): boolean =>
 
 /**
  * A cluster gives way when its successor answers in the place of one of its voters, because clients
- * reach both. The stored members say who votes, so that no wrong file lets a drill stop a cluster.
+ * reach both. The file may be wrong, and the stored members may lag, so both must name that voter.
+ * Otherwise a drill on a replica could stop a member.
  */
 function replaced(own: DataReport, answers: Answers): Wait | undefined {
   const voters = own.members.filter(({ isLearner }) => !isLearner);
-  const successor = own.list
+  const successor = votingLines(own.list)
     .filter((line) => voters.some((voter) => standsFor(line, voter)))
     .find((line) => hasReplaced(answerOf(line, answers), own.clusterId));
   return successor && waits.replaced(successor.name);
