@@ -6,6 +6,7 @@ import {
   answersOf,
   damaged,
   empty,
+  idOf,
   listOf,
   memberOf,
   membersOf,
@@ -61,6 +62,13 @@ test("a damaged member needs its line, and goes only to the expected cluster", (
   // 193 is the id of the cluster, in decimal.
   assert.equal(decideDamaged(survey, { expectedClusterId: 0x193n }), undefined);
   assert.equal(decideDamaged({ ...survey, list: listOf("ab") }, {})?.reason, "not-listed");
+});
+
+test("a voter whose ids are unreadable does not take a replica's drill for its removal", () => {
+  const list = listOf("abcd", { d: "replica" });
+  const drill = cluster("d", "d", { list, clusterId: 7n, leader: idOf("d") });
+  const survey = { name: "c", list, answers: answersOf(UNREADABLE, ...drill) };
+  assert.equal(decideDamaged(survey, {})?.reason, "voter-as-replica");
 });
 
 test("a repair within a day blocks the next one, also if the clock was set back", () => {

@@ -8,7 +8,13 @@
 import { lineOf, standsFor } from "./list.ts";
 import { leaderWithQuorum } from "./quorum.ts";
 import { clusterIdsOf } from "./report.ts";
-import { obstacleAtLeader, type Survey, withExpected, type Witness } from "./standby.ts";
+import {
+  obstacleAtLeader,
+  possibleDrill,
+  type Survey,
+  withExpected,
+  type Witness,
+} from "./standby.ts";
 import { type Wait, waits } from "./waits.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -53,5 +59,6 @@ export function decideDamaged(survey: Survey, { expectedClusterId }: Witness): W
   );
   if (leader === undefined) return waits.lastCopy(list, answers);
   const isRemoved = !leader.members.some((member) => standsFor(line, member));
-  return obstacleAtLeader(survey, line) ?? (isRemoved ? undefined : waits.replacement(leader.name));
+  const obstacle = possibleDrill(survey) ?? obstacleAtLeader(survey, line);
+  return obstacle ?? (isRemoved ? undefined : waits.replacement(leader.name));
 }

@@ -106,7 +106,7 @@ function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {
 }
 
 /** A replica that leads may be in a drill, while the silent voters have the real cluster. */
-function possibleDrill({ list, answers }: Survey): Wait | undefined {
+export function possibleDrill({ list, answers }: Survey): Wait | undefined {
   const voters = votingLines(list);
   const leader = leaderAmong(servingReports(list, answers));
   if (leader === undefined || clusterIdsOf(voters, answers).length > 0) return undefined;
