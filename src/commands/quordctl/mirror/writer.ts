@@ -76,7 +76,7 @@ export class Writer {
   async finishUnanswered(): Promise<void> {
     const { unanswered, copied } = this.#options;
     if (!this.#isConditional) return unanswered.clear();
-    for (const write of [...unanswered]) {
+    for (const write of unanswered) {
       const examine = async (change: Change): Promise<Change[]> => {
         if (!(await wasApplied(this.#side, change, write.after))) return [change];
         copied?.add(change);
