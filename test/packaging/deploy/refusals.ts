@@ -48,7 +48,7 @@ export async function checkAuthority(server: ApiServer): Promise<void> {
 export async function checkRecovery(server: ApiServer): Promise<void> {
   const release = await Release.prepare(server, "recovery");
   const recover = (survivor: string, force: boolean): string =>
-    release.apply({ recovery: { survivor, force } });
+    release.apply({ recovery: { survivor, force, takeover: false } });
   const pods = async (): Promise<string[]> =>
     podsOf((await release.workloads())[0]!).map(({ metadata }) => metadata.name);
   const maxUnavailable = async (): Promise<number | undefined> =>
@@ -64,7 +64,7 @@ export async function checkRecovery(server: ApiServer): Promise<void> {
   assert.equal(await maxUnavailable(), 2, "a survivor that is not ready would never restart");
   assert.throws(() => recover("", false), /First upgrade with only recovery.force=false/);
   assert.throws(() => recover("store-quord-2", true), /First upgrade with only/);
-  release.apply({ recovery: { survivor: "store-quord-1", takeover: true } });
+  release.apply({ recovery: { survivor: "store-quord-1", force: false, takeover: true } });
   assert.throws(() => recover("", false), /First upgrade with only recovery.takeover=false/);
   await release.report("store-quord-1", "True");
   recover("store-quord-1", false);
