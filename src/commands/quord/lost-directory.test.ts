@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { ROOT } from "../../../test/lib/binaries.ts";
 import { ClusterNode } from "../../../test/lib/cluster/node.ts";
+import { run } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 
 const REFUSED_START = /already been bootstrapped.*member replace.*\n--- quord ended: 1\n$/;
@@ -84,6 +86,14 @@ test("members of two foundings refuse each other, also those that have never met
   await Promise.all([b.serving(), c.serving()]);
   assert.equal(a.isRunning, true);
   assert.equal(await a.status(), undefined);
+
+  const doctor = [`--endpoints=${b.endpoint}`, "doctor", "-w", "json"];
+  assert.match((await run(join(ROOT, "bin/quordctl"), doctor)).stdout, /read its log/i);
+  // This is the way out that keeps the old data.
+  await kill(a, b, c);
+  assert.equal((await run(join(ROOT, "bin/quordutl"), ["takeover", a.dir])).code, 0);
+  a.start("quord");
+  await a.serving();
 });
 
 test("directories without a readable file are let in, and are guarded from then on", async (t) => {

@@ -84,7 +84,7 @@ export function absenceOf(
     return {
       title: `${name} was added, but has never started`,
       seen: member.isLearner ? "It has no vote." : "It counts as a voter.",
-      next: `Start it, or ${advice.remove(member)}. If its process runs, add its client URL to \`--endpoints\`: it may have found its data damaged.`,
+      next: `Start it, or ${advice.remove(member)}. If its process runs, add its client URL to \`--endpoints\`: it may have found its data damaged. If it ends or stays silent, read its log.`,
     };
   }
   if (member.damage !== undefined) {
