@@ -13,8 +13,8 @@ export interface UnansweredWrite {
 
 /**
  * Whether a change of an unanswered write has reached the destination. The write was conditional,
- * so it can only be the key's first change after the revision `after`. If the history is compacted,
- * any later value counts, so that a client's write is not overwritten on a guess.
+ * so it is sought as the key's first change after the revision `after`. If the history is
+ * compacted, any later value counts, so that a client's write is not overwritten on a guess.
  */
 export async function wasApplied(side: Side, change: Change, after: number): Promise<boolean> {
   const { key, value } = change;
@@ -24,8 +24,12 @@ export async function wasApplied(side: Side, change: Change, after: number): Pro
   const [present] = kvs;
   if ((present?.modRevision ?? header.revision) <= after) return false;
   if (isResult(present)) return true;
-  const first = firstChange(side, key, { from: after, to: header.revision });
-  return (await unless("compacted", first.then(isResult))) ?? present !== undefined;
+  const search = firstChange(side, key, { from: after, to: header.revision });
+  const first = await unless("compacted", search);
+  if (first === undefined) return present !== undefined;
+  if (isResult(first.pair)) return true;
+  // The condition also holds for a key that a client has deleted, so the put may come after that.
+  return first.isDeletion && wasApplied(side, change, first.revision);
 }
 
 /**
@@ -36,7 +40,7 @@ async function firstChange(
   side: Side,
   key: Uint8Array,
   { from, to }: { from: number; to: number },
-): Promise<api.KeyValue | undefined> {
+): Promise<{ pair: api.KeyValue | undefined; revision: number; isDeletion: boolean }> {
   const read = async (revision: number): Promise<api.KeyValue | undefined> =>
     (await side.call(kv.range, { key, revision })).kvs[0];
   const before = await read(from);
@@ -44,5 +48,6 @@ async function firstChange(
     if ((await read(middle))?.modRevision === before?.modRevision) from = middle;
     else to = middle;
   }
-  return read(to);
+  const pair = await read(to);
+  return { pair, revision: to, isDeletion: before !== undefined && pair === undefined };
 }
