@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { shareExceeded } from "../../wire/policy/index.ts";
 import { fail } from "../../wire/proto/index.ts";
 import { StatusError } from "../core/calls/connection.ts";
 import { type FakeStream, fakeClient, watchAnswer, watchRequest } from "../core/testkit.ts";
@@ -90,6 +91,28 @@ test("a permanent error ends all watches", async () => {
   assert.equal(value!.canceled, true);
   watcher.close();
 });
+
+for (const [outcome, isConfirmed] of [
+  ["is reported for a new watch", false],
+  ["only interrupts a running watch", true],
+] as const) {
+  test(`a refusal for the share of watches ${outcome}`, async () => {
+    const { code, message } = shareExceeded("watches", "user a", "has 9 watches");
+    let streams = 0;
+    const client = fakeClient({
+      stream: (_path, stream) => {
+        const isFirst = ++streams === 1;
+        if (isConfirmed || !isFirst) stream.answer(watchAnswer({ created: true }));
+        if (isFirst) stream.finish(new StatusError(code, message));
+        else stream.answer(watchAnswer({ events: [put(6)] }));
+      },
+    });
+    const watcher = new WatchClient(client);
+    const { value } = await watcher.watch({ key: key("k") }).next();
+    watcher.close();
+    assert.equal(value!.error, isConfirmed ? undefined : message);
+  });
+}
 
 test("progress is told to every watch of the set", async () => {
   const { client } = watchServer(() => {});

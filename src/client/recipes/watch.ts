@@ -3,6 +3,7 @@ import { type api, CODE, fail, type Init, RPC } from "../../wire/proto/index.ts"
 import {
   type CallContext,
   type Client,
+  failureKindOf,
   FROM_KEY,
   isTransient,
   kv,
@@ -46,7 +47,7 @@ interface Watched extends Pick<Client, "call" | "isClosed"> {
  *
  * The iterator yields the member's responses, with one `created` for each stream. It ends after a
  * response with `canceled`, and after `close` or the signal. It throws `StatusError` when another
- * attempt would fail, too.
+ * attempt would fail, too, or when a busy member refuses the first one.
  */
 export class Watch implements AsyncIterable<api.WatchResponse> {
   /**
@@ -173,6 +174,8 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   #mayResume(error: StatusError): boolean {
     if (this.#client.isClosed) return false;
     if (error.is("noLeader") && this.#options.endsWithoutLeader === true) return false;
+    // A new watch reports a refusal, which may last until the caller closes other watches.
+    if (this.#clusterId === undefined && failureKindOf(error) === "busy") return false;
     return this.#stream?.report(error) === true || isTransient(error);
   }
 }
