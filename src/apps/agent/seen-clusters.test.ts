@@ -25,10 +25,11 @@ test("a new cluster is logged, and is no problem", async () => {
 
 test("two clusters that answer in turn are one problem, until a person accepts either", async () => {
   const { seen, log } = await meet([1n, 2n, 1n, 2n, 1n, 2n]);
-  assert.deepEqual(log, ["another cluster answers", "went back to an earlier cluster"]);
+  const another = "another cluster answers";
+  assert.deepEqual(log, [another, "went back to an earlier cluster", another]);
   assert.match(seen.problem!, /from the cluster 2 to the earlier cluster 1/);
   seen.accept();
-  seen.note({ clusterId: 2n, revision: 1 });
+  for (const clusterId of [1n, 1n]) seen.note({ clusterId, revision: 1 });
   assert.equal(seen.problem, undefined);
 });
 
@@ -39,4 +40,17 @@ test("a return is noticed after a restart, and an unusable file is replaced", as
     assert.equal((await meet([1n, 2n], path)).seen.problem, undefined);
     assert.deepEqual((await meet([1n], path)).log, ["went back to an earlier cluster"]);
   }
+});
+
+test("after a return, a restart with only the new cluster is no problem", async () => {
+  const path = join(freshDir(), "clusters");
+  await meet([1n, 2n, 1n], path);
+  assert.equal((await meet([2n], path)).seen.problem, undefined);
+});
+
+test("the old cluster is still known after a person has accepted the new one", async () => {
+  const { seen } = await meet([1n, 2n, 1n, 2n]);
+  seen.accept();
+  for (const clusterId of [2n, 1n]) seen.note({ clusterId, revision: 1 });
+  assert.match(`${seen.problem}`, /to the earlier cluster 1/);
 });

@@ -19,8 +19,10 @@ export class SeenClusters {
   problem: string | undefined;
   readonly #path: string | undefined;
   readonly #logger: Pick<Logger, "warn">;
-  /** In hexadecimal. The last one has answered last. */
+  /** In hexadecimal. Oldest first; a return to a cluster drops those after it. */
   #ids: readonly string[] = [];
+  /** Set from `accept` until the next answer. */
+  #acceptsNext = false;
   #saving: Promise<void> | undefined;
 
   /** Without a path, nothing is stored. */
@@ -40,9 +42,12 @@ export class SeenClusters {
 
   /** A proxy makes some replies itself, and those name no cluster. */
   note({ clusterId, revision }: Pick<api.ResponseHeader, "clusterId" | "revision">): void {
+    if (clusterId === 0n) return;
     const [id, previous] = [clusterId.toString(16), this.#ids.at(-1)];
-    if (clusterId === 0n || id === previous) return;
-    const isReturn = this.#ids.includes(id);
+    const index = this.#ids.indexOf(id);
+    const isReturn = index >= 0 && !this.#acceptsNext;
+    this.#acceptsNext = false;
+    if (id === previous) return;
     // With endpoints of two clusters, they answer in turn. That is reported once.
     if (isReturn && this.problem !== undefined) return;
     const fields = { "cluster-id": id, "previous-cluster-id": previous, revision };
@@ -56,13 +61,13 @@ export class SeenClusters {
     } else if (previous !== undefined) {
       this.#logger.warn("another cluster answers; its settings now apply", fields);
     }
-    this.#ids = [...this.#ids.filter((other) => other !== id), id].slice(-IDS_MAX);
+    this.#ids = index >= 0 ? this.#ids.slice(0, index + 1) : [...this.#ids, id].slice(-IDS_MAX);
     if (this.#path !== undefined) this.#saving ??= this.#save(this.#path);
   }
 
   /** After a problem, takes the next cluster that answers for the one that a person wants. */
   accept(): void {
-    if (this.problem !== undefined) this.#ids = [];
+    if (this.problem !== undefined) this.#acceptsNext = true;
     this.problem = undefined;
   }
 
