@@ -12,8 +12,8 @@ const profile = (...usages: string[]): object => ({
 const PROFILES = { member: profile("server auth", "client auth"), client: profile("client auth") };
 
 /**
- * Has cfssl make `NAME.pem` and `NAME-key.pem` for `ca`, `server`, `peer` and `client`. Those of
- * members are valid for this machine and for `hosts`.
+ * Has cfssl make `NAME.pem` and `NAME-key.pem` for `ca`, `server`, `peer`, `client` and `root`.
+ * Those of members are valid for this machine and for `hosts`.
  */
 export async function makeCertificates(shell: Shell, hosts: readonly string[] = []): Promise<void> {
   const signing = { default: { expiry: "8760h" }, profiles: PROFILES };
@@ -25,6 +25,7 @@ export async function makeCertificates(shell: Shell, hosts: readonly string[] = 
     server: member,
     peer: member,
     client: `${signed} -profile=client`,
+    root: `${signed} -profile=client`,
   };
   for (const [name, flags] of Object.entries(recipes)) {
     // Kubernetes grants this organization all rights.

@@ -29,9 +29,12 @@ export class Cluster {
   readonly members: Member[] = [];
   readonly #machines: Machine[] = [];
   readonly #shell: Shell;
+  readonly #flags: string;
   #named = 0;
 
-  constructor(shell: Shell) {
+  /** All members get `flags` beside those of kubeadm. */
+  constructor(shell: Shell, flags = "") {
+    this.#flags = flags;
     this.#shell = shell;
   }
 
@@ -72,8 +75,8 @@ export class Cluster {
     return this.#shell.run(command, {
       ETCDCTL_ENDPOINTS: url(member.machine.client),
       ETCDCTL_CACERT: "ca.pem",
-      ETCDCTL_CERT: "client.pem",
-      ETCDCTL_KEY: "client-key.pem",
+      ETCDCTL_CERT: "root.pem",
+      ETCDCTL_KEY: "root-key.pem",
       FLAGS: member.flags,
       ...variables,
     });
@@ -157,7 +160,7 @@ export class Cluster {
     machine: Machine,
     { command, more }: { command: string; more: string },
   ): Member {
-    const flags = `${kubeadmFlags(name, machine)} ${more}`;
+    const flags = `${kubeadmFlags(name, machine)} ${this.#flags} ${more}`;
     const service = this.#shell.start(name, command, { FLAGS: flags });
     const member = { name, machine, flags, service, send: httpsTo(machine.client, this.#shell) };
     this.members.push(member);

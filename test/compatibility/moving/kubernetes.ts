@@ -70,6 +70,10 @@ export class Kubernetes {
     return { acknowledged: this.writes.length - failed, failed, slowestMs: Math.round(slowestMs) };
   }
 
+  get log(): string {
+    return this.#service.log();
+  }
+
   async startClients(): Promise<void> {
     for (const path of ["/readyz", "/api/v1/namespaces/default"])
       await eventually(() => this.#send("GET", path).then(text));
@@ -82,13 +86,23 @@ export class Kubernetes {
     );
   }
 
+  /** Creates an object of about this size, which the clients neither change nor watch. */
+  async store(bytes: number): Promise<void> {
+    const object = { metadata: { generateName: "stored-" }, data: { padding: "x".repeat(bytes) } };
+    await text(await this.#send("POST", "/api/v1/namespaces/kube-system/configmaps", object));
+  }
+
+  async assertWritesGoOn(): Promise<void> {
+    const goal = this.figures.acknowledged + 50;
+    await eventually(() => assert.ok(this.figures.acknowledged >= goal, "the writes have stopped"));
+  }
+
   /** Writes go on, and each member and the watch have all that were acknowledged so far. */
   async assertNothingLost(
     members: readonly Pick<Member, "name" | "send">[],
     { inWatch = true } = {},
   ): Promise<void> {
-    const goal = this.figures.acknowledged + 50;
-    await eventually(() => assert.ok(this.figures.acknowledged >= goal, "the writes have stopped"));
+    await this.assertWritesGoOn();
     const expected = [...this.#expected];
     for (const member of members) {
       type Range = { kvs: { key: string; mod_revision: string }[] };

@@ -14,6 +14,7 @@ import { makeCertificates } from "./certificates.ts";
 import { Cluster, type Member } from "./cluster.ts";
 import { BY_NEW_MEMBERS, FINISH, IN_PLACE, PREPARE } from "./guide.ts";
 import { Kubernetes } from "./kubernetes.ts";
+import { moveNearlyFull } from "./nearly-full.ts";
 import { Shell } from "./shell.ts";
 
 /** `check` judges the cluster after a step. */
@@ -84,3 +85,4 @@ const { values } = parseArgs({ options: { only: { type: "string", default: "" } 
 for (const [name, way] of Object.entries({ "in place": inPlace, "by new members": byNewMembers })) {
   if (new RegExp(values.only).test(name)) await walk(name, way);
 }
+if (new RegExp(values.only).test("nearly full")) await moveNearlyFull();
