@@ -271,6 +271,8 @@ export class RaftLoop {
    */
   #canPropose(): boolean {
     if (!this.#proposals.hasGathered && !this.#changes.hasGathered) return false;
+    // Gathered requests have a bound and a timeout, but writes that wait for the disk have neither.
+    if (this.#options.diskMonitor.isBlocking) return false;
     // Raft is asked directly, because `leadership` does not know of elections since the last Ready.
     const { softState, leadTransferee } = this.#node.status();
     return softState.lead !== 0n && leadTransferee === 0n;

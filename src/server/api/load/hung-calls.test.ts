@@ -62,6 +62,17 @@ clusterTest("when all disks hang, calls wait for them, as in etcd", async (clust
     assert.equal(answers.flatMap(({ events }) => events).length, 4);
 });
 
+clusterTest("while all disks hang, writes that time out do not pile up", async (cluster) => {
+  const { leader, servers, clock, sleep } = cluster;
+  const endsAt = clock.now + 30_000;
+  for (const server of servers) server.diskMs = () => Math.max(0.1, endsAt - clock.now);
+  assert.equal(await leader.outcome(RPC.KV.Put, { key: bytes("proposed") }), "timeout");
+  await sleep(1000);
+  assert.equal(await leader.outcome(RPC.KV.Put, { key: bytes("late") }), "contextDeadlineExceeded");
+  await sleep(30_000);
+  assert.deepEqual(await leader.list(), ["proposed="]);
+});
+
 for (const role of ["leader", "follower"] as const) {
   clusterTest(`a ${role} withdraws when only the other disks have returned`, async (cluster) => {
     const { leader, servers, clock, sleep, [role]: last } = cluster;
