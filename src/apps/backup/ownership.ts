@@ -85,7 +85,7 @@ async function findOwner(
 }
 
 /**
- * Undefined if the snapshot cannot be read. With `identify`, a snapshot from before quord 0.4.0 is
+ * Undefined if the snapshot cannot be read. With `identify`, a snapshot from before quord 0.9.1 is
  * downloaded. Rejects with a `StoreError` if the store fails as a whole.
  */
 export async function readIdentity(

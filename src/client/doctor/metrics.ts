@@ -31,13 +31,13 @@ export interface Metrics {
   readonly compactedRevision: number;
   /** The time of the last compaction; 0 if there was none since the member's start. */
   readonly compactedAtMs: number;
-  /** Whether the member reports an `--auto-compaction-retention`, as quord does since 0.5.0. */
+  /** Whether the member reports an `--auto-compaction-retention`, as quord does since 0.9.1. */
   readonly compactsAutomatically: boolean;
   /** The files of certificates for the ports of clients and of peers. etcd reports none. */
   readonly certificateFiles: readonly { readonly path: string; readonly notAfterMs: number }[];
   /**
    * The time of the last read by each kind of backup; 0 if there was none since the member's start.
-   * The list is empty for etcd, and for quord before 0.5.0.
+   * The list is empty for etcd, and for quord before 0.9.1.
    */
   readonly backupReads: readonly { readonly kind: BackupKind; readonly atMs: number }[];
   /** The continuous backups that read now. Undefined if none has announced itself since the start. */
@@ -45,7 +45,7 @@ export interface Metrics {
   /** The snapshots that were sent whole to clients. */
   readonly snapshotsSent: number;
   readonly droppedAuditLines: number;
-  /** When the last of them was dropped; 0 for none, and for quord before 0.6.0. */
+  /** When the last of them was dropped; 0 for none, and for quord before 0.9.1. */
   readonly auditDroppedAtMs: number;
   readonly reads: number;
   /** Puts and deletes. Each member applies all of them. */

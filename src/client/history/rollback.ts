@@ -40,7 +40,7 @@ export interface RollbackQuery {
  */
 export interface RollbackPreview extends RollbackQuery, RollbackCounts {
   readonly seen: number;
-  /** The error that would refuse the rollback now. etcd and quord before 0.6.0 name none. */
+  /** The error that would refuse the rollback now. etcd and quord before 0.9.1 name none. */
   readonly refusal: StatusError | undefined;
 }
 

@@ -18,7 +18,7 @@ export function withBigInts(part: unknown): unknown {
 /**
  * Like `withBigInts`, but an integer that is spelt as a double prints becomes that double's exact
  * value. `JSON.stringify` writes 2 ** 60 as 1152921504606847000, which is 24 more, and releases
- * before 0.6.0 stored all schemas so.
+ * before 0.9.1 stored all schemas so.
  */
 export function beforePrinting(part: unknown): unknown {
   return parseJsonWith(JSON.stringify(part), ({ integer, value, printsSame }) =>

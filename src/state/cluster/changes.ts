@@ -19,7 +19,7 @@ export type Change =
       /**
        * Raises `--max-learners` to this number, for this change alone. It is in the entry because
        * all members must decide alike, whatever their members files say. etcd and quord before
-       * 0.8.0 ignore it.
+       * 0.9.1 ignore it.
        */
       readonly learnersMax?: number;
     }

@@ -31,7 +31,7 @@ export interface InCluster extends MemberData {
   readonly leader: bigint;
   /** Set until it serves clients. */
   readonly isStarting: boolean;
-  /** The peers that it has heard within the last seconds. None from quord before 0.7.0. */
+  /** The peers that it has heard within the last seconds. None from quord before 0.9.1. */
   readonly heardIds: readonly bigint[];
 }
 
@@ -58,7 +58,7 @@ export type Presence = Empty | Standby | InCluster | Removed | Damaged;
 export type Report<P extends Presence = Presence> = P & {
   readonly name: string;
   readonly list: MemberList;
-  /** Drawn at random by each process. 0 from quord before 0.4.0. */
+  /** Drawn at random by each process. 0 from quord before 0.9.1. */
   readonly processId: bigint;
 };
 

@@ -117,7 +117,7 @@ export const waits = {
   unknownReplica: (name: string, voters: readonly string[]): Wait => ({
     reason: "lists-differ",
     text: `the members file of ${voters.join(", ")} does not list ${name} as a replica`,
-    advice: "Give all members the same file. A release before 0.8.0 cannot read it, so upgrade.",
+    advice: "Give all members the same file. A release before 0.9.1 cannot read it, so upgrade.",
   }),
   voterAsReplica: (name: string): Wait => ({
     reason: "voter-as-replica",
@@ -189,7 +189,7 @@ export const waits = {
     reason: "damaged",
     text: `this member rejoins when the leader ${leader} has removed its old id`,
     advice:
-      "Nothing, unless this lasts, as under a leader before 0.4.0: then remove the old id with " +
+      "Nothing, unless this lasts, as under a leader before 0.9.1: then remove the old id with " +
       "quordctl member remove.",
   }),
   lastCopy: (list: MemberList, answers: Answers): Wait => ({

@@ -28,7 +28,7 @@ const SETTING_TYPES: Readonly<Record<keyof ReplaySettings, string>> = {
 export interface Description {
   /** Undefined for a server that ships no log. */
   readonly settings?: ReplaySettings | undefined;
-  /** quord before 0.4.0 wrote none. */
+  /** quord before 0.9.1 wrote none. */
   readonly identity?: Identity | undefined;
 }
 

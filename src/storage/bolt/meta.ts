@@ -42,7 +42,7 @@ export interface Meta {
   /** The size of the database in pages (bbolt's high water mark). The file may be longer. */
   readonly sizeInPages: number;
   readonly txid: number;
-  /** The checksum of all pages in use. Missing if etcd, or quord before 0.4.0, made the commit. */
+  /** The checksum of all pages in use. Missing if etcd, or quord before 0.9.1, made the commit. */
   readonly checksum?: number | undefined;
 }
 

@@ -41,7 +41,7 @@ async function setUp(t: TestContext, { isEmpty }: { readonly isEmpty: boolean })
   return { production, fixture, get, timeline: (await fixture.timelines())[0]!.id };
 }
 
-/** Removes what quord before 0.4.0 did not write. */
+/** Removes what quord before 0.9.1 did not write. */
 async function makeOld({ archive }: Fixture): Promise<void> {
   const { records, timelines } = await readCatalog(archive);
   await archive.store.delete(records.filter(({ kind }) => kind === "owner").map(recordName));

@@ -57,7 +57,7 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- fail (printf "a StatefulSet's storage cannot change from %s. Resize each volume claim, run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which leaves the pods running, and upgrade again" $storage $name $namespace) }}
 {{- end }}
 
-{{- /* Before 0.7.0 the server has filled in `rollingUpdate`, so helm cannot remove it. */}}
+{{- /* Before 0.9.1 the server has filled in `rollingUpdate`, so helm cannot remove it. */}}
 {{- $isEarlier := not (dig "spec" "template" "metadata" "annotations" "checksum/pod" "" $statefulSet) }}
 {{- if and $statefulSet $isEarlier (eq (toString .Values.updateStrategy) "OnDelete") }}
 {{- fail (printf "the StatefulSet of an earlier chart cannot change to OnDelete. Run `kubectl delete statefulset %s --namespace %s --cascade=orphan`, which leaves the pods running, and upgrade again" $name $namespace) }}
@@ -135,7 +135,7 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- end }}
 {{- end }}
 
-{{- /* A StatefulSet from before 0.7.0 has only its init container to show that it was restored. */}}
+{{- /* A StatefulSet from before 0.9.1 has only its init container to show that it was restored. */}}
 {{- $restored := "" }}
 {{- range dig "spec" "template" "spec" "initContainers" list $statefulSet }}
 {{- if eq .name "restore" }}{{ $restored = first .args }}{{ end }}

@@ -111,7 +111,7 @@ function gapsAfter(lastMs: number, members: readonly ExaminedMember[], nowMs: nu
     gaps.push(`A member knows only of reads since its start, and ${start}.`);
   }
   if (older.length > 0) {
-    gaps.push(`quord before 0.5.0 (${namesOf(older)}) does not report continuous backups.`);
+    gaps.push(`quord before 0.9.1 (${namesOf(older)}) does not report continuous backups.`);
   }
   if (silent.length > 0) gaps.push(`Reads from ${namesOf(silent)} could not be checked.`);
   return gaps;

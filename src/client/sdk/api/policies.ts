@@ -47,7 +47,7 @@ export interface PolicyMember {
   readonly member: string;
   /**
    * `pending`: not yet when the wait ended. `partial`: it does not understand all of the policy.
-   * `unsupported`: it is etcd or quord before 0.3.0. `unknown`: it gave no answer.
+   * `unsupported`: it is etcd or quord before 0.2.0. `unknown`: it gave no answer.
    */
   readonly state: "ready" | "pending" | "partial" | "unsupported" | "unknown";
   /** The state in words. */

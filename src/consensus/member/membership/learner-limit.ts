@@ -38,7 +38,7 @@ export async function refusalToRaise(options: LearnerLimitOptions): Promise<Fail
     if (reply.kind !== "value")
       return isReplica || isAway(id) ? undefined : `${who} does not say whether it allows more`;
     if (reply.value.raisesLearnersMax === true) return undefined;
-    return `${who} is etcd, or quord before 0.8.0; upgrade it, remove a learner, or raise --max-learners on all members, the older ones first`;
+    return `${who} is etcd, or quord before 0.9.1; upgrade it, remove a learner, or raise --max-learners on all members, the older ones first`;
   };
   const obstacles = await Promise.all(state.members.list().map(obstacleAt));
   const obstacle = obstacles.find((one) => one !== undefined);

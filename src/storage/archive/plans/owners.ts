@@ -8,7 +8,7 @@ import type { SnapshotPosition } from "../names.ts";
 import type { Timeline } from "../timeline.ts";
 import { looksRestored } from "./succession.ts";
 
-/** The owner of a destination without records of owners, as quord before 0.4.0 wrote it. */
+/** The owner of a destination without records of owners, as quord before 0.9.1 wrote it. */
 export const FIRST_OWNER = "0";
 
 /** The id in the names of a timeline's objects. The branches of a fork share it. */
