@@ -106,4 +106,5 @@ export {
   type WatchRequest,
   withPreviousPair,
   writeWatchControl,
+  writeWatchId,
 } from "./watch-codec.ts";

@@ -170,8 +170,13 @@ export function writeWatchControl(w: Writer, control: WatchControl): void {
 /** The field `watch_id` of a WatchResponse, empty for id 0. */
 export function encodeWatchIdField(watchId: bigint): Uint8Array {
   const w = new Writer(12);
-  w.bigField(2, watchId);
+  writeWatchId(w, watchId);
   return w.copy();
+}
+
+/** Appends the bytes of `encodeWatchIdField`. */
+export function writeWatchId(w: Writer, watchId: bigint): void {
+  w.bigField(2, watchId);
 }
 
 /**

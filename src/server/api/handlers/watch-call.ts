@@ -2,6 +2,7 @@ import { textToBytes } from "../../../common/base/index.ts";
 import { codeName, type ServerCall, type Span } from "../../../wire/grpc/index.ts";
 import {
   decodeWatchRequest,
+  encodeWatchIdField,
   fail,
   FRAGMENT_FIELD,
   type WatchControl,
@@ -77,11 +78,12 @@ export class WatchCall implements WatchSink {
 
   events(watcher: Watcher, revision: number, batch: EventBatch): boolean {
     const header = this.#service.header(revision);
-    const byteLength = header.length + watcher.idField.length + batch.byteLength;
+    const idField = this.#service.idField(watcher.id);
+    const byteLength = header.length + idField.length + batch.byteLength;
     const { fields } = batch;
     const isSplit = watcher.fragment && byteLength >= this.#service.ports.fragmentBytes;
     if (isSplit && fields.length > 1) return this.#sendFragments(header, watcher, fields);
-    return this.#sendParts([header, watcher.idField, ...fields], byteLength);
+    return this.#sendParts([header, idField, ...fields], byteLength);
   }
 
   compacted(watcher: Watcher, compactRevision: number): boolean {
@@ -168,7 +170,7 @@ export class WatchCall implements WatchSink {
 
   /** Fills each fragment up to the limit, but puts at least one event into it. */
   #sendFragments(header: Uint8Array, watcher: Watcher, fields: readonly Uint8Array[]): boolean {
-    const head = [header, watcher.idField, FRAGMENT_FIELD];
+    const head = [header, encodeWatchIdField(watcher.id), FRAGMENT_FIELD];
     const headBytes = head.reduce((sum, part) => sum + part.length, 0);
     const limit = this.#service.ports.fragmentBytes;
     let parts = [...head];

@@ -1,4 +1,4 @@
-import { allocBytes, spareMemory } from "../../../common/base/index.ts";
+import { allocBytes, EMPTY_BYTES, spareMemory } from "../../../common/base/index.ts";
 import type { Caller, ServerCall } from "../../../wire/grpc/index.ts";
 import {
   type Failure,
@@ -6,6 +6,7 @@ import {
   type WatchControl,
   Writer,
   writeWatchControl,
+  writeWatchId,
 } from "../../../wire/proto/index.ts";
 import type { WatchHub } from "../../../storage/mvcc/index.ts";
 import type { WatchAccounts } from "../shares/watch-accounts.ts";
@@ -40,6 +41,7 @@ export class WatchService {
   readonly ports: WatchPorts;
   readonly #calls = new Set<WatchCall>();
   readonly #writer = new Writer();
+  readonly #idWriter = new Writer(12);
   readonly #headers: HeaderWriter;
   readonly #scratch = allocBytes(SCRATCH_BYTES);
   /** The latest header, which all watches of an event share. */
@@ -76,6 +78,17 @@ export class WatchService {
     this.#headers.write(this.#writer, revision, raftTerm);
     this.#header = { revision, raftTerm, bytes: this.#writer.copy() };
     return this.#header.bytes;
+  }
+
+  /**
+   * The encoded field `watch_id`, valid until the next call. A watch does not keep its own, since
+   * that buffer would be a fifth of its memory.
+   */
+  idField(watchId: bigint): Uint8Array {
+    if (watchId === 0n) return EMPTY_BYTES;
+    this.#idWriter.reset();
+    writeWatchId(this.#idWriter, watchId);
+    return this.#idWriter.view();
   }
 
   /**

@@ -1,4 +1,4 @@
-import { SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { keyToBytes, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { type api, type Failure, fail, type TxnRequest } from "../../../wire/proto/index.ts";
 import type { ChangeList, WatchHub } from "../../../storage/mvcc/index.ts";
@@ -150,7 +150,7 @@ function* countWatchers(hub: WatchHub, depth: number): Slices<api.PrefixWatchers
   const table = new PrefixTable(depth, { watchers: 0, behind: 0 }, (row) => row.watchers);
   const budget = new SliceBudget();
   for (const { range, state } of hub.watchers()) {
-    const row = table.rowOf(range.kind === "key" ? range.key : range.from);
+    const row = table.rowOf(range.kind === "key" ? keyToBytes(range.key) : range.from);
     row.watchers++;
     if (state === "behind") row.behind++;
     budget.spend(WATCHER_COST);

@@ -6,7 +6,8 @@ import type { Watcher } from "./watcher.ts";
 
 /** The keys that a watcher watches. */
 export type WatchRange =
-  | { readonly kind: "key"; readonly key: Uint8Array }
+  /** `key` is a `bytesToKey` string, which the index shares. A buffer takes far more memory. */
+  | { readonly kind: "key"; readonly key: string }
   /** The keys in `[from, to)`; without `to`, all keys from `from` on. */
   | { readonly kind: "span"; readonly from: Uint8Array; readonly to: Uint8Array | undefined };
 
@@ -15,8 +16,8 @@ export type WatchRange =
  * means one key; a `rangeEnd` of one zero byte means all keys from `key` on.
  */
 export function watchRange(key: Uint8Array, rangeEnd: Uint8Array): WatchRange | undefined {
+  if (rangeEnd.length === 0) return { kind: "key", key: bytesToKey(key) };
   const from = copyBytes(key);
-  if (rangeEnd.length === 0) return { kind: "key", key: from };
   if (isOpenEnd(rangeEnd)) return { kind: "span", from, to: undefined };
   if (compareBytes(from, rangeEnd) >= 0) return undefined;
   return { kind: "span", from, to: copyBytes(rangeEnd) };
@@ -106,18 +107,18 @@ export class WatcherIndex {
 
   #find(range: WatchRange): WatcherGroup | undefined {
     return range.kind === "key"
-      ? this.#keys.get(bytesToKey(range.key))
+      ? this.#keys.get(range.key)
       : this.#spans.find(range.from, range.to);
   }
 
   #insert(group: WatcherGroup): void {
     const { range } = group;
-    if (range.kind === "key") this.#keys.set(bytesToKey(range.key), group);
+    if (range.kind === "key") this.#keys.set(range.key, group);
     else this.#spans.insert(range.from, range.to, group);
   }
 
   #drop(range: WatchRange): void {
-    if (range.kind === "key") this.#keys.delete(bytesToKey(range.key));
+    if (range.kind === "key") this.#keys.delete(range.key);
     else this.#spans.remove(range.from, range.to);
   }
 }

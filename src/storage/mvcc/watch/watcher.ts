@@ -1,4 +1,3 @@
-import { encodeWatchIdField } from "../../../wire/proto/index.ts";
 import { filterBits, type EventFilter } from "./events.ts";
 import type { WatchRange } from "./watcher-index.ts";
 import type { WatchStream } from "./stream.ts";
@@ -29,8 +28,6 @@ export interface WatchRequestOptions extends EventFilter {
 export class Watcher {
   readonly stream: WatchStream;
   readonly id: bigint;
-  /** The field `watch_id` of its responses. */
-  readonly idField: Uint8Array;
   readonly range: WatchRange;
   readonly startRevision: number;
   readonly filter: number;
@@ -56,7 +53,6 @@ export class Watcher {
   ) {
     this.stream = stream;
     this.id = id;
-    this.idField = encodeWatchIdField(id);
     this.range = range;
     this.startRevision = options.startRevision;
     this.filter = filterBits(options);
