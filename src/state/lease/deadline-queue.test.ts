@@ -9,7 +9,7 @@ const action = fc.record({ item: fc.nat({ max: 20 }), at: fc.option(fc.nat({ max
 test("the next deadline is the least of all, whatever was moved or taken out before", () => {
   fc.assert(
     fc.property(fc.array(action, { maxLength: 200 }), (actions) => {
-      const items: Timed[] = Array.from({ length: 21 }, () => ({ at: 0, place: -1 }));
+      const items: Timed[] = Array.from({ length: 21 }, () => ({ place: -1 }));
       const queue = new DeadlineQueue<Timed>();
       const model = new Map<Timed, number>();
       for (const { item, at } of actions) {
@@ -22,11 +22,11 @@ test("the next deadline is the least of all, whatever was moved or taken out bef
           model.set(timed, at);
         }
         assert.equal(queue.size, model.size);
-        if (model.size > 0) assert.equal(queue.next?.at, Math.min(...model.values()));
+        assert.equal(queue.nextAt, Math.min(...model.values()));
       }
       const order: number[] = [];
       for (let next = queue.next; next !== undefined; next = queue.next) {
-        order.push(next.at);
+        order.push(model.get(next)!);
         queue.delete(next);
       }
       assert.deepEqual(

@@ -28,8 +28,6 @@ export interface Lease extends Timed {
    * the leader.
    */
   expiresAt: number;
-  /** The item in the queue of checkpoints, if the lease has one. */
-  checkpoint: CheckpointDue | undefined;
 }
 
 export interface CheckpointDue extends Timed {
@@ -44,8 +42,6 @@ export function newLease(id: bigint, ttlSeconds: number, remainingSeconds: numbe
     keys: NO_KEYS,
     holder: "",
     expiresAt: FOREVER,
-    checkpoint: undefined,
-    at: FOREVER,
     place: -1,
   };
 }

@@ -71,6 +71,8 @@ export class Lessor {
    */
   readonly #expiries = new DeadlineQueue<Lease>();
   readonly #checkpoints = new DeadlineQueue<CheckpointDue>();
+  /** The items for that queue. Most leases never get one, so `Lease` has no field for it. */
+  readonly #checkpointOf = new Map<Lease, CheckpointDue>();
   /** Counts since the start: granted TTLs in seconds, and leases granted, revoked and renewed. */
   readonly ttls = new Histogram(exponentialBounds(1, 2, 24));
   granted = 0;
@@ -176,7 +178,9 @@ export class Lessor {
     this.#digest.remove(checksumOf(lease));
     this.revoked++;
     this.#expiries.delete(lease);
-    if (lease.checkpoint !== undefined) this.#checkpoints.delete(lease.checkpoint);
+    const due = this.#checkpointOf.get(lease);
+    if (due !== undefined) this.#checkpoints.delete(due);
+    this.#checkpointOf.delete(lease);
     let count = 0;
     for (const key of lease.keys) {
       this.#leaseOfKey.delete(key);
@@ -251,6 +255,7 @@ export class Lessor {
     for (const lease of this.#leases.values()) lease.expiresAt = FOREVER;
     this.#expiries.clear();
     this.#checkpoints.clear();
+    this.#checkpointOf.clear();
   }
 
   /**
@@ -291,7 +296,7 @@ export class Lessor {
     const expired: Lease[] = [];
     for (let looks = 0; looks < LOOKS_MAX && expired.length < max; looks++) {
       const lease = this.#expiries.next;
-      if (lease === undefined || lease.at > time) break;
+      if (lease === undefined || this.#expiries.nextAt > time) break;
       if (lease.expiresAt > time) this.#expiries.set(lease, lease.expiresAt);
       else {
         expired.push(lease);
@@ -306,7 +311,7 @@ export class Lessor {
    * lease may have been renewed, and so need not have expired.
    */
   hasDue(now: number): boolean {
-    return (this.#expiries.next?.at ?? FOREVER) <= this.clock.at(now);
+    return this.#expiries.nextAt <= this.clock.at(now);
   }
 
   /** Checkpoints that are due, at most `max` (etcd: `findDueScheduledCheckpoints`). */
@@ -315,7 +320,7 @@ export class Lessor {
     const due: Checkpoint[] = [];
     while (due.length < max) {
       const next = this.#checkpoints.next;
-      if (next === undefined || next.at > time) break;
+      if (next === undefined || this.#checkpoints.nextAt > time) break;
       this.#checkpoints.delete(next);
       const { id, expiresAt, ttlSeconds } = next.lease;
       const remainingTTL = Math.ceil((expiresAt - time) / 1000);
@@ -342,8 +347,9 @@ export class Lessor {
 
   #scheduleCheckpoint(lease: Lease, now: number): void {
     if (secondsToLive(lease) <= this.#checkpointSeconds) return;
-    lease.checkpoint ??= { lease, at: FOREVER, place: -1 };
-    this.#checkpoints.set(lease.checkpoint, this.clock.at(now) + this.#checkpointSeconds * 1000);
+    const due = this.#checkpointOf.get(lease) ?? { lease, place: -1 };
+    this.#checkpointOf.set(lease, due);
+    this.#checkpoints.set(due, this.clock.at(now) + this.#checkpointSeconds * 1000);
   }
 
   #persist(lease: Lease): void {
