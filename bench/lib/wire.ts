@@ -36,6 +36,8 @@ export interface OpenCall {
 export class Wire {
   readonly #socket: Socket;
   readonly #grpc: GrpcClientConnection;
+  /** Is sent with each call. */
+  metadata: ReadonlyMap<string, string> | undefined;
 
   private constructor(socket: Socket, authority: string) {
     this.#socket = socket;
@@ -60,10 +62,10 @@ export class Wire {
     this.#flush();
   }
 
-  /** Connects to host:port on this machine. */
-  static async connect(endpoint: string): Promise<Wire> {
+  /** Connects to host:port on this machine. `localAddress` is the host that the server sees. */
+  static async connect(endpoint: string, localAddress?: string): Promise<Wire> {
     const [host = "", port = ""] = endpoint.split(":");
-    const socket = connect({ host, port: Number(port), noDelay: true });
+    const socket = connect({ host, port: Number(port), localAddress, noDelay: true });
     await once(socket, "connect");
     return new Wire(socket, endpoint);
   }
@@ -110,7 +112,7 @@ export class Wire {
   }
 
   #call(path: string, events: ClientCallEvents) {
-    return this.#grpc.call(path, {}, events, performance.now());
+    return this.#grpc.call(path, { metadata: this.metadata }, events, performance.now());
   }
 
   #flush(): void {

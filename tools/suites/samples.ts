@@ -16,6 +16,7 @@ export const SAMPLES: readonly string[] = [
   "oracle --seed 1 --requests 2000",
   "client --quick --seed 1",
   "releases --quick --seed 1",
+  "releases --quick --part capacity --release 645cba7c",
   "endpoints",
   "install-check",
   "old-node",

@@ -58,7 +58,7 @@ export const SUITES: Groups = {
     ["e2e", "etcd-suites/e2e.ts", 60, "etcd", "etcd's own suite `e2e`"],
   ]),
   "Does quord do what its releases did?": table("test/compatibility", [
-    ["releases", "releases/main.ts", 8, "git, root, curl, openssl", "programs and stored files"],
+    ["releases", "releases/main.ts", 30, "git, root, curl, openssl, strace", "programs and data"],
   ]),
   "Is anything lost when things fail?": table("test/reliability", [
     ["sim", "sim/cluster/main.ts", 7, "", "simulated clusters, from a seed"],

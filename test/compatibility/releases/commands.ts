@@ -12,6 +12,7 @@ const FILES = {
     "db: {port: 5432, host: db.test}\nversion: 1.10\nhosts: [a, 007]\nempty:\nword: no\n",
   "shop.json": '{"db": {"port": 6432}, "id": 12345678901234567890, "motto": "grüß \\"dich\\""}',
   "app.env": "export PORT=80 # web\nPASSWORD='pa$$ word'\nTEXT=\"a\\nb\"\nTF_VAR_region=eu\n",
+  "access.yaml": "roles: {shop: {readWrite: [shop/], read: [{key: motd}]}}\n",
   "policy.yaml":
     "prefix: team/\nmaxKeys: 1\nmaxBytes: 1MiB\nschema: {additionalProperties: {type: integer}}\n",
 };
@@ -103,6 +104,19 @@ const LINES: ByRelease<string> = {
     "quordctl policy delete team",
     "quordctl del shop/db/port && quordctl rollback shop/ --prefix --to latest --from-backup backups --yes > /dev/null && quordctl get shop/db/port",
     "quordutl certs m1=localhost --client app --out certs > /dev/null && stat -c '%n %a' certs/*",
+  ],
+  "7d46c9a0": [
+    "quordctl tree shop/",
+    ...inForms("quordctl diff shop/ app/", "json"),
+    "quordctl put copy/expiring 1 --ttl 600",
+    ...inForms("quordctl apply access.yaml --prune --dry-run", "json"),
+    "quordctl apply access.yaml && quordctl role get shop",
+    "quordctl make-mirror 127.0.0.1:2379 --prefix shop/ --dest-prefix copy/ --once --prune --skip-leased && quordctl get copy/ --prefix",
+    "quordctl snapshot save - > piped.db && quordutl snapshot status piped.db -w json",
+    "QUORD_FLAGS_OVERRIDE=1 ETCDCTL_WRITE_OUT=json quordctl get k/a -w simple",
+    "quordctl put app/ '' && quordctl export app/ --format json",
+    statusOf("quordutl verify default.etcd"),
+    "quordutl takeover restored --force --dry-run -w json",
   ],
 };
 

@@ -29,6 +29,7 @@ const STARTS: ByRelease<string> = {
     "quord --name old --enable-v2=false --experimental-initial-corrupt-check --max-cluster-version 3.6",
   ],
   "645cba7c": ["ETCD_ENABLE_V2=true quord --name listed --members-file members --audit-log audit"],
+  "7d46c9a0": ["quord --name checked --verify-interval 1h"],
 };
 
 /** Fields of the start's log line that describe the program, and not its settings. */

@@ -1,4 +1,5 @@
 import { AGENT_FILES } from "./agent.ts";
+import { CAPACITY } from "./capacity/part.ts";
 import { CLIENT_PARTS } from "./client/client.ts";
 import { COMMANDS } from "./commands.ts";
 import { FLAGS } from "./flags.ts";
@@ -6,9 +7,17 @@ import type { Part } from "./part.ts";
 import { GRPC } from "./requests/grpc.ts";
 import { V1, V3 } from "./requests/http.ts";
 import { ROLES } from "./roles.ts";
-import { BACKUP, RETENTION } from "./stored/of-backups.ts";
-import { AGENT_STATE, CACHE_FILE, LAST_LISTS, REGISTRATIONS } from "./stored/of-clients.ts";
-import { DATA_DIR, LISTED_CLUSTER, SNAPSHOT } from "./stored/of-members.ts";
+import { AGES, LEASE_HOLDERS } from "./stored/of-accounts.ts";
+import { BACKUP, BACKUP_OWNERS, RETENTION } from "./stored/of-backups.ts";
+import {
+  AGENT_STATE,
+  APPLIED,
+  CACHE_FILE,
+  LAST_LISTS,
+  REGISTRATIONS,
+} from "./stored/of-clients.ts";
+import { DATA_DIR, LISTED_CLUSTER, REPLICAS, SNAPSHOT } from "./stored/of-members.ts";
+import { CHECKSUMS, DAMAGE, TAKEOVER } from "./stored/of-recovery.ts";
 import { TEMPLATES } from "./templates/part.ts";
 
 export const PARTS: readonly Part[] = [
@@ -21,11 +30,20 @@ export const PARTS: readonly Part[] = [
   AGENT_FILES,
   TEMPLATES,
   ...CLIENT_PARTS,
+  CAPACITY,
   // What was stored opens whole.
   DATA_DIR,
   SNAPSHOT,
   LISTED_CLUSTER,
+  REPLICAS,
+  CHECKSUMS,
+  DAMAGE,
+  TAKEOVER,
+  LEASE_HOLDERS,
+  AGES,
+  APPLIED,
   BACKUP,
+  BACKUP_OWNERS,
   RETENTION,
   REGISTRATIONS,
   CACHE_FILE,

@@ -3,15 +3,18 @@ import { dirname } from "node:path";
 import { ROOT } from "../../lib/binaries.ts";
 import { earlierQuord } from "../../lib/earlier-quord.ts";
 
-/** The oldest comes first. */
-export const RELEASES = [
-  "a6b5825", // before 0.1.0
-  "349ef9c", // before 0.1.0
-  "41e0e260", // 0.1.0
-  "645cba7c", // 0.2.0
+/** The version of each released commit, as the changelog names it. The oldest comes first. */
+export const VERSIONS = [
+  { commit: "a6b5825", version: undefined },
+  { commit: "349ef9c", version: undefined },
+  { commit: "41e0e260", version: "0.1.0" },
+  { commit: "645cba7c", version: "0.2.0" },
+  { commit: "7d46c9a0", version: "0.9.1" },
 ] as const;
 
-export type Release = (typeof RELEASES)[number];
+export type Release = (typeof VERSIONS)[number]["commit"];
+
+export const RELEASES: readonly Release[] = VERSIONS.map(({ commit }) => commit);
 
 export interface Build {
   readonly name: Release | "today";

@@ -18,6 +18,7 @@ const ROUNDS_MS = 4000;
 export const ROLES: Part = {
   name: "roles",
   since: OLD,
+  until: OLD,
   accepted: [],
   async run() {
     await using fixture = new Fixture(buildOf("today"));

@@ -17,6 +17,7 @@ const PROGRAMS: ByRelease<string> = {
   "349ef9c": ["keys.mjs", "recipes.mjs", "endpoints.mjs", "test-server.mjs", "exports.cjs"],
   "41e0e260": ["history.mjs", "directory.mjs", "test-faults.mjs", "files.mjs"],
   "645cba7c": ["policies.mjs", "own-address.mjs"],
+  "7d46c9a0": ["previews.mjs"],
 };
 
 /** The permissions that docs/guides/connecting.md names. */

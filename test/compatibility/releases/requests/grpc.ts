@@ -89,14 +89,30 @@ const CALLS: ByRelease<Call> = {
     [KV.method.put, { key: b, value }],
     [Policies.method.list, {}],
   ],
+  "7d46c9a0": [
+    [Policies.method.preview, { txn: { success: [{ requestPut: { key: a, value } }] } }],
+    [
+      Policies.method.preview,
+      { txn: { success: [{ requestPut: { key: btoa("k/c"), value: btoa("true") } }] } },
+    ],
+    [Insight.method.holders, {}],
+  ],
 };
 
-const VARYING = /\.(timeMs|timesMs \.\d|entries|confirmedIndex)$|TimeToLive.* \.TTL$/;
+const VARYING =
+  /\.(timeMs|timesMs \.\d|entries|confirmedIndex|directoryId)$|TimeToLive.* \.TTL$|Holders.* \.(used|limit)$/;
 
 export const GRPC: Part = {
   name: "grpc",
   since: "a6b5825",
-  accepted: [],
+  accepted: [
+    {
+      until: "7d46c9a0",
+      name: /Holders.* \.resources \.[012] \.holdings/,
+      after: /^\(missing\)$/,
+      reason: "Hosts have no shares, so a new lease without a user has no holder.",
+    },
+  ],
   run: onEachBuild(async (build) => {
     await using fixture = new Fixture(build);
     await fixture.serve();

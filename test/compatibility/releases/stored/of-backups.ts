@@ -70,3 +70,27 @@ export const RETENTION: Part = storedPart({
       );
   },
 });
+
+/** Two unrelated servers with one cluster id share a destination. Neither may harm the other. */
+export const BACKUP_OWNERS: Part = storedPart({
+  name: "backup-owners",
+  since: "7d46c9a0",
+  accepted: [],
+  async write(fixture) {
+    for (const name of ["first", "second"]) {
+      const member = await fixture.serve(`quord --data-dir ${name}`);
+      await fixture.run(`quordctl put k ${name}`, WITH_SNAPSHOT);
+      await fixture.run(`find backups/*/*/ -type f > after-${name}`);
+      await member.stop();
+    }
+  },
+  async read(fixture) {
+    await fixture.show(
+      "quordutl backup list backups -w json",
+      "{ ! quordutl backup restore backups --data-dir new; } 2>&1 | grep -oe --timeline | uniq",
+    );
+    await fixture.serve("quord --data-dir second");
+    await fixture.run("quordctl put k 2", `${WITH_SNAPSHOT} --retention 1ms --shorten-retention`);
+    await fixture.show("ls $(< after-first) backups/*/owner-*");
+  },
+});

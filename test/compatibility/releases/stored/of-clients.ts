@@ -96,3 +96,40 @@ export const LAST_LISTS: Part = storedPart({
     await fixture.show("grep api target");
   },
 });
+
+const ACCESS = `
+roles:
+  shop: {readWrite: [shop/], read: [{key: motd}, {from: a, to: c}], write: [{from: x}]}
+users:
+  root: {passwordFile: password}
+  backup: {roles: [root]}
+  shop: {roles: [shop], passwordFile: password}
+policies:
+  shop:
+    prefix: shop/
+    maxBytes: 1MiB
+    schema:
+      $schema: http://json-schema.org/draft-04/schema#
+      properties: {id: {type: integer, maximum: 9007199254740993}, name: {pattern: '\\A\\pL+$'}}
+`;
+
+/** A file that the release has applied needs no change, and its rules hold. */
+export const APPLIED: Part = storedPart({
+  name: "apply",
+  since: "7d46c9a0",
+  accepted: [],
+  async write(fixture) {
+    fixture.write({ "access.yaml": ACCESS, password: "secret\n" });
+    await fixture.serve("quord --bcrypt-cost 4");
+    await fixture.run("quordctl apply access.yaml");
+  },
+  async read(fixture) {
+    const put = "quordctl --user shop:secret put";
+    await fixture.serve();
+    await fixture.show(
+      "quordctl apply access.yaml --prune -w json",
+      `${put} shop/id 9007199254740993 && ! ${put} shop/id 9007199254740994`,
+      `${put} shop/name Jörg && ! ${put} shop/name 4x && ! ${put} motd 1`,
+    );
+  },
+});

@@ -1,4 +1,5 @@
 /** What members store: data directories, snapshots, and the files of a cluster that follows a list. */
+import type { Daemon } from "../../../lib/daemon.ts";
 import type { Fixture } from "../fixture.ts";
 import type { Part } from "../part.ts";
 import { rootCtl, showContents, writeContents } from "./contents.ts";
@@ -73,4 +74,36 @@ async function startListed(fixture: Fixture): Promise<void> {
   );
   for (const line of others) fixture.spawn(line);
   await fixture.start(last!, `${CTL} endpoint health`);
+}
+
+const ROLES = ["", "follower", "replica", "replica"];
+
+/** The second replica is beyond `--max-learners`. A replica must also start without the voters. */
+export const REPLICAS: Part = storedPart({
+  name: "replicas",
+  since: "7d46c9a0",
+  accepted: [],
+  async write(fixture) {
+    const lines = ROLES.map((role, at) => `m${at + 1}=http://127.0.0.${at + 1}:2380 ${role}\n`);
+    fixture.write({ members: lines.join("") });
+    const members = await startReady(fixture, [1, 2, 3, 4]);
+    await fixture.run("quordctl put k 1", "quordctl --endpoints 127.0.0.4:2379 get k");
+    for (const member of members.toReversed()) await member.stop();
+  },
+  async read(fixture) {
+    const local = "quordctl --endpoints 127.0.0.4:2379 get k --consistency s";
+    await fixture.start("quord --name m4 --members-file members", local);
+    await fixture.show(local);
+    await startReady(fixture, [1, 2, 3]);
+    await fixture.show(
+      "quordctl member list",
+      "quordctl --endpoints 127.0.0.3:2379 put k 2 --prev-kv",
+    );
+  },
+});
+
+function startReady(fixture: Fixture, numbers: readonly number[]): Promise<Daemon[]> {
+  const start = (n: number): Promise<Daemon> =>
+    fixture.start(`quord --name m${n} --members-file members`, `curl -f 127.0.0.${n}:2379/readyz`);
+  return Promise.all(numbers.map(start));
 }

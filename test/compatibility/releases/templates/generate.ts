@@ -70,11 +70,20 @@ const SECOND: Grammar = {
   LIST: oneOf("(<KEY> | reverse); (<KEY> | slice: 0, 2); (services.api | by_tag); (keys | lsdir)"),
 };
 
+/** The language of 0.9.1, with only the filter that it has added. */
+const THIRD: Grammar = {
+  ...FIRST,
+  BODY: oneOf("{{ <KEY> | typed | <WRITE> }}; {{ keys | explode | typed | <WRITE> }}"),
+  WRITE: oneOf("json; yaml; yaml: 2"),
+};
+
+const GRAMMARS = { "0.1.0": FIRST, "0.2.0": SECOND, "0.9.1": THIRD } as const;
+
 export function generated(
-  language: "0.1.0" | "0.2.0",
+  language: keyof typeof GRAMMARS,
   { seed, count }: { seed: number; count: number },
 ): Sample[] {
-  const [grammar, prng] = [language === "0.1.0" ? FIRST : SECOND, new Prng(seed)];
+  const [grammar, prng] = [GRAMMARS[language], new Prng(seed)];
   const expand = (text: string): string =>
     text.replace(/<([A-Z_]+)>/g, (_, name: string) => {
       const choices = grammar[name]!;

@@ -2,7 +2,7 @@
 import { connect } from "../../../../src/client/sdk/index.ts";
 import { startMember } from "../../../lib/processes.ts";
 import type { Options, Pair, Part, Results } from "../part.ts";
-import { type Build, isSince } from "../releases.ts";
+import { type Build, inputsFor } from "../releases.ts";
 import { ACCEPTED } from "./accepted.ts";
 import { FIXED } from "./fixed.ts";
 import { generated } from "./generate.ts";
@@ -37,10 +37,11 @@ async function fill(endpoint: string): Promise<void> {
 
 function samplesFor(release: Build, { seed, isQuick }: Options): Sample[] {
   const count = isQuick ? 100 : 1_000;
-  const newer = isSince(release.name, "645cba7c")
-    ? generated("0.2.0", { seed, count: count / 2 })
-    : [];
-  return [...FIXED, ...generated("0.1.0", { seed, count }), ...newer];
+  return inputsFor(release, {
+    "41e0e260": [...FIXED, ...generated("0.1.0", { seed, count })],
+    "645cba7c": generated("0.2.0", { seed, count: count / 2 }),
+    "7d46c9a0": generated("0.9.1", { seed, count: count / 10 }),
+  });
 }
 
 /** A result that differs begins with `warned: ` or `refused: ` if the agent has done that. */

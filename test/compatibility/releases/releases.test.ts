@@ -1,0 +1,13 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { VERSIONS } from "./releases.ts";
+
+const CHANGELOG = readFileSync(new URL("../../../CHANGELOG.md", import.meta.url), "utf8");
+
+test("the suite has each version of the changelog, in its order", () => {
+  const sections = Array.from(CHANGELOG.matchAll(/^## (.*)$/gm), ([, title]) => title);
+  const checked = VERSIONS.flatMap(({ version }) => version ?? []).toReversed();
+  // The first section may be today's build, and a commit cannot contain its own hash.
+  assert.deepEqual(checked, sections[0] === checked[0] ? sections : sections.slice(1));
+});
