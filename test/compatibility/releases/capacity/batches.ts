@@ -7,7 +7,7 @@ const BATCH_SIZE = 125;
 const VALUE = Buffer.from("1");
 const GRANT = "/etcdserverpb.Lease/LeaseGrant";
 
-/** Asks for one more batch. Resolves to the error text of each item, which is empty if it was taken. */
+/** Asks for one more batch. Resolves to each item's error text, which is empty if it was taken. */
 export type NextBatch = () => Promise<string[]>;
 
 export const BATCHES = { keys, leases, watches } as const;

@@ -49,7 +49,13 @@ export interface Scenario {
   readonly clients: Clients;
 }
 
-/** Each client takes one batch, and the first one all the rest: that is where a share would show. */
+/** A build's first process writes its cache of compiled code, which must not count against it. */
+export async function warmUp(build: Build): Promise<void> {
+  await using fixture = new Fixture(build);
+  await (await fixture.serve()).stop();
+}
+
+/** Each client takes one batch, and the first one all the rest: there a share would show. */
 export async function capacityOf(
   build: Build,
   { limit, item, clients }: Scenario,

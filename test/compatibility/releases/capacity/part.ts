@@ -1,9 +1,9 @@
-/** Under the same limit, today's build takes nearly as many keys, leases and watches as a release. */
+/** Under one limit, today's build takes nearly as many keys, leases and watches as a release. */
 import { say } from "../../../lib/cluster/command.ts";
 import type { Options, Pair, Part } from "../part.ts";
 import { type Build, isSince } from "../releases.ts";
 import { CLIENTS } from "./clients.ts";
-import { capacityOf, MEMORY, QUOTA, type Scenario } from "./fill.ts";
+import { capacityOf, MEMORY, QUOTA, type Scenario, warmUp } from "./fill.ts";
 
 const PERCENT_MIN = 95;
 /** Resident memory varies between runs. After a miss, the medians of this many runs decide. */
@@ -18,6 +18,7 @@ export const CAPACITY: Part = {
   accepted: [],
   async run(builds, options) {
     const [before, after] = [new Map<string, string>(), new Map<string, string>()];
+    for (const build of [builds.before, builds.after]) await warmUp(build);
     for (const scenario of scenariosFor(builds.before, options)) {
       const first = await countsOf(builds, scenario, 1);
       const counts = isEnough(first) ? first : await countsOf(builds, scenario, RUNS_AFTER_MISS);
