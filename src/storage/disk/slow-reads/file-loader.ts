@@ -60,7 +60,10 @@ export class FileLoader {
     }
     this.#releaseIdle();
     for (const extent of needed) {
-      if (extent.state === "loading") await extent.owner.threads.wait(extent.listeners);
+      if (extent.state !== "loading") continue;
+      // Only one read at a time has the work's full rank, so a get passes the many reads of lists.
+      extent.owner.threads.add(extent.read, this.#priority);
+      await extent.owner.threads.wait(extent.listeners);
       // The wait has timed out.
       if (extent.state === "loading") return;
     }
@@ -83,7 +86,8 @@ export class FileLoader {
     if (extent.holders === 0) this.#last = extent;
     if (!this.#held.has(extent)) extent.holders++;
     this.#held.set(extent, { uses: extent.uses, idleLoads: 0 });
-    if (extent.state === "loading") extent.owner.threads.add(extent.read, this.#priority);
+    if (extent.state !== "loading") return;
+    extent.owner.threads.add(extent.read, { isUrgent: this.#priority.isUrgent, isAhead: true });
   }
 
   #releaseIdle(): void {

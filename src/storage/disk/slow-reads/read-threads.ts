@@ -1,4 +1,5 @@
 import { LONG_READ_MS, MeasuredPace, type ReadPace } from "./read-pace.ts";
+import { RunningClock, type Time } from "./running-clock.ts";
 
 /**
  * The shares of the thread pool for all reads, and in addition for urgent ones. Name look-ups may
@@ -15,9 +16,10 @@ export interface ReadThreadsOptions {
   readonly pace?: ReadPace;
 }
 
-interface Time {
-  now(): number;
-  sleep(ms: number): Promise<void>;
+interface Priority {
+  readonly isUrgent: boolean;
+  /** Whether the work still waits for an earlier read. Then this one ranks one queue lower. */
+  readonly isAhead?: boolean;
 }
 
 /** Makes a read. It must not reject. */
@@ -26,58 +28,59 @@ type Read = () => Promise<void>;
 /** Runs the reads of a member's page files in a bounded number of threads, urgent ones first. */
 export class ReadThreads {
   readonly time: Time;
+  readonly #clock: RunningClock;
   readonly #pace: ReadPace;
   readonly #runningMax: number;
   readonly #reserved: number;
-  /** The queues, oldest first. The calls that wait bound them: see `cancel`. */
-  readonly #urgent = new Set<Read>();
-  readonly #usual = new Set<Read>();
+  /** By rank, and each oldest first. The calls that wait bound them: see `cancel`. */
+  readonly #queues: readonly Set<Read>[] = [new Set(), new Set(), new Set()];
   /** When each running read began, oldest first. */
   readonly #running = new Map<Read, number>();
   readonly #waiters = new Set<() => void>();
   #isWaking = false;
   #isStopped = false;
 
-  constructor({ poolThreads, pace = new MeasuredPace() }: ReadThreadsOptions, time: Time) {
+  constructor({ poolThreads, pace }: ReadThreadsOptions, time: Time) {
     this.time = time;
-    this.#pace = pace;
+    this.#clock = new RunningClock(time, LONG_READ_MS);
+    this.#pace = pace ?? new MeasuredPace(time);
     this.#runningMax = Math.max(1, Math.floor(poolThreads * POOL_SHARE.all));
     this.#reserved = Math.ceil(poolThreads * POOL_SHARE.urgent);
   }
 
   /** Whether a read may block the event loop now. None may while another one hangs. */
   get mayBlock(): boolean {
-    const now = this.time.now();
+    const now = this.#clock.now();
     return this.#pace.mayBlock(now) && !this.#hasLongRead(now);
   }
 
   get isSlow(): boolean {
-    const now = this.time.now();
-    return this.#pace.isSlow(now) || this.#hasLongRead(now);
+    return this.#pace.isSlow() || this.#hasLongRead(this.#clock.now());
   }
 
   /** Reports a blocking read that has ended now. */
   blocked(begunAt: number, bytes: number): void {
-    const now = this.time.now();
-    this.#pace.blocked(now, now - begunAt, bytes);
+    const tookMs = this.time.now() - begunAt;
+    this.#pace.blocked(this.#clock.now(), tookMs, bytes);
   }
 
   #hasLongRead(now: number): boolean {
     return this.#running.size > 0 && now - this.#running.values().next().value! >= LONG_READ_MS;
   }
 
-  /** Queues a read that has not ended. Adding it again can only make it urgent. */
-  add(read: Read, { isUrgent }: { readonly isUrgent: boolean }): void {
-    if (this.#running.has(read) || this.#urgent.has(read)) return;
-    if (isUrgent) this.#usual.delete(read);
-    (isUrgent ? this.#urgent : this.#usual).add(read);
+  /** Queues a read that has not ended. Adding it again can only raise its rank. */
+  add(read: Read, { isUrgent, isAhead = false }: Priority): void {
+    const rank = Number(!isUrgent) + Number(isAhead);
+    if (this.#running.has(read)) return;
+    if (this.#queues.some((queue, at) => at <= rank && queue.has(read))) return;
+    this.cancel(read);
+    this.#queues[rank]!.add(read);
     this.#startReads();
   }
 
   /** Drops a read that nobody needs any more, unless it has begun. */
   cancel(read: Read): void {
-    this.#urgent.delete(read);
-    this.#usual.delete(read);
+    for (const queue of this.#queues) queue.delete(read);
   }
 
   /** Adds a function to `listeners`. Resolves when that is called, or within `WAKE_MS`. */
@@ -107,8 +110,8 @@ export class ReadThreads {
   }
 
   #startReads(): void {
-    this.#startFrom(this.#urgent, this.#runningMax + this.#reserved);
-    this.#startFrom(this.#usual, this.#runningMax);
+    this.#startFrom(this.#queues[0]!, this.#runningMax + this.#reserved);
+    for (const queue of this.#queues) this.#startFrom(queue, this.#runningMax);
   }
 
   #startFrom(queue: Set<Read>, runningMax: number): void {
@@ -120,11 +123,11 @@ export class ReadThreads {
   }
 
   async #run(read: Read): Promise<void> {
-    const begun = this.time.now();
+    const begun = this.#clock.now();
     this.#running.set(read, begun);
     await read();
     this.#running.delete(read);
-    const now = this.time.now();
+    const now = this.#clock.now();
     this.#pace.loaded(now, now - begun);
     this.#startReads();
   }
