@@ -3,7 +3,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { EMPTY_BYTES, Prng, textToBytes } from "../../common/base/index.ts";
 import type { Store } from "../../storage/mvcc/index.ts";
-import { TestFile } from "../../storage/mvcc/testkit.ts";
+import { SlowFile } from "../../storage/mvcc/testkit.ts";
 import { AGES_KEY } from "./ages.ts";
 import { type Moment, type Origin, revisionAges, revisionAt, revisionSince } from "./index.ts";
 import { readRow, RowWriter, rowKey } from "./row.ts";
@@ -14,13 +14,13 @@ const AUTHORS = ["", "ann", "b\udcffb"];
 
 /** A store with its times, and all origins in a list. */
 class Fixture {
-  readonly file: TestFile;
+  readonly file: SlowFile;
   readonly origins: (Origin | undefined)[] = [];
   store!: Store;
   times!: Times;
 
   constructor(prng = new Prng(1), missEvery = 0) {
-    this.file = new TestFile({ prng, missEvery });
+    this.file = new SlowFile({ prng, missEvery });
     this.#open();
   }
 
@@ -348,4 +348,16 @@ test("the stored ages stay bounded while nobody compacts", () => {
     );
   times.beforeCommit();
   assert.ok(bucket.get(AGES_KEY)!.length <= 4 * 1002);
+});
+
+test("on a slow disk a commit waits for the pages of one row, and pruning still ends", () => {
+  const fixture = new Fixture();
+  for (let i = 0; i < 20_000; i++) fixture.put(`k${i}`, BEGIN_MS + i);
+  fixture.commit();
+  fixture.compact(20_001);
+  for (let commits = 0; fixture.times.wantsPruning; commits++) {
+    fixture.file.cool();
+    fixture.commit();
+    assert.ok(fixture.file.loads <= 8 && commits < 30, `${fixture.file.loads} loads`);
+  }
 });

@@ -4,7 +4,9 @@ import {
   equalBytes,
   inSlices,
   keyAfter,
+  pageMissed,
   retry,
+  SLICE,
   SliceBudget,
   type Slices,
 } from "../../common/base/index.ts";
@@ -78,6 +80,8 @@ export class Times {
    * pruning goes on.
    */
   #pruning = { revision: -1, previous: -1, next: Number.POSITIVE_INFINITY };
+  /** It outlasts a PageMiss, or else one commit would prune all rows while entries wait. */
+  readonly #pruningBudget = new SliceBudget();
   /** Rows before `#pruning.revision` that have lost records since they were pruned. */
   readonly #stale = new Set<Row>();
   /**
@@ -265,11 +269,11 @@ export class Times {
     const pruning = this.#pruning;
     const rows = this.#rows;
     const from = this.seek(pruning.next);
-    const budget = new SliceBudget();
+    const budget = this.#pruningBudget;
     const kept: Row[] = [];
     let at = from;
     try {
-      for (; !budget.isSpent(); at++) {
+      do {
         const row = rows[at];
         if (row === undefined || row.last >= pruning.revision) {
           this.#bucket.put(PRUNED_KEY, prunedValue(pruning.revision));
@@ -281,7 +285,11 @@ export class Times {
         this.#stale.delete(row);
         budget.spend(SKIP_COST);
         pruning.next = row.last + 1;
-      }
+        at++;
+      } while (!budget.isSpent());
+    } catch (error) {
+      if (pageMissed(error).isSlow) budget.spend(SLICE.nanoseconds);
+      throw error;
     } finally {
       rows.splice(from, at - from, ...kept);
     }

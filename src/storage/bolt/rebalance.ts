@@ -1,4 +1,4 @@
-import { retry, type SliceBudget, type Slices } from "../../common/base/index.ts";
+import { lookAhead, retry, type SliceBudget, type Slices } from "../../common/base/index.ts";
 import { BoltError } from "./errors.ts";
 import { childOf, isLeaf, Node, openPage } from "./node.ts";
 import { type Pager } from "./pager.ts";
@@ -28,10 +28,25 @@ function* mergeBelow(
     yield* mergeBelow(tree, child, smallBytes, budget);
     if (!child.thinned) continue;
     const cost = PAGE_COST + child.rows.count * ROW_COST;
-    yield* retry(() => mergeChild(tree, branch, i, smallBytes));
+    yield* retry(() => {
+      try {
+        mergeChild(tree, branch, i, smallBytes);
+      } catch (error) {
+        const following = nextNeighbours(branch, i, smallBytes);
+        throw lookAhead(error, following, (index) => childOf(tree.pager, branch, index));
+      }
+    });
     budget.spend(cost);
     // Readers cannot pass through an emptied branch: its parent must remove it in the same slice.
     if (branch.rows.count > 0 && budget.isSpent()) yield;
+  }
+}
+
+/** The indexes of the children into which the small ones before `end` will be merged. */
+function* nextNeighbours(branch: Node, end: number, smallBytes: number): Iterable<number> {
+  for (let i = end - 1; i > 0; i--) {
+    const child = branch.children[i];
+    if (child?.thinned && child.rows.count > 0 && isSmall(child, smallBytes)) yield i - 1;
   }
 }
 

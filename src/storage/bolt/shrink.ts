@@ -1,6 +1,7 @@
 import {
   copyBytes,
   EMPTY_BYTES,
+  lookAhead,
   retry,
   SliceBudget,
   type Slices,
@@ -124,7 +125,8 @@ export class Shrinker {
 
   /**
    * Opens pages for the next commit to move: up to about `pagesMax`, from at most `BRANCHES_MAX`
-   * branches. Does nothing if no pass is under way and none is due.
+   * branches. Writes wait meanwhile, so a branch that needs a slow disk is the last. Does nothing if
+   * no pass is under way and none is due.
    */
   *run(trees: Iterable<Tree>, pagesMax: number): Slices<void> {
     if (this.#trees.length === 0) {
@@ -134,7 +136,12 @@ export class Shrinker {
     const budget = new SliceBudget();
     for (let branches = 0; branches < BRANCHES_MAX && this.#trees.length > 0; branches++) {
       if (this.#movedNow >= pagesMax) return;
-      budget.spend(yield* retry(() => this.#moveNext(pagesMax)));
+      let isSlow = false;
+      for (const miss of retry(() => budget.spend(this.#moveNext(pagesMax)))) {
+        isSlow ||= miss?.isSlow === true;
+        yield miss;
+      }
+      if (isSlow) return;
       if (budget.isSpent()) yield;
     }
   }
@@ -190,7 +197,20 @@ export class Shrinker {
         path.next = keyOf(this.#pager, levels.at(-1)!, i);
         return;
       }
-      this.#moveLeaf(tree, path, i);
+      try {
+        this.#moveLeaf(tree, path, i);
+      } catch (error) {
+        const following = this.#highLeaves(levels.at(-1)!, i + 1);
+        throw lookAhead(error, following, (id) => this.#pager.readBriefly(id));
+      }
+    }
+  }
+
+  /** The pages of the unopened leaves that lie at or beyond the goal, from an index on. */
+  *#highLeaves(branch: Level, from: number): Iterable<number> {
+    for (let i = from; i < countOf(branch); i++) {
+      const id = childId(branch, i);
+      if (openedChild(branch, i) === undefined && id >= this.#goal) yield id;
     }
   }
 

@@ -4,29 +4,9 @@ import { concatBytes, PageMiss, Prng, textToBytes } from "../../common/base/inde
 import { toEnd } from "../../common/base/testkit.ts";
 import { SORT_ORDER, SORT_TARGET } from "../../wire/proto/index.ts";
 import { hashAll } from "./compaction/file-hash.ts";
-import { TestFile } from "./testkit.ts";
+import { SlowFile } from "./testkit.ts";
 
 const KEYS = 600;
-
-/** After `cool`, each page is missing until it is loaded. */
-class SlowFile extends TestFile {
-  #loaded: Set<number> | undefined;
-  loads = 0;
-
-  cool(): void {
-    this.#loaded = new Set();
-  }
-
-  override read(id: number): Uint8Array | undefined {
-    if (this.#loaded?.has(id) === false) throw new PageMiss(id, { isSlow: true });
-    return super.read(id);
-  }
-
-  override load(miss: PageMiss): void {
-    this.loads++;
-    for (const { page } of [miss, ...miss.later]) this.#loaded?.add(page);
-  }
-}
 
 const ORDERS = {
   "of all keys": {},
@@ -73,4 +53,35 @@ test("the hash of the file keeps its place if a commit is made while it waits fo
   file.commit();
   put(19);
   assert.equal(file.run(hashing), expected);
+});
+
+/** A cold file with 3,000 rows of 900 bytes, of which some are deleted but not yet committed. */
+function thinned(isDeleted: (row: number) => boolean): SlowFile {
+  const file = new SlowFile({ prng: new Prng(1), missEvery: 0 });
+  const bucket = file.db.bucket("key", { fillPercent: 1 });
+  const keys = Array.from({ length: 3000 }, (_, row) => Uint8Array.of(row >> 8, row));
+  for (const key of keys) bucket.put(key, new Uint8Array(900));
+  file.commit();
+  for (const [row, key] of keys.entries()) if (isDeleted(row)) bucket.delete(key);
+  file.cool();
+  return file;
+}
+
+test("a commit asks for the neighbours of many small leaves at a time", () => {
+  const file = thinned((row) => row % 16 < 3);
+  file.commit();
+  assert.ok(file.loads > 0 && file.loads <= 20, `${file.loads} loads`);
+});
+
+test("on a slow disk the file shrinks with a few loads for each commit", () => {
+  const file = thinned((row) => row < 2000);
+  file.commit();
+  const { sizeInPages } = file.db;
+  while (file.db.canShrink) {
+    file.cool();
+    file.run(file.db.shrink(64));
+    assert.ok(file.loads <= 6, `${file.loads} loads`);
+    file.commit();
+  }
+  assert.ok(file.db.sizeInPages < sizeInPages / 2);
 });

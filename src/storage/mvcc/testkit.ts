@@ -97,6 +97,29 @@ export class TestFile {
   }
 }
 
+/** After `cool`, each page is missing until it is loaded. */
+export class SlowFile extends TestFile {
+  #loaded: Set<number> | undefined;
+  /** Counts from the last `cool` on. */
+  loads = 0;
+
+  cool(): void {
+    this.#loaded = new Set();
+    this.loads = 0;
+  }
+
+  override read(id: number): Uint8Array | undefined {
+    if (this.#loaded?.has(id) === false) throw new PageMiss(id, { isSlow: true });
+    return super.read(id);
+  }
+
+  override load(miss: PageMiss): void {
+    super.load(miss);
+    this.loads++;
+    for (const { page } of [miss, ...miss.later]) this.#loaded?.add(page);
+  }
+}
+
 export interface ModelRecord {
   readonly main: number;
   readonly sub: number;
