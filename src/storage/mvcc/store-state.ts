@@ -34,6 +34,8 @@ export class StoreState {
   currentRevision = 1;
   /** The history is complete from here on. -1: never compacted. */
   compactedRevision = -1;
+  /** As `compactedRevision`, but without the compactions that have not begun to remove anything. */
+  intactRevision = -1;
   /** Memory for replies until they are sent. */
   readonly replies = new Arena();
   readonly #pins: Pin[] = [];

@@ -33,6 +33,8 @@ export class Store {
   /** Called with the revision of each record that a compaction removes. */
   onRemove: (revision: number) => void = () => {};
   onCount: RecordCounter = () => {};
+  /** A compaction at a revision removes nothing while this is true: see `WatchHub.owes`. */
+  isWatched: (revision: number) => boolean = () => false;
   #state: StoreState;
   readonly #changes = new ChangeList();
   #compactions: Compactions;
@@ -73,6 +75,11 @@ export class Store {
   /** The history is complete from this revision on. -1: never compacted. */
   get compactedRevision(): number {
     return this.#state.compactedRevision;
+  }
+
+  /** As `compactedRevision`, but without the compactions that have not begun to remove anything. */
+  get intactRevision(): number {
+    return this.#state.intactRevision;
   }
 
   /** Existing keys, with the changes of an open transaction. */
@@ -202,10 +209,15 @@ export class Store {
 
   /**
    * The encoded pair of `key` just before `revision`: a view until the next read or write.
-   * Undefined when there was none, or when that revision is compacted. Throws PageMiss.
+   * Undefined when there was none, or when that revision is below `oldest`, which must be at least
+   * `intactRevision`. Throws PageMiss.
    */
-  previousOf(key: Uint8Array, revision: number): Uint8Array | undefined {
-    if (revision - 1 < this.#state.compactedRevision) return undefined;
+  previousOf(
+    key: Uint8Array,
+    revision: number,
+    oldest: number = this.compactedRevision,
+  ): Uint8Array | undefined {
+    if (revision - 1 < oldest) return undefined;
     return this.#recordAt(key, revision - 1);
   }
 
@@ -239,7 +251,7 @@ export class Store {
     CompactionResult
   > {
     assert(this.#compactions.pending > 0, "a compaction is pending");
-    return this.#compactions.run(this.onRemove, this.onCount);
+    return this.#compactions.run(this.onRemove, this.onCount, this.isWatched);
   }
 
   /**

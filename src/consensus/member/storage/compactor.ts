@@ -20,8 +20,8 @@ const CALM = { pauses: 4, slicePauseMs: 10, slices: 5, maxMs: 120_000 };
  * long pause. A write needs several turns, and would otherwise wait for such a slice in each.
  */
 const SLOW_SLICE = { ms: 10, pauseMsMax: 100 };
-/** Older reads that last beyond `afterMs` may hang, so they are then polled only at intervals. */
-const LONG_WAIT = { afterMs: 1000, pauseMs: 10 };
+/** Older reads and watchers may take seconds, so from `afterMs` on they are polled at intervals. */
+const LONG_WAIT = { afterMs: 20, pauseMs: 10 };
 
 function pauseAfterSlice(sliceMs: number, { mayTakeLong }: { mayTakeLong: boolean }): number {
   if (!mayTakeLong && sliceMs <= SLOW_SLICE.ms) return 0;

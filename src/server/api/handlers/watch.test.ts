@@ -64,6 +64,10 @@ class PutHistory implements History {
     };
   }
 
+  get intactRevision(): number {
+    return this.compactedRevision;
+  }
+
   previousOf(): undefined {
     return undefined;
   }

@@ -127,6 +127,7 @@ export class Compactions {
     const scheduled = yield* this.#readMark(SCHEDULED);
     const finished = yield* this.#readMark(FINISHED);
     this.#state.compactedRevision = finished ?? -1;
+    this.#state.intactRevision = Math.max(finished ?? -1, scheduled ?? -1);
     this.#isFinished = scheduled === finished;
     return { scheduled: scheduled ?? 0 };
   }
@@ -143,15 +144,18 @@ export class Compactions {
 
   /**
    * Runs the oldest compaction. Yields "indexed" when the index is done, and "batch" when the page
-   * file should be committed, followed by a pause. First yields "pinned" while reads need what it
-   * would remove. `onRemove` is called with the revision of each removed record.
+   * file should be committed, followed by a pause. First yields "pinned" while reads or watchers
+   * need what it would remove. `onRemove` is called with the revision of each removed record.
    */
   *run(
     onRemove: (revision: number) => void,
     count: RecordCounter,
+    isWatched: (revision: number) => boolean,
   ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
+    while (isWatched(job.revision)) yield "pinned";
     while (this.#state.isPinnedBefore(job.revision)) yield "pinned";
+    this.#state.intactRevision = job.revision;
     const { obsolete, tombstones, made } = yield* this.#compactIndex(job);
     const { keys, rows } = this.#state.index;
     if (keys.isSparse) yield* packKeys(this.#state);

@@ -139,6 +139,7 @@ function firstNeeded(watchers: ReadonlySet<Watcher>): number {
  */
 export class HistoryPass {
   readonly #index: WatcherIndex;
+  readonly #oldestOf: (history: History) => number;
   readonly buffers = new Map<WatcherGroup, EventBuffer>();
   /** Events that need their previous pairs, and how many of those are read. */
   readonly #lookups: { event: WatchEvent; key: Uint8Array }[] = [];
@@ -154,7 +155,9 @@ export class HistoryPass {
   /** The memory of the events. */
   readonly memory = new Loan(256 * 1024);
 
-  constructor({ watchers, index, groups }: PassWatchers) {
+  /** `oldestOf` gives the oldest revision that the pass may read. */
+  constructor({ watchers, index, groups }: PassWatchers, oldestOf: (history: History) => number) {
+    this.#oldestOf = oldestOf;
     this.#at = firstNeeded(watchers);
     this.#index = index;
     for (const group of groups)
@@ -169,7 +172,7 @@ export class HistoryPass {
   *read(source: PassSource): Slices<void> {
     const { history, generation } = source;
     const scan = history.scan(this.#at);
-    const isGone = () => source.generation !== generation || history.compactedRevision > this.#at;
+    const isGone = () => source.generation !== generation || this.#oldestOf(history) > this.#at;
     yield* inSlices(() => isGone() || this.#readSome(scan, source.revision));
     yield* inSlices(() => this.#lookUpSome(source.history));
     for (const buffer of this.buffers.values()) buffer.close(this.#at);
@@ -249,11 +252,14 @@ export class HistoryPass {
   #readPrevious(history: History): Uint8Array | undefined {
     const at = this.#lookedUp;
     const { key, event } = this.#lookups[at]!;
+    const oldest = this.#oldestOf(history);
     try {
-      return history.previousOf(key, event.revision);
+      return history.previousOf(key, event.revision, oldest);
     } catch (error) {
       const following = this.#lookups.slice(at + 1, at + 1 + LOOK_AHEAD_MAX);
-      throw lookAhead(error, following, (one) => history.previousOf(one.key, one.event.revision));
+      throw lookAhead(error, following, (one) =>
+        history.previousOf(one.key, one.event.revision, oldest),
+      );
     }
   }
 }

@@ -26,10 +26,13 @@ export interface History {
   readonly currentRevision: number;
   /** The history is complete from this revision on. */
   readonly compactedRevision: number;
+  /** No record from this revision on is removed yet. At most `compactedRevision`. */
+  readonly intactRevision: number;
   scan(fromMain: number): HistoryScan;
   /**
    * The encoded pair of `key` just before `revision`: a view until the next read or write.
-   * Undefined when there was none, or when that revision is compacted. Throws PageMiss.
+   * Undefined when there was none, or when that revision is below `oldest`, by default the
+   * compacted one. Throws PageMiss.
    */
-  previousOf(key: Uint8Array, revision: number): Uint8Array | undefined;
+  previousOf(key: Uint8Array, revision: number, oldest?: number): Uint8Array | undefined;
 }

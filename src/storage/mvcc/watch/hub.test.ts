@@ -415,11 +415,11 @@ test("watchers that start far in the past wait for each other, and share their p
 
 test("a pass makes no events for a watcher that has them already", () => {
   const fixture = new Fixture();
-  for (let i = 0; i < 100; i++) fixture.apply({ put: "a" });
+  for (let i = 0; i < 50; i++) fixture.apply({ put: "a" });
   fixture.apply({ put: "b" });
   fixture.watch({ key: "b", start: 1 });
-  fixture.watch({ key: "a", start: 101, prevKv: true });
-  assert.deepEqual(fixture.settle(), ["0 @102: 102 put b=", "1 @102: 101 put a= (a=)"]);
+  fixture.watch({ key: "a", start: 51, prevKv: true });
+  assert.deepEqual(fixture.settle(), ["0 @52: 52 put b=", "1 @52: 51 put a= (a=)"]);
   assert.equal(fixture.store.lookups, 1);
 });
 
@@ -507,4 +507,15 @@ test("a client that does not read keeps no events of the last pass in memory", a
     [true],
   );
   assert.equal(fixture.hub.counters.slowWatchers, 1);
+});
+
+test("a watcher that is nearly current does not wait for a pass over old history", () => {
+  const fixture = new Fixture();
+  for (let i = 0; i < 9000; i++) fixture.apply({ put: "old", value: "v".repeat(2000) });
+  fixture.apply({ put: "lock" });
+  fixture.watch({ key: "rare", start: 2 });
+  fixture.watch({ key: "lock", start: 9002 });
+  for (const _ of fixture.hub.catchUp()) if (fixture.sink.lines.length > 0) break;
+  assert.deepEqual(fixture.sink.take(), ["1 @9002: 9002 put lock="]);
+  assert.ok(fixture.store.reads < 1000, `${fixture.store.reads} reads`);
 });

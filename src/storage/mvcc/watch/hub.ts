@@ -1,22 +1,16 @@
 import { assert, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { Backlog } from "./backlog.ts";
-import {
-  PassWatchers,
-  type EventBuffer,
-  HistoryPass,
-  PASS_BYTES_MAX,
-  PASS_RECORDS_MAX,
-} from "./catch-up.ts";
+import { type EventBuffer, type HistoryPass, PASS_BYTES_MAX } from "./catch-up.ts";
+import { DelayedWatchers } from "./delayed-watchers.ts";
 import { Batches } from "./events.ts";
 import { gatherEvents } from "./gather-events.ts";
 import type { Changes, History } from "./history.ts";
+import { PassQueue } from "./pass-queue.ts";
 import { PendingWatchers } from "./pending-watchers.ts";
 import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 import { type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher } from "./watcher.ts";
 
-/** Watchers that one pass over the history serves. */
-const PASS_WATCHERS_MAX = 512;
 /**
  * The most watchers to which `publish` itself sends a revision. The group of watchers that exceeds
  * this number, and all further groups, get the revision later, from a backlog that is sent in
@@ -25,6 +19,8 @@ const PASS_WATCHERS_MAX = 512;
 const SENT_AT_ONCE_MAX = 256;
 /** If a revision has more changes than this, its watchers read it from the history, in slices. */
 const PUBLISH_CHANGES_MAX = 4096;
+/** A new watcher that starts within this many revisions, as a lock's does, counts as delayed. */
+const NEAR_REVISIONS = 100;
 /** Cost of serving a watcher and of copying a byte of its events, in nanoseconds. */
 const WATCHER_COST = 2000;
 const BYTE_COST = 1;
@@ -54,13 +50,13 @@ export class WatchHub {
   readonly #sentAtOnceMax: number;
   readonly #streams = new Set<WatchStream>();
   readonly #synced = new WatcherIndex();
-  /** Watchers that are behind and whose stream has capacity, the longest waiting first. */
-  readonly #ready = new Set<Watcher>();
+  readonly #delayed = new DelayedWatchers();
+  /** Delayed watchers have passes of their own, so that they wait for no replay of old history. */
+  readonly #delayedQueue = this.#newQueue((history) => history.intactRevision);
+  readonly #replayQueue = this.#newQueue((history) => history.compactedRevision);
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
   readonly pendingWatchers = new PendingWatchers((watcher) => this.queue(watcher));
-  /** The watchers of the last pass. */
-  #passWatchers: PassWatchers | undefined;
   #isAwake = false;
   #revision: number;
   readonly counters: WatchCounters = { streams: 0, watchers: 0, slowWatchers: 0, events: 0 };
@@ -158,17 +154,26 @@ export class WatchHub {
    */
   *catchUp(): Slices<void> {
     try {
-      for (let passes = this.#readPasses(); ; ) {
+      while (this.#waiting.size > 0 || this.#delayedQueue.hasWork || this.#replayQueue.hasWork) {
         // New events first: a pass can take long.
         if (this.#waiting.size > 0) yield* this.#sendBacklogs();
-        const { done, value } = passes.next();
-        if (done !== true) yield value;
-        else if (this.#waiting.size === 0) return;
-        else passes = this.#readPasses();
+        yield* this.#delayedQueue.step();
+        yield* this.#replayQueue.step();
       }
     } finally {
       this.#isAwake = false;
     }
+  }
+
+  /** Whether the hub has delayed events up to this revision. Its compaction should wait then. */
+  owes(revision: number): boolean {
+    for (const { unsentFrom = Infinity } of this.#waiting) if (unsentFrom <= revision) return true;
+    return this.#delayed.lack(revision);
+  }
+
+  /** Call this once a second. It bounds the time for which the hub `owes` a compacted revision. */
+  tick(): void {
+    this.#delayed.tick(this.#history.compactedRevision);
   }
 
   /** Sends a synced watcher its group's backlogs now. If it cannot take them, it falls behind. */
@@ -186,6 +191,8 @@ export class WatchHub {
     this.counters.watchers++;
     if (watcher.state === "synced") return void this.#synced.add(watcher);
     this.#startBehind(watcher);
+    const far = Math.max(this.#revision - NEAR_REVISIONS, this.#history.compactedRevision);
+    if (watcher.next > far) this.#delayed.add(watcher);
     this.pendingWatchers.add(watcher, this.#revision);
   }
 
@@ -204,7 +211,7 @@ export class WatchHub {
       watcher.stream.parked.add(watcher);
       return;
     }
-    this.#ready.add(watcher);
+    (this.#delayed.has(watcher) ? this.#delayedQueue : this.#replayQueue).add(watcher);
     this.#wakeUp();
   }
 
@@ -288,36 +295,8 @@ export class WatchHub {
     }
   }
 
-  /**
-   * The watchers of the next pass: the longest waiting one, and those that start in the part of the
-   * history that its pass reads. Cancels watchers whose next revision is compacted.
-   */
-  #choose(): Watcher[] {
-    const chosen: Watcher[] = [];
-    let from = 0;
-    for (const watcher of this.#ready) {
-      if (!watcher.stream.hasCapacity) this.#requeue(watcher);
-      else if (watcher.next < this.#history.compactedRevision) this.#endCompacted(watcher);
-      else {
-        if (chosen.length === 0) from = watcher.next;
-        if (watcher.next < from || watcher.next >= from + PASS_RECORDS_MAX) continue;
-        if (chosen.push(watcher) === PASS_WATCHERS_MAX) break;
-      }
-    }
-    return chosen;
-  }
-
-  /** Reads the history, pass by pass, until no watcher that is behind has capacity. */
-  *#readPasses(): Slices<void> {
-    for (let chosen = this.#choose(); chosen.length > 0; chosen = this.#choose()) {
-      yield;
-      if (this.#passWatchers?.consistsOf(chosen) !== true)
-        this.#passWatchers = new PassWatchers(chosen);
-      const pass = new HistoryPass(this.#passWatchers);
-      yield* pass.read(this);
-      yield* this.#sendBuffers(pass);
-      pass.memory.end();
-    }
+  #newQueue(oldestOf: (history: History) => number): PassQueue {
+    return new PassQueue({ source: this, oldestOf, send: (pass) => this.#sendBuffers(pass) });
   }
 
   *#sendBuffers(pass: HistoryPass): Slices<void> {
@@ -368,6 +347,7 @@ export class WatchHub {
     this.#synced.remove(watcher);
     watcher.state = "behind";
     watcher.next = next;
+    this.#delayed.add(watcher);
     this.#startBehind(watcher);
     this.queue(watcher);
   }
@@ -384,19 +364,18 @@ export class WatchHub {
   }
 
   #endBehind(watcher: Watcher): void {
-    if (--this.counters.slowWatchers === 0) this.#passWatchers = undefined;
+    this.counters.slowWatchers--;
     watcher.stream.behind--;
-    this.#ready.delete(watcher);
+    this.#delayed.delete(watcher);
+    this.#delayedQueue.forget(watcher);
+    this.#replayQueue.forget(watcher);
     this.pendingWatchers.delete(watcher);
     watcher.stream.parked.delete(watcher);
   }
 
   #requeue(watcher: Watcher): void {
-    this.#ready.delete(watcher);
+    this.#delayedQueue.delete(watcher);
+    this.#replayQueue.delete(watcher);
     this.queue(watcher);
-  }
-
-  #endCompacted(watcher: Watcher): void {
-    watcher.stream.endCompacted(watcher, this.#history.compactedRevision);
   }
 }

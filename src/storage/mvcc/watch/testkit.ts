@@ -47,6 +47,7 @@ export class NaiveStore implements History {
   #live = new Map<string, Pair>();
   currentRevision = 1;
   compactedRevision = -1;
+  intactRevision = -1;
   /** Records read, and past pairs looked up. */
   reads = 0;
   lookups = 0;
@@ -90,7 +91,7 @@ export class NaiveStore implements History {
   }
 
   compact(revision: number): void {
-    this.compactedRevision = revision;
+    this.compactedRevision = this.intactRevision = revision;
     const newest = new Map<string, Row>();
     for (const row of this.#rows) if (row.main <= revision) newest.set(row.key, row);
     this.#rows = this.#rows.filter((row) => {
