@@ -62,6 +62,8 @@ export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly slicer: Slicer;
   /** Runs work that must not wait for the work of requests, such as applying entries. */
   readonly ownSlicer: Slicer;
+  /** See `Member.promptSlicer`. */
+  readonly promptSlicer: Slicer;
   readonly events: Events;
   readonly logSize: LogSize;
   readonly history: StateHistory;
@@ -215,6 +217,7 @@ function newContext(options: MemberOptions, tasks: Tasks, later: () => Parts): C
     requestTimeoutMs: requestTimeoutMs(config.electionMs),
     slicer: Slicer.shared(ports),
     ownSlicer: Slicer.alone(ports),
+    promptSlicer: Slicer.prompt(ports),
     logSize: new LogSize(),
     history: new StateHistory(options.state, options.node.status().lastIndex),
     roleOf: (id) => {

@@ -216,9 +216,18 @@ export class Member {
     this.#parts.tasks.every(ms, work);
   }
 
-  /** Starts sliced work in the next turn. */
-  runSoon(begin: () => Slices<void>): void {
-    this.#parts.context.time.soon(() => this.spawn(this.slicer.run(begin())));
+  /** Runs the work that writes, renewals and locks wait for. It never queues behind `slicer`'s. */
+  get promptSlicer(): Slicer {
+    return this.#parts.context.promptSlicer;
+  }
+
+  /**
+   * Starts sliced work in the next turn, with `promptSlicer`. Work that `isAlone` queues behind
+   * nothing and takes a slice in every turn, so there must be only a few such jobs.
+   */
+  runSoon(begin: () => Slices<void>, { isAlone = false }: { isAlone?: boolean } = {}): void {
+    const { time, ownSlicer, promptSlicer } = this.#parts.context;
+    time.soon(() => this.spawn((isAlone ? ownSlicer : promptSlicer).run(begin())));
   }
 
   // ---- beginning and end

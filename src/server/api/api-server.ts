@@ -78,8 +78,7 @@ export class ApiServer {
     const authorizer = new Authorizer(member, credentials, logger);
     const holders = new Holders(member, authorizer);
     this.shareRefusals = holders.refused;
-    this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
-    this.hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(this.hub, member));
+    this.hub = startHub(member);
     const shares = new MemoryShares(memory, holders);
     const storms = new LoginStorms(member, holders);
     this.connections = new Connections(shares);
@@ -182,4 +181,14 @@ export class ApiServer {
     this.#context.recipeCalls.end(fail("stopped"));
     this.#context.activity.end(fail("stopped"));
   }
+}
+
+function startHub(member: Member): WatchHub {
+  const { store } = member.state;
+  const wake = (): void => member.runSoon(() => hub.catchUp(), { isAlone: true });
+  const hub = new WatchHub(store, wake);
+  hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(hub, member));
+  store.isWatched = (revision) => hub.owes(revision);
+  member.every(1000, () => hub.tick());
+  return hub;
 }

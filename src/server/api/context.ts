@@ -227,19 +227,20 @@ export class HandlerContext {
   /**
    * Runs sliced work for a call and passes the result to `done`; at once if the first slice is the
    * last. The work ends early, without a result, when the client stops waiting. `pace` names the
-   * method of `Slicer` that runs the further slices.
+   * method of `slicer` that runs the further slices.
    */
   run<T>(
     call: UnaryCall,
     slices: Slices<T>,
     done: (result: T) => void,
     pace: "run" | "runInBackground" = "run",
+    slicer: Member["slicer"] = this.member.slicer,
   ): void {
     const step = slices.next();
     if (step.done === true) return done(step.value);
     const rest = whileOpen(call, slices, step);
     this.member.spawn(
-      this.member.slicer[pace](rest).then((result) => {
+      slicer[pace](rest).then((result) => {
         if (result !== undefined) done(result.value);
       }),
     );

@@ -27,6 +27,8 @@ export interface UnaryCall extends ProposalWaiter {
   readonly hooks?: CallHooks;
   /** False when the client does not wait for the reply any more. */
   readonly isOpen: boolean;
+  /** Whether the call serves a lock or an election. Then its reads do not queue behind lists. */
+  readonly isPrompt?: boolean;
   /**
    * Runs `work`, which makes the reply, once the connection has capacity for it; never if the call
    * ends before.

@@ -25,24 +25,29 @@ export class Slicer {
   /** Jobs in the background last for many turns, so other jobs must not queue behind them. */
   readonly #background: SharedScheduler;
 
-  private constructor({ time, pageFile }: SlicerPorts, { isUrgent }: { isUrgent: boolean }) {
+  private constructor({ time, pageFile }: SlicerPorts, kind: "alone" | "prompt" | "shared") {
     this.#time = time;
     this.#pageFile = pageFile;
-    this.#isUrgent = isUrgent;
-    this.#scheduler = isUrgent ? new DedicatedScheduler(time) : new SharedScheduler(time);
+    this.#isUrgent = kind !== "shared";
+    this.#scheduler = kind === "alone" ? new DedicatedScheduler(time) : new SharedScheduler(time);
     this.#background = new SharedScheduler(time);
   }
 
   /** For work that must not wait for the work of requests, or for their reads. */
   static alone(ports: SlicerPorts): Slicer {
-    return new Slicer(ports, { isUrgent: true });
+    return new Slicer(ports, "alone");
+  }
+
+  /** For requests that must not wait for lists, or for their reads. Its jobs take turns. */
+  static prompt(ports: SlicerPorts): Slicer {
+    return new Slicer(ports, "prompt");
   }
 
   /**
    * For the work of requests. Its jobs take turns: one continues in each turn of the event loop.
    */
   static shared(ports: SlicerPorts): Slicer {
-    return new Slicer(ports, { isUrgent: false });
+    return new Slicer(ports, "shared");
   }
 
   async run<T>(slices: Slices<T>): Promise<T> {

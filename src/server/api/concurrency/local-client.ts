@@ -198,6 +198,7 @@ export class LocalClient {
       // The inner call always counts as open, so that a key can be deleted after the client has
       // gone.
       isOpen: true,
+      isPrompt: true,
       whenCapacity: (work) => work(),
       reply: (reply) => resolve(copyBytes(whole(reply))),
       fail: (failure) => reject(refusalFor(failure)),

@@ -223,7 +223,7 @@ async function renewTogether(
   renewals: readonly Renewal[],
 ): Promise<number> {
   const ids = renewals.map(({ id }) => id);
-  const allowed = await context.member.slicer.run(firstAllowed(context, call.caller, ids));
+  const allowed = await context.member.promptSlicer.run(firstAllowed(context, call.caller, ids));
   if (allowed.length === 0) return 0;
   const ttls = await context.member.renewals.renewTogether(allowed);
   if ("code" in ttls) {
@@ -245,7 +245,7 @@ async function renewSingly(
 ): Promise<void> {
   for (const { id, span } of renewals) {
     if (!call.isOpen) return;
-    const denial = await context.member.slicer.run(refusalToRenew(context, call.caller, id));
+    const denial = await context.member.promptSlicer.run(refusalToRenew(context, call.caller, id));
     if (denial !== undefined) return call.end(fail(denial));
     const renewed = await context.member.renewals.renew(id);
     if (typeof renewed !== "number") return call.end(renewed);

@@ -44,7 +44,7 @@ export function whenDecoded(
   // of the request wait in memory.
   const checking = context.longChecks.add(kept.length, async () => {
     if (!call.isOpen) return;
-    const write = await context.member.slicer.run(checked(context, kept, call));
+    const write = await context.member.promptSlicer.run(checked(context, kept, call));
     if (call.isOpen) proceed(write);
   });
   if (checking === undefined) call.fail(fail("tooManyRequests"));

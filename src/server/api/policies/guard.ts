@@ -96,7 +96,8 @@ export class PolicyGuard {
     // The work takes several slices, between which later writes may arrive.
     const keepsPlace = this.#context.policies.size > 0 || !this.order.isFirst(write);
     if (keepsPlace && !this.order.join(write)) return this.#refuse(write, fail("tooManyRequests"));
-    this.#context.run(write.call, resumed(slices, step.value), ignore);
+    const { promptSlicer } = this.#context.member;
+    this.#context.run(write.call, resumed(slices, step.value), ignore, "run", promptSlicer);
   }
 
   /** Call it several times a second. */

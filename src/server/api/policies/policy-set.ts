@@ -134,7 +134,7 @@ export class PolicySet {
   /** Resolves when the stored policies are enforced. Their prefixes are counted afterwards. */
   read(): Promise<void> {
     return (this.#reading ??= this.#member.nextTurn().then(async () => {
-      while (this.#needsRead) await this.#member.slicer.run(this.#readAll());
+      while (this.#needsRead) await this.#member.promptSlicer.run(this.#readAll());
       this.#reading = this.#readUpTo = undefined;
       this.countStale();
     }));

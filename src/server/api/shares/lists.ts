@@ -16,7 +16,7 @@ const SHORT_LOADS_MAX = 8;
 /** A shorter answer is not counted. A request of this size is a light one for `MemoryPort`. */
 const SMALL_BYTES = 32 * 1024;
 
-type ListCall = Pick<UnaryCall, "caller" | "isOpen" | "fail">;
+type ListCall = Pick<UnaryCall, "caller" | "isOpen" | "fail" | "isPrompt">;
 type Gauge = Pick<MemoryPort, "admits">;
 
 interface Read<T> {
@@ -86,7 +86,7 @@ export class Lists {
     slices: Slices<T>,
     first: SliceResult<T>,
   ): Promise<T | "tooManyRequests"> {
-    const { slicer } = this.#member;
+    const slicer = call.isPrompt === true ? this.#member.promptSlicer : this.#member.slicer;
     const step = await slicer.run(whileLoading(slices, first));
     if (step.done === true) return this.#endShort(call, read, step.value);
     const { memory = this.#shares.memory } = read;
