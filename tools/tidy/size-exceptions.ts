@@ -12,5 +12,4 @@ export const SIZE_EXCEPTIONS: SizeExceptions = {
   "src/consensus/raft/raw-node.ts#RawNode": "It is the whole interface of raft, in short methods.",
   "src/server/api/context.ts#HandlerContext": "It has a field for each thing that handlers share.",
   "src/state/apply/state.ts#State": "It has one switch, and a method for each kind of entry.",
-  "src/storage/mvcc/watch/hub.ts#WatchHub": "It makes all changes of a watcher's state.",
 };

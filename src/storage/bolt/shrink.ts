@@ -125,8 +125,8 @@ export class Shrinker {
 
   /**
    * Opens pages for the next commit to move: up to about `pagesMax`, from at most `BRANCHES_MAX`
-   * branches. Writes wait meanwhile, so a branch that needs a slow disk is the last. Does nothing if
-   * no pass is under way and none is due.
+   * branches. Writes wait meanwhile, so a branch that needs a slow disk is the last. Does nothing
+   * if no pass is under way and none is due.
    */
   *run(trees: Iterable<Tree>, pagesMax: number): Slices<void> {
     if (this.#trees.length === 0) {

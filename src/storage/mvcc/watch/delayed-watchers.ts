@@ -4,9 +4,9 @@ import type { Watcher } from "./watcher.ts";
 const HOLD_SECONDS_MAX = 60;
 
 /**
- * Watchers that were current, or began nearly so, and whose clients keep up. They are behind because
- * a previous pair was not in memory, a revision was large, or a burst has filled their stream.
- * Compactions keep what they still need.
+ * Watchers that were current, or began nearly so, and whose clients keep up. They are behind
+ * because a previous pair was not in memory, a revision was large, or a burst has filled their
+ * stream. Compactions keep what they still need.
  */
 export class DelayedWatchers {
   /** `wasFull` is the state of the watcher's stream at the last tick. */
@@ -31,8 +31,8 @@ export class DelayedWatchers {
   }
 
   /**
-   * Call this once a second. Drops the watchers whose streams are full twice in a row, or whose time
-   * is over. They are then behind like any other.
+   * Call this once a second. Drops the watchers whose streams are full twice in a row, or whose
+   * time is over. They are then behind like any other.
    */
   tick(compactedRevision: number): void {
     for (const [watcher, hold] of this.#watchers) {
