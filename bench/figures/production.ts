@@ -1,13 +1,8 @@
-/**
- * Three members with mutual TLS, under the traffic of a large Kubernetes cluster at a fixed rate.
- * `tools/interop/etcd/objects/production.go` has the traffic.
- */
-import { needPeer } from "../../test/lib/binaries.ts";
+/** Three members under the traffic of a large Kubernetes cluster. */
 import { cpuSeconds } from "../../test/lib/cpu.ts";
 import { memoryMib, resetPeak } from "../../test/lib/memory.ts";
-import { Pki } from "../../test/lib/pki.ts";
-import { run } from "../../test/lib/processes.ts";
-import { type Pod, startPods } from "../lib/pods.ts";
+import type { Pod } from "../lib/pods.ts";
+import { prepareTraffic } from "../lib/traffic.ts";
 import { readMbOf, writtenMbOfMachine } from "../lib/usage.ts";
 import type { Measure } from "./parts.ts";
 import type { Values } from "./results.ts";
@@ -16,29 +11,14 @@ import type { Values } from "./results.ts";
 const PODS = 40_000;
 const WARM_UP_SECONDS = 60;
 const SECONDS = 600;
-const LOAD_MS_MAX = 2 * SECONDS * 1000;
 
 export const production: Measure = async (kind, scale) => {
-  const pki = new Pki();
-  const members = await startPods(kind, { pki, isLimited: false });
-  pki.issue("client");
-  const flags = [
-    `--endpoints=${members.map(({ url }) => url)}`,
-    `--count=${PODS * scale}`,
-    ...pki.clientFlags("client"),
-  ];
-  const load = async (name: string, seconds = 0): Promise<string> => {
-    const args = [...flags, `--duration=${seconds * scale}s`, name];
-    const ran = await run(needPeer("objects"), args, { timeoutMs: LOAD_MS_MAX });
-    if (ran.code !== 0) throw new Error(`${kind}, ${name}: exit code ${ran.code}\n${ran.stderr}`);
-    return ran.stdout.split("\n")[0]!;
-  };
-  await load("populate");
-  await load("production", WARM_UP_SECONDS);
+  const { members, run, stop } = await prepareTraffic(kind, PODS * scale);
+  await run(WARM_UP_SECONDS * scale);
   const usage = startUsage(members);
-  const latencies = JSON.parse(await load("production", SECONDS)) as Values;
+  const latencies = await run(SECONDS * scale);
   const traffic = { ...latencies, ...usage() };
-  await Promise.all(members.map((member) => member.stop()));
+  await stop();
   return { traffic };
 };
 

@@ -7,8 +7,10 @@ import { freePort, freePortPair, freshDir, spawnMember } from "../../test/lib/pr
 const V1 = "/sys/fs/cgroup/cpu";
 const V2 = "/sys/fs/cgroup";
 
-/** A limit of 150m, in the kernel's default period of 100 ms. */
-const QUOTA_US = 15_000;
+/** A limit of 150m. */
+const LIMIT_CORES = 0.15;
+/** The kernel's default period for a limit of CPU. */
+const PERIOD_US = 100_000;
 /** The flag stands for the limit of memory that a member of the chart reads from its cgroup. */
 const MEMORY_LIMIT = `--memory-limit-bytes=${2 ** 30}`;
 
@@ -17,6 +19,8 @@ export interface Pod {
   /** The URL for clients. */
   readonly url: string;
   isLeader(): Promise<boolean>;
+  /** Limits a member that has no limit yet. Returns false if the machine forbids that. */
+  limitCpu(cores: number): boolean;
   stop(): Promise<void>;
 }
 
@@ -66,13 +70,17 @@ export async function startPods(
       flags,
       isBare: true,
     });
-    const group = isLimited ? limitCpu(member.pid) : undefined;
+    let group = isLimited ? limitCpu(member.pid, LIMIT_CORES) : undefined;
     return {
       pid: member.pid,
       url: url(client),
       async isLeader() {
         const response = await fetch(`http://127.0.0.1:${metrics}/metrics`);
         return /^etcd_server_is_leader 1$/m.test(await response.text());
+      },
+      limitCpu(cores) {
+        group = limitCpu(member.pid, cores);
+        return group !== undefined;
       },
       async stop() {
         await member.kill();
@@ -84,12 +92,12 @@ export async function startPods(
 }
 
 /** Moves a process into a new cgroup and returns its path. Warns if the machine forbids that. */
-function limitCpu(pid: number): string | undefined {
+function limitCpu(pid: number, cores: number): string | undefined {
   const isV1 = existsSync(V1);
   const group = join(isV1 ? V1 : V2, `quord-${pid}`);
   try {
     mkdirSync(group);
-    writeFileSync(join(group, isV1 ? "cpu.cfs_quota_us" : "cpu.max"), String(QUOTA_US));
+    writeFileSync(join(group, isV1 ? "cpu.cfs_quota_us" : "cpu.max"), String(cores * PERIOD_US));
     writeFileSync(join(group, "cgroup.procs"), String(pid));
     return group;
   } catch (error) {
