@@ -209,6 +209,22 @@ for (const role of ["learner", "voter"] as const) {
   });
 }
 
+snapshotTest("a disputed leader does not overwrite the data of a learner", async (cluster) => {
+  const { leader, followers, network, sleep } = cluster;
+  await sleep(3 * ROUND_MS);
+  const learner = await cluster.join();
+  const snapshots = learner.logged("applied snapshot").length;
+  cluster.isolate(learner);
+  for (const [at, { member }] of followers.entries())
+    member.state.lessor.grant(BigInt(1 + at), 1000, 0);
+  await sleep(40_000);
+  for (let i = 0; i < 20; i++) await leader.put("k");
+  await sleep(3 * ROUND_MS);
+  network.mendAll();
+  await sleep(3 * ROUND_MS);
+  assert.equal(learner.logged("applied snapshot").length, snapshots);
+});
+
 const checkedTest = testWith({ size: 3, flags: ["--corrupt-check-time=1s"] });
 
 checkedTest("a member waits for a frequent check's alarm, and serves no data", async (cluster) => {

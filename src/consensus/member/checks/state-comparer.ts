@@ -77,26 +77,27 @@ export class StateComparer {
 
   /**
    * Compares now, and resolves to false if this member is outvoted, or if its state is in doubt and
-   * would overwrite a voter's own. That voter would then help a wrong leader to outvote a sound
-   * member. A learner or an empty member gets a disputed state, or nobody could be replaced.
+   * would overwrite the receiver's own. That may be the right one, and a voter would then help a
+   * wrong leader to outvote others. An empty member gets a disputed state, or nobody could be
+   * replaced.
    */
   async maySendSnapshot(to: bigint): Promise<boolean> {
     const { history, metrics } = this.#options;
     const voters = connected(otherVoters(this.#options), this.#options);
     await this.#inTime(this.#compare(history.latest, voters));
     if (metrics.comparison !== "disputed") return metrics.comparison !== "outvoted";
-    if (!(await this.#hasVote(to))) return true;
+    if (!(await this.#hasState(to))) return true;
     // A dispute with the receiver alone does not count, because a quorum may need that member.
     const others = voters.filter((id) => id !== to);
     const { kind } = await this.#judge(history.latest, others);
     return kind === "agreed" || kind === "unanswered";
   }
 
-  /** Whether the member is a voter that has a state. One that gives no answer may have one. */
-  async #hasVote(id: bigint): Promise<boolean> {
-    if (!otherVoters(this.#options).includes(id)) return false;
+  /** Whether the member has a state. Of those that do not say, such as etcd's, a learner is new. */
+  async #hasState(id: bigint): Promise<boolean> {
     const reply = await this.#options.network.stateSummary(id, Number.MAX_SAFE_INTEGER);
-    return reply.kind !== "value" || reply.value !== undefined;
+    if (reply.kind === "value") return reply.value !== undefined;
+    return otherVoters(this.#options).includes(id);
   }
 
   #inTime(comparing: Promise<unknown>): Promise<unknown> {
