@@ -45,6 +45,15 @@ const SIZE = {
   usual: "--minor-gc-task-trigger=80 --turbofan",
 };
 
+/**
+ * With `size`, each full collection compacts the heap and shrinks the young generation, which then
+ * stays small. That frees about 16 MiB. `speed` has the launcher's growth factor.
+ */
+const FAVOUR = {
+  size: "--optimize-for-size --semi-space-growth-factor=1",
+  speed: "--no-optimize-for-size --semi-space-growth-factor=4",
+};
+
 /** New buffers of this size together make V8 collect garbage. */
 const OUTSIDE_BYTES = 65 * 1024 * 1024;
 
@@ -76,6 +85,11 @@ export function settleEngine({
   every(REST_MS, showRest).unref();
   const garbage = new GarbageEstimate();
   every(REST_MS, () => freeBuffers(garbage)).unref();
+}
+
+/** Has V8 save memory at the cost of CPU time, or the other way round. Only for a member. */
+export function favour(goal: keyof typeof FAVOUR): void {
+  setFlagsFromString(FAVOUR[goal]);
 }
 
 /** Drops unused spare buffers, and has V8 collect garbage if there is enough of it. */

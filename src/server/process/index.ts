@@ -2,7 +2,7 @@
  * What a server gets from the operating system: time, memory, open files, signals, and systemd.
  * `memory.ts` decides which requests are refused when memory is scarce.
  */
-export { collectGarbage, settleEngine } from "./engine.ts";
+export { collectGarbage, favour, settleEngine } from "./engine.ts";
 export { type Host, machine, poolThreads } from "./host.ts";
 export { commandPath, serverArguments } from "./installation.ts";
 export { checkMachine, connectionLimit } from "./machine-checks.ts";

@@ -183,3 +183,22 @@ test("the timer measures at each tick while the process works, and each second w
   };
   assert.deepEqual([0, 10, 5, 0].map(measurementsIn2s), [2, 20, 10, 2]);
 });
+
+for (const [limitMib, expected] of [
+  [128, ["size at 76", "speed at 49"]],
+  [1024, []],
+] as const) {
+  test(`with ${limitMib} MiB, the engine's goal changes ${expected.length} times in a shortage`, () => {
+    const limitBytes = limitMib * MIB;
+    const goals: string[] = [];
+    let [now, percent] = [0, 0];
+    const gauge = new MemoryGauge({
+      limitBytes,
+      heldBytes: () => (limitBytes * percent) / 100,
+      now: () => (now += 1000),
+      favour: (goal) => goals.push(`${goal} at ${percent}`),
+    });
+    for (percent of [40, 74, 76, 62, 84, 49, 74]) gauge.admits(1);
+    assert.deepEqual(goals, expected);
+  });
+}

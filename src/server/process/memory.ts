@@ -24,6 +24,11 @@ const BUDGET = { storeMin: 1 / 4, notable: 1 / 16, main: 1 / 4 } as const;
 const WORK_BYTES = 192 * 1024 * 1024;
 /** Garbage is collected when memory has grown by this share of the limit since the last collection. */
 const GROWTH_SHARE = 1 / 16;
+/**
+ * A small member favours size from the level `scarce` on, until its memory falls to this share.
+ * The gap is wider than what that saves, so the choice does not flip back and forth.
+ */
+const SPEED_SHARE = 1 / 2;
 /** Time between two collections while heavy requests are refused. */
 const COLLECT_MS = 1000;
 /**
@@ -65,6 +70,8 @@ export interface MemoryGaugeOptions {
   readonly idleMs?: () => number;
   /** Starts a collection of garbage. */
   readonly collect?: () => void;
+  /** Called when the engine should begin or cease to save memory at the cost of CPU time. */
+  readonly favour?: (goal: "size" | "speed") => void;
   /** Called at most every `REPORT_MS` while requests are refused, with fields for the log. */
   readonly onScarce?: (fields: object) => void;
 }
@@ -79,10 +86,12 @@ export class MemoryGauge implements MemoryPort {
   readonly #sleep: (ms: number) => Promise<unknown>;
   readonly #idleMs: () => number;
   readonly #collect: () => void;
+  readonly #favour: (goal: "size" | "speed") => void;
   readonly #onScarce: (fields: object) => void;
   #sampledAt = Number.NEGATIVE_INFINITY;
   #reportedAt = Number.NEGATIVE_INFINITY;
   #collectedAt = Number.NEGATIVE_INFINITY;
+  #favoursSize = false;
   #used = 0;
   /** Bytes that were admitted since the last measurement. */
   #promised = 0;
@@ -102,6 +111,7 @@ export class MemoryGauge implements MemoryPort {
     this.#sleep = options.sleep ?? sleep;
     this.#idleMs = options.idleMs ?? (() => performance.nodeTiming.idleTime);
     this.#collect = options.collect ?? (() => {});
+    this.#favour = options.favour ?? (() => {});
     this.#onScarce = options.onScarce ?? (() => {});
   }
 
@@ -211,7 +221,15 @@ export class MemoryGauge implements MemoryPort {
     this.#sampledAt = now;
     this.#used = this.#heldBytes();
     this.#promised = 0;
+    if (!this.isAmple) this.#chooseGoal();
     this.#maybeCollect(now);
+  }
+
+  #chooseGoal(): void {
+    const share = this.#favoursSize ? SPEED_SHARE : LEVELS.scarce;
+    const favoursSize = this.#used > share * this.limitBytes;
+    if (favoursSize !== this.#favoursSize) this.#favour(favoursSize ? "size" : "speed");
+    this.#favoursSize = favoursSize;
   }
 
   #maybeCollect(now: number): void {

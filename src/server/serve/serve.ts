@@ -19,6 +19,7 @@ import {
 import {
   cgroupLimitBytes,
   collectGarbage,
+  favour,
   connectionLimit,
   machine,
   poolThreads,
@@ -256,6 +257,7 @@ function newMemoryGauge({ memoryLimitBytes }: Config, logger: Logger): MemoryGau
     limitBytes: Math.min(memoryLimitBytes || Number.POSITIVE_INFINITY, hardLimitBytes),
     hardLimitBytes,
     collect: collectGarbage,
+    favour,
     onScarce: (fields) => logger.warn("memory is scarce; refusing requests", fields),
   });
 }
