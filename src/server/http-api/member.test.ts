@@ -204,7 +204,8 @@ test("the member keeps only the position of a reader that stops", async (t) => {
     for (let n = 0; n < 4; n++) await api.put("keys/slow", "x".repeat(1_000_000));
   }
   for (const value of "ab") revision = (await api.put("keys/slow", value)).json.revision;
-  await fixture.rpc.call(kv.compact, { revision });
+  // This call returns only when the compaction has stopped waiting for the reader.
+  await fixture.rpc.call(kv.compact, { revision, physical: true });
   assert.deepEqual((await events.until("reset")).at(-1)!.data, { reason: "compacted" });
   assert.equal((await events.next())!.data.keys[0].value, "b");
 });
