@@ -61,3 +61,17 @@ test("many short batches take no longer of a turn than one with all of their ent
 test("what fits into a turn is done in it", async () => {
   assert.deepEqual(await turnsOf(2, 1.5), [3]);
 });
+
+test("a batch waits for one step of upkeep, however many batches are ahead of it", async () => {
+  let steps = 0;
+  const parts = {
+    time: { now: () => 0 },
+    events: { applied: () => {}, betweenBatches: async () => steps++, hasWorkBetween: false },
+    flush: () => {},
+  };
+  const applier = new Applier(parts as unknown as ApplierOptions);
+  const waited: number[] = [];
+  for (let batch = 0; batch < 5; batch++) applier.push([], () => waited.push(steps));
+  await applier.idle();
+  assert.deepEqual(waited, [0, 1, 1, 1, 1]);
+});

@@ -113,8 +113,9 @@ export class Applier {
     const { events, time } = this.#options;
     this.#resumedAt = time.now();
     do {
-      const batch = this.#queue.shift();
-      if (batch !== undefined) {
+      // The other work may take a turn, in which several batches arrive. So all that wait go first.
+      for (let due = this.#queue.length; due > 0 && !this.#isStopped; due--) {
+        const batch = this.#queue.shift()!;
         const applying = batch.work?.() ?? this.#apply(batch.entries);
         if (applying !== undefined) await applying;
         batch.done();
