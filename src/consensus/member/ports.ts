@@ -229,7 +229,7 @@ export interface NetworkPort {
   // and never reject.
 
   hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>>;
-  /** Asks for `PeerInbox.stateSummary`. Only the member with this id answers. */
+  /** Asks for `PeerInbox.stateSummary`. Only the member with this id answers. etcd refuses. */
   stateSummary(peer: bigint, index: number): Promise<PeerReply<StateSummary | undefined>>;
   /** Asks the leader to promote a learner. The value is the new member list as JSON. */
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>>;

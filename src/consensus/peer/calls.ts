@@ -193,10 +193,7 @@ function count(found: unknown = 0): number {
 }
 
 /** The reply of a peer that does not know the request for a summary. */
-export const NO_SUMMARIES: PeerReply<never> = {
-  kind: "unreached",
-  reason: "the peer does not compare its state",
-};
+export const NO_SUMMARIES: PeerReply<never> = refused("notCapable");
 
 export function stateSummary(
   route: PeerRoute & { readonly clusterId: bigint },

@@ -647,7 +647,7 @@ test("a peer with another version of summaries is asked once for each connection
   };
   b.server.prependListener("request", asOtherVersion);
   const ask = async (): Promise<string> => (await a.transport.stateSummary(b.id, 7)).kind;
-  assert.deepEqual([await ask(), await ask(), refused], ["unreached", "unreached", 1]);
+  assert.deepEqual([await ask(), await ask(), refused], ["refused", "refused", 1]);
   b.server.off("request", asOtherVersion).closeAllConnections();
   await until(() => readersOf(a) === 4);
   assert.equal(await ask(), "value");

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { PeerLinks } from "../../../../test/reliability/sim/cluster/peer-links.ts";
 import {
   type Cluster,
   clusterTest,
@@ -6,7 +7,8 @@ import {
 } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import { peerUrlOf, Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { DamageError, textToBytes } from "../../../common/base/index.ts";
-import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
+import { fail, MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
+import type { PeerReply } from "../ports.ts";
 
 const ROUND_MS = 2100;
 
@@ -209,7 +211,8 @@ for (const role of ["learner", "voter"] as const) {
   });
 }
 
-snapshotTest("a disputed leader does not overwrite the data of a learner", async (cluster) => {
+/** Whether a disputed leader overwrites a learner. `reply` replaces the learner's summaries. */
+async function overwritesLearner(cluster: Cluster, reply?: PeerReply<never>): Promise<boolean> {
   const { leader, followers, network, sleep } = cluster;
   await sleep(3 * ROUND_MS);
   const learner = await cluster.join();
@@ -220,9 +223,27 @@ snapshotTest("a disputed leader does not overwrite the data of a learner", async
   await sleep(40_000);
   for (let i = 0; i < 20; i++) await leader.put("k");
   await sleep(3 * ROUND_MS);
+  const { stateSummary } = PeerLinks.prototype;
+  PeerLinks.prototype.stateSummary = async function (id, index) {
+    const isReplaced = reply !== undefined && id === learner.member.ids.memberId;
+    return isReplaced ? reply : stateSummary.call(this, id, index);
+  };
   network.mendAll();
   await sleep(3 * ROUND_MS);
-  assert.equal(learner.logged("applied snapshot").length, snapshots);
+  PeerLinks.prototype.stateSummary = stateSummary;
+  return learner.logged("applied snapshot").length > snapshots;
+}
+
+snapshotTest("a disputed leader does not overwrite the data of a learner", async (cluster) => {
+  assert.equal(await overwritesLearner(cluster), false);
+});
+
+snapshotTest("a learner whose answer is lost does not count as empty", async (cluster) => {
+  assert.equal(await overwritesLearner(cluster, { kind: "unreached", reason: "timeout" }), false);
+});
+
+snapshotTest("a learner that knows no summaries gets a disputed state", async (cluster) => {
+  assert.ok(await overwritesLearner(cluster, { kind: "refused", failure: fail("notCapable") }));
 });
 
 const checkedTest = testWith({ size: 3, flags: ["--corrupt-check-time=1s"] });

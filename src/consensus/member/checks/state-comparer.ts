@@ -93,11 +93,11 @@ export class StateComparer {
     return kind === "agreed" || kind === "unanswered";
   }
 
-  /** Whether the member has a state. Of those that do not say, such as etcd's, a learner is new. */
+  /** Whether the member may have a state. A learner that cannot say, as etcd's, counts as new. */
   async #hasState(id: bigint): Promise<boolean> {
     const reply = await this.#options.network.stateSummary(id, Number.MAX_SAFE_INTEGER);
     if (reply.kind === "value") return reply.value !== undefined;
-    return otherVoters(this.#options).includes(id);
+    return reply.kind === "unreached" || otherVoters(this.#options).includes(id);
   }
 
   #inTime(comparing: Promise<unknown>): Promise<unknown> {
