@@ -33,18 +33,26 @@ interface Waiter {
   readonly wake: () => void;
 }
 
+/** Long reads that wait for each other if they have the same holder. */
+interface Queue {
+  /** Reads that run or wait. */
+  readonly counts: Tally<Holder>;
+  /** Oldest first. No list is empty. Each connection bounds its open calls in them. */
+  readonly waiting: Map<Holder, Waiter[]>;
+}
+
 /**
  * Runs the reads of ranges. A read of more than one slice is long. Where shares apply, the long
  * reads of each user wait for each other, so that they neither fill the memory nor queue up before
- * those of others.
+ * those of others. The reads of locks and elections wait only for their own kind.
  */
 export class Lists {
   readonly #member: Member;
   readonly #shares: MemoryShares;
-  /** Long reads that run or wait. */
+  /** The reads of both queues, for reports. */
   readonly #counts = new Tally<Holder>();
-  /** Oldest first. No list is empty. Each connection bounds its open calls in them. */
-  readonly #waiting = new Map<Holder, Waiter[]>();
+  readonly #usual: Queue = { counts: new Tally(), waiting: new Map() };
+  readonly #prompt: Queue = { counts: new Tally(), waiting: new Map() };
 
   constructor(member: Member, shares: MemoryShares) {
     this.#member = member;
@@ -94,45 +102,48 @@ export class Lists {
     const gauge: Gauge = {
       admits: (bytes) => this.#maySlice(holder, call, bytes) && memory.admits(bytes, true),
     };
-    const mayRun = !this.#waiting.has(holder) && this.#hasSlot(holder);
+    const queue = call.isPrompt === true ? this.#prompt : this.#usual;
+    const mayRun = !queue.waiting.has(holder) && this.#hasSlot(queue, holder);
     this.#counts.add(holder, 1);
+    queue.counts.add(holder, 1);
     try {
       if (mayRun) return await slicer.resume(shedding(slices, gauge, call), step);
       // The read starts over later, so that it holds no memory while it waits.
       slices.return(undefined as T);
-      await new Promise<void>((wake) => this.#wait(holder, { call, wake }));
+      await new Promise<void>((wake) => this.#wait(queue, holder, { call, wake }));
       return await slicer.run(shedding(read.begin(), gauge, call));
     } finally {
       this.#counts.add(holder, -1);
-      this.#wake(holder);
+      queue.counts.add(holder, -1);
+      this.#wake(queue, holder);
     }
   }
 
-  #hasSlot(holder: Holder): boolean {
-    const running = this.#counts.of(holder) - (this.#waiting.get(holder)?.length ?? 0);
+  #hasSlot(queue: Queue, holder: Holder): boolean {
+    const running = queue.counts.of(holder) - (queue.waiting.get(holder)?.length ?? 0);
     if (running === 0 || !this.#shares.holders.limits(holder)) return true;
     return running < RUNNING_MAX && !this.#isLargestAt("short", holder);
   }
 
-  #wait(holder: Holder, waiter: Waiter): void {
+  #wait(queue: Queue, holder: Holder, waiter: Waiter): void {
     const waiting: Waiter[] = [];
     // Nothing else bounds the calls that a client has cancelled.
-    for (const earlier of this.#waiting.get(holder) ?? []) {
+    for (const earlier of queue.waiting.get(holder) ?? []) {
       if (earlier.call.isOpen) waiting.push(earlier);
       else earlier.wake();
     }
-    this.#waiting.set(holder, waiting);
+    queue.waiting.set(holder, waiting);
     waiting.push(waiter);
     // While memory is plentiful, a read that waits for its turn is no sign of trouble.
     if (this.#isLargestAt("short", holder)) this.#shares.holders.noteRefusal("lists", holder);
   }
 
-  #wake(holder: Holder): void {
-    const waiting = this.#waiting.get(holder) ?? [];
-    while (waiting.length > 0 && (!waiting[0]!.call.isOpen || this.#hasSlot(holder))) {
+  #wake(queue: Queue, holder: Holder): void {
+    const waiting = queue.waiting.get(holder) ?? [];
+    while (waiting.length > 0 && (!waiting[0]!.call.isOpen || this.#hasSlot(queue, holder))) {
       waiting.shift()!.wake();
     }
-    if (waiting.length === 0) this.#waiting.delete(holder);
+    if (waiting.length === 0) queue.waiting.delete(holder);
   }
 
   /** Counts a slice. It ends the call of the largest user before the requests of others fail. */

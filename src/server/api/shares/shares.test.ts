@@ -209,6 +209,23 @@ slicedTest("cancelled lists do not pile up", async ({ leader, enableAuth }) => {
   await Promise.all(flood.map(({ over }) => over));
 });
 
+slicedTest("a lock does not wait for the lists of its user", async (cluster) => {
+  const { leader, enableAuth, sleep } = cluster;
+  await enableAuth();
+  await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
+  const request = { name: textToBytes("own/lock") };
+  const { key } = await leader.call(RPC.Lock.Lock, request, OWNER);
+  const waiters = Array.from({ length: 30 }, () => leader.open(RPC.Lock.Lock, request, OWNER));
+  await sleep(500);
+  const flood = Array.from({ length: 60 }, () => leader.open(RPC.KV.Range, OWN, OWNER));
+  await flood[0]!.over;
+  await leader.call(RPC.Lock.Unlock, { key }, OWNER);
+  assert.equal((await waiters[0]!.over).code, 0);
+  assert.ok(flood.filter(({ isOpen }) => isOpen).length >= 20);
+  await Promise.all(flood.map(({ over }) => over));
+  assert.deepEqual(await report(leader, "lists"), []);
+});
+
 const LISTS = {
   ranges: (server: Server) => server.open(RPC.KV.Range, OWN, OWNER),
   txns: (server: Server) => server.open(RPC.KV.Txn, { success: [{ requestRange: OWN }] }, OWNER),
