@@ -192,12 +192,14 @@ export class LocalClient {
     message: Init<Q>,
   ): Promise<R> {
     const { promise, resolve, reject } = deferred<Uint8Array>();
+    const outer = this.#call;
     const call: UnaryCall = {
       caller: this.#call.caller,
       span: this.#call.hooks.span,
-      // The inner call always counts as open, so that a key can be deleted after the client has
-      // gone.
-      isOpen: true,
+      // A write always counts as open, so that a key can be deleted after the client has gone.
+      get isOpen(): boolean {
+        return handler !== range || outer.isOpen;
+      },
       isPrompt: true,
       whenCapacity: (work) => work(),
       reply: (reply) => resolve(copyBytes(whole(reply))),

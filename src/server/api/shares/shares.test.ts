@@ -209,6 +209,16 @@ slicedTest("cancelled lists do not pile up", async ({ leader, enableAuth }) => {
   await Promise.all(flood.map(({ over }) => over));
 });
 
+slicedTest("the read of an election ends with its call", async ({ leader }) => {
+  await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
+  const ask = () => leader.open(RPC.Election.Leader, { name: textToBytes("own") });
+  const flood = Array.from({ length: 60 }, ask);
+  await flood[0]!.over;
+  for (const call of flood) call.cancel();
+  for (let turn = 0; turn < 2 * flood.length; turn++) await leader.member.nextTurn();
+  assert.deepEqual(await report(leader, "lists"), []);
+});
+
 slicedTest("a lock does not wait for the lists of its user", async (cluster) => {
   const { leader, enableAuth, sleep } = cluster;
   await enableAuth();
