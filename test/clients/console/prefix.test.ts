@@ -25,6 +25,14 @@ let calls = 0;
 before(async () => {
   member = await startMember("quord");
   sdk = connect({ endpoints: [member.endpoint], timeoutMs: 60_000 });
+  const { rpc } = Space.coreOf(sdk);
+  const forward = rpc.forward.bind(rpc);
+  rpc.forward = async (...args) => {
+    const answer = await forward(...args);
+    calls++;
+    receivedBytes += answer.length;
+    return answer;
+  };
 });
 
 after(async () => {
@@ -32,18 +40,11 @@ after(async () => {
   await member.stop();
 });
 
-/** A request with a query, and perhaps a file. It counts calls, and the bytes of their answers. */
+/** A request with a query, and perhaps a file. The counts of calls and bytes begin anew. */
 function ask(query: string, file = ""): ApiRequest {
-  const { rpc } = Space.coreOf(sdk);
-  const forward: Client["forward"] = async (...args) => {
-    const answer = await rpc.forward(...args);
-    calls++;
-    receivedBytes += answer.length;
-    return answer;
-  };
+  const { rpc: client } = Space.coreOf(sdk);
   const known = query.split("&").map((pair) => pair.split("=")[0]!);
   receivedBytes = calls = 0;
-  const client = { call: rpc.call, forward };
   const bytes: Uint8Array = Buffer.from(file);
   return { client, query: new Query(query, known), bytes, context: {} } as ApiRequest;
 }
