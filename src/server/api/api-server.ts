@@ -120,6 +120,7 @@ export class ApiServer {
     const noticeTickMs = Math.min(TICK_MS, options.progressIntervalMs / TICKS_PER_NOTICE_MIN);
     member.every(noticeTickMs, () => watches.tick(member.now()));
     member.every(TICK_MS, () => activity.tick());
+    member.every(1000, () => this.hub.tick());
     member.every(TICK_MS, () => this.#context.guard.tick());
     member.every(TICK_MS, () => {
       dispatcher.diskDependent.endIfStalled();
@@ -189,6 +190,5 @@ function startHub(member: Member): WatchHub {
   const hub = new WatchHub(store, wake);
   hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(hub, member));
   store.isWatched = (revision) => hub.owes(revision);
-  member.every(1000, () => hub.tick());
   return hub;
 }
