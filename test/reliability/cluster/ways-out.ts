@@ -61,6 +61,8 @@ const SCENARIOS: Record<string, Scenario> = {
     members: VALUES,
     flags: ["--corrupt-check-time=1s"],
     async run(cluster, first) {
+      // The check compares at the leader's revision, and only that of the first exists on all.
+      await cluster.lead(first);
       await advice(first, "alarm", /hashkv.*move-leader.*member replace.*alarm disarm/);
       await ctl(first, "endpoint", "hashkv", "--cluster");
       await keepFirst(cluster, first);
