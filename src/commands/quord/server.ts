@@ -29,6 +29,7 @@ import {
   checkMachine,
   extendSystemdStart,
   notifySystemd,
+  purgeWarning,
   settleEngine,
   stopInTime,
   stopOnSignals,
@@ -102,6 +103,8 @@ async function main(argv: readonly string[]): Promise<void> {
   const config = await configure(argv);
   if (config === undefined) return;
   await checkMachine(config);
+  const warning = await purgeWarning(config);
+  if (warning !== undefined) logger.warn("the data is in a folder of etcd's package", { warning });
   const dir = dataDirPaths(config);
   const isInitialized = await walExists(nodeFileIo, dir.wal).catch(() => false);
   const logStart = (own: Config): void => {

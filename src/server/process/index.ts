@@ -3,6 +3,7 @@
  * `memory.ts` decides which requests are refused when memory is scarce.
  */
 export { collectGarbage, favour, settleEngine } from "./engine.ts";
+export { purgeWarning } from "./etcd-package.ts";
 export { type Host, machine, poolThreads } from "./host.ts";
 export { commandPath, serverArguments } from "./installation.ts";
 export { checkMachine, connectionLimit } from "./machine-checks.ts";

@@ -5,7 +5,7 @@ import { dataDirPaths } from "../../../storage/disk/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
 import type { Config } from "../../../server/config/index.ts";
 import type { Inspection } from "../../../server/data-dir/index.ts";
-import { checkMachine } from "../../../server/process/index.ts";
+import { checkMachine, purgeWarning } from "../../../server/process/index.ts";
 import { type Finding, note, ok, stop } from "./findings.ts";
 
 /**
@@ -17,6 +17,12 @@ export async function checkDirectory(
   found: Inspection | undefined,
 ): Promise<Finding[]> {
   await checkMachine(config);
+  const findings = await checkContents(config, found);
+  const warning = await purgeWarning(config);
+  return warning === undefined ? findings : [...findings, note(warning)];
+}
+
+async function checkContents(config: Config, found: Inspection | undefined): Promise<Finding[]> {
   const path = resolve(config.dataDir);
   if (found === undefined) {
     if (config.membersFile !== undefined)
