@@ -1,5 +1,4 @@
 import { isIP, type Socket } from "node:net";
-import { networkInterfaces } from "node:os";
 import { formatDuration, networkErrorText } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { every } from "../../common/timers/index.ts";
@@ -8,6 +7,7 @@ import {
   joinHostPort,
   keepAlive,
   type LookUp,
+  ownInterfaces,
   plainAddress,
   shortAddress,
   systemLookUp,
@@ -143,8 +143,8 @@ export function leadsBack(address: string, port: number, listening: Listening): 
   const goal = UNSPECIFIED[normal(address)] ?? normal(address);
   const own = listening.addresses.map(normal);
   if (!own.some((each) => each in UNSPECIFIED)) return own.includes(goal);
-  const local = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-  return goal.startsWith("127.") || local.some((each) => each.address === goal);
+  const local = Object.values(ownInterfaces()).flatMap((each) => each ?? []);
+  return goal.startsWith("127.") || goal === "::1" || local.some((each) => each.address === goal);
 }
 
 /** Pipes both ways. When one side is gone, the other is closed after it has got all bytes. */

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
-import { networkInterfaces } from "node:os";
 import { joinHostPort, shortAddress, splitHostPort } from "./addresses.ts";
+import { ownInterfaces } from "./interfaces.ts";
 
 const UP = 0x1;
 const TEMPORARY = 0x1;
@@ -21,10 +21,10 @@ const NOT_FOR_OTHERS = /^(0\.|127\.|169\.254\.|192\.0\.0\.|::1?$|fe80:)/;
 /**
  * The first address of this machine on the interface of its default route, IPv4 if possible. Other
  * machines can use it to reach a member that listens on all addresses. Undefined without a default
- * route.
+ * route, or if a sandbox hides the interfaces.
  */
 export function defaultHost(): string | undefined {
-  const found = networkInterfaces();
+  const found = ownInterfaces();
   const ipv4 = found[ipv4Route()?.name ?? ""]?.find(({ family }) => family === "IPv4");
   // An address with a scope is valid on one link only.
   const ipv6 = found[ipv6Interface()]?.find(({ family, scopeid }) => family !== "IPv4" && !scopeid);

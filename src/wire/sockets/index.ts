@@ -18,6 +18,7 @@ export {
 } from "./addresses.ts";
 export { DeadlineWatch } from "./deadline-watch.ts";
 export { defaultHost, withDefaultHost } from "./default-host.ts";
+export { ownInterfaces } from "./interfaces.ts";
 export { dial, type Place } from "./dial.ts";
 export { dialInProcess, listenInProcess } from "./in-process.ts";
 export { keepAlive } from "./keep-alive.ts";

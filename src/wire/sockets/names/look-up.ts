@@ -1,10 +1,10 @@
 /** Addresses of names, and names of addresses. docs/reference/bounds.md has the rules in short. */
 import type { LookupAddress } from "node:dns";
 import { isIP } from "node:net";
-import { networkInterfaces } from "node:os";
 import { after } from "../../../common/timers/index.ts";
 import { isName } from "../../dns/index.ts";
 import { type HostPort, shortAddress } from "../addresses.ts";
+import { ownInterfaces } from "../interfaces.ts";
 import { askDns, LOOK_UP_MS_MAX, type Outcome } from "./ask.ts";
 import { type Machine, thisMachine } from "./machine.ts";
 import { addressesInHosts, namesInHosts, sourcesFor } from "./sources.ts";
@@ -170,15 +170,8 @@ function inOrder(addresses: readonly string[]): LookupAddress[] {
 function canReach(ipv6: string): boolean {
   if (IS_DENO) return false;
   const scopeOf = (address: string): string | undefined => /^(::1$|fe8|f[cd])/.exec(address)?.[0];
-  try {
-    const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-    return own.some(
-      ({ family, address }) => family === "IPv6" && scopeOf(address) === scopeOf(ipv6),
-    );
-  } catch {
-    // A sandbox may hide the interfaces.
-    return false;
-  }
+  const own = Object.values(ownInterfaces()).flatMap((each) => each ?? []);
+  return own.some(({ family, address }) => family === "IPv6" && scopeOf(address) === scopeOf(ipv6));
 }
 
 /** The name under which DNS has the names of an address (RFC 1035 §3.5, RFC 3596 §2.5). */
