@@ -157,3 +157,16 @@ test("without the command flock it says what to install", async () => {
     closeSync(fd);
   }
 });
+
+test("a slow flock gets its lock, and one that hangs is named", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const fd = openSync(join(root, "slow"), "w");
+  t.after(() => closeSync(fd));
+  const lockAfter = (ms: number): Promise<void> => {
+    const locked = lockFile(fd, "/data");
+    t.mock.timers.tick(ms);
+    return locked;
+  };
+  await lockAfter(60_000);
+  await assert.rejects(lockAfter(120_000), /flock has not ended within 120 s/);
+});

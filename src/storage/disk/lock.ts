@@ -8,8 +8,11 @@ import { after } from "../../common/timers/index.ts";
  */
 export class LockError extends Error {}
 
-/** `flock -n` answers at once. The limit is for machines on which the command hangs. */
-const FLOCK_TIMEOUT_MS = 1500;
+/**
+ * `flock -n` waits for no lock, but a busy or throttled machine may need many seconds to start it.
+ * The limit is for machines on which the command hangs.
+ */
+const FLOCK_TIMEOUT_MS = 120_000;
 /** Exit code of `flock -n` when another process has the lock. */
 const HELD = 1;
 
@@ -28,16 +31,20 @@ export function lockFile(fd: number, directory: string): Promise<void> {
       // which a chroot may lack.
       stdio: [2, 2, 2, fd],
     });
-    const timer = after(FLOCK_TIMEOUT_MS, () => child.kill());
+    const timer = after(FLOCK_TIMEOUT_MS, () => {
+      child.kill("SIGKILL");
+      fail(`the command flock has not ended within ${FLOCK_TIMEOUT_MS / 1000} s`);
+    });
     child.on("close", () => timer.stop());
     child.on("error", (error: NodeJS.ErrnoException) => {
-      if (error.code !== "ENOENT") fail(errnoText(error));
+      if (error.code === "EAGAIN") fail("the limit of tasks leaves none for the command flock");
+      else if (error.code !== "ENOENT") fail(errnoText(error));
       else fail("the command flock is missing; install util-linux (Linux) or flock (Homebrew)");
     });
-    child.on("exit", (code) => {
+    child.on("exit", (code, signal) => {
       if (code === 0) resolve();
       else if (code === HELD) fail("another process is using it");
-      else fail(`flock ended with ${code ?? "a signal"}`);
+      else fail(`flock ended with ${code ?? signal}`);
     });
   });
 }
