@@ -148,6 +148,24 @@ static int is_run(char **argv) {
   return 0;
 }
 
+/*
+ * Whether this tool probably shares a member's limit of memory: it is a health check, or it was
+ * started in a running container, where its parent cannot be seen.
+ */
+static int is_beside_member(char **argv) {
+  if (is_run(argv)) return 0;
+  if (getppid() == 0 && getpid() != 1) return 1;
+  return has_argument(argv, "endpoint") && has_argument(argv, "health");
+}
+
+/* When memory runs out, the kernel kills this process, and not the largest one. See proc(5). */
+static void prefer_for_oom_kill(void) {
+  int fd = open64("/proc/self/oom_score_adj", O_WRONLY);
+  if (fd < 0) return;
+  write(fd, "1000", 4);
+  close(fd);
+}
+
 /* Whether the command starts programs, and the user has not asked for one of them as the init. */
 static int wants_init(char **argv) {
   if (IS_SERVER) return argv[1] != NULL && strcmp(argv[1], "agent") == 0;
@@ -200,6 +218,7 @@ void prelude(int argc, char **argv, char **envp) {
     connect_to_systemd();
   } else {
     note_inheritance();
+    if (is_beside_member(argv)) prefer_for_oom_kill();
     use_huge_pages();
     /* The console is a server, and needs a new seed for V8's hash tables. */
     if (has_argument(argv, "console")) replace_flag("--no-rehash-snapshot", "--rehash-snapshot");

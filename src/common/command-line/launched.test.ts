@@ -145,6 +145,17 @@ test("a process has the name that it was called by, and shows its own arguments"
   echo.process.kill();
 });
 
+test("when memory runs out, the kernel kills a health check first, but no program of run", (t) => {
+  if (process.platform !== "linux") return t.skip("reads /proc");
+  const file = "/proc/self/oom_score_adj";
+  program(`process.stdout.write(require("fs").readFileSync("${file}"));`);
+  const scoreOf = (line: string): string =>
+    spawnSync(launcher, line.split(" "), { env, encoding: "utf8" }).stdout;
+  assert.equal(scoreOf("--endpoints :2379 endpoint health"), "1000\n");
+  assert.equal(scoreOf("run -- app endpoint health"), readFileSync(file, "utf8"));
+  assert.equal(scoreOf("make-mirror"), readFileSync(file, "utf8"));
+});
+
 test("variables for other programs on Node reach the programs that a command starts", () => {
   program(
     `process.stdout.write(JSON.stringify([process.env, launched.userEnvironment(process.env)]));`,
