@@ -61,6 +61,7 @@ export {
   keepBlocking,
   userEnvironment,
 } from "./launched.ts";
+export { cgroupFolders, kernelText } from "./limits/cgroups.ts";
 export { Page } from "./page.ts";
 export {
   type Advice,

@@ -12,6 +12,7 @@
  */
 import { accessSync, constants, writeFileSync } from "node:fs";
 import { basename } from "node:path";
+import { fitPool, threadLimits } from "./limits/threads.ts";
 
 /** Signals that Go programs ignore. In Node they end the process or open its debugger. */
 const WITHOUT_EFFECT: readonly NodeJS.Signals[] = [
@@ -33,7 +34,7 @@ const STATUS_SIGNALLED = 2;
 /**
  * The size of libuv's thread pool. Name look-ups by the C library may take half of the threads, and
  * a member's reads of pages three eighths. The rest is for the calls that can hang on a disk: one
- * for each file that is written or watched for changes.
+ * for each file that is written or watched for changes. Under a tight limit the pool is smaller.
  */
 const POOL_THREADS = { tool: 24, server: 48 };
 
@@ -59,8 +60,7 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   }
   if (env["QUORD_TUNED"] !== undefined) delete env["GLIBC_TUNABLES"];
   delete env["QUORD_TUNED"];
-  // libuv reads the variable at the first call that needs the pool.
-  env["UV_THREADPOOL_SIZE"] = String(isTool ? POOL_THREADS.tool : POOL_THREADS.server);
+  sizePool(env, isTool ? POOL_THREADS.tool : POOL_THREADS.server);
   exitWithoutThreads({ isTool });
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});
@@ -71,6 +71,14 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   if (process.pid === 1) ENDING.filter((signal) => !ignored.includes(signal)).forEach(endFirst);
   const name = env["QUORD_CALLED"];
   if (name !== undefined && process.platform === "linux") showName(name);
+}
+
+function sizePool(env: NodeJS.ProcessEnv, wanted: number): void {
+  const { threads, warning } = fitPool(wanted, threadLimits(process.getuid?.()));
+  // libuv reads the variable at the first call that needs the pool.
+  env["UV_THREADPOOL_SIZE"] = String(threads);
+  if (warning !== undefined)
+    process.stderr.write(`${env["QUORD_CALLED"] ?? "quord"}: ${warning}\n`);
 }
 
 /**

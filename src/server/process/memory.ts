@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { cgroupFolders, kernelText } from "../../common/command-line/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { MemoryBudget, MemoryLevel, MemoryPort } from "../api/index.ts";
 
@@ -256,7 +256,7 @@ function budgetOf(limitBytes: number): MemoryBudget {
  * program is the largest): the system drops them when memory is short and reads them again.
  */
 export function heldBytes(): number {
-  const status = read("/proc/self/status");
+  const status = kernelText("/proc/self/status");
   let bytes = 0;
   for (const [, kib] of status.matchAll(/^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm)) {
     bytes += Number(kib) * 1024;
@@ -272,39 +272,8 @@ const LIMIT_BYTES_MAX = 2 ** 60;
  * way from its own group to the root, under either version of the interface; infinite without one.
  */
 export function cgroupLimitBytes(root = "/"): number {
-  const lines = read(join(root, "proc/self/cgroup")).split("\n");
-  let least = Number.POSITIVE_INFINITY;
-  for (const line of lines) {
-    const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
-    if (path === undefined) continue;
-    const isV2 = controllers === "";
-    if (!isV2 && !controllers!.split(",").includes("memory")) continue;
-    const base = join(root, isV2 ? "sys/fs/cgroup" : "sys/fs/cgroup/memory");
-    const file = isV2 ? "memory.max" : "memory.limit_in_bytes";
-    least = Math.min(least, leastLimit(base, path, file));
-  }
-  return least;
-}
-
-/**
- * The lowest limit from `path` up to the root. In a container, the path may be one of the host, of
- * which only the root is visible.
- */
-function leastLimit(base: string, path: string, file: string): number {
-  let least = Number.POSITIVE_INFINITY;
-  const names = path.split("/").filter((name) => name !== "");
-  for (let depth = names.length; depth >= 0; depth--) {
-    const text = read(join(base, ...names.slice(0, depth), file)).trim();
-    if (/^\d+$/.test(text) && Number(text) < LIMIT_BYTES_MAX) least = Math.min(least, Number(text));
-  }
-  return least;
-}
-
-/** The text of the file; empty if it cannot be read. */
-function read(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
+  const limits = cgroupFolders("memory", root)
+    .flatMap((folder) => [join(folder, "memory.max"), join(folder, "memory.limit_in_bytes")])
+    .map((file) => Number.parseInt(kernelText(file), 10));
+  return Math.min(...limits.filter((bytes) => bytes < LIMIT_BYTES_MAX));
 }

@@ -1,0 +1,29 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+/**
+ * The folders of the control groups whose limits bind this process: its own group and all above it,
+ * under either version of the interface. Some of them may not exist, since a container may be told
+ * a path of the host, of which it sees only the root. See cgroups(7).
+ */
+export function cgroupFolders(controller: "memory" | "pids", root: string): string[] {
+  const lines = kernelText(join(root, "proc/self/cgroup")).split("\n");
+  return lines.flatMap((line) => {
+    const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
+    if (path === undefined) return [];
+    const isV2 = controllers === "";
+    if (!isV2 && !controllers!.split(",").includes(controller)) return [];
+    const top = join(root, "sys/fs/cgroup", isV2 ? "" : controller);
+    const names = path.split("/").filter((name) => name !== "");
+    return [top, ...names.map((_, last) => join(top, ...names.slice(0, last + 1)))];
+  });
+}
+
+/** The text of a file in /proc or /sys. It is empty if the system lacks or hides the file. */
+export function kernelText(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}
