@@ -64,7 +64,7 @@ test("hosts outside the list are refused, with or without their port", () => {
   }
 });
 
-test("with authentication on, the gateway refuses a common name (CVE-2018-16886)", () => {
+test("with authentication on, the gateway refuses a page with a common name (CVE-2018-16886)", () => {
   const statusOf = (commonName: string | undefined, auth: "on" | "off"): number => {
     let status = 0;
     const web = new Web({
@@ -74,7 +74,7 @@ test("with authentication on, the gateway refuses a common name (CVE-2018-16886)
       onError: assert.ifError,
     });
     const exchange: Partial<Exchange> = {
-      ...head({}, "POST"),
+      ...head({ origin: "https://shop.example" }, "POST"),
       path: "/v3beta/kv/range",
       tls: { commonName },
       readBody: (_, done) => done(""),

@@ -1,5 +1,5 @@
 import { escapeHtml, redirection } from "../../wire/http1/index.ts";
-import type { Access } from "./access.ts";
+import { type Access, isFromPage } from "./access.ts";
 import type { Exchange, Fields, RequestHead } from "./exchange.ts";
 import type { Gateway } from "./gateway.ts";
 import { type Parts, PartWriter } from "./part-writer.ts";
@@ -124,12 +124,12 @@ export class Web {
   }
 
   /**
-   * Whether to refuse a request to the JSON gateway because its client certificate has a common
-   * name while authentication is on, as etcd does. The gateway never takes that name as the user
-   * (CVE-2018-16886).
+   * The gateway never takes a certificate's common name as the user (CVE-2018-16886), and etcd
+   * refuses such a certificate while authentication is on. quord does so only for a web page, for
+   * which a browser shows the certificate unasked. A program may sign in with a password.
    */
-  #hasIgnoredName({ tls }: RequestHead, path: string): boolean {
-    if ((tls?.commonName ?? "") === "") return false;
+  #hasIgnoredName(head: RequestHead, path: string): boolean {
+    if (!head.tls?.commonName || !isFromPage(head)) return false;
     const { gateway, isAuthEnabled } = this.#options;
     return gateway !== undefined && path.startsWith("/v3/") && isAuthEnabled?.() === true;
   }

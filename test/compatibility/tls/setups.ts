@@ -72,6 +72,8 @@ const EVERYDAY: readonly Case[] = [
 
 const DENIED = "etcdserver: permission denied";
 const NO_USER = "etcdserver: user name is empty";
+const NO_USER_IN_JSON = JSON.stringify({ code: 3, message: NO_USER });
+const SIGN_IN = `-d {"name":"root","password":"secret"} ${clientUrl(1)}/v3/auth/authenticate`;
 const NAME_IGNORED =
   "CommonName of client sending a request against gateway will be ignored and not used as expected\n";
 const WEB_SOCKET = `--http1.1 -H Connection:Upgrade -H Upgrade:websocket -H Sec-WebSocket-Version:13
@@ -85,15 +87,16 @@ const WITH_USERS: readonly Case[] = [
   ["a certificate of no user", grpc("client"), DENIED],
   ["a certificate without a name", grpc("nameless"), DENIED],
   ["root behind a gateway", grpc("root", { metadata: { "grpcgateway-accept": "*/*" } }), NO_USER],
-  ["root with JSON (CVE-2018-16886)", body("root", JSON_RANGE), NAME_IGNORED],
+  ["root with JSON (CVE-2018-16886)", body("root", JSON_RANGE), NO_USER_IN_JSON, NAME_IGNORED],
   ["root with JSON over HTTP/1.1", curl("root", `--http1.1 ${JSON_RANGE}`), "1.1:400"],
-  ["root with a WebSocket", body("root", WEB_SOCKET), NAME_IGNORED],
-  ["root with a page", curl("root"), "2:200"],
   [
-    "no name with JSON",
-    curl("nameless", `-d {"name":"root","password":"secret"} ${clientUrl(1)}/v3/auth/authenticate`),
-    "2:200",
+    "root with a page's WebSocket",
+    body("root", `-H Origin:https://shop.example ${WEB_SOCKET}`),
+    NAME_IGNORED,
   ],
+  ["root with a page", curl("root"), "2:200"],
+  ["no name with JSON", curl("nameless", SIGN_IN), "2:200"],
+  ["a name and a password with JSON", curl("client", SIGN_IN), "2:200", "2:400"],
 ];
 
 export const KUBEADM: Scenario = {
