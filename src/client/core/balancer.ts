@@ -122,6 +122,8 @@ export class Balancer {
   /** Resolves when `pick` may succeed. Call after `pick` has failed. Rejects with `StatusError`. */
   async wait(context: CallContext): Promise<void> {
     if (this.isClosed) throw closed();
+    const refusal = this.#refusalOfAnonymous();
+    if (refusal !== undefined) throw this.#unreachable(refusal);
     const waiter = Promise.withResolvers<void>();
     const { connectWaitMs = Infinity } = this.#options;
     const timer = after(connectWaitMs, () => waiter.reject(this.#unreachable()));
@@ -165,8 +167,17 @@ export class Balancer {
     return new StatusError(CODE.deadlineExceeded, why, true);
   }
 
-  #unreachable(): StatusError {
-    const why = this.#lastError ?? "no connection has opened in time";
+  /**
+   * The TLS error with which a server has refused a client that hides its certificate, if all other
+   * servers have failed too. Waiting does not cure that.
+   */
+  #refusalOfAnonymous(): string | undefined {
+    if (this.#options.hidesCertificate !== true) return undefined;
+    const problems = this.#slots.map(({ problem = "" }) => problem);
+    return problems.includes("") ? undefined : problems.find(isTlsRefusal);
+  }
+
+  #unreachable(why: string = this.#lastError ?? "no connection has opened in time"): StatusError {
     return new StatusError(CODE.unavailable, `${UNREACHABLE}: ${why}`, true);
   }
 
@@ -260,6 +271,7 @@ export class Balancer {
       ({ target, problem = "" }) => target.ip !== undefined && isTlsRefusal(problem),
     );
     this.#lastError = (refused ?? slot).problem;
+    if (this.#refusalOfAnonymous() !== undefined) this.#wake();
     this.#refreshAddressesSoon();
     this.#options.onConnection?.({ kind: "failed", target: slot.target, reason: error.message });
     slot.timer = after(backoffMs(BACKOFF, slot.failures++) * (1 - Math.random() / 2), () => {

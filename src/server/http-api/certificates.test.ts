@@ -1,4 +1,4 @@
-/** `/v1/` of a member that demands client certificates. */
+/** `/v1/` and `/v3/` of a member that demands client certificates. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:http2";
@@ -8,6 +8,8 @@ import { after, test } from "node:test";
 import { Pki } from "../../../test/lib/pki.ts";
 import { freePort, startMember } from "../../../test/lib/processes.ts";
 import { Fixture } from "../../../test/lib/clients/fixture.ts";
+import { until } from "../../../test/lib/until.ts";
+import { Catalog } from "../../client/directory/index.ts";
 import { statusOf } from "./contract.testkit.ts";
 import { mount } from "./mount.testkit.ts";
 import { basic, type Headers } from "../../../test/lib/clients/api-client.ts";
@@ -92,4 +94,38 @@ test("a certificate lends no rights to a web page, or to the client of a proxy",
   using agent = await mount(fixture.rpc);
   assert.equal(await statusOf(agent.api.get("keys/one")), 503);
   assert.equal(await ask("root", "GET keys/one", { "sec-fetch-site": "none" }), 200);
+});
+
+test("in /v3/ a certificate only opens the connection, and the token is the user", async () => {
+  const post = async (path: string, body: object, headers: Headers = {}): Promise<string> => {
+    const sent = request(`${url}/v3/${path}`, { ...tlsOf("root"), method: "POST", headers });
+    return text((await once(sent.end(JSON.stringify(body)), "response"))[0]);
+  };
+  const put = (key: string, headers?: Headers) => post("kv/put", { key: btoa(key) }, headers);
+  const { token } = JSON.parse(await post("auth/authenticate", { name: "ann", password: "pä:ss" }));
+  await put("shop/json", { authorization: token });
+  assert.equal(await authorOf("shop/json"), "ann");
+  assert.match(await put("one", { authorization: token }), /permission denied/);
+  // This error makes Patroni sign in.
+  assert.match(await put("one"), /user name is empty/);
+  assert.match(await post("auth/user/list", {}), /user name is empty/);
+  for (const authorization of ["", "Bearer ", "wrong"])
+    assert.match(await put("one", { authorization }), /invalid auth token/);
+  const page = { authorization: token, origin: "https://shop.example" };
+  assert.match(await put("shop/json", page), /^CommonName of client/);
+});
+
+test("an agent's TCP port finds services in its copy, and lends its certificate to nobody", async (t) => {
+  assert.equal(await ask("root", "PUT services/api/127.0.0.1:80"), 200);
+  const catalog = new Catalog(fixture.rpc, { onError: assert.ifError });
+  t.after(() => catalog.close());
+  await until(() => catalog.isReady && !catalog.isStale);
+  using agent = await mount(fixture.rpc, { catalog });
+  const { instances, stale } = JSON.parse((await agent.api.get("services/api")).text);
+  assert.deepEqual([instances?.[0].address, stale], ["127.0.0.1:80", undefined]);
+  assert.match(
+    (await agent.api.with(ANN).get("keys/shop/a")).text,
+    /only to callers on a Unix socket/,
+  );
+  assert.equal(await statusOf(agent.api.put("services/api/127.0.0.1:81", "")), 503);
 });

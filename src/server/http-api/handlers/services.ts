@@ -1,6 +1,6 @@
 /** Registering and finding services, in the layout of `client/directory`. */
 import { bytesToText, encodingOf } from "../../../common/base/index.ts";
-import { kv, responseOf, StatusError } from "../../../client/core/index.ts";
+import { isTlsRefusal, kv, responseOf, StatusError } from "../../../client/core/index.ts";
 import {
   addressProblem,
   DIRECTORY,
@@ -94,14 +94,16 @@ async function readService(
     return { revision: answer.header.revision, listing: table.listing(service), isStale: false };
   } catch (error) {
     const isAway = error instanceof StatusError && error.isOutage;
-    if (!isAway || catalog === undefined || !catalog.isReady || !catalog.isStale) throw error;
+    if (!isAway || catalog === undefined || !catalog.isReady) throw error;
+    // A cluster that demands certificates refuses the caller while the agent's copy is current.
+    if (!catalog.isStale && !isTlsRefusal(error.message)) throw error;
     // The cluster could not check the caller's rights, so the answer leaves out `reason`: it shows
     // no more than the page of targets for Prometheus does.
     const instances = catalog
       .instances(service)
       .map((one) => Object.assign({}, one, { reason: "" }));
     const listing = { instances, healthy: catalog.healthy(service) };
-    return { revision: catalog.revision, listing, isStale: true };
+    return { revision: catalog.revision, listing, isStale: catalog.isStale };
   }
 }
 
