@@ -118,3 +118,40 @@ serverTest(
     assert.equal(await leader.outcome(Preview, { txn }), "ok", "it waits for the new count");
   },
 );
+
+serverTest(
+  "a user who only writes learns nothing of stored keys, and a preview is audited as a read",
+  async ({ leader, setPolicy, enableAuth }) => {
+    await leader.put("own/a", "v".repeat(600));
+    await setPolicy("p", {
+      prefix: "own/",
+      maxKeys: 1,
+      maxBytes: 1000,
+      maxDelete: 0,
+      audit: "all",
+    });
+    await setPolicy("w", { prefix: "own/", audit: "writes" });
+    await enableAuth();
+    const perm = { permType: api.PERMISSION_TYPE.WRITE, ...OWN };
+    await leader.call(RPC.Auth.RoleGrantPermission, { name: "guest", perm }, ROOT);
+    const kept = { failure: [{ requestPut: { key: bytes("own/a"), ignoreValue: true } }] };
+    for (const [txn, key, refusal] of [
+      [DELETE, "own/", /maxDelete/],
+      [puts("own/b"), "own/b", /maxKeys/],
+      [{ success: [{ requestTxn: kept }] }, "own/a", /maxBytes/],
+    ] as [Init<api.TxnRequest>, string, RegExp][]) {
+      leader.auditLines.length = 0;
+      assert.deepEqual((await leader.call(Preview, { txn }, GUEST)).added!.policies, []);
+      assert.match(await leader.outcome(Preview, { txn }, OWNER), refusal);
+      const ranges = [{ op: "read", key }];
+      assert.partialDeepStrictEqual(leader.auditLines, [
+        { user: "guest", ranges, result: "ok" },
+        { user: "owner", ranges, result: "refused" },
+      ]);
+      assert.deepEqual(
+        leader.auditLines.flatMap(({ policies }) => policies),
+        ["p", "p"],
+      );
+    }
+  },
+);

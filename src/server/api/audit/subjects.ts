@@ -18,6 +18,7 @@ import { ROOT } from "../../../state/auth/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { clientKey, prefixOf } from "../concurrency/queue.ts";
 import { URLS_BYTES_MAX } from "../handlers/cluster.ts";
+import { splitPreview } from "../handlers/preview.ts";
 import { type Access, access, type Listing, shown, TEXT_LENGTH_MAX } from "./access.ts";
 import { accessesOfTxn } from "./txn.ts";
 
@@ -89,6 +90,18 @@ function aboutUrls<T>(schema: Schema<T>, read: (request: T) => object): SubjectR
 
 function txn(bytes: Uint8Array): Subject {
   const keep = (): Listing => accessesOfTxn.bind(undefined, copyBytes(bytes));
+  return { many: { bytes: bytes.length, keep } };
+}
+
+/** A preview writes nothing, but its answer depends on the keys that its txn names. */
+function preview(request: Uint8Array): Subject {
+  const { txn: bytes } = splitPreview(request);
+  const keep = (): Listing => {
+    const kept = copyBytes(bytes);
+    return function* () {
+      for (const one of accessesOfTxn(kept, [])) yield one && access("read", one);
+    };
+  };
   return { many: { bytes: bytes.length, keep } };
 }
 
@@ -296,5 +309,6 @@ export const SUBJECTS: ReadonlyMap<string, SubjectReader> = new Map(
       keys("read", prefixRange(prefix)),
     ),
     "/quordpb.Policies/Try": of(api.PolicyTryRequest, trial),
+    "/quordpb.Policies/Preview": preview,
   }),
 );

@@ -27,7 +27,7 @@ const TOO_MANY = {
 
 export function previewTxn(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   if (!context.memory.admits(bytes.length)) return call.fail(fail("tooManyRequests"));
-  const { txn, earlier } = split(copyBytes(bytes));
+  const { txn, earlier } = splitPreview(copyBytes(bytes));
   if (hasMoreFields(api.Additions, earlier, EARLIER_FIELDS_MAX)) return call.fail(TOO_MANY);
   const sums = decodeMessage(api.Additions, earlier);
   const answer = async (write: TxnWrite): Promise<void> => {
@@ -41,7 +41,7 @@ export function previewTxn(context: HandlerContext, bytes: Uint8Array, call: Una
 }
 
 /** Leaves the txn encoded, because decoding it may take many slices. Throws `ProtoError`. */
-function split(request: Uint8Array): { txn: Uint8Array; earlier: Uint8Array } {
+export function splitPreview(request: Uint8Array): { txn: Uint8Array; earlier: Uint8Array } {
   let [txn, earlier]: [Uint8Array, Uint8Array] = [EMPTY_BYTES, EMPTY_BYTES];
   const reader = new Reader(request);
   while (reader.next()) {

@@ -15,7 +15,8 @@ const COUNT_WAIT = { stepMs: 20, msMax: 5000 } as const;
 /**
  * Resolves to the refusal of a policy, or to the sums of `earlier` and the write. A caller learns
  * only what a real write or the list of policies would tell it. So sums are only kept for prefixes
- * that it may read, and unless it `mayWrite`, the policies of other prefixes are not asked.
+ * that it may read, and unless it `mayWrite`, the policies of other prefixes are not asked. Only
+ * keys that it may read count against limits, because the figures tell which keys exist.
  */
 export async function previewPolicies(
   context: HandlerContext,
@@ -28,10 +29,19 @@ export async function previewPolicies(
   const isAsked = (enforced: EnforcedPolicy): boolean =>
     enforced.policy.mode === "enforce" && (mayWrite || mayRead(rights, enforced));
   const asReader = { refusalToWrite: rights.refusalToRead.bind(rights) };
-  const finder = new DemandFinder(policies, state.store, mayWrite ? rights : asReader);
-  const demands = await member.slicer.run(shedding(finder.of(write), context.memory, call));
+  const find = (by: DemandFinder) =>
+    member.slicer.run(shedding(by.of(write), context.memory, call));
+  const readable = new DemandFinder(policies, state.store, asReader);
+  const demands = await find(readable);
   if (typeof demands === "string") return fail(demands);
-  const puts = mayWrite ? finder.puts : finder.puts.filter(({ key }) => !isPolicyKey(key));
+  let puts = readable.puts.filter(({ key }) => !isPolicyKey(key));
+  if (mayWrite) {
+    // A schema judges only the request's values, so it also gets those of unreadable keys.
+    const writable = new DemandFinder(policies, state.store, rights);
+    const found = await find(writable);
+    if (typeof found === "string") return fail(found);
+    ({ puts } = writable);
+  }
   const invalid = await member.slicer.run(guard.refusalOfPolicies(puts));
   if (invalid !== undefined) return invalid;
   const steps = await member.slicer.run(guard.schemas.stepsOf(puts, call, request.length, isAsked));
