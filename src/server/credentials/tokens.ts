@@ -13,6 +13,7 @@ export const SIMPLE_TOKENS: SimpleTokenPort = {
 /** `--auth-token=""`: only certificates name users. */
 export const NO_TOKENS: SignedTokenPort = {
   kind: "signed",
+  isOff: true,
   sign: async () => fail("authFailed"),
   verify: async () => undefined,
 };

@@ -6,6 +6,7 @@ import { mock } from "node:test";
 import { auth, Client, type Unary } from "../../../src/client/core/index.ts";
 import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
 import { runUtl } from "../../../src/commands/quordutl/testkit.ts";
+import type { Kind } from "../../lib/binaries.ts";
 import { PATIENT } from "../../lib/clients/fixture.ts";
 import { freshDir } from "../../lib/processes.ts";
 
@@ -81,7 +82,7 @@ roles:
   b: {readWrite: [moved/], read: [renamed/, flip/]}
 users: {${ROOT}, app: {roles: [a, b], passwordFile: one}, new: {roles: [b]}}`;
 
-export const applyClaims: Record<string, (start: Start) => Promise<void>> = {
+export const applyClaims: Record<string, (start: Start, kind: Kind) => Promise<void>> = {
   async "it shows the difference, and the same command then writes nothing"(start) {
     await using member = await open(start);
     const { apply, ctl } = member;
@@ -184,6 +185,31 @@ policies: {app: {prefix: app/, maxBytes: 1KiB}}`;
           await ctl(line);
       }
       if (isUser) assert.equal(await run(), NOTHING);
+    }
+  },
+
+  async "the run that turns authentication on names each password that may be forgotten"(start) {
+    await using member = await open(start);
+    const { apply, ctl } = member;
+    for (const name of ["root", "app", "ops", "trial"]) await ctl(`user add ${name}:old`);
+    await ctl("user grant-role trial root");
+    const file = "users: {root: {}, app: {}, new: {}, ops: {roles: [root], passwordFile: one}}";
+    const warned = async (...flags: string[]) =>
+      (await apply(file, ...flags)).match(/(?<=^Warning: the user )\w+(?=.* its password)/gm);
+    assert.deepEqual(await warned("--dry-run", "--prune"), ["app", "root"]);
+    assert.deepEqual(await warned(), ["app", "root", "trial"]);
+    assert.match(await ctl("get a --user=ops:old"), /authentication failed/);
+  },
+
+  async "without tokens, only a certificate counts as a way in"(start, kind) {
+    for (const file of [`users: {${ROOT}}`, "users: {root: {}}"]) {
+      await using certified = await open(start, ["--auth-token=", "--client-cert-auth"]);
+      assert.match(await certified.apply(file), /^Made /m);
+      assert.equal(await certified.ctl("user list"), "root\n");
+      await using member = await open(start, ["--auth-token="]);
+      assert.match(await member.apply(file), /^Error: .* an empty --auth-token/m);
+      // etcd does not tell beforehand.
+      if (kind === "quord") assert.equal(await member.ctl("user list"), "");
     }
   },
 

@@ -27,7 +27,7 @@ await runCommand("apply", async () => {
   for (const program of PROGRAMS) {
     for (const [name, claim] of Object.entries(applyClaims)) {
       say(`${program}: ${name}`);
-      await claim(starterOf(program));
+      await claim(starterOf(program), "etcd");
     }
   }
   return [];

@@ -16,7 +16,7 @@ import { auth } from "../../../client/core/index.ts";
 import { deletePolicy } from "../../../client/policies/index.ts";
 import { type Change, type Difference, shown, type Step, step } from "./change.ts";
 import { type Declaration, type DeclaredUser, RESCUE_USER, ROOT } from "./declaration.ts";
-import { enabling } from "./enabling.ts";
+import { ENABLING, enablingByPassword, enablingWithRescue } from "./enabling.ts";
 import { permissionChanges } from "./permissions.ts";
 import type { Stored } from "./stored.ts";
 
@@ -100,10 +100,18 @@ function checkUsers(situation: Situation): void {
     refuse(`the file takes the role root from ${shown(name)}, who applies it; apply it as root`);
 }
 
-function* passwordWarnings({ file, stored }: Situation): Iterable<string> {
-  for (const [name, { password }] of file.users ?? []) {
-    if (password !== undefined || stored.users.get(name)?.password !== "other") continue;
-    yield `the user ${shown(name)} has no passwordFile, and keeps its password; to remove that, ${howToRenew(name)}`;
+/** A password is never removed, because a program may depend on it. */
+function* passwordWarnings(situation: Situation): Iterable<string> {
+  const { file, stored } = situation;
+  const isEnabling = !stored.isAuthEnabled && Boolean(file.users?.size);
+  for (const [name, { password }] of stored.users) {
+    const declared = file.users?.get(name);
+    if (declared?.password !== undefined || name === RESCUE_USER) continue;
+    const cure = `to remove that, ${howToRenew(name)}`;
+    if (password === "other")
+      yield `the user ${shown(name)} has no passwordFile, and keeps its password; ${cure}`;
+    else if (isEnabling && (declared !== undefined || willAdminister(name, situation)))
+      yield `the user ${shown(name)} exists already, and keeps its password if it has one; ${cure}`;
   }
 }
 
@@ -121,15 +129,19 @@ function safeEnabling(situation: Situation): Change {
   const users = situation.file.users!;
   if (!users.has(ROOT))
     refuse("authentication is off, and to turn it on the file needs the user root");
-  if (
-    [...users.values()].some(
-      ({ roles, password }) => roles.includes(ROOT) && password !== undefined,
-    )
-  )
-    return enabling();
+  const { certificatesOnly } = situation.stored;
+  if (certificatesOnly !== undefined) {
+    if (willAdminister(certificatesOnly.caller, situation)) return ENABLING;
+    refuse(
+      "authentication would lock root out, because no password signs in with an empty --auth-token; start the members without it, or with --client-cert-auth and apply the file with root's certificate",
+    );
+  }
+  for (const [name, { roles, password }] of users)
+    if (roles.includes(ROOT) && password !== undefined)
+      return enablingByPassword({ name, password });
   const { name = "", rescuePassword } = situation.operator;
   if (rescuePassword !== undefined && willAdminister(name, situation))
-    return enabling(rescuePassword);
+    return enablingWithRescue(rescuePassword);
   return refuse(
     "authentication would lock root out; give root a passwordFile, or apply the file with root's certificate and without --user",
   );

@@ -88,6 +88,7 @@ async function rescue({ caller }: Session): Promise<void> {
 
 const DENIALS = ["userEmpty", "userNotFound", "authFailed", "permissionDenied"] as const;
 
-function isDenied(error: unknown): boolean {
+/** Whether the cluster has refused the caller's credentials or rights. */
+export function isDenied(error: unknown): boolean {
   return error instanceof StatusError && DENIALS.some((name) => error.is(name));
 }

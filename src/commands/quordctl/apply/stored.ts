@@ -1,13 +1,15 @@
 /** Reads what the cluster has of the things that a file declares. */
 import { randomUUID } from "node:crypto";
 import type { Policy } from "../../../wire/policy/index.ts";
-import type { api } from "../../../wire/proto/index.ts";
-import { AUTHENTICATE, asStatusError, auth } from "../../../client/core/index.ts";
+import { type api, CODE } from "../../../wire/proto/index.ts";
+import { AUTHENTICATE, asStatusError, auth, insight } from "../../../client/core/index.ts";
 import { type Caller, listPolicies } from "../../../client/policies/index.ts";
 import type { Declaration } from "./declaration.ts";
 
 export interface Stored {
   readonly isAuthEnabled: boolean;
+  /** Set if the member says that no password signs in. It is asked before authentication is on. */
+  readonly certificatesOnly: api.CertificatesOnly | undefined;
   /** All roles. Only those that the file declares have their permissions. */
   readonly roles: ReadonlyMap<string, readonly api.Permission[]>;
   readonly users: ReadonlyMap<string, StoredUser>;
@@ -49,7 +51,18 @@ export async function readStored(caller: Caller, file: Declaration): Promise<Sto
     for (const { name, policy, problems } of (await listPolicies(caller)).policies)
       policies.set(name, problems.length === 0 ? policy : undefined);
   }
-  return { isAuthEnabled, roles, users, policies };
+  const certificatesOnly = file.users && !isAuthEnabled ? await askForTokens(caller) : undefined;
+  return { isAuthEnabled, certificatesOnly, roles, users, policies };
+}
+
+async function askForTokens(caller: Caller): Promise<Stored["certificatesOnly"]> {
+  try {
+    return (await caller.call(insight.peers, {})).certificatesOnly;
+  } catch (error) {
+    // etcd does not have this call.
+    if (asStatusError(error).code === CODE.unimplemented) return undefined;
+    throw error;
+  }
 }
 
 /** Without a `password`, a wrong one shows whether the user has any. */

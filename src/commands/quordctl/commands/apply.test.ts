@@ -10,7 +10,7 @@ describe("apply", () => {
       claim(async (flags) => {
         const server = await startTestServer({ flags });
         return { endpoint: server.endpoints[0]!, stop: () => server.close() };
-      }),
+      }, "quord"),
     );
   }
 });

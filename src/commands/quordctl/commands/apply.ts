@@ -7,8 +7,9 @@ import { StatusError } from "../../../client/core/index.ts";
 import { setPolicy, tryPolicy } from "../../../client/policies/index.ts";
 import { type Difference, lineOf, shown } from "../apply/change.ts";
 import { type Declaration, readDeclaration } from "../apply/declaration.ts";
+import { LOCKED_OUT } from "../apply/enabling.ts";
 import { type Plan, planOf } from "../apply/plan.ts";
-import { type Session, withSession } from "../apply/session.ts";
+import { isDenied, type Session, withSession } from "../apply/session.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { warningsOf } from "../printers/policies.ts";
@@ -56,7 +57,8 @@ quordctl apply access.yaml`,
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       const state = current ? `stopped at "${lineOf(current)}"` : "nothing was changed";
-      throw new Exit(EXIT.error, `${state}: ${readableText(error.message)}`);
+      const hint = current?.kind === "authentication" && isDenied(error) ? `; ${LOCKED_OUT}` : "";
+      throw new Exit(EXIT.error, `${state}: ${readableText(error.message)}${hint}`);
     }
   },
 });

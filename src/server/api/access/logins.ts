@@ -43,6 +43,12 @@ export class Logins {
     this.#storms = storms;
   }
 
+  /** Whether this member has no tokens, so that only certificates name users. */
+  get areOff(): boolean {
+    const { tokens } = this.#credentials;
+    return tokens.kind === "signed" && tokens.isOff === true;
+  }
+
   /**
    * Hashes a password for the field `hashedPassword` of a log entry: the bcrypt text in base64.
    * Resolves to a failure if the password is too long, or the hashing is refused.

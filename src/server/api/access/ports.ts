@@ -27,6 +27,8 @@ export interface SimpleTokenPort {
 /** Tokens carry their identity and a signature. */
 export interface SignedTokenPort {
   readonly kind: "signed";
+  /** Set if no token is ever signed or accepted. */
+  readonly isOff?: true;
   sign(identity: Identity): Promise<string | Failure>;
   /**
    * Checks the signature of a token. Resolves to undefined if it is malformed, forged or expired.

@@ -64,7 +64,8 @@ export function memberList(context: HandlerContext, bytes: Uint8Array, call: Una
 
 /**
  * Lists the members, the replicas among them, and the peers to which this member is connected. This
- * call is quord's own, for clients that can reach only one member. It reveals no more than `/metrics`.
+ * call is quord's own, for clients that can reach only one member. Beyond `/metrics`, it reveals
+ * only whether passwords can sign in, which no other call tells while authentication is off.
  */
 export function peers(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
   const { member, state } = context;
@@ -78,6 +79,7 @@ export function peers(context: HandlerContext, _: Uint8Array, call: UnaryCall): 
       const lag = member.lagOf(id);
       return { ID: id, lag: lag && { ms: lag.ms, entries: lag.entries ?? -1 } };
     }),
+    certificatesOnly: context.logins.areOff ? { caller: call.caller.commonName ?? "" } : undefined,
   });
 }
 

@@ -1601,17 +1601,26 @@ export const Replica: Schema<Replica> = message("quordpb.Replica", {
   lag: one(2, ReplicaLag),
 });
 
+export type CertificatesOnly = {
+  caller: string;
+};
+export const CertificatesOnly: Schema<CertificatesOnly> = message("quordpb.CertificatesOnly", {
+  caller: string(1),
+});
+
 export type PeersResponse = {
   header: ResponseHeader | undefined;
   members: Member[];
   connected: bigint[];
   replicas: Replica[];
+  certificatesOnly: CertificatesOnly | undefined;
 };
 export const PeersResponse: Schema<PeersResponse> = message("quordpb.PeersResponse", {
   header: one(1, ResponseHeader),
   members: many(one(2, Member)),
   connected: many(id(3)),
   replicas: many(one(4, Replica)),
+  certificates_only: one(5, CertificatesOnly),
 });
 
 export type UsageRequest = {

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file quordpb/insight.proto.
  */
 export const file_quordpb_insight: GenFile = /*@__PURE__*/
-  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIp4CChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QSJwoHY2xpZW50cxgIIAMoCzIWLnF1b3JkcGIuQ2xpZW50VHJhZmZpYyJ7Cg1DbGllbnRUcmFmZmljEgwKBHVzZXIYASABKAkSDAoEaG9zdBgCIAEoCRINCgVjYWxscxgDIAEoBBIVCg1yZXF1ZXN0X2J5dGVzGAQgASgEEhYKDnJlc3BvbnNlX2J5dGVzGAUgASgEEhAKCHJlZnVzYWxzGAYgASgEImkKDVByZWZpeFRyYWZmaWMSDgoGcHJlZml4GAEgASgMEg0KBXJlYWRzGAIgASgEEhIKCnJlYWRfYnl0ZXMYAyABKAQSDgoGd3JpdGVzGAQgASgEEhUKDXdyaXR0ZW5fYnl0ZXMYBSABKAQiQgoOUHJlZml4V2F0Y2hlcnMSDgoGcHJlZml4GAEgASgMEhAKCHdhdGNoZXJzGAIgASgEEg4KBmJlaGluZBgDIAEoBCJjCgtTbG93UmVxdWVzdBIOCgZhZ2VfbXMYASABKAQSEwoLZHVyYXRpb25fbXMYAiABKAQSDgoGbWV0aG9kGAMgASgJEg4KBmNsaWVudBgEIAEoCRIPCgdyZXF1ZXN0GAUgASgJIhUKE1JldmlzaW9uQWdlc1JlcXVlc3QiagoUUmV2aXNpb25BZ2VzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiQKBXNwYW5zGAIgAygLMhUucXVvcmRwYi5SZXZpc2lvblNwYW4iTQoMUmV2aXNpb25TcGFuEhUKDWxhc3RfcmV2aXNpb24YASABKAMSEgoKbWluX2FnZV9tcxgCIAEoBBISCgptYXhfYWdlX21zGAMgASgEIg4KDFBlZXJzUmVxdWVzdCKbAQoNUGVlcnNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJQoHbWVtYmVycxgCIAMoCzIULmV0Y2RzZXJ2ZXJwYi5NZW1iZXISEQoJY29ubmVjdGVkGAMgAygEEiIKCHJlcGxpY2FzGAQgAygLMhAucXVvcmRwYi5SZXBsaWNhIjcKB1JlcGxpY2ESCgoCSUQYASABKAQSIAoDbGFnGAIgASgLMhMucXVvcmRwYi5SZXBsaWNhTGFnIikKClJlcGxpY2FMYWcSCgoCbXMYASABKAQSDwoHZW50cmllcxgCIAEoAyItCgxVc2FnZVJlcXVlc3QSDgoGcHJlZml4GAEgASgMEg0KBWRlcHRoGAIgASgNIoYBCg1Vc2FnZVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIiCgRyb3dzGAIgAygLMhQucXVvcmRwYi5QcmVmaXhVc2FnZRIjCgV0b3RhbBgDIAEoCzIULnF1b3JkcGIuUHJlZml4VXNhZ2UiWAoLUHJlZml4VXNhZ2USDgoGcHJlZml4GAEgASgMEgwKBGtleXMYAiABKAQSFQoNY3VycmVudF9ieXRlcxgDIAEoBBIUCgxzdG9yZWRfYnl0ZXMYBCABKAQiEAoOSG9sZGVyc1JlcXVlc3QiaAoPSG9sZGVyc1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchInCglyZXNvdXJjZXMYAiADKAsyFC5xdW9yZHBiLlJlc291cmNlVXNlIlwKC1Jlc291cmNlVXNlEgwKBG5hbWUYASABKAkSDAoEdXNlZBgCIAEoBBINCgVsaW1pdBgDIAEoBBIiCghob2xkaW5ncxgEIAMoCzIQLnF1b3JkcGIuSG9sZGluZyI7CgdIb2xkaW5nEg4KBmhvbGRlchgBIAEoCRIOCgZhbW91bnQYAiABKAQSEAoIcmVmdXNhbHMYAyABKAQyxQIKB0luc2lnaHQSPwoIQWN0aXZpdHkSGC5xdW9yZHBiLkFjdGl2aXR5UmVxdWVzdBoZLnF1b3JkcGIuQWN0aXZpdHlSZXNwb25zZRJLCgxSZXZpc2lvbkFnZXMSHC5xdW9yZHBiLlJldmlzaW9uQWdlc1JlcXVlc3QaHS5xdW9yZHBiLlJldmlzaW9uQWdlc1Jlc3BvbnNlEjYKBVBlZXJzEhUucXVvcmRwYi5QZWVyc1JlcXVlc3QaFi5xdW9yZHBiLlBlZXJzUmVzcG9uc2USNgoFVXNhZ2USFS5xdW9yZHBiLlVzYWdlUmVxdWVzdBoWLnF1b3JkcGIuVXNhZ2VSZXNwb25zZRI8CgdIb2xkZXJzEhcucXVvcmRwYi5Ib2xkZXJzUmVxdWVzdBoYLnF1b3JkcGIuSG9sZGVyc1Jlc3BvbnNlYgZwcm90bzM", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
+  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIp4CChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QSJwoHY2xpZW50cxgIIAMoCzIWLnF1b3JkcGIuQ2xpZW50VHJhZmZpYyJ7Cg1DbGllbnRUcmFmZmljEgwKBHVzZXIYASABKAkSDAoEaG9zdBgCIAEoCRINCgVjYWxscxgDIAEoBBIVCg1yZXF1ZXN0X2J5dGVzGAQgASgEEhYKDnJlc3BvbnNlX2J5dGVzGAUgASgEEhAKCHJlZnVzYWxzGAYgASgEImkKDVByZWZpeFRyYWZmaWMSDgoGcHJlZml4GAEgASgMEg0KBXJlYWRzGAIgASgEEhIKCnJlYWRfYnl0ZXMYAyABKAQSDgoGd3JpdGVzGAQgASgEEhUKDXdyaXR0ZW5fYnl0ZXMYBSABKAQiQgoOUHJlZml4V2F0Y2hlcnMSDgoGcHJlZml4GAEgASgMEhAKCHdhdGNoZXJzGAIgASgEEg4KBmJlaGluZBgDIAEoBCJjCgtTbG93UmVxdWVzdBIOCgZhZ2VfbXMYASABKAQSEwoLZHVyYXRpb25fbXMYAiABKAQSDgoGbWV0aG9kGAMgASgJEg4KBmNsaWVudBgEIAEoCRIPCgdyZXF1ZXN0GAUgASgJIhUKE1JldmlzaW9uQWdlc1JlcXVlc3QiagoUUmV2aXNpb25BZ2VzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiQKBXNwYW5zGAIgAygLMhUucXVvcmRwYi5SZXZpc2lvblNwYW4iTQoMUmV2aXNpb25TcGFuEhUKDWxhc3RfcmV2aXNpb24YASABKAMSEgoKbWluX2FnZV9tcxgCIAEoBBISCgptYXhfYWdlX21zGAMgASgEIg4KDFBlZXJzUmVxdWVzdCLRAQoNUGVlcnNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJQoHbWVtYmVycxgCIAMoCzIULmV0Y2RzZXJ2ZXJwYi5NZW1iZXISEQoJY29ubmVjdGVkGAMgAygEEiIKCHJlcGxpY2FzGAQgAygLMhAucXVvcmRwYi5SZXBsaWNhEjQKEWNlcnRpZmljYXRlc19vbmx5GAUgASgLMhkucXVvcmRwYi5DZXJ0aWZpY2F0ZXNPbmx5IiIKEENlcnRpZmljYXRlc09ubHkSDgoGY2FsbGVyGAEgASgJIjcKB1JlcGxpY2ESCgoCSUQYASABKAQSIAoDbGFnGAIgASgLMhMucXVvcmRwYi5SZXBsaWNhTGFnIikKClJlcGxpY2FMYWcSCgoCbXMYASABKAQSDwoHZW50cmllcxgCIAEoAyItCgxVc2FnZVJlcXVlc3QSDgoGcHJlZml4GAEgASgMEg0KBWRlcHRoGAIgASgNIoYBCg1Vc2FnZVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchIiCgRyb3dzGAIgAygLMhQucXVvcmRwYi5QcmVmaXhVc2FnZRIjCgV0b3RhbBgDIAEoCzIULnF1b3JkcGIuUHJlZml4VXNhZ2UiWAoLUHJlZml4VXNhZ2USDgoGcHJlZml4GAEgASgMEgwKBGtleXMYAiABKAQSFQoNY3VycmVudF9ieXRlcxgDIAEoBBIUCgxzdG9yZWRfYnl0ZXMYBCABKAQiEAoOSG9sZGVyc1JlcXVlc3QiaAoPSG9sZGVyc1Jlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchInCglyZXNvdXJjZXMYAiADKAsyFC5xdW9yZHBiLlJlc291cmNlVXNlIlwKC1Jlc291cmNlVXNlEgwKBG5hbWUYASABKAkSDAoEdXNlZBgCIAEoBBINCgVsaW1pdBgDIAEoBBIiCghob2xkaW5ncxgEIAMoCzIQLnF1b3JkcGIuSG9sZGluZyI7CgdIb2xkaW5nEg4KBmhvbGRlchgBIAEoCRIOCgZhbW91bnQYAiABKAQSEAoIcmVmdXNhbHMYAyABKAQyxQIKB0luc2lnaHQSPwoIQWN0aXZpdHkSGC5xdW9yZHBiLkFjdGl2aXR5UmVxdWVzdBoZLnF1b3JkcGIuQWN0aXZpdHlSZXNwb25zZRJLCgxSZXZpc2lvbkFnZXMSHC5xdW9yZHBiLlJldmlzaW9uQWdlc1JlcXVlc3QaHS5xdW9yZHBiLlJldmlzaW9uQWdlc1Jlc3BvbnNlEjYKBVBlZXJzEhUucXVvcmRwYi5QZWVyc1JlcXVlc3QaFi5xdW9yZHBiLlBlZXJzUmVzcG9uc2USNgoFVXNhZ2USFS5xdW9yZHBiLlVzYWdlUmVxdWVzdBoWLnF1b3JkcGIuVXNhZ2VSZXNwb25zZRI8CgdIb2xkZXJzEhcucXVvcmRwYi5Ib2xkZXJzUmVxdWVzdBoYLnF1b3JkcGIuSG9sZGVyc1Jlc3BvbnNlYgZwcm90bzM", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.ActivityRequest
@@ -373,6 +373,13 @@ export type PeersResponse = Message<"quordpb.PeersResponse"> & {
    * @generated from field: repeated quordpb.Replica replicas = 4;
    */
   replicas: Replica[];
+
+  /**
+   * Set if this member runs with an empty --auth-token, so that no password signs in.
+   *
+   * @generated from field: quordpb.CertificatesOnly certificates_only = 5;
+   */
+  certificatesOnly?: CertificatesOnly | undefined;
 };
 
 /**
@@ -381,6 +388,25 @@ export type PeersResponse = Message<"quordpb.PeersResponse"> & {
  */
 export const PeersResponseSchema: GenMessage<PeersResponse> = /*@__PURE__*/
   messageDesc(file_quordpb_insight, 10);
+
+/**
+ * @generated from message quordpb.CertificatesOnly
+ */
+export type CertificatesOnly = Message<"quordpb.CertificatesOnly"> & {
+  /**
+   * The name that this member takes from the caller's certificate; empty if it takes none.
+   *
+   * @generated from field: string caller = 1;
+   */
+  caller: string;
+};
+
+/**
+ * Describes the message quordpb.CertificatesOnly.
+ * Use `create(CertificatesOnlySchema)` to create a new message.
+ */
+export const CertificatesOnlySchema: GenMessage<CertificatesOnly> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 11);
 
 /**
  * @generated from message quordpb.Replica
@@ -404,7 +430,7 @@ export type Replica = Message<"quordpb.Replica"> & {
  * Use `create(ReplicaSchema)` to create a new message.
  */
 export const ReplicaSchema: GenMessage<Replica> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 11);
+  messageDesc(file_quordpb_insight, 12);
 
 /**
  * @generated from message quordpb.ReplicaLag
@@ -431,7 +457,7 @@ export type ReplicaLag = Message<"quordpb.ReplicaLag"> & {
  * Use `create(ReplicaLagSchema)` to create a new message.
  */
 export const ReplicaLagSchema: GenMessage<ReplicaLag> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 12);
+  messageDesc(file_quordpb_insight, 13);
 
 /**
  * @generated from message quordpb.UsageRequest
@@ -457,7 +483,7 @@ export type UsageRequest = Message<"quordpb.UsageRequest"> & {
  * Use `create(UsageRequestSchema)` to create a new message.
  */
 export const UsageRequestSchema: GenMessage<UsageRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 13);
+  messageDesc(file_quordpb_insight, 14);
 
 /**
  * @generated from message quordpb.UsageResponse
@@ -488,7 +514,7 @@ export type UsageResponse = Message<"quordpb.UsageResponse"> & {
  * Use `create(UsageResponseSchema)` to create a new message.
  */
 export const UsageResponseSchema: GenMessage<UsageResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 14);
+  messageDesc(file_quordpb_insight, 15);
 
 /**
  * @generated from message quordpb.PrefixUsage
@@ -525,7 +551,7 @@ export type PrefixUsage = Message<"quordpb.PrefixUsage"> & {
  * Use `create(PrefixUsageSchema)` to create a new message.
  */
 export const PrefixUsageSchema: GenMessage<PrefixUsage> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 15);
+  messageDesc(file_quordpb_insight, 16);
 
 /**
  * @generated from message quordpb.HoldersRequest
@@ -538,7 +564,7 @@ export type HoldersRequest = Message<"quordpb.HoldersRequest"> & {
  * Use `create(HoldersRequestSchema)` to create a new message.
  */
 export const HoldersRequestSchema: GenMessage<HoldersRequest> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 16);
+  messageDesc(file_quordpb_insight, 17);
 
 /**
  * @generated from message quordpb.HoldersResponse
@@ -560,7 +586,7 @@ export type HoldersResponse = Message<"quordpb.HoldersResponse"> & {
  * Use `create(HoldersResponseSchema)` to create a new message.
  */
 export const HoldersResponseSchema: GenMessage<HoldersResponse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 17);
+  messageDesc(file_quordpb_insight, 18);
 
 /**
  * @generated from message quordpb.ResourceUse
@@ -600,7 +626,7 @@ export type ResourceUse = Message<"quordpb.ResourceUse"> & {
  * Use `create(ResourceUseSchema)` to create a new message.
  */
 export const ResourceUseSchema: GenMessage<ResourceUse> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 18);
+  messageDesc(file_quordpb_insight, 19);
 
 /**
  * @generated from message quordpb.Holding
@@ -631,7 +657,7 @@ export type Holding = Message<"quordpb.Holding"> & {
  * Use `create(HoldingSchema)` to create a new message.
  */
 export const HoldingSchema: GenMessage<Holding> = /*@__PURE__*/
-  messageDesc(file_quordpb_insight, 19);
+  messageDesc(file_quordpb_insight, 20);
 
 /**
  * @generated from service quordpb.Insight
