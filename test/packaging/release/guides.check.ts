@@ -1,7 +1,7 @@
 /**
  * Types the guides from docs/guides/cluster.md to recovery.md, in their order, on one cluster. Then
  * it empties the machines, and types the variant of cluster-by-hand.md. The test changes only what
- * a reader is told to change: a member's name, the cluster's id, and a revision.
+ * a reader is told to change: a member's name, the cluster's id, a revision and an address.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -12,6 +12,11 @@ import { bootSite, type Machine, MEMBERS, runSteps, type Shell, type Steps } fro
 const cluster = guideCommands("docs/guides/cluster.md");
 const CLUSTER = cluster("A secure cluster on three machines", ["certify", "start", "check"]);
 const USERS = guideCommands("docs/guides/users.md")("Users", ["add", "try"]);
+
+const discovery = guideCommands("docs/guides/discovery.md");
+const AGENT = discovery("On many machines", ["add", "start", "ask"]);
+const MAINTENANCE = discovery("Maintenance", ["drain"]);
+const TEAM = guideCommands("docs/guides/console.md")("For a team", ["add", "start"]);
 
 const monitoring = guideCommands("docs/guides/monitoring.md");
 const METRICS = monitoring("Collecting metrics", ["start", "query"]);
@@ -60,6 +65,41 @@ const STEPS: Steps = {
   "three machines found a cluster": () => setUp(CLUSTER.certify, CLUSTER.start),
 
   "the application gets only its keys": addUsers,
+
+  async "an agent registers a service, and lists it unless it is drained"() {
+    await atWorkstation(AGENT.add);
+    await on("m2", "mkdir api; cd api; touch healthz; python3 -m http.server 8080 > log 2>&1 &");
+    await on("m2", AGENT.start);
+    const lists = (instances: RegExp): Promise<void> =>
+      eventually(async () => assert.match(await on("m2", AGENT.ask), instances));
+    const healthy = /"health":"true".*"address":"192.0.2.2:8080"/s;
+    await lists(healthy);
+    const [drain, undo] = MAINTENANCE.drain.replaceAll("10.0.0.7", "192.0.2.2").split("\n");
+    await atWorkstation(drain!);
+    await lists(/"instances":\[\]/);
+    await atWorkstation(undo!);
+    await lists(healthy);
+    await on("m2", "systemctl disable --now quord-agent");
+  },
+
+  async "a person signs in to the team's console, and gets only their keys"() {
+    await atWorkstation(TEAM.add);
+    const pid = await atWorkstation(`${TEAM.start} > console.log 2>&1 & echo $!`);
+    const curl = (path: string, flags = ""): Promise<string> =>
+      atWorkstation(
+        `curl -sS --cacert web-certs/ca.crt ${flags} https://workstation.example:8443/${path}`,
+      );
+    const form = JSON.stringify({
+      name: "alice",
+      password: await atWorkstation("cat alice.password"),
+    });
+    const { token } = JSON.parse(await eventually(() => curl("api/session", `--json '${form}'`)));
+    const asAlice = `--oauth2-bearer ${token}`;
+    assert.match(await curl("v1/keys/%2Fapp/colour", asAlice), /blue/);
+    assert.match(await curl("v1/keys/greeting", asAlice), /"status":403/);
+    assert.match(await curl("v1/keys/%2Fapp/colour"), /"status":401/);
+    await atWorkstation(`kill ${pid}`);
+  },
 
   async "Prometheus starts with the alerts, and a member answers a health check"() {
     await atWorkstation(METRICS.start);

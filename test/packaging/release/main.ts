@@ -18,7 +18,7 @@ const { values, positionals } = parseArgs({
 needMachines("release-check");
 needProgram("curl");
 needProgram("prometheus");
-needPackages(["openssl", "umoci"]);
+needPackages(["openssl", "python3", "umoci"]);
 const dir = resolve(positionals[0] ?? freshDir());
 if (positionals.length === 0) {
   buildRelease(dir);
