@@ -85,6 +85,7 @@ auth:
   #   passwordSecret: NAME     a secret of yours with the entry `password`
   #   generatePassword: true   makes the secret RELEASE-quord-user-shop-password
   #   certificate: true        by default, only a user without a password gets one
+  # A program that speaks JSON to /v3/, as Patroni does, needs a password and a certificate.
   # A blank entry is no user: write root: {}.
   users: {}
   # Deletes all users, roles and policies that the values do not name, except root.

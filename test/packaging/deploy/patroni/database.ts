@@ -1,0 +1,85 @@
+/** Patroni from PyPI, with Debian's PostgreSQL. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { needPackages } from "../../../../tools/release/system.ts";
+import { interopBin } from "../../../lib/binaries.ts";
+import { Daemon } from "../../../lib/daemon.ts";
+import { must } from "../../../lib/machine.ts";
+import { run } from "../../../lib/processes.ts";
+import type { Files } from "../kubelet/volumes.ts";
+
+const PYTHON = "/usr/bin/python3";
+const POSTGRES = "/usr/lib/postgresql/15/bin";
+const REQUIREMENTS = join(import.meta.dirname, "requirements.txt");
+
+/** The folder of Patroni's Python packages. The first use installs them, and PostgreSQL. */
+export function needPatroni(): string {
+  needPackages(["postgresql-15", "python3-pip"]);
+  const version = hash("sha256", readFileSync(REQUIREMENTS)).slice(0, 8);
+  const folder = join(interopBin(), "..", `patroni-${version}`);
+  if (existsSync(folder)) return folder;
+  const flags = ["-qq", "--no-deps", "--upgrade", `--target=${folder}.new`, "-r", REQUIREMENTS];
+  execFileSync(PYTHON, ["-m", "pip", "install", ...flags], { stdio: "inherit", timeout: 600_000 });
+  renameSync(`${folder}.new`, folder);
+  return folder;
+}
+
+/** One server of a database cluster. It needs a network and a /run that belong to the test. */
+export class Database {
+  readonly patroni: Daemon;
+  readonly #host: string;
+
+  /** `host` is an address on loopback, and `user` a secret with `username` and `password`. */
+  constructor(host: string, settings: object, user: Files) {
+    this.#host = host;
+    const home = `/run/${host}`;
+    mkdirSync(`${home}/packages`, { recursive: true });
+    must(`chown postgres ${home}`);
+    // The user postgres may not enter the home of root, where the packages are.
+    execFileSync("mount", ["--bind", "-o", "ro", needPatroni(), `${home}/packages`]);
+    writeFileSync(
+      `${home}/patroni.yaml`,
+      JSON.stringify({ ...settingsOf(host, home), ...settings }),
+    );
+    const words = [
+      // As in a pod, PostgreSQL ends when Patroni is killed.
+      ["--pid", "--ipc", "--mount-proc", "--kill-child", `--wd=${home}`],
+      ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--pdeathsig=KILL"],
+      ["env", "-i", `HOME=${home}`, `PYTHONPATH=${home}/packages`, "PATH=/usr/bin"],
+      [`PATRONI_ETCD3_USERNAME=${user["username"]}`, `PATRONI_ETCD3_PASSWORD=${user["password"]}`],
+      [PYTHON, "-m", "patroni", "patroni.yaml"],
+    ];
+    this.patroni = new Daemon("unshare", words.flat());
+  }
+
+  /** Resolves with the rows, one in a line. Rejects with the error and Patroni's log. */
+  async query(sql: string): Promise<string> {
+    const flags = ["-XqAt", `--host=${this.#host}`, "--username=postgres", `--command=${sql}`];
+    const { code, stdout, stderr } = await run(`${POSTGRES}/psql`, flags);
+    assert.equal(code, 0, `${stderr}${this.patroni.log}`);
+    return stdout.trim();
+  }
+}
+
+function settingsOf(host: string, home: string): object {
+  const at = (port: number) => ({ listen: `${host}:${port}`, connect_address: `${host}:${port}` });
+  return {
+    scope: "shop",
+    name: host,
+    restapi: at(8008),
+    watchdog: { mode: "off" },
+    bootstrap: { dcs: { loop_wait: 2 } },
+    postgresql: {
+      ...at(5432),
+      bin_dir: POSTGRES,
+      data_dir: `${home}/data`,
+      authentication: { superuser: { username: "postgres" }, replication: { username: "replica" } },
+      parameters: { unix_socket_directories: home, dynamic_shared_memory_type: "sysv" },
+      basebackup: { checkpoint: "fast" },
+      pg_hba: ["host all,replication all 127.0.0.0/8 trust"],
+    },
+  };
+}
