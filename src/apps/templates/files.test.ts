@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withoutSecrets } from "./files.ts";
+import { secretOf, withoutSecrets } from "./files.ts";
 import { Template } from "./template.ts";
 
 test("a secret is masked also if it is quoted, cut short, or begins as another does", () => {
@@ -16,4 +16,16 @@ test("an error of a rendering shows no secret that serves as a name or a pattern
     const file = template.render({ keys: [], services: new Map(), local: { files } }, assert.fail);
     await assert.rejects(file, /^Error: t:1:\d+: (?!.*hunter).*…/);
   }
+});
+
+test("a text file loses its mark and its last line end, and a binary file loses nothing", () => {
+  for (const [file, secret] of [
+    ["\xef\xbb\xbfab\r\n", "ab"],
+    ["\xff\xfea\0\n\0", "a"],
+    ["gr\xfcn\n", "gr\udcfcn"],
+    ["\xef\xbb\xbf\0\n", "\ufeff\0\n"],
+    ["\x80\x02\r\n", "\udc80\x02\r\n"],
+    ["\xff\xfeab\n", "\udcff\udcfeab\n"],
+  ] as const)
+    assert.equal(secretOf(Buffer.from(file, "latin1")), secret);
 });

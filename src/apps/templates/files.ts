@@ -5,6 +5,8 @@ import { readFileInTime } from "../../common/files/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 
 const POLL_MS = 1_000;
+/** Control characters other than white space, and what invalid UTF-16 is decoded to. */
+const NOT_IN_TEXT = /(?![\t\n\r])[\p{Cc}\ufffd]/u;
 
 export type Texts = Readonly<Record<string, string>>;
 
@@ -33,15 +35,22 @@ export function withoutSecrets(output: string, secrets: readonly string[]): stri
   return output.replace(/[\p{L}\d]{4,}/gu, (word) => (secrets.join().includes(word) ? "…" : word));
 }
 
-/**
- * Reads a file as text, without a byte order mark and the last line end. Throws if the text is
- * empty, because somebody may just be writing the file.
- */
+/** Throws if the text is empty, because somebody may just be writing the file. */
 async function textOf(path: string): Promise<string> {
-  const bytes = await readFileInTime(path);
-  const isUtf8 = encodingOf(bytes) === "utf-8";
-  const whole = isUtf8 ? bytesToAnyText(bytes) : new TextDecoder(encodingOf(bytes)).decode(bytes);
-  const text = whole.replace(/^\ufeff|\r?\n$/g, "");
+  const text = secretOf(await readFileInTime(path));
   if (text === "") throw new Error(`${path} is empty`);
   return text;
+}
+
+/**
+ * A text file loses its byte order mark and its last line end. A binary file, such as a keystore,
+ * keeps all its bytes. It has NUL, or is not UTF-8 and has control characters, which a password in
+ * Latin-1 lacks.
+ */
+export function secretOf(bytes: Uint8Array): string {
+  const whole = bytesToAnyText(bytes);
+  const isUtf16 = encodingOf(bytes) !== "utf-8";
+  const text = isUtf16 ? new TextDecoder(encodingOf(bytes)).decode(bytes) : whole;
+  const isBinary = whole.isWellFormed() ? text.includes("\0") : NOT_IN_TEXT.test(text);
+  return isBinary ? whole : text.replace(/^\ufeff|\r?\n$/g, "");
 }

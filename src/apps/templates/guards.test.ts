@@ -118,6 +118,42 @@ claim("other operations with two sensible results warn", [
   ['services.api | map: "tags" | join: "-"', "x-y", "join"],
 ]);
 
+claim("a value that stood for a missing key in 0.1.0 warns when a stored one equals it", [
+  ['{% assign n = "off" | default: false %}{{ n != false }}', "false", "placeholder"],
+  ["{% assign n = keys.one | default: 1 %}{{ n == 1 }}", "true", "placeholder"],
+  ["{% assign n = true %}{% assign n = keys.one %}{{ n == true }}", "true", "placeholder"],
+  ['{% assign n = keys.one | default: "1" %}{{ n == 1 }}', "true"],
+  ["{% assign n = keys.one | default: false %}{{ n == true }}", "true"],
+  ["{% assign n = keys.gone | default: 1 %}{{ n == 1 and keys.one == 1 }}", "true"],
+]);
+
+claim("default warns when it gives a folder in place of a missing key", [
+  ["{% assign a = keys.log | default: nil %}{% if a %}on{% endif %}", "on", "folder"],
+  ['keys.log | default: "[]" | size', "1", "folder"],
+  ['keys.log | default: "" | size', "1", "folder"],
+  ['keys.log | default: "info"', "info"],
+  ['{% assign top = keys | ls %}{{ top.log | default: "" }}', ""],
+]);
+
+claim("no half of a character is written", [
+  ['{{ "😀a💩" | first }}{{ "😀a💩" | last }}', "😀💩"],
+  ['{% assign a = "😀" %}{{ a[0] }}', /half a surrogate pair/],
+]);
+
+test("a template in Go's syntax is named as such", () => {
+  for (const source of [
+    '{{getv "/a/b"}}',
+    '{{ key "a" | toUpper }}',
+    '{{ env "HOME" }}',
+    "{{ .Value }}",
+    "{{- $a := 1 }}",
+    "{{/* a */}}",
+    "{{ range services }}\n{{ .Name }}\n{{ end }}",
+  ])
+    assert.throws(() => parse(source), /t:\d:\d+: this line has Go's syntax/, source);
+  assert.throws(() => parse("{% raw %}{{ .A }}{% endraw %}{{ a }}"), /undefined variable: a/);
+});
+
 test("a template gives each warning once", async () => {
   const [template, warnings] = [parse('{{ "auto" > 1 }}'), [] as string[]];
   const snapshot = { keys: [], services: new Map(), local: {} };

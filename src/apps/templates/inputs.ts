@@ -2,6 +2,7 @@ import type { Client } from "../../client/core/index.ts";
 import type { CatalogView } from "../../client/directory/index.ts";
 import { PrefixCopy } from "../../client/recipes/index.ts";
 import { quoteText } from "../../common/base/index.ts";
+import { rawEnv } from "../../common/command-line/index.ts";
 import { followFiles, type Texts } from "./files.ts";
 import { LastLists, type Lists } from "./last-lists.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
@@ -101,7 +102,9 @@ export class Inputs {
     if (services === undefined) {
       return { kind: this.#options.group === undefined ? "short" : "lacking", cause: cause! };
     }
-    const set = Object.entries(process.env).filter(([name]) => names?.includes(name));
+    const set = Object.entries(names ? rawEnv(process.env) : {}).filter(([name]) =>
+      names?.includes(name),
+    );
     const env = names && (Object.fromEntries(set) as Texts);
     return { kind: "ready", snapshot: { keys, services, local: { env, vars, files } }, cause };
   }

@@ -1,6 +1,12 @@
 /** One rendering, for `quord agent --once` and `--dry-run`. */
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
-import { bytesToText, formatDuration, readableText } from "../../common/base/index.ts";
+import {
+  anyTextToBytes,
+  bytesToAnyText,
+  formatDuration,
+  quoteBytes,
+  readableText,
+} from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { Batch, type Readings } from "./batch.ts";
@@ -80,7 +86,7 @@ async function whenReady(
 
 function diffOf({ loaded, path, before, after }: Change): string {
   if (loaded.options.files) return `${path} differs; a diff would show the secrets of its files\n`;
-  const [from, to] = [before, after].map((state) => (state ? bytesToText(state.bytes) : ""));
+  const [from, to] = [before, after].map((state) => (state ? bytesToAnyText(state.bytes) : ""));
   const [old, next] = [before, after].map((state) => state && accessOf(state));
   const options = { context: 3, maxEditLength: EDITS_MAX, headerOptions: FILE_HEADERS_ONLY };
   return (
@@ -95,6 +101,8 @@ function accessOf({ mode, uid, gid }: Change["after"]): string {
   return `mode ${mode.toString(8).padStart(4, "0")}${owner}`;
 }
 
+/** Escapes control characters, and bytes that are not UTF-8. */
 function readableLines(text: string): string {
-  return text.split("\n").map(readableText).join("\n");
+  const lines = text.split("\n").map(readableText).join("\n");
+  return lines.replace(/\p{Surrogate}/gu, (byte) => quoteBytes(anyTextToBytes(byte)).slice(1, -1));
 }

@@ -157,7 +157,7 @@ test("errors name the file, the line and the column", async () => {
     ["{{ keys.a/b }}", /^t:1:11: .* write odd names as keys\["a\/b"\]/],
     ["{% if keys | size > 1 %}{% endif %}", /a filter needs parentheses/],
     ["{{ (keys | first).size }}", /^t:1:4: assign the result/],
-    ['{{ range gets "/a" }}', /^t:1:4: undefined variable: range; .* Liquid/],
+    ['{{ range gets "/a" }}', /^t:1:4: this line has Go's syntax, .* Liquid/],
     ["{% for p in services %}{{ p.key }}{% endfor %}", /p.key; a pair has \[0\] and \[1\]$/],
     ["{{ 1 | under: 2 }}", /^t:1:1: the filter takes a map/],
   ] as const;

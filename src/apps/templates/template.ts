@@ -2,6 +2,7 @@
 import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
 import { withoutSecrets } from "./files.ts";
+import { placeholdersIn } from "./language/assignments.ts";
 import { DOUBTS } from "./language/doubts.ts";
 import { indexedIn } from "./language/fields.ts";
 import { liquid } from "./language/liquid.ts";
@@ -24,6 +25,13 @@ const HINTS = [
   ["undefined filter", "; docs/reference/templates.md has the filters, also for those of confd"],
 ] as const;
 
+/** How actions of Go begin, and no output of Liquid: `{{ .Key`, `{{ $a`, `{{ getv "a"`, `{{ end`. */
+const GO_ACTION =
+  /\{\{-?\s*(?:[.$]|\/\*|\w+\s+["`$.(]|(?:range|with|if)\s+\w|(?:else|end)\s*-?\}\})/;
+const NOT_LIQUID =
+  "this line has Go's syntax, and a template is Liquid, as in {{ keys.db.host }}; " +
+  "docs/reference/templates.md translates confd and consul-template";
+
 /** A parsed template. All its errors begin with `FILE:LINE:COLUMN: `. */
 export class Template {
   /** The decoded file. */
@@ -44,6 +52,7 @@ export class Template {
   readonly #parts: Part[];
   readonly #maps: Names["maps"];
   readonly #indexed: Names["indexed"];
+  readonly #placeholders: Names["placeholders"];
   readonly #places: Places;
   /** The warnings that renderings have given. Each is given once. */
   readonly #warned = new Set<string>();
@@ -55,17 +64,22 @@ export class Template {
     try {
       this.#parts = liquid.parse(this.text);
     } catch (error) {
+      if (LiquidError.is(error)) this.#refuseGo(error.token.getPosition());
       throw this.#placed(error);
     }
     const analysis = liquid.analyzeSync(this.#parts);
     const [mistake] = mistakesOf(this.text, analysis, given);
-    if (mistake !== undefined) throw errorOf(file, mistake);
+    if (mistake !== undefined) {
+      this.#refuseGo(mistake.place);
+      throw errorOf(file, mistake);
+    }
     const [unread = unreadIn(this.text)] = unknownFieldsIn(this.#parts);
     this.error = unread && errorOf(file, unread).message;
     const named = analysis.globals["services"]?.map(({ segments }) => segments[1]) ?? [];
     this.services = named.map((name) => (typeof name === "string" ? name : ALL_SERVICES));
     this.#maps = mapsIn(this.text.split("\n"), analysis);
     this.#indexed = indexedIn(this.text);
+    this.#placeholders = placeholdersIn(this.#parts);
     const surroundings = surroundingsOf(this.#parts, given.target);
     this.#places = placesOf(this.#parts, surroundings, given.target);
     this.warnings = Array.from(warningsOf(surroundings), (it) => errorOf(file, it).message);
@@ -81,6 +95,7 @@ export class Template {
     const context = new Names(variables, liquid.options, {}, { liquid });
     context.maps = this.#maps;
     context.indexed = this.#indexed;
+    context.placeholders = this.#placeholders;
     context.places = this.#places;
     const output = new Output();
     try {
@@ -97,6 +112,14 @@ export class Template {
         warn(errorOf(this.#file, { place: token!.getPosition(), cause: DOUBTS[doubt] }).message);
       }
     }
+  }
+
+  /** Throws if the line of a mistake is Go's, since Liquid's own words would then mislead. */
+  #refuseGo(place: Mistake["place"]): void {
+    // Within `raw`, Go's syntax is meant for the reader of the file.
+    const line = this.text.split("\n")[place[0]! - 1] ?? "";
+    if (GO_ACTION.test(line) && !line.includes("{%"))
+      throw errorOf(this.#file, { place, cause: NOT_LIQUID });
   }
 
   #placed(error: unknown, secrets: readonly string[] = []): unknown {

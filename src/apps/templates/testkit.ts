@@ -38,12 +38,12 @@ export function instance(address: string, more: Partial<Instance> = {}): Instanc
 type Values = Readonly<Record<string, string | Uint8Array>>;
 
 /** The file that a template makes of these keys and of these instances of `api`. */
-export async function render(
+export async function renderBytes(
   source: string | Uint8Array,
   values: Values = {},
   api: readonly Instance[] = [],
   { target = "", warnings = [] as string[] } = {},
-): Promise<string> {
+): Promise<Buffer> {
   const pairs = Object.entries(values).map(([name, value]) =>
     textPairOf({ key: Buffer.from(`shöp/${name}`), value: Buffer.from(value) }),
   );
@@ -55,5 +55,10 @@ export async function render(
   };
   return Buffer.from(
     await new Template("t", Buffer.from(source), given).render(snapshot, (it) => warnings.push(it)),
-  ).toString();
+  );
+}
+
+/** The result of `renderBytes` as text. */
+export async function render(...all: Parameters<typeof renderBytes>): Promise<string> {
+  return (await renderBytes(...all)).toString();
 }

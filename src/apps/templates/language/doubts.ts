@@ -4,6 +4,12 @@ export const DOUBTS = {
   zero: 'text that is no number counts as 0 here; ask for it first: {% if x == "auto" %}',
   switch: 'the value is neither true nor false; to compare text, write x == "true"',
   unset: "0 equals false; write x == 0 for the number, or {% if x %} to ask whether it is set",
+  placeholder:
+    "the stored text equals the value that stands for a missing key; " +
+    "put that value in quotes, or write {% if keys.x %} to ask whether the key is set",
+  folder:
+    "no key has this name, so default gives the folder; " +
+    'write keys | under: "x/" for the folder, or take the key from keys | ls',
   contains:
     "the list has this text only within an item; " +
     "(x | parse_json) contains searches for whole items, and (x | join) contains for text",

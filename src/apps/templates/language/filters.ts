@@ -4,6 +4,7 @@ import { RE2JS } from "re2js";
 import { parseDurationMs } from "../../../common/command-line/index.ts";
 import { isExactScalar } from "../../../wire/key-files/index.ts";
 import { ARITHMETIC } from "./arithmetic.ts";
+import { BYTE_FILTERS } from "./bytes.ts";
 import type { Names } from "./names.ts";
 import { exact, isNumeric, numberOf } from "./numbers.ts";
 import { contains, equals } from "./operators.ts";
@@ -47,6 +48,7 @@ const OF_LISTS =
 export const FILTERS: Record<string, Handler> = {
   ...(filters as Record<string, Handler>),
   ...ARITHMETIC,
+  ...BYTE_FILTERS,
   default: orDefault,
   size(value) {
     if (isAfterText(this)) return textOf(value).length;
@@ -169,9 +171,14 @@ function isAfterText({ token }: Call): boolean {
 }
 
 function endOf(name: "first" | "last"): Handler {
+  // Liquid's `first` and `last` would cut an emoji in half, which its `slice` does not.
+  const take = (call: Call, whole: unknown): unknown =>
+    typeof whole === "string" && whole !== ""
+      ? usual(call, "slice", whole, name === "first" ? 0 : -1)
+      : usual(call, name, whole);
   return function (value: unknown): unknown {
-    if (isAfterText(this)) return usual(this, name, value);
-    const end = usual(this, name, itemsOf(value));
+    if (isAfterText(this)) return take(this, value);
+    const end = take(this, itemsOf(value));
     (this.context as Names).noteEnd(value, name === "first" ? 0 : -1, end);
     return end;
   };
@@ -188,8 +195,9 @@ function orDefault(this: Call, drop: unknown, fallback: unknown, option?: unknow
   if (!allFolders.has(value as object)) {
     return (Array.isArray(value) ? value.length === 0 : (value ?? "") === "") ? fallback : drop;
   }
-  if (fallback === "") return Object.assign(new FolderOrEmpty(), { folder: value });
-  return typeof structureOf(fallback) === "object" ? value : fallback;
+  if (fallback !== "" && typeof structureOf(fallback) !== "object") return fallback;
+  (this.context as Names).doubt("folder");
+  return fallback === "" ? Object.assign(new FolderOrEmpty(), { folder: value }) : value;
 }
 
 function textOf(value: unknown): string {

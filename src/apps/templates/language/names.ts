@@ -1,5 +1,6 @@
 /** Resolves a dotted name such as `keys.db.host` to its value. */
 import { Context, type StaticAnalysis, type Token, toValue } from "liquidjs";
+import type { Placeholder } from "./assignments.ts";
 import type { Doubt } from "./doubts.ts";
 import { fieldProblem } from "./fields.ts";
 import type { Places } from "./places.ts";
@@ -28,6 +29,7 @@ export class Names extends Context {
   indexed: ReadonlySet<unknown> = new Set();
   /** True while a tag evaluates its conditions. There, a folder is missing unless it is in `maps`. */
   isInCondition = false;
+  placeholders: readonly Placeholder[] = [];
   places: Places = new Map();
   /** The tag or output that is being rendered. */
   token: Token | undefined;
@@ -41,6 +43,12 @@ export class Names extends Context {
 
   doubt(doubt: Doubt): void {
     this.doubts.set(this.token, doubt);
+  }
+
+  /** Whether a variable that now has this text could have had `value` instead. */
+  hasInPlaceOf(text: unknown, value: unknown): boolean {
+    const variables = this.bottom() as Dictionary;
+    return this.placeholders.some(([name, it]) => it === value && variables[name] === text);
   }
 
   /** Notes that `item` was taken from the beginning (0) or the end (-1) of `whole`. */

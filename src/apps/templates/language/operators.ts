@@ -51,7 +51,11 @@ export function equals(left: unknown, right: unknown, context: Names): boolean {
   const areFilled = [a, b].every((it) => typeof it !== "object" && it !== undefined && it !== "");
   if (typeof a === typeof b || !areFilled) return a === b;
   const isTextFirst = typeof a === "string" || typeof b === "boolean";
-  return isTextFirst ? spells(`${a}`.trim(), b, context) : spells(`${b}`.trim(), a, context);
+  const [text, wanted] = isTextFirst ? [a, b] : [b, a];
+  const isEqual = spells(`${text}`.trim(), wanted, context);
+  // In 0.1.0 no text equalled a number or a boolean, so this comparison asked for a missing key.
+  if (isEqual && context.hasInPlaceOf(text, wanted)) context.doubt("placeholder");
+  return isEqual;
 }
 
 function spells(text: string, wanted: unknown, context: Names): boolean {

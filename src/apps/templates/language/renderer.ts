@@ -3,6 +3,7 @@
  * through this loop, so it enforces the rule that an untrusted value must be a plain word.
  */
 import * as liquid from "liquidjs";
+import { encodable } from "./bytes.ts";
 import type { Names } from "./names.ts";
 import { writtenBy } from "./parts.ts";
 import { plain, raw } from "./quoting.ts";
@@ -16,7 +17,7 @@ export class Output implements liquid.Emitter {
   buffer = "";
 
   write(text: string): void {
-    this.buffer += text;
+    this.buffer += encodable(text);
     if (this.buffer.length <= CHARACTERS_MAX) return;
     throw new Error(`the file would have more than ${CHARACTERS_MAX} characters`);
   }

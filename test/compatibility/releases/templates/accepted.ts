@@ -14,9 +14,14 @@ const WHOLE = new RegExp(
 
 const FROM_FIRST: readonly Omit<Accepted, "until">[] = [
   {
-    name: /(?:keys\.(?:number|switch)\d|weight|port|is_ip)(?: [=!]=|",) (?:"?\d|true|false)|case keys\.(?:number|switch)|(?:keys\.(?:number|switch)\d \| default: \S+|default: (?:0|false)) %\}\{% if x [=!]= (?:0|false)/,
+    name: /(?:keys\.(?:number|switch)\d|weight|port|is_ip)(?: [=!]=|",) (?:"?\d|true|false)|case keys\.(?:number|switch)/,
     after: WRITTEN,
     reason: "text equals the number or the boolean that it spells",
+  },
+  {
+    name: /default: (?:0|false) %\}\{% if x [=!]= (?:0|false)|keys\.folder0 \| default: nil/,
+    after: WARNED,
+    reason: "what stood for a missing key may now equal a stored value, or give way to a folder",
   },
   {
     name: /keys\.number\d [<>]=? (?:keys\.number|"\d)|weight" \| sort |sort: "metadata.weight"/,
@@ -67,7 +72,7 @@ const FROM_FIRST: readonly Omit<Accepted, "until">[] = [
     reason: "the length of the text must not stand in for a missing field with the name size",
   },
   {
-    name: /keys\.(?:folder|map)0\.port|keys\.folder0 contains|keys\.folder0 \| default: nil|keys\.folder0.*keys\.folder0/,
+    name: /keys\.(?:folder|map)0\.port|keys\.folder0 contains|keys\.folder0.*keys\.folder0/,
     reason: "a dotted name finds a key in a folder, and a field of JSON",
   },
   {

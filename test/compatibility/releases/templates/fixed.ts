@@ -55,6 +55,8 @@ const OTHERS = [
 
 /** In the language of 0.1.0. */
 export const FIXED: readonly Sample[] = [
+  plain(`{% assign x = keys.switch1 | default: false %}${asks("x != false")}`),
+  plain(`{% assign x = keys.folder0 | default: nil %}${asks("x")}`),
   ...CONDITIONS.map(asks).map(plain),
   ...OTHERS.map(plain),
   ...["signs0", "signs1", "signs2", "signs3"].flatMap((key) => [
