@@ -121,6 +121,6 @@ async function runOnce(file: string, options: Omit<OnceOptions, "signal">): Prom
 
 /** Logs the warnings of a plan, and returns the plan. */
 function warned(plan: Plan, logger: Logger = openLog("warn")): Plan {
-  for (const warning of plan.parts.flatMap(({ warnings = [] }) => warnings)) logger.warn(warning);
+  for (const warning of plan.warnings) logger.warn(warning);
   return plan;
 }

@@ -24,6 +24,8 @@ export interface Plan {
   readonly stateDir: string | undefined;
   readonly logLevel: LogLevel | undefined;
   readonly parts: readonly Part[];
+  /** What is probably a mistake, in the file or in its templates. */
+  readonly warnings: readonly string[];
 }
 
 /** Throws `FileError`, or the system's error if the file cannot be read. */
@@ -71,5 +73,6 @@ async function planOf(root: Setting): Promise<Plan> {
     stateDir: keys["state-dir"]?.path() ?? process.env["STATE_DIRECTORY"]?.split(":")[0],
     logLevel: keys["log-level"]?.oneOf(LOG_LEVELS.slice(0, 4)),
     parts,
+    warnings: [...root.warnings, ...parts.flatMap(({ warnings = [] }) => warnings)],
   };
 }

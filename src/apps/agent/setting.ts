@@ -13,17 +13,20 @@ import {
 import type { Document } from "yaml";
 import { formatDuration, quoteText, systemErrorText } from "../../common/base/index.ts";
 import { parseDurationMs } from "../../common/command-line/index.ts";
-import { pastedSpaceInYaml, pastedSpaceProblem } from "../../wire/key-files/index.ts";
+import { isYamlNull, pastedSpaceInYaml, pastedSpaceProblem } from "../../wire/key-files/index.ts";
 import { type HostPort, PORT_MAX, splitHostPort } from "../../wire/sockets/index.ts";
 import { decodeYaml } from "../../server/config/index.ts";
 
 /** A mistake in the agent's file. The message is `FILE:LINE: KEY: PROBLEM`. */
 export class FileError extends Error {}
 
+const NULL_AS_TEXT = "a null is read as text here: leave it out, or put it in quotes";
+
 interface Source {
   readonly file: string;
   readonly document: Document;
   readonly lines: LineCounter;
+  readonly warnings: Set<string>;
 }
 
 /** The values of a map's keys. The keys in `Needed` are always present. */
@@ -62,7 +65,7 @@ export class Setting {
       prettyErrors: false,
       uniqueKeys: false,
     });
-    const source = { file, document, lines };
+    const source = { file, document, lines, warnings: new Set<string>() };
     const refuse = (offset: number, problem: string): never =>
       new Setting(source, null, "", offset).fail(problem);
     const pasted = pastedSpaceInYaml(text);
@@ -88,10 +91,13 @@ export class Setting {
     return isMap(this.#node);
   }
 
+  /** The warnings about all values of the file that have been read so far. */
+  get warnings(): string[] {
+    return [...this.#source.warnings];
+  }
+
   fail(problem: string): never {
-    const { file, lines } = this.#source;
-    const key = this.#key === "" ? "" : `${this.#key}: `;
-    throw new FileError(`${file}:${lines.linePos(this.#offset).line}: ${key}${problem}`);
+    throw new FileError(this.#placed(problem));
   }
 
   /** Fails if there is a problem. */
@@ -130,7 +136,7 @@ export class Setting {
   /** A map with any keys. A key without a value counts as an empty map. */
   entries(): Map<string, Setting> {
     const entries = new Map<string, Setting>();
-    if (this.#isEmpty) return entries;
+    if (this.#isNull) return entries;
     if (!isMap(this.#node)) this.fail(`expected lines of "key: value", found ${this.#kind}`);
     for (const { key, value } of this.#node.items) {
       const name = this.#child(key, this.#key, key).text();
@@ -150,7 +156,7 @@ export class Setting {
 
   /** A key without a value counts as an empty list. */
   list(): Setting[] {
-    if (this.#isEmpty) return [];
+    if (this.#isNull) return [];
     if (!isSeq(this.#node)) this.fail(`expected a list, found ${this.#kind}`);
     return this.#node.items.map((item, at) => this.#child(item, `${this.#key}[${at}]`, item));
   }
@@ -163,7 +169,7 @@ export class Setting {
 
   /** A list, or one text with commas between its parts. */
   texts(): string[] {
-    if (!isScalar(this.#node) || this.#isEmpty) return this.list().map((item) => item.text());
+    if (!isScalar(this.#node) || this.#isNull) return this.list().map((item) => item.text());
     return this.text()
       .split(",")
       .map((part) => part.trim());
@@ -176,6 +182,8 @@ export class Setting {
         isMap(this.#node) && this.#node.flow ? "; a text that begins with { needs quotes" : "";
       this.fail(`expected one value, found ${this.#kind}${hint}`);
     }
+    // Earlier releases start with such a file, so it is not refused as an empty value is.
+    if (this.#isNull) this.#source.warnings.add(this.#placed(NULL_AS_TEXT));
     return String(this.#node.value);
   }
 
@@ -260,6 +268,19 @@ export class Setting {
   get #isEmpty(): boolean {
     const node = this.#node;
     return node === null || (isScalar(node) && node.type === "PLAIN" && node.source === "");
+  }
+
+  /** Whether the value is empty, or is `~` or `null` without quotes or a tag. */
+  get #isNull(): boolean {
+    const node = this.#node;
+    const isPlain = isScalar(node) && node.type === "PLAIN" && node.tag === undefined;
+    return this.#isEmpty || (isPlain && isYamlNull(String(node.value)));
+  }
+
+  #placed(message: string): string {
+    const { file, lines } = this.#source;
+    const key = this.#key === "" ? "" : `${this.#key}: `;
+    return `${file}:${lines.linePos(this.#offset).line}: ${key}${message}`;
   }
 
   get #kind(): string {

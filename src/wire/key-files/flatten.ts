@@ -3,7 +3,7 @@
  * one value in JSON.
  */
 import { parseExactJson } from "../../common/base/index.ts";
-import { isDoubtful, literalOf } from "./plain-scalars.ts";
+import { isDoubtful, isYamlNull, literalOf } from "./plain-scalars.ts";
 import type { Source } from "./source.ts";
 
 /** The most levels of nested maps and lists. A deeper file is refused. */
@@ -31,6 +31,11 @@ export type Tree =
   | { readonly kind: "list"; readonly at: number; readonly items: readonly Tree[] }
   | { readonly kind: "map"; readonly at: number; readonly members: readonly Member[] };
 
+/** Gets a warning that begins with a line and a column. */
+export type Warn = (warning: string) => void;
+/** Gives the JSON of a plain scalar; undefined if it is a text. */
+type ReadPlain = (plain: string, at: number) => string | undefined;
+
 export interface Member {
   readonly name: string;
   readonly at: number;
@@ -39,14 +44,16 @@ export interface Member {
 
 /**
  * Returns the values of a tree by their keys; none if `root` is undefined, as for an empty file.
- * Throws `KeyFileError`.
+ * Scalars stay as typed, but `~`, `Null` and `NULL` become `null`. Throws `KeyFileError`.
  */
-export function flatten(source: Source, root: Tree | undefined): Map<string, string> {
+export function flatten(source: Source, root: Tree | undefined, warn?: Warn): Map<string, string> {
   const texts = new Map<string, string>();
   if (root === undefined) return texts;
   if (root.kind !== "map") source.fail(root.at, "expected a map of names to values");
   const claim = source.uniqueNames();
-  const { counted, jsonOf } = writersFor(source);
+  const read = plainReader(source, warn);
+  const nullOf: ReadPlain = (plain, at) => (isYamlNull(plain) ? read(plain, at) : undefined);
+  const { counted, jsonOf } = writersFor(source, nullOf);
 
   const add = (members: readonly Member[], folder: string, depth: number): void => {
     for (const { name, at, value } of members) {
@@ -57,7 +64,8 @@ export function flatten(source: Source, root: Tree | undefined): Map<string, str
         continue;
       }
       claim(key, at);
-      texts.set(key, "text" in value ? counted(value.text, at) : jsonOf(value, depth));
+      const literal = value.kind === "plain" ? nullOf(value.text, value.at) : undefined;
+      texts.set(key, "text" in value ? counted(literal ?? value.text, at) : jsonOf(value, depth));
     }
   };
 
@@ -66,19 +74,33 @@ export function flatten(source: Source, root: Tree | undefined): Map<string, str
 }
 
 /** The value of a tree, as `parseExactJson` would return it. Throws `KeyFileError`. */
-export function valueOf(source: Source, root: Tree, warn?: (warning: string) => void): unknown {
+export function valueOf(source: Source, root: Tree, warn?: Warn): unknown {
+  return parseExactJson(writersFor(source, plainReader(source, warn)).jsonOf(root, 0));
+}
+
+/**
+ * Reads plain scalars by YAML 1.2. It warns of the first few that other readers take differently,
+ * as earlier releases took `True` and `~` for texts.
+ */
+function plainReader(source: Source, warn?: Warn): ReadPlain {
   let warnings = 0;
-  const typed = (plain: string, at: number): string | undefined => {
-    if (!isDoubtful(plain)) return literalOf(plain);
-    if (warnings++ < WARNINGS_MAX)
-      warn?.(`${source.placeOf(at)}: ${plain} is read as text, and not as a number`);
-    return undefined;
+  const say = (at: number, warning: string): void => {
+    if (warnings++ < WARNINGS_MAX) warn?.(`${source.placeOf(at)}: ${warning}`);
   };
-  return parseExactJson(writersFor(source, typed).jsonOf(root, 0));
+  return (plain, at) => {
+    if (isDoubtful(plain)) {
+      say(at, `${plain} is read as text, and not as a number`);
+      return undefined;
+    }
+    const literal = literalOf(plain);
+    if (literal !== undefined)
+      say(at, `${plain} is read as ${literal}: write ${literal}, or "${plain}" for the text`);
+    return literal;
+  };
 }
 
 /** Functions that make texts of a file's tree, and fail when these grow too long in sum. */
-function writersFor(source: Source, typed?: (plain: string, at: number) => string | undefined) {
+function writersFor(source: Source, typed: ReadPlain) {
   let charactersLeft = CHARACTERS_OF_ANY_FILE + GROWTH_MAX * source.text.length;
 
   const counted = (text: string, at: number): string => {
@@ -97,7 +119,7 @@ function writersFor(source: Source, typed?: (plain: string, at: number) => strin
     if (tree.kind === "list") return `[${tree.items.map((item) => jsonOf(item, depth + 1))}]`;
     if (tree.kind === "text") return quoted(tree.text, tree.at);
     if (tree.kind === "plain") {
-      const literal = typed?.(tree.text, tree.at);
+      const literal = typed(tree.text, tree.at);
       return literal === undefined ? quoted(tree.text, tree.at) : counted(literal, tree.at);
     }
     if (tree.kind !== "map") return counted(tree.text || "null", tree.at);

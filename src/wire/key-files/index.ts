@@ -10,6 +10,7 @@
 export { quoteForDotenv } from "./dotenv.ts";
 export { type Entry, KeyFileError } from "./entry.ts";
 export {
+  foreignFormatProblem,
   formatOfName,
   KEY_FILE_FORMATS,
   type KeyFileFormat,
@@ -19,5 +20,6 @@ export {
   writeKeyFile,
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
+export { isYamlNull } from "./plain-scalars.ts";
 export { type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
 export { isExactScalar, writeValueFile } from "./write-tree.ts";

@@ -25,17 +25,7 @@ const written = (texts: Texts, format: KeyFileFormat): string =>
   writeKeyFile(entriesOf(texts), format).join("\n");
 
 test("values stay as they are typed", () => {
-  for (const value of [
-    "1.10",
-    "007",
-    "no",
-    "0x1F",
-    "1e3",
-    "~",
-    "null",
-    "12:30",
-    "9007199254740993",
-  ]) {
+  for (const value of ["1.10", "007", "no", "0x1F", "1e3", "null", "12:30", "9007199254740993"]) {
     assert.deepEqual(read(`a: ${value}`, "yaml"), { a: value });
     assert.deepEqual(read(`a=${value}`, "env"), { a: value });
   }
@@ -305,4 +295,15 @@ test("folder markers are left out only where other keys are refused", () => {
   const names = variablesOf(entriesOf(keys)).map(({ name }) => name);
   assert.deepEqual(names, ["PATH_TO", "PATH_B", "PATH_TO_A", "PA", "DB"]);
   assert.deepEqual(read(written(keys, "json")), keys);
+});
+
+test("each spelling of null is stored as null, also in a list, and the others warn", () => {
+  for (const word of ["null", "~", "Null", "NULL"]) {
+    const file = `{a: ${word}, b: [${word}], c: "${word}", d: !!str ${word}, ${word}: e}`;
+    assert.deepEqual(read(file, "yaml"), { a: "null", b: "[null]", c: word, d: word, [word]: "e" });
+    assert.deepEqual(read(`a=${word}`, "env"), { a: word });
+    const warnings: string[] = [];
+    readKeyFile(Buffer.from(file), "yaml", 0, (warning) => warnings.push(warning));
+    assert.equal(warnings.length, word === "null" ? 0 : 2);
+  }
 });

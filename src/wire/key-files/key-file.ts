@@ -1,7 +1,7 @@
 import { anyTextToBytes, compareBytes } from "../../common/base/index.ts";
 import { readDotenv, writeDotenv } from "./dotenv.ts";
 import type { Entry } from "./entry.ts";
-import { flatten, valueOf } from "./flatten.ts";
+import { flatten, valueOf, type Warn } from "./flatten.ts";
 import { readJson } from "./read-json.ts";
 import { readYaml } from "./read-yaml.ts";
 import { Source } from "./source.ts";
@@ -19,13 +19,28 @@ export function formatOfName(name: string): KeyFileFormat | undefined {
 }
 
 /**
+ * Why a file with this name must be converted; undefined if the name shows no such format. The
+ * reader of `.env` would accept many of these files, and store wrong values.
+ */
+export function foreignFormatProblem(name: string): string | undefined {
+  const ending = /\.(?:properties|toml|ini|hcl|tfvars|xml)$/i.exec(name)?.[0];
+  return ending && `${ending} files are not supported: convert the file to JSON or YAML`;
+}
+
+/**
  * The keys of a file, in byte order. Without a format, the first line that is neither blank nor a
  * comment decides. `document` selects one of the non-empty documents of a YAML file, counting from
- * 1. With 0, the file must not have more than one. Throws `KeyFileError` with a line and a column.
+ * 1. With 0, the file must not have more than one. `warn` is told of the first few nulls that are
+ * not spelled `null`. Throws `KeyFileError` with a line and a column.
  */
-export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document = 0): Entry[] {
+export function readKeyFile(
+  bytes: Uint8Array,
+  format?: KeyFileFormat,
+  document = 0,
+  warn?: Warn,
+): Entry[] {
   const source = new Source(bytes);
-  const texts = textsOf(source, format ?? formatOfText(source.text), document);
+  const texts = textsOf(source, format ?? formatOfText(source.text), document, warn);
   return Array.from(texts, ([name, value]) => ({
     name: anyTextToBytes(name),
     value: anyTextToBytes(value),
@@ -34,14 +49,10 @@ export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document 
 
 /**
  * The one value of a JSON or YAML file, as `parseExactJson` gives it; undefined if the file is
- * empty. Scalars have the types of YAML 1.2, but `010` and `.inf` stay text, and `warn` is told of
- * the first few such. Throws as `readKeyFile` does.
+ * empty. Scalars have the types of YAML 1.2, but `010` and `.inf` stay text. `warn` is told of the
+ * first few that JSON would spell otherwise, such as those and `True`. Throws as `readKeyFile` does.
  */
-export function readValueFile(
-  bytes: Uint8Array,
-  format?: KeyFileFormat,
-  warn?: (warning: string) => void,
-): unknown {
+export function readValueFile(bytes: Uint8Array, format?: KeyFileFormat, warn?: Warn): unknown {
   const source = new Source(bytes);
   const isJson = format === undefined ? /^\s*\{\s*"/.test(source.text) : format === "json";
   const tree = isJson ? readJson(source) : readYaml(source, 0, "the file may have only one");
@@ -73,9 +84,10 @@ function textsOf(
   source: Source,
   format: KeyFileFormat,
   document: number,
+  warn?: Warn,
 ): ReadonlyMap<string, string> {
   if (format === "env") return readDotenv(source);
-  return flatten(source, format === "json" ? readJson(source) : readYaml(source, document));
+  return flatten(source, format === "json" ? readJson(source) : readYaml(source, document), warn);
 }
 
 function formatOfText(text: string): KeyFileFormat {

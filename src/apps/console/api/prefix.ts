@@ -46,6 +46,7 @@ import {
   shown,
 } from "../../../server/http-api/index.ts";
 import {
+  foreignFormatProblem,
   formatOfName,
   KEY_FILE_FORMATS,
   KeyFileError,
@@ -234,7 +235,11 @@ function formatIn(query: Query): KeyFileFormat | undefined {
   const format = formatOfName(name);
   // An unknown extension is refused: TOML or Java properties would be misread as .env.
   if (format !== undefined || !name.includes(".", 1)) return format;
-  throw new Problem(400, `the name ${shown(name)} shows no format: choose JSON, YAML or .env`);
+  throw new Problem(
+    400,
+    foreignFormatProblem(name) ??
+      `the name ${shown(name)} shows no format: choose JSON, YAML or .env`,
+  );
 }
 
 /** Whether one of two prefixes contains the other. */

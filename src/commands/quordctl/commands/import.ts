@@ -13,6 +13,7 @@ import {
 } from "../../../common/command-line/index.ts";
 import {
   type Entry,
+  foreignFormatProblem,
   formatOfName,
   KEY_FILE_FORMATS,
   readKeyFile,
@@ -38,8 +39,8 @@ All changes are one transaction, so programs see all of them or none. Only keys
 that differ are written, and they keep their leases.`,
   example: `
 echo 'db: {host: db1, port: 5432}' > shop.yaml
+quordctl import shop.yaml --prefix shop/
 quordctl import shop.yaml --prefix shop/ --prune --dry-run
-quordctl import shop.yaml --prefix shop/ --prune
 quordctl export shop/ | quordctl import - --prefix staging/shop/`,
   flags: {
     prefix: required(stringFlag("the prefix for each name in the file; '' is none")),
@@ -84,9 +85,13 @@ async function readEntries(
   const format = flag === "" ? formatOfName(basename(file)) : formatOf(flag);
   // An unknown extension is refused: TOML or Java properties would be misread as .env.
   if (format === undefined && extname(file) !== "")
-    badArgs(`the name ${name} shows no format: add --format with json, yaml or env`);
+    badArgs(
+      foreignFormatProblem(file) ??
+        `the name ${name} shows no format: if it is json, yaml or env, add --format`,
+    );
   const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
-  const entries = orInvalid(`${name},`, () => readKeyFile(bytes, format, document));
+  const warn = (warning: string): void => ctl.err(`Warning: ${name}, ${warning}\n`);
+  const entries = orInvalid(`${name},`, () => readKeyFile(bytes, format, document, warn));
   warnOfNewNames(ctl, variableNamesIn(bytes, format));
   return entries;
 }

@@ -167,8 +167,10 @@ test("a file has the types of YAML and exact integers, and what is doubtful gets
   const ctl = await withCtl(t);
   const values = "True, 'True', ~, 0x1F, +.5, 1., no, 007, 9223372036854775807";
   const { err } = await ctl("policy set a -", `{prefix: a, schema: {enum: [${values}], unit: s}}`);
-  assert.match(err, /^Warning: .* 007 is read as text.*\nWarning: .*"unit" at # is unknown.*\n$/);
-  await ctl("policy set b -", (await ctl("policy get a")).out);
+  assert.deepEqual(err.match(/\S+(?= is read as)/g), ["True", "~", "0x1F", "+.5", "1.", "007"]);
+  assert.match(err, /Warning: .* 007 is read as text.*\nWarning: .*"unit" at # is unknown.*\n$/);
+  const again = await ctl("policy set b -", (await ctl("policy get a")).out);
+  assert.doesNotMatch(again.err, /is read as/);
   const { out } = await ctl("policy get b -w json");
   assert.ok(out.includes('[true,"True",null,31,0.5,1,"no","007",9223372036854775807]'), out);
 });
