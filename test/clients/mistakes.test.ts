@@ -152,8 +152,9 @@ test("a command that writes is never told to take other keys along", async (t) =
   const { piped, check } = await start(t);
   await piped("put user10 a");
   await check("get user1", /user1 --prefix/);
-  for (const line of ["del user1", "del *", "rollback user1 --to=1 --yes"])
+  for (const line of ["del user1", "del *", "del /", "rollback user1 --to=1 --yes"])
     await check(line, /^0 (?!.*--prefix)/s);
+  await check("check perf --prefix=user", /^3 (?!.*quordctl del).*another --prefix/s);
 });
 
 test("a time before the history leads to the key's revisions", async (t) => {

@@ -38,7 +38,7 @@ much more memory the first server in --endpoints has then.
     const { checkUnused, connectAll } = await import("./check-steps.ts");
     const clients = await connectAll(ctl, load.clients);
     const prefix = argBytes(flags.prefix);
-    await checkUnused(clients[0]!, prefix, { quote: "" });
+    await checkUnused(ctl, clients[0]!, prefix, { quote: "" });
     const before = await memoryOf(ctl, "before");
     const work = `${load.keys} key-value pairs, ${KEY_BYTES + VALUE_BYTES} bytes per key-value`;
     const clientCount = `${load.clients} concurrent clients`;

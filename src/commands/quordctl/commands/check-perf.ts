@@ -48,7 +48,7 @@ end. The test passes if the cluster keeps up and no write takes half a second.
     const clients = await connectAll(ctl, load.clients);
     const prefix = argBytes(flags.prefix);
     const deadline = Deadline.in(DURATION_MS);
-    await checkUnused(clients[0]!, prefix, { deadline, quote: "'" });
+    await checkUnused(ctl, clients[0]!, prefix, { deadline, quote: "'" });
     const report = await measure(ctl, clients, prefix, load.perSecond);
     await cleanUp(ctl, clients[0]!, prefix, flags);
     const { lines, isGood } = verdict(report, load.perSecond);

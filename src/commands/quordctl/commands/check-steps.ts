@@ -17,6 +17,7 @@ export async function connectAll(ctl: Ctl, count: number): Promise<Client[]> {
 
 /** Throws `Exit` if there are already keys with this prefix. */
 export async function checkUnused(
+  ctl: Ctl,
   client: Client,
   prefix: Uint8Array,
   options: { readonly deadline?: Deadline; readonly quote: string },
@@ -25,6 +26,12 @@ export async function checkUnused(
   const request = { key: prefix, rangeEnd: prefixEnd(prefix), limit: 1 };
   const { kvs } = await callOrExit(client, kv.range, request, { deadline });
   if (kvs.length === 0) return;
+  // Scripts get etcdctl's text. A person is not told to delete keys that may be in use.
+  if (ctl.narrator !== undefined)
+    throw new Exit(
+      EXIT.invalidInput,
+      `prefix ${quoteBytes(prefix)} has keys: choose another --prefix`,
+    );
   const remedy = `${quote}quordctl del --prefix ${bytesToText(prefix)}${quote}`;
   throw new Exit(
     EXIT.invalidInput,

@@ -24,6 +24,8 @@ export interface Search {
 export async function hintAtFolder(ctl: Ctl, search: Search): Promise<boolean> {
   const key = singleKey(search.range);
   if (key === undefined || ctl.format !== "simple") return false;
+  // These would stand for the whole store, or for all keys of Kubernetes.
+  if (search.isWrite && ["*", "/", "/*"].includes(key)) return false;
   const folder = key.endsWith("/")
     ? key
     : search.isEmpty
@@ -37,7 +39,6 @@ async function folderWithKeys(
   key: string,
   { finds, isWrite }: Search,
 ): Promise<string | undefined> {
-  if (isWrite && key === "*") return undefined;
   if (key.endsWith("*")) return folderMeant(key);
   // `del user1 --prefix` would delete `user10`, so a write needs a separator at the prefix's end.
   const mayBePrefix = !isWrite || /[.:_-]$/.test(key);

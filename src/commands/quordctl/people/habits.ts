@@ -72,7 +72,13 @@ export const HABITS: Habits = [
     "Add --user NAME to each command. It then asks for the password.",
   ],
   [
-    /^(get|del|watch|history|rollback|diff) (-[rRp]|-rf|--?recurs(e|ive)|--dir|--all)$/,
+    /^(del|rollback) (-[rRp]|-rf|--?recurs(e|ive)|--dir|--all)$/,
+    "Write --prefix, and end the folder with a slash: without it, shop also means shopping.",
+  ],
+  // The nearest flag would be `--from-key`, which takes all later keys along.
+  [/^(del|rollback) --(key|from)$/, "The key is an argument: write it without a flag."],
+  [
+    /^(get|watch|history|diff) (-[rRp]|-rf|--?recurs(e|ive)|--dir|--all)$/,
     "Write --prefix for all keys that begin with the given name.",
   ],
   [/^(export|usage|tree) --prefix$/, "Leave it out: this command always takes the whole folder."],

@@ -24,6 +24,9 @@ const SYNONYMS = [
   "disable off",
 ].map((row) => row.split(" "));
 
+/** Examples with these words are not offered: pasted, they would delete what nobody has named. */
+const DESTRUCTIVE = / (?:del|delete|remove|replace|revoke|compaction|--prune|--yes)\b/;
+
 const FILE_PROBLEM = /: (no such file or directory|permission denied|not a directory)\)?$/;
 
 const VALUE_FORMS: Readonly<Record<string, string>> = {
@@ -140,11 +143,11 @@ function habitOf(habits: Habits, path: Path<never>, word: string): readonly stri
 function usageLines(path: Path<never>): readonly string[] {
   const { use, example } = path.at(-1)!;
   // The other lines of an example prepare its keys, and would overwrite or delete the user's.
-  const examples = example?.split("\n").filter((line) => line.includes(fullName(path))) ?? [];
-  const asking = examples.map((line) => `$ ${line.replace(" --yes", "")}`);
+  const own = example?.split("\n").filter((line) => line.includes(fullName(path))) ?? [];
+  const examples = own.filter((line) => !DESTRUCTIVE.test(line)).map((line) => `$ ${line}`);
   return [
     `Usage: ${fullName(path.slice(0, -1))} ${use}`,
-    ...(examples.length > 0 ? ["For example:", ...asking] : []),
+    ...(examples.length > 0 ? ["For example:", ...examples] : []),
     helpLine(path),
   ];
 }
