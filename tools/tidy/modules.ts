@@ -52,7 +52,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     history: { kind: "edge", imports: "base timers points proto core recipes" },
     transfer: {
       kind: "edge",
-      imports: "base timers proto core recipes history",
+      imports: "base timers proto policy core recipes history",
       types: "key-files",
     },
     directory: { kind: "edge", imports: "base timers files proto sockets policy core recipes" },

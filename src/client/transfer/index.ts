@@ -17,5 +17,5 @@ export {
   planImport,
 } from "./import-plan.ts";
 export { entriesOf, list } from "./listing.ts";
-export { checkRights, commitInParts, previewInParts } from "./rollback-parts.ts";
+export { checkRights, commitInParts, deletesTooMany, previewInParts } from "./rollback-parts.ts";
 export { commitAtOnce, mayBeAtomic, planRollback, type RollbackPlan } from "./rollback-plan.ts";

@@ -4,6 +4,7 @@
  * contain the writes that were already made, so it continues where a killed process has stopped.
  */
 import { copyBytes, quoteBytes } from "../../common/base/index.ts";
+import { ruleOfRefusal } from "../../wire/policy/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import { kv, responseOf, StatusError } from "../core/index.ts";
 import {
@@ -33,17 +34,23 @@ export interface Outcome {
 /**
  * Rejects with `StatusError` unless the caller may make every write. The writes are sent in the
  * failure branch of a transaction without comparisons: a server checks the permissions for that
- * branch, but never runs it.
+ * branch, but never runs it. The values are left out, until a policy's schema refuses an empty one.
  */
 export function checkRights(source: Source, plan: RollbackPlan): Promise<void> {
-  return eachPart(plan, (part) => {
-    const failure = part.map(({ before, after }) =>
-      after
-        ? { requestPut: { key: after.key, lease: after.lease } }
-        : operationOf({ before, after }),
-    );
-    return source.call(kv.txn, { failure });
-  });
+  let operation = withoutValue;
+  const check = (part: readonly KeyChange[]): Promise<unknown> =>
+    source.call(kv.txn, { failure: part.map(operation) }).catch((error: Error) => {
+      if (operation === operationOf || ruleOfRefusal(error.message)?.rule !== "schema") throw error;
+      operation = operationOf;
+      return check(part);
+    });
+  return eachPart(plan, check);
+}
+
+function withoutValue({ before, after }: KeyChange): Init<api.RequestOp> {
+  return after
+    ? { requestPut: { key: after.key, lease: after.lease } }
+    : operationOf({ before, after });
 }
 
 /** The error that would stop `commitInParts`. Rejects as `dryRun` does. */
@@ -129,7 +136,13 @@ async function* partsOf(plan: RollbackPlan): AsyncIterable<KeyChange[]> {
 
 /** A server's limits can be learned only from these errors: no call reports them. */
 function isOverLimit(error: unknown): error is StatusError {
-  return error instanceof StatusError && (error.is("tooManyOps") || isTooLarge(error));
+  if (!(error instanceof StatusError)) return false;
+  return error.is("tooManyOps") || isTooLarge(error) || deletesTooMany(error);
+}
+
+/** Whether a policy's `maxDelete` has refused a request, and would let a smaller one pass. */
+export function deletesTooMany({ message }: StatusError): boolean {
+  return ruleOfRefusal(message)?.rule === "maxDelete" && !message.includes("and may delete 0;");
 }
 
 function halvesOf<T>(items: readonly T[]): [T[], T[]] {

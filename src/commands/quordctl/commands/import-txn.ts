@@ -10,7 +10,7 @@ import {
 } from "../../../client/core/index.ts";
 import { TxnOverLimit } from "../../../client/recipes/index.ts";
 import { dryRun } from "../../../client/history/index.ts";
-import { commitImport, type Plan } from "../../../client/transfer/index.ts";
+import { commitImport, deletesTooMany, type Plan } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
 import { historyOf } from "../points.ts";
@@ -22,6 +22,10 @@ const REFUSALS: ReadonlySet<number> = new Set([
   CODE.permissionDenied,
   CODE.unauthenticated,
 ]);
+
+const PRUNE_IN_PARTS =
+  "import without --prune, and del each key that --prune --dry-run then lists; " +
+  "to undo an import, use rollback with --in-parts";
 
 /**
  * Applies the plan in one transaction, and returns the new revision, or undefined if the keys have
@@ -62,6 +66,7 @@ function explain(error: StatusError, reason: string): string {
 
 /** With `--prune`, each part of a split file would delete the keys of the others. */
 function withAdvice(error: StatusError): string {
+  if (deletesTooMany(error)) return `${error.message}; ${PRUNE_IN_PARTS}`;
   const isTooLarge = error instanceof TxnOverLimit && error.limit === "bytes";
   return error.message + (isTooLarge ? ", or split the file and import it without --prune" : "");
 }

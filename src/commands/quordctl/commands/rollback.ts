@@ -25,8 +25,9 @@ rolled back itself. A change in the range after the differences were read
 refuses it. A key whose old lease has ended stays as it is.
 
 After a compaction, --from-backup takes the old values from what "quord backup"
-has stored. What is too large for one transaction needs --in-parts: that leaves
-out keys that change meanwhile, and goes on when it is run again.`,
+has stored. What is too large for one transaction, or for a policy's maxDelete,
+needs --in-parts: that leaves out keys that change meanwhile, and goes on when
+it is run again.`,
   example: `
 quordctl put shop/workers 8
 quordctl del shop/ --prefix
@@ -39,6 +40,7 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     "keys-only": boolFlag("leave the values out of the differences"),
     "dry-run": boolFlag("show the differences, and fail if they would be refused"),
     yes: boolFlag("do not ask; needed without a terminal"),
+    "in-parts": boolFlag("write many transactions if one is too small"),
     ...BACKUP_FLAGS,
   },
   run: async (invocation, flags) => {
@@ -57,9 +59,9 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
       badArgs("there is no terminal to ask at: add --yes, or --dry-run to see the differences");
     }
     const dialogue = new Dialogue(ctl, args, flags);
-    if (point === undefined) {
-      const { rollBackFromBackup } = await import("../rollback/from-backup.ts");
-      return rollBackFromBackup(invocation, { range, flags, dialogue });
+    if (point === undefined || flags["in-parts"]) {
+      const { planAndRollBack } = await import("../rollback/client-plan.ts");
+      return planAndRollBack(invocation, { range, flags, point }, dialogue);
     }
     const client = await ctl.connect(undefined, { isQuiet: true });
     const source = historyOf(ctl, client);

@@ -1,4 +1,4 @@
-import { boolFlag, stringFlag } from "../../../common/command-line/index.ts";
+import { stringFlag } from "../../../common/command-line/index.ts";
 import { ARCHIVE_FLAGS } from "../../../storage/archive/index.ts";
 
 /** The flags that need `--from-backup`. */
@@ -6,7 +6,6 @@ export const BACKUP_FLAGS = {
   "from-backup": stringFlag(
     "take the old values from this backup: a folder, or s3://bucket/prefix",
   ),
-  "in-parts": boolFlag("with --from-backup: write many transactions if one is too small"),
   timeline: stringFlag("the timeline of the backup, if several have that moment"),
   "cluster-id": stringFlag("the cluster, in hex, if the destination has backups of several"),
   ...ARCHIVE_FLAGS,

@@ -42,10 +42,7 @@ export function reasonOf(error: StatusError): string {
 
 const ADVICE: readonly (readonly [reason: RegExp, advice: string])[] = [
   [/have changed meanwhile/, "; run the command again to see the new differences"],
-  [
-    /^rollback: .*more than/,
-    "; roll back parts of the range, or use --from-backup with --in-parts",
-  ],
+  [/^rollback: .*more than/, "; roll back parts of the range, or add --in-parts"],
   [/trying to send message larger/, "; raise --max-request-bytes of this command"],
   [/request is too large|received message larger/, "; raise --max-request-bytes of the servers"],
   [/has been compacted/, IN_A_BACKUP],

@@ -205,9 +205,33 @@ test("a dry run from a backup meets the limits, also with the sum of its parts",
   assert.equal(await client.count({ prefix: "sum/" }), 0);
 });
 
+test("an import is undone in parts under maxDelete and a schema, also without a backup", async (t) => {
+  await start("quord");
+  t.after(stop);
+  const policy = { prefix: "shop/", schema: { additionalProperties: { type: "integer" } } };
+  await fill("shop/", 2, "8");
+  const to = await backUp();
+  for (const line of [back("shop/", to), `rollback shop/ --prefix --to=${to + 1}`]) {
+    await fill("shop/", 30, "1");
+    await client.delete("shop/000");
+    await client.policies.set("p", { ...policy, maxDelete: 0 });
+    assert.match(await said(`${line} --yes --in-parts`), /^1 .*nothing was rolled .*the limit\n$/s);
+    await client.policies.set("p", { ...policy, maxDelete: 3 });
+    for (const flag of ["--yes", "--dry-run"])
+      assert.match(await said(`${line} ${flag}`), /^1 .*maxDelete.*--in-parts/s);
+    const pruning = [...access, "import", "-", "--prefix=shop/", "--prune"];
+    assert.match((await runCtl(pruning, { stdin: "a: 1" })).err, /maxDelete.*without --prune/);
+    assert.match(await said(`${line} --in-parts --dry-run`), /^0 /);
+    assert.match(await said(`${line} --in-parts --yes`), /^0 .*1 added, 1 changed, 28 deleted/s);
+    assert.deepEqual(await contents("shop/"), ["000=8", "001=8"]);
+  }
+  for (const revision of [0, 1, 1_000_000])
+    assert.match(await said(`rollback shop/ --prefix --to=${revision} --in-parts --yes`), /^[^0]/);
+});
+
 test("flags of a backup are refused without one", async () => {
   const refusal = async (flag: string) => (await runCtl(["rollback", "k", "--to=2", flag])).err;
-  assert.equal(await refusal("--in-parts"), "Error: --in-parts needs --from-backup\n");
+  assert.equal(await refusal("--timeline=a"), "Error: --timeline needs --from-backup\n");
   assert.equal(await refusal("--from-backup="), "Error: --from-backup is empty\n");
 });
 

@@ -32,7 +32,7 @@ export function violationOf(
   { growth, bytes, deleted, isRollback }: Demand,
 ): Violation | undefined {
   if (deleted > maxDelete) {
-    const inParts = isRollback ? "roll back parts of the range" : "delete in parts";
+    const inParts = isRollback ? "use quordctl rollback with --in-parts" : "delete in parts";
     const wayOut = maxDelete === 0 ? RAISE : `${inParts}, or ${RAISE}`;
     const figure = `the request would delete ${keysText(deleted)} under ${quoteText(prefix)}`;
     return { rule: "maxDelete", detail: `${figure}, and may delete ${maxDelete}; ${wayOut}` };

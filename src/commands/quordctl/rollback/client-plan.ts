@@ -1,19 +1,21 @@
-/** A rollback whose old values come from a backup. */
+/** A rollback that quordctl plans itself, and not a member: from a backup, or in parts. */
 import {
   EXIT,
   Exit,
   type FlagValues,
   type Invocation,
 } from "../../../common/command-line/index.ts";
+import type { Point } from "../../../common/points/index.ts";
 import type { KeyRange } from "../../../wire/proto/index.ts";
 import { kv, StatusError } from "../../../client/core/index.ts";
 import { TxnOverLimit } from "../../../client/recipes/index.ts";
-import { dryRun, type Source } from "../../../client/history/index.ts";
+import { dryRun, type Read, resolveTarget, type Source } from "../../../client/history/index.ts";
 import {
   ChangeFile,
   checkRights,
   commitAtOnce,
   commitInParts,
+  deletesTooMany,
   mayBeAtomic,
   planRollback,
   previewInParts,
@@ -21,48 +23,65 @@ import {
 } from "../../../client/transfer/index.ts";
 import { backupReader, globalFlags, Utl } from "../../quordutl/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { historyOf } from "../points.ts";
+import { historyOf, revisionOf } from "../points.ts";
 import type { BACKUP_FLAGS } from "./backup-flags.ts";
 import type { Dialogue, Outcome, Preview } from "./dialogue.ts";
 import { explain, reasonOf, refuse } from "./failures.ts";
 
-type Flags = FlagValues<typeof BACKUP_FLAGS> & { readonly to: string };
+type Flags = FlagValues<typeof BACKUP_FLAGS> & {
+  readonly to: string;
+  readonly "in-parts": boolean;
+};
+
+interface Query {
+  readonly range: KeyRange;
+  readonly flags: Flags;
+  /** The point in the cluster's history; undefined for a rollback from a backup. */
+  readonly point: Point | undefined;
+}
 
 interface Planned {
   readonly plan: RollbackPlan;
   readonly preview: Preview;
-  readonly timeline: string;
+  /** The flags that name this state again. "15m ago" or "latest" would mean another one later. */
+  readonly target: string;
 }
 
 const TOO_LARGE = "the differences or the range are too large for one transaction";
 const IN_PARTS = "add --in-parts to write many, between which programs see old and new keys";
 
 /**
- * Runs `rollback --from-backup`: compares, shows the differences, asks, and writes. Throws `Exit`
- * if the rollback fails, or if it had to leave out keys that changed meanwhile.
+ * Compares, shows the differences, asks, and writes. Throws `Exit` if the rollback fails, or if it
+ * had to leave out keys that changed meanwhile.
  */
-export async function rollBackFromBackup(
+export async function planAndRollBack(
   invocation: Invocation<Ctl>,
-  { range, flags, dialogue }: { range: KeyRange; flags: Flags; dialogue: Dialogue },
+  { range, flags, point }: Query,
+  dialogue: Dialogue,
 ): Promise<void> {
   const { context: ctl } = invocation;
-  const source = historyOf(ctl, await ctl.connect(undefined, { isQuiet: true }));
+  const client = await ctl.connect(undefined, { isQuiet: true });
+  const source = historyOf(ctl, client);
+  const to = point && (await revisionOf(ctl, client, point, resolveTarget));
   // A replay may take minutes, so a wrong endpoint, password or range is refused before it.
   await source.call(kv.range, { ...range, countOnly: true }).catch(refuse);
   const file = new ChangeFile();
   try {
-    const planned = await compare(invocation, source, { range, flags, file });
+    const planned =
+      to === undefined
+        ? await compareWithBackup(invocation, source, { range, flags, file })
+        : await compareWithHistory(source, { range, to, file });
     const { plan, preview } = planned;
     const isAtomic = mayBeAtomic(plan);
     const goesOn = await dialogue.show(preview, plan.writes());
-    // Looking for keys below this one would take another replay, so the hint is given unchecked.
+    // Looking for keys below this one may take another replay, so the hint is given unchecked.
     await dialogue.hint(preview, { range, finds: async () => true });
     const differs = preview.added + preview.changed + preview.deleted > 0;
     if (goesOn && !isAtomic && !flags["in-parts"])
       throw new Exit(EXIT.error, `nothing was rolled back: ${TOO_LARGE}; ${IN_PARTS}`);
     if (differs) await dialogue.showRefusal(() => refusalOf(ctl, source, plan, flags));
     if (!goesOn) return;
-    await dialogue.confirm(preview, " of the backup");
+    await dialogue.confirm(preview, to === undefined ? " of the backup" : "");
     const whole = isAtomic ? await writeAtOnce(source, plan, flags) : undefined;
     const done: Outcome = whole ?? (await writeInParts(ctl, source, planned));
     await dialogue.finish(preview, done);
@@ -75,11 +94,21 @@ export async function rollBackFromBackup(
   }
 }
 
+async function compareWithHistory(
+  source: Source,
+  { range, to, file }: { range: KeyRange; to: number; file: ChangeFile },
+): Promise<Planned> {
+  const readWanted: Read = (request) => source.call(kv.range, { ...request, revision: to });
+  const plan = await planRollback(source, { range, readWanted, file }).catch(refuse);
+  const preview = { ...plan.tally.counts, to, seen: plan.header.revision };
+  return { plan, preview, target: `--to ${to}` };
+}
+
 /**
  * Compares the backup with the cluster. The backup is closed before the user is asked to confirm,
  * so that its replay is not held open during that wait.
  */
-async function compare(
+async function compareWithBackup(
   { argv, context: ctl }: Invocation<Ctl>,
   source: Source,
   { range, flags, file }: { range: KeyRange; flags: Flags; file: ChangeFile },
@@ -94,13 +123,13 @@ async function compare(
     const [theirs, ours] = [past.clusterId, plan.header.clusterId].map((id) => id.toString(16));
     if (theirs !== ours) ctl.err(`Warning: it is of the cluster ${theirs}, and this is ${ours}.\n`);
     const preview = { ...plan.tally.counts, to: past.revision, seen: plan.header.revision };
-    return { plan, preview, timeline: past.timeline };
+    return { plan, preview, target: `--to ${past.revision} --timeline ${past.timeline}` };
   });
 }
 
 /**
- * The error that `writeAtOnce`, and then `writeInParts`, would meet. A missing `--in-parts` is only
- * a warning, because the dry run is how a person or a script learns that the flag is needed.
+ * The error that `writeAtOnce`, and then `writeInParts`, would meet. A size that needs `--in-parts`
+ * is only a warning, because the dry run is how a person or a script learns that the flag is needed.
  */
 async function refusalOf(
   ctl: Ctl,
@@ -111,8 +140,10 @@ async function refusalOf(
   const refusal = mayBeAtomic(plan)
     ? await dryRun(source, (send) => commitAtOnce(source, plan, send))
     : new TxnOverLimit("bytes", TOO_LARGE);
-  if (!(refusal instanceof TxnOverLimit)) return refusal;
+  if (refusal === undefined || !needsParts(refusal)) return refusal;
   if (flags["in-parts"]) return previewInParts(source, plan);
+  if (deletesTooMany(refusal))
+    return new StatusError(refusal.code, `${refusal.message}; ${IN_PARTS}`);
   ctl.err(`Warning: the rollback would be refused: ${refusal.message}; ${IN_PARTS}\n`);
   return undefined;
 }
@@ -129,19 +160,21 @@ function writeAtOnce(
   flags: Flags,
 ): Promise<Outcome | undefined> {
   return commitAtOnce(source, plan).catch((error: unknown) => {
-    const isConflict = error instanceof StatusError && error.is("rollbackConflict");
-    if (flags["in-parts"] && (isConflict || error instanceof TxnOverLimit)) return undefined;
-    if (!(error instanceof TxnOverLimit)) return explain(error);
+    if (!(error instanceof StatusError)) throw error;
+    if (flags["in-parts"] && (error.is("rollbackConflict") || needsParts(error))) return undefined;
+    if (!needsParts(error)) return explain(error);
     throw new Exit(EXIT.error, `nothing was rolled back: ${error.message}; or ${IN_PARTS}`);
   });
 }
 
+function needsParts(error: StatusError): boolean {
+  return error instanceof TxnOverLimit || deletesTooMany(error);
+}
+
 async function writeInParts(ctl: Ctl, source: Source, planned: Planned): Promise<Outcome> {
-  const { plan, preview, timeline } = planned;
+  const { plan, preview, target } = planned;
   await checkRights(source, plan).catch(refuse);
-  // The advice names the revision and the timeline, because "15m ago" or "latest" would mean
-  // another moment at the next run.
-  const again = `run the command again with --to ${preview.to} --timeline ${timeline}`;
+  const again = `run the command again with ${target}`;
   const start = `Writing in parts after revision ${preview.seen}`;
   ctl.err(`${start}. To go on after an interruption, ${again}\n`);
   const total = preview.added + preview.changed + preview.deleted;
