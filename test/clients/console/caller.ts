@@ -16,7 +16,7 @@ export interface Answer {
 
 interface Options {
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: string | Uint8Array;
 }
 
 export const codeOf = (link: string): string => new URL(link).hash.replace("#code=", "");

@@ -29,7 +29,7 @@ export interface Entry {
   /** The key as UTF-8. */
   readonly key: string;
   readonly keyBytes: Uint8Array;
-  /** The value as UTF-8. */
+  /** The value as UTF-8, with U+FFFD for other bytes. For a binary value, read `bytes`. */
   readonly text: string;
   readonly bytes: Uint8Array;
   /** The revision that created the key. */
