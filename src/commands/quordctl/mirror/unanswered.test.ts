@@ -12,7 +12,8 @@ test("an unanswered put is also found behind a client's deletion of its key", as
   const side = new Side("destination", { client: rpc, prefix: key }, new AbortController());
   const put = (value: string) => rpc.call(kv.put, { key, value: textToBytes(value) });
   const change = { key, value: textToBytes("sent"), revision: 1 };
-  for (const history of ["- sent own", "- sent -", "- own", "-"]) {
+  const histories = ["- sent own", "- sent -", "- own", "-", "own - sent own", "own - own"];
+  for (const history of histories) {
     const { header } = await put("old");
     for (const word of history.split(" "))
       await (word === "-" ? rpc.call(kv.deleteRange, { key }) : put(word));

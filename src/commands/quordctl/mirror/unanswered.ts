@@ -13,7 +13,8 @@ export interface UnansweredWrite {
 
 /**
  * Whether a change of an unanswered write has reached the destination. The write was conditional,
- * so it is sought as the key's first change after the revision `after`. If the history is
+ * so it is sought as the key's first change after the revision `after`. The condition also holds
+ * for a key that a client has deleted, so a put may have created the key again. If the history is
  * compacted, any later value counts, so that a client's write is not overwritten on a guess.
  */
 export async function wasApplied(side: Side, change: Change, after: number): Promise<boolean> {
@@ -28,8 +29,9 @@ export async function wasApplied(side: Side, change: Change, after: number): Pro
   const first = await unless("compacted", search);
   if (first === undefined) return present !== undefined;
   if (isResult(first.pair)) return true;
-  // The condition also holds for a key that a client has deleted, so the put may come after that.
-  return first.isDeletion && wasApplied(side, change, first.revision);
+  if (first.isDeletion) return wasApplied(side, change, first.revision);
+  const createdAt = present?.createRevision ?? 0;
+  return createdAt > first.revision && wasApplied(side, change, createdAt - 1);
 }
 
 /**
