@@ -60,6 +60,8 @@ const OUTSIDE_BYTES = 65 * 1024 * 1024;
 /** How often `showRest` and `freeBuffers` run. */
 const REST_MS = 4000;
 
+let favoured: keyof typeof FAVOUR = "speed";
+
 /**
  * Sets V8's flags for a long-running process. Call it once the program is loaded: V8 accepts cached
  * code only under the flags with which it was written, and those must be the default ones.
@@ -71,17 +73,17 @@ export function settleEngine({
 } = {}): void {
   const growth = isMemoryAmple ? GROWTH.ample : isStreaming ? GROWTH.streaming : GROWTH.usual;
   const own = `${FREEING.atOnce} ${growth} ${isLean ? SIZE.lean : SIZE.usual}`;
-  const usual = `${FREEING.late} ${GROWTH.usual} ${SIZE.usual}`;
   setFlagsFromString(own);
   // V8 reads the new trigger only after a collection.
   if (isLean) collectGarbage();
   after(COMPILE_CACHE_MS, () => {
-    setFlagsFromString(usual);
+    restoreStartFlags();
     flushCompileCache();
     setFlagsFromString(own);
+    if (favoured === "size") favour("size");
   }).unref();
   // Node also writes to the compile cache at the exit, so the default flags must be back by then.
-  process.on("exit", () => setFlagsFromString(usual));
+  process.on("exit", restoreStartFlags);
   every(REST_MS, showRest).unref();
   const garbage = new GarbageEstimate();
   every(REST_MS, () => freeBuffers(garbage)).unref();
@@ -89,7 +91,14 @@ export function settleEngine({
 
 /** Has V8 save memory at the cost of CPU time, or the other way round. Only for a member. */
 export function favour(goal: keyof typeof FAVOUR): void {
+  favoured = goal;
   setFlagsFromString(FAVOUR[goal]);
+}
+
+function restoreStartFlags(): void {
+  setFlagsFromString(`${FREEING.late} ${GROWTH.usual} ${SIZE.usual}`);
+  // Programs other than a member may have started with another growth factor.
+  if (favoured === "size") setFlagsFromString(FAVOUR.speed);
 }
 
 /** Drops unused spare buffers, and has V8 collect garbage if there is enough of it. */
