@@ -25,7 +25,7 @@ const usedUp = (resource: string): string => `share of ${resource} is used up fo
 
 export const BUGS: readonly Bug[] = [
   { name: "leases", finding: usedUp("space"), quotaBytes: 4 * MIB, run: leakLeases },
-  { name: "watches", finding: usedUp("watches"), run: leakWatches },
+  { name: "watches", finding: "too short for more watches of", run: leakWatches },
   { name: "connections", finding: usedUp("connections"), isQuick: true, run: leakConnections },
   { name: "churn", finding: usedUp("space"), quotaBytes: 16 * MIB, run: churnKeys },
   { name: "log-ins", finding: "in the name of", isQuick: true, run: stormLogins },

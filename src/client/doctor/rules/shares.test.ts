@@ -3,9 +3,9 @@ import { test } from "node:test";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import { sentenceOnHolder, shares } from "./shares.ts";
 
-function member(holder: string, amount: number, refusals: number): ExaminedMember {
+function member(holder: string, amount: number, refusals: number, name = "space"): ExaminedMember {
   const resources = [
-    { name: "space", used: 900, limit: 1024, holdings: [{ holder, amount, refusals }] },
+    { name, used: 900, limit: 1024, holdings: [{ holder, amount, refusals }] },
     { name: "leases", used: 5, limit: 0, holdings: [{ holder, amount: 5, refusals: 0 }] },
   ];
   return {
@@ -35,6 +35,11 @@ test("a holder has one finding, with its largest amount and the refusals of all 
     ['The share of space is used up for user "a"'],
   );
   assert.match(findings[0]!.detail, /800 B of 1 KiB, with 5 leases, .* 3 requests/);
+});
+
+test("refused watches are not blamed on a share, which need not apply", () => {
+  const [finding] = shares(of(member("host ::1", 800, 1, "watches")));
+  assert.equal(finding!.title, "Memory is too short for more watches of host ::1");
 });
 
 test("a name makes neither a command nor a control sequence", () => {

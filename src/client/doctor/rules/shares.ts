@@ -30,10 +30,15 @@ export function shares({ members }: Examination): Finding[] {
       (row) =>
         `The ${nameOf(row)} has ${figuresOf(row, all)}, and members have lately refused or delayed ${counted(row.refusals, "request")} of it.`,
     );
+    // Watches are also refused by the bound for all clients, and a report does not say by which.
+    const what =
+      resource === "watches"
+        ? "Memory is too short for more watches of"
+        : `The share of ${resource} is used up for`;
     return {
       check: "share",
       level: "warning",
-      title: `The share of ${resource} is used up for ${listOf(named.map(nameOf))}`,
+      title: `${what} ${listOf(named.map(nameOf))}`,
       detail: sentences.join(" "),
       next: `${ADVICE.get(resource) ?? "Mend its program."} \`quordctl usage --holders\` shows all holders.`,
     };
