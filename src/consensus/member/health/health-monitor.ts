@@ -38,6 +38,7 @@ export class HealthMonitor {
   readonly #options: HealthMonitorOptions;
   readonly #own: OwnProgress;
   readonly #followers: Followers;
+  /** Unlike the disk monitor's count, this one ignores what other leaders say they have committed. */
   readonly #uncommitted = new Streak();
   readonly #offeredFor = new Set<bigint>();
   #abstainsUntil = Number.NEGATIVE_INFINITY;
