@@ -10,7 +10,7 @@ import {
 import type { Db } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
 import type { ClusterMember, MemberRole } from "../../state/cluster/index.ts";
-import type { RawNode } from "../raft/index.ts";
+import type { LogView, RawNode } from "../raft/index.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import type { AppliedLog } from "./storage/applied-log.ts";
 import type { DiskMonitor } from "./health/disk-monitor.ts";
@@ -168,6 +168,10 @@ export class Member {
 
   raftStatus(): ReturnType<RawNode["status"]> {
     return this.#parts.context.node.status();
+  }
+
+  get raftLog(): LogView {
+    return this.#parts.context.node.log;
   }
 
   get pendingProposals(): number {

@@ -98,6 +98,7 @@ async function runSeeds(from: number, count: number): Promise<boolean> {
 }
 
 async function shrinkSeed(plan: Plan): Promise<void> {
+  if (plan.copies !== undefined) throw new Error("a plan of --copies cannot shrink; use --trace");
   const least = await shrink(plan, (text) => console.log(text));
   if (least === undefined) return console.log("nothing is violated");
   console.log(readable(least.outcome));

@@ -1,3 +1,4 @@
+import { EMPTY_BYTES, textToBytes } from "../../../../src/common/base/index.ts";
 import type { Answer, Request } from "../../../lib/history/index.ts";
 import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
@@ -12,6 +13,8 @@ const PAUSE_MS = 100;
 export class Clients {
   /** The keys that were acknowledged or read since the disks went back. */
   readonly known = new Set<string>();
+  /** All keys that a client has tried to add, in that order. */
+  readonly sent: string[] = [];
   readonly counts = { operations: 0, answered: 0, answeredByReplica: 0 };
   readonly #cluster: Cluster;
   readonly #dialer: Dialer;
@@ -28,6 +31,7 @@ export class Clients {
       if (clock.now > until) return false;
       const { leader } = this.#cluster;
       const key = `k${this.counts.operations}`;
+      if (leader) this.sent.push(key);
       if (leader && (await this.#ask(leader, { kind: "put", key, value: "" }))) {
         this.known.add(key);
         left--;
@@ -37,16 +41,23 @@ export class Clients {
     return true;
   }
 
-  /** Checks linearizable reads at a machine until the simulation ends. */
-  async keepReading(machine: Machine): Promise<never> {
+  /** Checks linearizable reads at a machine, until it is exempt or the simulation ends. */
+  async keepReading(machine: Machine, isExempt: () => boolean): Promise<void> {
     for (;;) {
       const expected = [...this.known];
       const keys = await this.keysAt(machine, { isSerializable: false });
+      if (isExempt()) return;
       const missing = keys && expected.find((key) => !keys.has(key));
       if (missing) this.#cluster.violate(`a linearizable read at ${machine.name} lacks ${missing}`);
       for (const key of keys ?? []) this.known.add(key);
       await this.#cluster.clock.sleep(PAUSE_MS);
     }
+  }
+
+  /** The keys in the store of a machine's member, also if it does not serve. */
+  storedAt({ life }: Machine): Set<string> {
+    const store = life?.member?.state.store;
+    return new Set(this.sent.filter((key) => store?.count(textToBytes(key), EMPTY_BYTES) === 1));
   }
 
   /** Undefined if the machine gives no answer. */

@@ -14,6 +14,8 @@ export interface Copies {
   /** The restarts of the leader, and then the writes, that no copy has. */
   readonly lostElections: number;
   readonly lostWrites: number;
+  /** Whether all logs get a snapshot record at the last lost write, which a restart begins with. */
+  readonly cutsLogs: boolean;
   /** One for each voter, and the last for the replica. */
   readonly fates: readonly Fate[];
   /** The writes, and then the restarts of the leader, before the absent machines return. */
@@ -33,14 +35,15 @@ export function drawCopiesPlan(seed: number): Plan {
     fates: Array.from({ length: oneOf(1, 3, 3, 5) + 1 }, drawFate),
     absentWrites: random.below(oneOf(3, 20, 100)),
     absentElections: oneOf(0, 0, 1),
+    cutsLogs: random.oneIn(4),
   });
 }
 
 /** The plan for these steps. The seed decides the network and the members' settings. */
 export function copiesPlan(seed: number, copies: Copies): Plan {
   const plan = drawPlan(seed, 0, [], copies.fates.length - 1);
-  // etcd's checks, which are off by default, would raise an alarm that stops all writes.
-  const unchecked = { corruptCheckMs: 0, compactHashCheckMs: 3_600_000, checksInitially: false };
+  // These checks of etcd, which are off by default, would stop all writes or fail a start.
+  const unchecked = { corruptCheckMs: 0, checksInitially: false };
   const settings = { ...plan.settings, ...unchecked };
   return { ...plan, settings, hasRoles: true, copies };
 }

@@ -12,6 +12,7 @@ function after(steps: Partial<Copies>, snapshotEntries = 1000): Promise<CopiesOu
     writesApart: 0,
     lostElections: 0,
     lostWrites: 30,
+    cutsLogs: false,
     fates: ["back", "cut off"],
     absentWrites: 1,
     absentElections: 0,
@@ -44,12 +45,27 @@ const outcomes: Record<string, [CopiesOutcome, RegExp]> = {
   "a voter that is ahead": [await after(VOTER, 10), TERM],
   "a voter with a later term than the leader": [await after({ ...VOTER, lostElections: 2 }), READ],
 };
+const CUT = { ...REUSED, cutsLogs: true, absentWrites: 40 };
+const cutVoter = await after({ ...CUT, ...VOTER });
+const cutReplica = await after({ ...CUT, fates: ["back", "down"] });
 
-for (const [who, [{ violations, stopped }, proof]] of Object.entries(outcomes)) {
+for (const [who, [{ violations, stopped, mixed }, proof]] of Object.entries(outcomes)) {
   test(`after the others have gone back, ${who} stops alone`, () => {
-    assert.deepEqual(violations, []);
+    assert.deepEqual([violations, mixed], [[], []]);
     assert.deepEqual([...stopped.keys()], ["m2"]);
     assert.match(stopped.get("m2")!.reason, proof);
     assert.match(stopped.get("m2")!.reason, /may hold the only copy of newer writes/);
   });
 }
+
+test("a voter whose log is cut at its last entry, in a reused term, is stopped by its state", () => {
+  const { violations, stopped } = cutVoter;
+  assert.deepEqual([violations, [...stopped.keys()]], [[], ["m2"]]);
+  assert.equal(stopped.get("m2")!.part, "state");
+  assert.match(stopped.get("m2")!.reason, /may hold the only copy of newer writes/);
+});
+
+test("such a replica of a single voter mixes both histories, as the manual says", () => {
+  const { violations, stopped, mixed } = cutReplica;
+  assert.deepEqual([violations, stopped.size, mixed], [[], 0, ["m2"]]);
+});

@@ -4,8 +4,12 @@
  *
  * - No process dies, and no leader stops. A cluster that has answered since goes on taking writes.
  * - Linearizable reads show one history, and in the end all members that serve have the leader's.
- * - No snapshot replaces writes that the leader lacks.
+ * - A member with writes that the leader lacks stops before it takes an entry or a snapshot.
  * - Nobody reports damage, unless a voter or the member itself has gone back.
+ *
+ * There is one exception. If a term is used again, and either log is cut at a member's last entry,
+ * that member may mix both histories. The comparison of states must then stop it, unless it is the
+ * replica of a single voter.
  */
 import { SLICE } from "../../../../src/common/base/index.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
@@ -22,12 +26,22 @@ import type { Copies } from "./plan.ts";
 /** By then, a leader without a quorum has stepped down. */
 const DOWN_MS = 3 * ELECTION_MS;
 const SETTLE_MS = 8 * ELECTION_MS;
+/** An outvoted member waits this long for the alarm CORRUPT, after one interval of the check. */
+const ALARM_MS = 10_000;
 const JOIN_MS = 60_000;
 const LOCAL = { isSerializable: true };
 
 export interface CopiesOutcome extends Outcome {
   /** The damage with which members have stopped, by the name of their machine. */
   readonly stopped: ReadonlyMap<string, Damage>;
+  /** The machines that have mixed both histories, as the exception allows. */
+  readonly mixed: readonly string[];
+}
+
+/** What a machine that keeps its disk had when the others went back. */
+interface Kept {
+  readonly keys: ReadonlySet<string>;
+  readonly lastIndex: number;
 }
 
 /** Runs a plan that has `copies`, until its end or the first violation. */
@@ -37,16 +51,20 @@ export async function runCopies(plan: Plan): Promise<CopiesOutcome> {
   const { clock, trace, violations } = cluster;
   const run = new CopiesRun(cluster, plan.copies!);
   let isOver = false;
-  run.live(plan.seed).then(
+  run.live(plan).then(
     () => (isOver = true),
     (error: Error) => cluster.violate(`${error.stack}`),
   );
-  await clock.runUntil(() => isOver || violations.length > 0);
+  await clock.runUntil(() => {
+    run.noteCutLogs();
+    return isOver || violations.length > 0;
+  });
   const state = cluster.leader?.life?.member?.state;
   return {
     ...run.clients.counts,
     violations,
     stopped: run.stopped,
+    mixed: run.mixed,
     trace: trace.lines,
     digest: trace.digest(),
     revision: state?.store.currentRevision ?? 0,
@@ -57,12 +75,17 @@ export async function runCopies(plan: Plan): Promise<CopiesOutcome> {
 class CopiesRun {
   readonly clients: Clients;
   readonly stopped = new Map<string, Damage>();
+  readonly mixed: string[] = [];
   readonly #cluster: Cluster;
   readonly #steps: Copies;
   readonly #copies = new Map<Machine, Disk>();
   readonly #wentBack = new Set<Machine>();
-  /** The keys of the machines that have kept their disks, from before the others went back. */
-  readonly #kept = new Map<Machine, ReadonlySet<string> | undefined>();
+  readonly #kept = new Map<Machine, Kept>();
+  readonly #keysAtStop = new Map<Machine, ReadonlySet<string>>();
+  /** The machines to which the exception applies. */
+  readonly #mayMix = new Set<Machine>();
+  /** How many keys had been sent when the disks went back. */
+  #sentBefore = 0;
 
   constructor(cluster: Cluster, steps: Copies) {
     this.#cluster = cluster;
@@ -71,28 +94,60 @@ class CopiesRun {
     cluster.onDamage = (machine, damage) => damage && this.#reported(machine, damage);
   }
 
-  async live(seed: number): Promise<void> {
+  async live({ seed, settings }: Plan): Promise<void> {
     const { clock, machines, network } = this.#cluster;
     const { clients } = this;
     const steps = this.#steps;
     await this.#found(seed);
     for (const machine of machines) {
       this.#copies.set(machine, machine.copyDisk());
-      await clients.write(steps.writesApart);
+      await this.#write(steps.writesApart);
     }
     await this.#restartLeader(steps.lostElections);
-    await clients.write(steps.lostWrites);
+    await this.#write(steps.lostWrites - 1);
+    if (steps.cutsLogs) {
+      await clock.sleep(ELECTION_MS);
+      for (const { life } of machines) life!.member!.state.wantsSnapshot = true;
+    }
+    await this.#write(1);
     await clock.sleep(ELECTION_MS);
     const down = await this.#putBack();
     // A member must also find out if no client asks it.
-    if (seed % 2 === 1) for (const machine of machines) void clients.keepReading(machine);
+    for (const machine of seed % 2 === 1 ? machines : [])
+      void clients.keepReading(machine, () => this.#mayMix.has(machine));
+    // The machines that are present may be too few for a quorum.
     await clients.write(steps.absentWrites);
     await this.#restartLeader(steps.absentElections);
     this.#cluster.say("***", "the absent machines return");
     network.mendAll();
     for (const [machine, id] of down) machine.found(id);
     await clock.sleep(SETTLE_MS);
-    await this.#judge();
+    network.conditions = GOOD_NETWORK;
+    await this.#write(1);
+    await clock.sleep(SETTLE_MS);
+    if (machines.some(({ life }) => life?.member?.isOutvoted))
+      await clock.sleep(settings.compactHashCheckMs + ALARM_MS);
+    const leaders = clients.storedAt(this.#cluster.leader!);
+    for (const machine of machines) {
+      const violation = await this.#judge(machine, leaders);
+      if (violation !== undefined) this.#cluster.violate(`${machine.name} ${violation}`);
+    }
+  }
+
+  /** Finds the machines to which the exception applies. To be called after each event. */
+  noteCutLogs(): void {
+    const { leader } = this.#cluster;
+    if (leader === undefined || !this.#wentBack.has(leader)) return;
+    const theirs = leader.life!.member!.raftLog;
+    for (const [machine, { lastIndex }] of this.#kept) {
+      const own = machine.life?.member?.raftLog;
+      if (own?.lastIndex !== lastIndex || own.term(lastIndex) !== theirs.term(lastIndex)) continue;
+      if (Math.max(own.firstIndex, theirs.firstIndex) > lastIndex) this.#mayMix.add(machine);
+    }
+  }
+
+  async #write(count: number): Promise<void> {
+    if (!(await this.clients.write(count))) throw new Error("the cluster takes no writes");
   }
 
   async #found(seed: number): Promise<void> {
@@ -105,7 +160,7 @@ class CopiesRun {
       await cluster.clock.sleep(ELECTION_MS);
     }
     await operator.finish();
-    await this.clients.write(3);
+    await this.#write(3);
   }
 
   async #restartLeader(times: number): Promise<void> {
@@ -120,8 +175,10 @@ class CopiesRun {
     const { machines, network, clock, say } = this.#cluster;
     const { fates } = this.#steps;
     for (const machine of machines.filter((_, i) => fates[i] !== "back")) {
-      this.#kept.set(machine, await this.clients.keysAt(machine, LOCAL));
+      const { lastIndex } = machine.life!.member!.raftLog;
+      this.#kept.set(machine, { keys: this.clients.storedAt(machine), lastIndex });
     }
+    this.#sentBefore = this.clients.sent.length;
     say("***", `disks go back: ${JSON.stringify(this.#steps)}`);
     const down = new Map<Machine, bigint>();
     for (const [i, machine] of machines.entries()) {
@@ -149,27 +206,30 @@ class CopiesRun {
     const leads = machine.life?.member?.raftStatus().softState.role === "leader";
     if (!hasCause) cluster.violate(`${machine.name} stops without a cause: ${damage.reason}`);
     if (leads) cluster.violate(`the leader ${machine.name} stops: ${damage.reason}`);
+    // Later starts only read the record of the damage, and have no store.
+    if (this.stopped.has(machine.name)) return;
+    this.#keysAtStop.set(machine, this.clients.storedAt(machine));
     this.stopped.set(machine.name, damage);
   }
 
-  async #judge(): Promise<void> {
-    const cluster = this.#cluster;
-    const { clients } = this;
-    cluster.network.conditions = GOOD_NETWORK;
-    if (!(await clients.write(1))) return cluster.violate("the cluster takes no writes");
-    await cluster.clock.sleep(SETTLE_MS);
-    const leaders = (await clients.keysAt(cluster.leader!, LOCAL))!;
-    for (const machine of cluster.machines) {
-      const { name } = machine;
-      const keys = await clients.keysAt(machine, LOCAL);
-      if (this.stopped.has(name)) {
-        if (keys !== undefined) cluster.violate(`${name} serves after it has stopped`);
-      } else if (keys === undefined) cluster.violate(`${name} neither serves nor says why`);
-      else if ([...keys].join() !== [...leaders].join()) {
-        cluster.violate(`${name} serves another history than the leader`);
-      } else if ([...(this.#kept.get(machine) ?? [])].some((key) => !keys.has(key))) {
-        cluster.violate(`${name} has given up writes that the leader lacks`);
-      }
+  /** Resolves to what is wrong with a machine in the end. `leaders` has the leader's keys. */
+  async #judge(machine: Machine, leaders: ReadonlySet<string>): Promise<string | undefined> {
+    const served = await this.clients.keysAt(machine, LOCAL);
+    const atStop = this.#keysAtStop.get(machine);
+    if (served !== undefined && atStop !== undefined) return "serves after it has stopped";
+    const keys = served ?? atStop;
+    if (keys === undefined) return "neither serves nor says why";
+
+    const lost = [...(this.#kept.get(machine)?.keys ?? [])].filter((key) => !leaders.has(key));
+    const later = this.clients.sent.slice(this.#sentBefore).filter((key) => leaders.has(key));
+    if (lost.length > 0 && later.some((key) => keys.has(key))) {
+      if (lost.some((key) => !keys.has(key))) return "has given up writes that the leader lacks";
+      if (!this.#mayMix.has(machine)) return "has mixed two histories that it could compare";
+      this.mixed.push(machine.name);
+      const hasOneVoter = this.#steps.fates.length === 2;
+      if (hasOneVoter) return undefined;
     }
+    const isSame = keys.size === leaders.size && [...keys].every((key) => leaders.has(key));
+    return atStop !== undefined || isSame ? undefined : "serves another history than the leader";
   }
 }
