@@ -6,7 +6,7 @@ import { eventually } from "../../lib/until.ts";
 import { makeCertificates } from "./certificates.ts";
 import { Cluster } from "./cluster.ts";
 import { FINISH, IN_PLACE } from "./guide.ts";
-import { Kubernetes } from "./kubernetes.ts";
+import { Kubernetes, type Write } from "./kubernetes.ts";
 import { Shell } from "./shell.ts";
 
 const QUOTA_BYTES = 128 * 1024 * 1024;
@@ -41,17 +41,21 @@ export async function moveNearlyFull(): Promise<void> {
   while ((await usedShare(cluster)) < FILLED_SHARE + 0.01)
     await Promise.all(Array.from({ length: 10 }, () => kubernetes.store(OBJECT_BYTES)));
 
+  let printed = 0;
   for (const command of [IN_PLACE.quord, FINISH.quord]) {
     for (const member of cluster.members) {
+      const begunAt = performance.now();
       await cluster.restart(member, command);
       await cluster.run(OTHER_USER_WRITES, member);
       await kubernetes.assertWritesGoOn();
-      const failures = kubernetes.writes.flatMap(({ failure }) => failure ?? []);
-      assert.equal(REFUSAL.exec([...failures, kubernetes.log].join("\n"))?.[0], undefined);
       const share = await usedShare(cluster);
+      const failures = kubernetes.writes.flatMap(({ failure }) => failure ?? []);
       const figures = `${kubernetes.figures.acknowledged} writes, ${failures.length} failed`;
       const step = `${member.name}: ${command}`.padEnd(44);
       console.log(`  ${step} ${figures}, ${(100 * share).toFixed(1)} % in use`);
+      for (const write of kubernetes.writes.slice(printed)) printFailure(write, begunAt);
+      printed = kubernetes.writes.length;
+      assert.equal(REFUSAL.exec([...failures, kubernetes.log].join("\n"))?.[0], undefined);
       assert.ok(share >= FILLED_SHARE, "the store is no longer nearly full");
     }
   }
@@ -64,6 +68,13 @@ export async function moveNearlyFull(): Promise<void> {
   await Promise.all(cluster.members.map(({ service }) => service.stop("SIGKILL")));
   rmSync(shell.dir, { recursive: true });
   console.log("nearly full: no write refused for space, nothing lost, and equal hashes");
+}
+
+/** Prints why a write has failed, if it has. Its times count from the member's stop. */
+function printFailure({ calledAt, endedAt, failure }: Write, begunAt: number): void {
+  if (failure === undefined) return;
+  const [from, to] = [calledAt, endedAt].map((at) => Math.round(at - begunAt));
+  console.log(`    from ${from} to ${to} ms: ${failure.trim()}`);
 }
 
 /** The part of the quota that is in use at the member with the least data. */
