@@ -15,7 +15,11 @@ const endpointsOf = (cluster: Fixture, names: string): string[] =>
   [...names].map((name) => cluster.process(name).endpoint);
 
 async function doctor(cluster: Fixture, names: string): Promise<string> {
-  return `${(await runCtl([`--endpoints=${endpointsOf(cluster, names)}`, "doctor", "-w", "json"])).out}`;
+  const endpoints = `--endpoints=${endpointsOf(cluster, names)}`;
+  const { out, err } = await runCtl([endpoints, "doctor", "-w", "json"]);
+  // Some checks look for the absence of a finding, which an empty output would satisfy.
+  assert.match(`${out}`, /"findings"/, `${err}`);
+  return `${out}`;
 }
 
 const doctorSays = (cluster: Fixture, names: string, pattern: RegExp): Promise<void> =>

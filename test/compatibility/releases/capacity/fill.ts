@@ -72,6 +72,8 @@ export async function capacityOf(
     total += taken;
     assert.ok(total < ITEMS_MAX, `${build.name} refuses no ${item} with ${limit.name}`);
   }
+  // Any count would be enough beside a release that has taken nothing.
+  assert.ok(total > 0, `${build.name} takes no ${item} with ${limit.name}`);
   await member.stop("SIGKILL");
   dropDir(fixture.dir);
   return total;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { KV } from "../../../lib/api.ts";
 import { ROOT } from "../../../lib/binaries.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { CHART } from "../helm.ts";
@@ -15,6 +16,7 @@ import {
   type Settled,
   settle,
   situationOf,
+  soon,
 } from "./checks.ts";
 import type { Release } from "./release.ts";
 
@@ -56,6 +58,8 @@ export async function loseQuorum(
 /** No volume comes back, and a person runs the upgrades of docs/guides/kubernetes.md. */
 export async function recoverQuorum(release: Release): Promise<void> {
   const before = await settle(release);
+  const key = Buffer.from("before the recovery");
+  await reach(release, () => release.client(release.pod(1)).call(KV.method.put, { key }, soon()));
   await loseVolumes(release, [0, 2]);
   await assertWaiting(release, [0, 2], { reason: "no-quorum", host: release.pod(1).host });
   const guide = readFileSync(join(ROOT, "docs/guides/kubernetes.md"), "utf8");
@@ -71,6 +75,10 @@ export async function recoverQuorum(release: Release): Promise<void> {
     [false, false, false],
   );
   await assertEqualHashes(release, 0);
+  const { kvs } = await reach(release, () =>
+    release.client(release.pod(0)).call(KV.method.range, { key }, soon()),
+  );
+  assert.equal(kvs.length, 1, "the new cluster lacks the survivor's last write");
   say("two of three volumes lost for good: the guide's upgrades bring three voters back");
   // The recovery has let the controller stop more than one pod at a time.
   await rollOut(release, () => release.upgrade("image.tag=recovered"));
