@@ -69,6 +69,8 @@ const STEPS: Steps = {
   async "an agent registers a service, and lists it unless it is drained"() {
     await atWorkstation(AGENT.add);
     await on("m2", "mkdir api; cd api; touch healthz; python3 -m http.server 8080 > log 2>&1 &");
+    // The agent finds its own address by the default route.
+    await on("m2", "ip route add default dev eth0");
     await on("m2", AGENT.start);
     const lists = (instances: RegExp): Promise<void> =>
       eventually(async () => assert.match(await on("m2", AGENT.ask), instances));
