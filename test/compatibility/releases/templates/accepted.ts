@@ -14,7 +14,7 @@ const WHOLE = new RegExp(
 
 const FROM_FIRST: readonly Omit<Accepted, "until">[] = [
   {
-    name: /(?:keys\.(?:number|switch)\d|weight|port|is_ip)(?: [=!]=|",) (?:"?\d|true|false)|case keys\.(?:number|switch)/,
+    name: /(?:keys\.(?:number|switch)\d|weight|port|is_ip)(?: [=!]=|",) (?:"?\d|true|false)|case keys\.(?:number|switch)|keys\.(?:number|switch)\d \| default: (?:"\w*"|nil) %\}\{% if x [=!]= (?:0|false)|default: 0 %\}\{% if x [=!]= false|default: false %\}\{% if x [=!]= 0/,
     after: WRITTEN,
     reason: "text equals the number or the boolean that it spells",
   },
