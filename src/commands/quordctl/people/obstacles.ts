@@ -93,8 +93,10 @@ const REASONS: readonly (readonly [RegExp, (endpoint: string, reason: string) =>
     /ALPN|no application protocol|server preface: (EOF|read)|connection is draining/,
     (endpoint) => [
       `${endpoint} is open, but does not serve clients.`,
-      "It may be the peer port (usually 2380), on which members talk to each other, or belong to " +
-        "another program. Write the client port (usually 2379) in --endpoints.",
+      'A member does so while it waits for others, or is damaged. "quordctl doctor" with the same ' +
+        "flags then says why.",
+      "Otherwise this is the peer port (usually 2380), or that of another program: write the " +
+        "client port (usually 2379) in --endpoints.",
     ],
   ],
 ];
