@@ -71,7 +71,7 @@ export async function awaitRelisting(
       continue;
     }
     const path = await disk.putAside(`removed-${idToHex(ids.memberId)}`);
-    logger.warn("this member is listed again; its old data can be deleted", { path });
+    logger.warn("this member is listed again, and has put its old data aside", { path });
     return;
   }
 }
