@@ -1,6 +1,6 @@
 import { access, constants, readdir, stat, statfs } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { DataDir } from "../../storage/disk/index.ts";
+import { type DataDir, nodeFileIo, readWalIds } from "../../storage/disk/index.ts";
 import { SEGMENT_BYTES } from "../../storage/wal/index.ts";
 import type { RepairFacts } from "../../state/member-list/index.ts";
 
@@ -16,6 +16,7 @@ export async function readRepairFacts(dir: DataDir): Promise<RepairFacts> {
     .map((file) => join(dir.path, file));
   const databaseBytes = (await stat(join(dir.snap, "db")).catch(ignoreMissing))?.size ?? 0;
   return {
+    clusterId: (await readWalIds(nodeFileIo, dir.wal))?.clusterId,
     earlier: await Promise.all(
       earlier.map(async (path) => ({ path, atMs: (await stat(path)).mtimeMs })),
     ),

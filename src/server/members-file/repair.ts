@@ -33,10 +33,10 @@ export async function awaitRepair(damage: Damage, options: LoopOptions): Promise
   await repeat(async () => {
     const obstacle = await disk
       .repairFacts()
-      .then((facts) => repairObstacle(facts, foundAtMs), diskFailure);
+      .then((facts) => repairObstacle(facts, foundAtMs, ids?.clusterId), diskFailure);
     wantsReplacement = obstacle === undefined;
     const wait = decideDamaged(await surveyMembers(observer), witness);
-    // The advice for an obstacle is to delete or move data, which is wrong for a last copy.
+    // The advice for an obstacle is to move data, which is wrong for a last copy.
     return wait?.reason === "no-quorum" ? wait : (obstacle ?? wait);
   });
   const label = `damaged-${ids === undefined ? "unknown" : idToHex(ids.memberId)}`;

@@ -71,6 +71,13 @@ test("a voter whose ids are unreadable does not take a replica's drill for its r
   assert.equal(decideDamaged(survey, {})?.reason, "voter-as-replica");
 });
 
+test("the only voter keeps its unreadable data while a replica is in a drill", () => {
+  const list = listOf("cd", { d: "replica" });
+  const drill = cluster("d", "d", { list, clusterId: 7n, leader: idOf("d") });
+  const survey = { name: "c", list, answers: answersOf(UNREADABLE, ...drill) };
+  assert.equal(decideDamaged(survey, {})?.reason, "voter-as-replica");
+});
+
 test("a repair within a day blocks the next one, also if the clock was set back", () => {
   const facts = { earlier: [{ path: "old", atMs: 0 }], room: [] };
   const isBlocked = (hours: number): boolean =>
@@ -88,4 +95,13 @@ test("each directory needs room for the new copy", () => {
   };
   assert.equal(obstacle(5), undefined);
   assert.match(obstacle(3)!, /log lacks 2 B/);
+});
+
+test("data of another cluster that has appeared in the directory is not put aside", () => {
+  const reasonOf = (clusterId?: bigint, own?: bigint): string | undefined =>
+    repairObstacle({ clusterId, earlier: [], room: [] }, 0, own)?.reason;
+  assert.equal(reasonOf(7n, 8n), "repair-blocked");
+  assert.equal(reasonOf(7n, 7n), undefined);
+  assert.equal(reasonOf(undefined, 7n), undefined);
+  assert.equal(reasonOf(7n, undefined), undefined);
 });

@@ -21,6 +21,8 @@ const DAY_MS = 24 * 3_600_000;
 
 /** What the disks of a damaged member say about a repair. */
 export interface RepairFacts {
+  /** The cluster of the log that is in the directory now. Undefined if none can be read. */
+  readonly clusterId?: bigint | undefined;
   /** The folders of earlier repairs, each with its time in milliseconds since 1970. */
   readonly earlier: readonly { readonly path: string; readonly atMs: number }[];
   /** The directories in which a new copy needs room beside the damaged one. */
@@ -34,12 +36,17 @@ export interface RepairFacts {
 /**
  * Why the member must not ask for its replacement; undefined if it may. The day is counted up to
  * `foundAtMs`, when the damage was found, so waiting does not end it. It counts in both directions,
- * because the clock may have been set back.
+ * because the clock may have been set back. `ownClusterId` is the member's, if it is known.
  */
 export function repairObstacle(
-  { earlier, room }: RepairFacts,
+  { clusterId, earlier, room }: RepairFacts,
   foundAtMs: number,
+  ownClusterId?: bigint,
 ): Wait | undefined {
+  // Members that started before their disks were mounted have made an empty cluster. Its quorum
+  // says nothing about the data on those disks.
+  if (clusterId !== undefined && ownClusterId !== undefined && clusterId !== ownClusterId)
+    return waits.otherData(clusterId);
   const recent = earlier.find(({ atMs }) => Math.abs(foundAtMs - atMs) < DAY_MS);
   if (recent !== undefined) return waits.secondRepair(recent.path);
   const full = room.find(({ freeBytes, neededBytes }) => freeBytes < neededBytes);

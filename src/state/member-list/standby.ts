@@ -105,13 +105,13 @@ function decideJoining(survey: Survey, line: Line, { id }: Claim): EmptyStep {
   return waitFor(obstacleAtLeader(survey, line) ?? delay);
 }
 
-/** A replica that leads may be in a drill, while the silent voters have the real cluster. */
+/** A replica that leads may be in a drill, while silent or damaged voters have the real cluster. */
 export function possibleDrill({ list, answers }: Survey): Wait | undefined {
   const voters = votingLines(list);
   const leader = leaderAmong(servingReports(list, answers));
   if (leader === undefined || clusterIdsOf(voters, answers).length > 0) return undefined;
-  const isAnySilent = voters.some((line) => answerOf(line, answers).state === "silent");
-  return isAnySilent ? waits.replicaLeads(leader.name, voters, answers) : undefined;
+  const mayHaveData = voters.some((line) => answerOf(line, answers).state !== "empty");
+  return mayHaveData ? waits.replicaLeads(leader.name, voters, answers) : undefined;
 }
 
 /** Why the leader cannot add this line; undefined if it can. */

@@ -173,7 +173,7 @@ export const waits = {
   nameInUse: (name: string): Wait => ({
     reason: "name-in-use",
     text: `${name} answers that it is empty, but its old id is still connected`,
-    advice: `If two processes have the name ${name}, stop one of them.`,
+    advice: `If two processes have the name ${name}, stop the empty one. If you stop the other, the empty one replaces it.`,
   }),
   agreement: (leaving: readonly string[], missing: readonly string[]): Wait => ({
     reason: "lists-differ",
@@ -195,12 +195,18 @@ export const waits = {
   lastCopy: (list: MemberList, answers: Answers): Wait => ({
     reason: "no-quorum",
     text: `a repair needs a leader with a quorum among the other members: ${statesText(list, answers)}`,
-    advice: `Bring them back, with --members-file. If their data is lost or damaged too, restore a backup. ${DAMAGE}`,
+    advice: `Bring them back, with --members-file. If no majority has its data, run "quordutl takeover" on a member that does. If none does, restore a backup. ${DAMAGE}`,
   }),
   secondRepair: (path: string): Wait => ({
     reason: "repair-blocked",
     text: "this member was already repaired within a day before this damage",
-    advice: `Check its disk and its memory. The repair goes on when you delete ${path}, or move it to another directory.`,
+    advice: `Check its disk and its memory. The repair goes on when you move ${path} to another directory.`,
+  }),
+  otherData: (clusterId: bigint): Wait => ({
+    reason: "repair-blocked",
+    text: `the data directory now has data of another cluster, ${idToHex(clusterId)}, as after a disk was mounted late`,
+    advice:
+      "To serve that data, mount the disks of all members, and restart them. Otherwise move it away, and the repair goes on.",
   }),
   noRoom: (path: string, missingBytes: number): Wait => ({
     reason: "repair-blocked",
