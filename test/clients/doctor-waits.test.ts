@@ -184,11 +184,11 @@ test("the doctor and the console name a damaged member that has the last copy", 
   await eventually(async () => assert.equal((await cluster.ctl("a", "put k v")).status, 0));
   const caller = await Caller.of(await (await cluster.console("a")).link());
   cluster.wipe("a");
-  const damaged = /^critical: \S+ has damaged data/;
+  const damaged = /^critical: \S+ no longer has its data directory/;
   await eventually(async () => {
     assert.match(titlesOf((await cluster.ctl("a", "doctor -w json")).out).join(), damaged);
     assert.match(titlesOf((await caller.ask("GET /api/cluster")).text).join(), damaged);
   });
   const team = [`--listen=127.0.0.1:${await freePort()}`, "--external-url=https://console.test/"];
-  await eventually(() => assert.rejects(cluster.console("a", ...team), /has damaged data\. /));
+  await eventually(() => assert.rejects(cluster.console("a", ...team), /its data directory\. /));
 });

@@ -30,6 +30,8 @@ export interface DamageReport {
   readonly endpoint: string;
   /** In hexadecimal. Undefined if the damage hides it. */
   readonly memberId: string | undefined;
+  /** Whether the whole directory has left its path. Its data may then be intact. */
+  readonly isDirectoryGone?: boolean;
   readonly path: string;
   readonly reason: string;
   /** What happens next, or what a person must do. */
@@ -53,9 +55,10 @@ export function fetchDamage(
 
 function parseDamage(page: string): Omit<DamageReport, "endpoint"> {
   if (page.length > PAGE_CHARS_MAX) throw new Error("the page is too long");
-  const { memberId, path, reason, next } = JSON.parse(page);
+  const { memberId, part, path, reason, next } = JSON.parse(page);
   return {
     memberId: memberId === undefined ? undefined : textOf(memberId),
+    ...(part === "directory" && { isDirectoryGone: true }),
     path: textOf(path),
     reason: textOf(reason),
     next: textOf(next),

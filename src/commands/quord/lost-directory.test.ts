@@ -88,7 +88,10 @@ test("members of two foundings refuse each other, also those that have never met
   assert.equal(await a.status(), undefined);
 
   const doctor = [`--endpoints=${b.endpoint}`, "doctor", "-w", "json"];
-  assert.match((await run(join(ROOT, "bin/quordctl"), doctor)).stdout, /read its log/i);
+  assert.match(
+    (await run(join(ROOT, "bin/quordctl"), doctor)).stdout,
+    /another origin.*quordutl takeover/,
+  );
   // This is the way out that keeps the old data.
   await kill(a, b, c);
   assert.equal((await run(join(ROOT, "bin/quordutl"), ["takeover", a.dir])).code, 0);

@@ -11,6 +11,7 @@ export {
   type Damage,
   DamagedError,
   damageText,
+  firstResortOf,
   lastResortOf,
   RemovedError,
   wayOutOf,

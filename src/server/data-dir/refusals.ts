@@ -60,8 +60,19 @@ export function wayOutOf(damage: Damage): string {
     );
   }
   return (
-    `If most members work, replace this one with "quordctl member replace${id}"; otherwise ` +
-    `restore a backup or a snapshot with quordutl.${lastResortOf(damage)} See docs/guides/damage.md`
+    `${firstResortOf(damage)}If most members have their data, start them, and replace this one ` +
+    `with "quordctl member replace${id}". If fewer do, run "quordutl takeover" on one of them. ` +
+    `If none does, restore a backup or a snapshot with quordutl.${lastResortOf(damage)} ` +
+    "See docs/guides/damage.md"
+  );
+}
+
+/** Sentences to put before advice that gives the data up. Empty unless the data may be intact. */
+export function firstResortOf({ part }: Damage): string {
+  if (part !== "directory") return "";
+  return (
+    "If its disk was mounted late or the directory was moved, the data is intact: see that it is " +
+    "at this path, and restart the member. The rest applies only if the data is lost. "
   );
 }
 
@@ -141,6 +152,7 @@ export function refuseLostMember(
 export function missingData(path: string, storedIndex: number, snapshotIndex: number): BootError {
   const reason =
     `it ends at entry ${storedIndex}, before the log's snapshot at ${snapshotIndex}: ` +
+    (storedIndex === 0 ? "unless --data-dir is wrong or its disk is not mounted, " : "") +
     "the data between them is missing: " +
     // Runbooks search for etcd's words.
     "failed to find database snapshot file (snap: snapshot file doesn't exist)";
@@ -148,9 +160,11 @@ export function missingData(path: string, storedIndex: number, snapshotIndex: nu
 }
 
 function missingEntries(paths: Paths, storedIndex: number, lastIndex: number): BootError {
+  const subject =
+    lastIndex === 0 ? "Unless --wal-dir is wrong or its disk is not mounted, the" : "The";
   const reason =
     `the database file (${paths.database}) is ahead of the log: it holds entry ${storedIndex}, ` +
-    `the log ends at ${lastIndex}. ${lastIndex === 0 ? "Unless --wal-dir is wrong, the" : "The"} ` +
+    `the log ends at ${lastIndex}. ${subject} ` +
     "log has lost entries, and a member without them would ignore as many new writes";
   return new DamagedError({ part: "log", path: paths.log, reason });
 }

@@ -105,6 +105,7 @@ export function takenTwiceText(id: bigint): string {
   return (
     `member ${idToHex(id)} has had two data directories: it has lost its data, or the cluster was ` +
     "founded twice with the same settings. Keep the members whose data you want, stop the others, " +
-    'and replace those with "quordctl member replace"'
+    'and replace those with "quordctl member replace". If you keep no majority, stop all, and run ' +
+    '"quordutl takeover" on one that you keep'
   );
 }

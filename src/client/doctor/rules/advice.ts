@@ -21,7 +21,8 @@ const BY_COMMANDS: Advice = {
 };
 
 const BY_FILE: Advice = {
-  replace: "start it with `--members-file` and an empty data directory, and the leader replaces it",
+  replace:
+    "stop it, move its data away, and start it with `--members-file`: the leader replaces it",
   remove: () => "see that no members file lists it, and the leader removes it",
   promote: () =>
     "If the members file lists it as a voter, the leader promotes it when it has caught up.",

@@ -15,13 +15,15 @@ export function damageFindings(
   members: readonly ExaminedMember[] = [],
 ): Finding[] {
   const byMember = new Map(reports.map((report) => [report.memberId ?? report.endpoint, report]));
-  return [...byMember.values()].map(({ endpoint, memberId, path, reason, next }) => {
+  return [...byMember.values()].map((report) => {
+    const { endpoint, memberId, isDirectoryGone, path, reason, next } = report;
     const member = members.find(({ id }) => id.toString(16) === memberId);
+    const state = isDirectoryGone ? "no longer has its data directory" : "has damaged data";
     return {
       check: "damage",
       level: members.some(isVoterWithLeader) ? "warning" : "critical",
-      title: `${member ? nameOf(member) : endpoint} has damaged data`,
-      detail: `${path} is damaged: ${reason}. The member neither serves nor votes.`,
+      title: `${member ? nameOf(member) : endpoint} ${state}`,
+      detail: `${path}${isDirectoryGone ? "" : " is damaged"}: ${reason}. The member neither serves nor votes.`,
       next,
     };
   });

@@ -84,14 +84,14 @@ export function absenceOf(
     return {
       title: `${name} was added, but has never started`,
       seen: member.isLearner ? "It has no vote." : "It counts as a voter.",
-      next: `Start it, or ${advice.remove(member)}. If its process runs, add its client URL to \`--endpoints\`: it may have found its data damaged. If it ends or stays silent, read its log.`,
+      next: `Start it, or ${advice.remove(member)}. If its process runs, add its client URL to \`--endpoints\`: it may have found its data damaged. If it ends or stays silent, read its log. If that says "another origin", the others have lost their data and begun anew: to keep the old data, stop all members, and run \`quordutl takeover\` on this one.`,
     };
   }
   if (member.damage !== undefined) {
     return {
       title: `${name} does not ${member.isLearner ? "serve" : "vote"}`,
-      seen: "Its data is damaged.",
-      next: "Keep the other members running until it is replaced.",
+      seen: "It cannot use its data.",
+      next: "Keep the other members running until it serves again.",
     };
   }
   if (member.situation?.name === name && member.situation.state === "empty") {
@@ -110,7 +110,7 @@ export function absenceOf(
     return {
       title: `${name} is down`,
       seen: `${here}The leader has no connection to it.`,
-      next: `${look} and the certificates between the members. If not, read its log, and start it again. Only if its data is lost, ${advice.replace}.`,
+      next: `${look} and the certificates between the members. If not, read its log, and start it again on its own data directory. Only if that is lost, ${advice.replace}.`,
     };
   }
   if (presence === "disconnected") {
@@ -147,7 +147,7 @@ export function endpoints({ members, failedEndpoints }: Examination): Finding[] 
     detail: `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`,
     next:
       kind !== "tls"
-        ? "Check `--endpoints` and the way there, such as a tunnel or a load balancer. Then look whether the member runs."
+        ? "Check `--endpoints` and the way there, such as a tunnel or a load balancer. Then look whether the member runs. If it does not start, its log says why; after an interrupted `quordutl takeover`, run that again."
         : reason.includes("x509: certificate has expired")
           ? "Renew the member's certificate, or its authority's. If they are valid, check this machine's clock."
           : "Check `--cacert`, `--cert` and `--key`, and the names in the member's certificate.",
