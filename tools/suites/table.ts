@@ -77,7 +77,7 @@ export const SUITES: Groups = {
     ["hash-checks", "corruption/hash-checks.ts", 2, "etcd", "etcd's checks find a changed store"],
     ["and-back", "cluster/and-back.ts", 1, "etcd, git", "no alarm after etcd or an earlier quord"],
     ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
-    ["ways-out", "cluster/ways-out.ts", 3, "etcd", "doctor's advice for members that refuse"],
+    ["ways-out", "ways-out/main.ts", 6, "etcd, strace", "doctor's advice for members that refuse"],
     ["replace", "cluster/replace.ts", 4, "etcd, openssl", "member replace, killed at each step"],
     ["restore", "restore/main.ts", 1, "etcd", "restores: opened by etcd, killed, out of space"],
     ["backup-store", "backup-store/main.ts", 1, "etcd, micromamba, root", "backups in real S3"],

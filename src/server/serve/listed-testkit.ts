@@ -23,10 +23,16 @@ export class Fixture {
   readonly #running = new Map<string, Member>();
 
   static async of(t: TestContext, names: string): Promise<Fixture> {
+    const fixture = await Fixture.make(names);
+    t.after(() => fixture.kill(names));
+    return fixture;
+  }
+
+  /** The caller must kill the processes. */
+  static async make(names: string): Promise<Fixture> {
     const fixture = new Fixture();
     for (const name of names) fixture.#ports.set(name, await freePortPair());
     fixture.list(names);
-    t.after(() => fixture.kill(names));
     return fixture;
   }
 

@@ -1,29 +1,16 @@
-/**
- * Brings real members into states in which they refuse to serve or to send their data. Each
- * scenario reads the way out from `doctor`, takes it, and must end with members that accept writes
- * and have the same, expected data.
- *
- *   npm run suite -- ways-out [--only REGEXP]
- */
+/** Scenarios without a members file, in which a person changes the members by commands. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Diagnosis } from "../../../src/client/doctor/index.ts";
-import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
 import { KV } from "../../lib/api.ts";
 import { utlProgram } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
-import { freshDir, run, startMember } from "../../lib/processes.ts";
+import { run } from "../../lib/processes.ts";
+import { needProgram } from "../../lib/system-programs.ts";
 import { eventually, until } from "../../lib/until.ts";
-
-/** The values of the key `k` in three snapshots. The first is the one to keep. */
-const VALUES = ["right", "wrong", "worse"] as const;
-type Value = (typeof VALUES)[number];
-/** The value of another key, which is long enough to be found in a file. */
-const MARK = "the value that a disk damages";
+import { advice, ctl, MARK, snapshots, utl, type Value, VALUES } from "./steps.ts";
 
 interface Scenario {
   /** The snapshot from which each member is restored. */
@@ -33,12 +20,12 @@ interface Scenario {
   readonly run: (cluster: Cluster, first: ClusterNode, flags: string[]) => Promise<void>;
 }
 
-const SCENARIOS: Record<string, Scenario> = {
+export const BY_COMMANDS: Record<string, Scenario> = {
   "one member is outvoted": {
     members: ["right", "right", "wrong"],
     async run(cluster, first) {
       // The member may stop before it has told the others its client URL.
-      await advice(first, "member", /client URL to `--endpoints`|until it is replaced/);
+      await advice(first, "member", /client URL to `--endpoints`|until it serves again/);
       const endpoint = cluster.nodes.map((node) => node.endpoint).join();
       await advice({ endpoint }, "damage", /member replace/);
       await replace(cluster, cluster.nodes[2]!);
@@ -50,10 +37,7 @@ const SCENARIOS: Record<string, Scenario> = {
     members: VALUES,
     async run(cluster, first) {
       await advice(first, "comparison", /quordutl takeover/);
-      for (const node of cluster.nodes) await node.stop();
-      for (const node of cluster.nodes.splice(1)) node.close();
-      await utl("takeover", first.dir);
-      await restart(first);
+      await takeOver(cluster, first);
       await cluster.promote(await cluster.add("quord", { name: "new", isLearner: true }));
     },
   },
@@ -100,6 +84,15 @@ const SCENARIOS: Record<string, Scenario> = {
       await replace(cluster, cluster.nodes[2]!);
     },
   },
+  "two members of three are damaged": {
+    members: ["right", "right", "right"],
+    async run(cluster, first) {
+      await cluster.serving();
+      await Promise.all(cluster.nodes.slice(1).map(damage));
+      await advice(first, "damage", /If fewer do, run "quordutl takeover"/);
+      await takeOver(cluster, first);
+    },
+  },
   "all members are damaged, and a snapshot is left": {
     members: ["right", "right", "right"],
     async run(cluster, first) {
@@ -121,7 +114,79 @@ const SCENARIOS: Record<string, Scenario> = {
       await save(first);
     },
   },
+  "the data disk is mounted late": {
+    members: ["right"],
+    async run(_, first) {
+      await first.stop();
+      renameSync(first.dir, `${first.dir}.disk`);
+      await restart(first);
+      renameSync(first.dir, `${first.dir}.covered`);
+      renameSync(`${first.dir}.disk`, first.dir);
+      await advice(first, "damage", /^If its disk was mounted late.*restart/);
+      await restart(first);
+    },
+  },
+  "a takeover is interrupted": {
+    members: ["right"],
+    async run(_, first) {
+      await first.stop();
+      // The command dies when it has put the old files aside, and is about to move the new ones.
+      const kill = [
+        "-f",
+        "-P",
+        join(first.dir, "member.takeover"),
+        "--inject=/^rename:signal=KILL",
+      ];
+      await run(needProgram("strace"), [...kill, utlProgram("quord"), "takeover", first.dir]);
+      await assert.rejects(restart(first), /takeover of .* is not finished/);
+      await advice(first, "endpoint", /interrupted `quordutl takeover`, run that again/);
+      await utl("takeover", first.dir);
+      await restart(first);
+    },
+  },
+  "an empty directory has an id that has served": {
+    members: ["right", "right", "right"],
+    async run(cluster, first) {
+      await cluster.serving();
+      const node = cluster.nodes[2]!;
+      const own = node.dir;
+      const startEmpty = (): Promise<void> => {
+        node.dir = `${own}.empty`;
+        return assert.rejects(restart(node), /already been bootstrapped/);
+      };
+      await startEmpty();
+      await advice(first, "member", /on its own data directory.*lost.*member replace/);
+      node.dir = own;
+      await restart(node);
+      await startEmpty();
+      await replace(cluster, node);
+    },
+  },
+  "two empty members bootstrap the cluster a second time": {
+    members: ["right", "right", "right"],
+    async run(cluster, first) {
+      const known = join(first.dir, "member", "wal", "directory-ids");
+      await until(() => readFileSync(known, "utf8").match(/=/g)?.length === 3);
+      for (const node of cluster.nodes) await node.kill();
+      for (const node of cluster.nodes.slice(1)) {
+        node.forget();
+        node.start("quord");
+      }
+      await cluster.serving();
+      first.start("quord");
+      await advice(cluster.nodes[1]!, "member", /"another origin".*quordutl takeover/);
+      await until(() => first.log.includes("another origin"));
+      await takeOver(cluster, first);
+    },
+  },
 };
+
+async function takeOver({ nodes }: Cluster, first: ClusterNode): Promise<void> {
+  for (const node of nodes) await node.stop();
+  for (const node of nodes.splice(1)) node.close();
+  await utl("takeover", first.dir);
+  await restart(first);
+}
 
 async function keepFirst(cluster: Cluster, first: ClusterNode): Promise<void> {
   await advice(first, "comparison", /snapshot save.*move-leader.*member replace/);
@@ -146,18 +211,6 @@ async function replace({ nodes }: Cluster, node: ClusterNode): Promise<void> {
     node.start("quord", { initialCluster: listOf(nodes), state: "existing" });
   };
   await Promise.all([ctl(first, "member", "replace", id.toString(16)), startEmpty()]);
-}
-
-/** Waits for a finding of this check, and returns the part of its advice that matches. */
-async function advice(node: { endpoint: string }, check: string, wayOut: RegExp): Promise<string> {
-  let next: string | undefined;
-  await eventually(async () => {
-    const { out } = await runCtl([`--endpoints=${node.endpoint}`, "doctor", "-w", "json"]);
-    const { findings } = JSON.parse(String(out)) as Diagnosis;
-    next = findings.find((finding) => finding.check === check)?.next.match(wayOut)?.[0];
-    assert.ok(next, `doctor does not advise ${wayOut}: ${out}`);
-  });
-  return next!;
 }
 
 async function damage(node: ClusterNode): Promise<void> {
@@ -186,25 +239,12 @@ async function restore({ nodes }: Cluster, values: readonly Value[]): Promise<vo
     node.forget();
     const member = [`--name=${node.name}`, `--initial-advertise-peer-urls=${node.peerUrl}`];
     const flags = [`--data-dir=${node.dir}`, `--initial-cluster=${listOf(nodes)}`, ...member];
+    // With the token of the nodes, an empty directory gets the same ids as a restored one.
+    flags.push("--initial-cluster-token=test");
     await utl("snapshot", "restore", join(snapshots, values[at]!), ...flags);
   }
   for (const node of nodes) node.start("quord");
   await nodes[0]!.serving();
-}
-
-async function ctl({ endpoint }: { endpoint: string }, ...words: string[]): Promise<string> {
-  const { status, out, err } = await runCtl([
-    `--endpoints=${endpoint}`,
-    "--command-timeout=20s",
-    ...words,
-  ]);
-  assert.equal(status, 0, `${words.join(" ")}: ${err}`);
-  return String(out);
-}
-
-async function utl(...words: string[]): Promise<void> {
-  const { code, stderr } = await run(utlProgram("quord"), words);
-  assert.equal(code, 0, stderr);
 }
 
 const save = (node: ClusterNode): Promise<string> =>
@@ -213,17 +253,7 @@ const save = (node: ClusterNode): Promise<string> =>
 const listOf = (nodes: readonly ClusterNode[]): string =>
   nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
 
-async function saveSnapshots(): Promise<void> {
-  const member = await startMember("quord");
-  await ctl(member, "put", "mark", MARK);
-  for (const value of VALUES) {
-    await ctl(member, "put", "k", value);
-    await ctl(member, "snapshot", "save", join(snapshots, value));
-  }
-  await member.kill();
-}
-
-async function runScenario(name: string, scenario: Scenario): Promise<string[]> {
+export async function runByCommands(scenario: Scenario): Promise<void> {
   const flags = [...(scenario.flags ?? [])];
   const cluster = await Cluster.start({ programs: scenario.members.map(() => "quord"), flags });
   try {
@@ -233,22 +263,12 @@ async function runScenario(name: string, scenario: Scenario): Promise<string[]> 
     for (const node of cluster.nodes) {
       await ctl(node, "put", node.name, "serves");
       assert.equal(await ctl(node, "get", "k"), "k\nright\n");
+      assert.equal(await ctl(node, "get", "mark"), `mark\n${MARK}\n`);
     }
-    say(`${name}: all serve, hash ${await equalHashes(cluster)}`);
-    return [];
+    await equalHashes(cluster);
   } catch (error) {
-    return [`${name}: ${(error as Error).stack}\n${cluster.logs(1_000)}`];
+    assert.fail(`${(error as Error).stack}\n${cluster.logs(1_000)}`);
   } finally {
     await cluster.stop();
   }
 }
-
-const only = new RegExp(readArguments(["only"]).text("only") ?? "");
-const snapshots = freshDir();
-await runCommand("ways-out", async () => {
-  await saveSnapshots();
-  const problems: string[] = [];
-  for (const [name, scenario] of Object.entries(SCENARIOS))
-    if (only.test(name)) problems.push(...(await runScenario(name, scenario)));
-  return problems;
-});
