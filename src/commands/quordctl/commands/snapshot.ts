@@ -7,7 +7,7 @@ import {
   lazy,
   type Progress,
 } from "../../../common/command-line/index.ts";
-import { BlockWriter, fileSink } from "../../../common/files/index.ts";
+import { BlockWriter, fileSink, syncFolderOf } from "../../../common/files/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import type { Client, Deadline, MessageStream } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
@@ -129,6 +129,9 @@ class Download {
     await rename(partPath, path).catch((error: NodeJS.ErrnoException) => {
       const why = error.code === "EISDIR" ? "file exists" : errnoText(error);
       refuse(`could not rename ${partPath} to ${path} (rename ${partPath} ${path}: ${why})`);
+    });
+    await syncFolderOf(path).catch((error: NodeJS.ErrnoException) => {
+      refuse(`could not fsync snapshot: ${errnoText(error)}`);
     });
     this.#log({ caller: SAVE(121), msg: "saved", fields: { path } });
   }
