@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type FileHandle, open, readdir, readFile, rm, stat } from "node:fs/promises";
+import { type FileHandle, open, readdir, readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { encodingOf, errnoText, quoteText, spareMemory } from "../../common/base/index.ts";
 import {
@@ -9,9 +9,15 @@ import {
   offering,
   stringFlag,
 } from "../../common/command-line/index.ts";
-import { BlockWriter, fileSink, makeDirectories, readBlocks } from "../../common/files/index.ts";
+import {
+  BlockWriter,
+  fileSink,
+  makeDirectories,
+  readBlocks,
+  syncFolderOf,
+} from "../../common/files/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { nodeFileIo } from "../../storage/disk/index.ts";
+import { LockError, nodeFileIo } from "../../storage/disk/index.ts";
 import { lineOf, parseList, votingLines } from "../../state/member-list/index.ts";
 import {
   type BootstrapOptions,
@@ -21,6 +27,7 @@ import {
   writeLog,
 } from "../../server/restore/index.ts";
 import { changeDatabase, exitOnFileError, type OpenDatabase, syncPath } from "./database.ts";
+import { fillTargets, type Targets, UNFINISHED } from "./staging.ts";
 import type { Utl } from "./utl.ts";
 
 const SHA256_BYTES = 32;
@@ -51,11 +58,6 @@ export const MEMBER_FLAGS = {
   ),
   name: stringFlag("the name of this member in --initial-cluster or --members-file", "default"),
 };
-
-export interface Targets {
-  readonly dataDir: string;
-  readonly walDir: string;
-}
 
 export function targetsOf(flags: FlagValues<typeof MEMBER_FLAGS>): Targets {
   const dataDir = flags["data-dir"] || `${flags.name}.etcd`;
@@ -127,7 +129,7 @@ export interface RestoreOptions extends Targets {
 /**
  * Throws `Exit` if the directories to make exist already. As in etcdutl, the data directory may
  * exist if it is empty, and the log's directory must not exist. With `ignored`, both may exist if
- * they contain only files with these names.
+ * they contain only files with these names. What an interrupted restore has left never counts.
  */
 export async function checkTargets(
   { dataDir, walDir }: Targets,
@@ -135,7 +137,7 @@ export async function checkTargets(
 ): Promise<void> {
   const isEmpty = async (path: string): Promise<boolean> => {
     const files = await readdir(path).catch(() => undefined);
-    return files?.every((name) => ignored?.includes(name)) ?? false;
+    return files?.every((name) => name === UNFINISHED || ignored?.includes(name)) ?? false;
   };
   if ((await exists(dataDir)) && !(await isEmpty(dataDir))) {
     refuse(`data-dir "${dataDir}" not empty or could not be read`);
@@ -161,37 +163,46 @@ function refuse(message: string): never {
 }
 
 /**
- * Makes a data directory for a new cluster out of a snapshot. After a failure it removes the
- * `member` directory and the log, because a server must not start with half of them. Throws `Exit`.
+ * Makes a data directory for a new cluster out of a snapshot. A failure or a crash leaves no folder
+ * `member`, because a server must not start with half of it. Throws `Exit`.
  */
 export async function restore(
   utl: Utl,
   options: RestoreOptions,
   founding: Founding,
 ): Promise<void> {
-  const { bytes, hasDigest } = await measure(options);
-  const memberDir = join(options.dataDir, "member");
-  const snapDir = join(memberDir, "snap");
+  const content = await measure(options);
   try {
-    makeDirectories(snapDir, 0o700);
-    const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
-    if (hasDigest && !options.skipHashCheck) await compareDigest(options, bytes, digest);
-    const rewrite = async (opened: OpenDatabase): Promise<void> => {
-      const metas = await opened.file.readMetas();
-      if (metas.some((meta) => typeof meta === "string")) utl.err(LOST_META);
-      await rewriteDatabase(utl, opened, founding, options.revisionBump);
-    };
-    await changeDatabase(utl, join(snapDir, "db"), rewrite, options);
-    makeDirectories(dirname(options.walDir), 0o700);
-    await writeLog({ directory: options.walDir, io: nodeFileIo }, snapDir, founding);
+    makeDirectories(options.dataDir, 0o700);
+    await syncFolderOf(options.dataDir);
+    await fillTargets(options, (temporary) =>
+      restoreInto(utl, { ...options, ...temporary }, content, founding),
+    );
   } catch (error) {
-    for (const path of [memberDir, options.walDir]) {
-      // If removing fails, too, the first error is the one to report.
-      await rm(path, { recursive: true, force: true }).catch(() => {});
-    }
+    if (error instanceof LockError) refuse(error.message);
     exitOnFileError(error);
   }
-  for (const path of [snapDir, memberDir, options.dataDir]) await syncPath(path);
+}
+
+async function restoreInto(
+  utl: Utl,
+  options: RestoreOptions,
+  { bytes, hasDigest }: Content,
+  founding: Founding,
+): Promise<void> {
+  const snapDir = join(options.dataDir, "member", "snap");
+  makeDirectories(snapDir, 0o700);
+  const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
+  if (hasDigest && !options.skipHashCheck) await compareDigest(options, bytes, digest);
+  const rewrite = async (opened: OpenDatabase): Promise<void> => {
+    const metas = await opened.file.readMetas();
+    if (metas.some((meta) => typeof meta === "string")) utl.err(LOST_META);
+    await rewriteDatabase(utl, opened, founding, options.revisionBump);
+  };
+  await changeDatabase(utl, join(snapDir, "db"), rewrite, options);
+  makeDirectories(dirname(options.walDir), 0o700);
+  await writeLog({ directory: options.walDir, io: nodeFileIo }, snapDir, founding);
+  for (const path of [snapDir, dirname(snapDir)]) await syncPath(path);
 }
 
 interface Content {

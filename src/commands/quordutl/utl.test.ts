@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
 import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -161,6 +162,31 @@ test("an impossible restore is refused before a file is written", async () => {
     assert.deepEqual([run.status, said], [status, `Error: ${error}\n`], argv.join(" "));
   }
   assert.equal((await readdir(directory)).includes("unused"), false);
+});
+
+test("an interrupted restore leaves no member, and the same command then succeeds", async (t) => {
+  const left = join(directory, "left");
+  const { rename } = nodeFileIo;
+  const copyThenRename = (from: string, to: string): Promise<void> => {
+    cpSync(join(directory, "interrupted"), left, { recursive: true });
+    return rename(from, to);
+  };
+  // The first rename names the log's segment, when the database is written already.
+  t.mock.method(nodeFileIo, "rename", copyThenRename, { times: 1 });
+  await restoreInto("interrupted", ...CLUSTER);
+  assert.deepEqual(await readdir(left), [".restoring"]);
+  const again = await runUtl(["snapshot", "restore", path, "--data-dir", left, ...CLUSTER]);
+  assert.equal(again.status, 0, again.err);
+  assert.deepEqual(await readdir(left), ["member"]);
+});
+
+test("the log may be restored beside, within or around the data directory", async () => {
+  for (const [at, wal] of ["wal", "data/wal", "data", "."].entries()) {
+    const walDir = join(directory, `layout-${at}`, wal);
+    const dataDir = await restoreInto(`layout-${at}/data`, "--wal-dir", walDir, ...CLUSTER);
+    assert.equal((await readWal(nodeFileIo, walDir)).lastIndex, 2);
+    assert.deepEqual(await readdir(join(dataDir, "member")), ["snap"]);
+  }
 });
 
 const isLinux = process.platform === "linux";

@@ -1,4 +1,4 @@
-import { dirname, join, relative } from "node:path";
+import { dirname } from "node:path";
 import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
@@ -10,18 +10,11 @@ import { type Founding, writeLog } from "../../../server/restore/index.ts";
 import { databasePath, syncPath } from "../database.ts";
 import { foundDatabase } from "../new-database.ts";
 import { defineSub } from "../define.ts";
-import {
-  checkTargets,
-  foundingOf,
-  MEMBER_FLAGS,
-  type Targets,
-  targetsOf,
-  warnOfAlarms,
-} from "../restore.ts";
+import { checkTargets, foundingOf, MEMBER_FLAGS, targetsOf, warnOfAlarms } from "../restore.ts";
+import { fillTargets, NO_CONTENT, type Targets } from "../staging.ts";
 import { atMoment, MOMENT_FLAGS, type Moment, type MomentQuery, momentQueryOf } from "./moment.ts";
 import { BUMP_DEFAULT, type NewRevision, newRevisionOf } from "./new-revision.ts";
 import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
-import { NO_CONTENT, Staging } from "./staging.ts";
 
 /**
  * Revisions are exact only up to 2^53, and the new cluster needs some of that range for its writes.
@@ -102,7 +95,9 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
 /** Makes the data directory, records the restore in the destination, and prints the warnings. */
 export async function restoreBackup(source: Source, request: RestoreRequest): Promise<Restored> {
   const { utl } = source;
-  const restored = await restoreWhole(source, request);
+  const restored = await fillTargets(request, (temporary) =>
+    restoreInto(source, { ...request, ...temporary }),
+  );
   if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
   if (request.bump > 0) await record(source, request, restored);
   warnOfAlarms(utl, restored.alarms);
@@ -135,25 +130,6 @@ async function record(
   });
 }
 
-/** Makes the directories under other names, and renames them when they are complete. */
-async function restoreWhole(source: Source, request: RestoreRequest): Promise<Restored> {
-  const data = new Staging(request.dataDir);
-  const walWithin = relative(request.dataDir, request.walDir);
-  const wal = /^\.\.($|\/)/.test(walWithin) ? new Staging(request.walDir) : undefined;
-  const stagings = wal === undefined ? [data] : [wal, data];
-  try {
-    for (const staging of stagings) await staging.begin();
-    const walDir = wal === undefined ? join(data.path, walWithin) : join(wal.path, "wal");
-    const restored = await restoreInto(source, { ...request, dataDir: data.path, walDir });
-    source.archive.signal?.throwIfAborted();
-    await wal?.publish(walDir);
-    await data.publish();
-    return restored;
-  } finally {
-    for (const staging of stagings.toReversed()) await staging.end();
-  }
-}
-
 async function restoreInto(source: Source, request: RestoreRequest): Promise<Restored> {
   const path = databasePath(request.dataDir);
   const snapDir = dirname(path);
@@ -164,6 +140,7 @@ async function restoreInto(source: Source, request: RestoreRequest): Promise<Res
   makeDirectories(dirname(request.walDir), 0o700);
   await writeLog({ directory: request.walDir, io: nodeFileIo }, snapDir, founding);
   for (const made of [path, snapDir, dirname(snapDir)]) await syncPath(made);
+  source.archive.signal?.throwIfAborted();
   return { ...restored, clusterId: founding.clusterId };
 }
 

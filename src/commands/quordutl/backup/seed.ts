@@ -5,12 +5,12 @@ import { boolFlag, EXIT, Exit, offering, stringFlag } from "../../../common/comm
 import { openStore, type StoreOptions } from "../../../storage/object-store/index.ts";
 import { foundCluster } from "../../../server/restore/index.ts";
 import { defineSub } from "../define.ts";
-import { restore as restoreSnapshot, type Targets } from "../restore.ts";
+import { restore as restoreSnapshot } from "../restore.ts";
+import { Staging, type Targets } from "../staging.ts";
 import { MOMENT_FLAGS, momentQueryOf } from "./moment.ts";
 import { BUMP_DEFAULT } from "./new-revision.ts";
 import { restoreBackup } from "./restore.ts";
 import { isGiven, reasonOf, SOURCE_FLAGS, withSource } from "./source.ts";
-import { Staging } from "./staging.ts";
 
 export const seed = defineSub({
   use: "seed <source> --name {name} --members-file {file} --data-dir {dir} [options]",

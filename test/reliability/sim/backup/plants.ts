@@ -405,7 +405,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     plant(
       "backup-lost-found-is-content",
       "`lost+found` keeps a restore out of a new volume",
-      `${COMMANDS}/staging.ts`,
+      "commands/quordutl/staging.ts",
       '[UNFINISHED, "lost+found"]',
       "[UNFINISHED]",
     ),

@@ -1,17 +1,46 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, rmdir } from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
-import { makeDirectories } from "../../../common/files/index.ts";
-import { lockFile } from "../../../storage/disk/index.ts";
-import { syncPath } from "../database.ts";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { makeDirectories } from "../../common/files/index.ts";
+import { lockFile } from "../../storage/disk/index.ts";
+import { syncPath } from "./database.ts";
 
 /**
  * The name of the temporary directory inside a target that exists. For a new target, it is the
  * suffix of a temporary directory beside the target.
  */
-const UNFINISHED = ".restoring";
+export const UNFINISHED = ".restoring";
 /** A directory with only these entries counts as empty. A new ext4 volume has `lost+found`. */
 export const NO_CONTENT = [UNFINISHED, "lost+found"];
+
+export interface Targets {
+  readonly dataDir: string;
+  readonly walDir: string;
+}
+
+/**
+ * Has `fill` make and sync a member's files in temporary directories, and renames them to the
+ * targets when they are complete. Throws `LockError`, and the errors of `fill` and of files.
+ */
+export async function fillTargets<T>(
+  targets: Targets,
+  fill: (temporary: Targets) => Promise<T>,
+): Promise<T> {
+  const data = new Staging(targets.dataDir);
+  const walWithin = relative(targets.dataDir, targets.walDir);
+  const wal = /^\.\.($|\/)/.test(walWithin) ? new Staging(targets.walDir) : undefined;
+  const stagings = wal === undefined ? [data] : [wal, data];
+  try {
+    for (const staging of stagings) await staging.begin();
+    const walDir = wal === undefined ? join(data.path, walWithin) : join(wal.path, "wal");
+    const result = await fill({ dataDir: data.path, walDir });
+    await wal?.publish(walDir);
+    await data.publish();
+    return result;
+  } finally {
+    for (const staging of stagings.toReversed()) await staging.end();
+  }
+}
 
 /**
  * A directory that is filled under another name, so that no server finds half of it, not even after
