@@ -1,14 +1,19 @@
 /** Loaded before all other modules. Plants the bug that the environment names. */
 import { registerHooks } from "node:module";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
+import { POWER_PLANTS } from "../../power/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
 import { MEMBERS_FILE_PLANTS } from "../members-file/plants.ts";
 import { PLANTS } from "./plants.ts";
 
 const name = process.env["QUORD_SIM_PLANT"];
-const plant = [...PLANTS, ...RECIPE_PLANTS, ...BACKUP_PLANTS, ...MEMBERS_FILE_PLANTS].find(
-  (candidate) => candidate.name === name,
-);
+const plant = [
+  ...PLANTS,
+  ...RECIPE_PLANTS,
+  ...BACKUP_PLANTS,
+  ...MEMBERS_FILE_PLANTS,
+  ...POWER_PLANTS,
+].find((candidate) => candidate.name === name);
 if (plant === undefined) throw new Error(`there is no bug called ${name}`);
 
 const left = new Set(plant.edits);

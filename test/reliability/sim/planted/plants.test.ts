@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
+import { POWER_PLANTS } from "../../power/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
 import { MEMBERS_FILE_PLANTS } from "../members-file/plants.ts";
 import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
@@ -10,7 +11,13 @@ import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 const ROOT = join(import.meta.dirname, "../../../..");
 
 test("each planted bug has one place in the sources, as these are today", () => {
-  const all = [...PLANTS, ...RECIPE_PLANTS, ...BACKUP_PLANTS, ...MEMBERS_FILE_PLANTS];
+  const all = [
+    ...PLANTS,
+    ...RECIPE_PLANTS,
+    ...BACKUP_PLANTS,
+    ...MEMBERS_FILE_PLANTS,
+    ...POWER_PLANTS,
+  ];
   for (const { name, edits } of all) {
     for (const { file, find, replace } of edits) {
       const source = readFileSync(join(ROOT, "src", file), "utf8");
