@@ -138,10 +138,10 @@ async function listed(): Promise<Buffer> {
 }
 
 async function configured(): Promise<Buffer> {
-  const validate = (value: unknown) => ({ value: value as { A: string } });
+  const validate = (value: unknown) => ({ value });
   const schema = { "~standard": { version: 1, vendor: "test", validate } } as const;
   await using config = await watchConfig(client, "b/", schema, { values: "text" });
-  return Buffer.from(config.value.A);
+  return Buffer.from((config.value as { A: string }).A);
 }
 
 async function variable(): Promise<Buffer> {

@@ -50,7 +50,7 @@ export function readKeyFile(
 /**
  * The one value of a JSON or YAML file, as `parseExactJson` gives it; undefined if the file is
  * empty. Scalars have the types of YAML 1.2, but `010` and `.inf` stay text. `warn` is told of the
- * first few that JSON would spell otherwise, such as those and `True`. Throws as `readKeyFile` does.
+ * first few that JSON spells otherwise, such as these or `True`. Throws as `readKeyFile` does.
  */
 export function readValueFile(bytes: Uint8Array, format?: KeyFileFormat, warn?: Warn): unknown {
   const source = new Source(bytes);

@@ -129,7 +129,7 @@ async function compareWithBackup(
 
 /**
  * The error that `writeAtOnce`, and then `writeInParts`, would meet. A size that needs `--in-parts`
- * is only a warning, because the dry run is how a person or a script learns that the flag is needed.
+ * is only a warning, because the dry run is how a person or a script learns of that need.
  */
 async function refusalOf(
   ctl: Ctl,
