@@ -41,3 +41,8 @@ export function needKubeControllerManager(): string {
     condaProgram({ ...KUBERNETES, program: "kube-controller-manager" }) ?? skip("needs micromamba")
   );
 }
+
+/** The path of a program of a node. Without it the command prints "skipped" and ends. */
+export function needKubeNodeProgram(program: "kubeadm" | "kubelet"): string {
+  return condaProgram({ ...KUBERNETES, program }) ?? skip("needs micromamba");
+}

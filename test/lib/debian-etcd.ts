@@ -45,15 +45,21 @@ export function debianPrograms(suite: Suite, packages: readonly string[]): strin
   return existsSync(folder) ? folder : process.exit(EXIT_SKIPPED);
 }
 
+/** The line of sources.list(5) for a release. Throws if apt uses no mirror of Debian. */
+export function aptSource(suite: Suite): string {
+  const words = ["indextargets", "--no-release-info", "--format", "$(REPO_URI)"];
+  const sources = execFileSync("apt-get", words, { encoding: "utf8", stdio: "pipe" });
+  const mirror = sources.split("\n").find((uri) => /\/debian(\.list)?\/$/.test(uri));
+  if (mirror === undefined) throw new Error("apt knows no mirror of Debian");
+  return `deb [signed-by=${KEYRING}] ${mirror} ${suite} main`;
+}
+
 function unpack(suite: Suite, packages: readonly string[], work: string): void {
   const run = (program: string, ...words: string[]): string =>
     execFileSync(program, words, { cwd: work, encoding: "utf8", stdio: "pipe", timeout: 300_000 });
-  const sources = run("apt-get", "indextargets", "--no-release-info", "--format", "$(REPO_URI)");
-  const mirror = sources.split("\n").find((uri) => /\/debian(\.list)?\/$/.test(uri));
-  if (mirror === undefined) throw new Error("apt knows no mirror of Debian");
   for (const name of ["lists/partial", "cache", "parts"])
     mkdirSync(join(work, name), { recursive: true });
-  writeFileSync(join(work, "sources.list"), `deb [signed-by=${KEYRING}] ${mirror} ${suite} main\n`);
+  writeFileSync(join(work, "sources.list"), `${aptSource(suite)}\n`);
   const options = [
     `Dir::Etc::SourceList=${work}/sources.list`,
     `Dir::Etc::SourceParts=${work}/parts`,

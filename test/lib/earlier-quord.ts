@@ -19,9 +19,8 @@ export function earlierQuord(commit: string): string {
   return join(root, "bin");
 }
 
-function build(commit: string, root: string): void {
-  mkdirSync(dirname(root), { recursive: true });
-  const folder = freshDir(dirname(root));
+/** Fills an empty folder with the sources of a commit, its `node_modules` and its `dist`. */
+export function checkOut(commit: string, folder: string): void {
   const archive = join(freshDir(), "sources.tar");
   try {
     runIn(ROOT, "git", "archive", `--output=${archive}`, commit);
@@ -31,6 +30,12 @@ function build(commit: string, root: string): void {
   runIn(folder, "tar", "-xf", archive);
   // With today's libraries in place of the commit's own, a comparison would miss their changes.
   runIn(folder, "npm", "ci", "--prefer-offline", "--no-audit");
+}
+
+function build(commit: string, root: string): void {
+  mkdirSync(dirname(root), { recursive: true });
+  const folder = freshDir(dirname(root));
+  checkOut(commit, folder);
   keepOnlyNode(folder);
   try {
     renameSync(folder, root);

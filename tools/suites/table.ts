@@ -125,6 +125,7 @@ export const SUITES: Groups = {
     ["old-node", "package/old-node.ts", 1, "", "the libraries on Node.js 18 and 20"],
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
     ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],
+    ["machine", "machine/main.ts", 25, "micromamba, Debian, root", "systemd, Docker and a kubelet"],
     ["sites", "release/sites.ts", 2, "Debian, root", "a site 60 ms away takes over, and back"],
     ["pods", "deploy/pods/main.ts", 16, "micromamba, root", "the chart's pods through 200 events"],
     ["drill", "deploy/drill/main.ts", 6, "micromamba, root", "a release from install to restore"],

@@ -1,0 +1,79 @@
+/** The package's unit under the sandbox options of systemd.exec(5), beside Debian's etcd. */
+import assert from "node:assert/strict";
+import type { Guest, Part } from "./guest.ts";
+import { NEED_PACKAGE } from "./release.ts";
+
+const HARDENING = `CapabilityBoundingSet=
+DevicePolicy=closed
+IPAddressAllow=localhost
+IPAddressDeny=any
+KeyringMode=private
+LockPersonality=yes
+NoExecPaths=/
+ExecPaths=/usr
+NoNewPrivileges=yes
+PrivateDevices=yes
+PrivateIPC=yes
+PrivateMounts=yes
+PrivatePIDs=yes
+PrivateTmp=yes
+PrivateUsers=yes
+ProcSubset=pid
+ProtectClock=yes
+ProtectControlGroups=strict
+ProtectHome=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectProc=invisible
+ProtectSystem=strict
+RemoveIPC=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallFilter=~@privileged @resources
+TasksMax=50
+UMask=0077`;
+
+const NO_JIT = "MemoryDenyWriteExecute=yes";
+
+async function harden(guest: Guest, more: string): Promise<void> {
+  await guest.sh(`rm -rf /var/lib/quord/default; mkdir -p /run/systemd/system/quord.service.d
+    echo '[Service]\nRestart=no\n${HARDENING}\n${more}' > /run/systemd/system/quord.service.d/hardening.conf
+    systemctl daemon-reload`);
+}
+
+/** A password, a defragmentation and the metrics need threads, new files and /proc. */
+async function assertServes(guest: Guest): Promise<void> {
+  await guest.sh(`systemctl start quord
+    quordctl put key value; quordctl user add alice:secret; quordctl defrag
+    quordctl snapshot save /tmp/snapshot.db; curl -fsS 127.0.0.1:2379/metrics > /dev/null
+    systemctl stop quord`);
+  assert.equal(await guest.sh("systemctl show quord -P Result"), "success");
+  assert.equal(await guest.sh("systemctl start quord; quordctl get key"), "key\nvalue");
+  await guest.sh("systemctl stop quord");
+}
+
+export const HARDENED: Part = {
+  async "etcd serves in a hardened unit"(guest) {
+    await guest.sh(`${NEED_PACKAGE}; dpkg-deb --extract etcd-server_*.deb /usr/local/etcd`);
+    await harden(guest, `${NO_JIT}\nExecStart=\nExecStart=/usr/local/etcd/usr/bin/etcd`);
+    await assertServes(guest);
+  },
+
+  async "quord serves in that unit"(guest) {
+    await harden(guest, "");
+    await assertServes(guest);
+  },
+
+  async "quord names MemoryDenyWriteExecute as what stops it"(guest) {
+    await harden(guest, NO_JIT);
+    await assert.rejects(guest.sh("systemctl start quord"));
+    await guest.until("journalctl -u quord -g MemoryDenyWriteExecute");
+    await guest.sh("systemctl reset-failed quord; systemctl revert quord");
+  },
+};

@@ -1,0 +1,87 @@
+/** The files that make the guest a node of Kubernetes without an API server. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { run, sha256, type Tree, writeTree } from "../../../tools/release/system.ts";
+import { tar } from "../../../tools/release/tar.ts";
+import { needKubeNodeProgram } from "../../lib/conda.ts";
+
+/** kubeadm refuses 127.0.0.1, so the guest gives its loopback device this address, too. */
+export const NODE_ADDRESS = "192.0.2.1";
+
+/** On this port the kubelet shows its pods and its metrics. */
+export const KUBELET_PORT = 10255;
+
+const PAUSE = "localhost/pause:1";
+
+/** The first process of a namespace gets only the signals that it handles. */
+const PAUSE_SOURCE = `#include <signal.h>
+#include <unistd.h>
+int main(void) { signal(SIGTERM, _exit); pause(); }
+`;
+
+const CONTAINERD = `version = 2
+[plugins."io.containerd.grpc.v1.cri"]
+sandbox_image = "${PAUSE}"
+[plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+runtime_type = "io.containerd.runc.v2"
+options = { SystemdCgroup = true }
+`;
+
+const KUBELET = `apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+staticPodPath: /etc/kubernetes/manifests
+cgroupDriver: systemd
+enableServer: false
+address: 127.0.0.1
+readOnlyPort: ${KUBELET_PORT}
+authentication: { webhook: { enabled: false } }
+authorization: { mode: AlwaysAllow }
+`;
+
+/** Without a version, kubeadm would look one up. Keys of RSA take long to make in the guest. */
+const kubeadmConfig = (version: string): string => `apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+localAPIEndpoint: { advertiseAddress: ${NODE_ADDRESS} }
+patches: { directory: /etc/kubernetes/patches }
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: ${version}
+encryptionAlgorithm: ECDSA-P256
+`;
+
+export function nodeFiles(): Tree {
+  const kubeadm = needKubeNodeProgram("kubeadm");
+  return {
+    "usr/local/bin/kubeadm": { program: readFileSync(kubeadm) },
+    "usr/local/bin/kubelet": { program: readFileSync(needKubeNodeProgram("kubelet")) },
+    "etc/containerd/config.toml": CONTAINERD,
+    "root/kubelet.yaml": KUBELET,
+    "root/kubeadm.yaml": kubeadmConfig(run([kubeadm, "version", "--output=short"]).trim()),
+    "root/pause.tar": pauseImage(),
+  };
+}
+
+/** The image whose process holds a pod's namespaces, in the format of `docker save`. */
+function pauseImage(): Buffer {
+  const cwd = writeTree({ "pause.c": PAUSE_SOURCE });
+  run(["gcc", "-static", "-o", "pause", "pause.c"], { cwd });
+  const layer = tarOf({ pause: { program: readFileSync(join(cwd, "pause")) } });
+  const config = {
+    os: "linux",
+    architecture: "amd64",
+    config: { Entrypoint: ["/pause"] },
+    rootfs: { type: "layers", diff_ids: [`sha256:${sha256(layer)}`] },
+  };
+  return tarOf({
+    layer,
+    config: JSON.stringify(config),
+    "manifest.json": JSON.stringify([{ Config: "config", RepoTags: [PAUSE], Layers: ["layer"] }]),
+  });
+}
+
+function tarOf(files: Tree): Buffer {
+  const dir = writeTree(files);
+  tar(dir, ["--create", "--file", "all.tar", ...Object.keys(files)]);
+  return readFileSync(join(dir, "all.tar"));
+}
