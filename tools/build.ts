@@ -12,7 +12,7 @@ import { BUNDLED_FILE, bundledPackages } from "./bundled.ts";
 import { callers } from "./callers.ts";
 import { commitOf } from "./commit.ts";
 import { buildConsolePage } from "./console/build.ts";
-import { digestOfSources, recordBuild } from "./last-build.ts";
+import { digestOfSources, giveBuildToOwner, recordBuild } from "./last-build.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
@@ -134,6 +134,7 @@ const STEPS = Object.keys(COMMANDS).length + 2;
 let stepsBegun = 0;
 
 const sources = digestOfSources(root);
+process.on("exit", () => giveBuildToOwner(root));
 rmSync(`${root}dist`, { recursive: true, force: true });
 const start = await startOfProcess();
 for (const [name, entry] of Object.entries(COMMANDS)) {

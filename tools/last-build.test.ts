@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chownSync, mkdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../test/lib/processes.ts";
-import { digestOfSources, isBuildStale, recordBuild } from "./last-build.ts";
+import { digestOfSources, giveBuildToOwner, isBuildStale, recordBuild } from "./last-build.ts";
 
 function write(root: string, path: string, text: string): void {
   mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -34,4 +34,13 @@ test("a build stays valid when tests or docs change, or a source is saved unchan
   for (const path of ["src/a/b.ts", "src/a/b.test.ts", "src/a/testkit.ts", "README.md"]) {
     assert.ok(!isStaleAfter((root) => write(root, path, "1")), path);
   }
+});
+
+test("a build belongs to the owner of the checkout, also if root has made it", () => {
+  const root = freshDir();
+  if (process.getuid!() === 0) chownSync(root, 1000, 1000);
+  for (const path of ["dist/cache/code", "bin/quordctl"]) write(root, path, "1");
+  giveBuildToOwner(root);
+  for (const path of ["dist", "dist/cache", "dist/cache/code", "bin/quordctl"])
+    assert.equal(statSync(join(root, path)).uid, statSync(root).uid, path);
 });

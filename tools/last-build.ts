@@ -1,7 +1,7 @@
 /** Finds out whether dist/ was built from the present sources, and builds it if it was not. */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, globSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, globSync, lchownSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
 import { TEST_FILE } from "./test-files.ts";
 
@@ -33,6 +33,18 @@ export function digestOfSources(root: string): string {
  */
 export function recordBuild(root: string, digest: string): void {
   writeFileSync(join(root, DIGEST_FILE), digest);
+}
+
+/** Gives what root has built to the owner of the checkout, whose next build must replace it. */
+export function giveBuildToOwner(root: string): void {
+  const { uid, gid } = statSync(root);
+  if (process.getuid?.() !== 0 || uid === 0) return;
+  try {
+    for (const path of globSync(["dist/**", "bin/*"], { cwd: root }))
+      lchownSync(join(root, path), uid, gid);
+  } catch (error) {
+    console.warn(`The build still belongs to root: ${(error as Error).message}`);
+  }
 }
 
 export function isBuildStale(root: string): boolean {

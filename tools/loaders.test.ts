@@ -46,3 +46,10 @@ test("the server's bundle runs", () => {
   assert.equal(run(serverLoader({ name: "tool", start })), SHOWN);
   assert.ok(existsSync(join(dir, "cache")));
 });
+
+test("a server that another user runs leaves nothing beside the bundle", () => {
+  rmSync(join(dir, "cache"), { recursive: true, force: true });
+  const asOther = `${start} process.getuid = () => ${process.getuid!() + 1};`;
+  assert.equal(run(serverLoader({ name: "tool", start: asOther })), SHOWN);
+  assert.ok(!existsSync(join(dir, "cache")));
+});

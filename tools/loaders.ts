@@ -23,9 +23,13 @@ ${start}
 const file = (process.argv[1] = __dirname + "/${name}.main.cjs");
 `;
 
-/** For a server: Node keeps compiled code in a cache beside the bundle. */
+/**
+ * For a server: Node keeps compiled code in a cache beside the bundle, in a folder for each user.
+ * Only the bundle's owner gets one, since the owner's next build could not delete that of root.
+ */
 export const serverLoader = (loaded: Loaded): string => `${head(loaded)}
-require("node:module").enableCompileCache(__dirname + "/cache");
+if (require("node:fs").statSync(__dirname).uid === process.getuid())
+  require("node:module").enableCompileCache(__dirname + "/cache");
 require(file);
 `;
 
