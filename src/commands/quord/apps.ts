@@ -1,10 +1,12 @@
 import { systemErrorText } from "../../common/base/index.ts";
 import {
+  type Advice,
   boolFlag,
   calledName,
   type Command,
   type CommandBody,
   completionCommand,
+  cutListAdvice,
   Descriptor,
   EXIT,
   type Failure,
@@ -80,8 +82,19 @@ function explain(failure: Failure, stderr: Output): boolean {
   const steps = Object.entries(NEXT_STEPS).flatMap(([part, step]) =>
     message.includes(part) ? [step] : [],
   );
-  stderr.write(errorText([...usageAdvice(failure, "quord", []), ...steps]));
+  const advice = readingAdvice(argv) ?? usageAdvice(failure, "quord", []);
+  stderr.write(errorText([...advice, ...steps, ...(cutListAdvice(argv) ?? [])]));
   return true;
+}
+
+/** The advice for a subcommand of `quordutl backup` that was given to `quord backup`. */
+function readingAdvice([command, word = ""]: readonly string[]): Advice | undefined {
+  if (command !== "backup" || !/^(list|verify|restore|seed|get|history)$/.test(word))
+    return undefined;
+  return [
+    '"quord backup" only writes backups. quordutl reads them:',
+    `$ quordutl backup ${word} --help`,
+  ];
 }
 
 /** What `quord help` prints. */

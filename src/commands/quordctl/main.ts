@@ -1,6 +1,7 @@
 import {
   adviceText,
   calledName,
+  cutListAdvice,
   type Failure,
   hasWriteOut,
   helpCommand,
@@ -30,6 +31,8 @@ export async function main(
   const name = calledName(env, "quordctl");
   const hasFormat = hasWriteOut(argv) || Boolean(env["ETCDCTL_WRITE_OUT"]);
   const isForPerson = (): boolean => isPersonReading({ out: io.stderr, env, hasFormat });
+  const cut = cutListAdvice(argv);
+  if (cut && isForPerson()) io.stderr.write(adviceText("Warning", cut, { out: io.stderr, env }));
   let ctl: Ctl | undefined;
   const program: Program<Ctl> = {
     root: {

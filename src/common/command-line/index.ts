@@ -71,6 +71,7 @@ export {
   type Severity,
 } from "./people/advice.ts";
 export { type Colors, colorsOf, hasWriteOut, isPersonReading } from "./people/audience.ts";
+export { cutListAdvice } from "./people/cut-list.ts";
 export { COMMAND_NAMES, nearestNames, suggestCommands } from "./people/suggestions.ts";
 export { type Habits, usageAdvice } from "./people/usage-advice.ts";
 export { Progress } from "./progress.ts";

@@ -13,7 +13,7 @@ import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
 import { badArgs, define } from "../define.ts";
-import { become, launchOf, warnOfTakenFlags } from "../program/launch.ts";
+import { become, launchOf, warnOfMistakes } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 import {
   allowFlag,
@@ -56,7 +56,7 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
   run: async ({ args, argv, context: ctl }, flags) => {
     if (!args[0]) badArgs("run command needs a program, as in: run --env shop/ -- ./server");
     if (flags.env.length === 0 || flags.env.includes("")) badArgs("--env has an empty prefix");
-    warnOfTakenFlags(ctl, argv, args);
+    warnOfMistakes(ctl, argv, args);
     ctl.isOutputData = true;
     const client = await ctl.connect(undefined, { isQuiet: true });
     if (ctl.hasAskedPassword) keepBlocking(process.stdin);

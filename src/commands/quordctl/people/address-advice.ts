@@ -1,10 +1,23 @@
-import { type Advice, type Failure, shellWord } from "../../../common/command-line/index.ts";
+import {
+  type Advice,
+  type Failure,
+  nameOf,
+  shellWord,
+} from "../../../common/command-line/index.ts";
 
 const HOST = /^(-[hH]|--host)$/;
 const PORT = /^(-[pP]|--port)$/;
+const ADDRESS = /^(-[HpP]|--(host|port|addr|address|http-addr|bind))$/;
 
 /** The advice for a line that has failed because it names the server as redis-cli or psql do. */
-export function addressAdvice({ argv, message, unknownWord }: Failure): Advice | undefined {
+export function addressAdvice({ argv, message, path, unknownWord }: Failure): Advice | undefined {
+  const refused = /^unknown (?:shorthand )?flag.* (\S+)$/.exec(message)?.[1] ?? "";
+  if (nameOf(path.at(-1)!) === "console" && ADDRESS.test(refused)) {
+    return [
+      `The console has no flag ${refused}.`,
+      "Its own address is --listen HOST:PORT, and that of the cluster is --endpoints HOST:PORT.",
+    ];
+  }
   // Beside a user's name, `-p` may give the password, as it does for mysql.
   if (argv.includes("-p") && argv.some((word) => /^(-u|--user)/.test(word))) return undefined;
   const rest = argv.flatMap((word) => /^(--host|--port)=(.*)/.exec(word)?.slice(1) ?? word);
@@ -13,7 +26,6 @@ export function addressAdvice({ argv, message, unknownWord }: Failure): Advice |
     return at < 0 ? undefined : rest.splice(at, 2)[1];
   };
   const [host, port] = [take(HOST, /^\w[\w.-]*(:\d+)?$/), take(PORT, /^\d{2,5}$/)];
-  const refused = /^unknown (?:shorthand )?flag.* (\S+)$/.exec(message)?.[1] ?? "";
   // `-h` asks for help and has no value, so the host after it is read as a command.
   const isHostRefused = host !== undefined && (HOST.test(refused) || unknownWord === host);
   const isPortRefused = port !== undefined && PORT.test(refused);

@@ -61,11 +61,9 @@ export class Narrator {
   /** Adds the connection flags to a suggested command, which would otherwise go to another cluster. */
   #forThisCluster(line: string): string {
     if (!line.startsWith("$ quordctl ")) return line;
-    const isKept = (word: string): boolean =>
-      !line.includes("--user") || !/^--(user|password|auth-jwt-token)=/.test(word);
     return line
       .split(" ")
-      .toSpliced(2, 0, ...connectionWords(this.#ctl).filter(isKept))
+      .toSpliced(2, 0, ...connectionWords(this.#ctl))
       .join(" ");
   }
 

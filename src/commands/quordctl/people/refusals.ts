@@ -25,15 +25,14 @@ const ACCESS: readonly Row[] = [
     "userEmpty",
     [
       "This cluster needs a user, and the command has none.",
-      "Add --user NAME, and type the password when asked. The administrator's name is root.",
+      "Add --user NAME, and type the password when asked, or give a user's certificate with --certs.",
     ],
   ],
   [
     "authFailed",
     [
       "The user's name or the password is wrong.",
-      "Write only --user NAME to be asked for the password. The administrator can set a new one:",
-      "$ quordctl user passwd NAME --user root",
+      'Write only --user NAME to be asked for the password. An administrator can set a new one with "quordctl user passwd".',
     ],
   ],
   [
@@ -49,18 +48,17 @@ const ACCESS: readonly Row[] = [
   ],
   [
     "permissionDenied",
-    ["Only an administrator may do this.", "Run the command with --user root."],
+    [
+      "Only an administrator may do this.",
+      "Use the certificate (--certs) or the name (--user) of a user with the role root.",
+    ],
     /^(apply|user|role|auth|member|snapshot|defrag|alarm|compaction|move-leader|downgrade|top|endpoint)/,
   ],
   [
     "permissionDenied",
     [
       "This user has no permission for these keys.",
-      "Users get permissions through roles. The administrator can see the user's roles, make a role, let it use a folder, and give the user that role:",
-      "$ quordctl user get NAME --detail --user root",
-      "$ quordctl role add ROLE --user root",
-      "$ quordctl role grant-permission ROLE readwrite FOLDER/ --prefix --user root",
-      "$ quordctl user grant-role NAME ROLE --user root",
+      'An administrator can see what the user may do with "quordctl user get NAME --detail". More is granted in the file for "quordctl apply", or with the commands "role add ROLE", "role grant-permission" and "user grant-role".',
     ],
   ],
   [

@@ -86,16 +86,22 @@ export function launchOf(
 export const hasTerminal = (): boolean => [0, 1, 2].some(isatty);
 
 /**
- * Warns if quordctl has parsed flags that stand after the program's name, which happens without
- * `--`. `argv` is quordctl's whole command line.
+ * Warns of a whole command in one argument, and of flags after the program's name that quordctl has
+ * parsed, which happens without `--`. `argv` is quordctl's whole command line.
  */
-export function warnOfTakenFlags(
+export function warnOfMistakes(
   ctl: Ctl,
   argv: readonly string[],
   command: readonly string[],
 ): void {
+  const name = command[0]!;
+  if (command.length === 1 && name.includes(" ") && !existsSync(name)) {
+    ctl.err(
+      "quordctl: took the words in quotes for one program's name; leave the quotes out, or write -- sh -c 'COMMAND'\n",
+    );
+  }
   if (isDeepStrictEqual(argv.slice(-command.length), command)) return;
-  const program = quoteText(command[0]!.toWellFormed());
+  const program = quoteText(name.toWellFormed());
   ctl.err(`quordctl: took options after ${program} for its own; put -- before the program\n`);
 }
 

@@ -30,7 +30,7 @@ const DESTRUCTIVE = / (?:del|delete|remove|replace|revoke|compaction|--prune|--y
 const FILE_PROBLEM = /: (no such file or directory|permission denied|not a directory)\)?$/;
 
 const VALUE_FORMS: Readonly<Record<string, string>> = {
-  duration: "a time with its unit, such as 500ms, 10s or 2m",
+  duration: "a time with its unit, ms, s, m or h: for example 10s, or 168h for 7 days",
   int: "a whole number without a unit, such as 60",
   uint: "a whole number without a sign or a unit, such as 60",
   bool: "no value: write the flag alone, and a key or a name after a space",
