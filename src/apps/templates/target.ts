@@ -148,7 +148,9 @@ async function create(path: string, { bytes, mode, uid = -1, gid = -1 }: FileSta
   const file = await fs.open(path, "wx", 0o600);
   try {
     await file.writeFile(bytes);
-    await file.chown(uid, gid);
+    // A unit with SystemCallFilter=~@privileged is killed even for a chown that changes nothing.
+    const made = await file.stat();
+    if (![-1, made.uid].includes(uid) || ![-1, made.gid].includes(gid)) await file.chown(uid, gid);
     await file.chmod(mode);
     await file.sync();
   } catch (error) {
