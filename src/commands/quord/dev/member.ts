@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { after, sleep } from "../../../common/timers/index.ts";
 import { serverArguments } from "../../../server/process/index.ts";
@@ -107,8 +108,8 @@ export class DevMember {
 
   async #isHealthy(): Promise<boolean> {
     try {
-      const signal = abortAfter(STATUS_MS_MAX);
-      return (await fetch(`http://${this.client}/health`, { signal })).ok;
+      await ask("GET", `http://${this.client}/health`);
+      return true;
     } catch {
       return false;
     }
@@ -138,12 +139,7 @@ export class DevMember {
     if (this.#child === undefined) return `${this.name}  down`;
     const who = `${this.name}  http://${this.client}  pid ${this.pid}`;
     try {
-      const answer = await fetch(`http://${this.client}/v3/maintenance/status`, {
-        method: "POST",
-        body: "{}",
-        signal: abortAfter(STATUS_MS_MAX),
-      });
-      const status = (await answer.json()) as Status;
+      const status = (await ask("POST", `http://${this.client}/v3/maintenance/status`)) as Status;
       const role = status.leader === status.header.member_id ? "leads" : "follows";
       const seen = status.leader === undefined ? "sees no leader" : role;
       return `${who}  ${seen} in term ${status.raftTerm}, revision ${status.header.revision}`;
@@ -163,6 +159,22 @@ function lastReason(log: string): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Returns the JSON of a successful answer, and rejects otherwise. `fetch` needs WebAssembly, which
+ * a sandbox or a limit of address space takes away.
+ */
+async function ask(method: "GET" | "POST", url: string): Promise<unknown> {
+  const { request } = process.getBuiltinModule("node:http");
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    request(url, { method, agent: false, signal: abortAfter(STATUS_MS_MAX) }, resolve)
+      .on("error", reject)
+      .end(method === "POST" ? "{}" : undefined);
+  });
+  const body = Buffer.concat(await answer.toArray()).toString();
+  if (answer.statusCode !== 200) throw new Error(body);
+  return JSON.parse(body);
 }
 
 function abortAfter(ms: number): AbortSignal {
