@@ -84,3 +84,17 @@ test("a compaction waits 2 s for a client that does not read, and 60 s for the d
     assert.deepEqual(fixture.sink.take(), ["0 compacted 4"]);
   }
 });
+
+test("a compaction waits for a client that keeps reading, though its stream is full at each tick", () => {
+  const fixture = new Fixture();
+  const { stream } = fixture;
+  let seconds = 0;
+  stream.hasCapacity = false;
+  fixture.compact(() => {
+    if (++seconds === 10) return fixture.read();
+    // Other watchers of the stream fill it again at once.
+    stream.drained();
+    stream.hasCapacity = false;
+  });
+  assert.deepEqual(fixture.sink.take(), [EVENTS]);
+});

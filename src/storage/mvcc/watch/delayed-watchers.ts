@@ -3,17 +3,22 @@ import type { Watcher } from "./watcher.ts";
 /** A watcher keeps compactions waiting for at most this many seconds, since the file grows. */
 const HOLD_SECONDS_MAX = 60;
 
+interface Hold {
+  /** The stream's `drains` at the last tick at which it was full. */
+  drainsWhenFull?: number;
+  heldSeconds: number;
+}
+
 /**
- * Watchers that were current, or began nearly so, and whose clients keep up. They are behind
+ * Watchers that were current, or began nearly so, and whose clients keep reading. They are behind
  * because a previous pair was not in memory, a revision was large, or a burst has filled their
  * stream. Compactions keep what they still need.
  */
 export class DelayedWatchers {
-  /** `wasFull` is the state of the watcher's stream at the last tick. */
-  readonly #watchers = new Map<Watcher, { wasFull: boolean; heldSeconds: number }>();
+  readonly #watchers = new Map<Watcher, Hold>();
 
   add(watcher: Watcher): void {
-    this.#watchers.set(watcher, { wasFull: false, heldSeconds: 0 });
+    this.#watchers.set(watcher, { heldSeconds: 0 });
   }
 
   has(watcher: Watcher): boolean {
@@ -31,15 +36,16 @@ export class DelayedWatchers {
   }
 
   /**
-   * Call this once a second. Drops the watchers whose streams are full twice in a row, or whose
-   * time is over. They are then behind like any other.
+   * Call this once a second. Drops the watchers whose streams have stayed full since the last call,
+   * or whose time is over. They are then behind like any other.
    */
   tick(compactedRevision: number): void {
     for (const [watcher, hold] of this.#watchers) {
-      const isFull = !watcher.stream.hasCapacity;
+      const { hasCapacity, drains } = watcher.stream;
+      const isStuck = !hasCapacity && hold.drainsWhenFull === drains;
       hold.heldSeconds = watcher.next > compactedRevision ? 0 : hold.heldSeconds + 1;
-      if ((isFull && hold.wasFull) || hold.heldSeconds >= HOLD_SECONDS_MAX) this.delete(watcher);
-      hold.wasFull = isFull;
+      if (isStuck || hold.heldSeconds >= HOLD_SECONDS_MAX) this.delete(watcher);
+      if (!hasCapacity) hold.drainsWhenFull = drains;
     }
   }
 }

@@ -41,6 +41,8 @@ export class WatchStream {
   #loading: { owesProgress: boolean } | undefined;
   /** Whether the sink takes more. */
   hasCapacity = true;
+  /** How often the sink has regained its capacity. */
+  drains = 0;
   /** How many watchers of this stream are behind. */
   behind = 0;
   /** Watchers that are behind and wait for capacity in the stream. Only their position is kept. */
@@ -135,6 +137,7 @@ export class WatchStream {
   /** Call this when the sink has capacity again. */
   drained(): void {
     this.hasCapacity = true;
+    this.drains++;
     const waiting = [...this.parked];
     this.parked.clear();
     for (const watcher of waiting) this.#hub.queue(watcher);
