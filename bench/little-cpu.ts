@@ -1,9 +1,10 @@
 /**
  * Each member gets a part of a core: beside busy neighbours, or by the pauses of a container's CPU
  * limit. The members carry the traffic of a small Kubernetes cluster, lists, and a short lease.
- * quord and etcd run at the same time, each on a core of its own.
+ * quord and etcd run at the same time, each with its three members on a core of their own. Each
+ * shortage lasts for two periods, since V8 compiles most of a new member's code during the first.
  *
- *   npm run bench -- little-cpu [--pods 2000] [--seconds 45]
+ *   npm run bench -- little-cpu [--pods 2000] [--seconds 60]
  */
 import assert from "node:assert/strict";
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
@@ -18,7 +19,7 @@ import { prepareTraffic, type Traffic } from "./lib/traffic.ts";
 const { values: flags } = parseArgs({
   options: {
     pods: { type: "string", default: "2000" },
-    seconds: { type: "string", default: "45" },
+    seconds: { type: "string", default: "60" },
   },
 });
 const SECONDS = Number(flags.seconds);
@@ -32,7 +33,11 @@ interface Shortage {
   readonly parts: number;
 }
 
-type Figures = Record<"listMs" | "p99Ms" | "failedCalls" | "elections" | "lostLeases", number>;
+/** The latencies are those of the second period, except `firstListMs`. The counts are of both. */
+type Figures = Record<
+  "firstListMs" | "listMs" | "p99Ms" | "failedCalls" | "elections" | "lostLeases",
+  number
+>;
 
 function start(program: string, args: readonly string[]): ChildProcess {
   const child = spawn(program, args, { stdio: "ignore" });
@@ -76,12 +81,14 @@ async function measure(kind: Kind, shortage: Shortage): Promise<Figures> {
   const lease = (await etcdctl(traffic, "lease", "grant", `${LEASE_SECONDS}`)).split(" ")[1]!;
   const holder = start(needPeer("etcdctl"), [...traffic.clientFlags, "lease", "keep-alive", lease]);
   const neighbours = impose(shortage, traffic, CORE[kind]);
-  const [latencies, listMs] = await Promise.all([traffic.run(SECONDS), medianListMs(traffic)]);
+  const [first, firstListMs] = await Promise.all([traffic.run(SECONDS), medianListMs(traffic)]);
+  const [second, listMs] = await Promise.all([traffic.run(SECONDS), medianListMs(traffic)]);
+  const failedCalls = first.failedCalls + second.failedCalls;
   const elections = (await termOf(traffic)) - term;
   const isKept = (await etcdctl(traffic, "lease", "list")).includes(lease);
   for (const child of [holder, ...neighbours]) child.kill();
   await traffic.stop();
-  return { ...latencies, listMs, elections, lostLeases: isKept ? 0 : 1 };
+  return { ...second, firstListMs, listMs, failedCalls, elections, lostLeases: isKept ? 0 : 1 };
 }
 
 async function compare(shortage: Shortage): Promise<string[]> {
@@ -90,8 +97,9 @@ async function compare(shortage: Shortage): Promise<string[]> {
     `${ours[name].toFixed(0)} / ${theirs[name].toFixed(0)}`;
   return [
     `1/${shortage.parts}, by ${shortage.by}`,
-    both("listMs"),
-    times(ours.listMs / theirs.listMs),
+    ...(["firstListMs", "listMs"] as const).map(
+      (name) => `${both(name)} = ${times(ours[name] / theirs[name])}`,
+    ),
     ...(["p99Ms", "failedCalls", "elections", "lostLeases"] as const).map(both),
   ];
 }
@@ -101,5 +109,5 @@ for (const by of ["neighbours", "pauses"] as const) {
   for (const parts of [2, 4, 10]) rows.push(await compare({ by, parts }));
 }
 console.log(`${flags.pods} pods on ${CORES}, quord / etcd\n`);
-const head = ["part of a core", "list, ms", "ratio", "p99, ms", "failed", "elections"];
-console.log(table([...head, "lost leases"], rows));
+const head = ["part of a core", "list at first, ms", "list later, ms", "p99 later, ms", "failed"];
+console.log(table([...head, "elections", "lost leases"], rows));

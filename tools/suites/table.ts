@@ -136,7 +136,7 @@ export const BENCHMARKS: Groups = {
   "How fast is quord beside etcd?": table("bench", [
     ["figures", "figures/main.ts", 19, "etcd", "all published figures, written into the pages"],
     ["everyday", "everyday.ts", 30, "etcd", "the light traffic of a Kubernetes cluster"],
-    ["little-cpu", "little-cpu.ts", 6, "etcd, root", "the same with a part of a core"],
+    ["little-cpu", "little-cpu.ts", 14, "etcd, root", "the same with a part of a core"],
     ["long-reads", "long-reads.ts", 3, "etcd", "watchers catch up, a streamed list, a restart"],
     ["tls", "tls.ts", 4, "etcd", "small puts and gets with TLS, and with users"],
     ["proxy", "proxy.ts", 2, "etcd", "the same through the two grpc-proxies"],
