@@ -129,6 +129,7 @@ export const SUITES: Groups = {
     ["sites", "release/sites.ts", 2, "Debian, root", "a site 60 ms away takes over, and back"],
     ["pods", "deploy/pods/main.ts", 16, "micromamba, root", "the chart's pods through 200 events"],
     ["drill", "deploy/drill/main.ts", 6, "micromamba, root", "a release from install to restore"],
+    ["patroni", "deploy/patroni/main.ts", 3, "micromamba, Debian, root", "Patroni fails over"],
   ]),
 };
 
