@@ -102,7 +102,9 @@ function startThread(): Worker {
   const code = isSea()
     ? getAsset("bcrypt-thread.cjs", "utf8")
     : join(import.meta.dirname, `bcrypt-thread${extname(import.meta.filename)}`);
-  return new Worker(code, { eval: isSea(), execArgv: [], name: "bcrypt" });
+  // V8 would reserve 512 MiB for the thread's code, and end the process if a limit forbids that.
+  const resourceLimits = { codeRangeSizeMb: 64 };
+  return new Worker(code, { eval: isSea(), execArgv: [], name: "bcrypt", resourceLimits });
 }
 
 /** bcrypt without a thread. At the lowest cost a hash takes far less time than a thread's start. */

@@ -121,7 +121,8 @@ function startWorker(step: Int32Array): Worker {
     execArgv: [],
     name: "schemas",
     workerData: step,
-    resourceLimits: { maxOldGenerationSizeMb: HEAP_MIB },
+    // Code counts towards the heap. V8 would reserve more for it, which a limit may forbid.
+    resourceLimits: { maxOldGenerationSizeMb: HEAP_MIB, codeRangeSizeMb: HEAP_MIB },
   });
 }
 
