@@ -37,6 +37,31 @@ static void check_open_files(const char *program) {
   exit(1);
 }
 
+/* What Node needs of memory depends on the machine and the work, so it may still try. */
+static void warn_below(const char *program, int resource, int mib, const char *what) {
+  struct rlimit64 limit;
+  if (getrlimit64(resource, &limit) != 0 || limit.rlim_cur >= (rlim64_t)mib * MIB) return;
+  char line[KIB];
+  snprintf(line, sizeof line, "%s: the limit of %s may be too low: raise it to %d MiB\n", program,
+           what, mib);
+  write(STDERR_FILENO, line, strlen(line));
+}
+
+/* Asks for a page as V8 does for compiled code. systemd's MemoryDenyWriteExecute forbids that. */
+static int may_compile(void) {
+  void *page = mmap64(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  int is_allowed = mprotect(page, 1, PROT_READ | PROT_WRITE | PROT_EXEC) == 0;
+  munmap(page, 1);
+  return is_allowed;
+}
+
+static void set_node_options(void) {
+  const char *users = getenv("QUORD_NODE_OPTIONS") ?: "";
+  char options[strlen(users) + sizeof " --jitless"];
+  snprintf(options, sizeof options, "%s%s", users, may_compile() ? "" : " --jitless");
+  setenv("NODE_OPTIONS", options, 1);
+}
+
 static void hide_variables(void) {
   static const char *const names[] = {HIDDEN_VARIABLES, NULL};
   for (const char *const *name = names; *name != NULL; name++) {
@@ -207,11 +232,13 @@ void first_constructor(int argc, char **argv, char **envp);
 
 void prelude(int argc, char **argv, char **envp) {
   check_open_files(argv[0]);
+  warn_below(argv[0], RLIMIT_AS, 2048, "address space (LimitAS, ulimit -v)");
+  warn_below(argv[0], RLIMIT_DATA, 2048, "data (LimitDATA, ulimit -d)");
+  warn_below(argv[0], RLIMIT_STACK, 2, "the stack (LimitSTACK, ulimit -s)");
   if (getpid() == 1 && wants_init(argv)) stay_as_init();
   hide_variables();
   note_ignored_signals();
-  const char *options = getenv("QUORD_NODE_OPTIONS");
-  if (options != NULL) setenv("NODE_OPTIONS", options, 1);
+  set_node_options();
   if (IS_SERVER) {
     set_malloc(M_ARENA_MAX, 1);
     set_malloc(M_TRIM_THRESHOLD, 128 * KIB);

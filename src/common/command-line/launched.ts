@@ -38,6 +38,10 @@ const STATUS_SIGNALLED = 2;
  */
 const POOL_THREADS = { tool: 24, server: 48 };
 
+/** The launcher has chosen `--jitless`, which shows in the lack of WebAssembly. */
+const WITHOUT_COMPILERS =
+  "running several times slower, for lack of executable memory; under systemd, set MemoryDenyWriteExecute=no";
+
 const SHELL = "/bin/sh";
 /**
  * Exiting through a shell takes a few milliseconds, so a tool that ran shorter than this exits
@@ -54,13 +58,14 @@ export function isExecutable(): boolean {
 export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   if (isExecutable()) {
     env["QUORD_CALLED"] = basename(process.argv0);
-    // The executable's start-up code (tools/release/prelude.c) has copied QUORD_NODE_OPTIONS to
-    // NODE_OPTIONS for Node. The copy is removed here, so that child processes do not inherit it.
-    if (env["NODE_OPTIONS"] === env["QUORD_NODE_OPTIONS"]) delete env["NODE_OPTIONS"];
+    // The start-up code for Linux (tools/release/prelude.c) has set NODE_OPTIONS for this process.
+    // Child processes must not inherit it.
+    if (process.platform === "linux") delete env["NODE_OPTIONS"];
   }
   if (env["QUORD_TUNED"] !== undefined) delete env["GLIBC_TUNABLES"];
   delete env["QUORD_TUNED"];
   sizePool(env, isTool ? POOL_THREADS.tool : POOL_THREADS.server);
+  if (!isTool && !("WebAssembly" in globalThis)) warn(env, WITHOUT_COMPILERS);
   exitWithoutThreads({ isTool });
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});
@@ -77,8 +82,14 @@ function sizePool(env: NodeJS.ProcessEnv, wanted: number): void {
   const { threads, warning } = fitPool(wanted, threadLimits(process.getuid?.()));
   // libuv reads the variable at the first call that needs the pool.
   env["UV_THREADPOOL_SIZE"] = String(threads);
-  if (warning !== undefined)
-    process.stderr.write(`${env["QUORD_CALLED"] ?? "quord"}: ${warning}\n`);
+  if (warning !== undefined) warn(env, warning);
+}
+
+/** Writes at once, because the process may abort before a stream has been flushed. */
+function warn(env: NodeJS.ProcessEnv, text: string): void {
+  try {
+    writeFileSync(2, `${env["QUORD_CALLED"] ?? "quord"}: ${text}\n`);
+  } catch {}
 }
 
 /**

@@ -40,9 +40,11 @@ const GROWTH = {
  * MiB.
  */
 const HAS_MAGLEV = Boolean(Reflect.get(process.config.variables, "v8_enable_maglev"));
+/** Under `--jitless`, which also takes WebAssembly away, switching a compiler on crashes V8. */
+const TURBOFAN = "WebAssembly" in globalThis ? "--turbofan" : "--no-turbofan";
 const SIZE = {
-  lean: `--minor-gc-task-trigger=10 ${HAS_MAGLEV ? "--no-turbofan" : "--turbofan"}`,
-  usual: "--minor-gc-task-trigger=80 --turbofan",
+  lean: `--minor-gc-task-trigger=10 ${HAS_MAGLEV ? "--no-turbofan" : TURBOFAN}`,
+  usual: `--minor-gc-task-trigger=80 ${TURBOFAN}`,
 };
 
 /**

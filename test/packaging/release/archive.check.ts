@@ -9,11 +9,13 @@ import { HIDDEN_VARIABLES } from "../../../tools/launcher.ts";
 import { mapStack } from "../../../tools/map-stack.ts";
 import { run, writeTree } from "../../../tools/release/system.ts";
 import { ROOT } from "../../lib/binaries.ts";
+import { Daemon } from "../../lib/daemon.ts";
 import { serveDns } from "../../lib/dns.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freshDir, WITH_EARLY_USR1 } from "../../lib/processes.ts";
 import { atTerminal } from "../../lib/terminal.ts";
 import { testConsole } from "../shipped/console.ts";
+import { testSandboxes } from "../shipped/sandboxes.ts";
 import { testTls } from "../shipped/tls.ts";
 import { Box, outputOf, RELEASE } from "./box.ts";
 
@@ -144,6 +146,14 @@ test("the parts that load late work: YAML, TLS, SRV records, passwords and JWTs"
 
 testTls({ name: "the archive", bin: opt });
 testConsole({ name: "the archive", bin: opt });
+testSandboxes(opt);
+
+test("the kernel kills a health check first when memory runs out", async (t) => {
+  const patient = ["--endpoints=127.0.0.1:1", "--dial-timeout=1m", "--command-timeout=1m"];
+  const check = new Daemon(quordctl, ["endpoint", "health", ...patient]);
+  t.after(() => check.stop());
+  await check.until(() => readFileSync(`/proc/${check.pid}/oom_score_adj`, "utf8") === "1000\n");
+});
 
 test("a tool takes keys that are no text, and asks for passwords at a terminal", async (t) => {
   const box = await start(t, "/opt/quord");

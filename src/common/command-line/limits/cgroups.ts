@@ -15,7 +15,7 @@ export function cgroupFolders(controller: "memory" | "pids", root: string): stri
     if (!isV2 && !controllers!.split(",").includes(controller)) return [];
     const top = join(root, "sys/fs/cgroup", isV2 ? "" : controller);
     const names = path.split("/").filter((name) => name !== "");
-    return [top, ...names.map((_, last) => join(top, ...names.slice(0, last + 1)))];
+    return [top].concat(names.map((_, last) => join(top, ...names.slice(0, last + 1))));
   });
 }
 
