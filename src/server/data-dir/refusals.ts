@@ -61,9 +61,9 @@ export function wayOutOf(damage: Damage): string {
   }
   return (
     `${firstResortOf(damage)}If most members have their data, start them, and replace this one ` +
-    `with "quordctl member replace${id}". If fewer do, run "quordutl takeover" on one of them. ` +
-    `If none does, restore a backup or a snapshot with quordutl.${lastResortOf(damage)} ` +
-    "See docs/guides/damage.md"
+    `with "quordctl member replace${id}", but keep its old files. If fewer do, run ` +
+    '"quordutl takeover" on one of them. If none does, restore a backup or a snapshot with ' +
+    `quordutl.${lastResortOf(damage)} See docs/guides/damage.md`
   );
 }
 

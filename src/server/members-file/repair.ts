@@ -2,7 +2,7 @@
 import { systemErrorText } from "../../common/base/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import { decideDamaged, repairObstacle, type Wait, waits } from "../../state/member-list/index.ts";
-import { type Damage, damageText, lastResortOf } from "../data-dir/index.ts";
+import { type Damage, damageText, firstResortOf, lastResortOf } from "../data-dir/index.ts";
 import type { LoopOptions } from "./ports.ts";
 import { surveyMembers } from "./survey.ts";
 
@@ -37,7 +37,8 @@ export async function awaitRepair(damage: Damage, options: LoopOptions): Promise
     wantsReplacement = obstacle === undefined;
     const wait = decideDamaged(await surveyMembers(observer), witness);
     // The advice for an obstacle is to move data, which is wrong for a last copy.
-    return wait?.reason === "no-quorum" ? wait : (obstacle ?? wait);
+    if (wait?.reason !== "no-quorum") return obstacle ?? wait;
+    return { ...wait, advice: firstResortOf(damage) + wait.advice };
   });
   const label = `damaged-${ids === undefined ? "unknown" : idToHex(ids.memberId)}`;
   await repeat(() =>

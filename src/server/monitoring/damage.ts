@@ -1,7 +1,7 @@
 /** What a process shows about the damage that has ended its member. */
 import type { Family } from "../../common/observe/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
-import { type Damage, firstResortOf, lastResortOf, wayOutOf } from "../data-dir/index.ts";
+import { type Damage, lastResortOf, wayOutOf } from "../data-dir/index.ts";
 import type { Situation } from "../members-file/index.ts";
 
 /** What happens next, or what a person must do. `situation` is that of a members file. */
@@ -10,9 +10,7 @@ export function nextStepOf(damage: Damage, situation: Situation | undefined): st
   const { waiting } = situation;
   if (!waiting) return "The member is being replaced";
   const step = `${waiting.text.replace(/^./, (first) => first.toUpperCase())}. ${waiting.advice}`;
-  return waiting.reason === "no-quorum"
-    ? firstResortOf(damage) + step + lastResortOf(damage)
-    : step;
+  return waiting.reason === "no-quorum" ? step + lastResortOf(damage) : step;
 }
 
 /** The fields of the page `/damage`. */

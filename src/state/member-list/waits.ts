@@ -195,7 +195,7 @@ export const waits = {
   lastCopy: (list: MemberList, answers: Answers): Wait => ({
     reason: "no-quorum",
     text: `a repair needs a leader with a quorum among the other members: ${statesText(list, answers)}`,
-    advice: `Bring them back, with --members-file. If no majority has its data, run "quordutl takeover" on a member that does. If none does, restore a backup. ${DAMAGE}`,
+    advice: `Bring the other members back, with --members-file. If no majority has its data, run "quordutl takeover" on a member that does. If none does, restore a backup. ${DAMAGE}`,
   }),
   secondRepair: (path: string): Wait => ({
     reason: "repair-blocked",
