@@ -25,6 +25,8 @@ const MEMORY = { path: "/dev/shm", bytesMin: 2e9 };
 /** Planted bugs are sought where pages are overwritten in place. btrfs never does that. */
 const SEARCH: readonly string[] = ["compaction", "--on=ext4", "--cuts=70"];
 const SEARCH_SEEDS_MAX = 10;
+/** Another violation, such as a hang, does not show a missing sync. */
+const FINDING = /^VIOLATION .* is (lost|damaged)/;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -68,7 +70,7 @@ async function runCuts(): Promise<boolean> {
   return passed === cuts;
 }
 
-/** A violation shows a bug only if the same search passes without any. */
+/** The search first runs once without a bug, and must pass then. */
 async function findPlants(): Promise<boolean> {
   const [plants, seed] = [chosen(POWER_PLANTS, positionals), numberOf("seed")];
   const args = (at: number): string[] => [import.meta.filename, ...SEARCH, `--seed=${seed + at}`];
@@ -76,7 +78,7 @@ async function findPlants(): Promise<boolean> {
   let found = 0;
   for (const { name, what } of plants) {
     const violations: string[] = [];
-    const note = (line: string): unknown => line.startsWith("VIOLATION") && violations.push(line);
+    const note = (line: string): unknown => FINDING.test(line) && violations.push(line);
     for (let at = 0; at < SEARCH_SEEDS_MAX && violations.length === 0; at++)
       await runScript(args(at), note, name);
     if (violations.length > 0) found++;

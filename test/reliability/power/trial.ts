@@ -27,6 +27,8 @@ export async function runTrial({ scenario, fileSystem, count, seed }: Trial): Pr
   const first = epochs.findIndex(({ end }) => end >= timeline.begunAt);
   const last = epochs.findIndex(({ end }) => end >= timeline.endedAt);
   assert.ok(first < last, `${name} has flushed nothing`);
+  const { revision, isDone } = timeline.at(epochs[last]!.end);
+  assert.ok(revision > 0 || isDone, `${name} has acknowledged nothing`);
   let [passed, persisted] = [0, 0];
   for (const cut of drawCuts(random, { first, last, count })) {
     while (persisted < cut.epoch) disk.persist(epochs[persisted++]!.writes);
