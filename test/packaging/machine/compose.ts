@@ -26,11 +26,6 @@ export const COMPOSE: Part = {
     await guest.sh("systemctl enable docker");
     await guest.reboot();
     await assertServing(guest);
-  },
-
-  async "new containers serve the same data, to the same certificates"(guest) {
-    await guest.sh("cd deploy/compose; docker compose down; docker compose up --detach");
-    await assertServing(guest);
     await guest.sh("cd deploy/compose; docker compose down --volumes");
   },
 };

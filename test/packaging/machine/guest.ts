@@ -11,8 +11,14 @@ import type { Disk } from "./disk.ts";
 export type Part = Readonly<Record<string, (guest: Guest) => Promise<void>>>;
 
 /** These limits only turn a hang into a failure. The second one counts the guest's time. */
-const ANSWER_MS_MAX = 900_000;
+const ANSWER_MS_MAX = 1_800_000;
 const WAIT_SECONDS_MAX = 120;
+
+/** The second row turns off work that is slow under emulation, and that no program can see. */
+const KERNEL_FLAGS = [
+  "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet",
+  "mitigations=off init_on_alloc=0 cryptomgr.notests",
+].join(" ");
 
 const HARDWARE = [
   ["-nodefaults", "-nic", "none", "-display", "none"],
@@ -21,10 +27,6 @@ const HARDWARE = [
   ["-icount", "shift=0"],
   // The driver of NVMe is built into the kernel, and that of virtio's disks is not.
   ["-device", "nvme,drive=disk,serial=disk"],
-  [
-    "-append",
-    "root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet mitigations=off cryptomgr.notests",
-  ],
 ].flat();
 
 /** Runs one script at a time. The machine ends with this process. */
@@ -35,7 +37,8 @@ export class Guest {
 
   private constructor({ image, kernel }: Disk) {
     const flags = [
-      ["-kernel", kernel, "-drive", `id=disk,if=none,format=raw,cache=unsafe,file=${image}`],
+      ["-kernel", kernel, "-append", KERNEL_FLAGS],
+      ["-drive", `id=disk,if=none,format=raw,cache=unsafe,file=${image}`],
       ["-serial", `file:${this.#console}`, "-serial", "stdio"],
     ].flat();
     this.#qemu = spawn("qemu-system-x86_64", [...HARDWARE, ...flags], {

@@ -3,12 +3,16 @@ import assert from "node:assert/strict";
 import type { Guest, Part } from "./guest.ts";
 import { NEED_PACKAGE } from "./release.ts";
 
-const HARDENING = `CapabilityBoundingSet=
+/** A restart would hide a crash, and the usual cost of a password is too slow in the guest. */
+const HARDENING = `Restart=no
+Environment=ETCD_BCRYPT_COST=4
+CapabilityBoundingSet=
 DevicePolicy=closed
 IPAddressAllow=localhost
 IPAddressDeny=any
 KeyringMode=private
 LockPersonality=yes
+MemoryDenyWriteExecute=yes
 NoExecPaths=/
 ExecPaths=/usr
 NoNewPrivileges=yes
@@ -39,12 +43,9 @@ SystemCallFilter=~@privileged @resources
 TasksMax=50
 UMask=0077`;
 
-const NO_JIT = "MemoryDenyWriteExecute=yes";
-
 async function harden(guest: Guest, more: string): Promise<void> {
-  await guest.sh(`rm -rf /var/lib/quord/default; mkdir -p /run/systemd/system/quord.service.d
-    echo '[Service]\nRestart=no\n${HARDENING}\n${more}' > /run/systemd/system/quord.service.d/hardening.conf
-    systemctl daemon-reload`);
+  await guest.sh(`rm -rf /var/lib/quord/default
+    systemctl edit --runtime --stdin quord <<< '[Service]\n${HARDENING}\n${more}'`);
 }
 
 /** A password, a defragmentation and the metrics need threads, new files and /proc. */
@@ -61,19 +62,19 @@ async function assertServes(guest: Guest): Promise<void> {
 export const HARDENED: Part = {
   async "etcd serves in a hardened unit"(guest) {
     await guest.sh(`${NEED_PACKAGE}; dpkg-deb --extract etcd-server_*.deb /usr/local/etcd`);
-    await harden(guest, `${NO_JIT}\nExecStart=\nExecStart=/usr/local/etcd/usr/bin/etcd`);
+    await harden(guest, "ExecStart=\nExecStart=/usr/local/etcd/usr/bin/etcd");
     await assertServes(guest);
   },
 
-  async "quord serves in that unit"(guest) {
+  async "quord serves in that unit, and names the option that slows it"(guest) {
     await harden(guest, "");
     await assertServes(guest);
+    assert.match(await guest.sh("journalctl -u quord -g slower"), /MemoryDenyWriteExecute=no/);
   },
 
-  async "quord names MemoryDenyWriteExecute as what stops it"(guest) {
-    await harden(guest, NO_JIT);
-    await assert.rejects(guest.sh("systemctl start quord"));
-    await guest.until("journalctl -u quord -g MemoryDenyWriteExecute");
-    await guest.sh("systemctl reset-failed quord; systemctl revert quord");
+  async "it also serves without that option"(guest) {
+    await harden(guest, "MemoryDenyWriteExecute=no");
+    await assertServes(guest);
+    await guest.sh("systemctl revert quord; rm -r /var/lib/quord/default");
   },
 };

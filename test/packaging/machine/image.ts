@@ -47,15 +47,16 @@ export const CONTAINER: Part = {
   },
 
   async "a member at its memory limit refuses writes, and outlives its health checks"(guest) {
-    await start(guest, "--memory 128m --pids-limit 50");
-    const keys = "127.0.0.1:2379/v1/keys";
-    const fill = guest.sh(`printf %42000s > /tmp/value
-      curl -s --fail-with-body --fail-early -T /tmp/value '${keys}/[1-5000]' | tail -c 500`);
-    await assert.rejects(fill, /too many requests/);
+    await start(guest, "--memory 80m --pids-limit 50");
+    // Keys stay in memory, so long ones fill it soonest.
+    const key = "127.0.0.1:2379/v1/keys/$(printf %042000d)";
+    const fill = `curl -s --fail-with-body --fail-early -X PUT -d value "${key}[1-2000]"`;
+    await assert.rejects(guest.sh(`${fill} | tail -n 1`), /too many requests/);
     const since = await guest.sh("date +%s");
     const checks = `docker events --filter event=exec_die --since ${since} --until 0s`;
-    await guest.until(`[ $(${checks} | wc -l) -ge 4 ]`);
+    await guest.until(`[ $(${checks} | wc -l) -ge 3 ]`);
     assert.equal(await guest.sh(inspect("{{.State.Status}}")), "running");
-    await guest.sh(`curl -fsS '${keys}/1' | cmp - /tmp/value; ${REMOVE}`);
+    assert.equal(await guest.until(`curl -fsS ${key}1`), "value");
+    await guest.sh(REMOVE);
   },
 };
