@@ -19,6 +19,7 @@ import type { Leadership } from "./leader/leadership.ts";
 import type { LeaseExpiry } from "./leases/lease-expiry.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { MemberMetrics } from "./checks/metrics.ts";
+import type { StateVerdict } from "./checks/state-verdict.ts";
 import type { MemberOptions } from "./options.ts";
 import type { ProposalWaiter } from "./writes/proposals.ts";
 import type { RaftLoop } from "./raft-loop.ts";
@@ -186,9 +187,14 @@ export class Member {
     return this.#parts.tasks.isStopped();
   }
 
+  /** The result of the last comparison of the state; undefined before the first. */
+  get comparison(): StateVerdict["kind"] | undefined {
+    return this.#parts.comparer.verdict;
+  }
+
   /** Whether a majority has another state. The member then runs only to wait for an alarm. */
   get isOutvoted(): boolean {
-    return this.metrics.comparison === "outvoted";
+    return this.comparison === "outvoted";
   }
 
   // ---- time and work of its own

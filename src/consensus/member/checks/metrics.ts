@@ -1,6 +1,5 @@
 import { exponentialBounds, Histogram } from "../../../common/base/index.ts";
 import { REQUEST } from "../../../wire/proto/index.ts";
-import type { StateVerdict } from "./state-verdict.ts";
 
 /** Buckets of etcd's histograms, in seconds: from 1 ms, 0.1 ms and 10 ms on. */
 const FROM_1_MS = exponentialBounds(0.001, 2, 14);
@@ -111,9 +110,6 @@ export class MemberMetrics {
   /** Hashing the store, whole and up to a revision. */
   readonly hash = new Histogram(FROM_10_MS);
   readonly hashRevision = new Histogram(FROM_10_MS);
-
-  /** The result of the last comparison of the state; undefined before the first. */
-  comparison: StateVerdict["kind"] | undefined;
 
   readonly storage = new StorageMetrics();
 }

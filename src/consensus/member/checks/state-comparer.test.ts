@@ -42,7 +42,7 @@ async function restartAltered(server: Server, meanwhile?: () => Promise<unknown>
   await server.start();
 }
 
-const resultOf = ({ member }: Server): string | undefined => member.metrics.comparison;
+const resultOf = ({ member }: Server): string | undefined => member.comparison;
 
 for (const role of ["leader", "follower", "learner"] as const) {
   clusterTest(`a ${role} with another state stops, and nobody else`, async (cluster) => {

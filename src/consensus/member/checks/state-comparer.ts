@@ -2,7 +2,6 @@ import { DamageError, deferred } from "../../../common/base/index.ts";
 import { connected, otherVoters, type VoterOptions } from "../leader/voters.ts";
 import type { MemberConfig } from "../options.ts";
 import type { ErrorLogger, NetworkPort, StateSummary, TimePort } from "../ports.ts";
-import type { MemberMetrics } from "./metrics.ts";
 import type { StateHistory } from "./state-history.ts";
 import { differences, isDecided, judgeState, type StateVerdict } from "./state-verdict.ts";
 
@@ -25,7 +24,6 @@ export interface StateComparerOptions extends VoterOptions, EtcdChecks {
   readonly network: NetworkPort;
   readonly time: Pick<TimePort, "sleep">;
   readonly logger: ErrorLogger;
-  readonly metrics: Pick<MemberMetrics, "comparison">;
   readonly electionMs: number;
   readonly every: (ms: number, work: () => void) => void;
   readonly spawn: (work: Promise<unknown>) => void;
@@ -48,6 +46,7 @@ export class StateComparer {
   readonly #options: StateComparerOptions;
   /** The state that the member found on its disk. Later writes may hide what is wrong with it. */
   readonly #initial: StateSummary | undefined;
+  #verdict: StateVerdict["kind"] | undefined;
   #agreedIndex = 0;
   #running = 0;
   #isServing = false;
@@ -55,6 +54,11 @@ export class StateComparer {
   constructor(options: StateComparerOptions) {
     this.#options = options;
     this.#initial = options.history.latest;
+  }
+
+  /** The result of the last comparison; undefined before the first. "outvoted" is final. */
+  get verdict(): StateVerdict["kind"] | undefined {
+    return this.#verdict;
   }
 
   start(): void {
@@ -82,10 +86,10 @@ export class StateComparer {
    * replaced.
    */
   async maySendSnapshot(to: bigint): Promise<boolean> {
-    const { history, metrics } = this.#options;
+    const { history } = this.#options;
     const voters = connected(otherVoters(this.#options), this.#options);
     await this.#inTime(this.#compare(history.latest, voters));
-    if (metrics.comparison !== "disputed") return metrics.comparison !== "outvoted";
+    if (this.#verdict !== "disputed") return this.#verdict !== "outvoted";
     if (!(await this.#hasState(to))) return true;
     // A dispute with the receiver alone does not count, because a quorum may need that member.
     const others = voters.filter((id) => id !== to);
@@ -161,10 +165,10 @@ export class StateComparer {
   }
 
   #act(verdict: StateVerdict): void {
-    const { metrics, logger, isStopped, spawn } = this.#options;
-    const before = metrics.comparison;
+    const { logger, isStopped, spawn } = this.#options;
+    const before = this.#verdict;
     if (isStopped() || before === "outvoted" || before === verdict.kind) return;
-    metrics.comparison = verdict.kind;
+    this.#verdict = verdict.kind;
     if (verdict.kind === "agreed" || verdict.kind === "unanswered") return;
     const { own, other } = verdict;
     const fields = { "local-state": own, "remote-state": other };

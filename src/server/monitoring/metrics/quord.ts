@@ -106,7 +106,7 @@ function comparisonFamily({ member }: Sources): Family {
     type: "gauge",
     help: "1 for the result of the last comparison of this member's state with the voters'.",
     samples: () => {
-      const result = member.metrics.comparison;
+      const result = member.comparison;
       return result === undefined ? [] : [[{ result }, 1]];
     },
   };
