@@ -4,6 +4,7 @@
  * `start-check.ts` before it serves data, `reconciler.ts` while it does, `readiness.ts` until it is
  * ready, and `repair.ts` after damage. These reach the disk, the sockets and the server only through
  * `ports.ts`, so the simulation runs them, too. `serve/listed.ts` assembles a real process.
+ * `process-state.ts` has the one value from which reports, pages and readiness are computed.
  */
 export { finishPuttingAside, isLogSeparate, putAside } from "./aside.ts";
 export { backupCheck } from "./backup-check.ts";

@@ -15,7 +15,8 @@ import { routeTo } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Damage } from "../data-dir/index.ts";
 import type { ListFile } from "./list-file.ts";
-import type { Ending, LoggerPort } from "./ports.ts";
+import type { LoggerPort } from "./ports.ts";
+import { obstacleOf, presenceOf, type ProcessState, readinessOf } from "./process-state.ts";
 
 /** A round of questions ends after this time, and whoever has not answered counts as silent. */
 export const ANSWER_MS = 3000;
@@ -45,7 +46,7 @@ export function askPeer(config: Config): (url: string) => Promise<Answer> {
 export interface Situation {
   readonly name: string;
   /** A process that stands by with its data shows as a member that is starting. */
-  readonly state: Exclude<Presence["state"], "standby">;
+  readonly state: Exclude<ProcessState["kind"], "standby">;
   /** Set from the start of a member until it serves clients. */
   readonly isStarting: boolean;
   /** Set once the member has met the rule of `state/member-list/ready.ts`. */
@@ -66,16 +67,9 @@ export interface ObserverOptions {
 
 /** Asks the peers in rounds, and keeps what this process says about itself, in all its states. */
 export class Observer {
-  /** Gives the present state. Undefined while the process changes from one state to the next. */
-  presence: (() => Presence | undefined) | undefined;
-  /** See `Situation`. */
-  isStarting = false;
-  /** Why the member has not become ready yet. */
-  unready: Wait | undefined;
-  /** Set in the state "damaged". */
-  damage: Damage | undefined;
   readonly #options: ObserverOptions;
-  #state: Situation["state"] = "empty";
+  /** Only `lifecycle.ts` changes it, through `enter` and `update`. */
+  #state: ProcessState = { kind: "empty" };
   #wait: Wait | undefined;
   /** The reason that was shown at the last pause. */
   #lastReason: string | undefined;
@@ -97,7 +91,7 @@ export class Observer {
 
   /** What this process answers its peers. */
   get report(): Report | undefined {
-    const presence = this.presence?.();
+    const presence = presenceOf(this.#state);
     return presence && this.reportOf(presence);
   }
 
@@ -105,28 +99,41 @@ export class Observer {
     return { ...presence, name: this.name, list: this.list, processId: this.#options.processId };
   }
 
+  get damage(): Damage | undefined {
+    return this.#state.kind === "damaged" ? this.#state.damage : undefined;
+  }
+
   get situation(): Situation {
-    const { name, isStarting } = this;
-    const isReady = this.#state === "member" && this.unready === undefined;
-    const waiting = this.#shown();
-    return { name, state: this.#state, isStarting, isReady, waiting, repairs: this.#repairs };
+    const { kind } = this.#state;
+    const readiness = readinessOf(this.#state);
+    return {
+      name: this.name,
+      state: kind === "standby" ? "member" : kind,
+      isStarting: readiness === "starting",
+      isReady: readiness === "ready",
+      waiting: this.#shown(),
+      repairs: this.#repairs,
+    };
   }
 
   /** Any wait but that for the leader tells a person more than that the member is not ready. */
   #shown(): Wait | undefined {
     const wait = this.#wait;
-    return wait === undefined || wait.reason === "leader" ? (this.unready ?? wait) : wait;
+    return wait === undefined || wait.reason === "leader"
+      ? (obstacleOf(this.#state) ?? wait)
+      : wait;
   }
 
-  /** Forgets the report and the wait of the last state. */
-  enter(state: Ending | { readonly kind: "empty" | "member" }): void {
-    if (this.#state === "damaged" && state.kind === "empty") this.#repairs++;
-    this.#state = state.kind === "conflict" ? "member" : state.kind;
-    this.damage = state.kind === "damaged" ? state.damage : undefined;
-    this.isStarting = this.#state === "member";
-    this.unready = this.isStarting ? waits.notReady("is starting") : undefined;
-    this.presence = undefined;
+  /** Changes the state, and forgets the wait of the last one. */
+  enter(state: ProcessState): void {
+    if (this.#state.kind === "damaged" && state.kind === "empty") this.#repairs++;
+    this.#state = state;
     this.#wait = this.#lastReason = undefined;
+  }
+
+  /** Changes the details of the state. The wait stays. */
+  update(state: ProcessState): void {
+    this.#state = state;
   }
 
   /**

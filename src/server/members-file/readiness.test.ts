@@ -25,6 +25,7 @@ async function roundsOfC(linked: string, script: readonly Answer[]): Promise<num
     { member, links: { linkedIds: ids, heardIds: ids } } as never,
     { observer: { list: listOf("abc"), ask }, onReady: () => {} } as never,
     new AbortController().signal,
+    () => {},
   );
   return rounds;
 }

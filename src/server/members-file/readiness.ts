@@ -9,7 +9,7 @@ import {
 } from "../../state/member-list/index.ts";
 import { LATE, PAUSES, START_ANSWER_MS } from "./observer.ts";
 import type { LoopOptions, Started } from "./ports.ts";
-import { factsOf } from "./reconciler.ts";
+import { factsOf, type Readiness } from "./process-state.ts";
 
 /**
  * A peer that is heard but answers late may be the only one that knows of an obstacle. It is asked
@@ -25,10 +25,11 @@ export async function awaitReadiness(
   { member, links, serving }: Extract<Started, { kind: "running" }>,
   { observer, onDelay, onReady }: LoopOptions,
   signal: AbortSignal,
+  onProgress: (readiness: Readiness) => void,
 ): Promise<void> {
   const isOver = (): boolean => member.isStopped || signal.aborted;
   await serving;
-  if (!isOver()) observer.isStarting = false;
+  if (!isOver()) onProgress(waits.notReady("is starting"));
   const { members, alarms } = member.state;
   const isReplica = (id: bigint): boolean =>
     members.list().some((one) => one.id === id && roleIn(observer.list, one) === "replica");
@@ -44,15 +45,16 @@ export async function awaitReadiness(
       hasCorruptAlarm: alarms.hasCorrupt,
       linkedIds: links.linkedIds(),
     };
-    observer.unready = readyObstacle({ ...factsOf(member), ...own }, answers);
+    let obstacle = readyObstacle({ ...factsOf(member), ...own }, answers);
     const late = members.list().find(({ id, name, peerUrls }) => {
       const url = lineOf(observer.list, name)?.url ?? peerUrls[0]!;
       return answers.get(url) === LATE && links.heardIds().includes(id);
     });
     if (late === undefined) lateRounds = 0;
     else if (lateRounds++ < LATE_ROUNDS_MAX)
-      observer.unready ??= waits.notReady(`has no answer from ${late.name || "a learner"} yet`);
-    if (observer.unready === undefined) return onReady();
+      obstacle ??= waits.notReady(`has no answer from ${late.name || "a learner"} yet`);
+    onProgress(obstacle ?? "ready");
+    if (obstacle === undefined) return onReady();
     if (round === 0) onDelay?.();
     await member.sleep(backoffMs(PAUSES, round));
   }

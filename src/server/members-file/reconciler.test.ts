@@ -92,14 +92,10 @@ class Leader implements MemberPort {
     const end = ({ kind }: Ending): void => {
       this.#step = kind;
     };
-    await new Reconciler({
-      member: this,
-      links: { setRoutes: () => {}, linkedIds: () => [], heardIds: () => [] },
-      observer,
-      logger,
-      lastingWait: undefined,
-      end,
-    }).run();
+    const links = { setRoutes: () => {}, linkedIds: () => [], heardIds: () => [] };
+    const running = { member: this, links };
+    observer.enter({ kind: "member", ...running, readiness: "ready" });
+    await new Reconciler({ ...running, observer, logger, lastingWait: undefined, end }).run();
     return steps;
   }
 }

@@ -11,6 +11,7 @@ import {
   lineOf,
   type MemberStep,
   reconcile,
+  type Report,
   type Routes,
   routesOf,
   staleAlarm,
@@ -21,6 +22,7 @@ import {
 import { isRefused } from "../../consensus/member/index.ts";
 import type { Observer } from "./observer.ts";
 import type { Ending, LinksPort, LoggerPort, MemberPort } from "./ports.ts";
+import { factsOf } from "./process-state.ts";
 
 /** A learner is promoted after it has kept up with the log for this time. */
 const CAUGHT_UP_MS = 1000;
@@ -59,8 +61,6 @@ export class Reconciler {
   /** Resolves when the member has stopped. */
   async run(): Promise<void> {
     const { member, observer, lastingWait } = this.#options;
-    // A member that has halted on damage must not count toward a quorum.
-    observer.presence = () => (member.isStopped ? undefined : this.#presence());
     while (!member.isStopped) {
       await this.#clearStaleAlarm();
       const wait = await this.#round();
@@ -74,12 +74,6 @@ export class Reconciler {
     const { id, removedIds } = factsOf(member);
     if (removedIds.includes(id)) end({ kind: "removed", ids: member.ids });
     else this.#wasRefused = true;
-  }
-
-  #presence(): InCluster {
-    const { member, links, observer } = this.#options;
-    const { isStarting } = observer;
-    return { state: "member", ...factsOf(member), isStarting, heardIds: links.heardIds() };
   }
 
   /** The entry is that of `alarm disarm`, which every release applies. A failure is tried again. */
@@ -109,9 +103,11 @@ export class Reconciler {
     const line = lineOf(list, observer.name);
     const own = stored.filter((url) => line === undefined || url === line.url);
     const answers = await observer.ask(urlsToAsk(list, before.members), own);
-    if (member.isStopped) return undefined;
-    this.#route(routesOf(observer.reportOf(this.#presence()), answers, this.#routes));
-    const wait = this.#checkConflict(answers) ?? this.#checkRemoval(answers);
+    const { report } = observer;
+    // The member may have stopped, or begun to stop, during the round.
+    if (member.isStopped || report?.state !== "member") return undefined;
+    this.#route(routesOf(report, answers, this.#routes));
+    const wait = this.#checkConflict(report, answers) ?? this.#checkRemoval(answers);
     if (wait !== undefined) return wait;
     // A linearizable read proves that the leader has a quorum, and knows all committed changes.
     const isConfirmed =
@@ -129,9 +125,9 @@ export class Reconciler {
     this.#options.links.setRoutes(routes);
   }
 
-  #checkConflict(answers: Answers): Wait | undefined {
-    const { member, observer, logger, end } = this.#options;
-    const wait = conflictWhileRunning(observer.reportOf(this.#presence()), answers);
+  #checkConflict(report: Report<InCluster>, answers: Answers): Wait | undefined {
+    const { member, logger, end } = this.#options;
+    const wait = conflictWhileRunning(report, answers);
     if (wait === undefined) return undefined;
     logger.error("this member stops serving, and stands by", { why: wait.text });
     end({ kind: "conflict", data: factsOf(member), answers });
@@ -212,13 +208,4 @@ function hasHeardQuorum(member: MemberPort): boolean {
   const { progress } = member.raftStatus();
   const voters = member.state.members.list().filter(({ isLearner }) => !isLearner);
   return isMajority(voters, ({ id }) => progress.get(id)?.recentActive === true);
-}
-
-/** What both a member's report and its decisions need. */
-export function factsOf({
-  ids: { memberId: id, clusterId },
-  leader,
-  state: { members },
-}: MemberPort) {
-  return { id, clusterId, leader, members: members.list(), removedIds: members.removedIds() };
 }

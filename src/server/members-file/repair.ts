@@ -7,16 +7,14 @@ import type { LoopOptions } from "./ports.ts";
 import { surveyMembers } from "./survey.ts";
 
 /** Waits until the others have removed this member, and then puts its data aside. */
-export async function awaitRepair(damage: Damage, options: LoopOptions): Promise<void> {
+export async function awaitRepair(
+  damage: Damage,
+  options: LoopOptions,
+  onDecision: (wantsReplacement: boolean) => void,
+): Promise<void> {
   const { observer, disk, witness, logger, wallMs, signal } = options;
   const { ids } = damage;
   const foundAtMs = wallMs();
-  let wantsReplacement = false;
-  observer.presence = () => ({
-    state: "damaged",
-    clusterId: ids?.clusterId ?? 0n,
-    wantsReplacement,
-  });
   logger.error("this member's data is damaged; it will rejoin if the others have a quorum", {
     error: `${damageText(damage)}.${lastResortOf(damage)}`,
   });
@@ -34,7 +32,7 @@ export async function awaitRepair(damage: Damage, options: LoopOptions): Promise
     const obstacle = await disk
       .repairFacts()
       .then((facts) => repairObstacle(facts, foundAtMs, ids?.clusterId), diskFailure);
-    wantsReplacement = obstacle === undefined;
+    onDecision(obstacle === undefined);
     const wait = decideDamaged(await surveyMembers(observer), witness);
     // The advice for an obstacle is to move data, which is wrong for a last copy.
     if (wait?.reason !== "no-quorum") return obstacle ?? wait;

@@ -14,8 +14,14 @@ export async function awaitLine({ observer, signal }: LoopOptions): Promise<void
     await observer.pause(waits.notListed(name));
 }
 
-/** Waits as an empty process until the claim file names the cluster with which it can start. */
-export async function awaitCluster(options: LoopOptions): Promise<void> {
+/**
+ * Waits as an empty process until the claim file names the cluster with which it can start.
+ * `onClaim` gets only claims that are stored.
+ */
+export async function awaitCluster(
+  options: LoopOptions,
+  onClaim: (claim: StoredClaim) => void,
+): Promise<void> {
   const { observer, witness, drawId, backupObstacle, logger, signal } = options;
   const { claims } = options.disk;
   const newClaim = (): StoredClaim => ({ id: drawId(), founders: [] });
@@ -23,7 +29,7 @@ export async function awaitCluster(options: LoopOptions): Promise<void> {
   const stored = await claims.read();
   // There is no log. So an id that has run has lost its votes, and must never be used again.
   let claim = stored === undefined || stored.isUsed ? await store(newClaim()) : stored;
-  observer.presence = () => ({ state: "empty", id: claim.id, founders: claim.founders });
+  onClaim(claim);
   while (!signal.aborted) {
     const step = decideEmpty(await survey(observer), claim, witness);
     let wait = step.kind === "wait" ? step.wait : undefined;
@@ -38,6 +44,7 @@ export async function awaitCluster(options: LoopOptions): Promise<void> {
       logger.info(`${what} a cluster by the members file`, fieldsOf(start.ids));
       return claims.write({ ...claim, start });
     }
+    onClaim(claim);
     await observer.pause(wait);
   }
 }
@@ -62,7 +69,6 @@ export async function awaitRelisting(
   ids: Ids,
   { observer, disk, logger, signal }: LoopOptions,
 ): Promise<void> {
-  observer.presence = () => ({ state: "removed", id: ids.memberId, clusterId: ids.clusterId });
   logger.warn("this member was removed from its cluster, and stays idle", fieldsOf(ids));
   while (!signal.aborted) {
     const wait = decideRemoved(await survey(observer), ids.clusterId);

@@ -51,9 +51,7 @@ export class StartCheck {
     limitMs?: number,
   ): Promise<{ step: StartStep; answers: Answers }> {
     const { observer, logger } = this.#options;
-    const presence = { ...data, state: "standby" } as const;
-    observer.presence = () => presence;
-    const own: DataReport = observer.reportOf(presence);
+    const own: DataReport = observer.reportOf({ ...data, state: "standby" } as const);
     // The process also asks its own URL, which may lead to another process.
     const ask = async (urls: readonly string[]): Promise<Answers> =>
       rememberAnswers(known, await observer.ask(urls, [], limitMs));

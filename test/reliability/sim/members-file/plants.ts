@@ -208,7 +208,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
       "members-no-repair",
       "a damaged member stays down",
       "server/members-file/repair.ts",
-      "wantsReplacement = obstacle === undefined;",
+      "onDecision(obstacle === undefined);",
       "",
     ),
     plant(
