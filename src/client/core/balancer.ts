@@ -169,12 +169,12 @@ export class Balancer {
 
   /**
    * The TLS error with which a server has refused a client that hides its certificate, if all other
-   * servers have failed too. Waiting does not cure that.
+   * servers have failed too. It counts until the next attempt is due, since the server may change.
    */
   #refusalOfAnonymous(): string | undefined {
     if (this.#options.hidesCertificate !== true) return undefined;
-    const problems = this.#slots.map(({ problem = "" }) => problem);
-    return problems.includes("") ? undefined : problems.find(isTlsRefusal);
+    if (this.#slots.some(({ problem }) => problem === undefined)) return undefined;
+    return this.#slots.find(({ timer, problem }) => timer && isTlsRefusal(problem!))?.problem;
   }
 
   #unreachable(why: string = this.#lastError ?? "no connection has opened in time"): StatusError {
@@ -271,13 +271,14 @@ export class Balancer {
       ({ target, problem = "" }) => target.ip !== undefined && isTlsRefusal(problem),
     );
     this.#lastError = (refused ?? slot).problem;
-    if (this.#refusalOfAnonymous() !== undefined) this.#wake();
     this.#refreshAddressesSoon();
     this.#options.onConnection?.({ kind: "failed", target: slot.target, reason: error.message });
     slot.timer = after(backoffMs(BACKOFF, slot.failures++) * (1 - Math.random() / 2), () => {
       slot.isBusy = false;
+      slot.timer = undefined;
       if (this.#waiters.size > 0) this.#connectAll();
     });
+    if (this.#refusalOfAnonymous() !== undefined) this.#wake();
   }
 }
 

@@ -19,6 +19,7 @@ export class Slot {
   /** The start and the end of the server's latest unbroken period of demotion. */
   demotedSince = 0;
   demotedUntil = 0;
+  /** Set during the pause after a failed attempt. */
   timer: Timer | undefined;
 
   constructor(target: Target) {
