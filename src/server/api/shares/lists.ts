@@ -11,6 +11,8 @@ import { Tally } from "./tally.ts";
 
 /** Long reads of one holder that run at a time in a shared cluster: as many as of one connection. */
 const RUNNING_MAX = 8;
+/** Cancelled calls are dropped from the waiters whenever this part of them is new. */
+const UNSWEPT_PART = 1 / 8;
 /** A read may load this many pages without counting as long: a single key can need several. */
 const SHORT_LOADS_MAX = 8;
 /** A shorter answer is not counted. A request of this size is a light one for `MemoryPort`. */
@@ -33,12 +35,18 @@ interface Waiter {
   readonly wake: () => void;
 }
 
+interface Waiting {
+  /** Oldest first, and never empty. Each connection bounds its open calls in it. */
+  readonly waiters: Waiter[];
+  /** How many have come since cancelled calls were last dropped. */
+  unswept: number;
+}
+
 /** Long reads that wait for each other if they have the same holder. */
 interface Queue {
   /** Reads that run or wait. */
   readonly counts: Tally<Holder>;
-  /** Oldest first. No list is empty. Each connection bounds its open calls in them. */
-  readonly waiting: Map<Holder, Waiter[]>;
+  readonly waiting: Map<Holder, Waiting>;
 }
 
 /**
@@ -120,26 +128,29 @@ export class Lists {
   }
 
   #hasSlot(queue: Queue, holder: Holder): boolean {
-    const running = queue.counts.of(holder) - (queue.waiting.get(holder)?.length ?? 0);
+    const running = queue.counts.of(holder) - (queue.waiting.get(holder)?.waiters.length ?? 0);
     if (running === 0 || !this.#shares.holders.limits(holder)) return true;
     return running < RUNNING_MAX && !this.#isLargestAt("short", holder);
   }
 
   #wait(queue: Queue, holder: Holder, waiter: Waiter): void {
-    const waiting: Waiter[] = [];
+    const waiting = queue.waiting.get(holder) ?? { waiters: [], unswept: 0 };
     // Nothing else bounds the calls that a client has cancelled.
-    for (const earlier of queue.waiting.get(holder) ?? []) {
-      if (earlier.call.isOpen) waiting.push(earlier);
-      else earlier.wake();
+    if (++waiting.unswept >= waiting.waiters.length * UNSWEPT_PART) {
+      waiting.unswept = 0;
+      for (const earlier of waiting.waiters.splice(0)) {
+        if (earlier.call.isOpen) waiting.waiters.push(earlier);
+        else earlier.wake();
+      }
     }
     queue.waiting.set(holder, waiting);
-    waiting.push(waiter);
+    waiting.waiters.push(waiter);
     // While memory is plentiful, a read that waits for its turn is no sign of trouble.
     if (this.#isLargestAt("short", holder)) this.#shares.holders.noteRefusal("lists", holder);
   }
 
   #wake(queue: Queue, holder: Holder): void {
-    const waiting = queue.waiting.get(holder) ?? [];
+    const waiting = queue.waiting.get(holder)?.waiters ?? [];
     while (waiting.length > 0 && (!waiting[0]!.call.isOpen || this.#hasSlot(queue, holder))) {
       waiting.shift()!.wake();
     }

@@ -209,6 +209,21 @@ slicedTest("cancelled lists do not pile up", async ({ leader, enableAuth }) => {
   await Promise.all(flood.map(({ over }) => over));
 });
 
+slicedTest("a list that must wait does not look at all others", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
+  const list = () => leader.open(RPC.KV.Range, { ...OWN, serializable: true }, OWNER);
+  const flood = Array.from({ length: 400 }, list);
+  let looks = 0;
+  for (const call of flood) {
+    Object.defineProperty(call, "isOpen", { get: () => ++looks > 0 && call.ended === undefined });
+  }
+  await flood[0]!.over;
+  assert.match((await report(leader, "lists"))[0]!, /^user owner 39\d$/);
+  assert.ok(looks < 30 * flood.length, `${looks} looks`);
+  for (const call of flood) call.cancel();
+});
+
 slicedTest("the read of an election ends with its call", async ({ leader }) => {
   await Promise.all(Array.from({ length: 300 }, (_, i) => leader.put(`own/${i}`)));
   const ask = () => leader.open(RPC.Election.Leader, { name: textToBytes("own") });
