@@ -22,6 +22,12 @@ test("a command that lacks an argument gets no example that deletes", async () =
 test("a wrong flag of a command that deletes does not lead to a wider range", async () => {
   for (const command of ["del", "rollback"]) {
     assert.match(await adviceFor(`${command} shop -r`), /with a slash/);
-    assert.doesNotMatch(await adviceFor(`${command} --key shop`), /from-key/);
+    for (const flag of ["--from", "--from-rev"])
+      assert.match(await adviceFor(`${command} shop ${flag} 3`), /^(?!.*from-key).*--to /s);
   }
+});
+
+test("the value of a needed flag is not offered as the start of a range", async () => {
+  assert.match(await adviceFor("rollback --to 3 -a"), /rollback --to <revision\|time> -- <key>\n/);
+  assert.match(await adviceFor("import -a"), /import --prefix <prefix> -- <file>\n/);
 });

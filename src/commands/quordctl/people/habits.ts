@@ -76,7 +76,10 @@ export const HABITS: Habits = [
     "Write --prefix, and end the folder with a slash: without it, shop also means shopping.",
   ],
   // The nearest flag would be `--from-key`, which takes all later keys along.
-  [/^(del|rollback) --(key|from)$/, "The key is an argument: write it without a flag."],
+  [
+    /^(del|rollback) --from(-rev)?$/,
+    "Keys are arguments. For a revision, write --to with rollback.",
+  ],
   [
     /^(get|watch|history|diff) (-[rRp]|-rf|--?recurs(e|ive)|--dir|--all)$/,
     "Write --prefix for all keys that begin with the given name.",

@@ -118,14 +118,13 @@ function unknownFlag({ message, path }: Failure, habits: Habits): Advice {
     return [what, "Did you mean:", ...near.map((one) => `--${one} (${flags[one]!.usage})`)];
   }
   const own = Object.keys(path.at(-1)!.flags).map((one) => `--${one}`);
-  const operands =
-    path
-      .at(-1)!
-      .use.split(" (")[0]!
-      .match(/<[^<>]*>/g) ?? [];
+  const use = path.at(-1)!.use.split(" (")[0]!;
+  const words: readonly string[] = use.match(/(?:--[a-z]+ )?<[^<>]*>/g) ?? [];
+  const needed = words.filter((word) => word.startsWith("--"));
+  const operands = words.filter((word) => !needed.includes(word));
   const asOperand = [
     "If it is an argument that begins with a dash, write -- before the arguments:",
-    `$ ${fullName(path)} -- ${operands.join(" ")}`,
+    ["$", fullName(path), ...needed, "--", ...operands].join(" "),
   ];
   return [
     what,
