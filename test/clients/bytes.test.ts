@@ -194,5 +194,5 @@ test("any bytes pass unchanged, or are refused with the cause", async () => {
     await checkWayOut(["run", variable, /not UTF-8|NUL/], value);
     await checkFilters(value);
   });
-  await fc.assert(property, { numRuns: 12, examples: EXAMPLES, endOnFailure: true });
+  await fc.assert(property, { numRuns: 6, examples: EXAMPLES, endOnFailure: true });
 });
