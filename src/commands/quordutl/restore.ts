@@ -17,7 +17,7 @@ import {
   syncFolderOf,
 } from "../../common/files/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { LockError, nodeFileIo } from "../../storage/disk/index.ts";
+import { LockError, nodeFileIo, RESTORE_FOLDER } from "../../storage/disk/index.ts";
 import { lineOf, parseList, votingLines } from "../../state/member-list/index.ts";
 import {
   type BootstrapOptions,
@@ -27,7 +27,7 @@ import {
   writeLog,
 } from "../../server/restore/index.ts";
 import { changeDatabase, exitOnFileError, type OpenDatabase, syncPath } from "./database.ts";
-import { fillTargets, type Targets, UNFINISHED } from "./staging.ts";
+import { fillTargets, type Targets } from "./staging.ts";
 import type { Utl } from "./utl.ts";
 
 const SHA256_BYTES = 32;
@@ -137,7 +137,7 @@ export async function checkTargets(
 ): Promise<void> {
   const isEmpty = async (path: string): Promise<boolean> => {
     const files = await readdir(path).catch(() => undefined);
-    return files?.every((name) => name === UNFINISHED || ignored?.includes(name)) ?? false;
+    return files?.every((name) => name === RESTORE_FOLDER || ignored?.includes(name)) ?? false;
   };
   if ((await exists(dataDir)) && !(await isEmpty(dataDir))) {
     refuse(`data-dir "${dataDir}" not empty or could not be read`);

@@ -1,17 +1,12 @@
-import { existsSync } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { makeDirectories } from "../../common/files/index.ts";
-import { lockFile } from "../../storage/disk/index.ts";
+import { lockFile, RESTORE_FOLDER } from "../../storage/disk/index.ts";
 import { syncPath } from "./database.ts";
 
-/**
- * The name of the temporary directory inside a target that exists. For a new target, it is the
- * suffix of a temporary directory beside the target.
- */
-export const UNFINISHED = ".restoring";
 /** A directory with only these entries counts as empty. A new ext4 volume has `lost+found`. */
-export const NO_CONTENT = [UNFINISHED, "lost+found"];
+export const NO_CONTENT = [RESTORE_FOLDER, "lost+found"];
 
 export interface Targets {
   readonly dataDir: string;
@@ -63,8 +58,8 @@ export class Staging {
     this.#target = resolve(target);
     this.#isInside = existsSync(this.#target);
     this.path = this.#isInside
-      ? join(this.#target, UNFINISHED)
-      : join(dirname(this.#target), `.${basename(this.#target)}${UNFINISHED}`);
+      ? join(this.#target, RESTORE_FOLDER)
+      : join(dirname(this.#target), `.${basename(this.#target)}${RESTORE_FOLDER}`);
   }
 
   /**
@@ -73,7 +68,8 @@ export class Staging {
    */
   async begin(): Promise<void> {
     this.#made = makeDirectories(this.path, 0o700);
-    const handle = await open(this.path, "r");
+    // Root often restores into a user's folder, where a link could lead to any other directory.
+    const handle = await open(this.path, constants.O_RDONLY | constants.O_NOFOLLOW);
     await lockFile(handle.fd, this.#target).catch(async (error: unknown) => {
       await handle.close();
       throw error;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { cpSync } from "node:fs";
+import { cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,6 +9,7 @@ import {
   commitTo,
   nodeFileIo,
   PageFile,
+  prepareDataDir,
   readEntries,
   readWal,
   runSlices,
@@ -164,7 +165,7 @@ test("an impossible restore is refused before a file is written", async () => {
   assert.equal((await readdir(directory)).includes("unused"), false);
 });
 
-test("an interrupted restore leaves no member, and the same command then succeeds", async (t) => {
+test("an interrupted restore lets no member start, until the same command succeeds", async (t) => {
   const left = join(directory, "left");
   const { rename } = nodeFileIo;
   const copyThenRename = (from: string, to: string): Promise<void> => {
@@ -174,10 +175,25 @@ test("an interrupted restore leaves no member, and the same command then succeed
   // The first rename names the log's segment, when the database is written already.
   t.mock.method(nodeFileIo, "rename", copyThenRename, { times: 1 });
   await restoreInto("interrupted", ...CLUSTER);
+  const start = (): Promise<unknown> => prepareDataDir({ dataDir: left, walDir: "", warn() {} });
+  await assert.rejects(start(), /restore into .*left is not finished/);
   assert.deepEqual(await readdir(left), [".restoring"]);
   const again = await runUtl(["snapshot", "restore", path, "--data-dir", left, ...CLUSTER]);
   assert.equal(again.status, 0, again.err);
   assert.deepEqual(await readdir(left), ["member"]);
+  // A power cut just after the last rename leaves the empty folder.
+  mkdirSync(join(left, ".restoring"));
+  await start();
+});
+
+test("a restore does not empty a directory to which its temporary folder links", async () => {
+  const [linked, other] = [join(directory, "linked"), join(directory, "unrelated")];
+  for (const folder of [linked, other, join(other, "kept")]) mkdirSync(folder);
+  symlinkSync(other, join(linked, ".restoring"));
+  const { status, err } = await runUtl(["snapshot", "restore", path, "--data-dir", linked]);
+  assert.deepEqual(await readdir(other), ["kept"]);
+  assert.equal(status, 1);
+  assert.match(err, /\.restoring.*symbolic links/);
 });
 
 test("the log may be restored beside, within or around the data directory", async () => {

@@ -15,6 +15,9 @@ import { type FileIo, nodeFileIo, syncDirectory } from "./file-io.ts";
 /** A file beside `member`, which exists while `quordutl takeover` exchanges the member's files. */
 export const TAKEOVER_RECORD = "takeover.json";
 
+/** The folder in a data directory in which a restore makes `member`. */
+export const RESTORE_FOLDER = ".restoring";
+
 /** The data directory cannot be used. The message says which directory, and why. */
 export class DataDirError extends Error {}
 
@@ -45,6 +48,13 @@ export async function prepareDataDir(options: {
   if (existsSync(join(paths.path, TAKEOVER_RECORD))) {
     throw new DataDirError(
       `the takeover of ${paths.path} is not finished: run "quordutl takeover" again`,
+    );
+  }
+  const restoring = join(paths.path, RESTORE_FOLDER);
+  // After a power cut, a unit starts by itself, and would serve an empty store.
+  if (existsSync(restoring) && !existsSync(join(paths.path, "member"))) {
+    throw new DataDirError(
+      `the restore into ${paths.path} is not finished: run it again, or delete ${restoring} to start empty`,
     );
   }
   const needed = [

@@ -8,6 +8,7 @@ export {
   type DataDir,
   dataDirPaths,
   prepareDataDir,
+  RESTORE_FOLDER,
   removeUnfinished,
   TAKEOVER_RECORD,
 } from "./data-dir.ts";

@@ -406,8 +406,8 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       "backup-lost-found-is-content",
       "`lost+found` keeps a restore out of a new volume",
       "commands/quordutl/staging.ts",
-      '[UNFINISHED, "lost+found"]',
-      "[UNFINISHED]",
+      '[RESTORE_FOLDER, "lost+found"]',
+      "[RESTORE_FOLDER]",
     ),
   ),
   ...under(
