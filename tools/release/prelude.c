@@ -10,6 +10,7 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <elf.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
@@ -34,6 +35,27 @@ static void check_open_files(const char *program) {
   fprintf(fdopen(STDERR_FILENO, "w"),
           "%s: too many open files: the limit is %d (ulimit -n), and %d are needed\n", program,
           (int)limit.rlim_max, OPEN_FILES_MIN);
+  exit(1);
+}
+
+/* A child counts against the limits of tasks until its parent has waited for it. */
+static int can_fork(int count) {
+  if (count == 0) return 1;
+  pid_t child = fork();
+  if (child == 0) _exit(0);
+  if (child < 0) return errno != EAGAIN;
+  int can = can_fork(count - 1);
+  waitpid(child, NULL, 0);
+  return can;
+}
+
+/* Node waits for ever if its first five threads cannot start. */
+static void check_tasks(const char *program) {
+  if (can_fork(5)) return;
+  fprintf(fdopen(STDERR_FILENO, "w"),
+          "%s: too few threads can start: raise the limit of tasks"
+          " (TasksMax, --pids-limit, ulimit -u)\n",
+          program);
   exit(1);
 }
 
@@ -178,7 +200,11 @@ static int is_run(char **argv) {
  * started in a running container, where its parent cannot be seen.
  */
 static int is_beside_member(char **argv) {
-  if (is_run(argv)) return 0;
+  /* These commands are services of their own, or start programs, which would inherit the score. */
+  static const char *const own[] = {"run", "lock", "elect", "watch", "make-mirror", "console", NULL};
+  for (const char *const *word = own; *word != NULL; word++) {
+    if (has_argument(argv, *word)) return 0;
+  }
   if (getppid() == 0 && getpid() != 1) return 1;
   return has_argument(argv, "endpoint") && has_argument(argv, "health");
 }
@@ -235,6 +261,9 @@ void prelude(int argc, char **argv, char **envp) {
   warn_below(argv[0], RLIMIT_AS, 2048, "address space (LimitAS, ulimit -v)");
   warn_below(argv[0], RLIMIT_DATA, 2048, "data (LimitDATA, ulimit -d)");
   warn_below(argv[0], RLIMIT_STACK, 2, "the stack (LimitSTACK, ulimit -s)");
+  /* The forks take time, so most tools go without this check. */
+  if (IS_SERVER || is_beside_member(argv) || getenv("INVOCATION_ID") != NULL || getpid() == 1)
+    check_tasks(argv[0]);
   if (getpid() == 1 && wants_init(argv)) stay_as_init();
   hide_variables();
   note_ignored_signals();

@@ -145,7 +145,7 @@ test("a process has the name that it was called by, and shows its own arguments"
   echo.process.kill();
 });
 
-test("when memory runs out, the kernel kills a health check first, but no program of run", (t) => {
+test("when memory runs out, the kernel kills a health check first, but no program of the user", (t) => {
   if (process.platform !== "linux") return t.skip("reads /proc");
   const file = "/proc/self/oom_score_adj";
   program(`process.stdout.write(require("fs").readFileSync("${file}"));`);
@@ -153,7 +153,19 @@ test("when memory runs out, the kernel kills a health check first, but no progra
     spawnSync(launcher, line.split(" "), { env, encoding: "utf8" }).stdout;
   assert.equal(scoreOf("--endpoints :2379 endpoint health"), "1000\n");
   assert.equal(scoreOf("run -- app endpoint health"), readFileSync(file, "utf8"));
+  assert.equal(scoreOf("lock name -- app endpoint health"), readFileSync(file, "utf8"));
   assert.equal(scoreOf("make-mirror"), readFileSync(file, "utf8"));
+});
+
+test("a tool under NoNewPrivileges starts Node twice only within a unit", (t) => {
+  if (process.platform !== "linux") return t.skip("reads /proc");
+  program("");
+  const startsIn = (unit: string): number => {
+    const options = { env: { ...env, QUORD_NODE: "echo", INVOCATION_ID: unit } };
+    const { stdout } = spawnSync("setpriv", ["--no-new-privs", launcher], options);
+    return String(stdout).split("\n").length - 1;
+  };
+  assert.deepEqual([startsIn(""), startsIn("1")], [1, 2]);
 });
 
 test("variables for other programs on Node reach the programs that a command starts", () => {

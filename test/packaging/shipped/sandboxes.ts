@@ -9,7 +9,7 @@ import { freePortPair, freshDir, run, startMember } from "../../lib/processes.ts
 
 const PATIENT = "--dial-timeout=1m --command-timeout=1m";
 const FILTERS = join(import.meta.dirname, "hardened.py");
-const HARDENED = [FILTERS, "env", "HOME=/nonexistent", "TMPDIR=/nonexistent"];
+const HARDENED = [FILTERS, "env", "INVOCATION_ID=1", "HOME=/nonexistent", "TMPDIR=/nonexistent"];
 const skip = spawnSync("python3", [FILTERS, "true"]).status !== 0 && "needs Python and seccomp";
 
 /** Defines the tests for the commands in the folder `bin`. */
@@ -74,7 +74,26 @@ export function testSandboxes(bin: string): void {
   testLowLimits(bin);
 }
 
+/** Gives a command a count of tasks of its own. The limit does not bind root. */
+const COUNTED_ALONE: string =
+  process.getuid!() === 0
+    ? "setpriv --reuid=$((40000 + $$ % 20000)) --inh-caps=+dac_override --ambient-caps=+dac_override"
+    : "unshare --user";
+
 function testLowLimits(bin: string): void {
+  test("a limit of tasks under which Node would hang is named", async (t) => {
+    if (spawnSync("sh", ["-c", `${COUNTED_ALONE} true`]).status !== 0)
+      return t.skip("needs root or user namespaces");
+    const under = (tasks: number, line: string): ReturnType<typeof run> =>
+      run("sh", ["-c", `exec ${COUNTED_ALONE} prlimit --nproc=${tasks} "$0"/${line}`, bin]);
+    for (const line of ["quord --version", "quordctl endpoint health --help"]) {
+      const { code, stderr } = await under(5, line);
+      assert.equal(code, 1);
+      assert.match(stderr, /raise the limit of tasks/);
+    }
+    assert.equal((await under(6, "quordctl endpoint health --help")).code, 0);
+  });
+
   test("a limit of memory that may stop Node is named", { skip }, async () => {
     for (const limit of ["-v 1000000", "-d 400000", "-s 256"]) {
       const script = `ulimit -c 0; ulimit ${limit}; exec "$0" version`;
