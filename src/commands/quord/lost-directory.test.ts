@@ -90,7 +90,7 @@ test("members of two foundings refuse each other, also those that have never met
   const doctor = [`--endpoints=${b.endpoint}`, "doctor", "-w", "json"];
   assert.match(
     (await run(join(ROOT, "bin/quordctl"), doctor)).stdout,
-    /another origin.*quordutl takeover/,
+    /another origin.*lose all.*quordutl takeover/,
   );
   // This is the way out that keeps the old data.
   await kill(a, b, c);

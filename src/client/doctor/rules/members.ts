@@ -84,7 +84,7 @@ export function absenceOf(
     return {
       title: `${name} was added, but has never started`,
       seen: member.isLearner ? "It has no vote." : "It counts as a voter.",
-      next: `Start it, or ${advice.remove(member)}. If its process runs, add its client URL to \`--endpoints\`: it may have found its data damaged. If it ends or stays silent, read its log. If that says "another origin", the others have lost their data and begun anew: to keep the old data, stop all members, and run \`quordutl takeover\` on this one.`,
+      next: `Start it, or ${advice.remove(member)}. If its process runs, add its client URL to \`--endpoints\`: it may have found its data damaged. If it ends or stays silent, read its log. If that says "another origin", the others have begun anew without its data. To go back to that data, and lose all that they have stored since, stop all members, and run \`quordutl takeover\` on this one.`,
     };
   }
   if (member.damage !== undefined) {
