@@ -29,7 +29,7 @@ const HARDWARE = [
   ["-device", "nvme,drive=disk,serial=disk"],
 ].flat();
 
-/** Runs one script at a time. The machine ends with this process. */
+/** Runs one script at a time. Its writes go into a temporary file, so guests can share a disk. */
 export class Guest {
   readonly #console = join(freshDir(), "console");
   readonly #qemu: ChildProcessByStdio<Writable, Readable, null>;
@@ -38,7 +38,7 @@ export class Guest {
   private constructor({ image, kernel }: Disk) {
     const flags = [
       ["-kernel", kernel, "-append", KERNEL_FLAGS],
-      ["-drive", `id=disk,if=none,format=raw,cache=unsafe,file=${image}`],
+      ["-drive", `id=disk,if=none,format=raw,snapshot=on,file=${image}`],
       ["-serial", `file:${this.#console}`, "-serial", "stdio"],
     ].flat();
     this.#qemu = spawn("qemu-system-x86_64", [...HARDWARE, ...flags], {
@@ -82,6 +82,10 @@ export class Guest {
     // The script never ends, so that no answer races with the shutdown.
     this.#qemu.stdin.write("systemctl reboot; sleep infinity\0");
     assert.equal(await this.#read(), "booted");
+  }
+
+  [Symbol.dispose](): void {
+    this.#qemu.kill("SIGKILL");
   }
 
   async #read(): Promise<string> {

@@ -50,13 +50,14 @@ async function harden(guest: Guest, more: string): Promise<void> {
 
 /** A password, a defragmentation and the metrics need threads, new files and /proc. */
 async function assertServes(guest: Guest): Promise<void> {
-  await guest.sh(`systemctl start quord
-    quordctl put key value; quordctl user add alice:secret; quordctl defrag
+  await guest.sh("systemctl start quord");
+  // systemd only logs a setting that it does not understand.
+  assert.doesNotMatch(await guest.sh("journalctl -u quord -t systemd"), /ignoring/i);
+  await guest.sh("grep 'Seccomp:.2' /proc/$(systemctl show quord -P MainPID)/status");
+  await guest.sh(`quordctl put key value; quordctl user add alice:secret; quordctl defrag
     quordctl snapshot save /tmp/snapshot.db; curl -fsS 127.0.0.1:2379/metrics > /dev/null
     systemctl stop quord`);
   assert.equal(await guest.sh("systemctl show quord -P Result"), "success");
-  assert.equal(await guest.sh("systemctl start quord; quordctl get key"), "key\nvalue");
-  await guest.sh("systemctl stop quord");
 }
 
 export const HARDENED: Part = {
@@ -70,6 +71,9 @@ export const HARDENED: Part = {
     await harden(guest, "");
     await assertServes(guest);
     assert.match(await guest.sh("journalctl -u quord -g slower"), /MemoryDenyWriteExecute=no/);
+    const tool = "systemd-run --quiet --pipe -p MemoryDenyWriteExecute=yes quordctl get key";
+    assert.match(await guest.sh(`systemctl start quord; ${tool}`), /^key\nvalue$/m);
+    await guest.sh("systemctl stop quord");
   },
 
   async "it also serves without that option"(guest) {

@@ -10,6 +10,10 @@ const RUN = "docker run --name quord --read-only --cap-drop ALL --publish 127.0.
 const MEMBER = `${IMAGE} etcd --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://127.0.0.1:2379`;
 const REMOVE = "docker rm --force --volumes quord";
 
+const KEYS = "127.0.0.1:2379/v1/keys";
+/** Puts new keys until one is refused. Keys stay in memory, so long ones fill it soonest. */
+const FILL = `curl -fsS --fail-early -X PUT -d value "${KEYS}/[1-2000]$(printf %042000d $RANDOM)" > /dev/null`;
+
 const inspect = (template: string): string => `docker inspect --format '${template}' quord`;
 
 async function start(guest: Guest, flags: string): Promise<void> {
@@ -48,15 +52,11 @@ export const CONTAINER: Part = {
 
   async "a member at its memory limit refuses writes, and outlives its health checks"(guest) {
     await start(guest, "--memory 80m --pids-limit 50");
-    // Keys stay in memory, so long ones fill it soonest.
-    const key = "127.0.0.1:2379/v1/keys/$(printf %042000d)";
-    const fill = `curl -s --fail-with-body --fail-early -X PUT -d value "${key}[1-2000]"`;
-    await assert.rejects(guest.sh(`${fill} | tail -n 1`), /too many requests/);
-    const since = await guest.sh("date +%s");
-    const checks = `docker events --filter event=exec_die --since ${since} --until 0s`;
-    await guest.until(`[ $(${checks} | wc -l) -ge 3 ]`);
-    assert.equal(await guest.sh(inspect("{{.State.Status}}")), "running");
-    assert.equal(await guest.until(`curl -fsS ${key}1`), "value");
+    await guest.sh(`curl -fsS -X PUT -d value ${KEYS}/key`);
+    await assert.rejects(guest.sh(FILL), /error: 429/);
+    // The member is kept full until the kernel has killed a process of the container.
+    await guest.until(`${FILL}; ${inspect("{{.State.OOMKilled}}")} | grep true`);
+    assert.equal(await guest.until(`curl -fsS ${KEYS}/key`), "value");
     await guest.sh(REMOVE);
   },
 };

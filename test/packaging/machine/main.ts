@@ -13,7 +13,7 @@ import { freshDir } from "../../lib/processes.ts";
 import { buildRelease, needMachines } from "../release/checks.ts";
 import { packageOf } from "./cache.ts";
 import { COMPOSE } from "./compose.ts";
-import { makeDisk } from "./disk.ts";
+import { type Disk, makeDisk } from "./disk.ts";
 import { Guest, type Part } from "./guest.ts";
 import { HARDENED } from "./hardening.ts";
 import { CONTAINER } from "./image.ts";
@@ -23,20 +23,19 @@ import { PACKAGE } from "./package.ts";
 import { DEB, IMAGE_FILE, LAST_RELEASE } from "./release.ts";
 import { STATIC_POD } from "./static-pod.ts";
 
-/** The parts share a guest, so each one frees the ports, and the first failure ends the run. */
-const PARTS: Readonly<Record<string, Part>> = {
-  package: PACKAGE,
-  hardening: HARDENED,
-  move: MOVE,
-  image: CONTAINER,
-  compose: COMPOSE,
-  kubelet: STATIC_POD,
-};
+/**
+ * Each row has a guest, and the guests run at the same time. The parts of a row run in order, and
+ * each one frees the ports for the next.
+ */
+const GUESTS: readonly Readonly<Record<string, Part>>[] = [
+  { package: PACKAGE, hardening: HARDENED, move: MOVE, kubelet: STATIC_POD },
+  { image: CONTAINER, compose: COMPOSE },
+];
 
 const LOGS = `journalctl --lines 60
   tail -n 30 /var/lib/docker/containers/*/*.log /var/log/pods/*/*/*.log 2> /dev/null || true`;
 
-async function boot(given: string | undefined): Promise<Guest> {
+function prepareDisk(given: string | undefined): Disk {
   needMachines("machine");
   needPackages(["qemu-system-x86", "mmdebstrap", "e2fsprogs", "gcc", "libc6-dev"]);
   // The modes of the guest's files depend on the umask.
@@ -45,10 +44,25 @@ async function boot(given: string | undefined): Promise<Guest> {
   const dir = resolve(given ?? freshDir());
   if (given === undefined) buildRelease(dir);
   const release = [join(dir, DEB), join(dir, IMAGE_FILE), join(ROOT, "deploy")];
-  const guest = await Guest.boot(makeDisk(files, [...release, packageOf(LAST_RELEASE)]));
-  const versions = await guest.sh("uname -sr; dpkg-query --show systemd docker.io containerd");
-  say(versions.replaceAll("\t", " ").replaceAll("\n", ", "));
-  return guest;
+  return makeDisk(files, [...release, packageOf(LAST_RELEASE)]);
+}
+
+/** Boots a guest, and runs the parts up to the first failure. Returns that problem, or none. */
+async function runParts(disk: Disk, parts: readonly [string, Part][]): Promise<string[]> {
+  using guest = await Guest.boot(disk);
+  for (const [name, part] of parts) {
+    for (const [claim, step] of Object.entries(part)) {
+      try {
+        await step(guest);
+      } catch (error) {
+        say(`FAILED ${name}: ${claim}\n${(error as Error).stack}`);
+        console.log(await guest.sh(LOGS).catch(() => "The guest gives no logs."));
+        return [`${name}: ${claim}`];
+      }
+      say(`${name}: ${claim}`);
+    }
+  }
+  return [];
 }
 
 await runCommand("machine", async () => {
@@ -56,19 +70,10 @@ await runCommand("machine", async () => {
     options: { only: { type: "string", default: "" } },
     allowPositionals: true,
   });
-  const parts = Object.entries(PARTS).filter(([name]) => new RegExp(values.only).test(name));
-  if (parts.length === 0) return [`--only matches none of ${Object.keys(PARTS).join(", ")}`];
-  const guest = await boot(positionals[0]);
-  for (const [name, part] of parts) {
-    for (const [claim, step] of Object.entries(part)) {
-      try {
-        await step(guest);
-      } catch (error) {
-        console.log(await guest.sh(LOGS).catch(() => "The guest gives no logs."));
-        return [`${name}: ${claim}: ${(error as Error).stack}`];
-      }
-      say(`${name}: ${claim}`);
-    }
-  }
-  return [];
+  const only = new RegExp(values.only);
+  const rows = GUESTS.map((row) => Object.entries(row).filter(([name]) => only.test(name)));
+  const chosen = rows.filter((parts) => parts.length > 0);
+  if (chosen.length === 0) return [`--only matches none of ${GUESTS.flatMap(Object.keys)}`];
+  const disk = prepareDisk(positionals[0]);
+  return (await Promise.all(chosen.map((parts) => runParts(disk, parts)))).flat();
 });

@@ -32,7 +32,9 @@ export const MOVE: Part = {
     await guest.sh(`${GUIDE.move} && quordctl put key/2 quord`);
     assert.match(await version(guest), /"etcdserver":"3\.7.*"etcdcluster":"3\.5/);
     assert.match(await guest.sh("quordctl member list"), /started, edited,/);
-    assert.doesNotMatch(await guest.sh("journalctl -u quord --invocation 0"), WARNING);
+    const log = await guest.sh("journalctl -u quord --invocation 0");
+    assert.match(log, /ready to serve/);
+    assert.doesNotMatch(log, WARNING);
     await guest.sh(`${GUIDE.back} && quordctl put key/3 etcd`);
     assert.match(await version(guest), /"etcdserver":"3\.5/);
   },
