@@ -3,7 +3,10 @@ import assert from "node:assert/strict";
 import type { Guest, Part } from "./guest.ts";
 import { NEED_PACKAGE } from "./release.ts";
 
-/** A restart would hide a crash, and the usual cost of a password is too slow in the guest. */
+/**
+ * A restart would hide a crash, and the usual cost of a password is too slow in the guest.
+ * PrivatePIDs is left out: with it, systemd 257 ends even etcd by SIGKILL at a stop.
+ */
 const HARDENING = `Restart=no
 Environment=ETCD_BCRYPT_COST=4
 CapabilityBoundingSet=
@@ -19,7 +22,6 @@ NoNewPrivileges=yes
 PrivateDevices=yes
 PrivateIPC=yes
 PrivateMounts=yes
-PrivatePIDs=yes
 PrivateTmp=yes
 PrivateUsers=yes
 ProcSubset=pid
