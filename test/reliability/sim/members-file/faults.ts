@@ -8,7 +8,7 @@ import {
   type MemberList,
   parseList,
 } from "../../../../src/state/member-list/index.ts";
-import { type Mistake, MISTAKES } from "./mistakes.ts";
+import { type Mistake, MISTAKES, takeOver } from "./mistakes.ts";
 import { type Operation, OPERATIONS } from "./operations.ts";
 import { Pod, type Site } from "./pod.ts";
 
@@ -120,6 +120,32 @@ function damage(pod: Pod): void {
   pod.clockMs += world.pick([0, 0, -HOUR_MS, HOUR_MS])!;
   const { server } = world.pick(pods)!;
   if (server?.log.clusterId === log!.clusterId) server.write(`alarm on ${log!.memberId}`);
+}
+
+/**
+ * All other machines are lost, and the operator has a voter or a replica take over. Each lost machine
+ * boots again at some time, most of them with their old data. A run has one takeover at most.
+ */
+function loseOthers(pod: Pod): void {
+  const { site, name, disk } = pod;
+  const { world, judge, pods, list } = site;
+  const isMember = judge.members.some(({ id }) => id === disk.log?.memberId);
+  const isListed = lineOf(list, name)?.url === pod.url;
+  if (!isMember || !isListed || !hasRun(pod) || disk.damage || judge.replaced) return;
+  if (lineOf(list, name)!.role === "replica") {
+    publish(
+      site,
+      list.map((line) => (line.name === name ? withRole(line, undefined) : line)),
+    );
+  }
+  for (const one of pods) {
+    restart(one);
+    if (one !== pod && world.random.oneIn(4)) Object.assign(one, { disk: {}, getsFile: true });
+  }
+  Object.assign(pod, { list: site.list, getsFile: true });
+  takeOver(pod);
+  judge.takesOver(pod.disk.log!);
+  if (site.witness.expectedClusterId) site.witness = { expectedClusterId: judge.clusterId };
 }
 
 const copiedClaims = new WeakSet<object>();
@@ -263,6 +289,7 @@ export const FAULTS = {
       list.map(({ name }) => currentLine(site, name)),
     );
   }),
+  "take-over": editing(loseOthers),
   /** A member that has run starts again, without the file if it had it and with it otherwise. */
   "toggle-file": (pod) => restart(pod, () => (pod.getsFile = !pod.getsFile || !hasRun(pod))),
 } as const satisfies Record<string, (pod: Pod) => unknown>;

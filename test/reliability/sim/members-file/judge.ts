@@ -20,13 +20,22 @@ interface Founding {
   readonly wasUnaware: boolean;
 }
 
+/** What a cluster has applied, and its members after that. */
+interface History {
+  readonly clusterId: bigint | undefined;
+  readonly entries: Entry[];
+  members: readonly ClusterMember[];
+}
+
 export class Judge {
   /** The cluster that has had a leader. */
   clusterId: bigint | undefined;
   /** Its applied entries, each of which may have been acknowledged to a client. */
-  readonly entries: Entry[] = [];
+  entries: Entry[] = [];
   /** Its members after these entries. */
   members: readonly ClusterMember[] = [];
+  /** The cluster before a takeover. Its members may go on, under the same invariants. */
+  replaced: History | undefined;
   /** Set once a disk was lost, or a list has changed before all founders had started. */
   mayLoseQuorum = false;
   readonly #foundings = new Map<bigint, Founding>();
@@ -100,10 +109,26 @@ export class Judge {
     if (!this.#foundings.has(clusterId)) this.#foundings.set(clusterId, { ids, wasUnaware });
   }
 
+  /** From now on, the cluster of this log is the one that has to become the list. */
+  takesOver(log: Log): void {
+    const { clusterId, entries, members } = this;
+    this.replaced = { clusterId, entries, members };
+    [this.clusterId, this.entries, this.members] = [log.clusterId, [], log.roster!.members];
+    log.isStray = false;
+  }
+
+  isReplaced(clusterId: bigint | undefined): boolean {
+    return this.replaced !== undefined && clusterId === this.replaced.clusterId;
+  }
+
+  #historyFor(clusterId: bigint): History {
+    return this.isReplaced(clusterId) ? this.replaced! : this;
+  }
+
   /** Never two clusters. One that never gets a leader has never served, and does not count. */
   leads({ log: { clusterId, isStray }, pod }: Server): void {
     pod.note("leads");
-    if (isStray) return;
+    if (isStray || this.isReplaced(clusterId)) return;
     this.clusterId ??= clusterId;
     if (clusterId === this.clusterId) return;
     const [first, second] = [this.clusterId, clusterId].map((id) => this.#foundings.get(id));
@@ -133,15 +158,16 @@ export class Judge {
 
   /** Nothing that was acknowledged is lost or changed. */
   applies({ log, pod, members }: Server, entry: Entry): void {
-    if (log.isStray || log.clusterId !== this.clusterId) return;
-    const known = this.entries[entry.index];
-    if (entry.index >= this.entries.length) this.members = members.allKnown();
+    const history = this.#historyFor(log.clusterId);
+    if (log.isStray || log.clusterId !== history.clusterId) return;
+    const known = history.entries[entry.index];
+    if (entry.index >= history.entries.length) history.members = members.allKnown();
     if (
       known === undefined &&
-      this.members.some((one) => !one.isLearner && this.#isReplica(one.id))
+      history.members.some((one) => !one.isLearner && this.#isReplica(one.id))
     )
       throw new Violation(`a replica has a vote after entry ${entry.index}`);
-    if (known === undefined) this.entries[entry.index] = entry;
+    if (known === undefined) history.entries[entry.index] = entry;
     else if (known.term !== entry.term || !equalBytes(known.data, entry.data))
       throw new Violation(`${pod.name} applies another entry ${entry.index}`);
   }
@@ -149,6 +175,7 @@ export class Judge {
   /** Data is put aside only if the cluster has removed its member. A run is shorter than a day. */
   putsAside(pod: Pod, { isRepair }: { readonly isRepair: boolean }): void {
     const { memberId, clusterId } = pod.disk.log!;
+    const history = this.#historyFor(clusterId);
     pod.note("puts its data aside");
     if (isRepair && pod.isDiskFull) throw new Violation(`${pod.name} repairs on a full disk`);
     if (isRepair && pod.repairedAtMs !== undefined)
@@ -156,10 +183,11 @@ export class Judge {
     // Nobody can tell that damaged data without ids is of another cluster. And a damaged member
     // that the cluster knows by neither its name nor its URL is removed later, as an unlisted one.
     const isForeign =
-      clusterId !== this.clusterId && (!isRepair || pod.disk.damage?.ids !== undefined);
+      clusterId !== history.clusterId && (!isRepair || pod.disk.damage?.ids !== undefined);
     const isItsMember = ({ id, name, peerUrls }: ClusterMember): boolean =>
       id === memberId && (!isRepair || name === pod.name || peerUrls.includes(pod.url));
-    if (this.clusterId === undefined || isForeign || this.members.some(isItsMember))
+    const { members } = isRepair && pod.disk.damage?.ids === undefined ? this : history;
+    if (this.clusterId === undefined || isForeign || members.some(isItsMember))
       throw new Violation(`${pod.name} puts the data of a member aside`);
   }
 

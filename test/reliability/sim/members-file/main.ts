@@ -3,6 +3,7 @@
  * real raft and the real rules for changes of the members. `process.ts` has the ports of the loops,
  * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
  * under writes. Then the faults end, and the members have to become the list, under a plain voter.
+ * One of the faults is a takeover, after which old members return: see `progress.ts`.
  * Last, a person may make one of the mistakes of `mistakes.ts`, or a change of `operations.ts`.
  * These are chosen like faults, but not mixed with them.
  *
@@ -81,7 +82,8 @@ async function findPlants(): Promise<boolean> {
   const plants = named.length > 0 ? named : MEMBERS_FILE_PLANTS;
   let found = 0;
   for (const { name, what, faults } of plants) {
-    const args = ["--first", `--seeds=${PLANTED_SEEDS_MAX}`, `--faults=${faults}`];
+    const args = ["--first", `--seeds=${PLANTED_SEEDS_MAX}`];
+    if (faults !== undefined) args.push(`--faults=${faults}`);
     const lines: string[] = [];
     await runScript([import.meta.filename, ...args], (line) => lines.push(line), name);
     const sign = lines.find((line) => line.startsWith("VIOLATION"));

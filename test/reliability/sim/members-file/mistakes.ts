@@ -9,7 +9,7 @@ import { copyOf } from "./log.ts";
 import { Pod, type Site } from "./pod.ts";
 
 /** Members that can reach each other have settled a conflict after this time. */
-const SETTLE_MS = 25_000;
+export const SETTLE_MS = 25_000;
 
 const pass = ({ world }: Site, ms: number): Promise<unknown> => world.runUntil(world.nowMs + ms);
 
@@ -49,7 +49,8 @@ function restoreAlone(
   id: bigint,
   { name, url }: Line = { name: "default", url: "-" },
 ): void {
-  const ids = { memberId: id, clusterId: id };
+  // The ids differ, or the removal of this member would look like a takeover from its cluster.
+  const ids = { memberId: id, clusterId: id << 16n };
   const members = [{ id, name, peerUrls: [url], clientUrls: [], isLearner: false }];
   const log = {
     ...ids,
@@ -64,7 +65,7 @@ function restoreAlone(
 }
 
 /** The pod gets what `quordutl takeover` leaves. Its file may go on listing the old members. */
-function takeOver(pod: Pod): void {
+export function takeOver(pod: Pod): void {
   const { name, url, site } = pod;
   const replacedId = pod.disk.log!.clusterId;
   restoreAlone(pod, site.judge.drawId(), { name, url });
@@ -75,24 +76,6 @@ function takeOver(pod: Pod): void {
 }
 
 export const MISTAKES = {
-  /** Some or all lost machines boot again. In the end, the person gives up the new cluster. */
-  "take-over": async (pod) => {
-    const { site } = pod;
-    const { random } = site.world;
-    const back = listedPods(site).filter((other) => other !== pod && !random.oneIn(4));
-    for (const one of site.pods) one.kill();
-    takeOver(pod);
-    for (const group of random.oneIn(2) ? [[pod], back] : [back, [pod]])
-      await start(site, group, { isCutOff: random.oneIn(2) });
-    if (!pod.server?.isLeader) throw new Violation(`the old cluster stops ${pod.name}`);
-    pod.kill();
-    await start(site, [pod]);
-    if (!pod.server?.isLeader) throw new Violation(`${pod.name} does not start again`);
-    const old = back.find(({ server }) => server !== undefined);
-    if (old !== undefined) throw new Violation(`${old.name} serves the replaced cluster`);
-    pod.kill();
-    pod.disk = {};
-  },
   /** A replica takes over beside its cluster, in which a voter then loses its disk. */
   drill: async (pod) => {
     const { site } = pod;

@@ -3,8 +3,8 @@ import { type Plant, plant } from "../planted/plant.ts";
 import type { Fault } from "./faults.ts";
 
 export interface MembersFilePlant extends Plant {
-  /** The faults that expose the bug. */
-  readonly faults: readonly Fault[];
+  /** The faults that expose the bug; undefined if each seed draws its own. */
+  readonly faults: readonly Fault[] | undefined;
 }
 
 const REPORT = "state/member-list/report.ts";
@@ -17,7 +17,7 @@ const REPAIR = "state/member-list/repair.ts";
 const READY = "state/member-list/ready.ts";
 const RECONCILER = "server/members-file/reconciler.ts";
 
-const under = (faults: readonly Fault[], ...plants: Plant[]): MembersFilePlant[] =>
+const under = (faults: MembersFilePlant["faults"], ...plants: Plant[]): MembersFilePlant[] =>
   plants.map(({ name, what, edits }) => ({ name, what, edits, faults }));
 
 export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
@@ -365,7 +365,7 @@ export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
     ),
   ),
   ...under(
-    ["take-over"],
+    undefined,
     plant(
       "members-old-overrules-new",
       "the members of a replaced cluster stop the one that has taken over",

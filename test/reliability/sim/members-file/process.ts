@@ -52,6 +52,11 @@ export class Process {
     return this.#observer.situation.isReady;
   }
 
+  /** What the process tells a person who asks why it is not ready. */
+  get waiting(): string | undefined {
+    return this.#observer.situation.waiting?.text;
+  }
+
   #endRun(error: unknown): void {
     this.#pod.site.world.after(0, () => Promise.reject(error));
   }

@@ -17,6 +17,7 @@ import { Inherent, Judge } from "./judge.ts";
 import { isMistake, makeMistake } from "./mistakes.ts";
 import { isOperation, OPERATIONS } from "./operations.ts";
 import { Pod, type Site } from "./pod.ts";
+import { expectReasons, settleTakeover } from "./progress.ts";
 import type { Server } from "./server.ts";
 
 const FAULTS_MS = 40_000;
@@ -160,12 +161,14 @@ async function heal(site: Site): Promise<void> {
     pod.startIn(world.between(1, 1000));
   }
   judge.noteContacts();
+  await settleTakeover(site);
   if (await becomesList(site)) return;
   if (needsUnlisted(site)) {
     world.note("the unlisted pods are needed");
     for (const pod of site.pods) Object.assign(pod, { isHeld: false }).startIn(1);
     if (await becomesList(site)) return;
   }
+  expectReasons(site);
   const limit = inherentLimit(site);
   if (limit !== undefined) throw new Inherent(limit);
   const states = site.pods.map(({ name, lastNote }) => `${name} ${lastNote}`).join("\n    ");

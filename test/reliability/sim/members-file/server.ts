@@ -174,6 +174,7 @@ export class Server {
   #apply(entry: Entry): void {
     const { members, node } = this;
     this.appliedIndex = entry.index;
+    if (entry.index === 1) this.#learnOfTakeover();
     if (entry.type === ENTRY_TYPE.confChange) {
       const { changed } = changeMembers(decodeConfChange(entry.data), {
         members,
@@ -196,6 +197,14 @@ export class Server {
     }
     this.log.roster = members.roster();
     this.pod.site.judge.applies(this, entry);
+  }
+
+  /** A real member that joins gets the replaced cluster's id with its first snapshot. */
+  #learnOfTakeover(): void {
+    const { clusterId, replaced } = this.pod.site.judge;
+    if (replaced === undefined || this.log.clusterId !== clusterId) return;
+    this.log.replacedId = replaced.clusterId!;
+    this.members.remove(this.log.replacedId);
   }
 
   /** Keeps a stream from the peer open. An open stream does not depend on the peer's name. */
