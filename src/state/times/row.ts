@@ -20,8 +20,9 @@ const KEY_BYTES = 8;
  * A row is full at either of these bounds. A leaf page holds at least two rows, and two rows of
  * `BYTES_MAX` fill it.
  */
-const REVISIONS_MAX = 1024;
 const BYTES_MAX = 1960;
+/** Simulations lower the second bound, so that a short history has many rows. */
+export const ROW = { revisionsMax: 1024 };
 
 /** Who or what has made a revision. */
 interface Source {
@@ -66,7 +67,9 @@ export class RowWriter {
   }
 
   get isFull(): boolean {
-    return this.row.last - this.row.first + 1 >= REVISIONS_MAX || this.#bytes.length >= BYTES_MAX;
+    return (
+      this.row.last - this.row.first + 1 >= ROW.revisionsMax || this.#bytes.length >= BYTES_MAX
+    );
   }
 
   /** The value of the row: a view until the next `add`. */

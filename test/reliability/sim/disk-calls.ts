@@ -133,6 +133,11 @@ export class DiskCalls implements FileIo {
     this.#strikeNext(how, of);
   }
 
+  /** Takes back a fault that has not happened yet. */
+  disarm(): void {
+    this.#fault = undefined;
+  }
+
   #strikeNext(how: FaultKind, of?: RegExp): void {
     this.#fault = { nth: 1, how, ...(of && { of }) };
     this.#counted = 0;

@@ -6,7 +6,6 @@ import { encode, type Encoded, leaseOf, revisionOf } from "./encode.ts";
 
 const KEYS = 24;
 const LEASES_MAX = 4;
-const NEVER_GRANTED = [-1n, -2n];
 const TIMEOUT_MS = 4000;
 
 /**
@@ -17,6 +16,9 @@ export class Load {
   /** The highest revision in any reply, and the highest revision that a client asked to compact. */
   revision = 1;
   compacted = 0;
+  mayCompact = true;
+  /** Leases that were never granted, with which half of the streams of renewals begin. */
+  unknownLeases: readonly bigint[] = [-1n, -2n];
   isOver = false;
   /** No client sends requests until then. */
   quietUntil = 0;
@@ -214,14 +216,28 @@ export class Client {
   }
 
   async #compactAt(revision: number): Promise<void> {
-    this.#load.compacted = revision;
-    const { say } = this.#dialer.world;
-    say(this.#dialer.name, `asks ${this.#machine} to compact at ${revision}`);
-    const bytes = encodeMessage(api.CompactionRequest, { revision, physical: false });
-    const path = "/etcdserverpb.KV/Compact";
-    const { code, message } = await this.#dialer.ask(this.#machine, path, bytes, TIMEOUT_MS);
-    say(this.#dialer.name, `is answered compact: ${code} ${message}`);
+    if (this.#load.mayCompact) await compact(this.#load, this.#dialer, this.#machine, revision);
   }
+}
+
+/** Asks the member on a machine for a compaction, which may fail. */
+export async function compact(
+  load: Load,
+  dialer: Dialer,
+  machine: string,
+  revision: number,
+): Promise<void> {
+  load.compacted = revision;
+  const { say } = dialer.world;
+  say(dialer.name, `asks ${machine} to compact at ${revision}`);
+  const bytes = encodeMessage(api.CompactionRequest, { revision, physical: false });
+  const { code, message } = await dialer.ask(
+    machine,
+    "/etcdserverpb.KV/Compact",
+    bytes,
+    TIMEOUT_MS,
+  );
+  say(dialer.name, `is answered compact: ${code} ${message}`);
 }
 
 /** Sends a request to the member on a machine, and records it in the history. */
@@ -238,7 +254,7 @@ export async function perform(
   say(dialer.name, `asks ${machine}: ${JSON.stringify(request)}`);
   // Every other renewal is sent after renewals of unknown leases. If the server mixed up the
   // answers, this lease would appear to be gone.
-  const before = count % 2 === 0 ? [] : NEVER_GRANTED;
+  const before = count % 2 === 0 ? [] : load.unknownLeases;
   const outcome = await (request.kind === "renew"
     ? dialer.renew(machine, [...before, leaseOf(request.lease)], timeoutMs).then(renewalOf)
     : ask(dialer, machine, encode(request), timeoutMs));
@@ -273,5 +289,6 @@ function renewalOf(reply: Reply): Answer | Reply {
 /** Refusals after which the request was certainly not carried out. */
 function isVoid({ message }: Reply): boolean {
   const known = /too many requests|not supported for learner|lease not found|connection refused/;
-  return known.test(message) || message === fail("diskStalled").message;
+  const isLimited = /^quord: (policy|share)/.test(message);
+  return known.test(message) || isLimited || message === fail("diskStalled").message;
 }

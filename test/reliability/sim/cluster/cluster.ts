@@ -33,17 +33,19 @@ export class Cluster {
   readonly say = (who: string, what: string): void => this.trace.say(who, what);
   /** Takes each report of damage, see `LifeOptions.damaged`. */
   onDamage: (machine: Machine, damage: Damage | undefined) => void = () => {};
-  readonly #plan: Plan;
+  readonly plan: Plan;
+  /** Set once disks may go back. From then on, `agreement` reports nothing. */
+  mayDisagree = false;
 
   constructor(plan: Plan) {
-    this.#plan = plan;
+    this.plan = plan;
     const random = new Prng(plan.seed ^ 0x5eed);
     this.network = new Network(this.clock, random.next());
     this.network.conditions = plan.conditions;
     this.agreement = new Agreement({
       now: () => this.clock.now,
       founders: plan.machines,
-      say: (violation) => plan.copies === undefined && this.violate(violation),
+      say: (violation) => !this.mayDisagree && this.violate(violation),
     });
     for (let number = 1; number <= plan.machines + plan.spares; number++) {
       const isSpare = number > plan.machines;
@@ -55,6 +57,11 @@ export class Cluster {
       if (plan.machines > 1) this.follower = this.machines[random.below(plan.machines)];
     }
     this.founding = foundByConfig(this.configOf("m1"));
+  }
+
+  /** The machines that have a member. */
+  get members(): Machine[] {
+    return this.machines.filter(({ isSpare }) => !isSpare);
   }
 
   /** Starts the founding members. */
@@ -129,9 +136,9 @@ export class Cluster {
 
   configOf(name: string): Config {
     const urlOf = (machine: string) => `http://${machine}:2380`;
-    const founders = this.machines.slice(0, this.#plan.machines);
+    const founders = this.machines.slice(0, this.plan.machines);
     const cluster = founders.map((machine) => `${machine.name}=${urlOf(machine.name)}`);
-    const { settings } = this.#plan;
+    const { settings } = this.plan;
     const flags = {
       name,
       "data-dir": "/data",
@@ -140,7 +147,7 @@ export class Cluster {
       "heartbeat-interval": `${TICK_MS}`,
       "election-timeout": `${ELECTION_MS}`,
       "max-snapshots": "2",
-      "max-learners": `${this.#plan.hasRoles ? 1 + Math.max(1, this.#plan.spares) : 1}`,
+      "max-learners": `${this.plan.hasRoles ? 1 + Math.max(1, this.plan.spares) : 1}`,
       "max-wals": "2",
       "watch-progress-notify-interval": "1s",
     };
@@ -149,12 +156,13 @@ export class Cluster {
     return {
       ...config,
       ...settings,
+      hasFairShares: this.plan.hasShares === true,
       features: {
         ...config.features,
         compactHashCheck: true,
         initialCorruptCheck: settings.checksInitially,
         // A leader whose clock stood still while it was paused does not notice the pause.
-        fastLeaseKeepAlive: !this.#plan.faults.some(
+        fastLeaseKeepAlive: !this.plan.faults.some(
           (fault) => fault.kind === "pause" && fault.clock === "stands",
         ),
       },

@@ -7,7 +7,7 @@ import { fail } from "../../../../src/wire/proto/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { BootError, type Damage, DamagedError } from "../../../../src/server/data-dir/refusals.ts";
 import type { Config } from "../../../../src/server/config/config.ts";
-import { MemoryGauge } from "../../../../src/server/process/memory.ts";
+import { MemoryGauge, type MemoryGaugeOptions } from "../../../../src/server/process/memory.ts";
 import { KvServer, type KvServerOptions } from "../../../../src/server/serve/kv-server.ts";
 import { DIR, isOfDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
@@ -22,6 +22,8 @@ import { randomReads } from "../random-reads.ts";
 const SEGMENT_BYTES = 8 * 1024;
 const PAGE_GROWTH_BYTES = 16 * 1024;
 const FRAGMENT_BYTES = 2000;
+/** A read of a network volume takes about this long. */
+const SLOW_READ_MS = 2;
 /** The process of a damaged member stays for this time. Then it is restarted, as a person might do. */
 const DAMAGED_MS = 1000;
 
@@ -33,6 +35,8 @@ export interface LifeOptions {
   readonly clock: MachineClock;
   readonly disk: Disk;
   readonly config: Config;
+  readonly memory: Pick<MemoryGaugeOptions, "limitBytes" | "heldBytes">;
+  readonly hasSlowReads: boolean;
   /** Set for a member that joins a running cluster. */
   readonly bootstrap: Bootstrap | undefined;
   readonly listedRole: KvServerOptions["listedRole"];
@@ -80,6 +84,7 @@ export class Life implements Host, Peer {
     this.bornAt = options.bornAt;
     this.time = new LifeTime(clock, seed);
     const { time } = this;
+    if (options.hasSlowReads) time.readMs = SLOW_READ_MS;
     this.disk = new DiskCalls({
       disk,
       time,
@@ -180,7 +185,7 @@ export class Life implements Host, Peer {
       random: (bound) => random.below(bound),
       segmentBytes: SEGMENT_BYTES,
       pageGrowthBytes: PAGE_GROWTH_BYTES,
-      reads: randomReads(seed),
+      reads: this.#options.hasSlowReads ? { poolThreads: 48 } : randomReads(seed),
     });
     this.#server = server;
     this.#options.begun(server.member);
@@ -196,7 +201,11 @@ export class Life implements Host, Peer {
     return {
       config,
       logger: new TraceLogger(say),
-      memory: new MemoryGauge({ limitBytes: Infinity }),
+      memory: new MemoryGauge({
+        ...this.#options.memory,
+        now: () => this.time.now(),
+        sleep: (ms) => this.time.sleep(ms),
+      }),
       credentials: simulatedCredentials(new Prng(seed ^ 0xa07), (ms) => this.time.sleep(ms)),
       fragmentBytes: FRAGMENT_BYTES,
       listedRole: this.#options.listedRole,

@@ -3,6 +3,11 @@ import type { TimePort } from "../../../../src/consensus/member/index.ts";
 import type { DiskTime } from "../disk-calls.ts";
 import type { Clock } from "./clock.ts";
 
+/** The longest wait for the next turn of the event loop. */
+export const TURN_MS_MAX = 8;
+/** A CPU limit stops a machine once in each period. */
+export const THROTTLE = { periodMs: 100, pauseMsMax: 60 };
+
 /** The clock of a machine. It can run fast or slow, or stand still while the machine is paused. */
 export class MachineClock {
   readonly clock: Clock;
@@ -46,6 +51,12 @@ export class MachineClock {
     this.#shownAt = this.#frozenUntil;
   }
 
+  /** From now on, pauses the machine for a part of each period, as a CPU limit does. */
+  throttle(random: Prng): void {
+    this.freeze(random.below(THROTTLE.pauseMsMax), "goes");
+    this.clock.after(THROTTLE.periodMs, () => this.throttle(random));
+  }
+
   /** Lets time pass in which nothing else happens on this machine. */
   pass(ms: number): void {
     this.#frozenUntil = this.present + ms;
@@ -87,6 +98,8 @@ export class LifeTime implements TimePort, DiskTime {
   };
   /** Factor by which file calls take longer than usual. */
   diskFactor = 1;
+  /** What each read takes beyond the usual time. */
+  readMs = 0;
   /** File calls that match take `leastMs` or more, and do not end before the simulated time `until`. */
   diskDelay: { readonly of: RegExp; readonly leastMs: number; readonly until: number } | undefined;
 
@@ -107,7 +120,7 @@ export class LifeTime implements TimePort, DiskTime {
   }
 
   nextTurn(): Promise<void> {
-    return this.sleep(this.#random.oneIn(4) ? this.#random.below(8) : 0);
+    return this.sleep(this.#random.oneIn(4) ? this.#random.below(TURN_MS_MAX) : 0);
   }
 
   soon(work: () => void): void {
@@ -134,7 +147,8 @@ export class LifeTime implements TimePort, DiskTime {
   /** Duration of a file call. Most are short; some are so long that much happens meanwhile. */
   callMs(line: string): number {
     const ms = this.#random.below(1000) / 2000;
-    const usualMs = (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
+    const readMs = line.startsWith("read ") ? this.readMs : 0;
+    const usualMs = readMs + (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
     const delay = this.diskDelay;
     if (delay?.of.test(line) !== true) return usualMs;
     return usualMs + Math.max(delay.leastMs, delay.until - this.#machine.present);

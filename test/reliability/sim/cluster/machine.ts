@@ -3,6 +3,8 @@ import type { Member } from "../../../../src/consensus/member/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { DIR, drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk, SimFile } from "../disk.ts";
+import { MEMORY_LIMIT_BYTES } from "../features/shares.ts";
+import { boundUpkeep } from "../progress/waits.ts";
 import type { Cluster } from "./cluster.ts";
 import { type End, Life } from "./life.ts";
 import { MachineClock } from "./machine-time.ts";
@@ -32,6 +34,8 @@ export class Machine {
   /** Whether the disk has the record of a wrong state, with which no member may open again. */
   #isOutvoted = false;
   wallOffset = 0;
+  /** What the memory gauge of its process measures. */
+  heldBytes = 0;
   /** Whether this machine is free for a new member. */
   isSpare: boolean;
   memberId: bigint | undefined;
@@ -45,6 +49,7 @@ export class Machine {
     this.#cluster = cluster;
     this.#random = new Prng(seed);
     this.clock = new MachineClock(cluster.clock);
+    if (cluster.plan.hasSlowProcessor) this.clock.throttle(new Prng(seed ^ 0xc9));
   }
 
   /** The running process. */
@@ -77,6 +82,11 @@ export class Machine {
       clock: this.clock,
       disk: this.#disk,
       config: cluster.configOf(this.name),
+      memory: {
+        limitBytes: cluster.plan.hasShares ? MEMORY_LIMIT_BYTES : Infinity,
+        heldBytes: () => this.heldBytes,
+      },
+      hasSlowReads: cluster.plan.hasSlowReads === true,
       bootstrap: this.#bootstrap,
       listedRole: (member) => cluster.listedRole(member),
       seed: this.#random.next(),
@@ -178,6 +188,7 @@ export class Machine {
     if (forgotten !== undefined) this.#cluster.violate(`${this.name} had promised ${forgotten}`);
     this.#revision = member.state.store.currentRevision;
     this.#cluster.agreement.observe(this.name, member);
+    boundUpkeep(member.state, (what) => this.#cluster.violate(`${this.name} ${what}`));
   }
 
   #revised(revision: number): void {

@@ -1,10 +1,11 @@
 /**
  * A whole cluster in one process, under one seed.
  *
- *   npm run suite -- sim                          200 seeds of 40 simulated seconds
+ *   npm run suite -- sim                          200 seeds of 20 simulated seconds
  *   npm run suite -- sim --seeds 5000 --from 1    as many as you like
  *   npm run suite -- sim --seed 7                 one seed again; --trace FILE keeps all of it
  *   npm run suite -- sim --seed 7 --shrink        the smallest plan that still fails, as a trace
+ *   npm run suite -- sim --features users,roles   these features, in place of those that a seed draws
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --damage                 only seeds in which members are damaged
  *   npm run suite -- sim --copies                 members go back to earlier copies of their disks
@@ -12,14 +13,14 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { drawPlan, type Fault, type Plan } from "./plan.ts";
+import { drawPlan, type Fault, PLAN_MS, type Plan } from "./plan.ts";
 import { drawCopiesPlan } from "../copies/plan.ts";
 import { runCopies } from "../copies/run.ts";
 import { drawDamagePlan, isDamage } from "../damage/plan.ts";
+import { drawFeatures, type Feature, withFeatures } from "../features/plan.ts";
 import { findPlants } from "../planted/planted.ts";
 import { drawProgressPlan } from "../progress/plan.ts";
 import { spread } from "./processes.ts";
-import { withRoles } from "../roles/plan.ts";
 import { run } from "./run.ts";
 import { readable, shrink } from "./shrink.ts";
 
@@ -45,18 +46,36 @@ const { values, positionals } = parseArgs({
     damage: { type: "boolean", default: false },
     /** Puts disks back with each seed, and causes no other faults. */
     copies: { type: "boolean", default: false },
-    /** Adds a replica and a follower. Without `--kinds`, three of seven seeds have them anyway. */
-    roles: { type: "boolean", default: false },
+    /** Names of `features/plan.ts`. Without them and without `--kinds`, each seed draws its own. */
+    features: { type: "string" },
+    /** The simulated time in which faults happen. By default 20, and 40 with `--kinds`. */
+    seconds: { type: "string" },
   },
   allowPositionals: true,
 });
 
+/** The options that shape the plan of a seed. */
+const OF_PLAN = [
+  "progress",
+  "damage",
+  "copies",
+  "features",
+  "kinds",
+  "machines",
+  "seconds",
+] as const;
+
 function planOf(seed: number): Plan {
   if (values.copies) return drawCopiesPlan(seed);
   const kinds = values.kinds?.split(",") as Fault["kind"][] | undefined;
-  const drawn = drawerOf(seed, kinds)(seed, undefined, kinds);
+  // Shorter runs try more combinations of features in the same time.
+  const usualMs = kinds === undefined ? PLAN_MS / 2 : PLAN_MS;
+  const ms = values.seconds === undefined ? usualMs : 1000 * Number(values.seconds);
+  const drawn = drawerOf(seed, kinds)(seed, ms, kinds);
   const plan = { ...drawn, machines: Number(values.machines ?? drawn.machines) };
-  return values.roles || (kinds === undefined && seed % 7 >= 4) ? withRoles(plan) : plan;
+  const given = values.features?.split(",").filter(Boolean) as Feature[] | undefined;
+  if (given === undefined && kinds !== undefined) return plan;
+  return withFeatures(plan, given ?? drawFeatures(seed));
 }
 
 function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof drawDamagePlan {
@@ -75,6 +94,7 @@ async function tell(plan: Plan): Promise<boolean> {
   const replaced = trace.filter((line) => line.includes("op has replaced")).length;
   console.log(
     `seed ${plan.seed}: ${plan.machines} machines, ${plan.faults.length} faults, ` +
+      (plan.features?.length ? `with ${plan.features}, ` : "") +
       (plan.hasRoles ? `${outcome.answeredByReplica} answers of a replica, ` : "") +
       (replaced > 0 ? `${replaced} damaged members replaced, ` : "") +
       `${answered} of ${operations} requests answered, ${entries} entries, revision ${revision}, ` +
@@ -120,12 +140,10 @@ async function main(): Promise<boolean> {
   }
   const jobs = Number(values.jobs);
   if (jobs === 1 || values.first) return runSeeds(from, count);
-  const shared = (["progress", "damage", "copies", "roles", "kinds", "machines"] as const).flatMap(
-    (name) => {
-      const value = values[name];
-      return value === true ? [`--${name}`] : value ? [`--${name}`, value] : [];
-    },
-  );
+  const shared = OF_PLAN.flatMap((name) => {
+    const value = values[name];
+    return value === true ? [`--${name}`] : typeof value === "string" ? [`--${name}`, value] : [];
+  });
   return spread({ from, count, jobs, shared });
 }
 

@@ -1,6 +1,7 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import type { Copies } from "../copies/plan.ts";
 import type { DamageKind } from "../damage/plan.ts";
+import type { Feature } from "../features/plan.ts";
 import { GOOD_NETWORK, type NetworkConditions } from "./network.ts";
 
 /** The number of a machine, or "leader" for the leader at the time of the fault. */
@@ -81,6 +82,20 @@ export interface Plan {
   readonly checksProgress?: boolean;
   /** Whether there are a replica and a follower, see `withRoles`. */
   readonly hasRoles?: boolean;
+  /** Whether some keys have a limit, see `Policy`. */
+  readonly hasPolicy?: boolean;
+  /** Whether members have `--fair-shares` and little memory, see `pressMemory`. */
+  readonly hasShares?: boolean;
+  /** Whether all reads of files are slow. Members then measure their pace as in production. */
+  readonly hasSlowReads?: boolean;
+  /** Whether all machines have a CPU limit, see `MachineClock.throttle`. */
+  readonly hasSlowProcessor?: boolean;
+  /** Whether a compaction meets a long history, see `writeBacklog`. */
+  readonly hasBacklog?: boolean;
+  /** Whether disks go back after all other checks, see `endWithCopies`. */
+  readonly endsWithCopies?: boolean;
+  /** The names that `withFeatures` was given, for the report. */
+  readonly features?: readonly Feature[];
   /** With these steps, the plan is one for `runCopies`, and members need not agree. */
   readonly copies?: Copies;
 }

@@ -1,8 +1,14 @@
 import { SLICE } from "../../../../src/common/base/slices.ts";
 import { Prng } from "../../../../src/common/base/index.ts";
+import { ROW } from "../../../../src/state/times/row.ts";
 import { api, decodeMessage, encodeMessage } from "../../../../src/wire/proto/index.ts";
 import { checkHistory, type Operation } from "../../../lib/history/index.ts";
+import { endWithCopies } from "../copies/run.ts";
 import { Damages } from "../damage/damages.ts";
+import { writeBacklog } from "../features/backlog.ts";
+import { Policy } from "../features/policy.ts";
+import { pressMemory } from "../features/shares.ts";
+import { expectPromptWrites } from "../progress/waits.ts";
 import { Progress } from "../progress/progress.ts";
 import { Dialer } from "./dialer.ts";
 import { Client, Load } from "./client.ts";
@@ -18,6 +24,8 @@ import { Watcher } from "./watcher.ts";
 /** Time in which all members must agree after the faults are over. */
 const SETTLE_MS = 30_000;
 const LOOK_MS = 50;
+/** With so few revisions in a row of times, a backlog has as many rows as a long history. */
+const BACKLOG_ROW_REVISIONS = 4;
 
 export interface Outcome {
   readonly violations: readonly string[];
@@ -33,8 +41,15 @@ export interface Outcome {
 /** Runs a plan until its end or the first violation. */
 export async function run(plan: Plan): Promise<Outcome> {
   const one = new Run(plan);
-  await one.run();
   const { trace, violations, agreement, replica } = one.cluster;
+  const { revisionsMax } = ROW;
+  if (plan.hasBacklog) ROW.revisionsMax = BACKLOG_ROW_REVISIONS;
+  try {
+    await one.run();
+    if (plan.endsWithCopies && violations.length === 0) await endWithCopies(one.cluster);
+  } finally {
+    ROW.revisionsMax = revisionsMax;
+  }
   const { operations } = one.load;
   const answered = operations.filter(({ answer }) => answer !== undefined);
   return {
@@ -62,6 +77,8 @@ class Run {
     this.cluster = new Cluster(plan);
     const drifts = plan.faults.some(({ kind }) => kind === "drift");
     this.load = new Load(drifts ? 1 / FASTEST : 1);
+    // With authentication, a stalled member refuses an unknown lease, which ends the whole stream.
+    if (plan.checksProgress && plan.hasUsers) this.load.unknownLeases = [];
   }
 
   async run(): Promise<void> {
@@ -96,10 +113,17 @@ class Run {
     this.#watchLeaders();
     this.#begin(random);
     const users = new Users(cluster, random.next());
-    const changing = this.#plan.hasUsers ? users.run(() => load.isOver) : undefined;
+    const isOver = (): boolean => load.isOver;
+    const changing = this.#plan.hasUsers ? users.run(isOver) : undefined;
     const rollbacks = new Rollbacks(cluster, load, this.#plan.seed ^ 0xbacc);
     if (this.#plan.hasRollbacks) this.#spawn(rollbacks.run());
     const progress = this.#plan.checksProgress ? new Progress(cluster, load).run() : undefined;
+    const policy = new Policy(cluster, load);
+    const features = Promise.all([
+      this.#plan.hasPolicy && policy.set(),
+      this.#plan.hasShares && pressMemory({ cluster, users, random, isOver }),
+      this.#plan.hasBacklog && writeBacklog(cluster, load, random),
+    ]);
     await clock.sleep(this.#plan.ms);
     load.isOver = true;
     faults.stop();
@@ -108,12 +132,15 @@ class Run {
     await operator.finish();
     await changing;
     await progress;
+    await features;
     await this.#compare();
     for (const { name, host } of cluster.machines) {
       if (host?.member !== undefined) await cluster.agreement.stamps.compare(name, host.member);
     }
     await users.check();
     rollbacks.check();
+    await expectPromptWrites(cluster, load);
+    await policy.check();
     await this.#awaitWatchers();
     this.#isOver = true;
   }
@@ -237,7 +264,7 @@ class Run {
     const hashes = new Map<string, string>();
     // Leases may still end in the meantime.
     const { revision } = cluster.agreement;
-    for (const { name } of cluster.machines.filter(({ isSpare }) => !isSpare)) {
+    for (const { name } of cluster.members) {
       await this.#read(dialer, name);
       const request = encodeMessage(api.HashKVRequest, { revision });
       const path = "/etcdserverpb.Maintenance/HashKV";

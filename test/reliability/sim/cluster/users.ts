@@ -32,11 +32,16 @@ export function simulatedCredentials(
   };
 }
 
-/** A user with a role of the same name, which allows the key of the same name. */
-interface User {
+/** A user with a role of the same name, which allows the key NAME and those under NAME/. */
+export interface User {
   readonly name: string;
   readonly token: string;
 }
+
+const keysOf = (name: string): { key: Uint8Array; rangeEnd: Uint8Array } => ({
+  key: textToBytes(name),
+  rangeEnd: textToBytes(`${name}0`),
+});
 
 /**
  * Turns authentication on, then gives users access and takes it away. Checks at all members that an
@@ -52,6 +57,11 @@ export class Users {
   constructor(cluster: Cluster, seed: number) {
     this.#cluster = cluster;
     this.#random = new Prng(seed);
+  }
+
+  /** The users that have access, oldest first. */
+  get active(): readonly User[] {
+    return this.#active;
   }
 
   async run(isOver: () => boolean): Promise<void> {
@@ -85,7 +95,7 @@ export class Users {
   }
 
   async #admit(name: string): Promise<void> {
-    const perm = { key: textToBytes(name), permType: api.PERMISSION_TYPE.READWRITE };
+    const perm = { ...keysOf(name), permType: api.PERMISSION_TYPE.READWRITE };
     const login = { name, password: name };
     const isAdmitted =
       (await this.#change("UserAdd", api.AuthUserAddRequest, login)) &&
@@ -104,7 +114,7 @@ export class Users {
 
   async #dismiss(user: User): Promise<void> {
     const { name } = user;
-    const fields = { name, role: name, key: textToBytes(name), password: "another" };
+    const fields = { name, role: name, ...keysOf(name), password: "another" };
     const ways = [
       () => this.#change("UserDelete", api.AuthUserDeleteRequest, fields),
       () => this.#change("UserChangePassword", api.AuthUserChangePasswordRequest, fields),

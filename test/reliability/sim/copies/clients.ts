@@ -2,12 +2,14 @@ import { EMPTY_BYTES, textToBytes } from "../../../../src/common/base/index.ts";
 import type { Answer, Request } from "../../../lib/history/index.ts";
 import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
-import { END, encode } from "../cluster/encode.ts";
+import { encode } from "../cluster/encode.ts";
 import type { Machine } from "../cluster/machine.ts";
 
 /** A cluster that takes no write for this long has no quorum. */
 const WRITE_MS = 20 * ELECTION_MS;
 const PAUSE_MS = 100;
+/** The keys "k" with a number. Earlier clients may have left others. */
+const KEYS = { key: "k0", end: "k:" };
 
 /** Clients that only add keys, so that a linearizable read must have every key that is known. */
 export class Clients {
@@ -65,7 +67,7 @@ export class Clients {
     machine: Machine,
     how: { isSerializable: boolean },
   ): Promise<Set<string> | undefined> {
-    const answer = await this.#ask(machine, { kind: "range", key: "k", end: END, ...how });
+    const answer = await this.#ask(machine, { kind: "range", ...KEYS, ...how });
     return answer && new Set(answer.pairs!.map(({ key }) => key));
   }
 

@@ -16,34 +16,40 @@ export interface Copies {
   readonly lostWrites: number;
   /** Whether all logs get a snapshot record at the last lost write, which a restart begins with. */
   readonly cutsLogs: boolean;
-  /** One for each voter, and the last for the replica. */
+  /** One for each voter, and the last for the replica if there is one. */
   readonly fates: readonly Fate[];
   /** The writes, and then the restarts of the leader, before the absent machines return. */
   readonly absentWrites: number;
   readonly absentElections: number;
 }
 
+/** These checks of etcd, which are off by default, would stop all writes or fail a start. */
+export const UNCHECKED = { corruptCheckMs: 0, checksInitially: false };
+
 /** A plan in which any subset of one, three or five voters and a replica goes back. */
 export function drawCopiesPlan(seed: number): Plan {
+  return copiesPlan(seed, drawCopies(seed));
+}
+
+/** Draws the steps, and the number of members unless it is given. */
+export function drawCopies(seed: number, members?: number): Copies {
   const random = new Prng(seed ^ 0xc091);
   const oneOf = <T>(...choices: T[]): T => choices[random.below(choices.length)]!;
   const drawFate = (): Fate => (random.below(5) < 3 ? "back" : oneOf("down", "cut off", "stays"));
-  return copiesPlan(seed, {
+  return {
     writesApart: oneOf(0, 0, 3),
     lostElections: oneOf(0, 1, 1, 2),
     lostWrites: 1 + random.below(oneOf(3, 20, 100)),
-    fates: Array.from({ length: oneOf(1, 3, 3, 5) + 1 }, drawFate),
+    fates: Array.from({ length: members ?? oneOf(1, 3, 3, 5) + 1 }, drawFate),
     absentWrites: random.below(oneOf(3, 20, 100)),
     absentElections: oneOf(0, 0, 1),
     cutsLogs: random.oneIn(4),
-  });
+  };
 }
 
 /** The plan for these steps. The seed decides the network and the members' settings. */
 export function copiesPlan(seed: number, copies: Copies): Plan {
   const plan = drawPlan(seed, 0, [], copies.fates.length - 1);
-  // These checks of etcd, which are off by default, would stop all writes or fail a start.
-  const unchecked = { corruptCheckMs: 0, checksInitially: false };
-  const settings = { ...plan.settings, ...unchecked };
+  const settings = { ...plan.settings, ...UNCHECKED };
   return { ...plan, settings, hasRoles: true, copies };
 }

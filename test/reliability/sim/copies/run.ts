@@ -21,7 +21,7 @@ import type { Plan } from "../cluster/plan.ts";
 import type { Outcome } from "../cluster/run.ts";
 import type { Disk } from "../disk.ts";
 import { Clients } from "./clients.ts";
-import type { Copies } from "./plan.ts";
+import { type Copies, drawCopies } from "./plan.ts";
 
 /** By then, a leader without a quorum has stepped down. */
 const DOWN_MS = 3 * ELECTION_MS;
@@ -48,17 +48,9 @@ interface Kept {
 export async function runCopies(plan: Plan): Promise<CopiesOutcome> {
   SLICE.nanoseconds = plan.sliceNanoseconds;
   const cluster = new Cluster(plan);
-  const { clock, trace, violations } = cluster;
+  const { trace, violations } = cluster;
   const run = new CopiesRun(cluster, plan.copies!);
-  let isOver = false;
-  run.live(plan).then(
-    () => (isOver = true),
-    (error: Error) => cluster.violate(`${error.stack}`),
-  );
-  await clock.runUntil(() => {
-    run.noteCutLogs();
-    return isOver || violations.length > 0;
-  });
+  await run.watchOver(run.found(plan.seed).then(() => run.live(plan)));
   const state = cluster.leader?.life?.member?.state;
   return {
     ...run.clients.counts,
@@ -70,6 +62,23 @@ export async function runCopies(plan: Plan): Promise<CopiesOutcome> {
     revision: state?.store.currentRevision ?? 0,
     entries: state?.appliedIndex ?? 0,
   };
+}
+
+/** Does the same to a cluster that has been through another run, with its data and its features. */
+export async function endWithCopies(cluster: Cluster): Promise<void> {
+  const { plan, members } = cluster;
+  // A fault that still waits for its file call would end a member at an unplanned time.
+  for (const { life } of members) life?.disk.disarm();
+  const run = new CopiesRun(cluster, drawCopies(plan.seed, members.length));
+  await run.watchOver(untilServing(cluster, members).then(() => run.live(plan)));
+}
+
+async function untilServing({ clock }: Cluster, machines: readonly Machine[]): Promise<void> {
+  const until = clock.now + JOIN_MS;
+  while (machines.some(({ host }) => host === undefined)) {
+    if (clock.now > until) throw new Error("the cluster does not start");
+    await clock.sleep(ELECTION_MS);
+  }
 }
 
 class CopiesRun {
@@ -91,14 +100,28 @@ class CopiesRun {
     this.#cluster = cluster;
     this.#steps = steps;
     this.clients = new Clients(cluster);
+    cluster.mayDisagree = true;
     cluster.onDamage = (machine, damage) => damage && this.#reported(machine, damage);
   }
 
+  /** Runs the clock until the end of `work` or the first violation. */
+  async watchOver(work: Promise<void>): Promise<void> {
+    const cluster = this.#cluster;
+    let isOver = false;
+    work.then(
+      () => (isOver = true),
+      (error: Error) => cluster.violate(`${error.stack}`),
+    );
+    await cluster.clock.runUntil(() => {
+      this.#noteCutLogs();
+      return isOver || cluster.violations.length > 0;
+    });
+  }
+
   async live({ seed, settings }: Plan): Promise<void> {
-    const { clock, machines, network } = this.#cluster;
+    const { clock, members: machines, network } = this.#cluster;
     const { clients } = this;
     const steps = this.#steps;
-    await this.#found(seed);
     for (const machine of machines) {
       this.#copies.set(machine, machine.copyDisk());
       await this.#write(steps.writesApart);
@@ -126,7 +149,7 @@ class CopiesRun {
     await this.#write(1);
     await clock.sleep(SETTLE_MS);
     if (machines.some(({ life }) => life?.member?.isOutvoted))
-      await clock.sleep(settings.compactHashCheckMs + ALARM_MS);
+      await clock.sleep(Math.min(settings.compactHashCheckMs, ALARM_MS) + ALARM_MS);
     const leaders = clients.storedAt(this.#cluster.leader!);
     for (const machine of machines) {
       const violation = await this.#judge(machine, leaders);
@@ -135,7 +158,7 @@ class CopiesRun {
   }
 
   /** Finds the machines to which the exception applies. To be called after each event. */
-  noteCutLogs(): void {
+  #noteCutLogs(): void {
     const { leader } = this.#cluster;
     if (leader === undefined || !this.#wentBack.has(leader)) return;
     const theirs = leader.life!.member!.raftLog;
@@ -150,15 +173,12 @@ class CopiesRun {
     if (!(await this.clients.write(count))) throw new Error("the cluster takes no writes");
   }
 
-  async #found(seed: number): Promise<void> {
+  async found(seed: number): Promise<void> {
     const cluster = this.#cluster;
     cluster.boot();
     const operator = new Operator(cluster, seed);
     operator.keep(cluster.replica!);
-    while (cluster.machines.some(({ host }) => host === undefined)) {
-      if (cluster.clock.now > JOIN_MS) throw new Error("the cluster does not start");
-      await cluster.clock.sleep(ELECTION_MS);
-    }
+    await untilServing(cluster, cluster.machines);
     await operator.finish();
     await this.#write(3);
   }
@@ -172,7 +192,7 @@ class CopiesRun {
 
   /** Resolves to the machines that are down, with their members' ids. */
   async #putBack(): Promise<Map<Machine, bigint>> {
-    const { machines, network, clock, say } = this.#cluster;
+    const { members: machines, network, clock, say } = this.#cluster;
     const { fates } = this.#steps;
     for (const machine of machines.filter((_, i) => fates[i] !== "back")) {
       const { lastIndex } = machine.life!.member!.raftLog;
@@ -226,7 +246,7 @@ class CopiesRun {
       if (lost.some((key) => !keys.has(key))) return "has given up writes that the leader lacks";
       if (!this.#mayMix.has(machine)) return "has mixed two histories that it could compare";
       this.mixed.push(machine.name);
-      const hasOneVoter = this.#steps.fates.length === 2;
+      const hasOneVoter = this.#steps.fates.length === 2 && machine === this.#cluster.replica;
       if (hasOneVoter) return undefined;
     }
     const isSame = keys.size === leaders.size && [...keys].every((key) => leaders.has(key));

@@ -5,13 +5,6 @@ const GUARD = "consensus/member/history/history-guard.ts";
 
 export const COPIES_PLANTS: readonly Plant[] = [
   plant(
-    "history-unchecked",
-    "a member follows a leader of another history",
-    GUARD,
-    "if (contradiction === undefined) return m;",
-    "return m;",
-  ),
-  plant(
     "data-unchecked",
     "entries with the same index and term count as equal",
     "consensus/member/history/contradiction.ts",

@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { COPIES_PLANTS } from "./copies-plants.ts";
+import { FEATURE_PLANTS } from "./feature-plants.ts";
 import type { Plant } from "./plant.ts";
 import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 import { PROGRESS_FOCUS } from "./progress-plants.ts";
@@ -43,9 +44,7 @@ interface Finding {
 async function bySimulation({ name }: Plant): Promise<Finding> {
   let what = "";
   let seeds = 0;
-  const kinds = PROGRESS_FOCUS.get(name) ?? FOCUS[name] ?? "kill";
-  const args = COPIES_PLANTS.some((one) => one.name === name) ? ["--copies"] : ["--kinds", kinds];
-  if (PROGRESS_FOCUS.has(name)) args.push("--progress");
+  const args = focusOf(name);
   await simulate(
     [...args, "--first", "--seeds", `${SEEDS_MAX}`],
     (line) => {
@@ -58,6 +57,16 @@ async function bySimulation({ name }: Plant): Promise<Finding> {
   if (what === "") return { isFound: false, verdict: `NOT FOUND in ${seeds} seeds`, what };
   const code = await simulate([...args, "--seed", `${seeds}`], () => {});
   return failure({ of: `seed ${seeds}`, what, passesUnplanted: code === 0 });
+}
+
+/** The arguments that choose the seeds' faults. */
+function focusOf(name: string): string[] {
+  if (FEATURE_PLANTS.some((one) => one.name === name)) return [];
+  if (COPIES_PLANTS.some((one) => one.name === name)) return ["--copies"];
+  const timed = PROGRESS_FOCUS.get(name);
+  return timed === undefined
+    ? ["--kinds", FOCUS[name] ?? "kill"]
+    : ["--kinds", timed, "--progress"];
 }
 
 async function byTest({ name }: Plant, file: string): Promise<Finding> {

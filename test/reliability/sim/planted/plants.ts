@@ -4,6 +4,7 @@
  */
 
 import { COPIES_PLANTS } from "./copies-plants.ts";
+import { FEATURE_PLANTS } from "./feature-plants.ts";
 import { DAMAGE_FOCUS, DAMAGE_PLANTS } from "./damage-plants.ts";
 import { type Plant, plant } from "./plant.ts";
 import { PROGRESS_PLANTS } from "./progress-plants.ts";
@@ -465,6 +466,7 @@ export const PLANTS: readonly Plant[] = [
   ...PROGRESS_PLANTS,
   ...DAMAGE_PLANTS,
   ...COPIES_PLANTS,
+  ...FEATURE_PLANTS,
 ];
 
 /** The faults that expose each bug in the simulation. The default is kills. */
