@@ -11,6 +11,8 @@ test("a TLS error fails anonymous calls at once, but not after the server was re
     endpoints: ["https://127.0.0.1:1", "https://127.0.0.1:2"],
     dial: () => dial(),
     hidesCertificate: true,
+    keepAliveMs: 0,
+    keepAliveTimeoutMs: 0,
     tls: undefined,
     receiveBytesMax: 1,
     sendBytesMax: 1,
