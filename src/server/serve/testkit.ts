@@ -79,24 +79,10 @@ export class TestServer {
     return code === 0 ? decodeMessage(reply, concatBytes(call.sent)) : message;
   }
 
-  /** Lists all keys for a client that resets the call before it is served. */
-  async listForNobody(): Promise<void> {
-    const call = this.begin("/etcdserverpb.KV/Range", [api.RangeRequest, ALL]);
-    call.end({ code: 1, message: "reset" });
-    await this.list();
-    assert.equal(call.sent.length, 0);
-  }
-
   async put(key: string, bytes = 1): Promise<string> {
     const value = new Uint8Array(bytes);
     const request = { key: textToBytes(key), value };
     return outcome(await this.call("KV/Put", [api.PutRequest, request], api.PutResponse));
-  }
-
-  async delete(key: string): Promise<string> {
-    const request = { key: textToBytes(key) };
-    const schema = api.DeleteRangeRequest;
-    return outcome(await this.call("KV/DeleteRange", [schema, request], api.DeleteRangeResponse));
   }
 
   async list(): Promise<string> {
