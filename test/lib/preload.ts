@@ -2,6 +2,16 @@
 import { enableCompileCache } from "node:module";
 import fc from "fast-check";
 
+// The settings for a developer's own cluster, store or proxy must not reach the programs of a test.
+const SETTINGS: readonly RegExp[] = [
+  /^(?:ETCD|ETCDCTL|ETCDUTL|AWS|OTEL)_/,
+  /^QUORD_(?:CERTS|BACKUP_KEY_FILE)$/,
+  /^(?:https?|all|no|grpc|no_grpc)_proxy$/i,
+];
+for (const name of Object.keys(process.env)) {
+  if (SETTINGS.some((setting) => setting.test(name))) delete process.env[name];
+}
+
 // Property tests use the same seed in every run, so that a failure repeats. To try other cases, run
 // `QUORD_SEED=$RANDOM npm test`.
 fc.configureGlobal({ seed: Number(process.env["QUORD_SEED"] ?? 1) });
