@@ -18,7 +18,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   links: ["node", "tools/links.ts"],
 };
 
-/** Resolves with whether the check passed. Its output is shown only if it failed. */
+/** Resolves with whether the check passed. Its output is shown only if it failed or skipped. */
 function passes(name: string, [command, ...args]: readonly string[]): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const child = spawn(command!, args, { stdio: ["ignore", "pipe", "pipe"] });
@@ -27,7 +27,10 @@ function passes(name: string, [command, ...args]: readonly string[]): Promise<bo
       stream.setEncoding("utf8").on("data", (chunk: string) => (printed += chunk));
     }
     child.once("error", reject).once("close", (code) => {
-      process.stdout.write(code === 0 ? `ok     ${name}\n` : `${printed}FAILED ${name}\n`);
+      const passed = printed.startsWith("skipped")
+        ? `${printed.trim()} (${name})`
+        : `ok     ${name}`;
+      process.stdout.write(code === 0 ? `${passed}\n` : `${printed}FAILED ${name}\n`);
       resolve(code === 0);
     });
   });

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../test/lib/binaries.ts";
 import { freshDir } from "../test/lib/processes.ts";
+
+// In a source archive, git has already replaced the placeholder that these tests need.
+const skip = !existsSync(join(ROOT, ".git")) && "needs a clone";
 
 function git(cwd: string, ...args: string[]): string {
   const user = ["-c", "user.name=test", "-c", "user.email=", "-c", "commit.gpgsign=false"];
@@ -28,7 +31,9 @@ async function commitIn(dir: string, root: string = dir): Promise<string> {
   return commitOf(root);
 }
 
-test("a checkout names its commit, and says when a tracked file has changed", async () => {
+test("a checkout names its commit, and says when a tracked file has changed", {
+  skip,
+}, async () => {
   const { dir, commit } = repository();
   writeFileSync(join(dir, "untracked"), "");
   assert.equal(await commitIn(dir), commit);
@@ -36,7 +41,7 @@ test("a checkout names its commit, and says when a tracked file has changed", as
   assert.equal(await commitIn(dir), `${commit}-dirty`);
 });
 
-test("a source archive names the same commit as its checkout", async () => {
+test("a source archive names the same commit as its checkout", { skip }, async () => {
   const { dir, commit } = repository();
   const unpacked = freshDir();
   git(dir, "archive", "--output=source.tar", "HEAD");
@@ -44,7 +49,7 @@ test("a source archive names the same commit as its checkout", async () => {
   assert.equal(await commitIn(unpacked), commit);
 });
 
-test("the commit is unknown inside another project, and where git fails", async () => {
+test("the commit is unknown inside another project, and where git fails", { skip }, async () => {
   const { dir } = repository();
   const inner = join(dir, "vendor");
   mkdirSync(inner);

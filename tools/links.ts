@@ -130,7 +130,12 @@ function readFiles(root: string): Files {
 }
 
 if (import.meta.main) {
-  const problems = checkLinks(readFiles(join(import.meta.dirname, "..")));
+  const root = join(import.meta.dirname, "..");
+  if (!existsSync(join(root, ".git"))) {
+    console.log("skipped: only a clone knows which files belong to the project");
+    process.exit(0);
+  }
+  const problems = checkLinks(readFiles(root));
   for (const problem of problems) process.stderr.write(`${problem}\n`);
   process.exit(problems.length === 0 ? 0 : 1);
 }

@@ -183,7 +183,8 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
     ]);
     const key = "services/api/a:1";
     await until(async () => (await client.get(key)) !== undefined);
-    const look = `say(require("child_process").execSync("${CTL.join(" ")} get ${key}").length > 0)`;
+    const get = JSON.stringify([CTL[0], [...CTL.slice(1), "get", key]]);
+    const look = `say(require("child_process").execFileSync(...${get}).length > 0)`;
     // Java goes on after SIGQUIT, which only asks it for a dump of its threads.
     for (const signal of ["SIGHUP", "SIGQUIT", "SIGTERM"]) {
       running.type(`process.once("${signal}", () => ${look}); process.kill(first, "${signal}")\n`);
