@@ -7,18 +7,21 @@
  *   npm test -- --changed [--since COMMIT]  the tests that changes since HEAD or COMMIT reach
  *   npm test -- --name PATTERN              only tests whose names match
  *   npm test -- --coverage                  also reports which lines of src/ the tests have run
+ *
+ * Tests that pass are listed only with a PATH or a PATTERN, or if the variable CI is set.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
+import { Readable } from "node:stream";
 import { run } from "node:test";
-import { spec } from "node:test/reporters";
 import { parseArgs } from "node:util";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { buildIfStale } from "../last-build.ts";
 import { readSources } from "../tidy/sources.ts";
 import { ENGINE_FLAGS } from "./engine-flags.ts";
 import { groupTests } from "./groups.ts";
+import { Report } from "./report.ts";
 import { allTests, changedFiles, testsReachedBy, filesUnder } from "./select.ts";
 import { tierOf, TIERS } from "./tiers.ts";
 
@@ -44,11 +47,18 @@ process.on("exit", () => rmSync(scripts, { recursive: true }));
 const stop = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
 
+// node:test filters a suite by name before its file has loaded, and would drop all of its tests.
+const groups = new Map<string, readonly string[]>(
+  flags.name.length > 0
+    ? files.map((file) => [file, [file]])
+    : groupTests(files, read).map((group) => [scriptOf(group), group]),
+);
+const isVerbose = Boolean(process.env["CI"]) || positionals.length > 0 || flags.name.length > 0;
+
 // The run has failed unless its closing summary says otherwise.
 process.exitCode = 1;
-run({
-  // node:test filters a suite by name before its file has loaded, and would drop all of its tests.
-  files: flags.name.length > 0 ? files : groupTests(files, read).map(scriptOf),
+const events = run({
+  files: [...groups.keys()],
   cwd: ROOT,
   concurrency: PROCESSES,
   signal: stop.signal,
@@ -57,12 +67,10 @@ run({
   coverage: flags.coverage,
   coverageIncludeGlobs: ["src/**"],
   coverageExcludeGlobs: ["**/*.test.ts", "**/*testkit.ts", "**/gen/**"],
-})
-  .on("test:summary", ({ file, success }) => {
-    if (file === undefined && success) process.exitCode = 0;
-  })
-  .compose(new spec())
-  .pipe(process.stdout);
+}).on("test:summary", ({ file, success }) => {
+  if (file === undefined && success) process.exitCode = 0;
+});
+Readable.from(new Report({ groups, isVerbose }).textOf(events)).pipe(process.stdout);
 
 function chosenTests(): string[] {
   const isInTier = (file: string): boolean => flags.tier.includes(tierOf(file, read));
