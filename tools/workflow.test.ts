@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { parse } from "yaml";
 import { ROOT } from "../test/lib/binaries.ts";
 import { nightlyRuns } from "./suites/nightly.ts";
+import { SUITES } from "./suites/table.ts";
 
 interface Step {
   readonly run?: string;
@@ -38,10 +39,17 @@ test("the files that the workflows name exist", () => {
   }
 });
 
-test("the nightly runs are the suites without a sample, and the planted bugs", () => {
-  const runs = nightlyRuns();
-  const planted = ["sim", "sim-backup", "sim-members", "recipes"].map((it) => `${it} --planted`);
-  for (const run of ["e2e", "mixed", "bounds", "failover", ...planted])
-    assert.ok(runs.includes(run), run);
-  for (const run of ["oracle", "sim", "soak --planted"]) assert.ok(!runs.includes(run), run);
+test("the night runs each suite whole, with the seeds of its date, and the planted bugs", () => {
+  assert.match(nightly.at(-1)!.run!, /^npm run suite -- all /);
+  const runs = nightlyRuns(new Date("1970-01-08T23:00Z"));
+  const whole = runs.map((run) => run.replace(/ --(?:seed|from) \d+$/, ""));
+  for (const { name } of Object.values(SUITES).flat()) assert.ok(whole.includes(name), name);
+  const ranges = ["sim", "sim-backup", "sim-members", "recipes"];
+  const expected = [
+    ...ranges.flatMap((name) => [`${name} --from 70000`, `${name} --planted`]),
+    ...["oracle", "crash", "corruption", "soak"].map((name) => `${name} --seed 7`),
+    "pods --seed 7 --gate on",
+  ];
+  for (const run of expected) assert.ok(runs.includes(run), run);
+  assert.ok(!runs.includes("soak --planted"));
 });

@@ -1,4 +1,4 @@
-# The long checks that .ci/run has no sample of, and the planted bugs, each on a machine of its own.
+# Each long check, whole and with the day's seeds, on a machine of its own.
 name: Nightly
 
 on:
@@ -36,7 +36,7 @@ jobs:
       matrix:
         run: ${{ fromJSON(needs.list.outputs.runs) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 360
     container:
       image: node:24-bookworm
       options: --privileged --init
@@ -49,4 +49,4 @@ jobs:
       - run: npm ci
       - run: npm run interop
       - run: node tools/system-programs.ts
-      - run: npm run suite -- ${{ matrix.run }} 2>&1 | node tools/suites/skips.ts
+      - run: npm run suite -- all ${{ matrix.run }} 2>&1 | node tools/suites/skips.ts

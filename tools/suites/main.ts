@@ -4,11 +4,13 @@
  *
  *   npm run suite -- [NAME [ARGUMENT...]]
  *   npm run suite -- samples [[--except] NAME...]   what must pass before a change lands
+ *   npm run suite -- all [[--except] NAME...]       each suite whole, with today's seeds
  *   npm run bench -- [NAME [ARGUMENT...]]
  */
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { buildIfStale } from "../last-build.ts";
+import { runAll } from "./nightly.ts";
 import { runSamples } from "./samples.ts";
 import { BENCHMARKS, findSuite, type Groups, type Suite, SUITES } from "./table.ts";
 
@@ -30,9 +32,10 @@ if (suite !== undefined) {
   buildIfStale(ROOT);
   // The suite takes the place of this process, so that signals and the exit status are its own.
   process.execve!(process.execPath, [process.execPath, join(ROOT, suite.file), ...args]);
-} else if (script === "suite" && name === "samples") {
+} else if (script === "suite" && (name === "samples" || name === "all")) {
   buildIfStale(ROOT);
-  process.exitCode = (await runSamples(args)) ? 0 : 1;
+  const run = name === "all" ? runAll : runSamples;
+  process.exitCode = (await run(args)) ? 0 : 1;
 } else {
   console.log(`Usage: npm run ${script} -- NAME [ARGUMENT...]\n\n${listOf(groups)}\n`);
   console.log('Times are rough. The last column is what a run needs; "etcd": npm run interop.');
