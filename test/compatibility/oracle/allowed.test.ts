@@ -151,6 +151,8 @@ const streams: readonly [claim: string, a: string, b: string, forgiven: boolean]
   ["ties in another order, and then another chunk", "a1 b1 c2/d1", "b1 a1 c2/e1", false],
   ["a tie that decides where the next chunk begins", "a1 b1/c1", "b1 a1/b1 c1", true],
   ["a wrong order", "a1 b2/c1", "b2 a1/c1", false],
+  ["a key twice among the ties at a cut", "a1 b1/c1", "b1 b1/c1", false],
+  ["a wrong pair after a tie that decides", "a1 b1/c1", "b1 a1/b1 c2", false],
   ["a missing chunk", "a1 b1/c1", "a1 b1", false],
 ];
 
@@ -161,6 +163,12 @@ for (const [claim, left, right, forgiven] of streams) {
     assert.equal(differences(plain(a), plain(b)).length === 0, forgiven);
   });
 }
+
+test("a wrong value among the ties at a cut is a difference", () => {
+  const [a, b] = [range([["a", 1n]], true), range([["a", 1n]], true)];
+  a.kvs[0]!.value = Buffer.from("wrong");
+  assert(!isForgiven(BY_VERSION, a, b));
+});
 
 test("a lease that one side does not know is not a matter of seconds", () => {
   const left = (TTL: bigint) => create(LeaseTimeToLiveResponseSchema, { ID: 1n, TTL });

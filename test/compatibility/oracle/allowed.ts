@@ -16,7 +16,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from "../../lib/api.ts";
-import { bytesText } from "./plain.ts";
+import { bytesText, differences, plain } from "./plain.ts";
 
 /** What is forgiven, where, and why. */
 export const ALLOWED: Readonly<Record<string, string>> = {
@@ -111,7 +111,22 @@ function sortValue(request: RangeRequest, kv: KeyValue): string | undefined {
   }
 }
 
-/** Sorts each run of equal sort values by key; a run that the limit cut keeps only its length. */
+/** Whether each key has the same pair wherever it occurs. No tie can excuse a breach of that. */
+function isConsistent(kvs: readonly KeyValue[]): boolean {
+  const byKey = Map.groupBy(kvs, ({ key }) => bytesText(key));
+  return [...byKey.values()].every(([first, ...others]) =>
+    others.every((other) => differences(plain(first), plain(other)).length === 0),
+  );
+}
+
+function repeatsKey({ kvs }: RangeResponse): boolean {
+  return new Set(kvs.map(({ key }) => bytesText(key))).size < kvs.length;
+}
+
+/**
+ * Sorts each run of equal sort values by key. In a run that the limit cut, the answers may have
+ * different keys, but a key that both have must have the same pair.
+ */
 function forgiveTies(
   request: RangeRequest,
   a: RangeResponse,
@@ -129,7 +144,7 @@ function forgiveTies(
     for (const run of runs) run.sort((x, y) => byText(x.key, y.key));
     answer.kvs = runs.flat();
   }
-  if (!isCut) return;
+  if (!isCut || [a, b].some(repeatsKey) || !isConsistent([...a.kvs, ...b.kvs])) return;
   const last = sortValue(request, b.kvs.at(-1)!);
   for (let i = b.kvs.length - 1; i >= 0; i--) {
     const cut = sortValue(request, a.kvs[i]!) === last && sortValue(request, b.kvs[i]!) === last;
@@ -141,13 +156,14 @@ function forgiveTies(
 /**
  * The same for the chunks of two RangeStreams, each of which is sorted and cut by itself. A chunk
  * begins after the last key of the previous one. Where a tie has decided that key differently, the
- * later chunks cannot be compared, and are dropped.
+ * later chunks are compared only key by key, and are then dropped.
  */
 export function forgiveChunks(
   request: RangeRequest,
   a: RangeStreamResponse[],
   b: RangeStreamResponse[],
 ): void {
+  if (!isConsistent([...a, ...b].flatMap((chunk) => chunk.rangeResponse?.kvs ?? []))) return;
   for (let i = 0; i < Math.min(a.length, b.length); i++) {
     const [left, right] = [a[i]!.rangeResponse, b[i]!.rangeResponse];
     const [x, y] = [left?.kvs.at(-1), right?.kvs.at(-1)];
