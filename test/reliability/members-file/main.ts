@@ -340,7 +340,7 @@ scenario(
     rmSync(join(cluster.root, "c/member"), { recursive: true });
     await cluster.waits("c", "repair-blocked", /within a day/);
     const page = await (await cluster.page("c", "/readyz"))!.text();
-    assert.match(page, /is damaged: .* delete \S+member.damaged-unknown/);
+    assert.match(page, /is damaged: .* move \S+member.damaged-unknown/);
     assert.equal((await cluster.voters("abc"))["c"], second);
     rmSync(join(cluster.root, "c/member.damaged-unknown"), { recursive: true });
     assert.notEqual((await cluster.voters("abc", "c"))["c"], second);
