@@ -19,8 +19,8 @@ const FAILURE_LINES = 8;
 const WITH_CPU_TIME = ["bash", "-c", 'TIMEFORMAT="%0U + %0S s of CPU time"; time "$@"', "-"];
 
 /**
- * Starts those of `runs` that `args` name. Without names it starts all, and after `--except` all others.
- * Resolves with whether none failed.
+ * Starts those of `runs` that `args` name. Without names it starts all, and after `--except` all
+ * others. Resolves with whether none failed.
  */
 export async function runChosen(
   runs: readonly string[],
@@ -52,11 +52,16 @@ async function failuresOf(runs: readonly string[], options: RunOptions): Promise
   const lane = async (): Promise<void> => {
     for (const run of waiting) {
       const lastLines = await failureOf(run, options);
-      if (lastLines !== undefined) failed.push(`${run}\n${lastLines}`);
+      if (lastLines !== undefined) failed.push(`${quoted(run)}\n${lastLines}`);
     }
   };
   await Promise.all(Array.from({ length: options.lanes }, lane));
   return failed;
+}
+
+/** Quotes the arguments that a shell would misread, such as regular expressions. */
+function quoted(run: string): string {
+  return run.replace(/\S+/g, (word) => (/^[\w,.=-]+$/.test(word) ? word : `'${word}'`));
 }
 
 /**
