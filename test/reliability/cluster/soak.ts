@@ -1,6 +1,6 @@
 /**
  * Half an hour of mixed load while a member is killed every 20 s: nothing lost, and no member's
- * memory grows.
+ * memory grows or passes a ceiling.
  *
  *   npm run suite -- soak [--quick] [--minutes 30] [--every 20] [--rate 300] [--program quord|etcd]
  *                   [--plant rollback|leak]
@@ -17,7 +17,7 @@ import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
-import { MINUTE, SoakMemory, sparedEnvironment } from "./soak-memory.ts";
+import { leakingEnvironment, MINUTE, SoakMemory } from "./soak-memory.ts";
 
 const args = readArguments(["minutes", "every", "rate", "program", "plant"]);
 const minutes = args.number("minutes", { full: 30, quick: 0.6 });
@@ -61,7 +61,7 @@ class Rollback {
 async function main(): Promise<string[]> {
   say(`seed ${args.seed}`);
   const prng = new Prng(args.seed);
-  const env = sparedEnvironment({ leaks: args.text("plant") === "leak" });
+  const env = args.text("plant") === "leak" ? leakingEnvironment() : {};
   const cluster = await Cluster.start({
     programs: [program, program, program],
     node: (number) => (number === 0 ? { env } : {}),
