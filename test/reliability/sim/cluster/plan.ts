@@ -1,7 +1,6 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import type { Copies } from "../copies/plan.ts";
 import type { DamageKind } from "../damage/plan.ts";
-import type { Feature } from "../features/plan.ts";
 import { GOOD_NETWORK, type NetworkConditions } from "./network.ts";
 
 /** The number of a machine, or "leader" for the leader at the time of the fault. */
@@ -95,7 +94,7 @@ export interface Plan {
   /** Whether disks go back after all other checks, see `endWithCopies`. */
   readonly endsWithCopies?: boolean;
   /** The names that `withFeatures` was given, for the report. */
-  readonly features?: readonly Feature[];
+  readonly features?: readonly string[];
   /** With these steps, the plan is one for `runCopies`, and members need not agree. */
   readonly copies?: Copies;
 }
