@@ -184,6 +184,9 @@ test("an interrupted restore lets no member start, until the same command succee
   // A power cut just after the last rename leaves the empty folder.
   mkdirSync(join(left, ".restoring"));
   await start();
+  // That folder must not end a later repair, which puts the data aside.
+  await rename(join(left, "member"), join(left, "member.damaged-1"));
+  await start();
 });
 
 test("a restore does not empty a directory to which its temporary folder links", async () => {

@@ -52,7 +52,7 @@ export async function prepareDataDir(options: {
   }
   const restoring = join(paths.path, RESTORE_FOLDER);
   // After a power cut, a unit starts by itself, and would serve an empty store.
-  if (existsSync(restoring) && !existsSync(join(paths.path, "member"))) {
+  if (existsSync(restoring) && !hasHadMember(paths.path)) {
     throw new DataDirError(
       `the restore into ${paths.path} is not finished: run it again, or delete ${restoring} to start empty`,
     );
@@ -71,6 +71,11 @@ export async function prepareDataDir(options: {
     }
   }
   return paths;
+}
+
+/** A restore begins in an empty directory, so data that was put aside as `member.LABEL` is newer. */
+function hasHadMember(path: string): boolean {
+  return readdirSync(path).some((name) => /^member(\.|$)/.test(name));
 }
 
 /** Throws DataDirError if the data directory cannot be listed. A missing directory is no error. */
