@@ -42,8 +42,8 @@ test("the files that the workflows name exist", () => {
 test("the night runs each suite whole, with the seeds of its date, and the planted bugs", () => {
   assert.match(nightly.at(-1)!.run!, /^npm run suite -- all /);
   const runs = nightlyRuns(new Date("1970-01-08T23:00Z"));
-  const whole = runs.map((run) => run.replace(/ --(?:seed|from) \d+$/, ""));
-  for (const { name } of Object.values(SUITES).flat()) assert.ok(whole.includes(name), name);
+  const whole = new Set(runs.map((run) => run.replace(/ --(?:seed|from) \d+$/, "")));
+  for (const { name } of Object.values(SUITES).flat()) assert.ok(whole.has(name), name);
   const ranges = ["sim", "sim-backup", "sim-members", "recipes"];
   const expected = [
     ...ranges.flatMap((name) => [`${name} --from 70000`, `${name} --planted`]),

@@ -5,7 +5,7 @@
  *   npm run suite -- sim --seeds 5000 --from 1    as many as you like
  *   npm run suite -- sim --seed 7                 one seed again; --trace FILE keeps all of it
  *   npm run suite -- sim --seed 7 --shrink        the smallest plan that still fails, as a trace
- *   npm run suite -- sim --features users,roles   these features, in place of those that a seed draws
+ *   npm run suite -- sim --features users,roles   these features, in place of the drawn ones
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --damage                 only seeds in which members are damaged
  *   npm run suite -- sim --copies                 members go back to earlier copies of their disks

@@ -123,8 +123,8 @@ function damage(pod: Pod): void {
 }
 
 /**
- * All other machines are lost, and the operator has a voter or a replica take over. Each lost machine
- * boots again at some time, most of them with their old data. A run has one takeover at most.
+ * All other machines are lost, and the operator has a voter or a replica take over. The lost
+ * machines boot again, most of them with their old data. A run has one takeover at most.
  */
 function loseOthers(pod: Pod): void {
   const { site, name, disk } = pod;

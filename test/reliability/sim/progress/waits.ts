@@ -8,8 +8,8 @@ import { Dialer } from "../cluster/dialer.ts";
 import { THROTTLE, TURN_MS_MAX } from "../cluster/machine-time.ts";
 
 /**
- * The slow reads, one after the other, for which entries may wait before a commit begins. With a cold
- * cache, the commit's own rows take about six, and the pruning of one row of times a few more.
+ * The slow reads, one after the other, for which entries may wait before a commit begins. With a
+ * cold cache, the commit's own rows take about six, and the pruning of one row of times a few more.
  */
 const READS_MAX = 16;
 /** A put and its event take as long as this many of the longest turns, with network and disks. */
