@@ -14,8 +14,8 @@ const HEAD = `# Flags of a member
 These are all flags of \`quord\`, the server. They are the flags of etcd 3.7, except those marked as
 quord's own. [The guide to a cluster](../guides/cluster.md) and
 [the checklist](../guides/production.md) show the few that you need. Flags that only older releases
-of etcd had are on [a page of their own](old-flags.md). The other programs list their flags with
-\`--help\`, as in \`quord backup --help\`.
+of etcd had are in [Moving from etcd](../guides/moving.md#flags-of-etcd-32-to-36).
+The other programs list their flags with \`--help\`, as in \`quord backup --help\`.
 
 ## Three ways to set a flag
 

@@ -1,4 +1,4 @@
-/** What a comparison through grpc-proxies forgives or avoids: see docs/reference/grpc-proxy.md. */
+/** What a comparison through grpc-proxies forgives or avoids: see docs/guides/proxies.md. */
 import type { Message } from "@bufbuild/protobuf";
 import type { RangeRequest, RangeResponse, TxnRequest, WatchResponse } from "../../lib/api.ts";
 import type { Answer } from "../../lib/grpc.ts";

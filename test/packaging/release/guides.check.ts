@@ -11,7 +11,7 @@ import { bootSite, type Machine, MEMBERS, runSteps, type Shell, type Steps } fro
 
 const cluster = guideCommands("docs/guides/cluster.md");
 const CLUSTER = cluster("A secure cluster on three machines", ["certify", "start", "check"]);
-const USERS = guideCommands("docs/guides/users.md")("Users", ["add", "try"]);
+const USERS = guideCommands("docs/guides/security.md")("Users", ["add", "try"]);
 
 const discovery = guideCommands("docs/guides/discovery.md");
 const AGENT = discovery("On many machines", ["add", "start", "ask"]);

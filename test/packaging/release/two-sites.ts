@@ -11,7 +11,7 @@ import { bootSite, ip, type Machine, MEMBERS, runSteps, type Shell, type Steps }
 
 const cluster = guideCommands("docs/guides/cluster.md");
 const CLUSTER = cluster("A secure cluster on three machines", ["certify", "start", "check"]);
-const USERS = guideCommands("docs/guides/users.md")("Users", ["add", "try"]);
+const USERS = guideCommands("docs/guides/security.md")("Users", ["add", "try"]);
 const PIN = guideCommands("docs/guides/production.md")("Pin the cluster id", ["print", "set"]);
 
 const guide = guideCommands("docs/guides/two-sites.md");
@@ -19,9 +19,9 @@ const REPLICA = guide("Add a replica", ["certify", "list", "start", "check"]);
 const recovery = guideCommands("docs/guides/recovery.md");
 const TAKEOVER = {
   ...recovery("One member is left", ["run", "empty", "join"]),
-  ...guide("Take over", ["check"]),
+  ...guide("Failover", ["check"]),
 };
-const BACK = guide("The way back", ["join", "unlist", "wait", "list"]);
+const BACK = guide("Failback", ["join", "unlist", "wait", "list"]);
 const MIRROR = guide("A mirror", ["run"]);
 
 const ROUND_TRIP_MS = 60;

@@ -1,4 +1,4 @@
-/** The shipped commands in a hardened unit and under low limits: docs/reference/sandboxes.md. */
+/** The shipped commands in a hardened unit and under low limits: docs/guides/install.md. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { chmodSync, readFileSync } from "node:fs";

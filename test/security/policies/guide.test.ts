@@ -8,7 +8,7 @@ import { freePort, freshDir, run, spawnMember } from "../../lib/processes.ts";
 import { eventually } from "../../lib/until.ts";
 
 const guide = guideCommands("docs/guides/policies.md");
-const { users } = guideCommands("docs/guides/users.md")("Users", ["users", "try"]);
+const { users } = guideCommands("docs/guides/security.md")("Users", ["users", "try"]);
 const { teams } = guide("Three teams", ["teams"]);
 const { policies } = guide("Limits", ["usage", "policies"]);
 

@@ -1,4 +1,4 @@
-/** Reads the file of `quordctl apply`. docs/reference/apply.md describes it. */
+/** Reads the file of `quordctl apply`. docs/reference/permissions.md describes it. */
 import { resolve } from "node:path";
 import {
   compareBytes,

@@ -20,7 +20,7 @@ const PROGRAMS: ByRelease<string> = {
   "7d46c9a0": ["previews.mjs"],
 };
 
-/** The permissions that docs/guides/connecting.md names. */
+/** The permissions that docs/guides/client.md names. */
 const DENO_PERMISSIONS = "--allow-net --allow-env --allow-read";
 /** Programs with steps that need further permissions. */
 const BEYOND_PERMISSIONS = new Set(["files.mjs", "own-address.mjs"]);
