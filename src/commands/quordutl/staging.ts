@@ -8,6 +8,9 @@ import { syncPath } from "./database.ts";
 /** A directory with only these entries counts as empty. A new ext4 volume has `lost+found`. */
 export const NO_CONTENT = [RESTORE_FOLDER, "lost+found"];
 
+/** This folder keeps a temporary directory from being empty, so that no server starts beside it. */
+const MARK = ".unfinished";
+
 export interface Targets {
   readonly dataDir: string;
   readonly walDir: string;
@@ -53,6 +56,8 @@ export class Staging {
   /** The topmost directory that this attempt has made. */
   #made: string | undefined;
   #lock: FileHandle | undefined;
+  /** True while the target has an interrupted attempt that this one has not replaced. */
+  #isInterrupted = false;
 
   constructor(target: string) {
     this.#target = resolve(target);
@@ -75,13 +80,13 @@ export class Staging {
       throw error;
     });
     this.#lock = handle;
-    for (const name of await readdir(this.path)) {
-      await rm(join(this.path, name), { recursive: true });
-    }
+    this.#isInterrupted = this.#isInside && (await readdir(this.path)).length > 0;
+    await this.#leaveOnlyMark();
   }
 
   /** Moves the content of the folder `part` to the target. The content must be synced already. */
   async publish(part = this.path): Promise<void> {
+    await rm(join(this.path, MARK), { recursive: true });
     await syncPath(part);
     if (!this.#isInside) await rename(part, this.#target);
     else {
@@ -90,18 +95,30 @@ export class Staging {
       names.sort((a, b) => Number(a === "member") - Number(b === "member"));
       for (const name of names) await rename(join(part, name), join(this.#target, name));
     }
+    this.#isInterrupted = false;
     await syncPath(dirname(this.path));
   }
 
-  /** Removes all that is not published, and the empty directories that `begin` has made. */
+  /**
+   * Removes all that is not published, and the empty directories that `begin` has made. If a server
+   * refused the target before a failed attempt, it still does.
+   */
   async end(): Promise<void> {
     if (this.#lock === undefined) return;
     // If removing fails, too, the first error is the one to report.
-    await rm(this.path, { recursive: true, force: true }).catch(() => {});
+    if (this.#isInterrupted) await this.#leaveOnlyMark().catch(() => {});
+    else await rm(this.path, { recursive: true, force: true }).catch(() => {});
     const top = this.#made ?? this.path;
     for (let path = dirname(this.path); path.length >= top.length; path = dirname(path)) {
       await rmdir(path).catch(() => {});
     }
     await this.#lock.close();
+  }
+
+  async #leaveOnlyMark(): Promise<void> {
+    makeDirectories(join(this.path, MARK), 0o700);
+    for (const name of await readdir(this.path)) {
+      if (name !== MARK) await rm(join(this.path, name), { recursive: true });
+    }
   }
 }

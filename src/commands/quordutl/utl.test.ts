@@ -14,6 +14,7 @@ import {
   readWal,
   runSlices,
 } from "../../storage/disk/index.ts";
+import { systemError } from "../../storage/disk/memory-files.ts";
 import { memberFromJson } from "../../state/cluster/index.ts";
 import { clusterId, memberId } from "../../state/member-ids/index.ts";
 import { runUtl } from "./testkit.ts";
@@ -178,7 +179,12 @@ test("an interrupted restore lets no member start, until the same command succee
   const start = (): Promise<unknown> => prepareDataDir({ dataDir: left, walDir: "", warn() {} });
   await assert.rejects(start(), /restore into .*left is not finished/);
   assert.deepEqual(await readdir(left), [".restoring"]);
-  const again = await runUtl(["snapshot", "restore", path, "--data-dir", left, ...CLUSTER]);
+  const restore = ["snapshot", "restore", path, "--data-dir", left, ...CLUSTER];
+  const full = systemError("ENOSPC", "rename", left);
+  t.mock.method(nodeFileIo, "rename", () => Promise.reject(full), { times: 1 });
+  assert.match((await runUtl(restore)).err, /no space left/);
+  await assert.rejects(start(), /restore into .*left is not finished/);
+  const again = await runUtl(restore);
   assert.equal(again.status, 0, again.err);
   assert.deepEqual(await readdir(left), ["member"]);
   // A power cut just after the last rename leaves the empty folder.

@@ -37,6 +37,14 @@ test("data is put aside under a free name, also if --wal-dir names the usual pla
   );
 });
 
+test("what an interrupted restore has left stops an empty start, but no repair", async () => {
+  const left = "data/.restoring/member/snap/db";
+  await assert.rejects(fixture([left]).disk.prepare(), /is not finished/);
+  const { disk } = fixture([left, DB, "data/member/wal/0.wal"]);
+  await disk.putAside("damaged-1");
+  assert.deepEqual(await disk.prepare(), { kind: "empty" });
+});
+
 test("with --wal-dir, a start after a crash at any step finds all of the data or none", async () => {
   const logs = ["0.wal", "1.wal", "damaged", "directory-ids", "member-claim"];
   const before = [DB, ...logs.map((file) => `log/${file}`), "log/notes"];

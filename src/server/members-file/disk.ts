@@ -9,7 +9,11 @@ import { readRepairFacts } from "./repair-facts.ts";
 /** The data directory that the settings name. Nothing is touched before `prepare`. */
 export function diskOf({ dataDir, walDir }: Pick<Config, "dataDir" | "walDir">): DiskPort {
   const dir = dataDirPaths({ dataDir, walDir });
-  const makeDirectories = () => prepareDataDir({ dataDir, walDir, warn: () => {} });
+  let isRunning = false;
+  const makeDirectories = async (): Promise<void> => {
+    await prepareDataDir({ dataDir, walDir, warn: () => {}, isRunning });
+    isRunning = true;
+  };
   return {
     claims: new ClaimFile(dir.wal),
     async prepare() {

@@ -92,6 +92,32 @@ test("a place that takes no directories is reported at once", async (t) => {
   }
 });
 
+for (const [folders, isRefused] of [
+  [[".restoring/member"], true],
+  [[".restoring/member", "member.old"], true],
+  [[".restoring/member", "member"], false],
+  [[".restoring"], false],
+] as const) {
+  test(`a start with ${folders.join(" and ")} is ${isRefused ? "refused" : "allowed"}`, async () => {
+    const dataDir = mkdtempSync(join(root, "restored-"));
+    for (const folder of folders) mkdirSync(join(dataDir, folder), { recursive: true });
+    const start = prepareDataDir({ dataDir, walDir: "", warn: silent });
+    await (isRefused ? assert.rejects(start, /restore into .* is not finished/) : start);
+    assert.equal(readdirSync(dataDir).includes("member"), !isRefused);
+  });
+}
+
+test("a restore's folder that cannot be listed is explained", async () => {
+  const dataDir = mkdtempSync(join(root, "restored-"));
+  // Root could list a folder without permissions.
+  writeFileSync(join(dataDir, ".restoring"), "");
+  await assert.rejects(prepareDataDir({ dataDir, walDir: "", warn: silent }), (error) => {
+    assert.ok(error instanceof DataDirError);
+    assert.match(error.message, /^cannot tell whether .*\.restoring: not a directory$/);
+    return true;
+  });
+});
+
 test("a data directory that is there must be readable", () => {
   symlinkSync("loop", join(root, "loop"));
   checkDataDir(join(root, "missing"));

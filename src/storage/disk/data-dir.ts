@@ -43,6 +43,8 @@ export async function prepareDataDir(options: {
   dataDir: string;
   walDir: string;
   warn: (text: string) => void;
+  /** This process has used the directory already, so it may have put `member` aside itself. */
+  isRunning?: boolean;
 }): Promise<DataDir> {
   const paths = dataDirPaths(options);
   if (existsSync(join(paths.path, TAKEOVER_RECORD))) {
@@ -50,13 +52,7 @@ export async function prepareDataDir(options: {
       `the takeover of ${paths.path} is not finished: run "quordutl takeover" again`,
     );
   }
-  const restoring = join(paths.path, RESTORE_FOLDER);
-  // After a power cut, a unit starts by itself, and would serve an empty store.
-  if (existsSync(restoring) && !hasHadMember(paths.path)) {
-    throw new DataDirError(
-      `the restore into ${paths.path} is not finished: run it again, or delete ${restoring} to start empty`,
-    );
-  }
+  if (!options.isRunning) refuseUnfinishedRestore(paths.path);
   const needed = [
     ["cannot access data directory", paths.path],
     ["cannot access member directory", join(paths.path, "member")],
@@ -73,9 +69,22 @@ export async function prepareDataDir(options: {
   return paths;
 }
 
-/** A restore begins in an empty directory, so data that was put aside as `member.LABEL` is newer. */
-function hasHadMember(path: string): boolean {
-  return readdirSync(path).some((name) => /^member(\.|$)/.test(name));
+/**
+ * After a power cut during a restore, a unit starts by itself, and would serve an empty store.
+ * A finished restore may leave its folder, too, but then the folder is empty.
+ */
+function refuseUnfinishedRestore(path: string): void {
+  const restoring = join(path, RESTORE_FOLDER);
+  if (existsSync(join(path, "member")) || !existsSync(restoring)) return;
+  try {
+    if (readdirSync(restoring).length === 0) return;
+  } catch (error) {
+    const problem = `cannot tell whether the restore into ${path} is finished`;
+    throw new DataDirError(`${problem}: ${reasonOf(error, restoring)}`, { cause: error });
+  }
+  throw new DataDirError(
+    `the restore into ${path} is not finished: run it again, or delete ${restoring} to start empty`,
+  );
 }
 
 /** Throws DataDirError if the data directory cannot be listed. A missing directory is no error. */
