@@ -1,15 +1,12 @@
 /** A call that ends at any point where its handler waits gives back all that it holds. */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { after, before, mock, test } from "node:test";
-import { setImmediate as turn } from "node:timers/promises";
+import { type TestContext, test } from "node:test";
+import { serverTest } from "../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../test/reliability/sim/scripted/server.ts";
 import { textToBytes } from "../../common/base/index.ts";
-import { api, encodeMessage, fail } from "../../wire/proto/index.ts";
+import { api, encodeMessage, fail, RPC } from "../../wire/proto/index.ts";
 import { METHODS } from "./index.ts";
 import { FakeCall } from "./testkit.ts";
-import { TestServer } from "../serve/testkit.ts";
 
 const SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot";
 const keys = { key: textToBytes("k"), rangeEnd: textToBytes("l") };
@@ -38,14 +35,17 @@ const ENDINGS: Readonly<Record<string, (call: FakeCall) => void>> = {
   },
 };
 
-const folder = mkdtempSync(join(tmpdir(), "cancelled-streams-"));
-let server: TestServer;
-const tasks: Promise<unknown>[] = [];
-let openImages = 0;
+interface Fixture {
+  /** The tasks that handlers have started. */
+  readonly tasks: Promise<unknown>[];
+  /** Never resolves if a handler still waits. */
+  assertAllGivenBack(): Promise<void>;
+}
 
-before(async () => {
-  server = await TestServer.start(folder);
-  await Promise.all(Array.from({ length: 40 }, (_, i) => server.put(`k${i}`, 2000)));
+async function setUp(server: Server, { mock }: TestContext): Promise<Fixture> {
+  const tasks: Promise<unknown>[] = [];
+  let openImages = 0;
+  await Promise.all(Array.from({ length: 40 }, (_, i) => server.put(`k${i}`, "v".repeat(2000))));
   await server.put("taken/1");
   const { member } = server;
   const openSnapshot = member.openSnapshot.bind(member);
@@ -60,15 +60,18 @@ before(async () => {
     };
     return image;
   });
-});
-
-after(async () => {
-  await server.stop();
-  rmSync(folder, { recursive: true });
-});
+  const assertAllGivenBack = async (): Promise<void> => {
+    // The answer to a linearizable read comes after earlier reads have started their tasks.
+    await server.list("taken");
+    while (tasks.length > 0) await tasks.pop();
+    const { streams, watchers } = server.api.hub.counters;
+    assert.deepEqual({ streams, watchers, openImages }, { streams: 0, watchers: 0, openImages: 0 });
+  };
+  return { tasks, assertAllGivenBack };
+}
 
 /** Begins a call whose client has no capacity after each message. */
-function begin(path: string): FakeCall {
+function begin(server: Server, path: string): FakeCall {
   const call = new FakeCall(path);
   call.bytesMax = 0;
   server.api.serve(call);
@@ -76,26 +79,16 @@ function begin(path: string): FakeCall {
   return call;
 }
 
-/** Never resolves if a handler still waits. */
-async function assertAllGivenBack(): Promise<void> {
-  // The answer to a linearizable read comes after earlier reads have started their tasks.
-  await server.list();
-  while (tasks.length > 0) await tasks.pop();
-  const { streams, watchers } = server.api.hub.counters;
-  assert.deepEqual({ streams, watchers, openImages }, { streams: 0, watchers: 0, openImages: 0 });
-}
-
 /** Moves a call from one wait to the next: for the store, for the client, for the store, ... */
-async function* waits(call: FakeCall): AsyncGenerator<void> {
+async function* waits(server: Server, call: FakeCall): AsyncGenerator<void> {
   for (let drains = 0; drains < 6; drains++) {
     yield;
-    yield await turn();
-    yield void (await server.put("a write that the disk answers after the handler's work"));
+    yield await server.time.nextTurn();
+    await server.put("other");
+    yield await server.time.sleep(5);
     if (call.isOpen) call.onDrain(call);
   }
 }
-
-const HANG = { timeout: 120_000 };
 
 test("the table has every stream that can wait", () => {
   const streams = [...METHODS].filter(([, { kind }]) => kind === "stream").map(([path]) => path);
@@ -107,45 +100,54 @@ test("the table has every stream that can wait", () => {
 
 for (const path of Object.keys(REQUESTS)) {
   for (const [ending, end] of Object.entries(ENDINGS)) {
-    test(`${path} holds nothing after ${ending} at any of its waits`, HANG, async () => {
-      for (let last = 0, isDone = false; !isDone; last++) {
-        const call = begin(path);
-        const steps = waits(call);
-        for (let step = 0; step < last; step++) isDone = (await steps.next()).done === true;
-        end(call);
-        await assertAllGivenBack();
-      }
-    });
+    serverTest(
+      `${path} holds nothing after ${ending} at any of its waits`,
+      async ({ leader }, t) => {
+        const { assertAllGivenBack } = await setUp(leader, t);
+        for (let last = 0, isDone = false; !isDone; last++) {
+          const call = begin(leader, path);
+          const steps = waits(leader, call);
+          for (let step = 0; step < last; step++) isDone = (await steps.next()).done === true;
+          end(call);
+          await assertAllGivenBack();
+        }
+      },
+    );
   }
 }
 
-test("a snapshot that is cancelled while it waits for a slot leaves the queue", HANG, async () => {
-  const served = Array.from({ length: 8 }, () => begin(SNAPSHOT));
-  begin(SNAPSHOT).end(fail("contextCanceled"));
-  await tasks.pop();
-  const next = begin(SNAPSHOT);
-  next.bytesMax = Number.POSITIVE_INFINITY;
-  for (const call of served) call.end(fail("contextCanceled"));
-  assert.equal((await next.over).code, 0);
-  await assertAllGivenBack();
-});
+serverTest(
+  "a snapshot that is cancelled while it waits for a slot leaves the queue",
+  async ({ leader }, t) => {
+    const { tasks, assertAllGivenBack } = await setUp(leader, t);
+    const served = Array.from({ length: 8 }, () => begin(leader, SNAPSHOT));
+    begin(leader, SNAPSHOT).end(fail("contextCanceled"));
+    await tasks.pop();
+    const next = begin(leader, SNAPSHOT);
+    next.bytesMax = Number.POSITIVE_INFINITY;
+    for (const call of served) call.end(fail("contextCanceled"));
+    assert.equal((await next.over).code, 0);
+    await assertAllGivenBack();
+  },
+);
 
-test("a stream of answers takes exactly one request", HANG, async () => {
-  const twice = begin(SNAPSHOT);
+serverTest("a stream of answers takes exactly one request", async ({ leader }, t) => {
+  const { assertAllGivenBack } = await setUp(leader, t);
+  const twice = begin(leader, SNAPSHOT);
   twice.onMessage(EMPTY, twice);
   assert.match(twice.ended!.message, /cardinality violation: received multiple request/);
   const never = new FakeCall(SNAPSHOT);
-  server.api.serve(never);
+  leader.api.serve(never);
   never.onHalfClose(never);
   assert.match(never.ended!.message, /cardinality violation: received no request/);
   await assertAllGivenBack();
 });
 
-test("a unary call with two requests writes once", async () => {
-  const { store } = server.member.state;
+serverTest("a unary call with two requests writes once", async ({ leader }) => {
+  const { store } = leader.member.state;
   const revision = store.currentRevision;
-  const call = server.begin("/etcdserverpb.KV/Put", [api.PutRequest, { key: name }]);
-  call.onMessage(encodeMessage(api.PutRequest, { key: name }), call);
-  await server.put("after");
+  const call = leader.open(RPC.KV.Put, { key: name });
+  call.write({ key: name });
+  await leader.put("after");
   assert.equal(store.currentRevision, revision + 2);
 });

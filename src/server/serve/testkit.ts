@@ -22,26 +22,22 @@ import { KvServer } from "./kv-server.ts";
 export const HOST: Host = { ...machine(), io: nodeFileIo, lock: async () => {} };
 const QUIET = new Logger({ level: "fatal" });
 
-/** A server in the process of the test, called without a network. */
+/**
+ * A server in the process of the test, called without a network. It is for tests of real files and
+ * threads; all others use the scripted cluster.
+ */
 export class TestServer {
   readonly member: KvServer["member"];
   readonly api: KvServer["api"];
-  readonly memory: ScriptedMemory;
   readonly #server: KvServer;
 
-  private constructor(server: KvServer, memory: ScriptedMemory) {
+  private constructor(server: KvServer) {
     this.#server = server;
     this.member = server.member;
     this.api = server.api;
-    this.memory = memory;
   }
 
-  static async start(
-    dataDir: string,
-    flags: readonly string[] = [],
-    host = HOST,
-    audit?: AuditPort,
-  ) {
+  static async start(dataDir: string, flags: readonly string[] = [], audit?: AuditPort) {
     const config = makeConfig(parseFlags([`--data-dir=${dataDir}`, ...flags], {}));
     const dir = await prepareDataDir({ dataDir, walDir: "", warn: () => {} });
     const onFatal = (error: unknown) => assert.fail(error as Error);
@@ -55,9 +51,9 @@ export class TestServer {
       flush: () => {},
       onFatal,
     };
-    const server = await KvServer.open(dir, { ...options, ...(audit && { audit }) }, host);
+    const server = await KvServer.open(dir, { ...options, ...(audit && { audit }) }, HOST);
     await server.start();
-    return new TestServer(server, memory);
+    return new TestServer(server);
   }
 
   /** Begins a call and sends its first message. */
@@ -85,36 +81,9 @@ export class TestServer {
     return outcome(await this.call("KV/Put", [api.PutRequest, request], api.PutResponse));
   }
 
-  async list(): Promise<string> {
-    return outcome(await this.call("KV/Range", [api.RangeRequest, ALL], api.RangeResponse));
-  }
-
-  async alarm(action: number, alarm: number): Promise<string> {
-    const { memberId: memberID } = this.member.ids;
-    const request = { action, alarm, memberID };
-    const reply = await this.call(
-      "Maintenance/Alarm",
-      [api.AlarmRequest, request],
-      api.AlarmResponse,
-    );
-    return typeof reply === "string" ? reply : reply.alarms.map((each) => each.alarm).join();
-  }
-
-  async status(): Promise<api.StatusResponse> {
-    const reply = await this.call(
-      "Maintenance/Status",
-      [api.StatusRequest, {}],
-      api.StatusResponse,
-    );
-    assert.ok(typeof reply !== "string");
-    return reply;
-  }
-
   stop(): Promise<void> {
     return this.#server.stop(async () => {});
   }
 }
-
-const ALL = { key: textToBytes("a"), rangeEnd: textToBytes("z") };
 
 const outcome = (reply: unknown): string => (typeof reply === "string" ? reply : "done");

@@ -1,73 +1,60 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import type { Method } from "../../../../test/reliability/sim/scripted/call.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { bytesToText, concatBytes, textToBytes } from "../../../common/base/index.ts";
 import {
   api,
-  decodeMessage,
   encodeMessage,
   type Init,
   REQUEST,
+  RPC,
   type Schema,
   STAMP_BYTES,
   writeStamp,
 } from "../../../wire/proto/index.ts";
-import { FakeCall } from "../testkit.ts";
-import { HOST, TestServer } from "../../serve/testkit.ts";
 
 const BEGIN_MS = Date.UTC(2026, 2, 1, 10);
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 /** A server whose wall clock the test sets. */
 class Fixture {
-  server!: TestServer;
   seconds = 0;
-  readonly #dir = mkdtempSync(join(tmpdir(), "quord-history-"));
+  readonly #server: Server;
 
-  static async start(t: TestContext): Promise<Fixture> {
-    const fixture = new Fixture();
-    await fixture.open();
-    // The timers of a server do not keep the process alive.
-    const alive = setInterval(() => {}, 60_000);
-    t.after(async () => {
-      await fixture.server.stop();
-      clearInterval(alive);
-      rmSync(fixture.#dir, { recursive: true });
-    });
-    return fixture;
-  }
-
-  async open(): Promise<void> {
-    const wallMs = () => BEGIN_MS + this.seconds * 1000;
-    const flags = ["--heartbeat-interval=10", "--election-timeout=100"];
-    this.server = await TestServer.start(this.#dir, flags, { ...HOST, wallMs });
+  constructor(server: Server) {
+    this.#server = server;
+    server.wallMs = () => BEGIN_MS + this.seconds * 1000;
   }
 
   async putAt(seconds: number, key: string, bytes = 1): Promise<void> {
     this.seconds = seconds;
-    assert.equal(await this.server.put(key, bytes), "done");
+    await this.#server.put(key, "v".repeat(bytes));
   }
 
   /** A request in the name of a user, as the handlers propose it. */
   as<T>(user: string, field: number, schema: Schema<T>, request: Init<T>): Promise<unknown> {
     return new Promise((settle, fail) => {
       const identity = { user, authRevision: 0 };
-      this.server.member.propose(field, encodeMessage(schema, request), { settle, fail }, identity);
+      this.#server.member.propose(
+        field,
+        encodeMessage(schema, request),
+        { settle, fail },
+        identity,
+      );
     });
   }
 
   /** Rejects with the code and text of a refusal. */
-  async ask<Q, R>(method: string, request: [Schema<Q>, Init<Q>], reply: Schema<R>): Promise<R> {
-    const call = this.server.begin(`/quordpb.History/${method}`, request);
+  async ask<Q, R>(method: Method<Q, R>, request: Init<Q>): Promise<R> {
+    const call = this.#server.open(method, request);
     const { code, message } = await call.over;
     if (code !== 0) throw new Error(`${code} ${message}`);
-    return decodeMessage(reply, concatBytes(call.sent));
+    return call.answers[0]!;
   }
 
   page(request: Init<api.ChangesRequest>): Promise<api.ChangesResponse> {
-    return this.ask("Changes", [api.ChangesRequest, request], api.ChangesResponse);
+    return this.ask(RPC.History.Changes, request);
   }
 
   async lines(request: Init<api.ChangesRequest>): Promise<string[]> {
@@ -80,16 +67,16 @@ class Fixture {
 
   at(seconds: number): Promise<api.RevisionAtResponse> {
     const request = { timeMs: BEGIN_MS + seconds * 1000 };
-    return this.ask("RevisionAt", [api.RevisionAtRequest, request], api.RevisionAtResponse);
+    return this.ask(RPC.History.RevisionAt, request);
   }
 
   async times(revisions: number[]): Promise<number[]> {
-    return (await this.ask("Times", [api.TimesRequest, { revisions }], api.TimesResponse)).timesMs;
+    return (await this.ask(RPC.History.Times, { revisions })).timesMs;
   }
 }
 
-test("changes tell when, who and why, also after a restart", async (t) => {
-  const fixture = await Fixture.start(t);
+serverTest("changes tell when, who and why, also after a restart", async ({ leader, until }) => {
+  const fixture = new Fixture(leader);
   const key = textToBytes("a");
   await fixture.as("ann", REQUEST.put, api.PutRequest, { key });
   for (const [ID, TTL] of [
@@ -101,10 +88,10 @@ test("changes tell when, who and why, also after a restart", async (t) => {
     await fixture.as("bob", REQUEST.put, api.PutRequest, { key, lease: ID });
     if (TTL > 1) await fixture.as("ann", REQUEST.leaseRevoke, api.LeaseRevokeRequest, { ID });
   }
-  while (fixture.server.member.state.lessor.size > 0) await fixture.server.member.sleep(20);
-  await fixture.server.stop();
+  await until(() => leader.member.state.lessor.size === 0);
+  await leader.stop();
   fixture.seconds = 100;
-  await fixture.open();
+  await leader.start();
   const all = await fixture.lines({ key });
   assert.deepEqual(all, [
     "6 delete a at 2 by nobody: LEASE_EXPIRED",
@@ -119,45 +106,52 @@ test("changes tell when, who and why, also after a restart", async (t) => {
   assert.deepEqual(await fixture.times([3, 1, 7, -1]), [BEGIN_MS + 1000, 0, 0, 0]);
 });
 
-test("pages end at their limit and at half a mebibyte, and the last has no cursor", async (t) => {
-  const fixture = await Fixture.start(t);
-  for (const bytes of [1, 2, 3, 600_000]) await fixture.putAt(0, "a", bytes);
-  const pages: string[] = [];
-  let cursor: Uint8Array = new Uint8Array(0);
-  do {
-    const page = await fixture.page({ ...ALL, limit: 2, prevKv: true, cursor });
-    pages.push(
-      page.changes.map((one) => `${one.prevKv?.value.length}>${one.kv!.value.length}`).join(),
-    );
-    cursor = page.cursor;
-  } while (cursor.length > 0);
-  assert.deepEqual(pages, ["3>600000", "2>3,1>2", "undefined>1"]);
-  const { kv, prevKv } = (await fixture.page({ ...ALL, keysOnly: true, prevKv: true })).changes[0]!;
-  assert.deepEqual([kv!.version, kv!.value.length, prevKv!.value.length], [4, 0, 0]);
-});
+serverTest(
+  "pages end at their limit and at half a mebibyte, and the last has no cursor",
+  async ({ leader }) => {
+    const fixture = new Fixture(leader);
+    for (const bytes of [1, 2, 3, 600_000]) await fixture.putAt(0, "a", bytes);
+    const pages: string[] = [];
+    let cursor: Uint8Array = new Uint8Array(0);
+    do {
+      const page = await fixture.page({ ...ALL, limit: 2, prevKv: true, cursor });
+      pages.push(
+        page.changes.map((one) => `${one.prevKv?.value.length}>${one.kv!.value.length}`).join(),
+      );
+      cursor = page.cursor;
+    } while (cursor.length > 0);
+    assert.deepEqual(pages, ["3>600000", "2>3,1>2", "undefined>1"]);
+    const { kv, prevKv } = (await fixture.page({ ...ALL, keysOnly: true, prevKv: true }))
+      .changes[0]!;
+    assert.deepEqual([kv!.version, kv!.value.length, prevKv!.value.length], [4, 0, 0]);
+  },
+);
 
-test("a time names the newest revision up to it, or is refused with the reason", async (t) => {
-  const fixture = await Fixture.start(t);
-  assert.equal((await fixture.at(0)).revision, 1);
-  // The clock goes back once, and once it is before 1970, which leaves revision 7 without a time.
-  for (const seconds of [10, 20, 30, 25, 40, -BEGIN_MS, 50]) await fixture.putAt(seconds, "a");
-  const found = async (seconds: number) => {
-    const { revision, timeMs, clockWentBack } = await fixture.at(seconds);
-    return [revision, (timeMs - BEGIN_MS) / 1000, clockWentBack];
-  };
-  assert.deepEqual(await found(20), [3, 20, false]);
-  assert.deepEqual(await found(27), [5, 25, true]);
-  assert.deepEqual(await found(99), [8, 50, false]);
-  await assert.rejects(fixture.at(45), /: 9 .*revision 7 has no time/);
-  await assert.rejects(fixture.at(9), /: 11 .*revision 2 at 2026-03-01T10:00:10.000Z/);
-  await fixture.as("", REQUEST.compaction, api.CompactionRequest, { revision: 3 });
-  await assert.rejects(fixture.at(19), /: 11 .*revision 3 at 2026-03-01T10:00:20.000Z/);
-  await assert.rejects(fixture.page({ ...ALL, maxRevision: 2 }), /compacted/);
-  assert.equal((await fixture.page(ALL)).compactRevision, 3);
-});
+serverTest(
+  "a time names the newest revision up to it, or is refused with the reason",
+  async ({ leader }) => {
+    const fixture = new Fixture(leader);
+    assert.equal((await fixture.at(0)).revision, 1);
+    // The clock goes back once, and once it is before 1970, which leaves revision 7 without a time.
+    for (const seconds of [10, 20, 30, 25, 40, -BEGIN_MS, 50]) await fixture.putAt(seconds, "a");
+    const found = async (seconds: number) => {
+      const { revision, timeMs, clockWentBack } = await fixture.at(seconds);
+      return [revision, (timeMs - BEGIN_MS) / 1000, clockWentBack];
+    };
+    assert.deepEqual(await found(20), [3, 20, false]);
+    assert.deepEqual(await found(27), [5, 25, true]);
+    assert.deepEqual(await found(99), [8, 50, false]);
+    await assert.rejects(fixture.at(45), /: 9 .*revision 7 has no time/);
+    await assert.rejects(fixture.at(9), /: 11 .*revision 2 at 2026-03-01T10:00:10.000Z/);
+    await fixture.as("", REQUEST.compaction, api.CompactionRequest, { revision: 3 });
+    await assert.rejects(fixture.at(19), /: 11 .*revision 3 at 2026-03-01T10:00:20.000Z/);
+    await assert.rejects(fixture.page({ ...ALL, maxRevision: 2 }), /compacted/);
+    assert.equal((await fixture.page(ALL)).compactRevision, 3);
+  },
+);
 
-test("bad requests are refused with their cause", async (t) => {
-  const fixture = await Fixture.start(t);
+serverTest("bad requests are refused with their cause", async ({ leader }) => {
+  const fixture = new Fixture(leader);
   await assert.rejects(fixture.page({}), /key is not provided/);
   await assert.rejects(fixture.page({ ...ALL, limit: -1 }), /must not be negative/);
   await assert.rejects(fixture.page({ ...ALL, maxRevision: 9 }), /future revision/);
@@ -165,15 +159,17 @@ test("bad requests are refused with their cause", async (t) => {
   await assert.rejects(fixture.times(Array.from({ length: 10_001 }, () => 2)), /at most 10000/);
 });
 
-test("a header inside a client's request sets neither time nor author", async (t) => {
-  const fixture = await Fixture.start(t);
-  const stamp = new Uint8Array(STAMP_BYTES);
-  writeStamp(stamp, 5);
-  const header = encodeMessage(api.InternalRaftRequest, { header: { username: "root" } });
-  const call = new FakeCall("/etcdserverpb.KV/Put");
-  fixture.server.api.serve(call);
-  const put = encodeMessage(api.PutRequest, { key: textToBytes("a") });
-  call.onMessage(concatBytes([put, header, stamp]), call);
-  await call.over;
-  assert.deepEqual(await fixture.lines(ALL), ["2 put a at 0 by nobody: REQUEST"]);
-});
+serverTest(
+  "a header inside a client's request sets neither time nor author",
+  async ({ leader }) => {
+    const fixture = new Fixture(leader);
+    const stamp = new Uint8Array(STAMP_BYTES);
+    writeStamp(stamp, 5);
+    const header = encodeMessage(api.InternalRaftRequest, { header: { username: "root" } });
+    const call = leader.open(RPC.KV.Put);
+    const put = encodeMessage(api.PutRequest, { key: textToBytes("a") });
+    call.onMessage(concatBytes([put, header, stamp]), call);
+    await call.over;
+    assert.deepEqual(await fixture.lines(ALL), ["2 put a at 0 by nobody: REQUEST"]);
+  },
+);

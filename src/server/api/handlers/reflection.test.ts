@@ -1,29 +1,19 @@
 /** The schemas are walked with another library than the one that listed their symbols. */
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
 import { createFileRegistry, create, type DescFile, fromBinary } from "@bufbuild/protobuf";
 import { nestedTypes } from "@bufbuild/protobuf/reflect";
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
-import { freshDir } from "../../../../test/lib/processes.ts";
-import {
-  api,
-  CODE,
-  decodeMessage,
-  encodeMessage,
-  FILE_DESCRIPTORS,
-  type Init,
-} from "../../../wire/proto/index.ts";
-import { FakeCall } from "../testkit.ts";
-import { TestServer } from "../../serve/testkit.ts";
+import type { Call } from "../../../../test/reliability/sim/scripted/call.ts";
+import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { type api, CODE, FILE_DESCRIPTORS, type Init, RPC } from "../../../wire/proto/index.ts";
 
-let server: TestServer;
-before(async () => void (server = await TestServer.start(freshDir())));
-after(() => server.stop());
+type Request = api.ServerReflectionRequest;
+type Response = api.ServerReflectionResponse;
 
-function ask(version: string, request: Init<api.ServerReflectionRequest>): FakeCall {
-  const call = new FakeCall(`/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`);
-  server.api.serve(call);
-  call.onMessage(encodeMessage(api.ServerReflectionRequest, request), call);
+function ask(server: Server, version: string, request: Init<Request>): Call<Request, Response> {
+  const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
+  const call = server.open({ ...RPC.ServerReflection.ServerReflectionInfo, path }, request);
   if (call.isOpen) call.onHalfClose(call);
   return call;
 }
@@ -50,36 +40,42 @@ const { files } = createFileRegistry(create(FileDescriptorSetSchema, { file }));
 const FILES = [...files];
 
 for (const version of ["v1", "v1alpha"]) {
-  const answer = (request: Init<api.ServerReflectionRequest>) =>
-    decodeMessage(api.ServerReflectionResponse, ask(version, request).sent[0]!);
+  const answer = (server: Server, request: Init<Request>): Response =>
+    ask(server, version, request).answers[0]!;
 
-  test(`${version}: each symbol leads to the file that declares it`, () => {
+  serverTest(`${version}: each symbol leads to the file that declares it`, async ({ leader }) => {
     const symbols = new Set(FILES.flatMap((each) => [...symbolsOf(each)]));
     for (const known of ["KV.Put", "PutRequest.key", "RequestOp.request", "Compare.EQUAL"])
       assert.ok(symbols.has(`etcdserverpb.${known}`), known);
     for (const each of FILES) {
       for (const fileContainingSymbol of symbolsOf(each)) {
         const [first] =
-          answer({ fileContainingSymbol }).fileDescriptorResponse?.fileDescriptorProto ?? [];
+          answer(leader, { fileContainingSymbol }).fileDescriptorResponse?.fileDescriptorProto ??
+          [];
         assert.ok(first && Buffer.from(first).includes(each.proto.name), fileContainingSymbol);
       }
     }
   });
 
-  test(`${version}: other names are not found, and a known type has no extensions`, () => {
-    const type = "etcdserverpb.PutRequest";
-    for (const request of [
-      { fileContainingSymbol: "etcdserverpb" },
-      { fileContainingSymbol: "etcdserverpb.KV.Get" },
-      { fileContainingSymbol: "etcdserverpb.Compare.CompareResult.EQUAL" },
-      { fileByFilename: "none.proto" },
-      { allExtensionNumbersOfType: "etcdserverpb.None" },
-      { fileContainingExtension: { containingType: type, extensionNumber: 1 } },
-    ]) {
-      assert.equal(answer(request).errorResponse?.errorCode, CODE.notFound);
-    }
-    const numbers = answer({ allExtensionNumbersOfType: type }).allExtensionNumbersResponse;
-    assert.deepEqual({ ...numbers }, { baseTypeName: type, extensionNumber: [] });
-    assert.equal(ask(version, {}).ended?.code, CODE.invalidArgument);
-  });
+  serverTest(
+    `${version}: other names are not found, and a known type has no extensions`,
+    async ({ leader }) => {
+      const type = "etcdserverpb.PutRequest";
+      for (const request of [
+        { fileContainingSymbol: "etcdserverpb" },
+        { fileContainingSymbol: "etcdserverpb.KV.Get" },
+        { fileContainingSymbol: "etcdserverpb.Compare.CompareResult.EQUAL" },
+        { fileByFilename: "none.proto" },
+        { allExtensionNumbersOfType: "etcdserverpb.None" },
+        { fileContainingExtension: { containingType: type, extensionNumber: 1 } },
+      ]) {
+        assert.equal(answer(leader, request).errorResponse?.errorCode, CODE.notFound);
+      }
+      const numbers = answer(leader, {
+        allExtensionNumbersOfType: type,
+      }).allExtensionNumbersResponse;
+      assert.deepEqual({ ...numbers }, { baseTypeName: type, extensionNumber: [] });
+      assert.equal(ask(leader, version, {}).ended?.code, CODE.invalidArgument);
+    },
+  );
 }

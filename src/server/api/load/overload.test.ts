@@ -1,14 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { test } from "node:test";
 import { serverTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { textToBytes } from "../../../common/base/index.ts";
 import { api, type Init, RPC } from "../../../wire/proto/index.ts";
-import { LoopTime } from "../../process/time.ts";
-import { HOST, TestServer } from "../../serve/testkit.ts";
 
 const { ACTIVATE, DEACTIVATE, GET } = api.ALARM_ACTION;
 const { NONE, NOSPACE, CORRUPT } = api.ALARM_TYPE;
@@ -152,38 +146,30 @@ testWith({ hasShortSlices: true })(
   async ({ leader, sleep }) => {
     const { member } = leader;
     const burst = fill(leader, 8000);
-    const isBehind = (): boolean => member.committedIndex - member.state.appliedIndex > 5000;
-    while (!isBehind() && member.state.appliedIndex < 8000) await sleep(0.1);
-    assert.equal(await put(leader, "late"), "ok");
+    const late: Promise<string>[] = [];
+    let gapMax = 0;
+    while (member.state.appliedIndex < 8000) {
+      gapMax = Math.max(gapMax, member.committedIndex - member.state.appliedIndex);
+      late.push(put(leader, "late"));
+      await sleep(1);
+    }
+    assert.deepEqual(new Set(await Promise.all(late)), new Set(["ok"]));
+    // A member proposes 4,000 entries at a time, because it refuses writes at a gap above 5,000.
+    assert.ok(gapMax > 3500, `the member was only ${gapMax} entries behind`);
     await burst;
   },
 );
 
-/** Time in which others use up every turn: only callers that pass `since` get a share. */
-class BusyTime extends LoopTime {
-  turns = 0;
-
-  override turnIsSpent(since?: number): boolean {
-    return since === undefined;
-  }
-
-  override nextTurn(): Promise<void> {
-    this.turns++;
-    return super.nextTurn();
-  }
-}
-
-test("puts do not each wait for a turn while others use up every turn", async (t) => {
-  const dir = mkdtempSync(join(tmpdir(), "quord-busy-"));
-  t.after(() => rmSync(dir, { recursive: true }));
-  const time = new BusyTime();
-  const server = await TestServer.start(dir, [], { ...HOST, time });
-  const before = time.turns;
-  const outcomes = await Promise.all(Array.from({ length: 200 }, (_, i) => server.put(`k${i}`)));
-  assert.deepEqual(new Set(outcomes), new Set(["done"]));
-  assert.ok(time.turns - before < 200);
-  await server.stop();
-});
+serverTest(
+  "puts do not each wait for a turn while others use up every turn",
+  async ({ leader }, t) => {
+    // Only callers that pass `since` get a share.
+    t.mock.method(leader.time, "turnIsSpent", (since?: number) => since === undefined);
+    const turns = t.mock.method(leader.time, "nextTurn");
+    await fill(leader, 200);
+    assert.ok(turns.mock.callCount() < 200);
+  },
+);
 
 serverTest("a call that was reset before it is served reads nothing", async ({ leader }) => {
   const { counters } = leader.member.state.store;

@@ -3,7 +3,7 @@
  * fails unless the test makes it fail, and waiting takes no real time.
  */
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { SLICE, textToBytes } from "../../../../src/common/base/index.ts";
 import { api, prefixRange, RPC } from "../../../../src/wire/proto/index.ts";
 import { policyKey } from "../../../../src/wire/policy/index.ts";
@@ -35,13 +35,16 @@ export const READER: Who = { commonName: "reader" };
 export const GUEST: Who = { commonName: "guest" };
 
 /** Declares a test with a new cluster of one member. `script` begins when all members serve. */
-export function serverTest(claim: string, script: (cluster: Cluster) => Promise<void>): void {
+export function serverTest(
+  claim: string,
+  script: (cluster: Cluster, t: TestContext) => Promise<void>,
+): void {
   testWith({})(claim, script);
 }
 
 /** Makes a `serverTest` for another setup. */
 export function testWith(setup: Setup): typeof serverTest {
-  return (claim, script) => void test(claim, () => run(setup, script));
+  return (claim, script) => void test(claim, (t) => run(setup, (cluster) => script(cluster, t)));
 }
 
 /** A `serverTest` with three members. */
@@ -93,6 +96,11 @@ export class Cluster {
   }
 
   readonly sleep = (ms: number): Promise<void> => this.clock.sleep(ms);
+
+  /** Waits for a condition, which is checked once in each millisecond. */
+  readonly until = async (holds: () => boolean): Promise<void> => {
+    while (!holds()) await this.sleep(1);
+  };
 
   /** Cuts all links of a server. `network.mendAll()` repairs them. */
   readonly isolate = (server: Server): void => {

@@ -36,6 +36,7 @@ export const peerUrlOf = ({ name }: Server): string => `http://${name}:2380`;
 export class Server implements Peer {
   readonly name: string;
   readonly auditLines: Line[] = [];
+  readonly time: TimePort;
   inbox!: PeerInbox;
   memory!: ScriptedMemory;
   files!: DiskCalls;
@@ -44,10 +45,15 @@ export class Server implements Peer {
   bornAt = 0;
   /** What the members files of all servers say of this one. */
   role: MemberRole | undefined;
+  /** The wall clock, in milliseconds since 1970. */
+  wallMs: () => number = () => WALL_MS + this.time.now();
   /** How long a file call takes, by its line in the trace of the disk. */
   diskMs: (line: string) => number = () => 0.1;
   /** Chooses the messages of other members that are lost on their way to this one. */
   drops: (message: Message) => boolean = () => false;
+  /** Takes each audit line. By default the line is kept in `auditLines`. */
+  onAudit: (line: object) => void = (line) =>
+    this.auditLines.push(JSON.parse(JSON.stringify(line)));
   /** Called where a real server sends the replies that it has written. */
   onFlush: () => void = () => {};
   /** Takes the error with which the member stops. By default that fails the test. */
@@ -62,6 +68,14 @@ export class Server implements Peer {
     this.name = `s${number}`;
     this.#cluster = cluster;
     this.#random = new Prng(number);
+    const { clock, sleep, setup } = cluster;
+    this.time = {
+      now: () => clock.now,
+      turnIsSpent: () => setup.hasShortSlices === true,
+      nextTurn: () => sleep(0.01),
+      soon: (work) => clock.after(0, work),
+      sleep,
+    };
   }
 
   get member(): Member {
@@ -122,14 +136,7 @@ export class Server implements Peer {
   }
 
   async start(bootstrap?: Bootstrap): Promise<void> {
-    const { clock, sleep, setup } = this.#cluster;
-    const time: TimePort = {
-      now: () => clock.now,
-      turnIsSpent: () => setup.hasShortSlices === true,
-      nextTurn: () => sleep(0.01),
-      soon: (work) => clock.after(0, work),
-      sleep,
-    };
+    const { clock, sleep } = this.#cluster;
     const diskTime = { sleep, pass: () => {}, callMs: (line: string) => this.diskMs(line) };
     const calls = { time: diskTime, seed: 1, fault: undefined, onEnd: () => {}, isBrief: true };
     this.files = new DiskCalls({ disk: this.#disk, ...calls });
@@ -137,8 +144,8 @@ export class Server implements Peer {
     this.#server = await KvServer.open(DIR, options, {
       io: this.files,
       lock: async () => {},
-      time,
-      wallMs: () => WALL_MS + clock.now,
+      time: this.time,
+      wallMs: () => this.wallMs(),
       random: (bound) => this.#random.below(bound),
       segmentBytes: FILE_STEP_BYTES,
       pageGrowthBytes: FILE_STEP_BYTES,
@@ -177,7 +184,7 @@ export class Server implements Peer {
       config,
       logger: new Logger({ level: "info", sinks: [sink] }),
       audit: {
-        write: (line) => this.auditLines.push(JSON.parse(JSON.stringify(line))),
+        write: (line) => this.onAudit(line),
         dropped: 0,
       },
       memory: this.memory.gauge,
