@@ -114,7 +114,8 @@ test("with authentication off, a user name and a password are ignored", async ()
   await client.call(kv.range, { key });
 });
 
-test("a call waits for a connection until its deadline", async () => {
+test("a call waits for a connection until its deadline", async (t) => {
+  useVirtualTime(t);
   const dial = () => Promise.reject(new Error("dial tcp a:1: connect: connection refused"));
   const client = fakeClient({}, { dial });
   const deadline = Deadline.in(20);

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as v from "valibot";
 import { z } from "zod";
-import { op, TimeoutError, watchConfig } from "./index.ts";
+import { type KeySpace, op, TimeoutError, watchConfig } from "./index.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { clientOf, oneMember } from "../../../test/lib/clients/fixture.ts";
@@ -224,9 +224,21 @@ test("a number of 64 bits is never rounded", async (t) => {
   assert.deepEqual(await (await client.get("numbers"))!.json(), numbers);
 });
 
+/** Writes the keys `0`, `1` and so on. Thousands of puts at once could time out on a slow machine. */
+async function fill(client: KeySpace, length: number, value: string): Promise<void> {
+  const puts = Array.from({ length }, (_, i) => op.put(`${i}`, value));
+  while (puts.length > 0) {
+    const some = puts.splice(0, 100);
+    await client
+      .txn()
+      .do(...some)
+      .commit();
+  }
+}
+
 test("a burst is gathered, and its good changes count even if it ends badly", async (t) => {
   const client = clientOf(t, member).namespace("burst/");
-  await Promise.all(Array.from({ length: 2_000 }, (_, i) => client.put(`${i}`, "0")));
+  await fill(client, 2_000, "0");
   let [checks, gate] = [0, Promise.resolve()];
   const schema = z.record(z.string(), z.number()).refine(() => gate.then(() => ++checks));
   const config = await watchConfig(client, "", schema, { onReject: () => {} });
@@ -278,7 +290,7 @@ for (const [shape, keys, value] of [
 ] as const) {
   test(`a burst that ends with the deletion of ${shape} is gathered`, async (t) => {
     const client = clientOf(t, member).namespace(`${shape}/`);
-    await Promise.all(Array.from({ length: keys }, (_, i) => client.put(`${i}`, value)));
+    await fill(client, keys, value);
     let [checks, gate] = [0, Promise.resolve()];
     const schema = z.unknown().refine(() => gate.then(() => ++checks));
     const config = await watchConfig(client, "", schema);

@@ -96,7 +96,7 @@ test("a waiter that gives up, at any moment, leaves no key behind", async (t) =>
   }
   await until(async () => (await client.count({ prefix: "busy/" })) === 1);
   assert.ok(session.isAlive);
-  await until(async () => (await watchersAt(member)) === 1, 20_000);
+  await until(async () => (await watchersAt(member)) === 1);
 });
 
 test("a holder that is cut off knows it before the next has the lock, and its writes fail", async (t) => {

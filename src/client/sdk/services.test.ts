@@ -124,7 +124,7 @@ test("an instance still guards its key after its password was refused for a whil
   await until(() => signIns > 10);
   password = "new";
   await root.delete("api/a:1");
-  await until(() => root.get("api/a:1"), 20_000);
+  await until(() => root.get("api/a:1"));
 });
 
 test("a record that is nested too deep to compare hides no other instance", async (t) => {

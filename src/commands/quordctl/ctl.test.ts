@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { api, decodeMessage, encodeMessage, type Schema } from "../../wire/proto/index.ts";
 import {
   assertRefused,
@@ -308,8 +309,9 @@ test("wrong calls end with etcdctl's texts and statuses", async () => {
   await assertRefused(ctl, REFUSALS);
 });
 
-test("a command waits for a missing server until its timeout", async () => {
-  const run = await runCtl(["--endpoints=127.0.0.1:1", "--command-timeout=100ms", "get", "a"]);
+test("a command waits for a missing server until its timeout", async (t) => {
+  useVirtualTime(t);
+  const run = await runCtl(["--endpoints=127.0.0.1:1", "--command-timeout=1s", "get", "a"]);
   assert.equal(run.status, 1);
   assert.match(run.err, /"peer":"Peer\{Addr: <nil>, LocalAddr: <nil>, AuthInfo: <nil>\}"/);
   assert.match(run.err, /dial tcp 127\.0\.0\.1:1: connect: connection refused/);

@@ -205,7 +205,7 @@ test("a peer that was removed no longer counts as active", async () => {
   const [a, b] = await pair();
   await until(() => readersOf(a) === 2);
   a.transport.removePeer(b.id);
-  await until(() => [...a.transport.metrics.activePeers][0]![1] === 0, 10_000);
+  await until(() => [...a.transport.metrics.activePeers][0]![1] === 0);
 });
 
 test("a member that was removed is told so by its peers", async () => {

@@ -51,7 +51,7 @@ before(async () => {
   await new Promise<void>((done) => front.listen(0, "127.0.0.1", done));
   secure = `127.0.0.1:${(front.address() as AddressInfo).port}`;
   const limits = { receiveBytesMax: 2 ** 20, sendBytesMax: 2 ** 20, tls: undefined };
-  const times = { timeoutMs: 5000, keepAliveMs: 0, keepAliveTimeoutMs: 0 };
+  const times = { timeoutMs: 60_000, keepAliveMs: 0, keepAliveTimeoutMs: 0 };
   const client = new Client({ endpoints: [plain], dial, ...limits, ...times });
   const key = textToBytes("/_etcd/registry/t/_config/size");
   await client.call(kv.put, { key, value: textToBytes("1") });
@@ -69,7 +69,8 @@ const SELF = "m=http://127.0.0.1:2380";
 
 /** Resolves to the cluster, or to the reason why the first attempt failed. */
 async function meet(endpoint: string, ...flags: readonly string[]): Promise<string> {
-  const all = ["--discovery-token=t", `--discovery-endpoints=${endpoint}`, ...flags];
+  const patient = ["--discovery-dial-timeout=1m", "--discovery-request-timeout=1m"];
+  const all = ["--discovery-token=t", `--discovery-endpoints=${endpoint}`, ...patient, ...flags];
   const { discovery } = makeConfig(parseFlags(all, {}));
   let why = "";
   const warn = (_message: string, { error }: { error?: string } = {}): void => {

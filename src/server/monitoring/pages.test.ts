@@ -35,7 +35,7 @@ before(async () => {
   });
   await running.ready;
   const limits = { receiveBytesMax: 2 ** 22, sendBytesMax: 2 ** 20, tls: undefined };
-  const times = { timeoutMs: 5_000, keepAliveMs: 0, keepAliveTimeoutMs: 0 };
+  const times = { timeoutMs: 60_000, keepAliveMs: 0, keepAliveTimeoutMs: 0 };
   channel = await connectChannel(parseEndpoint(url), { ...limits, ...times });
   for (let number = 0; number < KEYS; number += 100) {
     const success = Array.from({ length: 100 }, (_, i) => ({

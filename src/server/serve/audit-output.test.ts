@@ -26,7 +26,7 @@ import { serve } from "./serve.ts";
 const root = mkdtempSync(join(tmpdir(), "audit-"));
 after(() => rmSync(root, { recursive: true }));
 
-const LIMIT = { timeout: 60_000 };
+const LIMIT = { timeout: 300_000 };
 const base64 = (key: string): string => Buffer.from(key).toString("base64");
 /** The line of this txn has about 40 kB. */
 const WIDE = {

@@ -22,7 +22,7 @@ let channel: Channel;
 
 async function connect(): Promise<Channel> {
   const limits = { receiveBytesMax: 2 ** 20, sendBytesMax: 2 ** 20, tls: undefined };
-  const times = { timeoutMs: 5_000, keepAliveMs: 0, keepAliveTimeoutMs: 0 };
+  const times = { timeoutMs: 60_000, keepAliveMs: 0, keepAliveTimeoutMs: 0 };
   return connectChannel(parseEndpoint(url), { ...limits, ...times });
 }
 

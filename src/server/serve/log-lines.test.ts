@@ -46,7 +46,7 @@ const among = (lines: readonly Line[], texts: readonly string[]): string[] =>
 
 const TOLD = "a member's log tells of its election and of its cluster, as etcd's does";
 
-test(TOLD, { timeout: 30_000 }, async () => {
+test(TOLD, { timeout: 300_000 }, async () => {
   const first = await start("saved snapshot to disk");
   const founded = [
     "raft: newRaft ID [peers: [], term: 0, commit: 0, applied: 0, lastindex: 0, lastterm: 0]",

@@ -58,12 +58,12 @@ function settings(
 }
 
 /** Starts a member with a certificate, and resolves to its URL. */
-async function listen(tls: TlsSettings): Promise<string> {
+async function listen(tls: TlsSettings, readTimeoutMs = 60_000): Promise<string> {
   const url = `https://127.0.0.1:${await freePort()}`;
   const identity = new TlsIdentity(tls);
   // On this address Node reports IPv4 clients with IPv6 addresses, which no certificate names.
   const everywhere = url.replace("127.0.0.1", "0.0.0.0");
-  const port = new PeerPort([everywhere], logger, { identity, readTimeoutMs: 1000 });
+  const port = new PeerPort([everywhere], logger, { identity, readTimeoutMs });
   await port.listen();
   ports.push(port);
   const inbox = new FakeInbox({ memberId: 0xan, clusterId: 0xcn });
@@ -75,7 +75,7 @@ async function listen(tls: TlsSettings): Promise<string> {
 
 /** The version that a client with these certificates gets, or the error. */
 async function ask(url: string, tls: TlsSettings): Promise<string> {
-  const times = { timeoutMs: 5000, dialTimeoutMs: 5000 };
+  const times = { timeoutMs: 60_000, dialTimeoutMs: 60_000 };
   const reply = await fetchVersion({ urls: [url], identity: new TlsIdentity(tls), ...times });
   if (reply.kind === "value") return reply.value.server;
   return reply.kind === "unreached" ? reply.reason : reply.failure.message;
@@ -245,7 +245,8 @@ test("connections without TLS are logged, but not those that send nothing", asyn
     lines.at(-1)!,
     /read tcp 127\.0\.0\.1:\d+->127\.0\.0\.1:\d+: read: connection reset/,
   );
-  const mute = connect(Number(port), "127.0.0.1").resume();
+  const impatient = new URL(await listen(settings("peer"), 50));
+  const mute = connect(Number(impatient.port), "127.0.0.1").resume();
   await once(mute, "close");
   assert.match(lines.at(-1)!, /read tcp 127\.0\.0\.1:\d+->127\.0\.0\.1:\d+: i\/o timeout/);
   const before = lines.length;

@@ -6,6 +6,7 @@ import { writeFileSync } from "node:fs";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { useVirtualTime } from "../../common/timers/testkit.ts";
 import fc from "fast-check";
 import { freshFile } from "../../../test/lib/daemon.ts";
 import type { StoreOptions } from "./open.ts";
@@ -30,9 +31,10 @@ test("a failure is repeated only if it may pass, and only so often", async (t) =
 });
 
 test("a server that is silent, before its answer or within it, costs a bounded time", async (t) => {
-  const { store } = await scripted(t, [(response) => response.write("half")], { silenceMs: 30 });
-  await assert.rejects(text(store.get("x")), /no answer for 30 ms/);
-  await assert.rejects(store.put("x", zeros(1)), /no answer for 30 ms/);
+  useVirtualTime(t);
+  const { store } = await scripted(t, [(response) => response.write("half")], { silenceMs: 200 });
+  await assert.rejects(text(store.get("x")), /no answer for 200 ms/);
+  await assert.rejects(store.put("x", zeros(1)), /no answer for 200 ms/);
 });
 
 test("a signal ends a request with its reason", async (t) => {

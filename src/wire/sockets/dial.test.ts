@@ -93,7 +93,7 @@ test("a connection is open when it is handed out", async () => {
   const server = createServer((socket) => socket.end("hi"));
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as { port: number };
-  const socket = await dial({ host: "127.0.0.1", port }, { timeoutMs: 10_000 });
+  const socket = await dial({ host: "127.0.0.1", port }, { timeoutMs: 60_000 });
   assert.equal(String((await once(socket, "data"))[0]), "hi");
   socket.destroy();
   server.close();

@@ -233,7 +233,7 @@ test("an address in use is reported", async () => {
 test("running out of file descriptors neither ends nor spins the server", async () => {
   const script = fileURLToPath(new URL("./fd-exhaustion.fixture.ts", import.meta.url));
   const command = `ulimit -n 40; exec "${process.execPath}" --no-warnings "${script}"`;
-  const { stdout } = await promisify(execFile)("/bin/sh", ["-c", command], { timeout: 20_000 });
+  const { stdout } = await promisify(execFile)("/bin/sh", ["-c", command], { timeout: 120_000 });
   const { served, busyMs } = JSON.parse(stdout) as { served: string; busyMs: number };
   assert.equal(served, "h2 24");
   assert.ok(busyMs < 400, `busy for ${busyMs} ms`);

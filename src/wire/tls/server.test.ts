@@ -26,7 +26,7 @@ const STALL = "\x16\x03\x01";
 const NOTHING_REVOKED = Buffer.from("30083006300030001700", "hex");
 
 /** A listener with files of its own. It answers each input with the client's common name. */
-async function listen(more: Partial<TlsSettings> = {}, timeoutMs = 10_000) {
+async function listen(more: Partial<TlsSettings> = {}, timeoutMs = 60_000) {
   const folder = freshDir();
   const write = (name: "cert" | "key" | "ca" | "crl", bytes: Uint8Array): string => {
     writeFileSync(join(folder, name), bytes);

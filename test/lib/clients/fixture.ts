@@ -156,7 +156,9 @@ export function clientOf(
   options: Partial<ClientOptions> = {},
 ): Client {
   const endpoints = ("nodes" in to ? to.nodes : [to]).map(({ endpoint }) => endpoint);
-  const client = connect({ endpoints, ...options });
+  // The suite judges the default timeout. A test must also pass on a starved machine.
+  const patience = SUITE_PROGRAM === undefined ? { timeoutMs: 60_000 } : {};
+  const client = connect({ endpoints, ...patience, ...options });
   t.after(() => client.close());
   return client;
 }

@@ -188,7 +188,7 @@ test("no answer, or two, to a unary call is an error", async () => {
   two.close();
 });
 
-test("errors of dialing have grpc-go's words", async () => {
+test("errors of dialing have grpc-go's words", async (t) => {
   assert.equal(
     await failure(dial("127.0.0.1:1")),
     "transport: Error while dialing: dial tcp 127.0.0.1:1: connect: connection refused",
@@ -199,7 +199,8 @@ test("errors of dialing have grpc-go's words", async () => {
   );
   const closes = await listen((socket) => socket.end());
   assert.equal(await failure(dial(closes)), "error reading server preface: EOF");
-  const silent = await listen(() => {});
+  const time = new MockTimers(t);
+  const silent = await listen((socket) => socket.once("data", () => void time.pass(50)));
   assert.match(await failure(dial(silent, { timeoutMs: 50 })), /^error reading server preface: /);
 });
 
