@@ -224,7 +224,7 @@ test("a number of 64 bits is never rounded", async (t) => {
   assert.deepEqual(await (await client.get("numbers"))!.json(), numbers);
 });
 
-/** Writes the keys `0`, `1` and so on. Thousands of puts at once could time out on a slow machine. */
+/** Writes the keys `0`, `1` and so on. As many puts at once could time out on a slow machine. */
 async function fill(client: KeySpace, length: number, value: string): Promise<void> {
   const puts = Array.from({ length }, (_, i) => op.put(`${i}`, value));
   while (puts.length > 0) {

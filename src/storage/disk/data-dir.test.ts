@@ -98,7 +98,7 @@ for (const [folders, isRefused] of [
   [[".restoring/member", "member"], false],
   [[".restoring"], false],
 ] as const) {
-  test(`a start with ${folders.join(" and ")} is ${isRefused ? "refused" : "allowed"}`, async () => {
+  test(`a start with ${folders.join(", ")} is ${isRefused ? "refused" : "allowed"}`, async () => {
     const dataDir = mkdtempSync(join(root, "restored-"));
     for (const folder of folders) mkdirSync(join(dataDir, folder), { recursive: true });
     const start = prepareDataDir({ dataDir, walDir: "", warn: silent });
