@@ -11,26 +11,28 @@ const HEAD = `# Flags of a member
 
 <!-- \`npm run reference\` writes this page from src/server/config/flag-table.ts. -->
 
-These are all flags of \`quord\`, the server. They are the flags of etcd 3.7, except those marked as
-quord's own. [The guide to a cluster](../guides/cluster.md) and
-[the checklist](../guides/production.md) show the few that you need. Flags that only older releases
-of etcd had are in [Moving from etcd](../guides/moving.md#flags-of-etcd-32-to-36).
-The other programs list their flags with \`--help\`, as in \`quord backup --help\`.
+The server accepts every flag of etcd 3.7, and adds those marked as quord's own. It also recognizes
+[the flags of older etcd releases](../guides/moving.md#flags-of-etcd-32-to-36).
+[The cluster guide](../guides/cluster.md) and [the checklist](../guides/production.md) cover the few
+that you need. For other commands, use \`--help\`, as in \`quord backup --help\`.
 
 ## Three ways to set a flag
 
-| way | example | rule |
-| --- | --- | --- |
-| command line | \`--data-dir /srv/quord\` | A switch is on when it is named, and off with \`=false\`: \`--pre-vote=false\`. |
-| environment | \`ETCD_DATA_DIR=/srv/quord\` | The name is \`ETCD_\` and the flag in capitals, with \`_\` for \`-\`; only \`--certs\` has \`QUORD_CERTS\`, which yields to its flag. A member refuses to start if both a flag and its variable are set. |
-| YAML or JSON file | \`data-dir: /srv/quord\` | With \`--config-file\`, the member ignores other flags and variables, except that it refuses \`--max-cluster-version\`. The file has etcd's format, in which the settings for TLS are under \`client-transport-security\` and \`peer-transport-security\`. |
+- **On the command line**, write \`--data-dir /srv/quord\`. Turn a boolean on by naming it, and off
+  with \`=false\`, as in \`--pre-vote=false\`.
+- **In the environment**, write \`ETCD_DATA_DIR=/srv/quord\`. A member refuses to start if both a
+  flag and its variable are set. The exception is \`--certs\`, which overrides its variable,
+  \`QUORD_CERTS\`.
+- **In a YAML or JSON file**, write \`data-dir: /srv/quord\`. The format is etcd's, with TLS settings
+  under \`client-transport-security\` and \`peer-transport-security\`. With \`--config-file\`, a member
+  ignores other flags and variables, and refuses \`--max-cluster-version\` outside the file.
 
-A member reads its settings only when it starts.
-A duration is written as \`100ms\`, \`5s\` or \`1h30m\`. A list has commas between its items.`;
+Settings are read only at startup. Durations look like \`100ms\`, \`5s\` or \`1h30m\`, and lists are
+comma-separated.`;
 
 const TYPES: Readonly<Record<Kind, string>> = {
-  string: "text",
-  bool: "switch",
+  string: "string",
+  bool: "boolean",
   uint: "number",
   uint64: "number",
   uint32: "number",
@@ -41,22 +43,23 @@ const TYPES: Readonly<Record<Kind, string>> = {
   "urls or *": "list of URLs",
   strings: "list",
   gates: "list",
-  choice: "text",
-  choices: "text",
-  ignored: "text",
+  choice: "string",
+  choices: "string",
+  ignored: "string",
 };
 
 /** The flags of etcd that act differently. quord's own flags say so in their help texts. */
 const DIFFERENCES: Readonly<Partial<Record<FlagName, string>>> = {
-  "socket-reuse-port": "It is refused on macOS, where Node.js lacks it.",
+  "socket-reuse-port": "It is refused on macOS, where Node.js does not support it.",
   "discovery-fallback": "`proxy`, the default of etcd 3.5, gets a warning.",
   cors: "Requests from other origins [get 403](http.md#browsers).",
-  "client-cert-file": "It is only checked: the JSON gateway needs no connection to its own member.",
-  "client-key-file": "It is only checked, too.",
+  "client-cert-file":
+    "It is only validated: the JSON gateway needs no connection to its own member.",
+  "client-key-file": "It is only validated, too.",
   "memory-mlock": "It gets a warning, because Node.js maps no files.",
   "backend-bbolt-freelist-type": "It has no effect: the list in the file is the same for both.",
   "socket-reuse-address": "It is always on in Node.js.",
-  "unsafe-no-fsync": "It gets a warning, and the log is always synced.",
+  "unsafe-no-fsync": "It gets a warning, and the WAL is always synced.",
 };
 
 export function flagsPage(): string {
