@@ -16,16 +16,6 @@ for (const name of Object.keys(process.env)) {
 // `QUORD_SEED=$RANDOM npm test`.
 fc.configureGlobal({ seed: Number(process.env["QUORD_SEED"] ?? 1) });
 
-// A file that hangs must fail. Node's `--test-timeout` would leave the loop of a test running.
-// Suites that load this file have longer limits of their own.
-const FILE_MINUTES_MAX = 10;
-if (process.env["npm_lifecycle_event"]?.startsWith("test") && "NODE_TEST_CONTEXT" in process.env) {
-  setTimeout(() => {
-    console.error(`${process.argv[1]} has not ended within ${FILE_MINUTES_MAX} minutes`);
-    process.kill(process.pid, "SIGKILL");
-  }, FILE_MINUTES_MAX * 60_000).unref();
-}
-
 // The fuzzers count steps by V8's coverage, which misses code that is cached or loaded earlier.
 if (process.argv[1]?.endsWith("security/fuzz/fuzz.test.ts") !== true) {
   // Without the cache, each process would strip the types of the same sources again.

@@ -16,7 +16,7 @@ import { BENCHMARKS, findSuite, type Groups, type Suite, SUITES } from "./table.
 
 function lineOf({ name, minutes, what, needs }: Suite): string {
   const time = `${minutes} min`.padStart(7);
-  return `  ${name.padEnd(14)}${time}  ${what.padEnd(46)}${needs}`.trimEnd();
+  return `  ${name.padEnd(14)}${time}  ${what.padEnd(46)}  ${needs}`.trimEnd();
 }
 
 function listOf(groups: Groups): string {

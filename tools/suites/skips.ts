@@ -8,6 +8,7 @@ import { stripVTControlCharacters } from "node:util";
 /** A part of the line that reports a skip, and why CI accepts that skip. */
 const ACCEPTED: Readonly<Record<string, string>> = {
   "the cases are not in ../shared/cases": "they are not part of the repository",
+  "== cases": "the suite's own line about the skip decides",
   "the official test suite is not in": "JSON Schema's suite is not part of the repository",
   "root writes everywhere": "CI runs as root, which most other checks need",
   "(needs failpoints)": "these tests of etcd inject faults into its Go code",
@@ -17,7 +18,7 @@ const ACCEPTED: Readonly<Record<string, string>> = {
 const REPORTS: readonly RegExp[] = [
   // A suite or a tool prints this word, also for one of its parts. `say` puts the time before it.
   /^(?:\d+\.\d s +)?skipped\b/,
-  // `samples.ts` prints this verdict for the exit status 77.
+  // `runs.ts` prints this verdict for the exit status 77.
   /^== .*: skipped in \d+ s$/,
   // node:test marks a skipped test, a failing "todo" and an empty one in these ways.
   /^[﹣⚠] /,

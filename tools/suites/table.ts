@@ -87,7 +87,9 @@ export const SUITES: Groups = {
     ["mirror", "mirror/main.ts", 3, "etcd", "make-mirror through 100 faults of both sides"],
     ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],
   ]),
-  "Do the tests notice bugs?": table("tools", [
+  "Do all tests pass, and do they notice bugs?": table("tools", [
+    ["long-tests", "tests/long.ts", 5, "", "the tests that `npm test` leaves out"],
+    ["cases", "suites/cases.ts", 18, "etcd, micromamba, root", "users' scripts in ../shared/cases"],
     ["mutants", "mutants/main.ts", 15, "", "random small bugs against the unit tests"],
   ]),
   "Can a stranger get in, or hold others up?": table("test/security", [

@@ -1,12 +1,14 @@
 /**
  * `npm test`: runs tests with node:test. Before integration tests, it builds dist/ if it is stale.
  *
- *   npm test                                all tests
+ *   npm test                                all tests but those of long-files.ts
  *   npm test -- --tier unit|integration     only one tier; see tiers.ts
  *   npm test -- PATH...                     these files, and the tests in these folders
  *   npm test -- --changed [--since COMMIT]  the tests that changes since HEAD or COMMIT reach
  *   npm test -- --name PATTERN              only tests whose names match
  *   npm test -- --coverage                  also reports which lines of src/ the tests have run
+ *
+ * The last four forms include the long files.
  *
  * Tests that pass are listed only with a PATH or a PATTERN, or if the variable CI is set.
  */
@@ -15,18 +17,22 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { Readable } from "node:stream";
 import { run } from "node:test";
+import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { buildIfStale } from "../last-build.ts";
 import { readSources } from "../tidy/sources.ts";
 import { ENGINE_FLAGS } from "./engine-flags.ts";
 import { groupTests } from "./groups.ts";
+import { LONG_FILES } from "./long-files.ts";
 import { Report } from "./report.ts";
 import { allTests, changedFiles, testsReachedBy, filesUnder } from "./select.ts";
 import { tierOf, TIERS } from "./tiers.ts";
 
 /** Many tests wait for other processes or for the disk, so one process per core would idle. */
 const PROCESSES = 2 * availableParallelism();
+
+const PRELOADS = ["test/lib/preload.ts", "tools/tests/hang-guard.ts"];
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
@@ -40,7 +46,11 @@ const { values: flags, positionals } = parseArgs({
 });
 
 const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
-const files = chosenTests();
+const urlOf = (file: string): string => pathToFileURL(join(ROOT, file)).href;
+const isNamed = positionals.length > 0 || flags.name.length > 0;
+const hasLong = isNamed || flags.changed || flags.coverage;
+const files = chosenTests().filter((file) => hasLong || !LONG_FILES.has(file));
+if (!hasLong) console.log("The long tests have their own command: npm run suite -- long-tests\n");
 if (files.some((file) => tierOf(file, read) === "integration")) buildIfStale(ROOT);
 const scripts = mkdtempSync(join(tmpdir(), "quord-tests-"));
 process.on("exit", () => rmSync(scripts, { recursive: true }));
@@ -53,7 +63,7 @@ const groups = new Map<string, readonly string[]>(
     ? files.map((file) => [file, [file]])
     : groupTests(files, read).map((group) => [scriptOf(group), group]),
 );
-const isVerbose = Boolean(process.env["CI"]) || positionals.length > 0 || flags.name.length > 0;
+const isVerbose = Boolean(process.env["CI"]) || isNamed;
 
 // The run has failed unless its closing summary says otherwise.
 process.exitCode = 1;
@@ -62,7 +72,7 @@ const events = run({
   cwd: ROOT,
   concurrency: PROCESSES,
   signal: stop.signal,
-  execArgv: [...ENGINE_FLAGS, "--import", join(ROOT, "test/lib/preload.ts")],
+  execArgv: [...ENGINE_FLAGS, ...PRELOADS.flatMap((file) => ["--import", urlOf(file)])],
   ...(flags.name.length > 0 && { testNamePatterns: flags.name }),
   coverage: flags.coverage,
   coverageIncludeGlobs: ["src/**"],

@@ -13,7 +13,7 @@ export async function runFiles(files: readonly string[]): Promise<void> {
   // The timers of a member do not keep a process alive, and one within a test may have no port.
   const keepAlive = setInterval(() => {}, 60_000);
   for (const file of files) {
-    // The message about a hang in test/lib/preload.ts names this argument, too.
+    // `hang-guard.ts` reads this argument, too.
     const path = (process.argv[1] = resolve(file));
     await describe(file, () => import(pathToFileURL(path).href));
     mock.reset();

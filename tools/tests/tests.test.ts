@@ -3,10 +3,11 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { ROOT } from "../../test/lib/binaries.ts";
 import { freshDir } from "../../test/lib/processes.ts";
 import type { Source } from "../tidy/sources.ts";
 import { groupTests } from "./groups.ts";
-import { testsReachedBy, filesUnder } from "./select.ts";
+import { allTests, testsReachedBy, filesUnder } from "./select.ts";
 import { tierOf } from "./tiers.ts";
 
 function source(path: string, targets: readonly string[], text = ""): Source {
@@ -35,12 +36,22 @@ test("a path chooses the tests in its folder, and not those of a longer name", (
   assert.deepEqual(filesUnder([tests[1]!], tests), [tests[1]]);
 });
 
-test("the files of a module share a process, unless they ask for their own", () => {
-  const [a, b, c] = ["a", "b", "c"].map((name) => `src/common/base/${name}.test.ts`);
+test("the files of a layer share a process, unless they ask for their own", () => {
+  const [a, b, c] = ["apply/a", "apply/b", "auth/c"].map((name) => `src/state/${name}.test.ts`);
   const read = (file: string) => (file === b ? "// Needs its own process: it exits.\n" : "");
   const [d, e, f] = ["test/d.test.ts", "test/e.test.ts", "test/lib/f.test.ts"];
   const groups = groupTests([a!, b!, c!, d, e, f, "tools/g.test.ts"], read);
-  assert.deepEqual(groups, [[d, e], [f], [a, c], [b], ["tools/g.test.ts"]]);
+  assert.deepEqual(groups, [[d, e, f], ["tools/g.test.ts"], [a, c], [b]]);
+});
+
+test("each file is in one group, and the files of a group form it again", () => {
+  const groups = groupTests(allTests(ROOT), () => "");
+  assert.deepEqual(groups.flat().sort(), allTests(ROOT));
+  for (const group of groups)
+    assert.deepEqual(
+      groupTests(group, () => ""),
+      [group],
+    );
 });
 
 test("the tests of the core are unit tests, unless they say otherwise", () => {

@@ -1,3 +1,4 @@
+// Needs its own process: it emits a signal, at which the helpers of other tests would exit.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

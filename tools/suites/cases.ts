@@ -1,0 +1,77 @@
+/**
+ * What people do with etcd, as scripts in ../shared/cases. Each folder there is a set, and `.` is
+ * the folder itself. Many cases have time limits, so a whole set needs a calm machine.
+ *
+ *   npm run suite -- cases [SET...]
+ *   npm run suite -- cases --sample     fixed cases that measure no time
+ */
+import { spawnSync } from "node:child_process";
+import { existsSync, globSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { parseArgs } from "node:util";
+import { needPeer, ROOT } from "../../test/lib/binaries.ts";
+import { runtimeProgram } from "../../test/lib/clients/runtimes.ts";
+import { runCommand, say, skip } from "../../test/lib/cluster/command.ts";
+import { needKubeApiServer, needKubeControllerManager } from "../../test/lib/conda.ts";
+import { needHelm } from "../../test/packaging/deploy/helm.ts";
+
+const FOLDER = join(ROOT, "../shared/cases");
+
+/** The names of cases, by their set. */
+const SAMPLE: Readonly<Record<string, readonly string[]>> = {
+  ".": ["completion-name"],
+  agent: ["imported-list-in-template"],
+  backup: ["guide-and-package-directory"],
+  certificates: ["two-revocation-lists"],
+  client: ["delete-prefix-with-bound"],
+  console: ["seconds-since-1970"],
+  damage: ["flipped-bit-is-served"],
+  harm: ["half-the-quota-is-refused"],
+  machines: ["yaml-null-becomes-a-tilde"],
+  members: ["jwt-key-label"],
+  moving: ["kubeadm-flags"],
+  people: ["folder-marker-stops-the-program"],
+  regressions: ["root-password-in-the-log"],
+  requests: ["password-in-latin1"],
+  sites: ["mirror-restart-misses-deletes"],
+  tenants: ["schema-of-draft-7"],
+};
+
+/** Installs the programs that whole sets need, if they are missing, and puts them on the PATH. */
+function providePrograms(): void {
+  const programs = [
+    runtimeProgram("deno"),
+    needHelm(),
+    needKubeApiServer(),
+    needKubeControllerManager(),
+  ];
+  process.env["PATH"] = [...programs.map(dirname), process.env["PATH"]].join(delimiter);
+}
+
+/** Runs the named cases of a set, or all of them, and returns the problems. */
+function runSet(set: string, names: readonly string[] = []): string[] {
+  const args = [join(ROOT, "bin"), dirname(needPeer("etcd")), ...names];
+  const { status, stdout, error } = spawnSync(join(FOLDER, "run"), args, {
+    env: { ...process.env, SET: set },
+    stdio: ["ignore", "pipe", "inherit"],
+    encoding: "utf8",
+  });
+  if (error !== undefined) throw error;
+  const result = `${set}: ${stdout.trim()}`;
+  say(result);
+  // The script also succeeds if no case has the given name.
+  return status === 0 && !stdout.startsWith("0 of 0") ? [] : [result];
+}
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { sample: { type: "boolean", default: false } },
+});
+if (!existsSync(FOLDER)) skip("the cases are not in ../shared/cases");
+
+await runCommand("cases", async () => {
+  if (values.sample) return Object.entries(SAMPLE).flatMap(([set, names]) => runSet(set, names));
+  providePrograms();
+  const all = new Set(globSync(["*.sh", "*/*.sh"], { cwd: FOLDER }).map(dirname).sort());
+  return (positionals.length > 0 ? positionals : [...all]).flatMap((set) => runSet(set));
+});
