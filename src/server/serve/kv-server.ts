@@ -3,7 +3,13 @@ import { fail } from "../../wire/proto/index.ts";
 import type { DataDir } from "../../storage/disk/index.ts";
 import type { ChangeList } from "../../storage/mvcc/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
-import { ApiServer, type AuditPort, type CredentialsPort, type MemoryPort } from "../api/index.ts";
+import {
+  ApiServer,
+  type AuditPort,
+  type CredentialsPort,
+  type MemoryPort,
+  type SchemaPort,
+} from "../api/index.ts";
 import { type Config, FlagError, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import { type Booted, bootIn, type BootOptions } from "../data-dir/index.ts";
 import type { Host } from "../process/index.ts";
@@ -13,6 +19,8 @@ export interface KvServerOptions
   extends Omit<BootOptions, "onRevision" | "onRestored" | "refusalOfRoot"> {
   readonly memory: MemoryPort;
   readonly credentials: CredentialsPort;
+  /** Makes a validator for the schemas of policies; by default one with a thread. */
+  readonly newValidator?: () => SchemaPort;
   /** Returns the random id of the data directory, if it has one. */
   readonly directoryId?: () => string | undefined;
   /** Takes the audit lines; by default they go to the outputs of the logger. */
@@ -119,7 +127,7 @@ function newApi(member: Member, options: KvServerOptions, host: Host): ApiServer
     memory,
     credentials,
     directoryId: options.directoryId,
-    newValidator: () => new Validator(),
+    newValidator: options.newValidator ?? (() => new Validator()),
     logger,
     audit: options.audit ?? new AuditLog(logger.sinks),
     random: () => host.random(FRACTIONS) / FRACTIONS,
