@@ -1,12 +1,15 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage, fail } from "../../../../src/wire/proto/index.ts";
 import type { Answer, Operation, Request, Write } from "../../../lib/history/index.ts";
+import type { Cluster } from "./cluster.ts";
 import { Dialer, type Reply, type World } from "./dialer.ts";
 import { encode, type Encoded, leaseOf, revisionOf } from "./encode.ts";
 
 const KEYS = 24;
 const LEASES_MAX = 4;
 const TIMEOUT_MS = 4000;
+const TRIES_MAX = 100;
+const RETRY_MS = 200;
 
 /**
  * What all clients share: the record of their operations, and what they learned from the replies.
@@ -268,6 +271,19 @@ export async function perform(
   operation.answer = load.certain(outcome);
   load.learn(operation);
   return { operation };
+}
+
+/** Repeats an attempt until it resolves to true. Reports the `failure` if it never does. */
+export async function insist(
+  cluster: Cluster,
+  failure: string,
+  attempt: () => Promise<boolean>,
+): Promise<void> {
+  for (let tries = 0; tries < TRIES_MAX; tries++) {
+    if (await attempt()) return;
+    await cluster.clock.sleep(RETRY_MS);
+  }
+  cluster.violate(failure);
 }
 
 async function ask(

@@ -4,6 +4,7 @@ import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/
 import { type Config, makeConfig } from "../../../../src/server/config/config.ts";
 import { parseFlags } from "../../../../src/server/config/flags.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
+import { RETENTION_MS } from "../features/auto-compaction.ts";
 import { Health } from "../progress/health.ts";
 import { Agreement } from "./agreement.ts";
 import { Clock } from "./clock.ts";
@@ -150,13 +151,14 @@ export class Cluster {
       "max-learners": `${this.plan.hasRoles ? 1 + Math.max(1, this.plan.spares) : 1}`,
       "max-wals": "2",
       "watch-progress-notify-interval": "1s",
+      ...(this.plan.hasAutoCompaction && { "auto-compaction-retention": `${RETENTION_MS}ms` }),
     };
     const given = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
     const config = makeConfig(parseFlags(given, {}));
     return {
       ...config,
       ...settings,
-      hasFairShares: this.plan.hasShares === true,
+      hasFairShares: this.plan.hasShares === true || this.plan.hasFullShare === true,
       features: {
         ...config.features,
         compactHashCheck: true,

@@ -1,4 +1,5 @@
 import type { Damages } from "../damage/damages.ts";
+import { isDamage } from "../damage/plan.ts";
 import { endOf } from "../progress/plan.ts";
 import { GOOD_NETWORK } from "./network.ts";
 import type { Fault, Place, Plan, Who } from "./plan.ts";
@@ -60,7 +61,9 @@ export class Faults {
     const { at: _at, ms, kind, ...rest } = fault;
     this.#cluster.say("***", `${kind} ${JSON.stringify(rest)} for ${ms} ms`);
     const machine = "who" in fault ? this.#find(fault.who).name : undefined;
-    this.#cluster.health.add({ fault, machine, from: fault.at, until: endOf(fault) });
+    // Only `Damages` knows whom a damage hits, and for how long.
+    if (!isDamage(kind))
+      this.#cluster.health.add({ fault, machine, from: fault.at, until: endOf(fault) });
     switch (fault.kind) {
       case "kill":
         return this.#find(fault.who).crash("killed", ms);
@@ -116,7 +119,8 @@ export class Faults {
       case "misdirectedWrite":
       case "alteredValue":
       case "strayRole":
-        return this.#damages.cause(fault.kind, this.#find(fault.who), ms);
+      case "earlierDisk":
+        return this.#damages.cause(fault, this.#find(fault.who));
       default:
         return this.#spoilNetwork(fault);
     }

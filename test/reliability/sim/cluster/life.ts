@@ -12,6 +12,7 @@ import { KvServer, type KvServerOptions } from "../../../../src/server/serve/kv-
 import { DIR, isOfDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import { DiskCalls } from "../disk-calls.ts";
+import { simulatedValidator } from "../features/schema.ts";
 import type { ClientCall, Host } from "./call.ts";
 import { LifeTime, type MachineClock } from "./machine-time.ts";
 import type { Peer, PeerLinks } from "./peer-links.ts";
@@ -36,6 +37,8 @@ export interface LifeOptions {
   readonly disk: Disk;
   readonly config: Config;
   readonly memory: Pick<MemoryGaugeOptions, "limitBytes" | "heldBytes">;
+  /** Replaces parts of the budget that follows from the limit of memory. */
+  readonly budget: Partial<MemoryGauge["budget"]>;
   readonly hasSlowReads: boolean;
   /** Set for a member that joins a running cluster. */
   readonly bootstrap: Bootstrap | undefined;
@@ -198,15 +201,15 @@ export class Life implements Host, Peer {
 
   #serverOptions(): KvServerOptions {
     const { config, bootstrap, revised, restored, links, say, seed } = this.#options;
+    const sleep = (ms: number): Promise<void> => this.time.sleep(ms);
+    const memory = new MemoryGauge({ ...this.#options.memory, now: () => this.time.now(), sleep });
+    Object.assign(memory.budget, this.#options.budget);
     return {
       config,
       logger: new TraceLogger(say),
-      memory: new MemoryGauge({
-        ...this.#options.memory,
-        now: () => this.time.now(),
-        sleep: (ms) => this.time.sleep(ms),
-      }),
-      credentials: simulatedCredentials(new Prng(seed ^ 0xa07), (ms) => this.time.sleep(ms)),
+      memory,
+      newValidator: () => simulatedValidator(new Prng(seed ^ 0x5c4e), sleep),
+      credentials: simulatedCredentials(new Prng(seed ^ 0xa07), sleep),
       fragmentBytes: FRAGMENT_BYTES,
       listedRole: this.#options.listedRole,
       onRevision: revised,

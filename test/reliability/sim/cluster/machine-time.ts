@@ -4,13 +4,17 @@ import type { DiskTime } from "../disk-calls.ts";
 import type { Clock } from "./clock.ts";
 
 /** The longest wait for the next turn of the event loop. */
-export const TURN_MS_MAX = 8;
+const TURN_MS_MAX = 8;
 /** A CPU limit stops a machine once in each period. */
 export const THROTTLE = { periodMs: 100, pauseMsMax: 60 };
 
 /** The clock of a machine. It can run fast or slow, or stand still while the machine is paused. */
 export class MachineClock {
   readonly clock: Clock;
+  /** Whether each turn takes `TURN_MS_MAX`, as on a busy event loop. */
+  isBusy = false;
+  /** The turns that work has waited for while the machine was busy. */
+  turns = 0;
   #rate = 1;
   /** The clock showed `#shown` when the simulated time was `#shownAt`. */
   #shown = 0;
@@ -67,6 +71,15 @@ export class MachineClock {
     this.clock.at(this.present + Math.max(0, ms) / this.#rate, () => this.run(work));
   }
 
+  /** Calls `work` in the next turn of a busy machine. Work that waits side by side shares a turn. */
+  afterTurn(work: () => void): void {
+    const turn = this.turns + 1;
+    this.after(TURN_MS_MAX, () => {
+      this.turns = Math.max(this.turns, turn);
+      work();
+    });
+  }
+
   /** Calls `work` now, or at the end of a pause. */
   run(work: () => void): void {
     if (this.#waiting.length === 0 && this.clock.now >= this.#frozenUntil) return work();
@@ -120,11 +133,13 @@ export class LifeTime implements TimePort, DiskTime {
   }
 
   nextTurn(): Promise<void> {
+    if (this.#machine.isBusy) return new Promise((resolve) => this.soon(resolve));
     return this.sleep(this.#random.oneIn(4) ? this.#random.below(TURN_MS_MAX) : 0);
   }
 
   soon(work: () => void): void {
-    this.after(0, work);
+    if (this.#machine.isBusy) this.#machine.afterTurn(() => this.#live(work));
+    else this.after(0, work);
   }
 
   sleep(ms: number): Promise<void> {

@@ -3,6 +3,7 @@ import type { Member } from "../../../../src/consensus/member/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { DIR, drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk, SimFile } from "../disk.ts";
+import { STORE_BYTES } from "../features/full-share.ts";
 import { MEMORY_LIMIT_BYTES } from "../features/shares.ts";
 import { boundUpkeep } from "../progress/waits.ts";
 import type { Cluster } from "./cluster.ts";
@@ -86,6 +87,7 @@ export class Machine {
         limitBytes: cluster.plan.hasShares ? MEMORY_LIMIT_BYTES : Infinity,
         heldBytes: () => this.heldBytes,
       },
+      budget: cluster.plan.hasFullShare ? { storeBytes: STORE_BYTES } : {},
       hasSlowReads: cluster.plan.hasSlowReads === true,
       bootstrap: this.#bootstrap,
       listedRole: (member) => cluster.listedRole(member),

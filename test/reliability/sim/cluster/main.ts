@@ -8,6 +8,7 @@
  *   npm run suite -- sim --features users,roles   these features, in place of the drawn ones
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --damage                 only seeds in which members are damaged
+ *   npm run suite -- sim --progress --damage      only seeds with both
  *   npm run suite -- sim --copies                 members go back to earlier copies of their disks
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
@@ -19,7 +20,7 @@ import { runCopies } from "../copies/run.ts";
 import { drawDamagePlan, isDamage } from "../damage/plan.ts";
 import { drawFeatures, type Feature, withFeatures } from "../features/plan.ts";
 import { findPlants } from "../planted/planted.ts";
-import { drawProgressPlan } from "../progress/plan.ts";
+import { drawProgressPlan, drawTimedDamagePlan } from "../progress/plan.ts";
 import { spread } from "./processes.ts";
 import { run } from "./run.ts";
 import { readable, shrink } from "./shrink.ts";
@@ -79,9 +80,10 @@ function planOf(seed: number): Plan {
 }
 
 function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof drawDamagePlan {
-  if (values.progress) return drawProgressPlan;
+  if (values.progress) return values.damage ? drawTimedDamagePlan : drawProgressPlan;
   if (values.damage || kinds?.some(isDamage)) return drawDamagePlan;
   if (kinds !== undefined) return drawPlan;
+  if (seed % 15 === 10) return drawTimedDamagePlan;
   return seed % 5 === 0 ? drawProgressPlan : seed % 5 === 3 ? drawDamagePlan : drawPlan;
 }
 

@@ -85,6 +85,12 @@ export interface Plan {
   readonly hasPolicy?: boolean;
   /** Whether members have `--fair-shares` and little memory, see `pressMemory`. */
   readonly hasShares?: boolean;
+  /** Whether the clients' values must fit a schema, see `Schema`. */
+  readonly hasSchema?: boolean;
+  /** Whether members have `--fair-shares` and little room for keys, see `FullShare`. */
+  readonly hasFullShare?: boolean;
+  /** Whether the members compact in place of the clients, see `watchRetention`. */
+  readonly hasAutoCompaction?: boolean;
   /** Whether all reads of files are slow. Members then measure their pace as in production. */
   readonly hasSlowReads?: boolean;
   /** Whether all machines have a CPU limit, see `MachineClock.throttle`. */

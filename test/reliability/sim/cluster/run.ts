@@ -5,8 +5,11 @@ import { api, decodeMessage, encodeMessage } from "../../../../src/wire/proto/in
 import { checkHistory, type Operation } from "../../../lib/history/index.ts";
 import { endWithCopies } from "../copies/run.ts";
 import { Damages } from "../damage/damages.ts";
+import { watchRetention } from "../features/auto-compaction.ts";
 import { writeBacklog } from "../features/backlog.ts";
+import { FullShare } from "../features/full-share.ts";
 import { Policy } from "../features/policy.ts";
+import { Schema } from "../features/schema.ts";
 import { pressMemory } from "../features/shares.ts";
 import { expectPromptWrites } from "../progress/waits.ts";
 import { Progress } from "../progress/progress.ts";
@@ -77,6 +80,7 @@ class Run {
     this.cluster = new Cluster(plan);
     const drifts = plan.faults.some(({ kind }) => kind === "drift");
     this.load = new Load(drifts ? 1 / FASTEST : 1);
+    this.load.mayCompact = !plan.hasAutoCompaction;
     // With authentication, a stalled member refuses an unknown lease, which ends the whole stream.
     if (plan.checksProgress && plan.hasUsers) this.load.unknownLeases = [];
   }
@@ -119,10 +123,15 @@ class Run {
     if (this.#plan.hasRollbacks) this.#spawn(rollbacks.run());
     const progress = this.#plan.checksProgress ? new Progress(cluster, load).run() : undefined;
     const policy = new Policy(cluster, load);
+    const schema = new Schema(cluster, load);
+    const fullShare = new FullShare(cluster, load, users);
     const features = Promise.all([
       this.#plan.hasPolicy && policy.set(),
       this.#plan.hasShares && pressMemory({ cluster, users, random, isOver }),
       this.#plan.hasBacklog && writeBacklog(cluster, load, random),
+      this.#plan.hasSchema && schema.run(random),
+      this.#plan.hasFullShare && fullShare.run(random),
+      this.#plan.hasAutoCompaction && watchRetention(cluster, load),
     ]);
     await clock.sleep(this.#plan.ms);
     load.isOver = true;
@@ -139,9 +148,12 @@ class Run {
     }
     await users.check();
     rollbacks.check();
-    await expectPromptWrites(cluster, load);
     await policy.check();
+    await schema.check();
+    await fullShare.check();
     await this.#awaitWatchers();
+    // This comes last, because its compaction would cancel the watches that are behind.
+    await expectPromptWrites(cluster, load);
     this.#isOver = true;
   }
 

@@ -67,7 +67,8 @@ export class Users {
   async run(isOver: () => boolean): Promise<void> {
     while (!isOver() && !(await this.#enable()));
     for (let number = 1; !isOver(); number++) {
-      await this.#admit(`u${number}`);
+      const user = await this.admit(`u${number}`);
+      if (user !== undefined) this.#active.push(user);
       if (this.#active.length > ACTIVE_USERS) await this.#dismiss(this.#active.shift()!);
       await this.check(1);
     }
@@ -94,7 +95,8 @@ export class Users {
     );
   }
 
-  async #admit(name: string): Promise<void> {
+  /** Adds a user under a new name, and logs it in. Resolves to undefined if a step fails. */
+  async admit(name: string): Promise<User | undefined> {
     const perm = { ...keysOf(name), permType: api.PERMISSION_TYPE.READWRITE };
     const login = { name, password: name };
     const isAdmitted =
@@ -105,11 +107,14 @@ export class Users {
         perm,
       })) &&
       (await this.#grantRole(name));
-    if (!isAdmitted) return;
+    return isAdmitted ? this.logIn(name) : undefined;
+  }
+
+  async logIn(name: string): Promise<User | undefined> {
+    const login = { name, password: name };
     const { body, message } = await this.#ask("Authenticate", api.AuthenticateRequest, login);
     if (message === fail("authFailed").message) this.#cluster.violate(`${name} cannot log in`);
-    if (body === undefined) return;
-    this.#active.push({ name, token: decodeMessage(api.AuthenticateResponse, body).token });
+    return body && { name, token: decodeMessage(api.AuthenticateResponse, body).token };
   }
 
   async #dismiss(user: User): Promise<void> {

@@ -7,9 +7,10 @@
  * - A member with writes that the leader lacks stops before it takes an entry or a snapshot.
  * - Nobody reports damage, unless a voter or the member itself has gone back.
  *
- * There is one exception. If a term is used again, and either log is cut at a member's last entry,
+ * There are two exceptions. If a term is used again, and either log is cut at a member's last entry,
  * that member may mix both histories. The comparison of states must then stop it, unless it is the
- * replica of a single voter.
+ * replica of a single voter. And if the leader has compacted a member's last entry and last
+ * revision, its snapshot may replace that member's writes.
  */
 import { SLICE } from "../../../../src/common/base/index.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
@@ -34,7 +35,7 @@ const LOCAL = { isSerializable: true };
 export interface CopiesOutcome extends Outcome {
   /** The damage with which members have stopped, by the name of their machine. */
   readonly stopped: ReadonlyMap<string, Damage>;
-  /** The machines that have mixed both histories, as the exception allows. */
+  /** The machines that have mixed both histories, as the first exception allows. */
   readonly mixed: readonly string[];
 }
 
@@ -42,6 +43,7 @@ export interface CopiesOutcome extends Outcome {
 interface Kept {
   readonly keys: ReadonlySet<string>;
   readonly lastIndex: number;
+  readonly revision: number;
 }
 
 /** Runs a plan that has `copies`, until its end or the first violation. */
@@ -91,8 +93,9 @@ class CopiesRun {
   readonly #wentBack = new Set<Machine>();
   readonly #kept = new Map<Machine, Kept>();
   readonly #keysAtStop = new Map<Machine, ReadonlySet<string>>();
-  /** The machines to which the exception applies. */
+  /** The machines to which the first exception applies, and the second. */
   readonly #mayMix = new Set<Machine>();
+  readonly #mayLose = new Set<Machine>();
   /** How many keys had been sent when the disks went back. */
   #sentBefore = 0;
 
@@ -157,12 +160,16 @@ class CopiesRun {
     }
   }
 
-  /** Finds the machines to which the exception applies. To be called after each event. */
+  /** Finds the machines to which an exception applies. To be called after each event. */
   #noteCutLogs(): void {
     const { leader } = this.#cluster;
     if (leader === undefined || !this.#wentBack.has(leader)) return;
     const theirs = leader.life!.member!.raftLog;
-    for (const [machine, { lastIndex }] of this.#kept) {
+    const { compactedRevision } = leader.life!.member!.state.store;
+    for (const [machine, { lastIndex, revision }] of this.#kept) {
+      const isUnchanged = machine.life?.member?.state.store.currentRevision === revision;
+      if (isUnchanged && theirs.firstIndex > lastIndex && compactedRevision >= revision)
+        this.#mayLose.add(machine);
       const own = machine.life?.member?.raftLog;
       if (own?.lastIndex !== lastIndex || own.term(lastIndex) !== theirs.term(lastIndex)) continue;
       if (Math.max(own.firstIndex, theirs.firstIndex) > lastIndex) this.#mayMix.add(machine);
@@ -196,7 +203,8 @@ class CopiesRun {
     const { fates } = this.#steps;
     for (const machine of machines.filter((_, i) => fates[i] !== "back")) {
       const { lastIndex } = machine.life!.member!.raftLog;
-      this.#kept.set(machine, { keys: this.clients.storedAt(machine), lastIndex });
+      const revision = machine.life!.member!.state.store.currentRevision;
+      this.#kept.set(machine, { keys: this.clients.storedAt(machine), lastIndex, revision });
     }
     this.#sentBefore = this.clients.sent.length;
     say("***", `disks go back: ${JSON.stringify(this.#steps)}`);
@@ -242,7 +250,8 @@ class CopiesRun {
 
     const lost = [...(this.#kept.get(machine)?.keys ?? [])].filter((key) => !leaders.has(key));
     const later = this.clients.sent.slice(this.#sentBefore).filter((key) => leaders.has(key));
-    if (lost.length > 0 && later.some((key) => keys.has(key))) {
+    const isReplaced = this.#mayLose.has(machine) && !lost.some((key) => keys.has(key));
+    if (lost.length > 0 && !isReplaced && later.some((key) => keys.has(key))) {
       if (lost.some((key) => !keys.has(key))) return "has given up writes that the leader lacks";
       if (!this.#mayMix.has(machine)) return "has mixed two histories that it could compare";
       this.mixed.push(machine.name);

@@ -27,9 +27,10 @@ export async function writeBacklog(cluster: Cluster, load: Load, random: Prng): 
       await clock.sleep(refusal === undefined ? PAUSE_MS : 10 * PAUSE_MS);
     }
   };
+  const { mayCompact } = load;
   load.mayCompact = false;
   await Promise.all(Array.from({ length: WRITERS }, write));
-  load.mayCompact = true;
+  load.mayCompact = mayCompact;
   await compact(load, dialer, target(), load.revision);
   await clock.sleep(random.below(4000));
   if (!load.isOver)

@@ -19,6 +19,9 @@ const FEATURES = {
     settings: { ...plan.settings, ...UNCHECKED },
     endsWithCopies: true,
   }),
+  schemas: (plan) => ({ ...plan, hasSchema: true }),
+  fullShare: (plan) => ({ ...plan, hasUsers: true, hasFullShare: true }),
+  autoCompaction: (plan) => ({ ...plan, hasAutoCompaction: true }),
 } as const satisfies Record<string, (plan: Plan) => Plan>;
 
 export type Feature = keyof typeof FEATURES;

@@ -1,5 +1,5 @@
 import type { Request } from "../../../lib/history/index.ts";
-import { type Load, perform } from "../cluster/client.ts";
+import { insist, type Load, perform } from "../cluster/client.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
 
@@ -7,7 +7,6 @@ import { Dialer } from "../cluster/dialer.ts";
 const SPAN = { key: "k/1", end: "k/2" } as const;
 const KEYS_MAX = 4;
 const PAUSE_MS = 200;
-const TRIES_MAX = 100;
 
 /** A limit on some of the clients' keys. `checkHistory` finds a refused write that takes effect. */
 export class Policy {
@@ -25,15 +24,8 @@ export class Policy {
   }
 
   async set(): Promise<void> {
-    const { clock, machines } = this.#cluster;
-    while (!this.#isSet && !this.#load.isOver) {
-      await clock.sleep(PAUSE_MS);
-      const limits = { maxKeys: KEYS_MAX, maxBytes: 2 ** 30 + ++this.#puts };
-      const value = JSON.stringify({ version: 1, prefix: SPAN.key, ...limits });
-      const request = { kind: "put", key: "quord-policies/few", value } as const;
-      const { name } = this.#cluster.leader ?? machines[0]!;
-      this.#isSet = (await perform(this.#load, this.#dialer, name, request)).refusal === undefined;
-    }
+    const rules = { prefix: SPAN.key, maxKeys: KEYS_MAX };
+    this.#isSet = (await setPolicy(this.#cluster, this.#load, "few", rules)) !== undefined;
   }
 
   /** After its restarts, snapshots and compactions, each member must still count exactly. */
@@ -55,13 +47,32 @@ export class Policy {
 
   /** Repeats a request until it is carried out, or the policy refuses it. */
   async #passes(name: string, next: () => Request): Promise<boolean> {
-    for (let tries = 0; tries < TRIES_MAX; tries++) {
+    let passes = false;
+    await insist(this.#cluster, `${name} takes no writes under a policy`, async () => {
       const { refusal } = await perform(this.#load, this.#dialer, name, next());
-      if (refusal === undefined) return true;
-      if (refusal.message.startsWith("quord: policy")) return false;
-      await this.#cluster.clock.sleep(PAUSE_MS);
-    }
-    this.#cluster.violate(`${name} takes no writes under a policy`);
-    return false;
+      passes = refusal === undefined;
+      return refusal === undefined || refusal.message.startsWith("quord: policy");
+    });
+    return passes;
   }
+}
+
+/** Stores a policy. Resolves to its revision, or to undefined if the load is over before that. */
+export async function setPolicy(
+  cluster: Cluster,
+  load: Load,
+  name: string,
+  rules: object,
+): Promise<number | undefined> {
+  const dialer = new Dialer("policy", cluster);
+  for (let tries = 1; !load.isOver; tries++) {
+    await cluster.clock.sleep(PAUSE_MS);
+    // Nobody reaches this `maxBytes`, which only makes each value unique.
+    const value = JSON.stringify({ version: 1, ...rules, maxBytes: 2 ** 30 + tries });
+    const request = { kind: "put", key: `quord-policies/${name}`, value } as const;
+    const at = cluster.leader ?? cluster.machines[0]!;
+    const { answer } = (await perform(load, dialer, at.name, request)).operation;
+    if (answer !== undefined) return answer.revision;
+  }
+  return undefined;
 }

@@ -24,11 +24,8 @@ export async function pressMemory(options: {
   isOver: () => boolean;
 }): Promise<void> {
   const { cluster, users, random, isOver } = options;
-  const { clock, machines, plan } = cluster;
-  // A member whose memory is scarce may refuse calls, which `Progress` does not allow.
-  const levels = [0, ...Object.values(LEVELS)].filter(
-    (level) => !plan.checksProgress || level < LEVELS.scarce,
-  );
+  const { clock, machines } = cluster;
+  const levels = [0, ...Object.values(LEVELS)];
   while (!isOver()) {
     for (const machine of machines)
       machine.heldBytes = Math.ceil(levels[random.below(levels.length)]! * MEMORY_LIMIT_BYTES);
@@ -41,6 +38,11 @@ export async function pressMemory(options: {
     await clock.sleep(ROUND_MS / 2);
   }
   for (const machine of machines) machine.heldBytes = 0;
+}
+
+/** Whether the machine has so little memory left that its member refuses small writes, too. */
+export function isMemoryFull({ heldBytes }: Machine): boolean {
+  return heldBytes >= LEVELS.full * MEMORY_LIMIT_BYTES;
 }
 
 function watch(cluster: Cluster, { name }: Machine, user: User, demand: typeof GREEDY): void {

@@ -9,7 +9,8 @@ export interface Incident {
   /** The machine that it hit; undefined if it hit all. */
   readonly machine: string | undefined;
   readonly from: number;
-  readonly until: number;
+  /** Infinite while the end is not known. */
+  until: number;
 }
 
 /** Which machines were healthy at which times, by the faults that the simulation has caused. */

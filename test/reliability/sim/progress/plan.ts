@@ -1,6 +1,7 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import { GOOD_NETWORK } from "../cluster/network.ts";
 import { drawFault, drawPlan, type Fault, PLAN_MS, type Plan } from "../cluster/plan.ts";
+import { endWithDamage } from "../damage/plan.ts";
 import { RECOVERY_MS } from "./health.ts";
 
 /** Faults of one machine, which leave the others healthy. */
@@ -78,6 +79,12 @@ export function drawProgressPlan(
     faults,
     checksProgress: true,
   };
+}
+
+/** Such a plan of half the length, after which a member is damaged while the checks go on. */
+export function drawTimedDamagePlan(seed: number, ms = PLAN_MS): Plan {
+  const plan = drawProgressPlan(seed, ms / 2);
+  return endWithDamage(plan, Math.max(0, ...plan.faults.map(endOf)) + RECOVERY_MS);
 }
 
 /** The simulated time at which a fault is over. */

@@ -1,10 +1,11 @@
 import { requestTimeoutMs } from "../../../../src/consensus/member/index.ts";
 import type { Operation, Request } from "../../../lib/history/index.ts";
-import { type Load, perform } from "../cluster/client.ts";
+import { insist, type Load, perform } from "../cluster/client.ts";
 import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
 import { leaseOf } from "../cluster/encode.ts";
 import type { Machine } from "../cluster/machine.ts";
+import { isMemoryFull } from "../features/shares.ts";
 import { JOINED_MS } from "../roles/plan.ts";
 import type { Incident } from "./health.ts";
 
@@ -43,7 +44,11 @@ export class Progress {
   async run(): Promise<void> {
     const { clock, machines, replica } = this.#cluster;
     await clock.sleep(BEGIN_MS + (replica === undefined ? 0 : JOINED_MS));
-    await this.#call(machines[0]!, { kind: "grant", lease: KEPT, ttlSeconds: KEPT_SECONDS });
+    const grant = { kind: "grant", lease: KEPT, ttlSeconds: KEPT_SECONDS } as const;
+    await insist(this.#cluster, "no member grants a lease", async () => {
+      const machine = machines.find((one) => !isMemoryFull(one));
+      return machine !== undefined && !(await this.#call(machine, grant)).isVoid;
+    });
     const callers = machines.flatMap((machine) => [
       this.#repeat(this.#writer(machine)),
       this.#repeat(() => this.#call(machine, { kind: "range", key: keyOf(machine) })),
@@ -67,7 +72,7 @@ export class Progress {
     let since: number | undefined;
     return async () => {
       const value = `${machine.name}-${++count}`;
-      const { calledAt, answer } = await this.#call(machine, {
+      const { calledAt, answer, isVoid } = await this.#call(machine, {
         kind: "put",
         key: keyOf(machine),
         value,
@@ -77,7 +82,8 @@ export class Progress {
       if (health.isHealthy(machine.name, since, clock.now)) {
         this.#checkTime(machine, "a write and its repetitions", since);
       }
-      if (answer !== undefined) since = undefined;
+      // A member whose memory is full only has to refuse in time.
+      if (answer !== undefined || (isVoid && isMemoryFull(machine))) since = undefined;
     };
   }
 
