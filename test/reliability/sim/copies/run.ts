@@ -171,8 +171,13 @@ class CopiesRun {
       if (isUnchanged && theirs.firstIndex > lastIndex && compactedRevision >= revision)
         this.#mayLose.add(machine);
       const own = machine.life?.member?.raftLog;
-      if (own?.lastIndex !== lastIndex || own.term(lastIndex) !== theirs.term(lastIndex)) continue;
-      if (Math.max(own.firstIndex, theirs.firstIndex) > lastIndex) this.#mayMix.add(machine);
+      if (own?.lastIndex !== lastIndex) continue;
+      // Any leader may replace the entries that a member does not know to be committed.
+      const known = Math.max(own.committed, machine.life!.member!.state.storedIndex);
+      let last = lastIndex;
+      while (last > known && own.term(last) !== theirs.term(last)) last--;
+      const isCut = Math.max(own.firstIndex, theirs.firstIndex) > last;
+      if (isCut && own.term(last) === theirs.term(last)) this.#mayMix.add(machine);
     }
   }
 
