@@ -17,6 +17,7 @@ import type { Network } from "./network.ts";
 /** Another member, as `PeerLinks` see it. */
 export interface Peer {
   readonly inbox: PeerInbox;
+  readonly links?: PeerLinks | undefined;
   /** Whether the process runs. */
   readonly isAlive: boolean;
   /** Simulated time at which the process started. */
@@ -62,6 +63,8 @@ export class PeerLinks implements NetworkPort {
   readonly #around: LinkContext;
   readonly #inbox: PeerInbox;
   readonly #hosts = new Map<bigint, string>();
+  /** As with `Transport.meet`, a sender is answered even if the member list does not have it yet. */
+  readonly #senders = new Map<bigint, string>();
   /** Snapshots that other members are receiving from this one. */
   readonly #uploads = new Set<{ readonly peer: Peer; readonly sink: SnapshotSink }>();
   #isStopped = false;
@@ -88,6 +91,7 @@ export class PeerLinks implements NetworkPort {
 
   removePeer(id: bigint): void {
     this.#hosts.delete(id);
+    this.#senders.delete(id);
   }
 
   activeSince(id: bigint): number | undefined {
@@ -107,7 +111,7 @@ export class PeerLinks implements NetworkPort {
 
   #send(message: Message): void {
     const { to } = message;
-    const host = this.#hosts.get(to);
+    const host = this.#hosts.get(to) ?? this.#senders.get(to);
     if (host === undefined) return;
     const { network, name } = this.#around;
     this.#around.sent(message);
@@ -129,6 +133,7 @@ export class PeerLinks implements NetworkPort {
     if (peer === undefined) return this.#inbox.reportUnreachable(message.to);
     if (peer.inbox.isRemoved(message.from)) return this.#around.removed();
     if (peer.inbox.ids.memberId !== message.to) return;
+    if (peer.links) peer.links.#senders.set(message.from, this.#around.name);
     peer.arrive(() => peer.inbox.receive(copyMessage(message)));
   }
 
