@@ -29,11 +29,13 @@ for (let round = 1; round <= rounds; round++) {
     all[kind].push({ "catch-up": catchUp, ...keys });
   }
 }
-const rows = figuresOf(all).map(({ load, metric, quord, etcd, isClose }) => [
-  `${load}, ${metric}`,
-  `${quord} / ${etcd}`,
-  times(quord / etcd!),
-  isClose ? "yes" : "no",
-]);
+const rows = figuresOf({ quord: all.quord, rival: all.etcd }).map(
+  ({ load, metric, quord, rival, isClose }) => [
+    `${load}, ${metric}`,
+    `${quord} / ${rival}`,
+    times(quord / rival!),
+    isClose ? "yes" : "no",
+  ],
+);
 console.log(table(["load", "quord / etcd", "ratio", "rounds overlap"], rows));
 console.log(`\n${CORES}, medians of ${rounds} rounds`);

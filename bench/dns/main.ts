@@ -9,34 +9,31 @@
  */
 import { connect } from "../../src/client/sdk/index.ts";
 import { readArguments, runCommand, say, skip } from "../../test/lib/cluster/command.ts";
-import { condaProgram } from "../../test/lib/conda.ts";
-import { cpuSeconds } from "../../test/lib/cpu.ts";
-import { freshFile } from "../../test/lib/daemon.ts";
 import { median } from "../../test/lib/figures.ts";
 import { isWithin, must, runWithin } from "../../test/lib/machine.ts";
 import { memoryMib } from "../../test/lib/memory.ts";
-import { run, startMember } from "../../test/lib/processes.ts";
+import { startMember } from "../../test/lib/processes.ts";
 import { needProgram } from "../../test/lib/system-programs.ts";
 import { CORES, table, times } from "../lib/report.ts";
+import { ask, type Cost, queries } from "./queries.ts";
 import {
-  DOMAIN,
   fillStore,
+  install,
   INSTANCES,
   type NameServer,
-  SERVICES,
   startAgent,
   startConsul,
   startCoreDns,
+  VERSIONS,
 } from "./servers.ts";
 
-const VERSIONS = { consul: "1.7.3", coredns: "1.8.4" } as const;
 const SHARE_MAX = 1 / 3;
 const MIB_MAX = 80;
 
 const given = readArguments(["rounds"]);
 const ROUNDS = given.number("rounds", { full: 3, quick: 1 });
 const SECONDS = given.isQuick ? 1 : 3;
-const DNSPERF = needProgram("dnsperf");
+needProgram("dnsperf");
 const [CONSUL, COREDNS] = [install("consul"), install("coredns")];
 if (!isWithin()) process.exit(runWithin() ?? skip("this user can make no networks"));
 
@@ -53,49 +50,16 @@ const LOADS: readonly Load[] = [
   { name: "A, 1,000 a second", args: [...queries("A"), "-Q", "1000"] },
 ];
 
-/** CPU time of a query in µs. */
-interface Cost {
-  readonly own: number;
-  readonly store: number;
-}
-
-function install(program: keyof typeof VERSIONS): string {
-  const spec = `${program}=${VERSIONS[program]}`;
-  const path = condaProgram({ spec, folder: `${program}-${VERSIONS[program]}`, program });
-  return path ?? skip(`needs micromamba, for ${spec}`);
-}
-
-function queries(type: string): string[] {
-  return ["-d", freshFile("queries", SERVICES.map((one) => `${one}.${DOMAIN} ${type}\n`).join(""))];
-}
-
-/** Throws unless every query was answered, with at least 16 bytes for each instance. */
-async function measure(server: NameServer, load: Load, limit: readonly string[]): Promise<Cost> {
-  const { pid, storePid, port } = server;
-  const used = () => ({ own: cpuSeconds(pid), store: storePid ? cpuSeconds(storePid) : 0 });
-  const before = used();
-  const target = ["-s", "127.0.0.1", "-p", String(port), "-e", "-q", "20"];
-  const { stdout, stderr } = await run(DNSPERF, [...target, ...load.args, ...limit]);
-  const after = used();
-  const count = Number(/NOERROR (\d+) \(100\.00%\)/.exec(stdout)?.[1]);
-  const isWhole = Number(/, response (\d+)/.exec(stdout)?.[1]) > 16 * INSTANCES;
-  if (!(count > 0 && isWhole && /Queries lost: +0 /.test(stdout))) {
-    throw new Error(`${server.name} has not answered all of ${load.name}:\n${stdout}${stderr}`);
-  }
-  const micros = (part: keyof Cost) => ((after[part] - before[part]) * 1e6) / count;
-  return { own: micros("own"), store: micros("store") };
-}
-
 /**
  * The median cost of each server for one load. The order of the servers rotates with each round.
  */
 async function compare(servers: readonly NameServer[], load: Load): Promise<Cost[]> {
   // Warms up the caches and the JIT compilers.
-  for (const server of servers) await measure(server, load, ["-n", "1"]);
+  for (const server of servers) await ask(server, [...load.args, "-n", "1"]);
   const costs = new Map(servers.map((server) => [server, [] as Cost[]]));
   for (let round = 0; round < ROUNDS; round++) {
     for (const server of round % 2 === 0 ? servers : servers.toReversed()) {
-      costs.get(server)!.push(await measure(server, load, ["-l", String(SECONDS)]));
+      costs.get(server)!.push(await ask(server, [...load.args, "-l", String(SECONDS)]));
     }
   }
   say(`measured ${load.name}`);

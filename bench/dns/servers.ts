@@ -2,10 +2,14 @@
 import { Resolver } from "node:dns/promises";
 import { type Client, op } from "../../src/client/sdk/index.ts";
 import { AgentProcess } from "../../test/lib/agent.ts";
+import { skip } from "../../test/lib/cluster/command.ts";
+import { condaProgram } from "../../test/lib/conda.ts";
 import { Daemon, freshFile } from "../../test/lib/daemon.ts";
 import { freshDir, type Member } from "../../test/lib/processes.ts";
 import { until } from "../../test/lib/until.ts";
 
+/** These are the newest builds that conda-forge has. */
+export const VERSIONS = { consul: "1.7.3", coredns: "1.8.4" } as const;
 export const SERVICES = Array.from({ length: 1_000 }, (_, i) => `service-${i}`);
 export const INSTANCES = 10;
 export const DOMAIN = "service.internal";
@@ -17,6 +21,14 @@ export interface NameServer {
   readonly pid: number;
   /** The pid of the store that the name server reads, if that is a separate process. */
   readonly storePid: number | undefined;
+  stop(): Promise<unknown>;
+}
+
+/** Returns the path of a rival. Without it the command prints "skipped" and ends. */
+export function install(program: keyof typeof VERSIONS): string {
+  const spec = `${program}=${VERSIONS[program]}`;
+  const path = condaProgram({ spec, folder: `${program}-${VERSIONS[program]}`, program });
+  return path ?? skip(`needs micromamba, for ${spec}`);
 }
 
 /** Nothing connects to these addresses. */
@@ -42,13 +54,19 @@ export async function fillStore(client: Client): Promise<void> {
 }
 
 export async function startAgent(store: Member, port: number): Promise<NameServer> {
-  const { pid } = await new AgentProcess({
+  const agent = await new AgentProcess({
     cluster: { endpoints: store.endpoint },
     "state-dir": freshDir(),
     dns: { listen: `127.0.0.1:${port}` },
   }).start();
   await until(() => isComplete(port));
-  return { name: "quord agent", port, pid, storePid: store.pid };
+  return {
+    name: "quord agent",
+    port,
+    pid: agent.pid,
+    storePid: store.pid,
+    stop: () => agent.stop(),
+  };
 }
 
 export interface Rival {
@@ -71,8 +89,8 @@ export async function startCoreDns(rival: Rival, store: Member): Promise<NameSer
   ${hasCache ? "cache 300" : ""}
 }`,
   );
-  const { pid } = await new Daemon(program, ["-conf", file]).until(() => isComplete(port));
-  return { name, port, pid, storePid: store.pid };
+  const coreDns = await new Daemon(program, ["-conf", file]).until(() => isComplete(port));
+  return { name, port, pid: coreDns.pid, storePid: store.pid, stop: () => coreDns.stop() };
 }
 
 /** One server that keeps its state in memory and is asked directly: Consul's shortest path. */
@@ -115,7 +133,7 @@ export async function startConsul({ program, name, port, hasCache }: Rival): Pro
     if (!(await commit(instances))) throw new Error(`Consul has refused ${Service}`);
   }
   await consul.until(() => isComplete(port));
-  return { name, port, pid: consul.pid, storePid: undefined };
+  return { name, port, pid: consul.pid, storePid: undefined, stop: () => consul.stop("SIGKILL") };
 }
 
 /** Whether the last service has all its records. */

@@ -1,13 +1,13 @@
 /**
- * Measures the published figures beside etcd. After each part, it stores the result in results.json
- * and rewrites the READMEs and docs/reference/benchmarks.md. A part that fails keeps its earlier
- * result, and the others go on.
+ * Measures the published figures. After each part, it stores the result in results.json, and
+ * rewrites the READMEs, docs/reference/benchmarks.md and the chart. A part that fails keeps its
+ * earlier result, and the others go on.
  *
  *   npm run bench -- figures [PART...] [--rounds N] [--quick]
  *   npm run bench -- figures --render
  *
- * Without names, it runs the parts of `parts.ts` that are not optional. --quick is one round at
- * tiny sizes, which writes to temporary copies. --render only rewrites the pages.
+ * Without names, it runs all parts of `parts.ts`. --quick is one round at tiny sizes, which writes
+ * to temporary copies. --render only rewrites the pages and the chart.
  */
 import { execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
@@ -17,15 +17,17 @@ import { parseArgs } from "node:util";
 import { type Kind, needPeer, ROOT, serverProgram } from "../../test/lib/binaries.ts";
 import { say } from "../../test/lib/cluster/command.ts";
 import { freshDir } from "../../test/lib/processes.ts";
+import { install, VERSIONS } from "../dns/servers.ts";
 import { MACHINE } from "../lib/report.ts";
-import type { PartName } from "./labels.ts";
-import { PAGES, publish, readResults, RESULTS_FILE } from "./pages.ts";
+import { CHART_FILE, PAGES, publish, readResults, RESULTS_FILE } from "./pages/pages.ts";
+import type { PartName } from "./pages/sections.ts";
+import { partTable } from "./pages/tables.ts";
 import { PARTS } from "./parts.ts";
-import { renderBlock } from "./render.ts";
 import type { Figure, Result } from "./results.ts";
 import type { Order } from "./rounds.ts";
 
 const ROUNDS = 3;
+const IN_OWN_NETWORK = { execPath: "unshare", execArgv: ["--net", process.execPath] };
 const NAMES = Object.keys(PARTS) as readonly PartName[];
 
 const { values, positionals } = parseArgs({
@@ -57,7 +59,7 @@ function versionOf(kind: Kind): string {
 
 function copyOfPages(): string {
   const root = freshDir();
-  for (const path of [RESULTS_FILE, ...Object.keys(PAGES)]) {
+  for (const path of [RESULTS_FILE, CHART_FILE, ...Object.keys(PAGES)]) {
     cpSync(join(ROOT, path), join(root, path));
   }
   return root;
@@ -65,9 +67,12 @@ function copyOfPages(): string {
 
 /** Resolves with undefined if the part fails. Its process prints why. */
 async function measure(order: Order): Promise<Result | undefined> {
-  const versions = { quordVersion: versionOf("quord"), etcdVersion: versionOf("etcd") };
+  const { rival: name, hasOwnNetwork } = PARTS[order.name];
+  const rival = name && { name, version: name === "etcd" ? versionOf("etcd") : VERSIONS.consul };
+  const versions = { quordVersion: versionOf("quord"), ...(rival && { rival }) };
   const date = new Date().toISOString().slice(0, 10);
-  const child = fork(join(import.meta.dirname, "rounds.ts"), [JSON.stringify(order)]);
+  const options = hasOwnNetwork ? IN_OWN_NETWORK : {};
+  const child = fork(join(import.meta.dirname, "rounds.ts"), [JSON.stringify(order)], options);
   let figures: Figure[] | undefined;
   child.once("message", (message: Figure[]) => (figures = message));
   await once(child, "close");
@@ -76,6 +81,8 @@ async function measure(order: Order): Promise<Result | undefined> {
 
 async function measureAll(orders: readonly Order[], root: string): Promise<void> {
   for (const name of ["etcd", "etcdctl", "etcdutl", "benchmark", "objects"]) needPeer(name);
+  // A part in its own network cannot install anything.
+  if (orders.some(({ name }) => PARTS[name].rival === "Consul")) install("consul");
   const failed: PartName[] = [];
   for (const order of orders) {
     const result = await measure(order);
@@ -83,19 +90,14 @@ async function measureAll(orders: readonly Order[], root: string): Promise<void>
       failed.push(order.name);
       continue;
     }
-    const results = { ...readResults(root), [order.name]: result };
-    publish(root, results);
-    say(`${order.name} is done\n\n${renderBlock(order.name, results, "en")}\n`);
-  }
-  for (const block of ["headline", "etcd-wins"]) {
-    console.log(`${renderBlock(block, readResults(root), "en")}\n`);
+    publish(root, { ...readResults(root), [order.name]: result });
+    say(`${order.name} is done\n\n${partTable(order.name, result)}\n`);
   }
   if (failed.length > 0) console.error(`These parts failed: ${failed.join(" ")}`);
   process.exitCode = failed.length > 0 ? 1 : 0;
 }
 
-const usual = NAMES.filter((name) => !PARTS[name].isOptional);
-const orders = (positionals.length > 0 ? positionals : usual).map(orderOf);
+const orders = (positionals.length > 0 ? positionals : NAMES).map(orderOf);
 const root = values.quick ? copyOfPages() : ROOT;
 // A page with a broken block fails here, before any time is spent.
 publish(root, readResults(root));

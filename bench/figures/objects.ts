@@ -8,7 +8,7 @@ import { Pki } from "../../test/lib/pki.ts";
 import { freePort, run } from "../../test/lib/processes.ts";
 import { cpuSecondsOf, peakMibOf } from "../lib/usage.ts";
 import type { LoadName } from "./labels.ts";
-import type { Measure } from "./parts.ts";
+import type { Measure } from "./compare.ts";
 import type { Round } from "./results.ts";
 
 interface Setup {

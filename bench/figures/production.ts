@@ -4,7 +4,7 @@ import { memoryMib, resetPeak } from "../../test/lib/memory.ts";
 import type { Pod } from "../lib/pods.ts";
 import { prepareTraffic } from "../lib/traffic.ts";
 import { readMbOf, writtenMbOfMachine } from "../lib/usage.ts";
-import type { Measure } from "./parts.ts";
+import type { Measure } from "./compare.ts";
 import type { Values } from "./results.ts";
 
 /** With 100,000 pods, three members of either program need more than two cores. */

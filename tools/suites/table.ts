@@ -139,9 +139,7 @@ export const SUITES: Groups = {
 
 export const BENCHMARKS: Groups = {
   "How fast is quord beside etcd?": table("bench", [
-    ["figures", "figures/main.ts", 19, "etcd", "all published figures, written into the pages"],
-    ["everyday", "everyday.ts", 30, "etcd", "the light traffic of a Kubernetes cluster"],
-    ["little-cpu", "little-cpu.ts", 14, "etcd, root", "the same with a part of a core"],
+    ["figures", "figures/main.ts", 105, "etcd, root, cc, dnsperf, micromamba", "published figures"],
     ["long-reads", "long-reads.ts", 3, "etcd", "watchers catch up, a streamed list, a restart"],
     ["tls", "tls.ts", 4, "etcd", "small puts and gets with TLS, and with users"],
     ["proxy", "proxy.ts", 2, "etcd", "the same through the two grpc-proxies"],
@@ -161,7 +159,6 @@ export const BENCHMARKS: Groups = {
     ["copies", "copies.ts", 1, "", "services at rest; a configuration in a burst"],
     ["replay", "replay.ts", 1, "etcd", "the replay of a backup, beside live puts"],
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
-    ["slow-reads", "slow-reads.ts", 1, "cc", "gets, puts and lists when a read takes 2 ms"],
     ["cpu", "cpu.ts", 4, "git", "puts, lists and a start, --against a commit"],
     ["policies", "policies.ts", 3, "git", "a put under limits; a million keys are counted"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],

@@ -11,7 +11,7 @@ import { dropDir, freshDir } from "../../../test/lib/processes.ts";
 import { startPuts } from "../../lib/puts.ts";
 import { secondsOf } from "../../lib/usage.ts";
 import type { LoadName } from "../labels.ts";
-import type { Measure } from "../parts.ts";
+import type { Measure } from "../compare.ts";
 import type { Round, Values } from "../results.ts";
 import { type Step, STEPS } from "./steps.ts";
 import { Store } from "./store.ts";
@@ -21,8 +21,6 @@ interface Setup {
   readonly gb: number;
   /** The default is all steps. */
   readonly steps?: readonly LoadName[];
-  /** A folder on another disk, for the members' logs. */
-  readonly walDir?: string;
 }
 
 const QUICK_GB = 0.016;
@@ -37,9 +35,9 @@ const CALM_DISK = { fromGb: 1, forMs: 3000, writeMs: 50, waitMsMax: 90_000 };
 export function largeStore(setup: Setup): Measure {
   return async (kind, scale) => {
     const gb = scale < 1 ? QUICK_GB : setup.gb;
-    const folders = { data: freshDir(), log: setup.walDir && freshDir(setup.walDir) };
-    checkSpace(folders.data, gb * DISK_PER_GB[kind] * COPIES);
-    const store = await Store.open(kind, Math.round(gb * OBJECTS_PER_GB), folders);
+    const folder = freshDir();
+    checkSpace(folder, gb * DISK_PER_GB[kind] * COPIES);
+    const store = await Store.open(kind, Math.round(gb * OBJECTS_PER_GB), folder);
     const round: Round = { file: { fileGb: Number((await store.status()).dbSize) / 1e9 } };
     for (const step of STEPS.filter(({ name }) => setup.steps?.includes(name) ?? true)) {
       if (step.isQuordOnly && kind !== "quord") continue;
@@ -50,8 +48,7 @@ export function largeStore(setup: Setup): Measure {
     }
     await store.checkCount();
     await store.close();
-    dropDir(folders.data);
-    if (folders.log !== undefined) dropDir(folders.log);
+    dropDir(folder);
     return round;
   };
 }
@@ -86,7 +83,7 @@ async function online(step: Step, store: Store): Promise<Values> {
   const { pid } = store.member;
   resetPeak(pid);
   const [{ raftTerm }, cpuBefore] = [await store.status(), cpuSeconds(pid)];
-  const writer = await startPuts({ endpoint: store.endpoint, ...WRITER });
+  const writer = await startPuts({ endpoint: store.endpoint, ...WRITER, mayTimeOut: true });
   const seconds = await secondsOf(() => step.run(store));
   const longestPutMs = quantile((await writer.stop()).latenciesMs, 1);
   if ((await store.status()).raftTerm !== raftTerm) say(`an election came during ${step.name}`);

@@ -193,13 +193,12 @@ function backup(store: Store): Promise<string> {
 async function lose(store: Store): Promise<void> {
   await store.member.kill();
   rmSync(store.dataDir, { recursive: true });
-  if (store.logFolder !== undefined) rmSync(join(store.logFolder, "m"), { recursive: true });
 }
 
 async function restore(store: Store): Promise<void> {
   const { kind, dataDir, peerUrl } = store;
   const flags = [`--data-dir=${dataDir}`, "--name=m", `--initial-cluster=m=${peerUrl}`];
-  flags.push(`--initial-advertise-peer-urls=${peerUrl}`, ...store.logFlags("m"));
+  flags.push(`--initial-advertise-peer-urls=${peerUrl}`);
   const group = kind === "etcd" ? "snapshot" : "backup";
   await command(utlProgram(kind), group, "restore", backupOf(store), ...flags);
   await store.start();

@@ -27,39 +27,31 @@ const freePorts = async (): Promise<Ports> => ({
 });
 const peerUrl = ({ peer }: Ports): string => `http://127.0.0.1:${peer}`;
 
-interface Folders {
-  readonly data: string;
-  readonly log: string | undefined;
-}
-
 export class Store {
   readonly kind: Kind;
   readonly count: number;
   /** The folder that has the data directory, and for a while its copies. */
   readonly folder: string;
   readonly dataDir: string;
-  /** The folder that has the members' logs, unless these are in their data directories. */
-  readonly logFolder: string | undefined;
   readonly #ports: Ports;
   readonly endpoint: string;
   readonly client: Client;
   member!: Member;
   second: { readonly member: Member; readonly id: bigint; readonly dir: string } | undefined;
 
-  private constructor(kind: Kind, count: number, folders: Folders, ports: Ports) {
+  private constructor(kind: Kind, count: number, folder: string, ports: Ports) {
     this.kind = kind;
     this.count = count;
-    this.folder = folders.data;
-    this.dataDir = join(folders.data, "data");
-    this.logFolder = folders.log;
+    this.folder = folder;
+    this.dataDir = join(folder, "data");
     this.#ports = ports;
     this.endpoint = `127.0.0.1:${ports.client}`;
     this.client = clientOf(this);
   }
 
   /** Starts a member, and fills it with `count` objects. */
-  static async open(kind: Kind, count: number, folders: Folders): Promise<Store> {
-    const store = new Store(kind, count, folders, await freePorts());
+  static async open(kind: Kind, count: number, folder: string): Promise<Store> {
+    const store = new Store(kind, count, folder, await freePorts());
     await store.start();
     await store.put(numbersBelow(count));
     return store;
@@ -69,15 +61,9 @@ export class Store {
     return peerUrl(this.#ports);
   }
 
-  /** The flags that say where the log of the member with this name is. */
-  logFlags(name: string): string[] {
-    return this.logFolder === undefined ? [] : [`--wal-dir=${join(this.logFolder, name)}`];
-  }
-
   /** Resolves at the first answer to a linearizable read. */
   async start(): Promise<void> {
-    const flags = [...FLAGS, ...this.logFlags("m")];
-    const options = { dir: this.dataDir, ports: this.#ports, flags };
+    const options = { dir: this.dataDir, ports: this.#ports, flags: FLAGS };
     this.member = await spawnMember(this.kind, options);
     await answering(this.member);
   }
@@ -107,12 +93,7 @@ export class Store {
     const request = { peerURLs: [peerUrl(ports)], isLearner: true };
     const id = (await eventually(() => this.client.call(cluster.memberAdd, request))).member!.ID;
     const members = `--initial-cluster=m=${this.peerUrl},second=${peerUrl(ports)}`;
-    const flags = [
-      ...FLAGS,
-      ...this.logFlags("second"),
-      members,
-      "--initial-cluster-state=existing",
-    ];
+    const flags = [...FLAGS, members, "--initial-cluster-state=existing"];
     const options = { name: "second", dir: join(dir, "data"), ports, flags };
     const member = await spawnMember(this.kind, options);
     this.second = { member, id, dir };

@@ -1,0 +1,78 @@
+/** Draws the main figures as an SVG. Each panel has two bars, on a scale that begins at zero. */
+import type { Results, RivalName } from "../results.ts";
+import { captions, type Choice, choose, type Chosen, quantity } from "./format.ts";
+
+const PANELS: readonly Choice<string>[] = [
+  ["three", "put-100", "perSecond", "Puts per second"],
+  ["three", "linearizable", "perSecond", "Linearizable gets per second"],
+  ["three", "put-100", "p99Ms", "p99 latency of puts"],
+  ["watchers", "events", "seconds", "200 events to 10,000 watchers"],
+  ["large", "create", "seconds", "100 puts of 1 MB, with TLS"],
+  ["backup", "backup", "seconds", "Backup of 200 MB"],
+  ["million", "rest", "memoryMib", "Memory, a million keys"],
+  ["three", "peak", "memoryMib", "Peak memory, a small store"],
+  ["startup", "first-start", "seconds", "First start"],
+  ["consul", "put-100", "perSecond", "Puts per second, at the leader"],
+  ["consul", "linearizable", "perSecond", "Gets per second, at the leader"],
+  ["dns", "dns-a", "perSecond", "DNS queries per second"],
+];
+
+type Program = "quord" | RivalName;
+
+const COLORS: Readonly<Record<Program, string>> = {
+  quord: "#0969da",
+  etcd: "#8c959f",
+  Consul: "#d4a72c",
+};
+const NOTE = 'font-size="12" fill="#59636e"';
+const COLUMNS = 3;
+/** All lengths are in pixels. */
+const MARGIN = 24;
+const LINE = 20;
+const PANEL = { width: 272, height: 104 } as const;
+const BAR = { left: 50, widthMax: 132, height: 15 } as const;
+
+/** The chart has its own background, because an image cannot know the colors of its page. */
+export function chart(results: Results): string {
+  const chosen = choose(results, PANELS);
+  const notes = captions(chosen, "en");
+  const notesTop = MARGIN + Math.ceil(chosen.length / COLUMNS) * PANEL.height;
+  const [width, height] = [
+    MARGIN + COLUMNS * PANEL.width,
+    notesTop + notes.length * LINE + MARGIN / 2,
+  ];
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">`,
+    '<rect width="100%" height="100%" rx="8" fill="#f6f8fa"/>',
+    '<g font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#1f2328">',
+    ...chosen.flatMap(panel),
+    ...notes.map(
+      (note, at) => `<text x="${MARGIN}" y="${notesTop + at * LINE + 10}" ${NOTE}>${note}</text>`,
+    ),
+    "</g>",
+    "</svg>\n",
+  ].join("\n");
+}
+
+function panel({ title, figure, result }: Chosen<string>, at: number): string[] {
+  const { metric, quord, rival } = figure;
+  const bar = (program: Program, value: number, y: number): string[] => {
+    const width = Math.round((BAR.widthMax * value) / Math.max(quord, rival!));
+    const baseline = y + BAR.height - 3;
+    return [
+      `<text y="${baseline}">${program}</text>`,
+      `<rect x="${BAR.left}" y="${y}" width="${width}" height="${BAR.height}" fill="${COLORS[program]}"/>`,
+      `<text x="${BAR.left + width + 6}" y="${baseline}">${quantity(value, metric)}</text>`,
+    ];
+  };
+  const left = MARGIN + (at % COLUMNS) * PANEL.width;
+  const top = MARGIN + Math.floor(at / COLUMNS) * PANEL.height;
+  return [
+    `<g transform="translate(${left} ${top})">`,
+    `<text y="12" font-size="14" font-weight="bold">${title}</text>`,
+    `<text y="30" ${NOTE}>${metric === "perSecond" ? "higher" : "lower"} is better</text>`,
+    ...bar("quord", quord, 2 * LINE),
+    ...bar(result.rival!.name, rival!, 3 * LINE),
+    "</g>",
+  ];
+}

@@ -1,0 +1,123 @@
+/** The heading and the description of each part, in the order of docs/reference/benchmarks.md. */
+export const SECTIONS = {
+  one: {
+    title: "Small values on one member",
+    text: `etcd's \`benchmark\` puts values of 256 bytes to 100,000 keys, and gets one key. Each
+load runs for a second or two after a warm-up, so the faster program has stored more revisions
+when its peak memory is read.`,
+  },
+  three: {
+    title: "Small values on three members",
+    text: `The loads are the same, and the clients are spread over all members.`,
+  },
+  consul: {
+    title: "Puts and gets beside Consul",
+    text: `Each cluster has three members, and commits a put when a quorum has synced it to
+disk. Clients put values of 256 bytes to 10,000 keys, and get one key. Each client has its own
+connection to the leader, and each load runs for 3 s after a warm-up.
+
+- quord is called over gRPC, and Consul over HTTP/1.1, without a client agent in between.
+- Consul's gets use \`?consistent&raw\`. Its default reads are cheaper, but not linearizable.
+- quord keeps every revision in a database file. Consul keeps only the current values, in memory.
+- This Consul is the newest on conda-forge, but it is years old. Later versions may be faster.`,
+  },
+  dns: {
+    title: "DNS beside Consul",
+    text: `dnsperf keeps 20 UDP queries in flight, for 1,000 services of ten instances. quord runs
+as one agent and one member, and the CPU time is that of both. Consul runs as one server in
+development mode, with \`use_cache\`. So both answer from a copy in memory that may be stale.`,
+  },
+  production: {
+    title: "A large Kubernetes cluster",
+    text: `Three members with mutual TLS hold 2,000 nodes and 40,000 pods of 4 KiB. etcd's Go
+client acts as three API servers with their watches. It sends about 290 writes and 40 gets per
+second, and once a minute it compacts and lists all pods. The warm-up lasts a minute.
+
+Latency counts from the time at which a request on one object was due. Disk writes are those of the
+whole machine. Reads are what system calls return from files and sockets, which leaves out etcd's
+mapped database. The traffic of 5,000 nodes overloads two cores with either program.`,
+  },
+  everyday: {
+    title: "Everyday load",
+    text: `The same traffic runs for 1,000 pods, which is eight requests per second. Both programs
+run at the same time. At this rate, most of quord's code runs too seldom for V8 to optimize it.`,
+  },
+  "little-cpu": {
+    title: "Little CPU",
+    text: `Three new members carry the traffic of 2,000 pods and a lease of 5 s, and a client
+lists all pods with pauses of 2 s. The members share one core with busy processes, or each has a
+container's CPU limit. Both programs run at the same time, on different cores. The list times are
+the medians of the first and the second minute, and the p99 latency is that of the second. Give a
+member at least 0.25 cores.`,
+  },
+  objects: {
+    title: "Kubernetes objects",
+    text: `One member has 20,000 objects of 4 KiB in 200 namespaces. etcd's Go client makes up to
+64 requests at a time, without a warm-up. The update changes 30 % of the objects.`,
+  },
+  burst: {
+    title: "After a burst",
+    text: `One member has 100,000 objects of 4 KiB, which are listed as when API servers start.`,
+  },
+  large: {
+    title: "Large values on three members with TLS",
+    text: `The cluster gets 100 objects of 1 MB. Members and clients have RSA certificates.`,
+  },
+  watchers: {
+    title: "Many watchers",
+    text: `10,000 watchers on 100 connections follow one range through 200 puts.`,
+  },
+  startup: {
+    title: "Startup",
+    text: `These programs run from a checkout, through a shell script. A release starts sooner. An
+installation by npm starts later, because it has no V8 startup snapshot.`,
+  },
+  "cold-one": {
+    title: "One member just after its start",
+    text: `The member gets 1,000 objects of 256 bytes while V8 still compiles its code.`,
+  },
+  "cold-three": {
+    title: "Three members just after their start",
+    text: `The cluster gets 10,000 objects of 256 bytes while all members compile their code.`,
+  },
+  empty: {
+    title: "An empty member",
+    text: `Memory is read 35 s after the start, when it has settled.`,
+  },
+  idle: {
+    title: "Idle members",
+    text: `Three members without TLS are observed for 32 s, a minute after their start. quord uses
+more CPU time in that first minute, and on a leader with TLS and a members file.`,
+  },
+  million: {
+    title: "A million keys",
+    text: `Values of 256 bytes are put in random order, a tenth of them twice. A client sends 200
+puts per second during the long requests. To defragment, etcd rewrites its whole file, while quord
+moves pages and does not repack half-empty ones.`,
+  },
+  "slow-reads": {
+    title: "Slow reads",
+    text: `32 readers get values of 4 KiB from a store that is eight times the member's cache,
+while another client puts. etcd is left out, because the delay is added to system calls, and etcd
+reads a mapped file.`,
+  },
+  backup: {
+    title: "Backup and restore",
+    text: `One member has 50,000 objects of 4 KiB, and gets 100 puts per second. \`quord backup
+--once\` copies and compresses the store, while \`etcdctl snapshot save\` only copies it. Both
+write to the member's disk. CPU time and memory leave out these tools.`,
+  },
+  "8gb": {
+    title: "A store of 8 GB",
+    text: `The store has two million objects of 4 KiB, and gets 100 puts per second. A second
+member shares the disk from its catch-up until after the compaction. CPU time and memory are those
+of the first member. Most of etcd's memory is its mapped file.`,
+  },
+  "20gb": {
+    title: "A store of 20 GB",
+    text: `The setup is the same, with five million objects. etcd is left out, because it advises
+no more than 8 GB.`,
+  },
+} as const;
+
+export type PartName = keyof typeof SECTIONS;
