@@ -23,7 +23,7 @@ that you need. For other commands, use \`--help\`, as in \`quord backup --help\`
 - **In the environment**, write \`ETCD_DATA_DIR=/srv/quord\`. A member refuses to start if both a
   flag and its variable are set. The exception is \`--certs\`, which overrides its variable,
   \`QUORD_CERTS\`.
-- **In a YAML or JSON file**, write \`data-dir: /srv/quord\`. The format is etcd's, with TLS settings
+- **In a YAML or JSON file**, write \`data-dir: /srv/quord\`. The format is etcd's, and has TLS
   under \`client-transport-security\` and \`peer-transport-security\`. With \`--config-file\`, a member
   ignores other flags and variables, and refuses \`--max-cluster-version\` outside the file.
 

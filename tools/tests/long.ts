@@ -7,5 +7,5 @@ import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { LONG_FILES } from "./long-files.ts";
 
-process.argv.push(...LONG_FILES.values().map((file) => join(ROOT, file)));
+process.argv.push(...Array.from(LONG_FILES, (file) => join(ROOT, file)));
 await import("./main.ts");

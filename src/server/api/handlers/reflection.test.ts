@@ -13,7 +13,8 @@ type Response = api.ServerReflectionResponse;
 
 function ask(server: Server, version: string, request: Init<Request>): Call<Request, Response> {
   const path = `/grpc.reflection.${version}.ServerReflection/ServerReflectionInfo`;
-  const call = server.open({ ...RPC.ServerReflection.ServerReflectionInfo, path }, request);
+  const method = { ...RPC.ServerReflection.ServerReflectionInfo, path };
+  const call = server.open<Request, Response>(method, request);
   if (call.isOpen) call.onHalfClose(call);
   return call;
 }
