@@ -55,7 +55,7 @@ export class Progress {
       this.#repeat(() => this.#renew(machine)),
       this.#repeat(this.#stallWatcher(machine)),
     ]);
-    await Promise.all([...callers, this.#dropLeases(), this.#watchTerm()]);
+    await Promise.all([...callers, this.#dropLeases(), this.#watchTerm(), this.#watchVotes()]);
     this.#checkOrder();
   }
 
@@ -190,10 +190,7 @@ export class Progress {
       term = leader?.life?.member?.raftStatus().term;
       const incidents = health.during(clock.now - PAUSE_MS, clock.now);
       if (before === undefined || term === before) return;
-      if (former === follower) {
-        const fault = { kind: "move", who: "leader", at: clock.now, ms: 0 } as const;
-        return health.add({ fault, machine: former?.name, from: fault.at, until: fault.at });
-      }
+      if (former === follower) return this.#allowElection(former);
       const isOfVoter = ({ machine }: Incident): boolean => !replica || machine !== replica.name;
       // When the disks become fast again, the leader's may be the last that is slow.
       const isReason = ({ fault, until }: Incident): boolean =>
@@ -201,6 +198,33 @@ export class Progress {
       if (incidents.filter(isOfVoter).some(isReason)) return;
       this.#cluster.violate(`the leader of term ${before} lost its lead without need`);
     });
+  }
+
+  /**
+   * Members campaign one after the other, so that their votes do not split. A CPU limit can stop
+   * the first until the second begins. Only then does a split vote count as a further fault.
+   */
+  async #watchVotes(): Promise<void> {
+    const { machines, plan } = this.#cluster;
+    if (!plan.hasSlowProcessor) return;
+    let splitTerm = 0;
+    await this.#repeat(() => {
+      const terms = machines.flatMap(({ life }) => {
+        const status = life?.member?.raftStatus();
+        return status?.softState.role === "candidate" ? [status.term] : [];
+      });
+      const shared = terms.find((term, i) => term > splitTerm && terms.indexOf(term) < i);
+      if (shared === undefined) return;
+      splitTerm = shared;
+      this.#allowElection(undefined);
+    });
+  }
+
+  /** Gives calls the time of one more fault, as a move of the lead does. */
+  #allowElection(cause: Machine | undefined): void {
+    const { health, clock } = this.#cluster;
+    const fault = { kind: "move", who: "leader", at: clock.now, ms: 0 } as const;
+    health.add({ fault, machine: cause?.name, from: fault.at, until: fault.at });
   }
 
   /** A write that a member has given up must not overwrite what its client wrote afterwards. */
