@@ -7,6 +7,7 @@ import type { Part } from "./part.ts";
 import { GRPC } from "./requests/grpc.ts";
 import { V1, V3 } from "./requests/http.ts";
 import { ROLES } from "./roles.ts";
+import { ROLLING } from "./rolling/part.ts";
 import { AGES, LEASE_HOLDERS } from "./stored/of-accounts.ts";
 import { BACKUP, BACKUP_OWNERS, RETENTION } from "./stored/of-backups.ts";
 import {
@@ -51,6 +52,8 @@ export const PARTS: readonly Part[] = [
   LAST_LISTS,
   // A release does no harm where it meets a later feature.
   ROLES,
+  // A cluster is upgraded and downgraded while it serves.
+  ROLLING,
 ];
 
 /** The parts of `--quick`, which has about a minute. */
