@@ -12,9 +12,9 @@ test("the first frame of a logged stack maps to the line that the log names as i
   const { stderr } = spawnSync(join(ROOT, "bin/quord"), args, { cwd: ROOT, encoding: "utf8" });
   const line = stderr.split("\n").find((one) => one.includes('"stacktrace"'));
   assert.ok(line !== undefined, stderr);
-  // If the checkout's path has a space, the part before it stays in the frame.
+  // If the checkout's path has a space or a parenthesis, parts of it stay around the position.
   const frame = mapStack(line).split("\n")[1]!;
-  assert.equal(frame.split(/\s/).at(-1), `src/server/${JSON.parse(line).caller}`);
+  assert.ok(frame.split(/[\s()]/).includes(`src/server/${JSON.parse(line).caller}`), frame);
 });
 
 test("frames of Node and of bundles without a map stay as they are", () => {
