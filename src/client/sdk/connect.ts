@@ -24,7 +24,7 @@ const OPTIONS: readonly (keyof ClientOptions)[] = [
 
 /**
  * Makes a client of quord, or of etcd 3.5 to 3.7. It connects with its first call. Throws if an
- * option, or a file of TLS, is wrong.
+ * option, or a TLS file, is wrong.
  */
 export function connect(options: ClientOptions): Client {
   const endpoints = endpointsOf(options);

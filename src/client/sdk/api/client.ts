@@ -41,7 +41,7 @@ export interface Client extends KeySpace, Connection, AsyncDisposable {
   readonly roles: Roles;
   readonly auth: Auth;
   readonly policies: Policies;
-  /** What fills the store, below a prefix or in all. etcd answers with the code 12, Unimplemented. */
+  /** Storage usage of a prefix or the whole store. etcd answers with the code 12, Unimplemented. */
   usage(prefix?: Bytes, options?: UsageOptions): Promise<Usage>;
   /** The state of whichever member answers the call. It works even while there is no leader. */
   status(options?: CallOptions): Promise<Status>;

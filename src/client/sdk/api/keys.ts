@@ -3,7 +3,7 @@ import type { Schema } from "./schema.ts";
 /** A key or a value. Text is stored as UTF-8. */
 export type Bytes = string | Uint8Array;
 
-/** One key; all keys with a prefix; or the keys from `from` on, up to and without `to`. */
+/** One key; all keys with a prefix; or the keys from `from` on, up to but excluding `to`. */
 export type Keys =
   | Bytes
   | { readonly prefix: Bytes; readonly from?: never; readonly to?: never }

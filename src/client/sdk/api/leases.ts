@@ -59,7 +59,7 @@ export interface Lock extends AsyncDisposable {
   release(): Promise<void>;
 }
 
-/** The lead of an election. `release` resigns. */
+/** The leadership won in an election. `release` resigns. */
 export interface Leadership extends Lock {
   /** Changes the value that observers see. Rejects with `LockLostError` if the lead is lost. */
   proclaim(value: Bytes, options?: CallOptions): Promise<void>;

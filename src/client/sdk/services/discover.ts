@@ -41,7 +41,7 @@ export interface DiscoverOptions {
 }
 
 /**
- * The living instances of a service. While the cluster is unreachable, the last known ones stay.
+ * The live instances of a service. While the cluster is unreachable, the last known ones stay.
  */
 export interface Service extends LiveCopy {
   /** In the order of their addresses. A change replaces the array. */
