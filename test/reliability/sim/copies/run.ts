@@ -7,9 +7,9 @@
  * - A member with writes that the leader lacks stops before it takes an entry or a snapshot.
  * - Nobody reports damage, unless a voter or the member itself has gone back.
  *
- * There are two exceptions. If a term is used again, and either log is cut at a member's last entry,
- * that member may mix both histories. The comparison of states must then stop it, unless it is the
- * replica of a single voter. And if the leader has compacted a member's last entry and last
+ * There are two exceptions. If a term is used again, and either log is cut at a member's last
+ * entry, that member may mix both histories. The comparison of states must then stop it, unless it
+ * is the replica of a single voter. And if the leader has compacted a member's last entry and last
  * revision, its snapshot may replace that member's writes.
  */
 import { SLICE } from "../../../../src/common/base/index.ts";

@@ -62,8 +62,8 @@ export class Damages {
   }
 
   /**
-   * Starts a member on a copy of its disk that is `fault.ms` old. It must stop or catch up. No write
-   * may be lost, so the disk only goes back if all others have applied what the member had.
+   * Starts a member on a copy of its disk that is `fault.ms` old. It must stop or catch up. No
+   * write may be lost, so the disk only goes back if all others have applied what the member had.
    */
   async #putBack(fault: Fault, machine: Machine): Promise<void> {
     const { machines, clock, agreement, say } = this.#cluster;

@@ -37,8 +37,8 @@ export function boundUpkeep(state: State, report: (what: string) => void): void 
 
 /**
  * After the faults, each member must answer a put and send its event in time. It must also do so
- * within a number of turns, beside a compaction. All turns are long then, so that a wait for the disk
- * or the network counts as few of them.
+ * within a number of turns, beside a compaction. All turns are long then, so that a wait for the
+ * disk or the network counts as few of them.
  */
 export async function expectPromptWrites(cluster: Cluster, load: Load): Promise<void> {
   const { members, plan, agreement } = cluster;
