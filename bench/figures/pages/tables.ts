@@ -6,7 +6,7 @@ import { caption, COMMAND, number } from "./format.ts";
 import { type PartName, SECTIONS } from "./sections.ts";
 
 /** A program that wins one of these metrics is faster at the load. */
-const SPEED: readonly Metric[] = ["perSecond", "seconds", "firstListMs", "listMs"];
+const SPEED: ReadonlySet<Metric> = new Set(["perSecond", "seconds", "firstListMs", "listMs"]);
 
 /** Returns a section for each part that has a result. */
 export function allTables(results: Results): string {
@@ -24,10 +24,11 @@ export function partTable(part: PartName, result: Result): string {
     const { name, unit } = METRIC_LABELS[metric];
     return unit === "" ? name : `${name}, ${unit}`;
   });
-  const rows = loadsOf(figures).map((load) => [
+  const row = (load: LoadName): string[] => [
     LOAD_LABELS[load],
     ...metrics.map((metric) => cell(findFigure(result, load, metric))),
-  ]);
+  ];
+  const rows = loadsOf(figures).map(row);
   const corner = rival ? `quord / ${rival.name}` : "quord";
   return `${table([corner, ...heads], rows)}\n\n\`${COMMAND} ${part}\`: ${caption(result, "en")}`;
 }
@@ -56,7 +57,7 @@ export function winsOfEtcd(results: Results): string {
 
 function advantageAt(load: LoadName, won: readonly Figure[]): string {
   const metrics = won.filter((one) => one.load === load).map(({ metric }) => metric);
-  if (metrics.some((metric) => SPEED.includes(metric))) return "speed";
+  if (metrics.some((metric) => SPEED.has(metric))) return "speed";
   return metrics.map((metric) => METRIC_LABELS[metric].name).join(", ");
 }
 
