@@ -72,6 +72,7 @@ test("a learner does not ask, nor who would force a new term on a leader that li
 
 test("one that starts and reaches two peers waits for two ticks of an election timeout", async () => {
   const { elections, raft, lines } = newWorld({ 2: 9, 3: 9 });
+  raft.lead = 0n;
   await elections.advance();
   assert.equal(raft.ticks, ELECTION_MS / 100 - 2);
   assert.deepEqual(lines, ["initialized peer connections; fast-forwarding election ticks"]);
@@ -79,9 +80,21 @@ test("one that starts and reaches two peers waits for two ticks of an election t
 
 test("one that reaches fewer waits for all of it", async () => {
   const { elections, raft, now } = newWorld({ 2: 9 });
+  raft.lead = 0n;
   await elections.advance();
   assert.equal(raft.ticks, 0);
   assert.ok(now() > 5000 && now() <= 5100, `${now()} ms`);
+});
+
+test("one that has found a leader before it reaches its second peer skips no ticks", async () => {
+  const links: Record<string, number> = { 2: 9 };
+  const { elections, raft } = newWorld(links);
+  raft.lead = 0n;
+  const advancing = elections.advance();
+  raft.lead = 2n;
+  links[3] = 9;
+  await advancing;
+  assert.equal(raft.ticks, 0);
 });
 
 test("with PreVote, each election without a result doubles the timeout, until there is a leader", () => {

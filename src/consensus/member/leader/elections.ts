@@ -134,6 +134,8 @@ export class Elections {
       if (isStopped() || time.now() > until) return;
       await time.sleep(PEERS_LOOK_EVERY_MS);
     }
+    // Skipped ticks would count as silence of a known leader, and the new peer could depose it.
+    if (node.status().softState.lead !== NONE) return;
     const ticks = Math.floor(electionMs / tickMs) - 2;
     logger.info("initialized peer connections; fast-forwarding election ticks", {
       "local-member-id": idToHex(memberId),
