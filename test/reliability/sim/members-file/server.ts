@@ -129,6 +129,8 @@ export class Server {
   #tick(): void {
     if (this.end !== undefined) return;
     for (const peer of this.listed) if (peer.id !== this.id) this.#tendStream(peer);
+    // As in `Elections`, a replica forgets a leader that it has lost. Raft alone would not.
+    if (!this.streams.has(this.leader) && this.#isReplica()) this.node.forgetLeader();
     this.node.tick();
     this.#health.ticked();
     if (!this.isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
@@ -139,6 +141,12 @@ export class Server {
       notify();
     }
     this.pod.site.world.after(TICK_MS, () => this.#tick());
+  }
+
+  #isReplica(): boolean {
+    const { getsFile, list } = this.pod;
+    const own = this.members.get(this.id);
+    return getsFile && own !== undefined && roleIn(list, own) === "replica";
   }
 
   write(text: string): void {
