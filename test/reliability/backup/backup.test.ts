@@ -15,7 +15,8 @@ import { Auth, Cluster } from "../../lib/api.ts";
 import { until } from "../../lib/until.ts";
 import { setUp } from "./fixture.ts";
 
-describe("a backup", { concurrency: true }, () => {
+// All members share this event loop. With more of them, their calls time out on a busy machine.
+describe("a backup", { concurrency: 2 }, () => {
   test("begins with a snapshot, named by its content, and a later run goes on", async (t) => {
     const { fixture, put } = await setUp(t);
     const revision = await put("before");
