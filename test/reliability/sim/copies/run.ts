@@ -9,8 +9,9 @@
  *
  * There are two exceptions. If a term is used again, and either log is cut at a member's last
  * entry, that member may mix both histories. The comparison of states must then stop it, unless it
- * is the replica of a single voter. And if the leader has compacted a member's last entry and last
- * revision, its snapshot may replace that member's writes.
+ * is the replica of a single voter. If a majority has mixed them, the leader stops instead. And if
+ * the leader has compacted a member's last entry and last revision, its snapshot may replace that
+ * member's writes.
  */
 import { SLICE } from "../../../../src/common/base/index.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
@@ -96,6 +97,8 @@ class CopiesRun {
   /** The machines to which the first exception applies, and the second. */
   readonly #mayMix = new Set<Machine>();
   readonly #mayLose = new Set<Machine>();
+  /** The terms that machines have led after they went back. */
+  readonly #newTerms = new Set<number>();
   /** How many keys had been sent when the disks went back. */
   #sentBefore = 0;
 
@@ -163,7 +166,9 @@ class CopiesRun {
   /** Finds the machines to which an exception applies. To be called after each event. */
   #noteCutLogs(): void {
     const { leader } = this.#cluster;
-    if (leader === undefined || !this.#wentBack.has(leader)) return;
+    if (leader === undefined) return;
+    if (!this.#wentBack.has(leader)) return this.#noteCutLogsUnder(leader);
+    this.#newTerms.add(leader.life!.member!.raftStatus().term);
     const theirs = leader.life!.member!.raftLog;
     const { compactedRevision } = leader.life!.member!.state.store;
     for (const [machine, { lastIndex, revision }] of this.#kept) {
@@ -178,6 +183,19 @@ class CopiesRun {
       while (last > known && own.term(last) !== theirs.term(last)) last--;
       const isCut = Math.max(own.firstIndex, theirs.firstIndex) > last;
       if (isCut && own.term(last) === theirs.term(last)) this.#mayMix.add(machine);
+    }
+  }
+
+  /** The first exception also applies if a machine that has kept its disk takes the lead later. */
+  #noteCutLogsUnder(leader: Machine): void {
+    const theirs = leader.life!.member!.raftLog;
+    for (const machine of this.#wentBack) {
+      const own = machine.life?.member?.raftLog;
+      if (own === undefined || own.lastIndex > this.#kept.get(leader)!.lastIndex) continue;
+      const term = own.term(own.lastIndex)!;
+      const isReused = this.#newTerms.has(term) && term === theirs.term(own.lastIndex);
+      const isCut = Math.max(own.firstIndex, theirs.firstIndex) > own.lastIndex;
+      if (isReused && isCut) this.#mayMix.add(machine).add(leader);
     }
   }
 
@@ -238,7 +256,9 @@ class CopiesRun {
     const hasCause = [...this.#wentBack].some((one) => one === machine || one !== cluster.replica);
     const leads = machine.life?.member?.raftStatus().softState.role === "leader";
     if (!hasCause) cluster.violate(`${machine.name} stops without a cause: ${damage.reason}`);
-    if (leads) cluster.violate(`the leader ${machine.name} stops: ${damage.reason}`);
+    const mayBeOutvoted = damage.part === "state" && this.#mayMix.has(machine);
+    if (leads && !mayBeOutvoted)
+      cluster.violate(`the leader ${machine.name} stops: ${damage.reason}`);
     // Later starts only read the record of the damage, and have no store.
     if (this.stopped.has(machine.name)) return;
     this.#keysAtStop.set(machine, this.clients.storedAt(machine));
