@@ -4,6 +4,7 @@ import { insist, type Load, perform } from "../cluster/client.ts";
 import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
 import { leaseOf } from "../cluster/encode.ts";
+import { THROTTLE } from "../cluster/machine-time.ts";
 import type { Machine } from "../cluster/machine.ts";
 import { isMemoryFull } from "../features/shares.ts";
 import { JOINED_MS } from "../roles/plan.ts";
@@ -120,7 +121,10 @@ export class Progress {
 
   #checkTime({ name }: Machine, what: string, since: number): void {
     const { health, clock } = this.#cluster;
-    const boundMs = Math.max(FAULT_COSTS_MS, costMs(health.during(since, clock.now)));
+    const boundMs = Math.max(
+      FAULT_COSTS_MS,
+      costMs(health.during(since, clock.now), this.#cluster),
+    );
     const ms = Math.round(clock.now - since);
     if (ms > boundMs) this.#cluster.violate(`${what} through ${name} took ${ms} ms`);
   }
@@ -168,7 +172,8 @@ export class Progress {
     while (machine.host?.member?.state.lessor.get(leaseOf(lease)) !== undefined) {
       if (!health.isHealthy(machine.name, since, clock.now)) return;
       const faults = health.during(since, clock.now);
-      const boundMs = DROPPED_MS + ELECTION_MS + costMs(faults) + faults.length * DROPPED_MS;
+      const boundMs =
+        DROPPED_MS + ELECTION_MS + costMs(faults, this.#cluster) + faults.length * DROPPED_MS;
       if (clock.now - since > boundMs) {
         return this.#cluster.violate(`a lease of 1 s is still there after ${boundMs} ms`);
       }
@@ -241,9 +246,11 @@ export class Progress {
   }
 }
 
-function costMs(incidents: readonly Incident[]): number {
+function costMs(incidents: readonly Incident[], { plan }: Cluster): number {
   const late = incidents.filter(({ fault }) => fault.kind === "lostEntries");
-  return incidents.length * FAULT_COSTS_MS + late.length * OVERDUE_MS;
+  // A leader counts this timeout in ticks, and has none while its machine stands still.
+  const runningShare = plan.hasSlowProcessor ? 1 - THROTTLE.pauseMsMax / 2 / THROTTLE.periodMs : 1;
+  return incidents.length * FAULT_COSTS_MS + (late.length * OVERDUE_MS) / runningShare;
 }
 
 const PREFIX = "p/";
