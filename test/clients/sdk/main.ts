@@ -5,8 +5,8 @@
  *                           [--kills 100] [--seed N]
  *
  * --quick has few kills, and runs the programs side by side: most tests wait for timeouts. The
- * versions of etcd share the files among them. quord gets only `faults.ts`, because `npm test` runs
- * the other files with quord.
+ * versions of etcd share the files among them. quord gets only `faults.ts`, because `npm test` and
+ * the long tests run the other files with quord.
  */
 import { globSync } from "node:fs";
 import { join } from "node:path";
