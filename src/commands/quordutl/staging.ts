@@ -1,7 +1,7 @@
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { makeDirectories } from "../../common/files/index.ts";
+import { makeDirectories, syncFolderOf } from "../../common/files/index.ts";
 import { lockFile, RESTORE_FOLDER } from "../../storage/disk/index.ts";
 import { syncPath } from "./database.ts";
 
@@ -24,7 +24,8 @@ export async function fillTargets<T>(
   targets: Targets,
   fill: (temporary: Targets) => Promise<T>,
 ): Promise<T> {
-  const data = new Staging(targets.dataDir);
+  // A server looks for an unfinished restore only inside its data directory.
+  const data = new Staging(targets.dataDir, { isInside: true });
   const walWithin = relative(targets.dataDir, targets.walDir);
   const wal = /^\.\.($|\/)/.test(walWithin) ? new Staging(targets.walDir) : undefined;
   const stagings = wal === undefined ? [data] : [wal, data];
@@ -49,8 +50,8 @@ export class Staging {
   readonly path: string;
   readonly #target: string;
   /**
-   * True if the target exists. It may be a mount point, which a rename cannot replace, so the
-   * temporary directory is then inside it.
+   * Whether the temporary directory is inside the target. It must be if the target exists, because
+   * that may be a mount point, which a rename cannot replace.
    */
   readonly #isInside: boolean;
   /** The topmost directory that this attempt has made. */
@@ -59,9 +60,12 @@ export class Staging {
   /** True while the target has an interrupted attempt that this one has not replaced. */
   #isInterrupted = false;
 
-  constructor(target: string) {
+  constructor(
+    target: string,
+    { isInside = existsSync(resolve(target)) }: { isInside?: boolean } = {},
+  ) {
     this.#target = resolve(target);
-    this.#isInside = existsSync(this.#target);
+    this.#isInside = isInside;
     this.path = this.#isInside
       ? join(this.#target, RESTORE_FOLDER)
       : join(dirname(this.#target), `.${basename(this.#target)}${RESTORE_FOLDER}`);
@@ -82,6 +86,10 @@ export class Staging {
     this.#lock = handle;
     this.#isInterrupted = this.#isInside && (await readdir(this.path)).length > 0;
     await this.#leaveOnlyMark();
+    // The mark must outlast a power cut, and so must a new target.
+    for (const path of [join(this.path, MARK), this.path, ...this.#madeParents()]) {
+      await syncFolderOf(path);
+    }
   }
 
   /** Moves the content of the folder `part` to the target. The content must be synced already. */
@@ -108,11 +116,14 @@ export class Staging {
     // If removing fails, too, the first error is the one to report.
     if (this.#isInterrupted) await this.#leaveOnlyMark().catch(() => {});
     else await rm(this.path, { recursive: true, force: true }).catch(() => {});
-    const top = this.#made ?? this.path;
-    for (let path = dirname(this.path); path.length >= top.length; path = dirname(path)) {
-      await rmdir(path).catch(() => {});
-    }
+    for (const path of this.#madeParents()) await rmdir(path).catch(() => {});
     await this.#lock.close();
+  }
+
+  /** The directories that this attempt has made around the temporary one, the innermost first. */
+  *#madeParents(): Generator<string> {
+    const top = this.#made ?? this.path;
+    for (let path = dirname(this.path); path.length >= top.length; path = dirname(path)) yield path;
   }
 
   async #leaveOnlyMark(): Promise<void> {

@@ -94,15 +94,16 @@ async function survives(signal: NodeJS.Signals, attempts = 3): Promise<void> {
   const child = spawn(UTL, restoreTo(join(parent, "new")), { stdio: "ignore" });
   endWithUs(child);
   const closed = once(child, "close");
-  const database = join(parent, ".new.restoring/member/snap/db");
+  const database = join(parent, "new/.restoring/member/snap/db");
   await until(() => child.exitCode !== null || existsSync(database));
   child.kill(signal);
   const [status] = await closed;
   if (status === 0 && attempts > 1) return survives(signal, attempts - 1);
-  const expected = signal === "SIGKILL" ? [null, [".new.restoring"]] : [5, []];
+  const expected = signal === "SIGKILL" ? [null, ["new"]] : [5, []];
   assert.deepEqual([status, readdirSync(parent)], expected);
+  if (signal === "SIGKILL") assert.deepEqual(readdirSync(join(parent, "new")), [".restoring"]);
   await succeeds(UTL, [...restoreTo(join(parent, "new")), "--at=2"]);
-  assert.deepEqual(readdirSync(parent), ["new"]);
+  assert.deepEqual(readdirSync(join(parent, "new")), ["member"]);
 }
 
 /** A limit on the size of files fails a write as a full disk does, and needs no mount. */
@@ -119,7 +120,7 @@ const CLAIMS: Readonly<Record<string, () => Promise<void>>> = {
   "etcd serves the keys, leases and users, with and without a bump": () => opens("etcd"),
   "quordctl import takes what get prints, byte for byte": importsWhatGetPrints,
   "SIGINT leaves nothing": () => survives("SIGINT"),
-  "kill -9 leaves no data directory, and the next restore tidies up": () => survives("SIGKILL"),
+  "kill -9 leaves no member, and the next restore tidies up": () => survives("SIGKILL"),
   "no space for the snapshot leaves nothing": () => fills(4),
   "no space for the replay leaves nothing": () => fills(20_000),
 };
