@@ -4,7 +4,7 @@ import { ENGINE_FLAGS } from "../tests/engine-flags.ts";
 import { runChosen } from "./runs.ts";
 
 /**
- * Names with arguments. No sample judges how long something takes, so a busy machine passes, too.
+ * Names with arguments. No sample judges a real delay; such checks belong to the night.
  * The longest come first, so that no core is idle at the end.
  */
 export const SAMPLES: readonly string[] = [
