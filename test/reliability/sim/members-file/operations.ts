@@ -49,9 +49,15 @@ export const OPERATIONS = {
       if (lineOf(site.list, pod.name)?.role === "replica") pod.kill("silent");
     return roll(site, (pod) => (pod.disk = {}));
   },
-  /** TLS is turned on, and in half of the runs off again. */
+  /**
+   * TLS is turned on, and in half of the runs off again. The pods then keep their certificates, as
+   * the manual says. Otherwise a leader and the last pod with TLS could not dial each other.
+   */
   "roll-tls": async (site) => {
-    await roll(site, (pod) => (pod.url = pod.url.replace("http:", "https:")));
+    await roll(site, (pod) => {
+      pod.url = pod.url.replace("http:", "https:");
+      pod.hasCertificate = true;
+    });
     if (site.world.random.oneIn(2)) return;
     await site.world.runUntil(site.world.nowMs + site.world.between(1, 10_000));
     await roll(site, (pod) => (pod.url = pod.url.replace("https:", "http:")));

@@ -36,6 +36,8 @@ export class Pod {
   /** How far its clock is ahead. */
   clockMs = 0;
   isDiskFull = false;
+  /** Whether it has the flags for a peer certificate, and so can dial with TLS. */
+  hasCertificate = false;
   /** The last valid content of its members file. */
   list: MemberList;
   /** Whether its next process gets `--members-file`. */
@@ -85,10 +87,10 @@ export class Pod {
     this.server = undefined;
   }
 
-  /** The running pod that this one reaches under a URL. A pod without TLS has no certificate. */
+  /** The running pod that this one reaches under a URL. */
   dial(url: string): Pod | undefined {
     const { world, pods, namesFlap } = this.site;
-    if (url.startsWith("https:") && !this.url.startsWith("https:")) return undefined;
+    if (url.startsWith("https:") && !this.hasCertificate) return undefined;
     const owners = pods.filter((pod) => pod.url === url.replace(":02380", ":2380"));
     const owner = namesFlap ? world.pick(owners) : owners.at(-1);
     const found = this.staleNames.has(url) ? this.staleNames.get(url) : owner;
