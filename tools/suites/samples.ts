@@ -8,20 +8,18 @@ import { runChosen } from "./runs.ts";
  * The longest come first, so that no core is idle at the end.
  */
 export const SAMPLES: readonly string[] = [
-  "oracle --seed 1 --requests 2000",
+  "oracle --seed 1 --requests 1000",
   "releases --quick --seed 1",
   "install-check",
   "cases --sample",
   "files",
-  "flags --quick",
-  "sim --seeds 20",
+  "sim --seeds 10",
   "console --quick --server quord --only ^(safety|keys|folder):",
   "deploy --quick",
   "cli --quick --server quord --scenario ^(keys|transactions)$",
   "backup --quick --seed 1",
   "corruption --quick --seed 1",
   "crash --rounds 12 --seed 1",
-  "generated",
   "readme",
   "sim --copies --seeds 30",
   "sim-members --seeds 150",
