@@ -115,7 +115,8 @@ class Run {
     const damages = new Damages(cluster, operator, this.#plan.seed ^ 0xda3a);
     const faults = new Faults(cluster, this.#plan, operator, damages);
     this.#watchLeaders();
-    this.#begin(random);
+    const clients = this.#startClients(random);
+    this.#startWatchers(random);
     const users = new Users(cluster, random.next());
     const isOver = (): boolean => load.isOver;
     const changing = this.#plan.hasUsers ? users.run(isOver) : undefined;
@@ -142,6 +143,8 @@ class Run {
     await changing;
     await progress;
     await features;
+    // A last put may wait for seconds, and would change what the checks below count.
+    await Promise.all(clients);
     await this.#compare();
     for (const { name, host } of cluster.machines) {
       if (host?.member !== undefined) await cluster.agreement.stamps.compare(name, host.member);
@@ -157,14 +160,21 @@ class Run {
     this.#isOver = true;
   }
 
-  #begin(random: Prng): void {
+  /** Each promise resolves when its client's last request has ended. */
+  #startClients(random: Prng): Promise<void>[] {
     const { cluster, load } = this;
-    const { clients, pauseMs, watchers } = this.#plan;
-    for (let number = 1; number <= clients; number++) {
-      const options = { name: `c${number}`, world: cluster, load, pauseMs };
-      this.#spawn(new Client({ ...options, seed: random.next() }).run());
-    }
-    for (let number = 1; number <= watchers; number++) {
+    const { clients, pauseMs } = this.#plan;
+    return Array.from({ length: clients }, (_, i) => {
+      const options = { name: `c${i + 1}`, world: cluster, load, pauseMs };
+      const running = new Client({ ...options, seed: random.next() }).run();
+      this.#spawn(running);
+      return running;
+    });
+  }
+
+  #startWatchers(random: Prng): void {
+    const { cluster } = this;
+    for (let number = 1; number <= this.#plan.watchers; number++) {
       const kind = WATCHES[(number - 1) % WATCHES.length]!;
       const watcher = new Watcher({
         ...kind,
