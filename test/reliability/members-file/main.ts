@@ -426,7 +426,14 @@ scenario(
       await cluster.process(name).stop();
       cluster.secure = cluster.secure.replace(name, "") + (certs ? name : "");
       cluster.list("abc");
-      await cluster.start(name, plainClients, `--certs=${certs ? join(cluster.root, certs) : ""}`);
+      // As the manual says, a member that turns TLS off keeps its certificate to dial the others.
+      const kept = [
+        `--peer-cert-file=${cluster.root}/right/${name}.crt`,
+        `--peer-key-file=${cluster.root}/right/${name}.key`,
+        `--peer-trusted-ca-file=${cluster.root}/right/ca.crt`,
+      ];
+      const flags = certs ? [`--certs=${join(cluster.root, certs)}`] : ["--certs=", ...kept];
+      await cluster.start(name, plainClients, ...flags);
     };
     await cluster.start("abc");
     await cluster.notified("abc");
