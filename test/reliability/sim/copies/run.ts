@@ -254,7 +254,8 @@ class CopiesRun {
   #reported(machine: Machine, damage: Damage): void {
     const cluster = this.#cluster;
     const hasCause = [...this.#wentBack].some((one) => one === machine || one !== cluster.replica);
-    const leads = machine.life?.member?.raftStatus().softState.role === "leader";
+    // A deposed leader may hear of its successor only by the message at which it must stop.
+    const leads = machine === cluster.leader;
     if (!hasCause) cluster.violate(`${machine.name} stops without a cause: ${damage.reason}`);
     const mayBeOutvoted = damage.part === "state" && this.#mayMix.has(machine);
     if (leads && !mayBeOutvoted)
