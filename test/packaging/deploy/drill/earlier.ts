@@ -1,37 +1,57 @@
-/** A running release of an earlier chart, with its programs, is upgraded to the checkout's. */
+/**
+ * A running release of the first chart, with its programs, is upgraded to the checkout's. It then
+ * goes back to the last released version, and forward again.
+ */
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { QUORD_VERSION } from "../../../../src/common/command-line/index.ts";
+import { RELEASES } from "../../../compatibility/releases/releases.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { Load } from "../../../lib/cluster/load.ts";
+import { earlierQuord } from "../../../lib/earlier-quord.ts";
 import { CHART } from "../helm.ts";
 import { CORE } from "../kubelet/objects.ts";
 import { awaitWrites, judge, reach, rollOut, settle } from "../pods/checks.ts";
 import type { Release } from "../pods/release.ts";
 
-export const EARLIER = { commit: "645cba7c", image: "quord:v0.2.0" };
+const FIRST = { commit: "645cba7c", tag: "v0.2.0" };
+/** Between two releases the checkout has the last one's version, so this tag is no version. */
+const LAST = { commit: RELEASES.at(-1)!, tag: "last" };
 
-/** `root` has the earlier commit's files. The namespace is empty again afterwards. */
-export async function upgradeEarlier(release: Release, root: string, seed: number): Promise<void> {
-  const countEarlier = (): number =>
-    [...release.pods.values()].filter(({ spec }) => spec.containers[0].image === EARLIER.image)
-      .length;
-  await release.helm("install", "store", join(root, "deploy/helm/quord"), "--wait");
+/** Builds the earlier releases, and returns their folders by the names of their images. */
+export function earlierImages(): Map<string, string> {
+  return new Map([FIRST, LAST].map(({ commit, tag }) => [`quord:${tag}`, rootOf(commit)]));
+}
+
+const rootOf = (commit: string): string => dirname(earlierQuord(commit));
+const chartOf = (commit: string): string => join(rootOf(commit), "deploy/helm/quord");
+
+/** The namespace is empty again afterwards. */
+export async function upgradeAndDowngrade(release: Release, seed: number): Promise<void> {
+  const assertTag = (tag: string): void => {
+    const images = [...release.pods.values()].map(({ spec }) => spec.containers[0].image);
+    assert.deepEqual(images, Array(3).fill(`quord:${tag}`));
+  };
+  await release.helm("install", "store", chartOf(FIRST.commit), "--wait");
   const before = await settle(release);
-  assert.equal(countEarlier(), 3);
+  assertTag(FIRST.tag);
   const certificate = release.certificate("admin");
   const load = new Load({ nodes: () => release.targets("admin"), seed, perSecond: 10 });
   load.start();
   await awaitWrites(release, load);
 
+  const moveTo = async (tag: string, ...args: string[]): Promise<void> => {
+    const after = await rollOut(release, () => release.helm("upgrade", "store", ...args, "--wait"));
+    assertTag(tag);
+    assert.deepEqual(after.ids, before.ids);
+    assert.deepEqual(release.certificate("admin"), certificate);
+    await awaitWrites(release, load);
+    say(`the release runs quord:${tag}, and has kept its members and certificates`);
+  };
   // With --reuse-values, the new templates get none of the new chart's defaults.
-  const after = await rollOut(release, () =>
-    release.helm("upgrade", "store", CHART, "--reuse-values", "--wait"),
-  );
-  assert.equal(countEarlier(), 0);
-  assert.deepEqual(after.ids, before.ids);
-  assert.deepEqual(release.certificate("admin"), certificate);
-  await awaitWrites(release, load);
-  say(`the release of ${EARLIER.commit} is upgraded, and keeps its members and certificates`);
+  await moveTo(`v${QUORD_VERSION}`, CHART, "--reuse-values");
+  await moveTo(LAST.tag, chartOf(LAST.commit), `--set=image.tag=${LAST.tag}`);
+  await moveTo(`v${QUORD_VERSION}`, CHART, "--reuse-values", "--set=image.tag=");
   await judge(release, load);
 
   await release.uninstall();
