@@ -1,11 +1,12 @@
 /**
- * `npm run suite -- install-check`: installs quord as users do, into empty prefixes: the last commit from git,
- * and a package of this checkout. Each must bring three commands that run.
+ * `npm run suite -- install-check`: installs quord as users do, into empty prefixes: the last
+ * commit from git, and a package of this checkout. Each must bring three commands that work.
  */
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { ROOT } from "../lib/binaries.ts";
-import { freshDir } from "../lib/processes.ts";
+import { freshDir, startMember } from "../lib/processes.ts";
 
 const TIMEOUT_MS = 300_000;
 const COMMANDS = { quord: "--version", quordctl: "version", quordutl: "version" };
@@ -21,11 +22,32 @@ function run(program: string, args: readonly string[]): string {
     env,
     encoding: "utf8",
     timeout: TIMEOUT_MS,
-    stdio: ["ignore", "pipe", "inherit"],
+    stdio: ["ignore", "pipe", "pipe"],
   });
 }
 
-function check(from: string, what: string): void {
+/** A key survives `kill -9`, a snapshot and a restore. */
+async function checkStore(bin: string): Promise<void> {
+  const program = join(bin, "quord");
+  const [snapshot, restored] = [join(freshDir(), "snapshot.db"), freshDir()];
+  const first = await startMember("quord", { program });
+  const { dir, ports, endpoint } = first;
+  const ctl = (...args: string[]): string =>
+    run(join(bin, "quordctl"), [`--endpoints=${endpoint}`, ...args]);
+  ctl("put", "colour", "blue");
+  await first.kill();
+
+  const second = await startMember("quord", { program, ports, dir });
+  ctl("snapshot", "save", snapshot);
+  await second.stop();
+
+  run(join(bin, "quordutl"), ["snapshot", "restore", snapshot, `--data-dir=${restored}`]);
+  const third = await startMember("quord", { program, ports, dir: restored });
+  assert.equal(ctl("get", "colour"), "colour\nblue\n");
+  await third.stop();
+}
+
+async function check(from: string, what: string): Promise<void> {
   const prefix = freshDir();
   run("npm", ["install", "--global", "--loglevel=error", "--prefix", prefix, what]);
   for (const [command, flag] of Object.entries(COMMANDS)) {
@@ -34,6 +56,7 @@ function check(from: string, what: string): void {
     const build = run(join(prefix, "bin", command), ["--version"]);
     if (!/^Git SHA: [\da-f]{12}/m.test(build)) throw new Error(`${command} names no commit`);
   }
+  await checkStore(join(prefix, "bin"));
   console.log(`ok  from ${from}`);
 }
 
@@ -41,5 +64,5 @@ const packed = freshDir();
 const [{ filename }] = JSON.parse(
   run("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", packed]),
 ) as [{ filename: string }];
-check("a package", join(packed, filename));
-check("git", `git+file://${ROOT}`);
+await check("a package", join(packed, filename));
+await check("git", `git+file://${ROOT}`);
