@@ -2,7 +2,8 @@
  * Puts machines back to earlier copies of their disks. Writes may be lost then, so the usual checks
  * do not apply. These do:
  *
- * - No process dies, and no leader stops. A cluster that has answered since goes on taking writes.
+ * - No process dies. A cluster that has answered since goes on taking writes.
+ * - A leader stops only if it is outvoted by a majority that has begun another history.
  * - Linearizable reads show one history, and in the end all members that serve have the leader's.
  * - A member with writes that the leader lacks stops before it takes an entry or a snapshot.
  * - Nobody reports damage, unless a voter or the member itself has gone back.
@@ -257,13 +258,22 @@ class CopiesRun {
     // A deposed leader may hear of its successor only by the message at which it must stop.
     const leads = machine === cluster.leader;
     if (!hasCause) cluster.violate(`${machine.name} stops without a cause: ${damage.reason}`);
-    const mayBeOutvoted = damage.part === "state" && this.#mayMix.has(machine);
-    if (leads && !mayBeOutvoted)
+    if (leads && !(damage.part === "state" && this.#mayBeOutvoted(machine)))
       cluster.violate(`the leader ${machine.name} stops: ${damage.reason}`);
     // Later starts only read the record of the damage, and have no store.
     if (this.stopped.has(machine.name)) return;
     this.#keysAtStop.set(machine, this.clients.storedAt(machine));
     this.stopped.set(machine.name, damage);
+  }
+
+  /** A machine that has kept its disk can still win an election, because its terms are later. */
+  #mayBeOutvoted(machine: Machine): boolean {
+    const { members, replica } = this.#cluster;
+    const voters = members.filter((one) => one !== replica);
+    const isMajorityBack =
+      2 * voters.filter((one) => this.#wentBack.has(one)).length > voters.length;
+    const hasOtherHistory = isMajorityBack && this.#newTerms.size > 0;
+    return this.#mayMix.has(machine) || (hasOtherHistory && this.#kept.has(machine));
   }
 
   /** Resolves to what is wrong with a machine in the end. `leaders` has the leader's keys. */
