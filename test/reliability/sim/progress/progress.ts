@@ -56,12 +56,16 @@ export class Progress {
       this.#repeat(() => this.#renew(machine)),
       this.#repeat(this.#stallWatcher(machine)),
     ]);
-    await Promise.all([...callers, this.#dropLeases(), this.#watchTerm(), this.#watchVotes()]);
+    // The last calls and leases outlast the load, and an election gives them more time, too.
+    let hasEnded = false;
+    const isOver = (): boolean => hasEnded;
+    const calls = Promise.all([...callers, this.#dropLeases()]).then(() => (hasEnded = true));
+    await Promise.all([calls, this.#watchTerm(isOver), this.#watchVotes(isOver)]);
     this.#checkOrder();
   }
 
-  async #repeat(work: () => unknown): Promise<void> {
-    while (!this.#load.isOver) {
+  async #repeat(work: () => unknown, isOver = (): boolean => this.#load.isOver): Promise<void> {
+    while (!isOver()) {
       await work();
       await this.#cluster.clock.sleep(PAUSE_MS);
     }
@@ -185,7 +189,7 @@ export class Progress {
    * There is no election without a fault of a voter, with a slow log, and while all disks are
    * equally slow. Only a member with the role "follower" may give its lead away.
    */
-  #watchTerm(): Promise<void> {
+  #watchTerm(isOver: () => boolean): Promise<void> {
     const { health, clock, replica, follower } = this.#cluster;
     let leader: Machine | undefined;
     let term: number | undefined;
@@ -200,16 +204,16 @@ export class Progress {
       // When the disks become fast again, the leader's may be the last that is slow.
       const isReason = ({ fault, until }: Incident): boolean =>
         fault.kind === "slowDisks" ? until < clock.now : fault.kind !== "slowLog";
-      if (incidents.filter(isOfVoter).some(isReason)) return;
+      if (this.#load.isOver || incidents.filter(isOfVoter).some(isReason)) return;
       this.#cluster.violate(`the leader of term ${before} lost its lead without need`);
-    });
+    }, isOver);
   }
 
   /**
    * Members campaign one after the other, so that their votes do not split. A CPU limit can stop
    * the first until the second begins. Only then does a split vote count as a further fault.
    */
-  async #watchVotes(): Promise<void> {
+  async #watchVotes(isOver: () => boolean): Promise<void> {
     const { machines, plan } = this.#cluster;
     if (!plan.hasSlowProcessor) return;
     let splitTerm = 0;
@@ -222,7 +226,7 @@ export class Progress {
       if (shared === undefined) return;
       splitTerm = shared;
       this.#allowElection(undefined);
-    });
+    }, isOver);
   }
 
   /** Gives calls the time of one more fault, as a move of the lead does. */
