@@ -182,12 +182,14 @@ export class Judge {
       throw new Violation(`${pod.name} repairs itself twice without a person`);
     // Nobody can tell that damaged data without ids is of another cluster. And a damaged member
     // that the cluster knows by neither its name nor its URL is removed later, as an unlisted one.
-    const isForeign =
-      clusterId !== history.clusterId && (!isRepair || pod.disk.damage?.ids !== undefined);
+    const lacksIds = isRepair && pod.disk.damage?.ids === undefined;
+    const isForeign = clusterId !== history.clusterId && !lacksIds;
     const isItsMember = ({ id, name, peerUrls }: ClusterMember): boolean =>
       id === memberId && (!isRepair || name === pod.name || peerUrls.includes(pod.url));
-    const { members } = isRepair && pod.disk.damage?.ids === undefined ? this : history;
-    if (this.clusterId === undefined || isForeign || members.some(isItsMember))
+    // Without ids, a member joins whichever cluster lists it, also the one before a takeover.
+    const candidates = lacksIds ? [this, this.replaced ?? this] : [history];
+    const isMember = candidates.every(({ members }) => members.some(isItsMember));
+    if (this.clusterId === undefined || isForeign || isMember)
       throw new Violation(`${pod.name} puts the data of a member aside`);
   }
 
