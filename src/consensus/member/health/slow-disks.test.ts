@@ -22,3 +22,17 @@ clusterTest("a majority with a slow disk elects a leader", async (cluster) => {
   await cluster.sleep(30_000);
   assert.ok(followers.some(({ member }) => member.leadership.isEstablished));
 });
+
+for (const ms of [10, 70, 220]) {
+  clusterTest(`with disks of ${ms} ms, one election replaces a lost leader`, async (cluster) => {
+    const { leader, followers } = cluster;
+    await cluster.sleep(1000);
+    const { term } = leader.member.raftStatus();
+    for (const server of followers) server.diskMs = () => ms;
+    cluster.isolate(leader);
+    for (const { inbox } of followers) inbox.reportGone(leader.id);
+    await cluster.sleep(8000);
+    assert.ok(followers.some(({ member }) => member.leadership.isOwn));
+    for (const { member } of followers) assert.equal(member.raftStatus().term, term + 1);
+  });
+}

@@ -198,11 +198,14 @@ export class Elections {
   async #campaign(pauseMs: number): Promise<void> {
     const { time, node, wake, electionMs, isStopped } = this.#options;
     const run = ++this.#run;
+    const firstTerm = node.status().term;
     await time.sleep(pauseMs);
     for (let tries = 0; tries < EARLY_CAMPAIGNS; tries++) {
-      const { softState } = node.status();
+      const { softState, term, vote } = node.status();
       if (softState.lead !== NONE || run !== this.#run || isStopped()) return;
-      if (softState.role !== "candidate") node.campaign();
+      // A vote may still wait for the disk, and a further term would depose the member it elects.
+      const hasVoted = term > firstTerm && vote !== NONE;
+      if (!hasVoted && softState.role !== "candidate") node.campaign();
       wake();
       await time.sleep(electionMs / CAMPAIGN_PARTS);
     }
