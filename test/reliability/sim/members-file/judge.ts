@@ -52,6 +52,7 @@ export class Judge {
   readonly #promisers = new Map<bigint, string>();
   /** The members that each one could have reached at some time since its round began. */
   readonly #reached = new Map<Server, Set<bigint>>();
+  #hasReplacedLed = false;
   #lastId = 0n;
 
   constructor(world: World, pods: () => readonly Pod[]) {
@@ -128,6 +129,7 @@ export class Judge {
   /** Never two clusters. One that never gets a leader has never served, and does not count. */
   leads({ log: { clusterId, isStray }, pod }: Server): void {
     pod.note("leads");
+    this.#hasReplacedLed ||= this.isReplaced(clusterId);
     if (isStray || this.isReplaced(clusterId)) return;
     this.clusterId ??= clusterId;
     if (clusterId === this.clusterId) return;
@@ -187,7 +189,8 @@ export class Judge {
     const isItsMember = ({ id, name, peerUrls }: ClusterMember): boolean =>
       id === memberId && (!isRepair || name === pod.name || peerUrls.includes(pod.url));
     // Without ids, a member joins whichever cluster lists it, also the one before a takeover.
-    const candidates = lacksIds ? [this, this.replaced ?? this] : [history];
+    const serving = this.#hasReplacedLed ? [this, this.replaced!] : [this];
+    const candidates = lacksIds ? serving : [history];
     const isMember = candidates.every(({ members }) => members.some(isItsMember));
     if (this.clusterId === undefined || isForeign || isMember)
       throw new Violation(`${pod.name} puts the data of a member aside`);
