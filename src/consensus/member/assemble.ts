@@ -164,7 +164,8 @@ export function assemble(options: MemberOptions): Parts {
   const context = newContext(options, tasks, later);
   const network = context.connect(new Inbox(options.ids, later));
   const leadership = new Leadership({ ...context, network });
-  const elections = new Elections({ ...context, network, leadership });
+  const isWritingLog = (): boolean => later().logWriter.isWriting;
+  const elections = new Elections({ ...context, network, leadership, isWritingLog });
   const diskMonitor = new DiskMonitor({
     ...context,
     oldestWrite: () => later().logWriter.oldestWrite,

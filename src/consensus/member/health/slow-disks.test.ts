@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { clusterTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { clusterTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 
 for (const role of ["leader", "follower"] as const) {
   clusterTest(`a ${role} whose disk takes 5 s for each call answers at once`, async (cluster) => {
@@ -36,3 +36,17 @@ for (const ms of [10, 70, 220]) {
     for (const { member } of followers) assert.equal(member.raftStatus().term, term + 1);
   });
 }
+
+testWith({ size: 5 })("voters do not wait for a candidate that has died", async (cluster) => {
+  const { leader, followers } = cluster;
+  await cluster.sleep(1000);
+  const { term } = leader.member.raftStatus();
+  for (const server of followers) server.diskMs = () => 10;
+  cluster.isolate(leader);
+  for (const { inbox } of followers) inbox.reportGone(leader.id);
+  await cluster.until(() => followers.every(({ member }) => member.raftStatus().term > term));
+  const candidate = followers.find(({ id, member }) => member.raftStatus().vote === id)!;
+  cluster.isolate(candidate);
+  await cluster.sleep(500);
+  assert.ok(followers.some((one) => one !== candidate && one.member.leadership.isOwn));
+});

@@ -38,6 +38,7 @@ export interface ElectionsOptions extends VoterOptions {
   /** Whether a member that starts may campaign sooner (`--initial-election-tick-advance`). */
   readonly electionTickAdvance: boolean;
   readonly roleOf: (id: bigint) => MemberRole | undefined;
+  readonly isWritingLog: () => boolean;
   readonly isStopped: () => boolean;
   /** Called after raft has got input, since raft may then have work to hand out. */
   readonly wake: () => void;
@@ -162,6 +163,15 @@ export class Elections {
     void this.#campaign((1 + rank * RANK_TICKS) * tickMs);
   }
 
+  /**
+   * A vote is sent only when it is on disk. A campaign before that would overtake the vote, and its
+   * term would depose the member that the vote elects.
+   */
+  get #isStoringVote(): boolean {
+    const { node, isWritingLog } = this.#options;
+    return node.status().term > (this.#ledTerm ?? Infinity) && isWritingLog();
+  }
+
   get #isReplica(): boolean {
     return this.#options.roleOf(this.#options.memberId) === "replica";
   }
@@ -198,14 +208,11 @@ export class Elections {
   async #campaign(pauseMs: number): Promise<void> {
     const { time, node, wake, electionMs, isStopped } = this.#options;
     const run = ++this.#run;
-    const firstTerm = node.status().term;
     await time.sleep(pauseMs);
     for (let tries = 0; tries < EARLY_CAMPAIGNS; tries++) {
-      const { softState, term, vote } = node.status();
+      const { softState } = node.status();
       if (softState.lead !== NONE || run !== this.#run || isStopped()) return;
-      // A vote may still wait for the disk, and a further term would depose the member it elects.
-      const hasVoted = term > firstTerm && vote !== NONE;
-      if (!hasVoted && softState.role !== "candidate") node.campaign();
+      if (softState.role !== "candidate" && !this.#isStoringVote) node.campaign();
       wake();
       await time.sleep(electionMs / CAMPAIGN_PARTS);
     }

@@ -48,6 +48,7 @@ export function newWorld(
     electionMs: ELECTION_MS,
     requestTimeoutMs: 7000,
     roleOf: () => undefined,
+    isWritingLog: () => false,
     isStopped: () => false,
     wake: () => {},
   };
