@@ -171,3 +171,8 @@ test("a running member stops when its id also runs at the URL that the cluster h
   const reports = [serving("b", "ab", { id: idOf("a"), members })];
   assert.deepEqual(await leaderWith({ members }).run("ab", reports), ["conflict"]);
 });
+
+test("a member ends when its log has its removal, although the others are the list", async () => {
+  const removed = { leader: idOf("b"), members: membersOf("b"), removedIds: [idOf("a")] };
+  assert.deepEqual(await leaderWith(removed).run("b", []), ["removed"]);
+});

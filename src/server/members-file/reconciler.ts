@@ -91,6 +91,8 @@ export class Reconciler {
     const { member, observer } = this.#options;
     const { list } = observer;
     const before = this.#state();
+    // A removal is announced only once, and a peer may have done so before the log had it.
+    if (before.removedIds.includes(before.id)) this.noteRemoval();
     if (isSettled(list, before) && !this.#wasRefused) {
       this.#doubtfulSince = undefined;
       this.#route(new Map());
