@@ -23,6 +23,7 @@ import { Operator } from "../cluster/operator.ts";
 import type { Plan } from "../cluster/plan.ts";
 import type { Outcome } from "../cluster/run.ts";
 import type { Disk } from "../disk.ts";
+import { RECOVERY_MS } from "../progress/health.ts";
 import { Clients } from "./clients.ts";
 import { type Copies, drawCopies } from "./plan.ts";
 
@@ -70,11 +71,14 @@ export async function runCopies(plan: Plan): Promise<CopiesOutcome> {
 
 /** Does the same to a cluster that has been through another run, with its data and its features. */
 export async function endWithCopies(cluster: Cluster): Promise<void> {
-  const { plan, members } = cluster;
+  const { plan, members, clock } = cluster;
   // A fault that still waits for its file call would end a member at an unplanned time.
   for (const { life } of members) life?.disk.disarm();
   const run = new CopiesRun(cluster, drawCopies(plan.seed, members.length));
-  await run.watchOver(untilServing(cluster, members).then(() => run.live(plan)));
+  // A slow file call can outlast the run, and its member would have writes only in memory.
+  const restMs = Math.max(0, ...plan.faults.map(({ at, ms }) => at + ms + RECOVERY_MS - clock.now));
+  const serving = clock.sleep(restMs).then(() => untilServing(cluster, members));
+  await run.watchOver(serving.then(() => run.live(plan)));
 }
 
 async function untilServing({ clock }: Cluster, machines: readonly Machine[]): Promise<void> {
