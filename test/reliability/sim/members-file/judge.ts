@@ -12,6 +12,8 @@ import type { Server } from "./server.ts";
 /** The run has met a combination of faults that `main.ts` lists as inherent. */
 export class Inherent extends Error {}
 
+export const ALL_WERE_EMPTY = "all listed processes were empty";
+
 const HAND_OVER_MS_MIN = 60_000;
 
 interface Founding {
@@ -133,12 +135,17 @@ export class Judge {
     if (isStray || this.isReplaced(clusterId)) return;
     this.clusterId ??= clusterId;
     if (clusterId === this.clusterId) return;
+    if (this.lookedLikeFirstStart(clusterId)) throw new Inherent(ALL_WERE_EMPTY);
+    throw new Violation(`${pod.name} leads a second cluster`);
+  }
+
+  /** Whether this is a second cluster, whose founders could not know of the first. */
+  lookedLikeFirstStart(clusterId: bigint): boolean {
+    if (this.clusterId === undefined || clusterId === this.clusterId) return false;
     const [first, second] = [this.clusterId, clusterId].map((id) => this.#foundings.get(id));
     const sharesFounder = first?.ids.some((id) => second?.ids.includes(id));
     // A cluster that began without the file has no founding, and may be the later one to lead.
-    if ((second ?? first)?.wasUnaware && !sharesFounder)
-      throw new Inherent("all listed processes were empty");
-    throw new Violation(`${pod.name} leads a second cluster`);
+    return (second ?? first)?.wasUnaware === true && !sharesFounder;
   }
 
   /** No id runs in a cluster without the log in which it has voted there. */
