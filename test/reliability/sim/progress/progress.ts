@@ -210,12 +210,11 @@ export class Progress {
   }
 
   /**
-   * Members campaign one after the other, so that their votes do not split. A CPU limit can stop
-   * the first until the second begins. Only then does a split vote count as a further fault.
+   * Members campaign one after the other, but their ticks are not aligned, and raft's own timeout
+   * is random. So votes can still split, which counts as a further fault.
    */
   async #watchVotes(isOver: () => boolean): Promise<void> {
-    const { machines, plan } = this.#cluster;
-    if (!plan.hasSlowProcessor) return;
+    const { machines } = this.#cluster;
     let splitTerm = 0;
     await this.#repeat(() => {
       const terms = machines.flatMap(({ life }) => {
