@@ -4,6 +4,17 @@ import { Leadership, type LeadershipOptions } from "./leadership.ts";
 
 export const ELECTION_MS = 1000;
 
+const FIXED_PARTS = {
+  text: { duration: (ms: number) => `${ms}ms` },
+  tickMs: 100,
+  electionMs: ELECTION_MS,
+  requestTimeoutMs: 7000,
+  roleOf: () => undefined,
+  isWritingLog: () => false,
+  isStopped: () => false,
+  wake: () => {},
+};
+
 /**
  * Member 1 of three voters and a learner, 4. `matches`: which members are connected, and how much
  * of the log they have.
@@ -43,14 +54,7 @@ export function newWorld(
     network: { activeSince: (id: bigint) => (matches[`${id}`] === undefined ? undefined : 0) },
     time,
     logger: { info: (line: string) => lines.push(line), warn: (line: string) => lines.push(line) },
-    text: { duration: (ms: number) => `${ms}ms` },
-    tickMs: 100,
-    electionMs: ELECTION_MS,
-    requestTimeoutMs: 7000,
-    roleOf: () => undefined,
-    isWritingLog: () => false,
-    isStopped: () => false,
-    wake: () => {},
+    ...FIXED_PARTS,
   };
   leadership = new Leadership(parts as unknown as LeadershipOptions);
   const all = { ...parts, leadership };

@@ -5,7 +5,8 @@
  *   npm run suite -- drill [--part life|earlier] [--gate on|off] [--seed N]
  *
  * `life` goes from an installation with users to a restore. `earlier` upgrades a running release of
- * an earlier chart and its programs to those of the checkout, and downgrades it. By default both run.
+ * an earlier chart and its programs to those of the checkout, and downgrades it. By default both
+ * run.
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
