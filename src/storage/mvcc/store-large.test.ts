@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { bytesToText, Prng, textToBytes } from "../../common/base/index.ts";
 import { KeyTable } from "./key-index/key-table.ts";
 import { RowSlab } from "./key-index/row-slab.ts";
@@ -80,7 +81,8 @@ for (const [name, options] of ORDERS) {
     const { outcome, yields } = runDisturbed(file, store, store.range(request));
     assert.ok(yields > 3, `${yields} slices`);
     assert.ok(typeof outcome !== "string");
-    assert.deepEqual(outcome.kvs.chunks, expected.kvs.chunks);
+    // The diff that `assert.deepEqual` makes of so many bytes would exhaust the memory.
+    assert.ok(isDeepStrictEqual(outcome.kvs.chunks, expected.kvs.chunks), "the pairs differ");
     assert.deepEqual([outcome.count, outcome.revision], [KEYS, expected.revision]);
   });
 }
