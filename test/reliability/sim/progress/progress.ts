@@ -135,7 +135,7 @@ export class Progress {
 
   /** A stalled member does not become the leader, and takes no entries that it cannot apply. */
   #stallWatcher(machine: Machine): () => void {
-    let before: { leads: boolean; lastIndex: number; isBlocking: boolean } | undefined;
+    let before: { leads: boolean; entries: number; isBlocking: boolean } | undefined;
     return () => {
       const member = machine.life?.member;
       const was = before;
@@ -144,13 +144,14 @@ export class Progress {
       const { softState, lastIndex } = member.raftStatus();
       const now = {
         leads: softState.role === "leader",
-        lastIndex,
+        // A snapshot that was on its way raises the last index, but adds no entry.
+        entries: lastIndex - member.raftLog.firstIndex + 1,
         isBlocking: member.disk.isBlocking,
       };
       before = now;
       if (was === undefined) return;
       if (now.leads && !was.leads) this.#cluster.violate(`${machine.name} took the lead, stalled`);
-      if (was.isBlocking && now.isBlocking && now.lastIndex > was.lastIndex) {
+      if (was.isBlocking && now.isBlocking && now.entries > was.entries) {
         this.#cluster.violate(`the log of ${machine.name} grows while its disk hangs`);
       }
     };
