@@ -32,6 +32,8 @@ class Leader implements MemberPort {
   match = 10;
   caughtUp = async (): Promise<Failure | undefined> => undefined;
   removedIds: bigint[] = [];
+  /** Whether a peer has refused this member as a removed one before the first round. */
+  isRefused = false;
   alarms: api.AlarmMember[] = [];
   readonly state = {
     members: { list: () => this.members, removedIds: () => this.removedIds },
@@ -95,7 +97,15 @@ class Leader implements MemberPort {
     const links = { setRoutes: () => {}, linkedIds: () => [], heardIds: () => [] };
     const running = { member: this, links };
     observer.enter({ kind: "member", ...running, readiness: "ready" });
-    await new Reconciler({ ...running, observer, logger, lastingWait: undefined, end }).run();
+    const reconciler = new Reconciler({
+      ...running,
+      observer,
+      logger,
+      lastingWait: undefined,
+      end,
+    });
+    if (this.isRefused) reconciler.noteRemoval();
+    await reconciler.run();
     return steps;
   }
 }
@@ -172,7 +182,15 @@ test("a running member stops when its id also runs at the URL that the cluster h
   assert.deepEqual(await leaderWith({ members }).run("ab", reports), ["conflict"]);
 });
 
-test("a member ends when its log has its removal, although the others are the list", async () => {
-  const removed = { leader: idOf("b"), members: membersOf("b"), removedIds: [idOf("a")] };
-  assert.deepEqual(await leaderWith(removed).run("b", []), ["removed"]);
+const REMOVED = { leader: idOf("b"), members: membersOf("bc"), removedIds: [idOf("a")] };
+
+test("a member ends when its log has the removal that earlier answers have refuted", async () => {
+  const leader = leaderWith({ isRefused: true });
+  leader.caughtUp = async () => void Object.assign(leader, REMOVED);
+  const steps = await leader.run("bc", [serving("b", "abc"), serving("c", "abc")], 2);
+  assert.equal(steps.indexOf("removed"), 1);
+});
+
+test("a member that has applied its removal runs until it announces that", async () => {
+  assert.deepEqual(await leaderWith(REMOVED).run("bc", []), ["settled"]);
 });

@@ -51,6 +51,8 @@ export class Reconciler {
   #lastCommit = Number.POSITIVE_INFINITY;
   /** Set while a peer's refusal of this member as a removed one is not refuted. */
   #wasRefused = false;
+  /** Set by `noteRemoval`. Until then, a leader that has removed itself tells the others so. */
+  #wasAnnounced = false;
   #doubtfulSince: number | undefined;
   #routes: Routes = new Map();
 
@@ -72,6 +74,7 @@ export class Reconciler {
   noteRemoval(): void {
     const { member, end } = this.#options;
     const { id, removedIds } = factsOf(member);
+    this.#wasAnnounced = true;
     if (removedIds.includes(id)) end({ kind: "removed", ids: member.ids });
     else this.#wasRefused = true;
   }
@@ -92,7 +95,7 @@ export class Reconciler {
     const { list } = observer;
     const before = this.#state();
     // A removal is announced only once, and a peer may have done so before the log had it.
-    if (before.removedIds.includes(before.id)) this.noteRemoval();
+    if (this.#wasAnnounced && before.removedIds.includes(before.id)) this.noteRemoval();
     if (isSettled(list, before) && !this.#wasRefused) {
       this.#doubtfulSince = undefined;
       this.#route(new Map());
