@@ -234,7 +234,8 @@ function inherentLimit(site: Site): string | undefined {
   const clusters = new Set(pods.flatMap(({ disk }) => disk.log?.clusterId ?? []));
   if (clusters.size === 0 && judge.clusterId === undefined) return undefined;
   // The members of a second cluster may stand by before it has had a leader.
-  const isSecond = ({ disk: { log } }: Pod): boolean =>
+  const isSecond = ({ name, disk: { log } }: Pod): boolean =>
+    lineOf(list, name) !== undefined &&
     log !== undefined &&
     !log.isStray &&
     !judge.isReplaced(log.clusterId) &&
