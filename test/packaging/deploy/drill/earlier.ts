@@ -3,28 +3,26 @@
  * goes back to the last released version, and forward again.
  */
 import assert from "node:assert/strict";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { QUORD_VERSION } from "../../../../src/common/command-line/index.ts";
-import { RELEASES } from "../../../compatibility/releases/releases.ts";
+import { type Build, buildOf, RELEASES } from "../../../compatibility/releases/releases.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { Load } from "../../../lib/cluster/load.ts";
-import { earlierQuord } from "../../../lib/earlier-quord.ts";
 import { CHART } from "../helm.ts";
 import { CORE } from "../kubelet/objects.ts";
 import { awaitWrites, judge, reach, rollOut, settle } from "../pods/checks.ts";
 import type { Release } from "../pods/release.ts";
 
-const FIRST = { commit: "645cba7c", tag: "v0.2.0" };
+const FIRST = { commit: "645cba7c", tag: "v0.2.0" } as const;
 /** Between two releases the checkout has the last one's version, so this tag is no version. */
 const LAST = { commit: RELEASES.at(-1)!, tag: "last" };
 
 /** Builds the earlier releases, and returns their folders by the names of their images. */
 export function earlierImages(): Map<string, string> {
-  return new Map([FIRST, LAST].map(({ commit, tag }) => [`quord:${tag}`, rootOf(commit)]));
+  return new Map([FIRST, LAST].map(({ commit, tag }) => [`quord:${tag}`, buildOf(commit).root]));
 }
 
-const rootOf = (commit: string): string => dirname(earlierQuord(commit));
-const chartOf = (commit: string): string => join(rootOf(commit), "deploy/helm/quord");
+const chartOf = (commit: Build["name"]): string => join(buildOf(commit).root, "deploy/helm/quord");
 
 /** The namespace is empty again afterwards. */
 export async function upgradeAndDowngrade(release: Release, seed: number): Promise<void> {
