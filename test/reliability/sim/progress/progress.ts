@@ -17,6 +17,8 @@ const OVERDUE_MS = requestTimeoutMs(ELECTION_MS);
 /** The founders have elected their first leader by then. */
 const BEGIN_MS = 2000;
 const PAUSE_MS = 150;
+/** More split votes than these in consecutive terms are no longer bad luck. */
+const SPLIT_VOTES_MAX = 2;
 /** Longer than the member's own timeout, so that the member ends each call. */
 const TIMEOUT_MS = 12_000;
 
@@ -35,6 +37,8 @@ const DROPPED_MS = 1000 + 500;
 export class Progress {
   readonly #cluster: Cluster;
   readonly #load: Load;
+  /** These incidents give calls more time, but are no reason for a leader to lose its lead. */
+  readonly #splitVotes = new Set<Incident>();
 
   constructor(cluster: Cluster, load: Load) {
     this.#cluster = cluster;
@@ -198,9 +202,11 @@ export class Progress {
       const [former, before] = [leader, term];
       leader = this.#cluster.leader;
       term = leader?.life?.member?.raftStatus().term;
-      const incidents = health.during(clock.now - PAUSE_MS, clock.now);
+      const incidents = health
+        .during(clock.now - PAUSE_MS, clock.now)
+        .filter((incident) => !this.#splitVotes.has(incident));
       if (before === undefined || term === before) return;
-      if (former === follower) return this.#allowElection(former);
+      if (former === follower) return void this.#allowElection(former);
       const isOfVoter = ({ machine }: Incident): boolean => !replica || machine !== replica.name;
       // When the disks become fast again, the leader's may be the last that is slow.
       const isReason = ({ fault, until }: Incident): boolean =>
@@ -217,6 +223,7 @@ export class Progress {
   async #watchVotes(isOver: () => boolean): Promise<void> {
     const { machines } = this.#cluster;
     let splitTerm = 0;
+    let inARow = 0;
     await this.#repeat(() => {
       const terms = machines.flatMap(({ life }) => {
         const status = life?.member?.raftStatus();
@@ -224,16 +231,19 @@ export class Progress {
       });
       const shared = terms.find((term, i) => term > splitTerm && terms.indexOf(term) < i);
       if (shared === undefined) return;
+      inARow = shared === splitTerm + 1 ? inARow + 1 : 1;
       splitTerm = shared;
-      this.#allowElection(undefined);
+      if (inARow <= SPLIT_VOTES_MAX) this.#splitVotes.add(this.#allowElection(undefined));
     }, isOver);
   }
 
   /** Gives calls the time of one more fault, as a move of the lead does. */
-  #allowElection(cause: Machine | undefined): void {
+  #allowElection(cause: Machine | undefined): Incident {
     const { health, clock } = this.#cluster;
     const fault = { kind: "move", who: "leader", at: clock.now, ms: 0 } as const;
-    health.add({ fault, machine: cause?.name, from: fault.at, until: fault.at });
+    const incident = { fault, machine: cause?.name, from: fault.at, until: fault.at };
+    health.add(incident);
+    return incident;
   }
 
   /** A write that a member has given up must not overwrite what its client wrote afterwards. */
