@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
 import { Arena } from "../../../common/base/index.ts";
 import { api, encodeMessage, withStamp } from "../../../wire/proto/index.ts";
 import { StoreError } from "../../../storage/archive/index.ts";
@@ -72,6 +72,19 @@ for (const member of ["quord", "etcd"] as const) {
     assert.deepEqual([second!.run.keyId, second!.timeMs > first!.timeMs, more], ["new", true, []]);
   });
 }
+
+test("a new key does not wait for the pause that earlier repairs have built up", () => {
+  const fixture = new Fixture(["quord"]);
+  fixture.pass(MINUTE);
+  const hidden = mock.method(fixture.stored, "has", () => false);
+  while (fixture.snapshots.length < 10) fixture.pass(SECOND);
+  hidden.mock.restore();
+  fixture.pass(MINUTE);
+  assert.equal(fixture.healthProblem, undefined);
+  fixture.changeKey("new");
+  fixture.pass(10 * SECOND);
+  assert.equal(fixture.snapshots.at(-1)!.run.keyId, "new");
+});
 
 test("a new key waits for the segment under way, behind which its run begins", () => {
   const fixture = new Fixture(["quord"]);

@@ -77,7 +77,7 @@ export class Backup {
         return this.#source.end({ kind: "stopped" });
       case "key-changed":
         this.#context.keyId = event.keyId;
-        return;
+        return this.#snapshotter.keyChanged();
       case "batch":
         return this.#source.received(event.batch);
       case "identified":

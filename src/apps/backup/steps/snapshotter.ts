@@ -165,6 +165,12 @@ export class Snapshotter {
     if (!this.#checker.needsSnapshot) this.#repair.count = 0;
   }
 
+  /** An operator waits for the snapshot with a new key, so earlier repairs must not delay it. */
+  keyChanged(): void {
+    const soonMs = this.#context.nowMs + REPAIR_BACKOFF.firstMs;
+    this.#repair = { dueMs: Math.min(this.#repair.dueMs, soonMs), count: 0 };
+  }
+
   #isRepairDue(): boolean {
     return this.#checker.needsSnapshot && this.#context.hasReached(this.#repair.dueMs);
   }
