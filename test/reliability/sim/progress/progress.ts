@@ -17,7 +17,7 @@ const OVERDUE_MS = requestTimeoutMs(ELECTION_MS);
 /** The founders have elected their first leader by then. */
 const BEGIN_MS = 2000;
 const PAUSE_MS = 150;
-/** More split votes than these in consecutive terms are no longer bad luck. */
+/** More split votes than these on the way to one leader are no longer bad luck. */
 const SPLIT_VOTES_MAX = 2;
 /** Longer than the member's own timeout, so that the member ends each call. */
 const TIMEOUT_MS = 12_000;
@@ -223,17 +223,17 @@ export class Progress {
   async #watchVotes(isOver: () => boolean): Promise<void> {
     const { machines } = this.#cluster;
     let splitTerm = 0;
-    let inARow = 0;
+    let splits = 0;
     await this.#repeat(() => {
       const terms = machines.flatMap(({ life }) => {
         const status = life?.member?.raftStatus();
         return status?.softState.role === "candidate" ? [status.term] : [];
       });
       const shared = terms.find((term, i) => term > splitTerm && terms.indexOf(term) < i);
+      if ((this.#cluster.leader?.life?.member?.raftStatus().term ?? 0) >= splitTerm) splits = 0;
       if (shared === undefined) return;
-      inARow = shared === splitTerm + 1 ? inARow + 1 : 1;
       splitTerm = shared;
-      if (inARow <= SPLIT_VOTES_MAX) this.#splitVotes.add(this.#allowElection(undefined));
+      if (++splits <= SPLIT_VOTES_MAX) this.#splitVotes.add(this.#allowElection(undefined));
     }, isOver);
   }
 
