@@ -73,17 +73,35 @@ for (const member of ["quord", "etcd"] as const) {
   });
 }
 
-test("a new key does not wait for the pause that earlier repairs have built up", () => {
+/** A backup whose store works again, after so many repairs that their pause is at its longest. */
+function afterManyRepairs(): Fixture {
   const fixture = new Fixture(["quord"]);
   fixture.pass(MINUTE);
   const hidden = mock.method(fixture.stored, "has", () => false);
-  while (fixture.snapshots.length < 10) fixture.pass(SECOND);
+  while (fixture.snapshots.length < 10 && fixture.nowMs < HOUR) fixture.pass(SECOND);
   hidden.mock.restore();
   fixture.pass(MINUTE);
   assert.equal(fixture.healthProblem, undefined);
-  fixture.changeKey("new");
-  fixture.pass(10 * SECOND);
-  assert.equal(fixture.snapshots.at(-1)!.run.keyId, "new");
+  return fixture;
+}
+
+test("a new key ends the pause between repairs, and the same key does not", () => {
+  const fixture = afterManyRepairs();
+  for (const keyId of ["old", "new"]) {
+    fixture.changeKey(keyId);
+    fixture.pass(10 * SECOND);
+  }
+  const keyIds = fixture.snapshots.slice(10).map(({ run }) => run.keyId);
+  assert.deepEqual(keyIds, ["new"]);
+});
+
+test("a repair that has helped ends the pause, so that the next loss is repaired at once", () => {
+  const fixture = afterManyRepairs();
+  fixture.pass(15 * MINUTE);
+  assert.equal(fixture.snapshots.length, 11);
+  fixture.stored.clear();
+  fixture.pass(20 * SECOND);
+  assert.deepEqual([fixture.snapshots.length, fixture.healthProblem], [1, undefined]);
 });
 
 test("a new key waits for the segment under way, behind which its run begins", () => {

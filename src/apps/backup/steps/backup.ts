@@ -76,8 +76,9 @@ export class Backup {
         if (this.#phase.kind !== "running") return this.#end();
         return this.#source.end({ kind: "stopped" });
       case "key-changed":
+        if (event.keyId !== this.#context.keyId) this.#snapshotter.resetBackoff();
         this.#context.keyId = event.keyId;
-        return this.#snapshotter.keyChanged();
+        return;
       case "batch":
         return this.#source.received(event.batch);
       case "identified":

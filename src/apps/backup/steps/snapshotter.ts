@@ -162,11 +162,11 @@ export class Snapshotter {
 
   /** Called when a listing has found all objects that a restore of the latest state reads. */
   confirmed(): void {
-    if (!this.#checker.needsSnapshot) this.#repair.count = 0;
+    if (!this.#checker.needsSnapshot) this.resetBackoff();
   }
 
-  /** An operator waits for the snapshot with a new key, so earlier repairs must not delay it. */
-  keyChanged(): void {
+  /** Keeps earlier repairs from delaying a snapshot that is needed for a new reason. */
+  resetBackoff(): void {
     const soonMs = this.#context.nowMs + REPAIR_BACKOFF.firstMs;
     this.#repair = { dueMs: Math.min(this.#repair.dueMs, soonMs), count: 0 };
   }
