@@ -142,7 +142,9 @@ export class Judge {
   /** Whether this is a second cluster, whose founders could not know of the first. */
   lookedLikeFirstStart(clusterId: bigint): boolean {
     if (this.clusterId === undefined || clusterId === this.clusterId) return false;
-    const [first, second] = [this.clusterId, clusterId].map((id) => this.#foundings.get(id));
+    // A takeover continues the cluster that it replaces, and has no founding of its own.
+    const firstId = this.replaced?.clusterId ?? this.clusterId;
+    const [first, second] = [firstId, clusterId].map((id) => this.#foundings.get(id));
     const sharesFounder = first?.ids.some((id) => second?.ids.includes(id));
     // A cluster that began without the file has no founding, and may be the later one to lead.
     return (second ?? first)?.wasUnaware === true && !sharesFounder;
