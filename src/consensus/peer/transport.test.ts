@@ -217,6 +217,16 @@ test("a member that was removed is told so by its peers", async () => {
   assert.equal(a.removals[0], "the member has been permanently removed from the cluster");
 });
 
+test("a member that forwards a removed member's proposal is not taken for removed", async () => {
+  const [a, b] = [await start(0xan), await start(0xbn)];
+  b.inbox.removed.add(0xcn);
+  a.transport.setPeer(b.id, [b.url]);
+  a.transport.send([{ ...app(a, b, 1), type: MESSAGE_TYPE.prop, from: 0xcn }]);
+  await a.inbox.until(() => a.inbox.unreachable.length > 0);
+  assert.ok(b.logger.kept.some((line) => line.includes("from removed member")));
+  assert.deepEqual([a.removals, b.inbox.received], [[], []]);
+});
+
 test("members of another cluster hear nothing of each other", async () => {
   const a = await start(0xan);
   const b = await start(0xbn, 0xc2n);

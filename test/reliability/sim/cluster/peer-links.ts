@@ -131,8 +131,9 @@ export class PeerLinks implements NetworkPort {
   #deliver(host: string, message: Message): void {
     const peer = this.#reach(host);
     if (peer === undefined) return this.#inbox.reportUnreachable(message.to);
-    if (peer.inbox.isRemoved(message.from)) return this.#around.removed();
-    if (peer.inbox.ids.memberId !== message.to) return;
+    if (peer.inbox.isRemoved(this.#inbox.ids.memberId)) return this.#around.removed();
+    // A forwarded proposal or read names the member that made it, and not the one that sends it.
+    if (peer.inbox.isRemoved(message.from) || peer.inbox.ids.memberId !== message.to) return;
     if (peer.links) peer.links.#senders.set(message.from, this.#around.name);
     peer.arrive(() => peer.inbox.receive(copyMessage(message)));
   }
