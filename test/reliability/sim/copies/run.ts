@@ -157,6 +157,7 @@ class CopiesRun {
     for (const [machine, id] of down) machine.found(id);
     await clock.sleep(SETTLE_MS);
     network.conditions = GOOD_NETWORK;
+    if (this.#hasStoppedUnanswered()) return this.#checkKept();
     await this.#write(1);
     await clock.sleep(SETTLE_MS);
     if (machines.some(({ life }) => life?.member?.isOutvoted))
@@ -272,12 +273,34 @@ class CopiesRun {
 
   /** A machine that has kept its disk can still win an election, because its terms are later. */
   #mayBeOutvoted(machine: Machine): boolean {
-    const { members, replica } = this.#cluster;
-    const voters = members.filter((one) => one !== replica);
-    const isMajorityBack =
-      2 * voters.filter((one) => this.#wentBack.has(one)).length > voters.length;
+    const isMajorityBack = this.#isMajority((one) => this.#wentBack.has(one));
     const hasOtherHistory = isMajorityBack && this.#newTerms.size > 0;
     return this.#mayMix.has(machine) || (hasOtherHistory && this.#kept.has(machine));
+  }
+
+  /**
+   * A majority that went back can commit entries, and lose the next election before any client has
+   * an answer. Its members then stop, which leaves no quorum.
+   */
+  #hasStoppedUnanswered(): boolean {
+    const hasStopped = (one: Machine): boolean =>
+      this.#wentBack.has(one) && this.stopped.get(one.name)?.part === "history";
+    const hasQuorum = this.#isMajority((one) => !hasStopped(one));
+    return !hasQuorum && this.#newTerms.size > 0 && this.clients.known.size === 0;
+  }
+
+  #checkKept(): void {
+    for (const [machine, { keys }] of this.#kept) {
+      const left = this.#keysAtStop.get(machine) ?? this.clients.storedAt(machine);
+      const lost = [...keys].find((key) => !left.has(key));
+      if (lost !== undefined) this.#cluster.violate(`${machine.name} has given up ${lost}`);
+    }
+  }
+
+  #isMajority(counts: (voter: Machine) => boolean): boolean {
+    const { members, replica } = this.#cluster;
+    const voters = members.filter((one) => one !== replica);
+    return 2 * voters.filter(counts).length > voters.length;
   }
 
   /** Resolves to what is wrong with a machine in the end. `leaders` has the leader's keys. */
