@@ -286,10 +286,14 @@ class CopiesRun {
     const hasStopped = (one: Machine): boolean =>
       this.#wentBack.has(one) && this.stopped.get(one.name)?.part === "history";
     const hasQuorum = this.#isMajority((one) => !hasStopped(one));
-    return !hasQuorum && this.#newTerms.size > 0 && this.clients.known.size === 0;
+    // Without a client that has tried, this would excuse the end of an established leader.
+    const isUnanswered = this.#steps.absentWrites > 0 && this.clients.known.size === 0;
+    return !hasQuorum && this.#newTerms.size > 0 && isUnanswered;
   }
 
   #checkKept(): void {
+    if ([...this.#kept.keys()].every(({ name }) => this.stopped.has(name)))
+      this.#cluster.violate("no member is left for a takeover");
     for (const [machine, { keys }] of this.#kept) {
       const left = this.#keysAtStop.get(machine) ?? this.clients.storedAt(machine);
       const lost = [...keys].find((key) => !left.has(key));
