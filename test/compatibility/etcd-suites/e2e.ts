@@ -5,8 +5,11 @@
  *   npm run suite -- e2e [--program quord|etcd] [--only REGEXP] [--skip REGEXP]
  */
 import { execFileSync } from "node:child_process";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Kind, needPeer } from "../../lib/binaries.ts";
+import { freshDir } from "../../lib/processes.ts";
 import { folderOf, runSuite } from "./run.ts";
 
 const TEST_MS_MAX = 180_000;
@@ -20,6 +23,12 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   TestV2DeprecationNotYet: "waits for the refusal of an old default, which quord accepts",
 };
 
+/**
+ * This test of the server makes its load by starting the tool 1,000 times within 30 s, which two
+ * cores cannot do with Node. It therefore gets etcdctl.
+ */
+const NEEDS_ETCDCTL = "TestEtcdHealthyWithTinySnapshotCatchupEntries";
+
 const { values } = parseArgs({
   options: {
     program: { type: "string", default: "quord" },
@@ -30,7 +39,7 @@ const { values } = parseArgs({
 
 const suite = needPeer("e2e.test");
 const lastRelease = needPeer("etcd-3.6");
-const programs = folderOf(values.program as Kind);
+const commands = folderOf(values.program as Kind);
 const counts = { passed: 0, failed: 0, skipped: 0 };
 
 interface Result {
@@ -39,8 +48,17 @@ interface Result {
   readonly reason?: string;
 }
 
+/** A folder with the program's server and etcd's own tool. */
+function serverWithEtcdctl(): string {
+  const dir = freshDir();
+  symlinkSync(join(commands, "etcd"), join(dir, "etcd"));
+  symlinkSync(needPeer("etcdctl"), join(dir, "etcdctl"));
+  return dir;
+}
+
 async function runTest(name: string): Promise<Result> {
   if (name in LEFT_OUT) return { outcome: "skipped", reason: `left out of e2e: ${LEFT_OUT[name]}` };
+  const programs = name === NEEDS_ETCDCTL ? serverWithEtcdctl() : commands;
   const run = { suite, programs, lastRelease, only: `^${name}$`, timeoutMs: TEST_MS_MAX };
   const { output } = await runSuite(run);
   // The exit status does not count: it is 1 after each test that leaves a server stopping.
