@@ -146,6 +146,7 @@ class CopiesRun {
     await this.#write(1);
     await clock.sleep(ELECTION_MS);
     const down = await this.#putBack();
+    const before = { ...clients.counts };
     // A member must also find out if no client asks it.
     for (const machine of seed % 2 === 1 ? machines : [])
       void clients.keepReading(machine, () => this.#mayMix.has(machine));
@@ -157,7 +158,7 @@ class CopiesRun {
     for (const [machine, id] of down) machine.found(id);
     await clock.sleep(SETTLE_MS);
     network.conditions = GOOD_NETWORK;
-    if (this.#hasStoppedUnanswered()) return this.#checkKept();
+    if (this.#hasStoppedUnanswered(before)) return this.#checkKept();
     await this.#write(1);
     await clock.sleep(SETTLE_MS);
     if (machines.some(({ life }) => life?.member?.isOutvoted))
@@ -280,14 +281,16 @@ class CopiesRun {
 
   /**
    * A majority that went back can commit entries, and lose the next election before any client has
-   * an answer. Its members then stop, which leaves no quorum.
+   * an answer. Its members then stop, which leaves no quorum. `before` has the clients' counts from
+   * when the disks went back.
    */
-  #hasStoppedUnanswered(): boolean {
+  #hasStoppedUnanswered(before: Clients["counts"]): boolean {
     const hasStopped = (one: Machine): boolean =>
       this.#wentBack.has(one) && this.stopped.get(one.name)?.part === "history";
     const hasQuorum = this.#isMajority((one) => !hasStopped(one));
+    const { operations, answered } = this.clients.counts;
     // Without a client that has tried, this would excuse the end of an established leader.
-    const isUnanswered = this.#steps.absentWrites > 0 && this.clients.known.size === 0;
+    const isUnanswered = operations > before.operations && answered === before.answered;
     return !hasQuorum && this.#newTerms.size > 0 && isUnanswered;
   }
 
