@@ -174,15 +174,17 @@ export class Client {
           await this.#balancer.wait(context);
         call = this.#callOptions(context, prefersLeader && attempt < this.#balancer.size - 1);
         return this.#leave(method, await connection.unary(path, bytes, call));
-      } catch (error) {
-        if (!(error instanceof StatusError) || this.isClosed) throw error;
+      } catch (thrown) {
+        if (!(thrown instanceof StatusError) || this.isClosed) throw thrown;
+        // The server has the same deadline, and its answer can arrive before this side's timer.
+        const error = thrown.is("timeout") && context.deadline?.expired ? late(false) : thrown;
         // A server that shuts down says which calls it has not begun. That is routine (gRFC A6), so
         // such attempts are not reported.
         if (call === undefined || !error.isUnprocessed) {
           this.#options.onFailedAttempt?.({ path, attempt, error, peer: connection?.peer });
         }
         if (call === undefined || context.signal?.aborted === true) throw error;
-        const mayRetry = this.#noteFailure(error, connection!, call) || isTransient(method, error);
+        const mayRetry = this.#noteFailure(thrown, connection!, call) || isTransient(method, error);
         if (!mayRetry || attempt + 1 >= attemptsMax || context.deadline?.expired) throw error;
         cause = error;
       }
