@@ -18,6 +18,8 @@ export interface Costly {
   readonly prepare: () => Send;
   /** The request is applied in many slices, and later writes wait for it. */
   readonly isLongWrite: boolean;
+  /** How many connections send the request at once. */
+  readonly connections: number;
 }
 
 /** A little less than the limits, in bytes. */
@@ -195,10 +197,6 @@ const REQUESTS: Record<string, () => Send> = {
   "member: empty URLs": () => etcd("Cluster/MemberAdd", fill("\x0a\0", MESSAGE)),
   "member: long URL": () => addLearner([`http://a:${fill("é", MESSAGE / 2)}`]),
   "txn: empty compares": () => etcd("KV/Txn", fill("\x0a\0", MESSAGE)),
-  "txn: empty compares, 40 at once": () => {
-    const send = etcd("KV/Txn", fill("\x0a\0", MESSAGE));
-    return async (...target) => (await Promise.all(list(40, () => send(...target))))[0]!;
-  },
   "txn: empty ranges": () => etcd("KV/Txn", fill(field(2, "\x0a\0"), MESSAGE)),
   "txn: empty puts, 400 txns deep": () =>
     txn(
@@ -243,6 +241,17 @@ const LONG_WRITES: Record<string, () => Send> = {
   "txn: 160,000 nested ranges": () => txn(tree(20, 4, (i) => ({ requestRange: { key: key(i) } }))),
 };
 
-export const COSTLY: readonly Costly[] = Object.entries({ ...REQUESTS, ...LONG_WRITES }).map(
-  ([name, prepare]) => ({ name, prepare, isLongWrite: name in LONG_WRITES }),
-);
+export const COSTLY: readonly Costly[] = [
+  ...Object.entries({ ...REQUESTS, ...LONG_WRITES }).map(([name, prepare]) => ({
+    name,
+    prepare,
+    isLongWrite: name in LONG_WRITES,
+    connections: 1,
+  })),
+  {
+    name: "txn: empty compares, 40 at once",
+    prepare: REQUESTS["txn: empty compares"]!,
+    isLongWrite: false,
+    connections: 40,
+  },
+];

@@ -6,7 +6,8 @@
  *
  * Each wait is reported in wall-clock time, and in CPU time of the server's main thread, which a
  * busy machine hardly changes. The command fails when the CPU time is above 200 ms. A put may wait
- * longer for a transaction that writes, because writes are applied in order.
+ * longer for a transaction that writes, because writes are applied in order. A page waits
+ * twice in the queue of connections, so beside many of them it may wait two turns for each.
  */
 import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/sdk/index.ts";
@@ -17,6 +18,7 @@ import { longestWait } from "../../lib/waits.ts";
 import { COSTLY, type Costly } from "./costly.ts";
 
 const WAIT_MS_MAX = 200;
+const TURN_MS = 5;
 
 /** Turns authentication on. Returns the token of a user that may use all keys and is not root. */
 async function enableAuth({ endpoint }: Member): Promise<string> {
@@ -35,7 +37,8 @@ async function enableAuth({ endpoint }: Member): Promise<string> {
 }
 
 /** Prints the waits beside one request, and returns whether they are short enough. */
-async function measure(kind: Kind, { name, prepare, isLongWrite }: Costly): Promise<boolean> {
+async function measure(kind: Kind, costly: Costly): Promise<boolean> {
+  const { name, prepare, isLongWrite, connections } = costly;
   const send = prepare();
   const member = await startMember(kind, { flags: ["--bcrypt-cost=4"] });
   const flags = [`--namespace=${values.namespace}`];
@@ -49,11 +52,14 @@ async function measure(kind: Kind, { name, prepare, isLongWrite }: Costly): Prom
     const put = () => client.put("other", "value");
     const version = async () => (await fetch(`http://${server.endpoint}/version`)).text();
     await Promise.all([put(), version()]);
-    const answer = send({ ...member.ports, client: server.ports.client }, token).catch(
+    const ports = { ...member.ports, client: server.ports.client };
+    const answer = Promise.all(Array.from({ length: connections }, () => send(ports, token))).then(
+      (answers) => answers[0]!,
       (error: Error) => error.message,
     );
     const waits = await Promise.all([version, put].map((ask) => longestWait(server, ask, answer)));
-    const holds = waits.slice(0, isLongWrite ? 1 : 2).every(({ cpuMs }) => cpuMs <= WAIT_MS_MAX);
+    const pageMsMax = Math.max(WAIT_MS_MAX, 2 * connections * TURN_MS);
+    const holds = waits[0]!.cpuMs <= pageMsMax && (isLongWrite || waits[1]!.cpuMs <= WAIT_MS_MAX);
     const shown = waits.map(({ ms, cpuMs }) =>
       `${ms.toFixed(0)} (${cpuMs.toFixed(0)})`.padStart(12),
     );
