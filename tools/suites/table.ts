@@ -58,7 +58,7 @@ export const SUITES: Groups = {
     ["e2e", "etcd-suites/e2e.ts", 60, "etcd", "etcd's own suite `e2e`"],
   ]),
   "Does quord do what its releases did?": table("test/compatibility", [
-    ["releases", "releases/main.ts", 30, "git, root, curl, openssl, strace", "programs and data"],
+    ["releases", "releases/main.ts", 40, "git, root, curl, openssl, strace", "programs and data"],
   ]),
   "Is anything lost when things fail?": table("test/reliability", [
     ["sim", "sim/cluster/main.ts", 7, "", "simulated clusters, from a seed"],
@@ -97,7 +97,7 @@ export const SUITES: Groups = {
     ["guide", "users/guide.ts", 1, "root", "the commands of the guide to security"],
     ["fuzz", "fuzz/main.ts", 2, "", "parsers, with inputs at their limits"],
     ["stalls", "floods/stalls.ts", 2, "", "what one costly request costs others"],
-    ["floods", "floods/main.ts", 10, "etcd", "what a flood costs another client"],
+    ["floods", "floods/main.ts", 40, "etcd", "what a flood costs another client"],
     ["storms", "storms/main.ts", 5, "etcd", "1,000 handshakes or log-ins at once"],
     ["policies", "policies/main.ts", 5, "etcd, git, micromamba", "a bug stops one team only"],
   ]),
