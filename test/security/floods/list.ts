@@ -13,6 +13,8 @@ export interface Flood {
   readonly isDropped?: true;
   /** Sends this many bytes at a time, with pauses of 50 ms. */
   readonly trickleBytes?: number;
+  /** Limits for a flood that misses the usual ones. docs/reference/bounds.md tells users of each. */
+  readonly limits?: { readonly rateMin?: number; readonly growthMibMax?: number };
 }
 
 /** What the store holds when a flood begins. */
@@ -162,7 +164,13 @@ export const FLOODS: readonly Flood[] = [
   { name: "renewals, read", connections: 8, bytes: many(1, RENEWALS, "endless"), isRead: true },
   { name: "puts, unread", connections: 8, bytes: many(5000, PUT, "default") },
   { name: "puts, read", connections: 8, bytes: many(5000, PUT, "endless"), isRead: true },
-  { name: "puts of a megabyte", connections: 8, bytes: many(40, PUT_OF_A_MEGABYTE, "default") },
+  {
+    name: "puts of a megabyte",
+    connections: 8,
+    bytes: many(40, PUT_OF_A_MEGABYTE, "default"),
+    // The sender ignores flow control, so all its 305 MiB may wait in memory beside the usual growth.
+    limits: { growthMibMax: 605 },
+  },
   { name: "member lists, unread", connections: 8, bytes: many(5000, MEMBERS, "default") },
   { name: "status, unread", connections: 8, bytes: many(5000, STATUS, "default") },
   { name: "lease lists, unread", connections: 8, bytes: many(5000, LEASES, "default") },
@@ -206,6 +214,8 @@ export const FLOODS: readonly Flood[] = [
     connections: 50,
     bytes: pipelined(1, metrics),
     isDropped: true,
+    // This flood fills every turn of the event loop, and a put needs several turns.
+    limits: { rateMin: 0.1 },
   },
   { name: "slow bodies", connections: 500, bytes: pipelined(1, bigPut), trickleBytes: 100 },
 ];

@@ -131,11 +131,12 @@ function lineOf({ name }: Flood, kind: string, outcome: Outcome | string): strin
   ].join(" ");
 }
 
-function isFarOff(outcome: Outcome | string, isTimed: boolean): boolean {
+function isFarOff({ limits }: Flood, outcome: Outcome | string, isTimed: boolean): boolean {
   if (typeof outcome === "string") return true;
   const { before, during, growth } = outcome;
-  const isSlow = during.perSecond < RATE_MIN * before.perSecond || during.longestMs > PUT_MS_MAX;
-  return (isTimed && isSlow) || growth.rss > GROWTH_MIB_MAX;
+  const { rateMin = RATE_MIN, growthMibMax = GROWTH_MIB_MAX } = limits ?? {};
+  const isSlow = during.perSecond < rateMin * before.perSecond || during.longestMs > PUT_MS_MAX;
+  return (isTimed && isSlow) || growth.rss > growthMibMax;
 }
 
 async function main(): Promise<number> {
@@ -156,7 +157,7 @@ async function main(): Promise<number> {
   for (const flood of FLOODS.filter(({ name }) => only.test(name))) {
     for (const kind of kinds) {
       const outcome = await run(kind, flood, ms).catch((error: Error) => error.message);
-      const isFailure = kind === "quord" && isFarOff(outcome, !values.sample);
+      const isFailure = kind === "quord" && isFarOff(flood, outcome, !values.sample);
       if (isFailure) failed++;
       console.log(lineOf(flood, kind, outcome) + (isFailure ? "  FAILED" : ""));
     }
