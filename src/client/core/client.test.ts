@@ -132,13 +132,15 @@ test("a call waits for a connection until its deadline", async (t) => {
 
 test("a call's deadline gives the same error if the server notices it first", async (t) => {
   useVirtualTime(t);
-  const timedOut = new StatusError(14, fail("timeout").message);
-  const unary = () => new Promise<never>((_, reject) => setTimeout(reject, 1000, timedOut));
-  const put = (ms: number) =>
-    fakeClient({ unary }).call(kv.put, { key }, { deadline: Deadline.in(ms) });
-  const exceeded = { code: 4, message: "context deadline exceeded", isUnprocessed: false };
-  await assert.rejects(put(1000), exceeded);
-  await assert.rejects(put(2000), timedOut);
+  for (const name of ["timeout", "timeoutDueToLeaderFail", "timeoutDueToConnectionLost"] as const) {
+    const timedOut = new StatusError(14, fail(name).message);
+    const unary = () => new Promise<never>((_, reject) => setTimeout(reject, 1000, timedOut));
+    const put = (ms: number) =>
+      fakeClient({ unary }).call(kv.put, { key }, { deadline: Deadline.in(ms) });
+    const exceeded = { code: 4, message: "context deadline exceeded", isUnprocessed: false };
+    await assert.rejects(put(1000), exceeded);
+    await assert.rejects(put(2000), timedOut);
+  }
 });
 
 test("calls take turns over open connections, and broken ones are replaced", async () => {

@@ -176,8 +176,8 @@ export class Client {
         return this.#leave(method, await connection.unary(path, bytes, call));
       } catch (thrown) {
         if (!(thrown instanceof StatusError) || this.isClosed) throw thrown;
-        // The server has the same deadline, and its answer can arrive before this side's timer.
-        const error = thrown.is("timeout") && context.deadline?.expired ? late(false) : thrown;
+        // etcd has the same deadline, and its answer can arrive before this side's timer.
+        const error = context.deadline?.expired && isTimeout(thrown) ? late(false) : thrown;
         // A server that shuts down says which calls it has not begun. That is routine (gRFC A6), so
         // such attempts are not reported.
         if (call === undefined || !error.isUnprocessed) {
@@ -364,6 +364,12 @@ export class Client {
       .leave(method.response, bytes)
       .catch((error: unknown) => throwUndecodable(method, error));
   }
+}
+
+/** Whether this is one of etcd's answers to a deadline (`parseProposeCtxErr` in its server.go). */
+function isTimeout(error: StatusError): boolean {
+  const names = ["timeout", "timeoutDueToLeaderFail", "timeoutDueToConnectionLost"] as const;
+  return names.some((name) => error.is(name));
 }
 
 /** Whether a call that the member may have executed can safely be retried, and may then succeed. */
