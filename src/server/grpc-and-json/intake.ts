@@ -28,8 +28,8 @@ export interface TurnBudget {
 /**
  * Divides each turn of the event loop fairly among the connections. Requests are served at once
  * while the turn has time. The rest waits in a queue, from which each connection gets one piece of
- * work at a time. So a client that sends much delays only itself. `member/work/job-scheduler.ts`
- * divides the turns among long jobs, such as big ranges.
+ * work at a time. So a connection that sends much delays others by one piece in each round.
+ * `member/work/job-scheduler.ts` divides the turns among long jobs, such as big ranges.
  */
 export class Intake {
   readonly #budget: TurnBudget;

@@ -168,7 +168,7 @@ export const FLOODS: readonly Flood[] = [
     name: "puts of a megabyte",
     connections: 8,
     bytes: many(40, PUT_OF_A_MEGABYTE, "default"),
-    // The sender ignores flow control, so all its 305 MiB may wait in memory beside the usual growth.
+    // The sender ignores flow control, so its 305 MiB may wait in memory beside the usual growth.
     limits: { growthMibMax: 605 },
   },
   { name: "member lists, unread", connections: 8, bytes: many(5000, MEMBERS, "default") },

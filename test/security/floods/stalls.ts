@@ -6,8 +6,8 @@
  *
  * Each wait is reported in wall-clock time, and in CPU time of the server's main thread, which a
  * busy machine hardly changes. The command fails when the CPU time is above 200 ms. A put may wait
- * longer for a transaction that writes, because writes are applied in order. A page waits
- * twice in the queue of connections, so beside many of them it may wait two turns for each.
+ * longer for a transaction that writes, because writes are applied in order. A page may wait
+ * twice in the queue of connections, so its limit grows with their number.
  */
 import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/sdk/index.ts";
@@ -18,7 +18,8 @@ import { longestWait } from "../../lib/waits.ts";
 import { COSTLY, type Costly } from "./costly.ts";
 
 const WAIT_MS_MAX = 200;
-const TURN_MS = 5;
+/** Up to 8 ms were measured. */
+const PAGE_MS_PER_CONNECTION = 10;
 
 /** Turns authentication on. Returns the token of a user that may use all keys and is not root. */
 async function enableAuth({ endpoint }: Member): Promise<string> {
@@ -58,7 +59,7 @@ async function measure(kind: Kind, costly: Costly): Promise<boolean> {
       (error: Error) => error.message,
     );
     const waits = await Promise.all([version, put].map((ask) => longestWait(server, ask, answer)));
-    const pageMsMax = Math.max(WAIT_MS_MAX, 2 * connections * TURN_MS);
+    const pageMsMax = Math.max(WAIT_MS_MAX, connections * PAGE_MS_PER_CONNECTION);
     const holds = waits[0]!.cpuMs <= pageMsMax && (isLongWrite || waits[1]!.cpuMs <= WAIT_MS_MAX);
     const shown = waits.map(({ ms, cpuMs }) =>
       `${ms.toFixed(0)} (${cpuMs.toFixed(0)})`.padStart(12),
