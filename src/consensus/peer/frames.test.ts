@@ -9,7 +9,13 @@ import {
   ProtoError,
   Writer,
 } from "../../wire/proto/index.ts";
-import { type Decoder, isLinkHeartbeat, MessageDecoder, MsgAppDecoder } from "./decoders.ts";
+import {
+  type Decoder,
+  isLinkHeartbeat,
+  MESSAGE_BYTES_MAX,
+  MessageDecoder,
+  MsgAppDecoder,
+} from "./decoders.ts";
 import { type Encoder, MessageEncoder, MsgAppEncoder } from "./encoders.ts";
 import { messageOf } from "./testkit.ts";
 
@@ -136,6 +142,19 @@ test("entries that follow travel without a message around them, also none", () =
     "01 0000000000000000 0000000000000005",
   ];
   assert.equal(bytesToHex(bytes), frames.join("").replaceAll(" ", ""));
+});
+
+test("the entries of a frame share the size limit of a message", () => {
+  const first = hexToBytes("01 0000000000000002 0000000000000004 10021805".replaceAll(" ", ""));
+  const announce = (length: number) => (): void => {
+    const decoder = new MsgAppDecoder(IDS);
+    decoded(decoder, first);
+    decoded(decoder, hexToBytes(length.toString(16).padStart(16, "0")));
+  };
+  // The first entry has 4 bytes, and each of the two lengths has 8.
+  const room = MESSAGE_BYTES_MAX - 20;
+  assert.doesNotThrow(announce(room));
+  assert.throws(announce(room + 1), { message: "rafthttp: error limit exceeded" });
 });
 
 test("a message that says it is too large is refused", () => {
