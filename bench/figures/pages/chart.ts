@@ -13,7 +13,7 @@ const PANELS: readonly Choice<string>[] = [
   ["three", "peak", "memoryMib", "Peak memory, a small store"],
   ["startup", "first-start", "seconds", "First start"],
   ["consul", "put-100", "perSecond", "Puts per second, at the leader"],
-  ["consul", "linearizable", "perSecond", "Gets per second, at the leader"],
+  ["consul", "linearizable", "perSecond", "Linearizable gets/s, at the leader"],
   ["dns", "dns-a", "perSecond", "DNS queries per second"],
 ];
 

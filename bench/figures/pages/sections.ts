@@ -45,10 +45,10 @@ run at the same time. At this rate, most of quord's code runs too seldom for V8 
   "little-cpu": {
     title: "Little CPU",
     text: `Three new members carry the traffic of 2,000 pods and a lease of 5 s, and a client
-lists all pods with pauses of 2 s. The members share one core with busy processes, or each has a
-container's CPU limit. Both programs run at the same time, on different cores. The list times are
-the medians of the first and the second minute, and the p99 latency is that of the second. Give a
-member at least 0.25 cores.`,
+lists all pods with pauses of 2 s. The members share one core, either with busy processes or each
+under a container's CPU limit. Both programs run at the same time, on different cores. The list
+times are the medians of the first and the second minute, and the p99 latency is that of the second.
+Give a member at least 0.25 cores.`,
   },
   objects: {
     title: "Kubernetes objects",
@@ -93,7 +93,8 @@ more CPU time in that first minute, and on a leader with TLS and a members file.
     title: "A million keys",
     text: `Values of 256 bytes are put in random order, a tenth of them twice. A client sends 200
 puts per second during the long requests. To defragment, etcd rewrites its whole file, while quord
-moves pages and does not repack half-empty ones.`,
+moves pages and does not repack half-empty ones. Memory at rest is read 3 s after the last put, so
+it includes garbage that either program may free later.`,
   },
   "slow-reads": {
     title: "Slow reads",
@@ -103,9 +104,9 @@ reads a mapped file.`,
   },
   backup: {
     title: "Backup and restore",
-    text: `One member has 50,000 objects of 4 KiB, and gets 100 puts per second. \`quord backup
---once\` copies and compresses the store, while \`etcdctl snapshot save\` only copies it. Both
-write to the member's disk. CPU time and memory leave out these tools.`,
+    text: `One member has 50,000 objects of 4 KiB, and gets 100 puts per second during the backup.
+\`quord backup --once\` copies and compresses the store, while \`etcdctl snapshot save\` only copies
+it. Both write to the member's disk. CPU time and memory leave out these tools.`,
   },
   "8gb": {
     title: "A store of 8 GB",

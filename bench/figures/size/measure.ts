@@ -44,7 +44,7 @@ export function largeStore(setup: Setup): Measure {
       await step.prepare?.(store);
       if (gb >= CALM_DISK.fromGb) await untilDiskIsCalm(store.folder);
       round[step.name] = await (step.isOffline ? offline(step, store) : online(step, store));
-      say(`${kind}: ${step.name}`);
+      say(`${kind}: ${step.name} ${JSON.stringify(round[step.name])}`);
     }
     await store.checkCount();
     await store.close();
