@@ -171,6 +171,13 @@ export const FLOODS: readonly Flood[] = [
     // The sender ignores flow control, so its 305 MiB may wait in memory beside the usual growth.
     limits: { growthMibMax: 605 },
   },
+  {
+    name: "1.5 GB of puts on one connection",
+    connections: 1,
+    bytes: many(1500, PUT_OF_A_MEGABYTE, "default"),
+    // The bound per connection must keep five times the input within the limit of the flood above.
+    limits: { growthMibMax: 605 },
+  },
   { name: "member lists, unread", connections: 8, bytes: many(5000, MEMBERS, "default") },
   { name: "status, unread", connections: 8, bytes: many(5000, STATUS, "default") },
   { name: "lease lists, unread", connections: 8, bytes: many(5000, LEASES, "default") },
