@@ -1,7 +1,7 @@
 /** The names of loads and metrics, as the tables print them. */
 
 export const LOAD_LABELS = {
-  traffic: "ten minutes of traffic",
+  traffic: "three minutes of traffic",
   early: "minutes 1 to 4",
   later: "minutes 5 to 8",
   "neighbours-3": "a core with three busy processes",

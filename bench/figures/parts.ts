@@ -35,11 +35,9 @@ const ALL_LOADS: readonly LoadName[] = [
   "clear",
 ];
 
-const MAINTENANCE: readonly LoadName[] = ["start", "join", "compaction", "backup", "restore"];
-
 const once = (part: Part): Part => ({ ...part, rounds: 1 });
 
-/** The parts run in this order. The large stores come last, because they leave the disk busy. */
+/** The parts run in this order. The large store comes last, because it leaves the disk busy. */
 export const PARTS: Readonly<Record<PartName, Part>> = {
   one: besideEtcd(oneMember),
   three: besideEtcd(threeMembers),
@@ -69,7 +67,6 @@ export const PARTS: Readonly<Record<PartName, Part>> = {
     ]),
   ),
   production: once(besideEtcd(production)),
-  "8gb": once(besideEtcd(largeStore({ gb: 8, steps: MAINTENANCE }))),
   // etcd advises no more than 8 GB.
   "20gb": once(alone(largeStore({ gb: 20 }))),
 };

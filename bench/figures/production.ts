@@ -10,7 +10,7 @@ import type { Values } from "./results.ts";
 /** With 100,000 pods, three members of either program need more than two cores. */
 const PODS = 40_000;
 const WARM_UP_SECONDS = 60;
-const SECONDS = 600;
+const SECONDS = 180;
 
 export const production: Measure = async (kind, scale) => {
   const { members, run, stop } = await prepareTraffic(kind, PODS * scale);

@@ -11,9 +11,9 @@ const PANELS: readonly Choice<string>[] = [
   ["backup", "backup", "seconds", "Backup of 200 MB"],
   ["million", "rest", "memoryMib", "Memory, a million keys"],
   ["three", "peak", "memoryMib", "Peak memory, a small store"],
-  ["startup", "first-start", "seconds", "First start"],
+  ["startup", "ctl", "seconds", "One get from the command line"],
   ["consul", "put-100", "perSecond", "Puts per second, at the leader"],
-  ["consul", "linearizable", "perSecond", "Linearizable gets/s, at the leader"],
+  ["consul", "linearizable", "perSecond", "Linearizable gets/s, at leader"],
   ["dns", "dns-a", "perSecond", "DNS queries per second"],
 ];
 

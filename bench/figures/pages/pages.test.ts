@@ -82,9 +82,9 @@ test("etcd wins a load with a higher rate, or with less of anything else", () =>
     hash: { seconds: 1 },
     range: { cpuSeconds: 0 },
   };
-  const rows = winsOfEtcd({ "8gb": resultOf([quord], [etcd]) }).split("\n");
+  const rows = winsOfEtcd({ backup: resultOf([quord], [etcd]) }).split("\n");
   assert.deepEqual(rows.slice(2), [
-    "| [A store of 8 GB](#a-store-of-8-gb) | speed | put, 100 clients; backup |",
+    "| [Backup and restore](#backup-and-restore) | speed | put, 100 clients; backup |",
     "|  | memory | restore and start |",
     "|  | CPU time | list all in one Range |",
   ]);

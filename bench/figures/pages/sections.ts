@@ -70,7 +70,9 @@ Give a member at least 0.25 cores.`,
   startup: {
     title: "Startup",
     text: `These programs run from a checkout, through a shell script. A release starts sooner. An
-installation by npm starts later, because it has no V8 startup snapshot.`,
+installation by npm starts later, because it has no V8 startup snapshot. A new etcd spends most of
+its start waiting for a random election timeout, so its time varies widely. It rejoins a running
+cluster sooner than quord does, as \`npm run suite -- joining\` shows.`,
   },
   "cold-one": {
     title: "One member just after its start",
@@ -108,16 +110,11 @@ reads a mapped file.`,
 \`quord backup --once\` copies and compresses the store, while \`etcdctl snapshot save\` only copies
 it. Both write to the member's disk. CPU time and memory leave out these tools.`,
   },
-  "8gb": {
-    title: "A store of 8 GB",
-    text: `The store has two million objects of 4 KiB, and gets 100 puts per second. A second
-member shares the disk from its catch-up until after the compaction. CPU time and memory are those
-of the first member. Most of etcd's memory is its mapped file.`,
-  },
   "20gb": {
     title: "A store of 20 GB",
-    text: `The setup is the same, with five million objects. etcd is left out, because it advises
-no more than 8 GB.`,
+    text: `The store has five million objects of 4 KiB, and gets 100 puts per second while it
+serves. A second member shares the disk from its catch-up until after the compaction. CPU time and
+memory are those of the first member. etcd is left out, because it advises no more than 8 GB.`,
   },
 } as const;
 

@@ -19,7 +19,7 @@ import { Store } from "./store.ts";
 interface Setup {
   /** The size of all values together. */
   readonly gb: number;
-  /** The default is all steps. */
+  /** The default is all steps, some of which need features that etcd lacks. */
   readonly steps?: readonly LoadName[];
 }
 
@@ -40,7 +40,6 @@ export function largeStore(setup: Setup): Measure {
     const store = await Store.open(kind, Math.round(gb * OBJECTS_PER_GB), folder);
     const round: Round = { file: { fileGb: Number((await store.status()).dbSize) / 1e9 } };
     for (const step of STEPS.filter(({ name }) => setup.steps?.includes(name) ?? true)) {
-      if (step.isQuordOnly && kind !== "quord") continue;
       await step.prepare?.(store);
       if (gb >= CALM_DISK.fromGb) await untilDiskIsCalm(store.folder);
       round[step.name] = await (step.isOffline ? offline(step, store) : online(step, store));

@@ -23,8 +23,6 @@ export interface Step {
   readonly run: (store: Store) => Promise<unknown>;
   /** The member is down, so no writer runs. */
   readonly isOffline?: boolean;
-  /** etcd lacks the feature. */
-  readonly isQuordOnly?: boolean;
 }
 
 /** These steps do the same work in a store of any size, but for one that has fewer objects. */
@@ -43,12 +41,12 @@ export const STEPS: readonly Step[] = [
   { name: "join", run: (store) => store.addSecond() },
   { name: "pages", run: pages },
   { name: "watches", run: watches },
-  { name: "history", run: history, isQuordOnly: true },
-  { name: "console", run: consoleRequests, isQuordOnly: true },
-  { name: "usage", run: usage, isQuordOnly: true },
+  { name: "history", run: history },
+  { name: "console", run: consoleRequests },
+  { name: "usage", run: usage },
   { name: "compaction", prepare: beforeCompaction, run: compaction },
   { name: "snapshot", prepare: (store) => store.removeSecond(), run: snapshot },
-  { name: "backup", prepare: (store) => store.removeSecond(), run: backup },
+  { name: "backup", run: backup },
   { name: "restore", prepare: lose, run: restore, isOffline: true },
 ];
 
