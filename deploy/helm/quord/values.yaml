@@ -18,7 +18,7 @@ fullnameOverride: ""
 # registry of yours and name that here.
 image:
   repository: quord
-  # By default the chart's version of quord, such as v0.9.1.
+  # By default the chart's version of quord, such as v1.0.0.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
