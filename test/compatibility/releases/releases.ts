@@ -10,6 +10,7 @@ export const VERSIONS = [
   { commit: "41e0e260", version: "0.1.0" },
   { commit: "645cba7c", version: "0.2.0" },
   { commit: "7d46c9a0", version: "0.9.1" },
+  { commit: "7d836e23", version: "1.0.0" },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];
