@@ -252,6 +252,11 @@ export class Db {
     return this.#freelist?.count ?? 0;
   }
 
+  /** Pages that were replaced, and wait for a durable commit or for the end of a pin. */
+  get waitingPages(): number {
+    return this.#freelist?.waitingCount ?? 0;
+  }
+
   /** Whether `shrink` and a commit can make the file smaller. Several rounds may be needed. */
   get canShrink(): boolean {
     return this.#shrinker?.isDue ?? false;

@@ -199,6 +199,8 @@ export class Freelist {
   /** Runs that are reserved for moved pages, as a map from the first page to the length. */
   readonly #reserved = new Map<number, number>();
   #durable = 0;
+  /** Pages that were replaced, and wait for a durable commit or for the end of a pin. */
+  waitingCount = 0;
 
   constructor(free = new FreePages()) {
     this.#free = free;
@@ -253,6 +255,7 @@ export class Freelist {
    */
   wait(txid: number, runs: readonly number[]): void {
     this.#waiting.push({ txid, runs });
+    for (let i = 1; i < runs.length; i += 2) this.waitingCount += runs[i]!;
   }
 
   /** The commit that is being made writes a run that begins at this page. */
@@ -272,6 +275,7 @@ export class Freelist {
     const { txid, runs } = this.#waiting.pop()!;
     const pinned: number[] = [];
     for (let i = 0; i < runs.length; i += 2) {
+      this.waitingCount -= runs[i + 1]!;
       if (this.#unpinned.delete(runs[i]!)) this.#free.add(runs[i]!, runs[i + 1]!);
       else pinned.push(runs[i]!, runs[i + 1]!);
     }
@@ -294,7 +298,10 @@ export class Freelist {
     const until = Math.min(this.#durable, ...this.#pins);
     while (this.#waiting.length > 0 && this.#waiting[0]!.txid <= until) {
       const { runs } = this.#waiting.shift()!;
-      for (let i = 0; i < runs.length; i += 2) this.#free.add(runs[i]!, runs[i + 1]!);
+      for (let i = 0; i < runs.length; i += 2) {
+        this.#free.add(runs[i]!, runs[i + 1]!);
+        this.waitingCount -= runs[i + 1]!;
+      }
     }
   }
 }
