@@ -27,6 +27,10 @@ const statusOf = (line: string): string => `${line} > /dev/null || echo status $
 const UNTIL_REGISTERED =
   "until quordctl service show api -w json | grep zone > /dev/null; do sleep 0.2; done";
 
+const OTHER_CLUSTER =
+  "quord --name other --listen-client-urls http://127.0.0.2:2379 --advertise-client-urls http://127.0.0.2:2379 --listen-peer-urls http://127.0.0.2:2380 --initial-cluster-token other 2> other.log";
+const UNTIL_OTHER_SERVES = "until curl -fso /dev/null 127.0.0.2:2379/health; do sleep 0.2; done";
+
 const LINES: ByRelease<string> = {
   a6b5825: [
     "quordctl put k/a 1",
@@ -117,6 +121,11 @@ const LINES: ByRelease<string> = {
     "quordctl put app/ '' && quordctl export app/ --format json",
     statusOf("quordutl verify default.etcd"),
     "quordutl takeover restored --force --dry-run -w json",
+  ],
+  "7d836e23": [
+    "echo '{a: ~, b: Null, c: \"~\"}' | quordctl import - --prefix nulls/ --format yaml && quordctl get nulls/ --prefix",
+    "quordctl put shop/db/port 1 && quordctl rollback shop/ --prefix --to 12 --in-parts --yes > /dev/null && quordctl export shop/ --format json",
+    `${OTHER_CLUSTER} & trap 'kill %1' EXIT; ${UNTIL_OTHER_SERVES}; ${statusOf("quordctl doctor --endpoints 127.0.0.1:2379,127.0.0.2:2379")}`,
   ],
 };
 

@@ -11,6 +11,7 @@ import { ROLLING } from "./rolling/part.ts";
 import { AGES, LEASE_HOLDERS } from "./stored/of-accounts.ts";
 import { BACKUP, BACKUP_OWNERS, RETENTION } from "./stored/of-backups.ts";
 import {
+  AGENT_CLUSTERS,
   AGENT_STATE,
   APPLIED,
   CACHE_FILE,
@@ -18,7 +19,13 @@ import {
   REGISTRATIONS,
 } from "./stored/of-clients.ts";
 import { DATA_DIR, LISTED_CLUSTER, REPLICAS, SNAPSHOT } from "./stored/of-members.ts";
-import { CHECKSUMS, DAMAGE, TAKEOVER } from "./stored/of-recovery.ts";
+import {
+  CHECKSUMS,
+  DAMAGE,
+  DIVERGED,
+  INTERRUPTED_RESTORE,
+  TAKEOVER,
+} from "./stored/of-recovery.ts";
 import { TEMPLATES } from "./templates/part.ts";
 
 export const PARTS: readonly Part[] = [
@@ -39,7 +46,9 @@ export const PARTS: readonly Part[] = [
   REPLICAS,
   CHECKSUMS,
   DAMAGE,
+  DIVERGED,
   TAKEOVER,
+  INTERRUPTED_RESTORE,
   LEASE_HOLDERS,
   AGES,
   APPLIED,
@@ -49,6 +58,7 @@ export const PARTS: readonly Part[] = [
   REGISTRATIONS,
   CACHE_FILE,
   AGENT_STATE,
+  AGENT_CLUSTERS,
   LAST_LISTS,
   // A release does no harm where it meets a later feature.
   ROLES,

@@ -97,6 +97,7 @@ const CALLS: ByRelease<Call> = {
     ],
     [Insight.method.holders, {}],
   ],
+  "7d836e23": [[Backup.method.entries, { fromIndex: 1, continuous: true }]],
 };
 
 const VARYING =

@@ -70,6 +70,29 @@ export const AGENT_STATE: Part = storedPart({
   },
 });
 
+/** The release's agent follows a second cluster. The reader then meets the first one again. */
+export const AGENT_CLUSTERS: Part = storedPart({
+  name: "agent-clusters",
+  since: "7d836e23",
+  accepted: [],
+  async write(fixture) {
+    fixture.write({ "agent.yaml": "state-dir: state\nhttp:" });
+    for (const name of ["first", "second"]) {
+      const member = await fixture.serve(
+        `quord --data-dir ${name} --initial-cluster-token ${name}`,
+      );
+      await (await fixture.start(AGENT, "curl -fs localhost:8500/health")).stop();
+      await member.stop();
+    }
+  },
+  async read(fixture) {
+    await fixture.serve("quord --data-dir first");
+    const problem = "curl -sS localhost:8500/health | grep -o 'went back .* cluster [0-9a-f]*'";
+    await fixture.start(AGENT, problem);
+    await fixture.show(problem);
+  },
+});
+
 const instance = (method: string, path: string): string =>
   `curl -fsS -X ${method} localhost:2379/v1/services/${path}`;
 

@@ -68,3 +68,12 @@ export const FIXED: readonly Sample[] = [
     script(`p={{ keys.${key} | shell }}`, 'printf %s "$p"'),
   ]),
 ];
+
+/** Since 1.0.0, filters keep bytes that are not UTF-8, such as these: FF 00 C3 28 80. */
+export const BINARY: readonly Sample[] = [
+  "base64_encode",
+  "sha256",
+  'hmac_sha256: "key"',
+  'append: "é" | base64_encode',
+  "size",
+].map((filters) => plain(`{% assign x = "/wDDKIA=" | base64_decode %}{{ x | ${filters} }}`));

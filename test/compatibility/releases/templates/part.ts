@@ -4,7 +4,7 @@ import { startMember } from "../../../lib/processes.ts";
 import type { Options, Pair, Part, Results } from "../part.ts";
 import { type Build, inputsFor } from "../releases.ts";
 import { ACCEPTED } from "./accepted.ts";
-import { FIXED } from "./fixed.ts";
+import { BINARY, FIXED } from "./fixed.ts";
 import { generated } from "./generate.ts";
 import { INSTANCES, KEYS, type Sample } from "./inputs.ts";
 import { render, type Rendered } from "./render.ts";
@@ -41,6 +41,7 @@ function samplesFor(release: Build, { seed, isQuick }: Options): Sample[] {
     "41e0e260": [...FIXED, ...generated("0.1.0", { seed, count })],
     "645cba7c": generated("0.2.0", { seed, count: count / 2 }),
     "7d46c9a0": generated("0.9.1", { seed, count: count / 10 }),
+    "7d836e23": BINARY,
   });
 }
 
