@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type FileHandle, open, readdir, readFile, stat } from "node:fs/promises";
+import { type FileHandle, open, readFile, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { encodingOf, errnoText, quoteText, spareMemory } from "../../common/base/index.ts";
 import {
@@ -9,15 +9,9 @@ import {
   offering,
   stringFlag,
 } from "../../common/command-line/index.ts";
-import {
-  BlockWriter,
-  fileSink,
-  makeDirectories,
-  readBlocks,
-  syncFolderOf,
-} from "../../common/files/index.ts";
+import { BlockWriter, fileSink, makeDirectories, readBlocks } from "../../common/files/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { LockError, nodeFileIo, RESTORE_FOLDER } from "../../storage/disk/index.ts";
+import { nodeFileIo } from "../../storage/disk/index.ts";
 import { lineOf, parseList, votingLines } from "../../state/member-list/index.ts";
 import {
   type BootstrapOptions,
@@ -26,8 +20,8 @@ import {
   rewriteDatabase,
   writeLog,
 } from "../../server/restore/index.ts";
-import { changeDatabase, exitOnFileError, type OpenDatabase, syncPath } from "./database.ts";
-import { fillTargets, type Targets } from "./staging.ts";
+import { changeDatabase, type OpenDatabase, syncPath } from "./database.ts";
+import { Refusal, type Targets } from "./targets.ts";
 import type { Utl } from "./utl.ts";
 
 const SHA256_BYTES = 32;
@@ -126,70 +120,20 @@ export interface RestoreOptions extends Targets {
   readonly revisionBump: number;
 }
 
-/**
- * Throws `Exit` if the directories to make exist already. As in etcdutl, the data directory may
- * exist if it is empty, and the log's directory must not exist. With `ignored`, both may exist if
- * they contain only files with these names. What an interrupted restore has left never counts.
- */
-export async function checkTargets(
-  { dataDir, walDir }: Targets,
-  { ignored }: { readonly ignored?: readonly string[] } = {},
-): Promise<void> {
-  const isEmpty = async (path: string): Promise<boolean> => {
-    const files = await readdir(path).catch(() => undefined);
-    return files?.every((name) => name === RESTORE_FOLDER || ignored?.includes(name)) ?? false;
-  };
-  if ((await exists(dataDir)) && !(await isEmpty(dataDir))) {
-    refuse(`data-dir "${dataDir}" not empty or could not be read`);
-  }
-  if ((await exists(walDir)) && !(ignored && (await isEmpty(walDir)))) {
-    refuse(`wal-dir "${walDir}" exists`);
-  }
-}
-
-/**
- * Whether the path exists. A path that cannot be reached counts as missing: making the directory
- * then fails with the real reason.
- */
-async function exists(path: string): Promise<boolean> {
-  return stat(path).then(
-    () => true,
-    () => false,
-  );
-}
-
 function refuse(message: string): never {
   throw new Exit(EXIT.error, message);
 }
 
 /**
- * Makes a data directory for a new cluster out of a snapshot. A failure or a crash leaves no folder
- * `member`, because a server must not start with half of it. Throws `Exit`.
+ * Makes the synced files of a new cluster's member out of a snapshot, in the temporary directories
+ * of `fillTargets`. Throws `Exit`, and the errors of files.
  */
-export async function restore(
+export async function restoreSnapshot(
   utl: Utl,
   options: RestoreOptions,
   founding: Founding,
 ): Promise<void> {
-  const content = await measure(options);
-  try {
-    makeDirectories(options.dataDir, 0o700);
-    await syncFolderOf(options.dataDir);
-    await fillTargets(options, (temporary) =>
-      restoreInto(utl, { ...options, ...temporary }, content, founding),
-    );
-  } catch (error) {
-    if (error instanceof LockError) refuse(error.message);
-    exitOnFileError(error);
-  }
-}
-
-async function restoreInto(
-  utl: Utl,
-  options: RestoreOptions,
-  { bytes, hasDigest }: Content,
-  founding: Founding,
-): Promise<void> {
+  const { bytes, hasDigest } = await measure(options);
   const snapDir = join(options.dataDir, "member", "snap");
   makeDirectories(snapDir, 0o700);
   const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
@@ -213,14 +157,18 @@ interface Content {
 }
 
 async function measure({ snapshotPath: path, skipHashCheck }: RestoreOptions): Promise<Content> {
-  const found = await stat(path).catch((error: NodeJS.ErrnoException) =>
-    refuse(`open ${path}: ${errnoText(error)}`),
-  );
-  if (found.isDirectory()) refuse(`read ${path}: is a directory`);
+  const found = await stat(path).catch((error: NodeJS.ErrnoException) => {
+    const message = `open ${path}: ${errnoText(error)}`;
+    if (error.code === "ENOENT" || error.code === "ENOTDIR") throw new Refusal(message);
+    return refuse(message);
+  });
+  if (found.isDirectory()) throw new Refusal(`read ${path}: is a directory`);
   const { size } = found;
   if (size < SHA256_BYTES) refuse(`seek ${path}: invalid argument`);
   const hasDigest = size % SECTOR_BYTES === SHA256_BYTES;
   if (!hasDigest && !skipHashCheck) refuse("snapshot missing hash but --skip-hash-check=false");
+  // Nothing is left before the digest, and an empty file would be opened as a new database.
+  if (size === SHA256_BYTES) refuse("invalid database");
   return { bytes: hasDigest ? size - SHA256_BYTES : size, hasDigest };
 }
 

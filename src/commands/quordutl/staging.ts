@@ -1,53 +1,94 @@
+/**
+ * A restore makes `member` in the folder `.restoring` of the data directory. While that folder has
+ * content and `member` is missing, no member starts. The folder therefore outlasts a restore that
+ * fails, and only a finished restore or a person removes it.
+ */
 import { constants, existsSync } from "node:fs";
-import { type FileHandle, open, readdir, rename, rm, rmdir } from "node:fs/promises";
+import { type FileHandle, lchown, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { systemErrorText } from "../../common/base/index.ts";
+import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { makeDirectories, syncFolderOf } from "../../common/files/index.ts";
-import { lockFile, RESTORE_FOLDER } from "../../storage/disk/index.ts";
-import { syncPath } from "./database.ts";
-
-/** A directory with only these entries counts as empty. A new ext4 volume has `lost+found`. */
-export const NO_CONTENT = [RESTORE_FOLDER, "lost+found"];
+import { LockError, lockFile, RESTORE_FOLDER } from "../../storage/disk/index.ts";
+import { exitOnFileError, syncPath } from "./database.ts";
+import { isWithin, Refusal, removeLeftLog, type Targets } from "./targets.ts";
 
 /** This folder keeps a temporary directory from being empty, so that no server starts beside it. */
 const MARK = ".unfinished";
 
-export interface Targets {
-  readonly dataDir: string;
-  readonly walDir: string;
+/** Temporary directories for a member's files. */
+export interface Staged extends Targets {
+  /** Renames the files to the targets. They must be complete and synced. */
+  publish(): Promise<void>;
 }
 
 /**
- * Has `fill` make and sync a member's files in temporary directories, and renames them to the
- * targets when they are complete. Throws `LockError`, and the errors of `fill` and of files.
+ * Has `fill` make and publish a member's files. If it fails before that, no member starts in the
+ * data directory, unless the failure is a `Refusal` or has the status for bad arguments. Throws
+ * `Exit`, and the errors of `fill` that no file has caused.
  */
 export async function fillTargets<T>(
   targets: Targets,
-  fill: (temporary: Targets) => Promise<T>,
+  fill: (staged: Staged) => Promise<T>,
 ): Promise<T> {
   // A server looks for an unfinished restore only inside its data directory.
   const data = new Staging(targets.dataDir, { isInside: true });
-  const walWithin = relative(targets.dataDir, targets.walDir);
-  const wal = /^\.\.($|\/)/.test(walWithin) ? new Staging(targets.walDir) : undefined;
-  const stagings = wal === undefined ? [data] : [wal, data];
+  let wal: Staging | undefined;
+  let stage = "filling" as "filling" | "refused" | "publishing" | "published";
   try {
-    for (const staging of stagings) await staging.begin();
-    const walDir = wal === undefined ? join(data.path, walWithin) : join(wal.path, "wal");
-    const result = await fill({ dataDir: data.path, walDir });
-    await wal?.publish(walDir);
-    await data.publish();
-    return result;
+    await data.lock();
+    await removeLeftLog(targets);
+    await data.clear();
+    if (!isWithin(targets.dataDir, targets.walDir)) wal = new Staging(targets.walDir);
+    await wal?.lock();
+    await wal?.clear();
+    const walDir = wal
+      ? join(wal.path, "wal")
+      : join(data.path, relative(targets.dataDir, targets.walDir));
+    const publish = async (): Promise<void> => {
+      stage = "publishing";
+      await wal?.publish(walDir);
+      await data.publish();
+      stage = "published";
+    };
+    return await fill({ dataDir: data.path, walDir, publish });
+  } catch (error) {
+    const isRefused =
+      error instanceof Refusal || (error instanceof Exit && error.status === EXIT.badArgs);
+    if (isRefused && stage === "filling") stage = "refused";
+    return exitOnError(error);
   } finally {
-    for (const staging of stagings.toReversed()) await staging.end();
+    await wal?.end("remove");
+    // Between the renames, the staged files show the next attempt that the log is a restore's.
+    if (stage === "publishing") await data.end("keep");
+    else if (stage === "published" || (stage === "refused" && !data.wasUnfinished))
+      await data.end("remove");
+    else await data.end("mark");
   }
+}
+
+/** Lets a member start empty after an unfinished restore. Throws `Exit`. */
+export async function withdrawRestore(dataDir: string): Promise<void> {
+  if (existsSync(join(dataDir, "member")) || !existsSync(join(dataDir, RESTORE_FOLDER))) return;
+  const data = new Staging(dataDir, { isInside: true });
+  await data.lock().catch(exitOnError);
+  await data.end("remove");
+}
+
+function exitOnError(error: unknown): never {
+  if (error instanceof LockError) throw new Exit(EXIT.error, error.message);
+  return exitOnFileError(error);
 }
 
 /**
  * A directory that is filled under another name, so that no server finds half of it, not even after
  * a crash. The next attempt removes what a killed one has left.
  */
-export class Staging {
+class Staging {
   /** Where the content is made. */
   readonly path: string;
+  /** Whether `lock` has found what an earlier attempt has left. */
+  wasUnfinished = false;
   readonly #target: string;
   /**
    * Whether the temporary directory is inside the target. It must be if the target exists, because
@@ -57,8 +98,6 @@ export class Staging {
   /** The topmost directory that this attempt has made. */
   #made: string | undefined;
   #lock: FileHandle | undefined;
-  /** True while the target has an interrupted attempt that this one has not replaced. */
-  #isInterrupted = false;
 
   constructor(
     target: string,
@@ -72,11 +111,16 @@ export class Staging {
   }
 
   /**
-   * Creates and locks the temporary directory, and removes what an earlier attempt has left in it.
-   * Throws `LockError` if another process works on the same target.
+   * Creates and locks the temporary directory. Throws `Refusal` if the path cannot be a directory,
+   * and `LockError` if another process works on the same target.
    */
-  async begin(): Promise<void> {
-    this.#made = makeDirectories(this.path, 0o700);
+  async lock(): Promise<void> {
+    try {
+      this.#made = makeDirectories(this.path, 0o700);
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      throw code === "ENOTDIR" ? new Refusal(systemErrorText(error as Error)) : error;
+    }
     // Root often restores into a user's folder, where a link could lead to any other directory.
     const handle = await open(this.path, constants.O_RDONLY | constants.O_NOFOLLOW);
     await lockFile(handle.fd, this.#target).catch(async (error: unknown) => {
@@ -84,8 +128,15 @@ export class Staging {
       throw error;
     });
     this.#lock = handle;
-    this.#isInterrupted = this.#isInside && (await readdir(this.path)).length > 0;
-    await this.#leaveOnlyMark();
+    this.wasUnfinished = (await readdir(this.path)).length > 0;
+  }
+
+  /** Leaves only the mark in the temporary directory. */
+  async clear(): Promise<void> {
+    makeDirectories(join(this.path, MARK), 0o700);
+    for (const name of await readdir(this.path)) {
+      if (name !== MARK) await rm(join(this.path, name), { recursive: true });
+    }
     // The mark must outlast a power cut, and so must a new target.
     for (const path of [join(this.path, MARK), this.path, ...this.#madeParents()]) {
       await syncFolderOf(path);
@@ -103,33 +154,38 @@ export class Staging {
       names.sort((a, b) => Number(a === "member") - Number(b === "member"));
       for (const name of names) await rename(join(part, name), join(this.#target, name));
     }
-    this.#isInterrupted = false;
     await syncPath(dirname(this.path));
   }
 
   /**
-   * Removes all that is not published, and the empty directories that `begin` has made. If a server
-   * refused the target before a failed attempt, it still does.
+   * Unlocks the temporary directory. It is kept as it is, left with only the mark, or removed
+   * together with the empty directories that `lock` has made.
    */
-  async end(): Promise<void> {
+  async end(how: "keep" | "mark" | "remove"): Promise<void> {
     if (this.#lock === undefined) return;
-    // If removing fails, too, the first error is the one to report.
-    if (this.#isInterrupted) await this.#leaveOnlyMark().catch(() => {});
-    else await rm(this.path, { recursive: true, force: true }).catch(() => {});
-    for (const path of this.#madeParents()) await rmdir(path).catch(() => {});
+    // If these steps fail, too, the first error is the one to report.
+    if (how === "mark") await this.clear().catch(() => {});
+    if (how !== "remove") await this.#giveToOwner().catch(() => {});
+    else {
+      await rm(this.path, { recursive: true, force: true }).catch(() => {});
+      for (const path of this.#madeParents()) await rmdir(path).catch(() => {});
+    }
     await this.#lock.close();
+  }
+
+  /**
+   * Gives the new directories to the owner of the one around them. A member that cannot read what
+   * root has left would report a lack of permission, and not the restore.
+   */
+  async #giveToOwner(): Promise<void> {
+    if (this.#made === undefined || process.geteuid?.() !== 0) return;
+    const { uid, gid } = await stat(dirname(this.#made));
+    for (const path of [this.path, ...this.#madeParents()]) await lchown(path, uid, gid);
   }
 
   /** The directories that this attempt has made around the temporary one, the innermost first. */
   *#madeParents(): Generator<string> {
     const top = this.#made ?? this.path;
     for (let path = dirname(this.path); path.length >= top.length; path = dirname(path)) yield path;
-  }
-
-  async #leaveOnlyMark(): Promise<void> {
-    makeDirectories(join(this.path, MARK), 0o700);
-    for (const name of await readdir(this.path)) {
-      if (name !== MARK) await rm(join(this.path, name), { recursive: true });
-    }
   }
 }

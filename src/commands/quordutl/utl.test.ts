@@ -241,8 +241,7 @@ test("a snapshot with a wrong digest is not restored", async () => {
   assert.equal(run.status, 1);
   assert.match(run.err, /\nError: expected sha256 \[188 217 106 /);
 
-  // The empty directory stays: no server can start on it by mistake.
-  assert.deepEqual(await readdir(target), []);
+  assert.deepEqual(await readdir(target), [".restoring"]);
 
   await writeFile(path, bytes.subarray(0, 100_000));
   const cut = await runUtl(["snapshot", "restore", path, "--data-dir", target]);

@@ -8,6 +8,7 @@ import {
   PageFile,
   readOnlyFileIo as io,
   readWal,
+  refuseUnfinishedRestore,
   runSlices,
   SnapshotFiles,
   walExists,
@@ -74,6 +75,7 @@ async function inspect(
   const dir = dataDirPaths(config);
   let found: Inspection = { ...NO_IDS, version: "", members: [], corrections: [], refusals: [] };
   try {
+    refuseUnfinishedRestore(dir.path);
     const path = join(dir.snap, "db");
     if (!(await walExists(io, dir.wal))) {
       await refuseLostLog(dir);

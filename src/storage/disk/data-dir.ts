@@ -70,10 +70,11 @@ export async function prepareDataDir(options: {
 }
 
 /**
- * After a power cut during a restore, a unit starts by itself, and would serve an empty store.
- * A finished restore may leave its folder, too, but then the folder is empty.
+ * Throws DataDirError if a restore has begun and not finished: the next line of a script, or a unit
+ * after a reboot, would serve an empty store. A finished restore may leave its folder, too, but
+ * then the folder is empty.
  */
-function refuseUnfinishedRestore(path: string): void {
+export function refuseUnfinishedRestore(path: string): void {
   const restoring = join(path, RESTORE_FOLDER);
   if (existsSync(join(path, "member")) || !existsSync(restoring)) return;
   try {
@@ -83,7 +84,9 @@ function refuseUnfinishedRestore(path: string): void {
     throw new DataDirError(`${problem}: ${reasonOf(error, restoring)}`, { cause: error });
   }
   throw new DataDirError(
-    `the restore into ${path} is not finished: run it again, or delete ${restoring} to start empty`,
+    `the restore into ${path} is not finished: it failed, was interrupted or is still running. ` +
+      `Run it again with an intact snapshot or backup, or move the old "member" folder back. ` +
+      `To start empty, delete ${restoring}`,
   );
 }
 

@@ -8,6 +8,7 @@ export {
   type DataDir,
   dataDirPaths,
   prepareDataDir,
+  refuseUnfinishedRestore,
   RESTORE_FOLDER,
   removeUnfinished,
   TAKEOVER_RECORD,

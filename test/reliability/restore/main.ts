@@ -12,7 +12,7 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { api, REQUEST } from "../../../src/wire/proto/index.ts";
 import { Recorder } from "../../../src/commands/quordutl/backup/testkit.ts";
-import { ctlProgram, type Kind, utlProgram } from "../../lib/binaries.ts";
+import { ctlProgram, type Kind, serverProgram, utlProgram } from "../../lib/binaries.ts";
 import { endWithUs, freshDir, type Member, run, startMember } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 
@@ -99,11 +99,16 @@ async function survives(signal: NodeJS.Signals, attempts = 3): Promise<void> {
   child.kill(signal);
   const [status] = await closed;
   if (status === 0 && attempts > 1) return survives(signal, attempts - 1);
-  const expected = signal === "SIGKILL" ? [null, ["new"]] : [5, []];
-  assert.deepEqual([status, readdirSync(parent)], expected);
-  if (signal === "SIGKILL") assert.deepEqual(readdirSync(join(parent, "new")), [".restoring"]);
-  await succeeds(UTL, [...restoreTo(join(parent, "new")), "--at=2"]);
-  assert.deepEqual(readdirSync(join(parent, "new")), ["member"]);
+  assert.equal(status, signal === "SIGKILL" ? null : 5);
+  await needsAnotherRestore(join(parent, "new"));
+}
+
+async function needsAnotherRestore(dir: string): Promise<void> {
+  const { code, stderr } = await run(serverProgram("quord"), ["--data-dir", dir]);
+  assert.deepEqual([code, readdirSync(dir)], [1, [".restoring"]]);
+  assert.match(stderr, /restore into .* is not finished/);
+  await succeeds(UTL, [...restoreTo(dir), "--at=2"]);
+  assert.deepEqual(readdirSync(dir), ["member"]);
 }
 
 /** A limit on the size of files fails a write as a full disk does, and needs no mount. */
@@ -112,17 +117,18 @@ async function fills(blocks: number): Promise<void> {
   const limited = ["-c", `trap '' XFSZ; ulimit -f ${blocks}; exec "$@"`, "bash", UTL];
   const { code, stderr } = await run("bash", [...limited, ...restoreTo(join(parent, "new"))]);
   assert.match(stderr, /^Error: .*file too large/m);
-  assert.deepEqual([code, readdirSync(parent)], [1, []]);
+  assert.equal(code, 1);
+  await needsAnotherRestore(join(parent, "new"));
 }
 
 const then = await record();
 const CLAIMS: Readonly<Record<string, () => Promise<void>>> = {
   "etcd serves the keys, leases and users, with and without a bump": () => opens("etcd"),
   "quordctl import takes what get prints, byte for byte": importsWhatGetPrints,
-  "SIGINT leaves nothing": () => survives("SIGINT"),
-  "kill -9 leaves no member, and the next restore tidies up": () => survives("SIGKILL"),
-  "no space for the snapshot leaves nothing": () => fills(4),
-  "no space for the replay leaves nothing": () => fills(20_000),
+  "after SIGINT no member starts, and the next restore works": () => survives("SIGINT"),
+  "so it is after kill -9": () => survives("SIGKILL"),
+  "so it is without space for the snapshot": () => fills(4),
+  "so it is without space for the replay": () => fills(20_000),
 };
 await Promise.all(
   Object.entries(CLAIMS).map(async ([claim, check]) => {

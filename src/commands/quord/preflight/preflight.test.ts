@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readdirSync, statSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -50,6 +50,12 @@ test("old settings are named, and a refused one does not hide the other checks",
   );
   assert.match(await check(["--bogus"]), /^1 .*stop .*-bogus/s);
   assert.match(await check(["--help"]), /^0 Usage/);
+});
+
+test("a restore that is not finished is a stop", async () => {
+  const dir = freshDir();
+  mkdirSync(join(dir, ".restoring/.unfinished"), { recursive: true });
+  assert.match(await check([`--data-dir=${dir}`]), /^1 .*stop +the restore into .* not finished/s);
 });
 
 test("no directory, log or certificate is made", async () => {

@@ -67,15 +67,26 @@ async function setUp(t: TestContext, options: RecorderOptions = {}) {
     assert.equal(status, 0, err);
     return { ...JSON.parse(out), err };
   };
-  const refused = async (reason: RegExp | string, ...args: string[]) => {
-    const before = readdirSync(dir);
+  const ends = async (reason: RegExp | string, args: readonly string[]) => {
     const { status, err } = await restore(...args);
     assert.notEqual(status, 0);
     assert.ok(typeof reason === "string" ? err.includes(reason) : reason.test(err), err);
-    assert.deepEqual(readdirSync(dir), before, "nothing is left");
+  };
+  const refused = async (reason: RegExp | string, ...args: string[]) => {
+    const before = readdirSync(dir, { recursive: true });
+    await ends(reason, args);
+    assert.deepEqual(readdirSync(dir, { recursive: true }), before, "nothing is left");
+  };
+  const failed = async (reason: RegExp | string, ...args: string[]) => {
+    rmSync(target, { recursive: true, force: true });
+    await ends(reason, args);
+    assert.deepEqual(readdirSync(target, { recursive: true }), [
+      ".restoring",
+      ".restoring/.unfinished",
+    ]);
   };
   const hashKv = async () => (await runUtl(["hashkv", join(target, "member/snap/db")])).out.trim();
-  return { ...recorded, dir, target, run, restore, restored, refused, hashKv };
+  return { ...recorded, dir, target, run, restore, restored, refused, failed, hashKv };
 }
 
 test("a restore has the HashKV of its revision or time, and says which it is", async (t) => {
@@ -93,14 +104,14 @@ test("a restore has the HashKV of its revision or time, and says which it is", a
 });
 
 test("no time is guessed for entries without stamps, also if they begin a segment", async (t) => {
-  const { restore, restored, refused, original, recorder } = await setUp(t);
+  const { restore, restored, failed, original, recorder } = await setUp(t);
   original.addMember(3n, { isLearner: true });
   await recorder.segment();
   original.nowMs = 0;
   original.put("a", "1");
   original.nowMs = START_MS + 60_000;
   await recorder.segment();
-  await refused(/the time of entry 16 is unknown/, "--at", at(30));
+  await failed(/the time of entry 16 is unknown/, "--at", at(30));
   assert.match((await restore()).out, /^Restored revision 14, from after /);
   assert.equal((await restored("--at=14")).time, undefined);
   assert.equal((await restored("--at=13")).time, at(12));
@@ -110,7 +121,7 @@ test("no time is guessed for entries without stamps, also if they begin a segmen
   }
   await recorder.segment();
   rmSync((await restored("--at", at(90))).dataDir, { recursive: true });
-  await refused(/the time of entry 18 is unknown/, "--at", at(80));
+  await failed(/the time of entry 18 is unknown/, "--at", at(80));
 });
 
 test("the revision is above the highest known one, and compacted", async (t) => {
@@ -138,30 +149,31 @@ test("an empty directory is filled, what a killed restore left is removed, data 
   await refused(/not empty/);
 });
 
-test("a flipped bit or a missing object is named, and leaves no directory", async (t) => {
-  const { refused, run, paths } = await setUp(t);
+test("a flipped bit or a missing object is named, and no member starts", async (t) => {
+  const { failed, run, paths } = await setUp(t);
   for (const path of paths.slice(4)) {
     const bytes = readFileSync(path);
     const middle = bytes.length >> 1;
     writeFileSync(path, bytes.with(middle, bytes[middle]! ^ 4));
-    await refused(path);
+    await failed(path);
     const { status, err } = await run("verify");
     assert.deepEqual([status, err.includes(path)], [1, true], err);
     writeFileSync(path, bytes);
   }
   rmSync(paths[4]!);
-  await refused(/the object with the entries 9 to 11 is missing/);
+  await failed(/the object with the entries 9 to 11 is missing/);
   assert.match((await run("verify")).err, /entries 9 to 11 is missing/);
   assert.match((await run("list")).out, /GAP from revision 7 to 13/);
 });
 
-test("a wrong key, or none, is named, and leaves no directory", async (t) => {
+test("a wrong key, or none, is named, and no member starts", async (t) => {
   const keys = mkdtempSync(join(tmpdir(), "keys-"));
   t.after(() => rmSync(keys, { recursive: true }));
   for (const digit of "ab") writeFileSync(join(keys, digit), digit.repeat(64));
-  const { refused, restored } = await setUp(t, { keyFile: join(keys, "a") });
-  await refused(/encrypted/);
-  await refused(/key/, "--encryption-key-file", join(keys, "b"));
+  const { refused, failed, restored } = await setUp(t, { keyFile: join(keys, "a") });
+  await refused(/cannot use the key file/, "--encryption-key-file", join(keys, "c"));
+  await failed(/encrypted/);
+  await failed(/key/, "--encryption-key-file", join(keys, "b"));
   assert.equal((await restored("--encryption-key-file", join(keys, "a"))).revision, 13);
 });
 
@@ -243,7 +255,7 @@ test("get prints keys below the last slash, in a file that holds any bytes", asy
 const flip = (path: string) => writeFileSync(path, readFileSync(path).with(50, 0).with(51, 255));
 
 test("a damaged snapshot is named, and the one before it serves (gardener#778)", async (t) => {
-  const { restored, refused, run, paths, hashes, hashKv, target } = await setUp(t);
+  const { restored, failed, run, paths, hashes, hashKv, target } = await setUp(t);
   flip(paths[3]!);
   const { revision, err } = await restored("--bump-revision=0");
   assert.deepEqual([revision, await hashKv()], [13, `${hashes[13]}, 13, -1`]);
@@ -252,7 +264,7 @@ test("a damaged snapshot is named, and the one before it serves (gardener#778)",
   assert.deepEqual([verified.status, verified.err.includes(paths[3]!)], [1, true]);
   flip(paths[1]!);
   rmSync(join(target, ".."), { recursive: true });
-  await refused(/snapshot is damaged.*log is damaged/);
+  await failed(/snapshot is damaged.*log is damaged/);
 });
 
 test("a time that a clock has shown twice is refused with its revisions", async (t) => {
@@ -336,14 +348,14 @@ test("lost+found is no content, neither of the data directory nor of that of the
 });
 
 test("verify fails without the log, the oldest snapshot, or anything at all", async (t) => {
-  const { run, refused, paths, recorder } = await setUp(t);
+  const { run, failed, paths, recorder } = await setUp(t);
   const oldest = readFileSync(paths[0]!);
   rmSync(paths[0]!);
   assert.match((await run("verify")).err, /the snapshot before .*start.log is missing/);
   writeFileSync(paths[0]!, oldest);
   for (const path of paths.filter((one) => one.endsWith(".log"))) rmSync(path);
   assert.match((await run("verify")).err, /the objects with the entries 3 to 8 are missing/);
-  await refused(/the entries 3 to 8/, "--at", at(3));
+  await failed(/the entries 3 to 8/, "--at", at(3));
   for (const path of paths) rmSync(path, { force: true });
   await recorder.retain(Infinity);
   assert.match((await run("verify")).err, /has no backups/);

@@ -10,8 +10,9 @@ import { type Founding, writeLog } from "../../../server/restore/index.ts";
 import { databasePath, syncPath } from "../database.ts";
 import { foundDatabase } from "../new-database.ts";
 import { defineSub } from "../define.ts";
-import { checkTargets, foundingOf, MEMBER_FLAGS, targetsOf, warnOfAlarms } from "../restore.ts";
-import { fillTargets, NO_CONTENT, type Targets } from "../staging.ts";
+import { foundingOf, MEMBER_FLAGS, targetsOf, warnOfAlarms } from "../restore.ts";
+import { fillTargets, type Staged } from "../staging.ts";
+import { checkTargets } from "../targets.ts";
 import { atMoment, MOMENT_FLAGS, type Moment, type MomentQuery, momentQueryOf } from "./moment.ts";
 import { BUMP_DEFAULT, type NewRevision, newRevisionOf } from "./new-revision.ts";
 import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
@@ -21,7 +22,7 @@ import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
  */
 const BUMP_MAX = 10 ** 15;
 
-interface RestoreRequest extends MomentQuery, Targets {
+interface RestoreRequest extends MomentQuery, Staged {
   readonly founding: Founding;
   readonly bump: number;
   /**
@@ -80,24 +81,24 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
       badArgs("the history is compacted by a bump, and only then; --bump-revision=0 keeps it");
     }
     utl.requireFormat("simple", "json");
-    const query = { ...momentQueryOf(flags), ...targetsOf(flags), bump, fixedRevision };
+    const query = { ...momentQueryOf(flags), bump, fixedRevision };
     const founding = await foundingOf(utl, flags);
     const asksClock = founding.members.length === 1 && !isGiven(argv, "bump-revision");
-    const request = { ...query, founding, asksClock };
-    await checkTargets(request, { ignored: NO_CONTENT });
-    await withSource(invocation, flags, async (source) => {
-      const restored = await restoreBackup(source, request);
-      utl.show(viewOf(restored, request.dataDir));
+    const targets = targetsOf(flags);
+    await checkTargets(targets, { acceptsEmptyWalDir: true });
+    const restored = await fillTargets(targets, (staged) => {
+      const request = { ...query, ...staged, founding, asksClock };
+      return withSource(invocation, flags, (source) => restoreBackup(source, request));
     });
+    utl.show(viewOf(restored, targets.dataDir));
   },
 });
 
-/** Makes the data directory, records the restore in the destination, and prints the warnings. */
+/** Publishes the member, records the restore in the destination, and prints the warnings. */
 export async function restoreBackup(source: Source, request: RestoreRequest): Promise<Restored> {
   const { utl } = source;
-  const restored = await fillTargets(request, (temporary) =>
-    restoreInto(source, { ...request, ...temporary }),
-  );
+  const restored = await restoreInto(source, request);
+  await request.publish();
   if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
   if (request.bump > 0) await record(source, request, restored);
   warnOfAlarms(utl, restored.alarms);

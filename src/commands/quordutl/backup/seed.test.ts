@@ -6,11 +6,14 @@ import { test, type TestContext } from "node:test";
 import { ROOT } from "../../../../test/lib/binaries.ts";
 import { freePort, freshDir, type Member, spawnMember } from "../../../../test/lib/processes.ts";
 import { eventually } from "../../../../test/lib/until.ts";
+import { prepareDataDir } from "../../../storage/disk/index.ts";
 import { KEYS, listen } from "../../../storage/object-store/testkit.ts";
 import { type Run, runUtl } from "../testkit.ts";
 import { Recorder } from "./testkit.ts";
 
 const SNAPSHOT = join(ROOT, "test/data/etcd-3.7.3/snapshot.db");
+
+const prepare = (dataDir: string) => prepareDataDir({ dataDir, walDir: "", warn() {} });
 
 async function backupIn(dir: string): Promise<string> {
   const recorder = await Recorder.open(dir);
@@ -62,7 +65,7 @@ test("the old source is not restored once the new cluster has a backup", async (
   assert.ok(!existsSync(data));
 });
 
-test("a snapshot of etcd comes from S3, and a damaged one leaves no member", async (t) => {
+test("a snapshot of etcd comes from S3, and no member starts after a damaged one", async (t) => {
   const { data, seed } = alone();
   const files: Record<string, Buffer> = {
     "/b/etcd 10:05.db": readFileSync(SNAPSHOT),
@@ -71,11 +74,23 @@ test("a snapshot of etcd comes from S3, and a damaged one leaves no member", asy
   const server = createServer(({ url }, response) => response.end(files[decodeURIComponent(url!)]));
   const flags = ["--snapshot", `--s3-endpoint=http://127.0.0.1:${await listen(t, server)}`];
   assert.match((await seed("s3://b/p/damaged.db", ...flags)).err, /expected sha256/);
-  assert.ok(!existsSync(join(data, "member")));
+  await assert.rejects(prepare(data), /is not finished/);
   const { status, err } = await seed("s3://b/etcd 10:05.db", ...flags);
   assert.equal(status, 0, err);
   const { out } = await runUtl(["snapshot", "status", join(data, "member/snap/db")]);
   assert.match(out, /^\w+, 1000000145, /);
+  assert.deepEqual(globSync("{*,.*}", { cwd: data }), ["member"]);
+});
+
+test("a member whose seed has failed may join, once another member is to restore", async () => {
+  const { dir, data, seed } = alone();
+  mkdirSync(join(data, "member/wal"), { recursive: true });
+  writeFileSync(join(dir, "empty.db"), "");
+  assert.equal((await seed(join(dir, "empty.db"), "--snapshot")).status, 1);
+  await assert.rejects(prepare(data), /is not finished/);
+  writeFileSync(join(dir, "members"), "a=http://127.0.0.1:2380,b=http://127.0.0.1:2382");
+  assert.match((await seed(SNAPSHOT, "--snapshot")).out, /^Nothing is restored/);
+  await prepare(data);
 });
 
 /** Seeds the member `name` of the list in `dir`, and starts it. Gives the output of the seed, too. */

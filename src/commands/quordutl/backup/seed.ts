@@ -2,11 +2,12 @@ import { randomUUID } from "node:crypto";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { boolFlag, EXIT, Exit, offering, stringFlag } from "../../../common/command-line/index.ts";
-import { openStore, type StoreOptions } from "../../../storage/object-store/index.ts";
+import { openStore, StoreError, type StoreOptions } from "../../../storage/object-store/index.ts";
 import { foundCluster } from "../../../server/restore/index.ts";
 import { defineSub } from "../define.ts";
-import { restore as restoreSnapshot } from "../restore.ts";
-import { Staging, type Targets } from "../staging.ts";
+import { restoreSnapshot } from "../restore.ts";
+import { fillTargets, withdrawRestore } from "../staging.ts";
+import { Refusal } from "../targets.ts";
 import { MOMENT_FLAGS, momentQueryOf } from "./moment.ts";
 import { BUMP_DEFAULT } from "./new-revision.ts";
 import { restoreBackup } from "./restore.ts";
@@ -41,9 +42,14 @@ quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
     if (flags.snapshot && isGiven(argv, "at"))
       throw new Exit(EXIT.badArgs, "--snapshot allows no --at: a snapshot has only one state");
     utl.requireFormat("simple");
+    const dataDir = flags["data-dir"];
     const { awaitSeedDecision } = await import("./seed-check.ts");
     const line = await awaitSeedDecision(utl, flags);
-    if (typeof line === "string") return utl.out(`Nothing is restored: ${line}\n`);
+    if (typeof line === "string") {
+      // An earlier attempt may have failed before the cluster got its data in another way.
+      await withdrawRestore(dataDir);
+      return utl.out(`Nothing is restored: ${line}\n`);
+    }
     const founding = await foundCluster(utl, {
       name: line.name,
       initialCluster: `${line.name}=${line.url}`,
@@ -51,50 +57,39 @@ quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
       // Each restore gets a cluster id of its own, so that the data of an earlier one is noticed.
       token: randomUUID(),
     });
-    const restored = await fillMember(flags["data-dir"], async (targets) => {
+    const query = momentQueryOf(flags);
+    const walDir = join(dataDir, "member", "wal");
+    const restored = await fillTargets({ dataDir, walDir }, async (staged) => {
+      // `member` has no data. Releases up to 1.0.0 staged their files in the second folder.
+      for (const name of ["member", ".member.restoring"])
+        await rm(join(dataDir, name), { recursive: true, force: true });
       if (!flags.snapshot) {
         const revision = { bump: BUMP_DEFAULT, asksClock: true, fixedRevision: 0 };
-        const request = { ...momentQueryOf(flags), ...targets, ...revision, founding };
+        const request = { ...query, ...staged, ...revision, founding };
         return (await withSource(invocation, flags, (from) => restoreBackup(from, request))).text;
       }
-      const snapshotPath = await localFile(args[0]!, targets.dataDir, { flags, env: utl.env });
+      const download = join(staged.dataDir, "snapshot.db");
+      const snapshotPath = await localFile(args[0]!, download, { flags, env: utl.env });
       const options = { skipHashCheck: false, acceptsDamage: false, revisionBump: BUMP_DEFAULT };
-      await restoreSnapshot(utl, { ...targets, ...options, snapshotPath }, founding);
+      await restoreSnapshot(utl, { ...staged, ...options, snapshotPath }, founding);
+      await rm(download, { force: true });
+      await staged.publish();
       return args[0]!;
     });
     utl.out(`Restored ${restored}, as the cluster ${founding.clusterId.toString(16)}\n`);
   },
 });
 
-/**
- * Replaces the folder `member`, which has no data, by the one that `fill` makes in a temporary data
- * directory. A crash leaves all of it or nothing. Throws `Exit`.
- */
-async function fillMember<T>(dataDir: string, fill: (targets: Targets) => Promise<T>): Promise<T> {
-  const target = join(dataDir, "member");
-  try {
-    await rm(target, { recursive: true, force: true });
-    const staging = new Staging(target);
-    await staging.begin();
-    try {
-      const member = join(staging.path, "member");
-      const result = await fill({ dataDir: staging.path, walDir: join(member, "wal") });
-      await staging.publish(member);
-      return result;
-    } finally {
-      await staging.end();
-    }
-  } catch (error) {
-    throw error instanceof Exit ? error : new Exit(EXIT.error, reasonOf(error));
-  }
-}
-
-/** The path of a snapshot. One in S3 is first downloaded into `folder`. */
-async function localFile(source: string, folder: string, options: StoreOptions): Promise<string> {
+/** The path of a snapshot. One in S3 is first downloaded to `download`. Throws `Exit`. */
+async function localFile(source: string, download: string, options: StoreOptions): Promise<string> {
   if (!/^s3:\/\//i.test(source)) return source;
   const slash = source.lastIndexOf("/");
-  const store = openStore(source.slice(0, slash), options);
-  const path = join(folder, "snapshot.db");
-  await writeFile(path, store.get(source.slice(slash + 1)), { mode: 0o600 });
-  return path;
+  try {
+    const store = openStore(source.slice(0, slash), options);
+    await writeFile(download, store.get(source.slice(slash + 1)), { mode: 0o600 });
+  } catch (error) {
+    const isMissing = error instanceof StoreError && error.problem === "missing";
+    throw isMissing ? new Refusal(error.message) : new Exit(EXIT.error, reasonOf(error));
+  }
+  return download;
 }

@@ -20,6 +20,7 @@ import {
 import { LockError } from "../../../storage/disk/index.ts";
 import { ReplayError } from "../../../server/replay/index.ts";
 import { exitOnFileError } from "../database.ts";
+import { Refusal } from "../targets.ts";
 import type { Utl } from "../utl.ts";
 
 export const SOURCE_FLAGS = {
@@ -38,7 +39,7 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 /**
  * Opens the backup that the first argument names, and calls `use` with it. SIGINT, SIGTERM or
  * SIGHUP aborts `archive.signal`, so that `use` fails and cleans up; the same signal a second time
- * ends the process. Throws `Exit`.
+ * ends the process. Throws `Exit`, which is a `Refusal` if the arguments select nothing.
  */
 export async function withSource<T>(
   { args, argv, context: utl }: Invocation<Utl>,
@@ -50,21 +51,32 @@ export async function withSource<T>(
   const { signal } = controller;
   const stop = () => controller.abort(new Exit(EXIT.interrupted, "interrupted"));
   for (const name of SIGNALS) process.once(name, stop);
+  let archive: Archive | undefined;
   try {
     const given = new Set(Object.keys(ARCHIVE_FLAGS).filter((name) => isGiven(argv, name)));
-    const archive = openArchive(args[0]!, { flags, given, env: utl.env, signal });
+    archive = openArchive(args[0]!, { flags, given, env: utl.env, signal });
     const catalog = await readCatalog(archive, { only });
     if (catalog.timelines.length === 0) {
       const whose = only === undefined ? "" : ` of the cluster ${only.toString(16)}`;
-      throw new Exit(EXIT.error, `${catalog.url} has no backups${whose}`);
+      throw new Refusal(`${catalog.url} has no backups${whose}`);
     }
     return await use({ utl, archive, catalog });
   } catch (error) {
     signal.throwIfAborted();
-    throw new Exit(error instanceof Exit ? error.status : EXIT.error, reasonOf(error));
+    if (error instanceof Exit) throw error;
+    // Opening an archive only reads the flags and the key file.
+    const isRefused = archive === undefined || selectsNothing(error);
+    throw isRefused ? new Refusal(reasonOf(error)) : new Exit(EXIT.error, reasonOf(error));
   } finally {
     for (const name of SIGNALS) process.off(name, stop);
   }
+}
+
+/** Whether the remedy is another destination, `--cluster-id`, `--timeline` or `--at`. */
+function selectsNothing(error: unknown): boolean {
+  if (error instanceof StoreError) return /^cannot list .*: not a directory$/.test(error.message);
+  const problems = ["clusters", "ambiguous", "uncovered"];
+  return error instanceof ArchiveError && problems.includes(error.problem);
 }
 
 /** Whether the command line has a flag, also with an empty value. */

@@ -3,14 +3,10 @@ import { formatBytes } from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
 import { checkExists } from "../database.ts";
 import { define, defineSub } from "../define.ts";
-import {
-  checkTargets,
-  foundingOf,
-  MEMBER_FLAGS,
-  restore as restoreSnapshot,
-  targetsOf,
-} from "../restore.ts";
+import { foundingOf, MEMBER_FLAGS, restoreSnapshot, targetsOf } from "../restore.ts";
+import { fillTargets } from "../staging.ts";
 import { type SnapshotStatus, snapshotStatus } from "../status.ts";
+import { checkTargets } from "../targets.ts";
 import type { Utl } from "../utl.ts";
 
 /**
@@ -67,7 +63,10 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
       "initial-memory-map-size": flags["initial-memory-map-size"],
     };
     utl.log("snapshot/v3_snapshot.go:306", "restoring snapshot", where);
-    await restoreSnapshot(utl, options, founding);
+    await fillTargets(options, async (staged) => {
+      await restoreSnapshot(utl, { ...options, ...staged }, founding);
+      await staged.publish();
+    });
     utl.log("snapshot/v3_snapshot.go:334", "restored snapshot", where);
   },
 });

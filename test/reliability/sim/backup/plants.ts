@@ -405,7 +405,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
     plant(
       "backup-lost-found-is-content",
       "`lost+found` keeps a restore out of a new volume",
-      "commands/quordutl/staging.ts",
+      "commands/quordutl/targets.ts",
       '[RESTORE_FOLDER, "lost+found"]',
       "[RESTORE_FOLDER]",
     ),

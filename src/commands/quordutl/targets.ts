@@ -1,0 +1,83 @@
+/** The directories that a restore makes, and what may be in them before it begins. */
+import { existsSync, globSync } from "node:fs";
+import { readdir, rmdir, unlink } from "node:fs/promises";
+import { dirname, join, relative, resolve } from "node:path";
+import { EXIT, Exit } from "../../common/command-line/index.ts";
+import { RESTORE_FOLDER, readOnlyFileIo, readWal } from "../../storage/disk/index.ts";
+
+/** A directory with only these entries counts as empty. A new ext4 volume has `lost+found`. */
+const NO_CONTENT = new Set([RESTORE_FOLDER, "lost+found"]);
+/** The whole log of a restored member. */
+const FIRST_SEGMENT = "0000000000000000-0000000000000000.wal";
+
+export interface Targets {
+  readonly dataDir: string;
+  readonly walDir: string;
+}
+
+/** The arguments name nothing that can be restored. Such a restore leaves nothing behind. */
+export class Refusal extends Exit {
+  constructor(message: string) {
+    super(EXIT.error, message);
+  }
+}
+
+/** Whether `path` is `folder`, or lies below it. */
+export const isWithin = (folder: string, path: string): boolean =>
+  !/^\.\.($|\/)/.test(relative(folder, path));
+
+/**
+ * Throws `Refusal` if the directories to make are in use. The data directory may exist if it is
+ * empty. As in etcdutl, the log's directory must not exist, unless `acceptsEmptyWalDir` is set. What
+ * an unfinished restore has left never counts.
+ */
+export async function checkTargets(
+  targets: Targets,
+  { acceptsEmptyWalDir = false } = {},
+): Promise<void> {
+  const { dataDir, walDir } = targets;
+  const isRepeated = existsSync(join(dataDir, RESTORE_FOLDER));
+  const leftLog = await leftLogOf(targets);
+  const isEmpty = async (folder: string): Promise<boolean> => {
+    const names = await readdir(folder).catch(() => undefined);
+    for (const name of names ?? []) {
+      const path = resolve(folder, name);
+      if (NO_CONTENT.has(name) || path === leftLog) continue;
+      // One target may lie within the other.
+      const isOwn = isRepeated && (isWithin(path, dataDir) || isWithin(path, walDir));
+      if (!isOwn || !(await isEmpty(path))) return false;
+    }
+    return names !== undefined;
+  };
+  // A path that cannot be reached counts as missing: making it then fails with the real reason.
+  if (existsSync(dataDir) && !(await isEmpty(dataDir))) {
+    throw new Refusal(`data-dir "${dataDir}" not empty or could not be read`);
+  }
+  if (existsSync(walDir) && !((acceptsEmptyWalDir || isRepeated) && (await isEmpty(walDir)))) {
+    throw new Refusal(`wal-dir "${walDir}" exists`);
+  }
+}
+
+/** Removes the log of a restore that ended between its renames. The caller holds the lock. */
+export async function removeLeftLog(targets: Targets): Promise<void> {
+  const segment = await leftLogOf(targets);
+  if (segment === undefined) return;
+  await unlink(segment);
+  // Inside the data directory, the log's folders would be in the way of the next rename.
+  for (let path = dirname(segment); !isWithin(path, targets.dataDir); path = dirname(path)) {
+    if (isWithin(targets.dataDir, path)) await rmdir(path);
+  }
+}
+
+/**
+ * A log outside `member` gets its place just before `member` does. Returns its file if a restore
+ * ended between the two. Removing it loses nothing: a member that has taken part in an election has
+ * a term above 1, and the log has no entry after the restore's own snapshot record.
+ */
+async function leftLogOf({ dataDir, walDir }: Targets): Promise<string | undefined> {
+  const staged = globSync("*.snap", { cwd: join(dataDir, RESTORE_FOLDER, "member", "snap") });
+  if (staged.length === 0 || existsSync(join(dataDir, "member"))) return undefined;
+  const log = await readWal(readOnlyFileIo, walDir).catch(() => undefined);
+  const isUnused = log?.hardState?.term === 1 && log.lastIndex === log.snapshot.index;
+  return isUnused ? resolve(walDir, FIRST_SEGMENT) : undefined;
+}
