@@ -79,7 +79,8 @@ const STEPS: Steps = {
       on("d1", `systemctl stop quord; ${withoutCerts}`),
       /may still have a quorum/,
     );
-    assert.match(await on("d1", `exec 2>&1\n${TAKEOVER.run}`), /still has a quorum/);
+    await assert.rejects(on("d1", TAKEOVER.run), /still has a quorum/);
+    await on("d1", "systemctl start quord");
     await replicaServes("hello");
   },
 

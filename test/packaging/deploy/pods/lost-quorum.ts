@@ -66,7 +66,8 @@ export async function recoverQuorum(release: Release): Promise<void> {
   // A person comes after Kubernetes has noticed, and a survivor that is not ready is the hard case.
   await reach(release, () => assert.ok(!release.isReady(release.pod(1)), "the survivor is ready"));
   const [oldId] = release.journal.clusterIds;
-  for (const [, flags] of guide.matchAll(/^helm upgrade store \S+ (.* --set recovery\..*)/gm))
+  const upgrades = guide.replaceAll(/ &&\n +/g, "\n");
+  for (const [, flags] of upgrades.matchAll(/^helm upgrade store \S+ (.* --set recovery\..*)/gm))
     await release.helm("upgrade", "store", CHART, ...flags!.split(" "));
   release.journal.clusterIds.delete(oldId!);
   const { ids } = await settle(release);
