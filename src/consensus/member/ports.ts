@@ -55,9 +55,10 @@ export interface PageFilePort {
   write(commit: Commit, after: Promise<void>): Promise<void>;
   /**
    * Truncates the file by one step towards this many pages, see `Db.readInPages`. Resolves to true
-   * if more is left to cut. Never called during a write.
+   * if more is left to cut. With `leavesRoom`, some unused space stays for growth. Never called
+   * during a write.
    */
-  shrink(sizeInPages: number): Promise<boolean>;
+  shrink(sizeInPages: number, options: { readonly leavesRoom: boolean }): Promise<boolean>;
   /** A loader for one piece of work. Urgent reads do not queue behind the others. */
   loader(priority: { readonly isUrgent: boolean }): PageLoader;
   /** Opens the file itself, for snapshots. It stays readable after another file has replaced it. */

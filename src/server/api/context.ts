@@ -119,6 +119,8 @@ export class HandlerContext {
   readonly guard: PolicyGuard;
   readonly storeShares: StoreShares;
   readonly sharedWork = new SharedWork();
+  /** Apart from `sharedWork`, because a defragmentation may wait for a slow snapshot. */
+  readonly defragmentations = new SharedWork();
   readonly slots = new ClientSlots();
   readonly recipeCalls = new RecipeCalls();
   /**

@@ -31,7 +31,7 @@ export function logRequestLimit(logger: Logger, bytesMax: number): void {
  */
 export function logStore(logger: Logger, db: Db, store: Store): void {
   const bytes = db.sizeInPages * db.pageSize;
-  const inUse = bytes - db.freePages * db.pageSize;
+  const inUse = db.inUseBytes;
   logger.info("recovered v3 backend", {
     "backend-size-bytes": bytes,
     "backend-size": formatBytes(bytes),

@@ -60,7 +60,7 @@ export async function openState(
   return { db, state };
 }
 
-/** Defragments before the start, if the flag asks for it and enough pages are free. */
+/** Defragments before the start, if the flag asks for it and that frees enough. */
 export async function maybeDefragment(
   pageFile: PageFile,
   db: Db,
@@ -69,7 +69,7 @@ export async function maybeDefragment(
   if (bootstrapDefragThresholdMb === 0) return;
   const threshold = bootstrapDefragThresholdMb * 1024 * 1024;
   const size = db.sizeInPages * db.pageSize;
-  const free = db.freePages * db.pageSize;
+  const free = size - db.inUseBytes;
   if (free >= threshold) {
     await defragment(pageFile, db);
     return;

@@ -1,5 +1,6 @@
 import { assert, bytesToText, copyBytes, type Slices } from "../../common/base/index.ts";
 import { Cursor } from "./cursor.ts";
+import { type Packing } from "./cuts.ts";
 import { BoltError } from "./errors.ts";
 import { setU64 } from "./meta.ts";
 import { Node } from "./node.ts";
@@ -32,9 +33,11 @@ export class Bucket {
   /** How far pages are filled when they are split. 0.9 suits keys that come in ascending order. */
   fillPercent = FILL_PERCENT;
   /**
-   * Set by an owner that reads values by their places. A commit then reports each place that it
-   * makes, and packs large values into longer leaves, which are slow to read as a whole.
+   * Any other than `split` puts large values into long leaves. Those are slow to read as a whole, so
+   * their values are best read by their places.
    */
+  packing: Packing = "split";
+  /** Set by an owner that reads values by their places. A commit reports each place that it makes. */
   onPlace: PlaceListener | undefined;
   readonly name: Uint8Array;
   readonly tree: Tree;
@@ -90,8 +93,7 @@ export class Bucket {
     const { root } = this.tree;
     assert(typeof root === "number" || root instanceof Node, "a changed bucket has an open root");
     if (root instanceof Node && this.#fitsInline(root)) return this.#storeInline(root, buckets);
-    const page =
-      root instanceof Node ? yield* spill.tree(root, this.fillPercent, this.onPlace) : root;
+    const page = root instanceof Node ? yield* spill.tree(root, this) : root;
     this.#storeHeader(page, buckets.reserve(this.name, BUCKET_HEADER_BYTES, { isBucket: true }));
     return page;
   }

@@ -74,16 +74,27 @@ class Pair {
 
   #shrink(pages: number): void {
     if (this.#file.read(0) === undefined) return;
-    finish(this.#source, this.#db.shrink(pages));
+    let slices = 0;
+    withSliceOf(1, () =>
+      finish(this.#source, this.#db.shrink(pages), () => {
+        if (slices++ % 40 === 2) this.verify();
+      }),
+    );
     this.verify();
   }
 
-  /** Afterwards as many pages are free as before, except those that could not be moved. */
+  /** It waits for a pin, and the file is no larger afterwards. */
   #defragment(): void {
     if (this.#file.read(0) === undefined) return;
     this.#commit();
     const before = this.#db.sizeInPages;
     this.#db.defragment();
+    if (this.#pin !== undefined) {
+      this.#shrink(50);
+      this.#commit();
+      assert.ok(this.#db.isDefragmenting);
+      this.#turnPin();
+    }
     for (let commits = 0; this.#db.isDefragmenting; commits++) {
       assert.ok(commits < 200, "it comes to an end");
       this.#shrink(50);

@@ -20,10 +20,12 @@ import { Node } from "./node.ts";
 import { pageOverflow } from "./page.ts";
 import { Pager, type PageSource } from "./pager.ts";
 import { rebalance } from "./rebalance.ts";
-import { Shrinker } from "./shrink.ts";
-import { type PageWrite, Spill } from "./spill.ts";
+import { Reclaimer, type Space } from "./space/reclaimer.ts";
+import { type Layout, type PageWrite, Spill } from "./spill.ts";
 import { Tree } from "./tree.ts";
 import { Walk } from "./walk.ts";
+
+const BUCKETS_LAYOUT: Layout = { fillPercent: FILL_PERCENT, packing: "split" };
 
 /**
  * The pages of a transaction. To make it durable: write the pages, sync, write the meta page, sync.
@@ -58,7 +60,7 @@ export class Db {
   #buckets: Tree;
   #handles = new Map<string, Bucket>();
   #freelist: Freelist | undefined;
-  #shrinker: Shrinker | undefined;
+  #reclaimer: Reclaimer | undefined;
   /**
    * The meta of the newest commit, durable or not. Undefined in a file that was never committed.
    */
@@ -125,6 +127,7 @@ export class Db {
       report: (problem) => {
         throw problem;
       },
+      onPage: (page) => this.#pager.runs.add(page),
     });
     this.#pager.onBriefRead = (page) => walk.noteLeaf(page);
     try {
@@ -158,7 +161,7 @@ export class Db {
 
   #begin(freelist: Freelist): void {
     this.#freelist = freelist;
-    this.#shrinker = new Shrinker(this.#pager, freelist);
+    this.#reclaimer = new Reclaimer(this.#pager, freelist);
   }
 
   /** Frees a stored free list with the next commit, which does not write a new one. */
@@ -179,7 +182,7 @@ export class Db {
     this.#buckets = other.#buckets;
     this.#handles = other.#handles;
     this.#freelist = other.#freelist;
-    this.#shrinker = other.#shrinker;
+    this.#reclaimer = other.#reclaimer;
     this.#meta = other.#meta;
     this.#durable = other.#durable;
     this.#pinnedSizes = other.#pinnedSizes;
@@ -257,34 +260,40 @@ export class Db {
     return this.#freelist?.waitingCount ?? 0;
   }
 
+  /**
+   * About how many bytes a defragmentation would leave, as of the newest commit. It frees the pages
+   * that are not in use, and repacks sparse leaves.
+   */
+  get inUseBytes(): number {
+    return (this.sizeInPages - (this.#reclaimer?.reclaimablePages ?? 0)) * this.pageSize;
+  }
+
   /** Whether `shrink` and a commit can make the file smaller. Several rounds may be needed. */
-  get canShrink(): boolean {
-    return this.#shrinker?.isDue ?? false;
+  canShrink(space: Space = "ample"): boolean {
+    return this.#reclaimer?.isDue(space) ?? false;
   }
 
   /**
-   * Prepares the next commit to move about `pagesMax` pages from the end of the file into free ones
-   * before them. While few pages are free, it begins no new pass over the trees, unless a
-   * defragmentation is under way.
+   * Prepares the next commit to write about `pagesMax` pages more, by which the file gets smaller.
+   * Unless a defragmentation is under way, it begins only work that frees much.
    */
-  *shrink(pagesMax: number): Slices<void> {
+  *shrink(pagesMax: number, space: Space = "ample"): Slices<void> {
     assert(!this.#pager.isCommitting, "nothing is moved during a commit");
     const trees = [...this.#handles.values()].map((bucket) => bucket.tree);
-    yield* this.#shrinker!.run([this.#buckets, ...trees], pagesMax);
+    yield* this.#reclaimer!.run([this.#buckets, ...trees], pagesMax, space);
   }
 
   /**
-   * Starts a defragmentation: `canShrink` is then true, however few pages are free, until a pass
-   * over the trees moves no page or the limit of passes is reached. The caller still has to call
-   * `shrink` and commit.
+   * Starts a defragmentation, which makes the file as small as it can be. The caller has to call
+   * `shrink` and commit until `isDefragmenting` is false. It pauses while a commit is pinned.
    */
   defragment(): void {
-    assert(this.#shrinker !== undefined, "free pages are recovered");
-    this.#shrinker.defragment();
+    assert(this.#reclaimer !== undefined, "free pages are recovered");
+    this.#reclaimer.defragment();
   }
 
   get isDefragmenting(): boolean {
-    return this.#shrinker?.isDefragmenting ?? false;
+    return this.#reclaimer?.isDefragmenting ?? false;
   }
 
   /**
@@ -310,14 +319,14 @@ export class Db {
     const changed = [...this.#handles.values()].filter((bucket) => bucket.tree.changed);
     const spill = new Spill(this.#pager, freelist, budget);
     if (changed.length === 0 && !this.#buckets.changed) {
-      const isOwnCommit = this.#meta !== undefined && this.#shrinker!.wantsTrim;
+      const isOwnCommit = this.#meta !== undefined && this.#reclaimer!.wantsTrim;
       return isOwnCommit ? this.#finish(spill, this.#meta!.root, freelist) : undefined;
     }
     yield* this.#prepare(changed, budget);
     const roots: (number | Uint8Array)[] = [];
     for (const bucket of changed) roots.push(yield* bucket.spill(spill, this.#buckets));
     assert(this.#buckets.root instanceof Node, "the tree of buckets has changed");
-    const root = yield* spill.tree(this.#buckets.root, FILL_PERCENT);
+    const root = yield* spill.tree(this.#buckets.root, BUCKETS_LAYOUT);
     changed.forEach((bucket, i) => bucket.tree.committed(roots[i]!));
     this.#buckets.committed(root);
     return this.#finish(spill, root, freelist);
@@ -333,7 +342,7 @@ export class Db {
 
   #finish(spill: Spill, root: number, freelist: Freelist): Commit {
     const sizeInPages = freelist.trim(spill.limit);
-    this.#shrinker!.committed();
+    this.#reclaimer!.committed();
     const freed = this.#pager.finish(sizeInPages);
     const meta: Meta = {
       pageSize: this.pageSize,

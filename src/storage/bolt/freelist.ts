@@ -32,11 +32,21 @@ export class FreePages {
     for (const word of bits) this.count += ones(word);
   }
 
+  /** The length of the longest run of free pages. */
+  get longest(): number {
+    return this.#longest[1]!;
+  }
+
+  /** The first free page; undefined if there is none. */
+  get first(): number | undefined {
+    return this.count === 0 ? undefined : this.#lowest(1);
+  }
+
   /**
    * Takes the lowest run of `pages` free pages. Returns its first page; undefined if there is none.
    */
   take(pages: number): number | undefined {
-    if (this.#longest[1]! < pages) return undefined;
+    if (this.longest < pages) return undefined;
     const first = this.#lowest(pages);
     this.#mark(first, pages, { free: false });
     return first;
@@ -209,6 +219,18 @@ export class Freelist {
   /** Pages that can be reused now. */
   get count(): number {
     return this.#free.count;
+  }
+
+  get longest(): number {
+    return this.#free.longest;
+  }
+
+  get first(): number | undefined {
+    return this.#free.first;
+  }
+
+  get isPinned(): boolean {
+    return this.#pins.length > 0;
   }
 
   take(pages: number): number | undefined {

@@ -2,7 +2,8 @@
  * bolt: the file format of bbolt, as a state machine without I/O. A file is a tree of pages that
  * are never changed in place: a commit writes new pages beside the old ones, then one meta page
  * that refers to them, and a crash in between leaves the old tree whole. `Db` is the place to
- * begin, then `page.ts` for the bytes and `spill.ts` for a commit.
+ * begin, then `page.ts` for the bytes, `spill.ts` for a commit, and `space/reclaimer.ts` for how
+ * the file gets smaller.
  */
 export { Bucket } from "./bucket.ts";
 export { PageChecksums } from "./checksums.ts";
@@ -15,4 +16,5 @@ export { bothMetas, type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.t
 export { isLeafPage, KEY_BYTES_MAX, pageOverflow } from "./page.ts";
 export { type PageSource } from "./pager.ts";
 export { type FilePlace } from "./places.ts";
+export { type Space } from "./space/reclaimer.ts";
 export { type PageWrite } from "./spill.ts";

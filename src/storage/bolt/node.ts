@@ -1,4 +1,5 @@
 import { viewBytes } from "../../common/base/index.ts";
+import { type Packing } from "./cuts.ts";
 import { type Pager } from "./pager.ts";
 import {
   BUCKET_ELEMENT,
@@ -31,6 +32,8 @@ export class Node {
   thinned = false;
   /** The first page of the run that is reserved for this node; 0 if there is no reservation. */
   home = 0;
+  /** How this leaf is filled, if not as the others of its bucket. */
+  packing: Packing | undefined;
 
   constructor(options: { isLeaf: boolean; capacity?: number }) {
     this.isLeaf = options.isLeaf;

@@ -71,11 +71,15 @@ export function keyBytes(page: Uint8Array, index: number): number {
   return u32(page, elementAt(index) + (isLeafPage(page) ? 8 : 4));
 }
 
+/** The length that an element gives for its value, which a damaged page may not hold. */
+export const statedValueBytes = (leaf: Uint8Array, index: number): number =>
+  u32(leaf, elementAt(index) + 12);
+
 /**
  * The length of the value after the key. Throws BoltError when the value reaches beyond the page.
  */
 export function valueBytes(leaf: Uint8Array, index: number): number {
-  const length = u32(leaf, elementAt(index) + 12);
+  const length = statedValueBytes(leaf, index);
   if (keyStart(leaf, index) + keyBytes(leaf, index) + length > leaf.length) {
     throw elementError(leaf, index);
   }

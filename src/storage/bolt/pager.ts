@@ -13,6 +13,7 @@ import {
   pageOverflow,
 } from "./page.ts";
 import { Places } from "./places.ts";
+import { Runs } from "./runs.ts";
 
 /** A cache over the file. Each read may throw a PageMiss that says what the source must load. */
 export interface PageSource {
@@ -62,6 +63,7 @@ export class Pager {
   readonly source: PageSource;
   readonly pageSize: number;
   readonly places: Places;
+  readonly runs: Runs;
   /** Pages from this number on have no content yet. The file may be longer than that. */
   limit: number;
   /** Puts, deletes and new buckets since the last commit. */
@@ -105,6 +107,7 @@ export class Pager {
     this.pageSize = options.pageSize;
     this.limit = options.limit;
     this.places = new Places(options.source, options.pageSize);
+    this.runs = new Runs(options.pageSize);
   }
 
   /**
@@ -222,7 +225,10 @@ export class Pager {
    */
   finish(limit: number): number[] {
     const freed = this.#freed;
-    for (let i = 0; i < freed.length; i += 2) this.source.evict?.(freed[i]!);
+    for (let i = 0; i < freed.length; i += 2) {
+      this.source.evict?.(freed[i]!);
+      this.runs.remove(freed[i]!);
+    }
     this.limit = limit;
     this.#freed = [];
     this.sources = [];

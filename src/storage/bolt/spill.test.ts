@@ -67,7 +67,7 @@ test("leaves are cut where bbolt cuts them", () => {
       const leaf = new Node({ isLeaf: true });
       for (const bytes of values) leaf.rows.push(source, 0, 4, bytes);
       const spill = new Spill(pager, new Freelist(), new SliceBudget());
-      for (const _ of spill.tree(leaf, fill));
+      for (const _ of spill.tree(leaf, { fillPercent: fill, packing: "split" }));
       const sizes = values.map((bytes) => 16 + 4 + bytes);
       const expected = cuts(sizes, 1024, fill);
       const leaves = spill.pages.filter(({ bytes }) => bytes[8] === 2);

@@ -1,4 +1,5 @@
 import { assert, type SliceBudget, type Slices } from "../../common/base/index.ts";
+import { type Packing, pageEnd } from "./cuts.ts";
 import { type Freelist } from "./freelist.ts";
 import { setU64 } from "./meta.ts";
 import { keyOf, type Node, nodeBytes, valueOf } from "./node.ts";
@@ -11,7 +12,7 @@ import {
   pageCount,
 } from "./page.ts";
 import { type Pager } from "./pager.ts";
-import { LARGE_VALUE_BYTES, type PlaceListener } from "./places.ts";
+import { type PlaceListener } from "./places.ts";
 import { Rows } from "./rows.ts";
 import { PAGE_COST, PLACE_COST, ROW_COST } from "./costs.ts";
 
@@ -25,20 +26,13 @@ export interface PageWrite {
 }
 
 const FILL_MIN = 0.1;
-/**
- * The fewest entries of a branch. So every level has at most half as many pages as the one below.
- */
-const ROWS_MIN = 2;
-/**
- * Values from this length on get a leaf of their own, which wastes at most a sixteenth of its 4 KiB
- * pages.
- */
-const LONG_VALUE_BYTES = 64 * 1024;
-/**
- * A leaf with large values takes rows until at most this share of its pages is empty. Less than a
- * page is ever empty, so eight pages are always enough.
- */
-const EMPTY_SHARE_MAX = 1 / 8;
+
+/** How the pages of a tree are written. See `Bucket`. */
+export interface Layout {
+  readonly fillPercent: number;
+  readonly packing: Packing;
+  readonly onPlace?: PlaceListener | undefined;
+}
 
 /**
  * Turns changed trees into pages. The trees themselves do not change, so they can be read
@@ -62,11 +56,10 @@ export class Spill {
   }
 
   /** Writes the changed nodes of a tree into pages. Returns the number of the new root page. */
-  *tree(root: Node, fillPercent: number, onPlace?: PlaceListener): Slices<number> {
-    this.#onPlace = onPlace;
-    const fillBytes = this.#pager.pageSize * Math.min(1, Math.max(FILL_MIN, fillPercent));
-    let rows = yield* this.#node(root, fillBytes);
-    while (rows.count > 1) rows = yield* this.#level(rows, false, fillBytes);
+  *tree(root: Node, layout: Layout): Slices<number> {
+    this.#onPlace = layout.onPlace;
+    let rows = yield* this.#node(root, layout);
+    while (rows.count > 1) rows = yield* this.#level(rows, layout);
     return rows.page(0);
   }
 
@@ -74,32 +67,33 @@ export class Spill {
    * Writes a node into pages, after its changed children. Returns a branch row for each page that
    * the node itself takes.
    */
-  *#node(node: Node, fillBytes: number): Slices<Rows> {
-    if (node.isLeaf) return yield* this.#level(node.rows, true, fillBytes, node.home);
+  *#node(node: Node, layout: Layout): Slices<Rows> {
+    if (node.isLeaf) return yield* this.#level(node.rows, layout, node);
     const rows = new Rows(node.rows.count);
     for (let i = 0; i < node.rows.count; i++) {
       const child = node.children[i];
       if (child === undefined) rows.append(node.rows, i, i + 1);
-      else rows.append(yield* this.#node(child, fillBytes));
+      else rows.append(yield* this.#node(child, layout));
     }
-    return yield* this.#level(rows, false, fillBytes);
+    return yield* this.#level(rows, layout);
   }
 
   /**
-   * Divides rows into pages. The first page goes to `home` if a run of its length is reserved
-   * there. Returns a branch row for each page.
+   * Divides the rows of a branch, or those of `leaf`, into pages. The first page goes to the leaf's
+   * `home` if a run of its length is reserved there. Returns a branch row for each page.
    */
-  *#level(rows: Rows, isLeaf: boolean, fillBytes: number, home = 0): Slices<Rows> {
+  *#level(rows: Rows, layout: Layout, leaf?: Node): Slices<Rows> {
     const above = new Rows();
     const { pageSize } = this.#pager;
-    const packs = isLeaf && this.#onPlace !== undefined;
+    const isLeaf = leaf !== undefined;
+    const home = leaf?.home ?? 0;
+    const packing = isLeaf ? (leaf.packing ?? layout.packing) : "split";
+    const fillBytes = pageSize * Math.min(1, Math.max(FILL_MIN, layout.fillPercent));
+    const division = { rows, isLeaf, packing, pageSize, fillBytes };
     let remaining = nodeBytes(rows, isLeaf, 0, rows.count);
     let from = 0;
     do {
-      const isLast = rows.count - from <= 2 * ROWS_MIN || remaining < pageSize;
-      const usual = isLast ? rows.count : cutAt(rows, isLeaf, from, fillBytes);
-      const full = packs ? fullLeafEnd(rows, from, usual, pageSize) : usual;
-      const to = isLeaf ? beforeLongValue(rows, from, full) : usual;
+      const to = pageEnd(division, from, remaining);
       const bytes = to === rows.count ? remaining : nodeBytes(rows, isLeaf, from, to);
       const page = this.#place(Math.ceil(bytes / pageSize), from === 0 ? home : 0);
       this.#write(page, { rows, isLeaf, from, to }, Math.ceil(bytes / pageSize));
@@ -107,8 +101,8 @@ export class Spill {
         above.push(rows.source(from), rows.keyStart(from), rows.keyBytes(from), page);
       } else above.push(0, 0, 0, page);
       remaining -= bytes - PAGE_HEADER_BYTES;
-      from = to;
       this.#budget.spend(PAGE_COST + (to - from) * ROW_COST + bytes / 2);
+      from = to;
       if (this.#budget.isSpent()) yield;
     } while (from < rows.count);
     return above;
@@ -130,6 +124,7 @@ export class Spill {
     fillPage(bytes, { id: page, overflow: pages - 1 }, part, this.#pager.sources);
     this.pages.push({ page, bytes });
     this.#pager.source.checksums?.write(page, bytes);
+    this.#pager.runs.add(bytes);
     this.#freelist.written(page);
     this.#pager.places.unwritten.add(page);
     if (part.isLeaf && this.#onPlace !== undefined) this.#report(bytes, this.#onPlace);
@@ -143,51 +138,6 @@ export class Spill {
       this.#budget.spend(PLACE_COST);
     }
   }
-}
-
-/**
- * The row at which the page that begins with row `from` ends, exclusive. As in bbolt, the page
- * takes the rows that fit into `fillBytes`, but at least `ROWS_MIN`, and leaves enough rows for
- * another page.
- */
-function cutAt(rows: Rows, isLeaf: boolean, from: number, fillBytes: number): number {
-  const end = rows.count - ROWS_MIN;
-  let bytes = PAGE_HEADER_BYTES;
-  for (let row = from; row < end; row++) {
-    const size = ELEMENT_BYTES + rows.keyBytes(row) + (isLeaf ? rows.valueBytes(row) : 0);
-    if (row - from >= ROWS_MIN && bytes + size > fillBytes) return row;
-    bytes += size;
-  }
-  return end - 1;
-}
-
-/**
- * Where a leaf ends that has a large value within its first page: at the first row that leaves its
- * pages nearly full. Any other leaf ends at `usual`. bbolt would give two values of 4 KiB three
- * pages.
- */
-function fullLeafEnd(rows: Rows, from: number, usual: number, pageSize: number): number {
-  let bytes = PAGE_HEADER_BYTES;
-  let hasLarge = false;
-  for (let row = from; row < rows.count; row++) {
-    const isFull = bytes >= (1 - EMPTY_SHARE_MAX) * pageSize * Math.ceil(bytes / pageSize);
-    if (isFull) return hasLarge ? row : usual;
-    hasLarge ||= rows.valueBytes(row) >= LARGE_VALUE_BYTES;
-    bytes += ELEMENT_BYTES + rows.keyBytes(row) + rows.valueBytes(row);
-    if (!hasLarge && bytes > pageSize) return usual;
-  }
-  return hasLarge ? rows.count : usual;
-}
-
-/**
- * Ends a leaf early, so that a long value gets a leaf of its own. bbolt puts two to four long
- * values into a leaf, and all of them would be read to get one, and written again to add one.
- */
-function beforeLongValue(rows: Rows, from: number, to: number): number {
-  for (let row = from; row < to; row++) {
-    if (rows.valueBytes(row) >= LONG_VALUE_BYTES) return Math.max(row, from + 1);
-  }
-  return to;
 }
 
 /** Rows `[from, to)`, to be written as one page. */

@@ -31,6 +31,15 @@ interface Visit {
   readonly high?: Uint8Array | undefined;
 }
 
+interface WalkOptions {
+  readonly root: number;
+  readonly checksKeys: boolean;
+  /** Called for each problem. When it throws, the walk ends. */
+  readonly report: (problem: BoltError) => void;
+  /** Called at least once for each leaf and branch, with bytes that are valid during the call. */
+  readonly onPage?: (page: Uint8Array) => void;
+}
+
 /**
  * Visits every page of every tree once, and so learns which pages are in use. A page that is
  * referred to twice is not entered again, so the walk ends on any file.
@@ -44,20 +53,18 @@ export class Walk {
   readonly #todo: Visit[];
   readonly #checksKeys: boolean;
   readonly #report: (problem: BoltError) => void;
+  readonly #onPage: WalkOptions["onPage"];
   readonly #budget = new SliceBudget();
   /** The lengths in pages of the leaves that `noteLeaf` has seen, by their numbers; 0 for others. */
   #leafPages: Uint32Array | undefined;
 
-  /** `report` is called for each problem. When it throws, the walk ends. */
-  constructor(
-    pager: Pager,
-    options: { root: number; checksKeys: boolean; report: (problem: BoltError) => void },
-  ) {
+  constructor(pager: Pager, options: WalkOptions) {
     this.#pager = pager;
     this.used = new Uint32Array(wordsFor(pager.limit));
     this.#todo = [{ page: options.root, bucket: undefined }];
     this.#checksKeys = options.checksKeys;
     this.#report = options.report;
+    this.#onPage = options.onPage;
     this.mark(0, 2);
   }
 
@@ -67,6 +74,7 @@ export class Walk {
     for (let i = 0; i < pageCount(page); i++) if (elementFlags(page, i) === BUCKET_ELEMENT) return;
     this.#leafPages ??= new Uint32Array(this.#pager.limit);
     this.#leafPages[pageId(page)] = 1 + pageOverflow(page);
+    this.#onPage?.(page);
   }
 
   run(): Slices<void> {
@@ -128,6 +136,7 @@ export class Walk {
   }
 
   #visit(visit: Visit, page: Uint8Array): Visit[] {
+    this.#onPage?.(page);
     if (this.#checksKeys) this.#checkKeys(page, visit);
     return isLeafPage(page) ? this.#visitLeaf(visit, page) : this.#visitBranch(visit, page);
   }

@@ -1,7 +1,8 @@
+import { assert } from "../../common/base/index.ts";
 import type { Db } from "../bolt/index.ts";
 import { commitTo, type PageFile, runSlices } from "./page-file.ts";
 
-/** The pages moved in one commit. The number can be large, because nothing else uses the file. */
+/** The pages that one commit repacks or moves. The number can be large, because nothing else uses the file. */
 const PAGES_PER_COMMIT = 4096;
 
 /**
@@ -9,6 +10,7 @@ const PAGES_PER_COMMIT = 4096;
  * recovered. After a crash at any moment the content is the same.
  */
 export async function defragment(file: PageFile, db: Db): Promise<void> {
+  assert(db.pins === 0, "no commit is pinned");
   // Pending changes free pages, too.
   await commitTo(file, db);
   db.defragment();
@@ -16,4 +18,5 @@ export async function defragment(file: PageFile, db: Db): Promise<void> {
     await runSlices(file, db.shrink(PAGES_PER_COMMIT));
     await commitTo(file, db);
   }
+  while (await file.shrink(db.readInPages, { leavesRoom: false }));
 }

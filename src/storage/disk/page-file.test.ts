@@ -288,7 +288,7 @@ test("a defragmented file ends soon after its last page, and holds what it held"
   await defragment(writer.file, writer.db);
   const needed = writer.db.sizeInPages * 4096;
   assert.ok(needed < before / 4, `${needed} of ${before} bytes`);
-  assert.ok(files.contents(PATH).length <= needed + 1.5 * GROWTH_BYTES + 4096);
+  assert.equal(files.contents(PATH).length, needed + 4096);
   await writer.verify();
   await writer.file.close();
   const again = await Writer.open(bound(files));
@@ -341,7 +341,8 @@ test("the file keeps what a pinned commit may read, until it is released", async
   const pin = writer.db.pin();
   const image = await writer.file.readRaw(8192, (pin.sizeInPages - 2) * 4096);
   await writer.empty(new Prng(9));
-  await defragment(writer.file, writer.db);
+  do await runSlices(writer.file, writer.db.shrink(64));
+  while (await commitTo(writer.file, writer.db));
   const now = await writer.file.readRaw(8192, (pin.sizeInPages - 2) * 4096);
   const source = new Map<number, Uint8Array>();
   for (let page = 2; page < pin.sizeInPages; page++) {

@@ -230,18 +230,19 @@ export class PageFile {
   /**
    * Cuts unused space off the end of the file, if there is enough of it. The database needs
    * `sizeInPages` pages, and nobody may read beyond them: see `Db.readInPages`. No commit may be
-   * written at the same time. Resolves to true if another call would cut more. Rejects with
-   * DiskError.
+   * written at the same time. Without `leavesRoom`, all unused space goes. Resolves to true if
+   * another call would cut more. Rejects with DiskError.
    */
-  async shrink(sizeInPages: number): Promise<boolean> {
+  async shrink(sizeInPages: number, { leavesRoom = true } = {}): Promise<boolean> {
     this.#checkAlive();
     assert(!this.#reader.isCommitting, "the file is not cut while a commit is written");
     const neededBytes = sizeInPages * this.#pageSize;
     const isLess = neededBytes < this.#neededBytes;
     this.#neededBytes = neededBytes;
     const left = (this.#sizeBytes - neededBytes) / this.#growthBytes;
-    if (left < (isLess ? LEFT_OVER.less : LEFT_OVER.always)) return false;
-    const goal = neededBytes + this.#pageSize + LEFT_OVER.goal * this.#growthBytes;
+    if (leavesRoom && left < (isLess ? LEFT_OVER.less : LEFT_OVER.always)) return false;
+    const roomBytes = leavesRoom ? LEFT_OVER.goal * this.#growthBytes : 0;
+    const goal = neededBytes + this.#pageSize + roomBytes;
     await this.#cut(Math.max(goal, this.#sizeBytes - CUT_BYTES_MAX));
     return this.#sizeBytes > goal;
   }

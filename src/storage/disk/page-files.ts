@@ -57,8 +57,8 @@ export class PageFiles {
     return this.#current.file.write(commit, after);
   }
 
-  shrink(sizeInPages: number): Promise<boolean> {
-    return this.#current.file.shrink(sizeInPages);
+  shrink(sizeInPages: number, options?: { readonly leavesRoom: boolean }): Promise<boolean> {
+    return this.#current.file.shrink(sizeInPages, options);
   }
 
   loader(priority: { readonly isUrgent: boolean }): FileLoader {

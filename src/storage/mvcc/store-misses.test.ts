@@ -77,7 +77,7 @@ test("on a slow disk the file shrinks with a few loads for each commit", () => {
   const file = thinned((row) => row < 2000);
   file.commit();
   const { sizeInPages } = file.db;
-  while (file.db.canShrink) {
+  while (file.db.canShrink()) {
     file.cool();
     file.run(file.db.shrink(64));
     assert.ok(file.loads <= 6, `${file.loads} loads`);

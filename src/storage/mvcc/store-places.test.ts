@@ -43,7 +43,7 @@ class Subject {
       this.#places.push({ key: copyBytes(key), bytes: value.length, place });
       note(key, value, place);
     };
-    if (!packs) records.onPlace = undefined;
+    if (!packs) Object.assign(records, { onPlace: undefined, packing: "split" });
     return this;
   }
 

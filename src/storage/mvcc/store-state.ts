@@ -46,6 +46,7 @@ export class StoreState {
   constructor(buckets: { key: Bucket; meta: Bucket }) {
     this.records = buckets.key;
     this.records.fillPercent = RECORDS_FILL_PERCENT;
+    this.records.packing = "appended";
     this.records.onPlace = (key, record, place) => this.#notePlace(key, record, place);
     this.meta = buckets.meta;
     this.#lookup = new Lookup(this.records.tree);

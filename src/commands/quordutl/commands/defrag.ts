@@ -104,8 +104,7 @@ async function copyTo(utl: Utl, path: string, db: Db, { inUse }: Sizes): Promise
 }
 
 function sizesOf(db: Db): Sizes {
-  const file = db.sizeInPages * db.pageSize;
-  return { file, inUse: file - db.freePages * db.pageSize };
+  return { file: db.sizeInPages * db.pageSize, inUse: db.inUseBytes };
 }
 
 async function copyAll(from: Db, file: PageFile, to: Db, progress: Progress): Promise<void> {
@@ -114,6 +113,7 @@ async function copyAll(from: Db, file: PageFile, to: Db, progress: Progress): Pr
   let pendingBytes = 0;
   for (const name of from.bucketNames()) {
     const target = to.bucket(name, { fillPercent: FILL_PERCENT });
+    target.packing = "tight";
     const cursor = from.bucket(name).cursor({ passing: true });
     for (let found = cursor.first(); found; found = cursor.next()) {
       const { key, value } = cursor;

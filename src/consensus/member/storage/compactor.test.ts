@@ -203,7 +203,7 @@ function onSlowDisk(compactionBatch = 1000) {
   };
   const pageFile = { write, shrink: async () => false } as unknown as PageFilePort;
   const members = { allKnown: () => [], removedIds: () => [] };
-  const applied = { appliedIndex: 1, storedIndex: 1, times: { ages: {} } };
+  const applied = { appliedIndex: 1, storedIndex: 1, times: { ages: {} }, quota: {} };
   const state = { ...applied, members, beforeCommit: () => {} } as unknown as State;
   const pages = new PageCommitter({
     db,

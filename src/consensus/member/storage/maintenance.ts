@@ -8,13 +8,18 @@ import type { PageCommitter } from "./page-committer.ts";
 import type { HashPort, PageFilePort, TimePort } from "../ports.ts";
 import type { StorageLogger } from "./storage-logger.ts";
 
+/** A defragmentation waits for a snapshot only if it would free this share of the file. */
+const WORTH_WAITING_SHARE = 1 / 32;
+/** How often it looks whether that snapshot has ended. */
+const PINNED_POLL_MS = 20;
+
 export interface MaintenanceOptions {
   readonly state: State;
   readonly db: Db;
   readonly pageFile: PageFilePort;
   readonly pages: Pick<
     PageCommitter,
-    "compactionOperations" | "durable" | "isCutDue" | "requestCommit" | "written"
+    "compactionOperations" | "durable" | "isCutDue" | "requestCommit" | "requestCut" | "written"
   >;
   readonly compactor: Pick<Compactor, "finished">;
   readonly applier: Pick<Applier, "wake">;
@@ -45,12 +50,12 @@ export class Maintenance {
   }
 
   /** Commits without waiting for the interval, until the condition holds or the member stops. */
-  async #commitUntil(isDone: () => boolean): Promise<void> {
+  async #commitUntil(isDone: () => boolean, pauseMs = (): number => 1): Promise<void> {
     const { pages, applier, time, isStopped } = this.#options;
     while (!isDone() && !isStopped()) {
       pages.requestCommit();
       applier.wake();
-      await time.sleep(1);
+      await time.sleep(pauseMs());
     }
   }
 
@@ -62,16 +67,27 @@ export class Maintenance {
     await this.#commitUntil(() => pages.durable.compactionOperations >= operations);
   }
 
-  /** Gives free pages of the file back to the file system, until moving pages gains no more. */
+  /**
+   * Makes the file as small as it can be. That includes what earlier compactions remove, and the
+   * pages that a snapshot is reading, so it waits for both.
+   */
   async defragment(): Promise<void> {
-    const { db, pages, time, metrics, storageLogger } = this.#options;
+    const { state, db, pages, time, metrics, storageLogger } = this.#options;
+    const { compactionsPending, compactedRevision } = state.store;
+    if (compactionsPending > 0) await this.compacted(compactedRevision);
+    await this.#commitUntil(() => !state.times.wantsPruning);
     await this.committed();
     const begun = time.now();
     const finished = storageLogger.defragmenting();
     metrics.storage.defragmenting++;
-    db.defragment();
-    await this.#commitUntil(() => !db.isDefragmenting);
+    const gainsMuch = db.inUseBytes < (1 - WORTH_WAITING_SHARE) * db.sizeInPages * db.pageSize;
+    if (db.pins === 0 || gainsMuch) db.defragment();
+    await this.#commitUntil(
+      () => !db.isDefragmenting,
+      () => (db.pins > 0 ? PINNED_POLL_MS : 1),
+    );
     await pages.written();
+    pages.requestCut();
     await this.#commitUntil(() => !pages.isCutDue);
     metrics.storage.defragmenting--;
     metrics.storage.defragment.observe((time.now() - begun) / 1000);

@@ -1,5 +1,5 @@
 import { assert, type Slices } from "../../../common/base/index.ts";
-import type { Commit, Db } from "../../../storage/bolt/index.ts";
+import type { Commit, Db, Space } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { ClusterMember } from "../../../state/cluster/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
@@ -18,8 +18,16 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  * `pendingMax` times a usual commit, which is half of the size at which entries wait.
  */
 const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
-/** Pages that each commit moves away from the end of the file, so that the file can shrink. */
-const MOVED_PAGES_MAX = { calm: 64, defragmenting: 256 };
+/**
+ * While space is short, a compaction adds no more to a commit than the free pages can take, or this
+ * share of the file. Its leaves are written anew before the old ones are free, so the file grows by
+ * the rest, which the quota or the disk may not have.
+ */
+const COMPACTED_SHARE_WHEN_SHORT = 1 / 64;
+/** Space is short when the file has this share of the quota. */
+const SHORT_SHARE = 3 / 4;
+/** Pages that each commit repacks or moves, so that the file can shrink. */
+const MOVED_PAGES_MAX = { calm: 64, urgent: 256 };
 
 /** How long it took to make a commit. */
 interface Made {
@@ -70,6 +78,8 @@ export class PageCommitter {
   compactionOperations = 0;
   /** Whether the file is still much longer than the database. Each commit cuts a part off. */
   isCutDue = false;
+  /** Whether the cuts that are due leave no room for growth. */
+  #cutsAll = false;
   /** What the page file on the disk contains. */
   #durable: Position;
 
@@ -112,11 +122,21 @@ export class PageCommitter {
    * Returns whether it is due.
    */
   requestCommit(): boolean {
-    const { pendingOperations, canShrink } = this.#db;
+    const { pendingOperations } = this.#db;
     const { hasUnstoredIndex, times } = this.#state;
-    const canTidy = canShrink || this.isCutDue || times.wantsPruning;
+    const canTidy = this.#db.canShrink(this.#space) || this.isCutDue || times.wantsPruning;
     this.#due = pendingOperations > 0 || hasUnstoredIndex || times.ages.isChanged || canTidy;
     return this.#due;
+  }
+
+  get #space(): Space {
+    const { usedBytes, bytesMax } = this.#state.quota;
+    return usedBytes >= SHORT_SHARE * bytesMax ? "short" : "ample";
+  }
+
+  /** Has the next commits cut all unused space off the file, until `isCutDue` is false. */
+  requestCut(): void {
+    this.#cutsAll = this.isCutDue = true;
   }
 
   /**
@@ -147,11 +167,18 @@ export class PageCommitter {
     const { pendingBytes, pendingOperations } = this.#db;
     this.#compactedBytes += pendingBytes - bytesBefore;
     this.compactionOperations += pendingOperations - operationsBefore;
-    if (this.#compactedBytes < COMPACTED.bytes) return { step };
+    if (this.#compactedBytes < this.#compactedBytesMax) return { step };
     this.#due = true;
     const isInShare = this.#compactedBytes < COMPACTED.factor * this.#clientBytes;
     if (isInShare && this.#pending < COMPACTED.pendingMax) return { step };
     return { step, write: this.#writing };
+  }
+
+  get #compactedBytesMax(): number {
+    if (this.#space === "ample") return COMPACTED.bytes;
+    const { freePages, sizeInPages, pageSize } = this.#db;
+    const pages = Math.max(freePages, COMPACTED_SHARE_WHEN_SHORT * sizeInPages);
+    return Math.min(COMPACTED.bytes, pages * pageSize);
   }
 
   /** The pending changes as a share of a usual commit. */
@@ -183,12 +210,12 @@ export class PageCommitter {
     await this.#options.slicer.resume(slices, slices.next(), pausing);
   }
 
-  /** Moves some pages from the end of the file into free pages. */
+  /** Repacks some leaves, or moves some pages from the end of the file into free pages. */
   *#shrink(): Slices<void> {
-    if (!this.#db.canShrink) return;
-    const { calm, defragmenting } = MOVED_PAGES_MAX;
-    const pagesMax = this.#db.isDefragmenting ? defragmenting : calm;
-    yield* this.#db.shrink(pagesMax);
+    const space = this.#space;
+    if (!this.#db.canShrink(space)) return;
+    const isUrgent = space === "short" || this.#db.isDefragmenting;
+    yield* this.#db.shrink(isUrgent ? MOVED_PAGES_MAX.urgent : MOVED_PAGES_MAX.calm, space);
   }
 
   /**
@@ -225,7 +252,10 @@ export class PageCommitter {
   }
 
   async #cut(): Promise<void> {
-    this.isCutDue = await this.#options.pageFile.shrink(this.#db.readInPages);
+    const leavesRoom = !this.#cutsAll;
+    const isMoreLeft = await this.#options.pageFile.shrink(this.#db.readInPages, { leavesRoom });
+    if (!leavesRoom) this.#cutsAll = isMoreLeft;
+    this.isCutDue = isMoreLeft || this.#cutsAll;
     this.#writing = undefined;
   }
 

@@ -9,7 +9,7 @@ function listen() {
   const lines: [message: string, fields: object | undefined][] = [];
   const write = (message: string, fields?: object) =>
     void lines.push([message, fields && JSON.parse(JSON.stringify(fields))]);
-  const db = { sizeInPages: 10, pageSize: 100, freePages: 4 };
+  const db = { sizeInPages: 10, pageSize: 100, inUseBytes: 600 };
   let now = 0;
   let wake = () => {};
   const told = new StorageLogger({
@@ -51,7 +51,7 @@ test("a compaction is logged with what it removed, and its hash where that says 
 test("a defragmentation tells how much smaller the file is", () => {
   const { lines, told, db } = listen();
   const finished = told.defragmenting();
-  Object.assign(db, { sizeInPages: 6, freePages: 0 });
+  Object.assign(db, { sizeInPages: 6 });
   finished(20);
   const [message, fields] = lines[1]!;
   assert.equal(message, "finished defragmenting directory");

@@ -125,6 +125,5 @@ interface Sizes {
 }
 
 function sizesOf(db: Db): Sizes {
-  const all = db.sizeInPages * db.pageSize;
-  return { all, inUse: all - db.freePages * db.pageSize };
+  return { all: db.sizeInPages * db.pageSize, inUse: db.inUseBytes };
 }

@@ -21,13 +21,12 @@ export function status(context: HandlerContext, bytes: Uint8Array, call: UnaryCa
   const { member, state } = context;
   const { enabled, target } = state.members.downgrade;
   const { db } = member;
-  const sizeBytes = db.sizeInPages * db.pageSize;
   const leader = member.leader;
   context.reply(call, api.StatusResponse, {
     header: context.header(),
     version: SERVER_VERSION,
-    dbSize: sizeBytes,
-    dbSizeInUse: sizeBytes - db.freePages * db.pageSize,
+    dbSize: db.sizeInPages * db.pageSize,
+    dbSizeInUse: db.inUseBytes,
     dbSizeQuota: context.limits.quotaBytes || QUOTA_BYTES_DEFAULT,
     leader,
     raftIndex: member.committedIndex,
@@ -102,7 +101,7 @@ function alarmText({ memberID, alarm }: api.AlarmMember): string {
   return fields.join(" ");
 }
 
-/** Returns free pages of the page file to the file system. Other requests are served meanwhile. */
+/** Makes the database file as small as it can be. Other requests are served meanwhile. */
 export function defragment(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   decodeMessage(api.DefragmentRequest, bytes);
   const { member, logger, health, limits } = context;
@@ -112,9 +111,9 @@ export function defragment(context: HandlerContext, bytes: Uint8Array, call: Una
     await member.defragment();
     health.startServing();
     logger.info("finished defragment");
-    context.reply(call, api.DefragmentResponse, {});
+    return (each: UnaryCall) => context.reply(each, api.DefragmentResponse, {});
   };
-  member.spawn(run());
+  member.spawn(context.defragmentations.ask("file", call, run));
 }
 
 export function downgrade(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {

@@ -93,7 +93,7 @@ export const DISK_ROWS: readonly EtcdRow[] = [
     "gauge",
     "etcd_mvcc_db_total_size_in_use_in_bytes",
     "Total size of the underlying database logically in use in bytes.",
-    ({ member: { db } }) => (db.sizeInPages - db.freePages) * db.pageSize,
+    ({ member: { db } }) => db.inUseBytes,
   ],
   [
     "histogram",

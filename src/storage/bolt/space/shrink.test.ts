@@ -1,100 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../common/base/index.ts";
-import { type Commit, type Db, MemoryFile, type PageSource } from "./index.ts";
-import { FlakySource, finish, pagesInUse, retryingMisses } from "./testkit.ts";
-
-const PAGES_MAX = 64;
-
-function keyOf(number: number): Uint8Array {
-  const key = Buffer.alloc(8);
-  key.writeUInt32BE(number);
-  return key;
-}
-
-/** A file, and a map with the same content. */
-class Store {
-  readonly file = new MemoryFile();
-  readonly source: PageSource;
-  readonly db: Db;
-  readonly content = new Map<number, number>();
-  readonly #random = new Prng(11);
-
-  constructor(options: { misses?: boolean } = {}) {
-    this.source = options.misses ? new FlakySource(this.file, 40) : this.file;
-    this.db = this.file.open(this.source);
-  }
-
-  put(number: number, bytes: number): void {
-    const bucket = this.db.bucket("key", { fillPercent: 0.9 });
-    retryingMisses(this.source, () => bucket.put(keyOf(number), Buffer.alloc(bytes, number)));
-    this.content.set(number, bytes);
-  }
-
-  deleteAll(isDoomed: (number: number) => boolean): void {
-    for (const number of [...this.content.keys()].filter(isDoomed)) {
-      retryingMisses(this.source, () => this.db.bucket("key").delete(keyOf(number)));
-      this.content.delete(number);
-    }
-  }
-
-  /** Deletes nine keys in ten, at random. */
-  deleteMost(): void {
-    this.deleteAll(() => !this.#random.oneIn(10));
-  }
-
-  commit(): Commit | undefined {
-    const commit = finish(this.source, this.db.commit());
-    if (commit === undefined) return undefined;
-    this.file.write(commit);
-    this.db.committed(commit.txid);
-    return commit;
-  }
-
-  /** Commits as long as there is something to gain. Returns the pages that each commit wrote. */
-  shrink(between: () => void = () => {}): number[] {
-    const written: number[] = [];
-    while (this.db.canShrink) {
-      assert.ok(written.length < 2000, "it comes to an end");
-      finish(this.source, this.db.shrink(PAGES_MAX));
-      const pages = this.commit()?.pages ?? [];
-      written.push(pages.reduce((sum, { bytes }) => sum + bytes.length / 4096, 0));
-      between();
-    }
-    return written;
-  }
-
-  get usedPages(): number {
-    return this.db.sizeInPages - this.db.freePages;
-  }
-
-  verify(): void {
-    const reopened = this.file.open();
-    const cursor = reopened.bucket("key").cursor();
-    const numbers = [...this.content.keys()].toSorted((a, b) => a - b);
-    let found = cursor.first();
-    for (const number of numbers) {
-      assert.ok(found && Buffer.from(cursor.key).equals(keyOf(number)), `key ${number}`);
-      const value = Buffer.alloc(this.content.get(number)!, number);
-      assert.ok(Buffer.from(cursor.value).equals(value), `value of ${number}`);
-      found = cursor.next();
-    }
-    assert.equal(found, false);
-    const check = this.db.check();
-    finish(this.source, check.run());
-    assert.deepEqual(check.problems, []);
-  }
-}
-
-function filled(keys: number, bytes: number, options: { misses?: boolean } = {}): Store {
-  const store = new Store(options);
-  for (let number = 0; number < keys; number++) {
-    store.put(number, bytes);
-    if (number % 1000 === 999) store.commit();
-  }
-  store.commit();
-  return store;
-}
+import { Prng } from "../../../common/base/index.ts";
+import { finish, pagesInUse } from "../testkit.ts";
+import { filled, PAGES_MAX, Store } from "./testkit.ts";
 
 for (const misses of [false, true]) {
   const where = misses ? ", also when pages must be fetched first" : "";
@@ -140,11 +48,11 @@ test("a small file, and one with little to give back, are left alone", () => {
   const small = filled(500, 500);
   small.deleteMost();
   small.commit();
-  assert.equal(small.db.canShrink, false);
+  assert.equal(small.db.canShrink(), false);
   const full = filled(10_000, 500);
   full.deleteAll((number) => number < 800);
   full.commit();
-  assert.equal(full.db.canShrink, false);
+  assert.equal(full.db.canShrink(), false);
 });
 
 test("defragmenting leaves no more than a few free pages, however little there is to gain", () => {

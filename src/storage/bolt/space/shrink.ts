@@ -1,27 +1,11 @@
-import {
-  copyBytes,
-  EMPTY_BYTES,
-  lookAhead,
-  retry,
-  SliceBudget,
-  type Slices,
-} from "../../common/base/index.ts";
-import { type Freelist } from "./freelist.ts";
-import {
-  childId,
-  countOf,
-  find,
-  isLeaf,
-  keyOf,
-  type Level,
-  Node,
-  openedChild,
-  openPage,
-} from "./node.ts";
-import { childIndex, pageId, pageOverflow } from "./page.ts";
-import { type Pager } from "./pager.ts";
-import { PAGE_COST, ROW_COST } from "./costs.ts";
-import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
+import { lookAhead, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { PAGE_COST, ROW_COST } from "../costs.ts";
+import { type Freelist } from "../freelist.ts";
+import { childId, countOf, isLeaf, keyOf, type Level, Node, openedChild } from "../node.ts";
+import { pageId, pageOverflow } from "../page.ts";
+import { type Pager } from "../pager.ts";
+import { type Tree } from "../tree.ts";
+import { BRANCHES_MAX, loading, openLeaf, openPath, Pass, type Path } from "./pass.ts";
 
 /** Shrinking the file by less than this is not worth the work. */
 const GAIN_BYTES_MIN = 1024 * 1024;
@@ -30,18 +14,8 @@ const FREE_SHARE_MIN = 1 / 10;
 /** Free pages that a pass leaves in the file, so that the next changes need not grow it. */
 const SLACK_SHARE = 1 / 16;
 const SLACK_PAGES = 16;
-/** The most branches visited between two commits, so a pass that finds little to move is cheap. */
-const BRANCHES_MAX = 64;
 /** A defragmentation ends after so many passes, however much is written during it. */
 const PASSES_MAX = 8;
-
-/** The path from the root down to a branch above leaves, or to a root that is a leaf. */
-interface Path {
-  readonly levels: Level[];
-  readonly indexes: number[];
-  /** The first key after everything below the branch; undefined at the end of the tree. */
-  next: Uint8Array | undefined;
-}
 
 /**
  * Moves pages from the end of the file into free ones before them. Free pages then gather at the
@@ -52,10 +26,7 @@ interface Path {
 export class Shrinker {
   readonly #pager: Pager;
   readonly #freelist: Freelist;
-  /** The trees that the pass still has to visit. Empty: no pass is under way. */
-  #trees: Tree[] = [];
-  /** The key in the first of these trees at which the pass continues. */
-  #from: Uint8Array = EMPTY_BYTES;
+  readonly #pass = new Pass();
   /** The target size of the file: the pass moves the pages at or beyond this page number. */
   #goal = 0;
   /** How many pages were free when the goal was set. */
@@ -76,10 +47,11 @@ export class Shrinker {
   }
 
   /**
-   * Starts a defragmentation: `run` then makes passes until one moves no page, at most
-   * `PASSES_MAX`.
+   * From now on `run` makes passes until one moves no page, at most `PASSES_MAX`, however few pages
+   * are free.
    */
   defragment(): void {
+    this.#pass.end();
     this.#passesLeft = PASSES_MAX;
   }
 
@@ -89,7 +61,7 @@ export class Shrinker {
 
   /** Whether `run` or a commit can make the file smaller. */
   get isDue(): boolean {
-    return this.#trees.length > 0 || this.wantsTrim || this.#wantsPass();
+    return this.#pass.isUnderWay || this.wantsTrim || this.#wantsPass();
   }
 
   /** Whether the free pages at the end are worth a commit that changes nothing else. */
@@ -129,18 +101,14 @@ export class Shrinker {
    * if no pass is under way and none is due.
    */
   *run(trees: Iterable<Tree>, pagesMax: number): Slices<void> {
-    if (this.#trees.length === 0) {
+    if (!this.#pass.isUnderWay) {
       if (!this.#wantsPass()) return;
       this.#begin(trees);
     }
     const budget = new SliceBudget();
-    for (let branches = 0; branches < BRANCHES_MAX && this.#trees.length > 0; branches++) {
+    for (let branches = 0; branches < BRANCHES_MAX && this.#pass.isUnderWay; branches++) {
       if (this.#movedNow >= pagesMax) return;
-      let isSlow = false;
-      for (const miss of retry(() => budget.spend(this.#moveNext(pagesMax)))) {
-        isSlow ||= miss?.isSlow === true;
-        yield miss;
-      }
+      const isSlow = yield* loading(() => budget.spend(this.#moveNext(pagesMax)));
       if (isSlow) return;
       if (budget.isSpent()) yield;
     }
@@ -149,10 +117,10 @@ export class Shrinker {
   /** Visits the next branch. Returns the cost in nanoseconds. */
   #moveNext(pagesMax: number): number {
     const before = this.#movedNow;
-    const tree = this.#trees[0]!;
-    const path = pathTo(tree, this.#from);
-    this.#moveBelow(tree, path, pagesMax);
-    this.#resumeFrom(path.next);
+    const path = this.#pass.path();
+    this.#moveBelow(path, pagesMax);
+    this.#pass.resumeFrom(path.next);
+    if (!this.#pass.isUnderWay) this.#end();
     const cost = PAGE_COST + countOf(path.levels.at(-1)!) * ROW_COST;
     return cost + (this.#movedNow - before) * 2 * PAGE_COST;
   }
@@ -161,18 +129,11 @@ export class Shrinker {
     const { size, free } = this.#sizes();
     const used = size - free;
     const slack = this.#passesLeft > 0 ? 0 : used * SLACK_SHARE;
-    this.#goal = Math.ceil(used + slack) + SLACK_PAGES;
+    // Each commit writes the upper branches anew. Without room for them, passes would never end.
+    this.#goal = Math.ceil(used + slack) + (this.#passesLeft === PASSES_MAX ? 0 : SLACK_PAGES);
     this.#freeAtStart = free;
-    this.#trees = [...trees];
-    this.#from = EMPTY_BYTES;
+    this.#pass.begin(trees);
     this.#moved = 0;
-  }
-
-  #resumeFrom(next: Uint8Array | undefined): void {
-    this.#from = next === undefined ? EMPTY_BYTES : copyBytes(next);
-    if (next !== undefined) return;
-    this.#trees.shift();
-    if (this.#trees.length === 0) this.#end();
   }
 
   #end(): void {
@@ -187,9 +148,9 @@ export class Shrinker {
   }
 
   /** Opens the pages to be moved on the path, and below its last branch. */
-  #moveBelow(tree: Tree, path: Path, pagesMax: number): void {
+  #moveBelow(path: Path, pagesMax: number): void {
     const { levels, indexes } = path;
-    if (levels.some((level) => this.#isHigh(level))) this.#open(tree, path);
+    if (levels.some((level) => this.#isHigh(level))) this.#open(path);
     const branch = levels.at(-1)!;
     if (isLeaf(branch)) return;
     for (let i = indexes.at(-1)!; i < countOf(branch); i++) {
@@ -198,7 +159,7 @@ export class Shrinker {
         return;
       }
       try {
-        this.#moveLeaf(tree, path, i);
+        this.#moveLeaf(path, i);
       } catch (error) {
         const following = this.#highLeaves(levels.at(-1)!, i + 1);
         throw lookAhead(error, following, (id) => this.#pager.readBriefly(id));
@@ -218,17 +179,16 @@ export class Shrinker {
     return !(level instanceof Node) && pageId(level) >= this.#goal;
   }
 
-  #open(tree: Tree, path: Path): Node {
+  #open(path: Path): void {
     this.#count(path.levels.filter((level) => this.#isHigh(level)).length);
-    tree.changed = true;
-    return tree.openLevels(path.levels, path.indexes);
+    openPath(path);
   }
 
   /**
    * Opens a leaf that lies at or beyond the goal, so that the next commit moves it. The leaf stays
    * if no lower place can be reserved for it: otherwise it could move up and down for ever.
    */
-  #moveLeaf(tree: Tree, path: Path, index: number): void {
+  #moveLeaf(path: Path, index: number): void {
     const branch = path.levels.at(-1)!;
     const id = childId(branch, index);
     if (openedChild(branch, index) !== undefined || id < this.#goal) return;
@@ -236,9 +196,8 @@ export class Shrinker {
     const pages = 1 + pageOverflow(page);
     const home = this.#freelist.reserve(pages, id);
     if (home === undefined) return;
-    const leaf = openPage(this.#pager, this.#pager.keep(page));
-    leaf.home = home;
-    this.#open(tree, path).children[index] = leaf;
+    this.#open(path);
+    openLeaf(path, index, page).home = home;
     this.#count(pages);
   }
 
@@ -246,20 +205,4 @@ export class Shrinker {
     this.#moved += pages;
     this.#movedNow += pages;
   }
-}
-
-function pathTo(tree: Tree, key: Uint8Array): Path {
-  const { pager } = tree;
-  const path: Path = { levels: [], indexes: [], next: undefined };
-  let level = tree.rootLevel();
-  while (path.levels.push(level) <= DEPTH_MAX) {
-    if (isLeaf(level)) return path;
-    const index = childIndex(find(pager, level, key));
-    path.indexes.push(index);
-    const child = openedChild(level, index) ?? pager.readFirst(childId(level, index));
-    if (isLeaf(child)) return path;
-    if (index + 1 < countOf(level)) path.next = keyOf(pager, level, index + 1);
-    level = child instanceof Node ? child : pager.read(pageId(child));
-  }
-  throw tooDeep(tree.root);
 }
