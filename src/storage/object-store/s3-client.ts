@@ -17,10 +17,11 @@ import {
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
 import { type Body, bodyOf, piecesOf } from "./s3-body.ts";
+import { problemOf } from "./s3-problem.ts";
 import { type Route, routeTo } from "./s3-route.ts";
 import type { S3Settings } from "./s3-settings.ts";
-import { StoreError, type StoreProblem } from "./store.ts";
-import { textOf } from "./xml.ts";
+import { StoreError } from "./store.ts";
+import { elementsOf, textOf } from "./xml.ts";
 
 export interface RetryPolicy {
   readonly tries: number;
@@ -69,10 +70,10 @@ export class S3Error extends StoreError {
   /** This was a retry, so the server may have refused it because an earlier try had succeeded. */
   isAfterRetry = false;
 
-  constructor(what: string, { status, headers }: S3Response, xml: string) {
+  constructor({ what, method }: S3Request, { status, headers }: S3Response, xml: string) {
     const code = textOf(xml, "Code") || String(status);
     const message = textOf(xml, "Message").slice(0, 300) || "no explanation";
-    const problem = problemOf(status, code, message);
+    const problem = problemOf({ method, status, code, message });
     const region = status === 301 || status === 400 ? headers["x-amz-bucket-region"] : undefined;
     const cause = [
       problem === "full" ? "the destination is full: " : "",
@@ -82,14 +83,6 @@ export class S3Error extends StoreError {
     super(problem, `${what}: ${readableText(cause.join(""))}`);
     this.code = code;
   }
-}
-
-function problemOf(status: number, code: string, message: string): StoreProblem {
-  if (status === 507 || /quota|StorageFull|storage cap/i.test(code + message)) return "full";
-  if (code === "NoSuchKey") return "missing";
-  if (/^(RequestTimeout|InternalError|SlowDown|BadDigest)$/.test(code)) return "unavailable";
-  const mayPass = status === 408 || status === 429 || (status >= 500 && status !== 501);
-  return mayPass ? "unavailable" : "refused";
 }
 
 /**
@@ -117,10 +110,8 @@ export class S3Client {
       try {
         const response = await this.send(request);
         const xml = await readText(response);
-        // S3 may begin a slow answer to a POST with 200, and then fail.
-        if (xml.includes("<Error>") && !xml.includes("<DeleteResult")) {
-          throw new S3Error(request.what, response, xml);
-        }
+        const error = errorWithin(request, response, xml);
+        if (error !== undefined) throw error;
         if (!isFromS3(xml, request.root)) throw notFromS3(request.what, xml);
         return { xml, headers: response.headers };
       } catch (error) {
@@ -151,7 +142,7 @@ export class S3Client {
     const { url, headers } = await this.#sign(request);
     const response = await this.#exchange(url, headers, request);
     if (response.status >= 200 && response.status < 300) return response;
-    throw new S3Error(request.what, response, await readText(response).catch(() => ""));
+    throw new S3Error(request, response, await readText(response).catch(() => ""));
   }
 
   async #sign({ method, key, query = {}, headers, body }: S3Request) {
@@ -240,6 +231,18 @@ export class S3Client {
     Readable.from(sent(), { highWaterMark: 1 }).pipe(outgoing);
     return head.promise.finally(() => signal?.removeEventListener("abort", abort));
   }
+}
+
+/**
+ * The error in a response with a status of success. S3 may begin a slow answer to a POST with 200,
+ * and then fail. A batch of deletions has an error for each key, and only a transient one counts.
+ */
+function errorWithin(request: S3Request, response: S3Response, xml: string): S3Error | undefined {
+  if (!xml.includes("<Error>")) return undefined;
+  if (!xml.includes("<DeleteResult")) return new S3Error(request, response, xml);
+  return elementsOf(xml, "Error")
+    .map((one) => new S3Error(request, response, one))
+    .find(({ problem }) => problem === "unavailable");
 }
 
 function connectionError(what: string, error: Error & { code?: string }): StoreError {

@@ -11,7 +11,7 @@ import fc from "fast-check";
 import { freshFile } from "../../../test/lib/daemon.ts";
 import type { StoreOptions } from "./open.ts";
 import { s3Settings } from "./s3-settings.ts";
-import { type Answer, fails, KEYS, listing, says, scripted, zeros } from "./testkit.ts";
+import { type Answer, fails, KEYS, listing, says, scripted, takes, zeros } from "./testkit.ts";
 import { element, textOf } from "./xml.ts";
 
 test("a failure is repeated only if it may pass, and only so often", async (t) => {
@@ -28,6 +28,50 @@ test("a failure is repeated only if it may pass, and only so often", async (t) =
     await assert.rejects(store.put("x", zeros(1)), { problem, message });
     assert.equal(requests.length, answers.length);
   }
+});
+
+test("throttling is retried for every method, also if it is called a quota", async (t) => {
+  for (const throttled of [
+    fails(429, "SlowDown", "The egress quota is used up."),
+    fails(429, "QuotaExceeded"),
+    fails(503, "SlowDown", "Over the quota."),
+    fails(503, "ServiceUnavailable", "Over the quota."),
+    fails(400, "ThrottlingException"),
+    fails(403, "BucketThrottleQuotaExceeded"),
+    fails(403, "RateLimitExceeded"),
+    fails(403, "QuotaExceeded", "At most 100 requests per second."),
+  ]) {
+    const successes = [takes, says(200, "data"), listing({ x: 4 }), says(200, "<DeleteResult/>")];
+    const answers = successes.flatMap((success) => [throttled, success]);
+    const { store } = await scripted(t, answers);
+    await store.put("x", zeros(1));
+    assert.equal(await text(store.get("x")), "data");
+    assert.equal(await store.sizeOf("x"), 4);
+    await store.delete(["x"]);
+    assert.equal(answers.length, 0);
+  }
+});
+
+test("a batch of deletions is repeated if single keys in it were throttled", async (t) => {
+  const slow = "<DeleteResult><Error><Key>p/x</Key><Code>SlowDown</Code></Error></DeleteResult>";
+  const { store, requests } = await scripted(t, [says(200, slow), says(200, "<DeleteResult/>")]);
+  await store.delete(["x"]);
+  assert.equal(requests.length, 2);
+});
+
+test("a quota of space is reported at once, and only for a write", async (t) => {
+  for (const full of [
+    fails(400, "XMinioAdminBucketQuotaExceeded"),
+    fails(403, "AccessDenied", "Cannot upload files, storage cap exceeded."),
+    fails(413, "EntityTooLarge", "Upload exceeds quota."),
+    fails(500, "InternalError", "The quota of the volume is exceeded."),
+    fails(503, "QuotaExceeded"),
+  ]) {
+    const { store } = await scripted(t, [full]);
+    await assert.rejects(store.put("x", zeros(1)), { problem: "full" });
+  }
+  const { store } = await scripted(t, [fails(403, "AccessDenied", "Today's quota is used up.")]);
+  await assert.rejects(text(store.get("x")), { problem: "refused", message: /Today's quota/ });
 });
 
 test("a server that is silent, before its answer or within it, costs a bounded time", async (t) => {

@@ -19,8 +19,8 @@ export const says =
   (response) =>
     response.writeHead(status, headers).end(body);
 
-export const fails = (status: number, code: string): Answer =>
-  says(status, `<Error><Code>${code}</Code><Message>no\x1b</Message></Error>`);
+export const fails = (status: number, code: string, message = "no\x1b"): Answer =>
+  says(status, `<Error><Code>${code}</Code><Message>${message}</Message></Error>`);
 
 /** Confirms an upload with its MD5. */
 export const takes: Answer = (response, body) =>
