@@ -171,6 +171,30 @@ for (const [options, evidence] of [
   });
 }
 
+for (const [name, laterWrites] of [
+  ["is noticed", 0],
+  ["has caught up, and goes unnoticed", 10],
+] as const) {
+  test(`--rev skips only old keys after a restore of the source that ${name}`, async (t) => {
+    const [from, to] = [await site(t, "a/new=1 a/old=1"), await site(t, "a/new=1 a/old=own")];
+    const snapshot = await from.server.snapshot();
+    for (let count = 0; count < 5; count++) await from.write("b=1");
+    const mirror = start(t, from, to, "--prefix=a/", "--rev=8");
+    await from.write("a/mark=1");
+    await mirror.copies("a/mark=1 a/new=1 a/old=own");
+    await from.write("a/mark");
+    await mirror.copies("a/new=1 a/old=own");
+    from.relay.cut();
+    await from.server.restore(snapshot);
+    await from.write("a/new=2");
+    for (let count = 0; count < laterWrites; count++) await from.write("b=2");
+    if (laterWrites > 0) await from.compact();
+    from.relay.heal();
+    await mirror.copies("a/new=2 a/old=own");
+    await mirror.says(/differs in 1 key from before --rev/);
+  });
+}
+
 test("nothing is pruned from a source that is empty, or has only skipped keys", async (t) => {
   const [from, to] = [await site(t), await site(t)];
   assert.equal((await once(from, to, "--prune")).status, 0);

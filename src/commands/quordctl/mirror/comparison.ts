@@ -9,6 +9,14 @@ const BATCH_BYTES = 512 * 1024;
 
 type Pairs = AsyncGenerator<api.KeyValue, void>;
 
+interface ComparisonOptions {
+  /** These changes are left out. Keys that are found equal, or are skipped, are added. */
+  readonly copied: CopiedChanges | undefined;
+  /** Keys whose last change has at most this revision are skipped. */
+  readonly skipsUpTo: number;
+  readonly onOriginal: (pair: api.KeyValue) => void;
+}
+
 /** Finds the changes that the destination lacks, in one walk of both sides. */
 export class Comparison {
   /** Keys whose copies are right. */
@@ -21,16 +29,13 @@ export class Comparison {
   diverged = 0;
   readonly #settings: Settings;
   readonly #copied: CopiedChanges | undefined;
+  readonly #skipsUpTo: number;
   readonly #onOriginal: (pair: api.KeyValue) => void;
 
-  /** Changes in `copied` are left out, and keys that are found equal are added to it. */
-  constructor(
-    settings: Settings,
-    copied: CopiedChanges | undefined,
-    onOriginal: (pair: api.KeyValue) => void,
-  ) {
+  constructor(settings: Settings, { copied, skipsUpTo, onOriginal }: ComparisonOptions) {
     this.#settings = settings;
     this.#copied = copied;
+    this.#skipsUpTo = skipsUpTo;
     this.#onOriginal = onOriginal;
   }
 
@@ -58,13 +63,14 @@ export class Comparison {
       const match = copy && equalBytes(copy.key, key) ? copy : undefined;
       if (match) copy = await nextCopy();
       const change = { key, value: original.value, revision: original.modRevision };
+      if (change.revision <= this.#skipsUpTo) this.#copied?.add(change);
       // A copy with a lease would vanish.
       if (match?.lease === 0n && equalBytes(match.value, change.value)) {
         this.equal++;
         this.#copied?.add(change);
-      } else if (change.revision <= settings.afterRevision) this.tooOld++;
-      else if (this.#copied?.has(change)) this.diverged++;
-      else yield { ...change, value: copyBytes(change.value) };
+      } else if (!this.#copied?.has(change)) yield { ...change, value: copyBytes(change.value) };
+      else if (change.revision <= settings.afterRevision) this.tooOld++;
+      else this.diverged++;
     }
     for (; copy; copy = await nextCopy()) yield* this.#prune(copy);
   }

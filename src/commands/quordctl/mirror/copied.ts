@@ -26,6 +26,12 @@ export class CopiedChanges {
     this.#deletions.ids.add(id);
   }
 
+  /** Counts a put from before `--rev` as copied, unless a later put of its key is known. */
+  addSkipped(change: Change): void {
+    const { puts, id } = this.#locate(change.key);
+    if (!puts.has(id)) this.add(change);
+  }
+
   #locate(key: Uint8Array): { puts: Map<number, number>; id: number } {
     const digest = hash("sha256", key);
     const puts = this.#puts[Number.parseInt(digest.slice(0, 2), 16)]!;

@@ -50,7 +50,7 @@ const NOT_COMPARED: Compared = { first: 0, last: 0 };
 export class Mirror {
   /** The keys of the first comparison, and the changes that were written after it. */
   total = 0;
-  #settings: Settings;
+  readonly #settings: Settings;
   readonly #say: (line: string) => void;
   readonly #seen = new SeenHistory();
   /** Undefined with `prunes`, which undoes every difference. */
@@ -62,6 +62,11 @@ export class Mirror {
    * deletes nothing, so the next session takes the later ones from the history.
    */
   #deletedUpTo: number | undefined;
+  /**
+   * A restored source uses revisions from before `--rev` again, for new changes. So the older keys
+   * are known by their revisions, up to this one, only until they are all in `#copied`. It is 0 then.
+   */
+  #skipsUpTo: number;
   /** Whether a session has come as far as following. */
   #hasFollowed = false;
 
@@ -71,6 +76,7 @@ export class Mirror {
     this.#say = say;
     this.#copied = settings.prunes ? undefined : new CopiedChanges();
     this.#deletedUpTo = settings.afterRevision || undefined;
+    this.#skipsUpTo = settings.afterRevision;
   }
 
   /** Outlasts all outages, and resolves only with `isOnce`. Rejects with `Exit`. */
@@ -133,14 +139,12 @@ export class Mirror {
     if (this.#settings.prunes)
       refuseToPrune(what, "If the source has the right keys, start the mirror again");
     this.#say(what);
-    // The new history may use revisions from before --rev for new changes.
-    const afterRevision = Math.min(this.#settings.afterRevision, revision);
-    this.#settings = { ...this.#settings, afterRevision };
+    this.#skipsUpTo = 0;
     this.#deletedUpTo = undefined;
   }
 
   async #runSession(session: Session): Promise<void> {
-    const { afterRevision, isOnce, prunes } = this.#settings;
+    const { isOnce, prunes } = this.#settings;
     if (prunes || this.#deletedUpTo === undefined) this.#deletedUpTo = session.revision;
     if (isOnce) {
       await this.#compare(session);
@@ -148,8 +152,9 @@ export class Mirror {
     }
     // The watch opens first, because a compaction does not end a watch that has kept up.
     const next = await this.#watch(session.source, this.#deletedUpTo + 1);
-    const compares = afterRevision === 0 || this.#hasFollowed;
+    const compares = this.#skipsUpTo === 0 || this.#hasFollowed;
     const compared = compares ? await this.#compare(session) : NOT_COMPARED;
+    if (!compares) session.source.inBackground(() => this.#noteSkipped(session));
     this.#hasFollowed = true;
     if (this.#failures.end()) this.#say("following the source");
     session.destination.inBackground(async () => {
@@ -157,6 +162,25 @@ export class Mirror {
       throw new Interruption("another write has reached the copy; comparing again");
     });
     await this.#follow(session, next, compared);
+  }
+
+  /**
+   * Reads the keys from before `--rev`, while the changes are copied. Each page is of the present,
+   * so that it does not bring back a key whose deletion was copied long before.
+   */
+  async #noteSkipped({ source, revision }: Session): Promise<void> {
+    for await (const pair of source.pairs({ revision: 0 })) {
+      if (pair.modRevision > this.#skipsUpTo || isSkipped(pair, this.#settings)) continue;
+      this.#seen.note(pair);
+      const key = renamed(pair.key, this.#settings);
+      this.#copied?.addSkipped({ key, value: pair.value, revision: pair.modRevision });
+    }
+    this.#knowSkipped(revision);
+  }
+
+  /** Called after all keys were read at `revision` or later. `--rev` may still lie in the future. */
+  #knowSkipped(revision: number): void {
+    if (revision >= this.#skipsUpTo) this.#skipsUpTo = 0;
   }
 
   #watch(source: Side, startRevision: number): Promise<NextResponse> {
@@ -168,7 +192,11 @@ export class Mirror {
     const settings = this.#settings;
     const at = { revision };
     const mayDelete = settings.prunes && (await hasData(source.pairs(at), settings));
-    const comparison = new Comparison(settings, this.#copied, (pair) => this.#seen.note(pair));
+    const comparison = new Comparison(settings, {
+      copied: this.#copied,
+      skipsUpTo: this.#skipsUpTo,
+      onOriginal: (pair) => this.#seen.note(pair),
+    });
     const copies = isReadable ? destination.pairs({ revision: 0 }) : undefined;
     const write = async (changes: Change[]): Promise<number> => {
       if (!mayDelete && changes.some(({ value }) => value === undefined))
@@ -182,6 +210,7 @@ export class Mirror {
     if (!this.#hasFollowed) this.total = 0;
     const batches = comparison.batches(source.pairs(at), copies);
     for await (const count of pipelined(batches, write, WRITES_MAX)) this.total += count;
+    this.#knowSkipped(revision);
     const { equal, extra, tooOld, diverged } = comparison;
     if (!this.#hasFollowed) this.total += equal + diverged;
     if (extra > 0 && !isNested)
