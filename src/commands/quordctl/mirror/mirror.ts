@@ -64,7 +64,7 @@ export class Mirror {
   #deletedUpTo: number | undefined;
   /**
    * A restored source uses revisions from before `--rev` again, for new changes. So the older keys
-   * are known by their revisions, up to this one, only until they are all in `#copied`. It is 0 then.
+   * are known by having at most this revision only until all are in `#copied`. Then it is 0.
    */
   #skipsUpTo: number;
   /** Whether a session has come as far as following. */
