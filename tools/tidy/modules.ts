@@ -56,6 +56,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       types: "key-files",
     },
     directory: { kind: "edge", imports: "base timers files proto sockets policy core recipes" },
+    permissions: { kind: "pure", imports: "base proto" },
     doctor: { kind: "edge", imports: "base timers proto x509 policy core" },
     policies: { kind: "edge", imports: "base timers proto policy core history doctor" },
     sdk: {
@@ -170,7 +171,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers files command-line points proto sockets x509 tls key-files policy core recipes history transfer directory doctor policies archive console-loader keys changes quordutl",
+        "base timers files command-line points proto sockets x509 tls key-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
       folders: "printers people top replace program rollback apply mirror commands",
     },
   },

@@ -144,7 +144,9 @@ test("a password is asked for twice, or read from standard input, or given", asy
 test("flags set the range of a permission", async () => {
   const range = async (args: string) => {
     const line = `role grant-permission r readwrite ${args}`;
-    const { perm } = await requestOf(line, api.AuthRoleGrantPermissionRequest);
+    server.requests.length = 0;
+    await ctl(line);
+    const { perm } = decodeMessage(api.AuthRoleGrantPermissionRequest, server.requests[0]!.bytes);
     return [perm!.key, perm!.rangeEnd].map((part) => Buffer.from(part).toString());
   };
   assert.deepEqual(await range("k"), ["k", ""]);

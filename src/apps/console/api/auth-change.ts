@@ -1,6 +1,7 @@
-/** Changes users, roles or the switch of authentication: one call of the cluster for each step. */
-import { type ErrorName, PASSWORD_BYTES_MAX } from "../../../wire/proto/index.ts";
+/** Changes users, roles or the switch of authentication. */
+import { type api, type ErrorName, PASSWORD_BYTES_MAX } from "../../../wire/proto/index.ts";
 import { auth, errorNameOf, StatusError } from "../../../client/core/index.ts";
+import { isOtherAccess, replacementOf } from "../../../client/permissions/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import { permissionIn, rangeIn } from "./permission-json.ts";
 import type { ApiRequest } from "./request.ts";
@@ -60,16 +61,31 @@ function send({ client, context, body }: ApiRequest): Promise<unknown> {
       return client.call(auth.roleAdd, { name: role() }, context);
     case "delete-role":
       return client.call(auth.roleDelete, { role: role() }, context);
-    case "grant-permission": {
-      const grant = { name: role(), perm: permissionIn(body) };
-      return client.call(auth.roleGrantPermission, grant, context);
-    }
+    case "grant-permission":
+      return setPermission({ client, context }, role(), permissionIn(body));
     case "revoke-permission": {
       const revoked = { role: role(), ...rangeIn(body["keys"]) };
       return client.call(auth.roleRevokePermission, revoked, context);
     }
     default:
       throw new Problem(400, "the kind of change is unknown");
+  }
+}
+
+/** Grants a permission in the place of any other for exactly these keys, as the dialog promises. */
+async function setPermission(
+  { client, context }: Pick<ApiRequest, "client" | "context">,
+  name: string,
+  wanted: api.Permission,
+): Promise<void> {
+  const stored = await client.call(auth.roleGet, { role: name }, context);
+  const steps = stored.perm.some((older) => isOtherAccess(older, wanted))
+    ? replacementOf(wanted)
+    : [{ action: "grant", perm: wanted }];
+  for (const { action, perm } of steps) {
+    const { key, rangeEnd } = perm;
+    if (action === "grant") await client.call(auth.roleGrantPermission, { name, perm }, context);
+    else await client.call(auth.roleRevokePermission, { role: name, key, rangeEnd }, context);
   }
 }
 

@@ -85,6 +85,10 @@ export interface Roles {
   get(name: string, options?: CallOptions): Promise<Role | undefined>;
   add(name: string, options?: CallOptions): Promise<void>;
   delete(name: string, options?: CallOptions): Promise<void>;
+  /**
+   * As in etcd, this may not replace a permission for the same keys if the role has several with
+   * that start key. To narrow a permission, `revoke` it first.
+   */
   grant(
     name: string,
     access: Permission["access"],

@@ -1,7 +1,8 @@
 /** Takes one role from its stored permissions to the declared ones. */
-import { bytesToHex, equalBytes, keyAfter, readableKey } from "../../../common/base/index.ts";
+import { bytesToHex, equalBytes, readableKey } from "../../../common/base/index.ts";
 import { api, FROM_KEY, isOpenEnd, prefixEnd } from "../../../wire/proto/index.ts";
 import { auth } from "../../../client/core/index.ts";
+import { partsOf, replacementOf } from "../../../client/permissions/index.ts";
 import { type Change, type Step, step } from "./change.ts";
 import { PERMISSION_FIELDS } from "./declaration.ts";
 
@@ -33,16 +34,14 @@ export function permissionChanges(
   const narrowing: Change[] = [];
   for (const [id, perm] of wanted) {
     if (both.get(id)!.permType === perm.permType) continue;
-    // A grant replaces a permission only if that is the role's first with its start key. Any other
-    // must be revoked first, and meanwhile the role keeps the keys through other ranges.
+    // A grant is sure to replace a permission only if no other has its start key.
     if (byStart.get(startOf(perm))!.length === 1) {
       narrowing.push(change("change", perm, [grant(perm)]));
       continue;
     }
-    const parts = equivalentOf(perm);
-    const steps = [...parts.map(grant), revoke(perm), grant(perm), ...parts.map(revoke)];
+    const steps = replacementOf(perm).map((one) => ({ grant, revoke })[one.action](one.perm));
     narrowing.push(change("change", perm, steps));
-    for (const part of parts) unwanted.delete(idOf(part));
+    for (const part of partsOf(perm)) unwanted.delete(idOf(part));
   }
   for (const perm of unwanted.values()) narrowing.push(change("remove", perm, [revoke(perm)]));
   return { widening: added.map(([, perm]) => change("add", perm, [grant(perm)])), narrowing };
@@ -58,13 +57,6 @@ function byRange(permissions: readonly api.Permission[]): Map<string, api.Permis
   return merged;
 }
 
-/** Permissions for the same keys, in ranges that no file can declare, since they have a NUL byte. */
-function equivalentOf(perm: api.Permission): api.Permission[] {
-  const second = keyAfter(perm.key);
-  const first = { ...perm, rangeEnd: second };
-  return perm.rangeEnd.length === 0 ? [first] : [first, { ...perm, key: second }];
-}
-
 function startOf({ key }: api.Permission): string {
   return bytesToHex(key);
 }
@@ -74,7 +66,7 @@ function idOf(perm: api.Permission): string {
 }
 
 /** Such as `read prefix shop/`. */
-function describe({ permType, key, rangeEnd }: api.Permission): string {
+export function describe({ permType, key, rangeEnd }: api.Permission): string {
   const [type = "unknown"] =
     Object.entries(PERMISSION_FIELDS).find(([, one]) => one === permType) ?? [];
   const start = readableKey(key);

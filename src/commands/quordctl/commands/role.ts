@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, endOfPrefix } from "../../../common/base/index.ts";
+import { EMPTY_BYTES, endOfPrefix, readableText } from "../../../common/base/index.ts";
 import {
   argBytes,
   boolFlag,
@@ -6,9 +6,11 @@ import {
   type Page,
 } from "../../../common/command-line/index.ts";
 import { api, type KeyRange } from "../../../wire/proto/index.ts";
+import type { Client } from "../../../client/core/index.ts";
+import { allowsMore, isOtherAccess } from "../../../client/permissions/index.ts";
 import { change } from "../change.ts";
 import type { Ctl } from "../ctl.ts";
-import { badArgs, callOrExit, define, defineSub } from "../define.ts";
+import { badArgs, callOrExit, commandDeadline, define, defineSub } from "../define.ts";
 import { messageView } from "../printers/view.ts";
 
 const ROOT = "root";
@@ -142,7 +144,8 @@ const grantPermission = defineSub({
   short: "Permit a role to use keys",
   long: `
 The permission type is read, write or readwrite. With <endkey>, the permission
-is for all keys from <key> up to <endkey>, which is not permitted itself.`,
+is for all keys from <key> up to <endkey>, which is not permitted itself.
+If an older permission with the same <key> still allows more, a warning names it.`,
   example: `
 quordctl role add writer
 quordctl role grant-permission writer readwrite config/ --prefix`,
@@ -156,9 +159,33 @@ quordctl role grant-permission writer readwrite config/ --prefix`,
     const [name = "", type = "", ...keys] = args;
     const perm = { permType: permissionType(type), ...permittedRange(keys, flags) };
     const request = { name, perm };
-    await change(ctl, (calls) => calls.roleGrantPermission, request, `Role ${name} updated`);
+    const done = `Role ${name} updated`;
+    const client = await change(ctl, (calls) => calls.roleGrantPermission, request, done);
+    for (const warning of await widerPermissions(ctl, client, request))
+      ctl.err(`Warning: ${readableText(warning)}\n`);
   },
 });
+
+/** Warnings of the permissions that a grant has not narrowed. The grant itself has succeeded. */
+async function widerPermissions(
+  ctl: Ctl,
+  client: Client,
+  { name, perm }: { readonly name: string; readonly perm: api.Permission },
+): Promise<string[]> {
+  const { asStatusError, auth, StatusError } = await import("../../../client/core/index.ts");
+  const { describe } = await import("../apply/permissions.ts");
+  const deadline = await commandDeadline(ctl);
+  const role = await client.call(auth.roleGet, { role: name }, { deadline }).catch(asStatusError);
+  if (role instanceof StatusError)
+    return [`cannot check whether an older permission still allows more: ${role.message}`];
+  const warnings = role.perm
+    .filter((older) => allowsMore(older, perm))
+    .map((older) => {
+      const again = isOtherAccess(older, perm) ? ", which removes both, and then grant again" : "";
+      return `role ${name} still has the older permission "${describe(older)}". To end it, run "role revoke-permission" for its keys${again}.`;
+    });
+  return [...new Set(warnings)];
+}
 
 function permissionType(text: string): number {
   const type = PERMISSION_NAMES.indexOf(text.toUpperCase());
