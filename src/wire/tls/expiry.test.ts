@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { freshFile } from "../../../test/lib/daemon.ts";
-import { pemText, Pool } from "../x509/index.ts";
-import { authoritiesExpiryMs, chainExpiryMs, chainOf } from "./expiry.ts";
+import { type Certificate, pemText, Pool } from "../x509/index.ts";
+import { authoritiesValidity, chainOf, chainValidity, neededOf } from "./expiry.ts";
 import { TlsIdentity } from "./identity.ts";
 import { CERTIFICATES, NO_TLS_FILES } from "./testkit.ts";
 
@@ -14,8 +14,27 @@ const authority = (notAfterMs: number, subject = ca!.subject) => ({
   notAfterMs,
 });
 
-test("a chain expires with its first certificate", () => {
-  assert.equal(chainExpiryMs([leaf!, authority(5)]), 5);
+const authoritiesExpiryMs = (pool: Pool, chain: Certificate[]): number =>
+  authoritiesValidity(pool, chain, 0).notAfterMs;
+
+test("a chain begins with its last certificate, and expires with its first", () => {
+  const chain = [leaf!, { ...authority(5), notBeforeMs: 0 }];
+  assert.deepEqual(chainValidity(chain), { notBeforeMs: leaf!.notBeforeMs, notAfterMs: 5 });
+});
+
+test("of a chain, only the latest issuer counts, and none that the authorities replace", () => {
+  const chain = [leaf!, authority(1), authority(2, leaf!.subject), authority(5)];
+  assert.deepEqual(neededOf(chain, undefined), [leaf, chain[3]]);
+  assert.deepEqual(neededOf(chain, new Pool([ca!])), [leaf]);
+});
+
+test("authorities begin with the first one that has not expired", () => {
+  const pool = new Pool([
+    { ...authority(5), notBeforeMs: 1 },
+    { ...authority(9), notBeforeMs: 7 },
+  ]);
+  const starts = [4, 6, 10].map((nowMs) => authoritiesValidity(pool, [leaf!], nowMs).notBeforeMs);
+  assert.deepEqual(starts, [1, 7, 7]);
 });
 
 test("authorities expire with the last issuer of the chain, or else with the last of all", () => {
@@ -33,5 +52,6 @@ test("files with which a member starts have an expiry or none, and never throw",
   const trustedCaFile = freshFile("empty.crt", "");
   const identity = new TlsIdentity({ ...NO_TLS_FILES, certFile, keyFile, trustedCaFile });
   identity.check();
-  assert.deepEqual(identity.expiries(), [[certFile, leaf!.notAfterMs]]);
+  const { notBeforeMs, notAfterMs } = leaf!;
+  assert.deepEqual(identity.validities(), [[certFile, { notBeforeMs, notAfterMs }]]);
 });

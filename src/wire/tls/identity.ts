@@ -14,7 +14,7 @@ import type { ClientSide } from "./handshake.ts";
 import type { Reloaded } from "./reloaded.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 import { type ContextOptions, newContext } from "./context.ts";
-import { authoritiesExpiryMs, chainExpiryMs, chainOf } from "./expiry.ts";
+import { authoritiesValidity, chainOf, chainValidity, neededOf, type Validity } from "./expiry.ts";
 import { authoritiesIn, keyPairIn, revocationsIn } from "./files.ts";
 import type { Trust } from "./verdict.ts";
 
@@ -99,18 +99,18 @@ export class TlsIdentity {
   }
 
   /**
-   * For each file of certificates, its path and the time at which the contents in force expire, in
-   * milliseconds since 1970. Throws unless `check` has passed.
+   * For each file of certificates, its path and when the contents in force are valid.
+   * Throws unless `check` has passed.
    */
-  expiries(): [file: string, ms: number][] {
-    const chains = [...this.#pairs].flatMap(([file, pair]) =>
-      pair === undefined ? [] : [{ file, chain: chainOf(pair.current().cert) }],
-    );
-    const all = chains.map(({ file, chain }): [string, number] => [file, chainExpiryMs(chain)]);
+  validities(): [file: string, validity: Validity][] {
     const pool = this.#authorities?.current();
+    const chains = [...this.#pairs].flatMap(([file, pair]) =>
+      pair === undefined ? [] : [{ file, chain: neededOf(chainOf(pair.current().cert), pool) }],
+    );
+    const all = chains.map(({ file, chain }): [string, Validity] => [file, chainValidity(chain)]);
     if (pool === undefined || pool.certificates.length === 0) return all;
-    const ms = authoritiesExpiryMs(pool, chains[0]?.chain ?? []);
-    return [...all, [this.settings.trustedCaFile, ms]];
+    const validity = authoritiesValidity(pool, chains[0]?.chain ?? [], Date.now());
+    return [...all, [this.settings.trustedCaFile, validity]];
   }
 
   /** Whether each client must send a certificate. */

@@ -59,7 +59,7 @@ export function quordFamilies(sources: Sources): Family[] {
     waitingFamily(situation),
     repairsFamily(situation),
     damagedFamily(undefined),
-    expiryFamily(sources),
+    ...certificateFamilies(sources),
     gauge(
       "quord_auto_compaction_enabled",
       "1 if the member compacts the history while it leads.",
@@ -125,15 +125,26 @@ function replicaLagFamily({ member }: Sources): Family {
   };
 }
 
-function expiryFamily({ identities = [] }: Sources): Family {
-  return {
-    name: "quord_certificate_expiry_timestamp_seconds",
-    type: "gauge",
-    help: "Unix time at which the certificates that the member has read from a file expire.",
-    samples: () => {
-      // The ports may share a file. The earliest time comes last, so the map keeps it.
-      const all = identities.flatMap((one) => one.expiries()).sort(([, a], [, b]) => b - a);
-      return [...new Map(all)].map(([file, ms]): Sample => [{ file }, ms / 1000]);
-    },
+function certificateFamilies({ identities = [] }: Sources): Family[] {
+  // The ports may share a file. The narrowest time comes last, so the map keeps it.
+  const samples = (edge: "notBeforeMs" | "notAfterMs", order: 1 | -1) => (): Sample[] => {
+    const all = identities
+      .flatMap((one) => one.validities())
+      .sort(([, a], [, b]) => order * (a[edge] - b[edge]));
+    return [...new Map(all)].map(([file, validity]) => [{ file }, validity[edge] / 1000]);
   };
+  return [
+    {
+      name: "quord_certificate_expiry_timestamp_seconds",
+      type: "gauge",
+      help: "Unix time at which the certificates that the member has read from a file expire.",
+      samples: samples("notAfterMs", -1),
+    },
+    {
+      name: "quord_certificate_start_timestamp_seconds",
+      type: "gauge",
+      help: "Unix time from which the certificates that the member has read from a file are valid.",
+      samples: samples("notBeforeMs", 1),
+    },
+  ];
 }
