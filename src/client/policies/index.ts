@@ -17,4 +17,12 @@ export {
   type Trial,
   tryPolicy,
 } from "./policies.ts";
-export { holdersOf, USAGE_DEPTH_MAX, type Usage, type UsageRow, usageOf } from "./usage.ts";
+export {
+  type FileSize,
+  fileSizeOf,
+  holdersOf,
+  USAGE_DEPTH_MAX,
+  type Usage,
+  type UsageRow,
+  usageOf,
+} from "./usage.ts";

@@ -1,6 +1,6 @@
 import type { HolderRow } from "../../wire/policy/index.ts";
 import { type api, CODE } from "../../wire/proto/index.ts";
-import { insight, present, StatusError } from "../core/index.ts";
+import { asStatusError, insight, maintenance, present, StatusError } from "../core/index.ts";
 import { holderRows } from "../doctor/index.ts";
 import { ifImplemented } from "../history/index.ts";
 import type { Caller } from "./policies.ts";
@@ -34,6 +34,20 @@ export async function usageOf(
   const { revision } = present(answer.header, insight.usage, "a header");
   const { keys, currentBytes, storedBytes } = present(answer.total, insight.usage, "a total");
   return { revision, rows: answer.rows, total: { keys, currentBytes, storedBytes } };
+}
+
+/** The database file of one member. */
+export interface FileSize {
+  readonly bytes: number;
+  /** The member's estimate of what a defragmentation would free. */
+  readonly freeableBytes: number;
+}
+
+/** Undefined if the member does not give its status, which etcd 3.6 gives only to root. */
+export async function fileSizeOf(caller: Caller): Promise<FileSize | undefined> {
+  const status = await caller.call(maintenance.status, {}).catch(asStatusError);
+  if (status instanceof StatusError) return undefined;
+  return { bytes: status.dbSize, freeableBytes: Math.max(0, status.dbSize - status.dbSizeInUse) };
 }
 
 /** The largest holders at one member, as far as the caller may know them. Rejects as `usageOf`. */

@@ -10,8 +10,9 @@ const flags = {
 export const defrag = define({
   use: "defrag",
   long: `
-A server of quord keeps answering meanwhile, and needs this command rarely: it
-returns free space by itself. A server of etcd answers nobody until it is done.`,
+A server of quord keeps answering meanwhile. By itself it returns space only
+where that frees much. A server of etcd answers nobody until it is done. For a
+large store, raise --command-timeout.`,
   example: "quordctl defrag",
   persistentFlags: flags,
   flags,

@@ -26,3 +26,12 @@ test("usage, top and doctor name a refused user to root, and not to another team
     assert.doesNotMatch(out + err, /shop/);
   }
 });
+
+test("usage says how much a defragmentation would free, apart from its rows", async (t) => {
+  const { fixture } = await startFixture(t);
+  const { out, err } = await fixture.ctl("usage");
+  assert.match(err, /file takes .*B, of which "quordctl defrag" would free about .*B/);
+  assert.doesNotMatch(out, /defrag/);
+  const { file } = JSON.parse((await fixture.ctl("usage -w json")).out);
+  assert.ok(file.freeable_bytes >= 0 && file.freeable_bytes < file.bytes);
+});

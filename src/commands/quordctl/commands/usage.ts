@@ -1,9 +1,11 @@
 import { argBytes, boolFlag, uintFlag } from "../../../common/command-line/index.ts";
-import { holderText } from "../../../wire/policy/index.ts";
+import { formatSize, holderText } from "../../../wire/policy/index.ts";
 import { asStatusError, StatusError } from "../../../client/core/index.ts";
 import { heldText } from "../../../client/doctor/index.ts";
 import {
   type Caller,
+  type FileSize,
+  fileSizeOf,
   holdersOf,
   USAGE_DEPTH_MAX,
   usageOf,
@@ -23,6 +25,7 @@ export const usage = define({
 Counts the keys below <prefix>, or all keys, and shows the 100 largest prefixes.
 CURRENT is the size of the keys and their present values. STORED adds the old
 revisions, which only a compaction frees; maxBytes of a policy limits that.
+A note says how much of the member's database file a defragmentation would free.
 
 With --holders, shows which users and hosts hold most of a member's space,
 memory, leases and other resources. Without the role root, you see only yours.`,
@@ -42,12 +45,21 @@ quordctl usage --holders`,
       badArgs(`--depth must be from 1 to ${USAGE_DEPTH_MAX}`);
     const request = { prefix: argBytes(args[0] ?? ""), depth };
     const count = async (caller: Caller): Promise<void> => {
-      ctl.show(usageView(await usageOf(caller, request)));
+      const counting = usageOf(caller, request);
+      // etcd cannot count, but its sizes are still worth a note.
+      const [file] = await Promise.all([fileSizeOf(caller), counting.catch(() => {})]);
+      if (file !== undefined && ctl.format !== "json") ctl.err(noteOn(file));
+      ctl.show(usageView(await counting, file));
       warn(ctl, await largeHolders(caller));
     };
     await withCaller(ctl, count, ["table"], COUNT_MS);
   },
 });
+
+/** It goes to standard error, because scripts read the rows. */
+function noteOn({ bytes, freeableBytes }: FileSize): string {
+  return `The member's database file takes ${formatSize(bytes)}, of which "quordctl defrag" would free about ${formatSize(freeableBytes)}.\n`;
+}
 
 /** Prefixes do not show leases and tombstones, so the holders that are short of room are named. */
 async function largeHolders(caller: Caller): Promise<string[]> {

@@ -10,7 +10,13 @@ import {
   type Policy,
 } from "../../../wire/policy/index.ts";
 import { heldText } from "../../../client/doctor/index.ts";
-import type { ListedPolicy, MemberState, Trial, Usage } from "../../../client/policies/index.ts";
+import type {
+  FileSize,
+  ListedPolicy,
+  MemberState,
+  Trial,
+  Usage,
+} from "../../../client/policies/index.ts";
 import type { AnswerView } from "./view.ts";
 
 /** What `set` or `delete` has done. A dry run has no revision, and a deletion has no trial. */
@@ -110,7 +116,10 @@ function against(use: number | undefined, limit: number | undefined, show: (n: n
   return limit === undefined ? used : `${used} of ${show(limit)}`;
 }
 
-export function usageView({ revision, rows, total }: Usage): AnswerView {
+export function usageView(
+  { revision, rows, total }: Usage,
+  file: FileSize | undefined,
+): AnswerView {
   const cellsOf = (name: string, { keys, currentBytes, storedBytes }: Usage["total"]) => [
     formatSize(storedBytes),
     formatSize(currentBytes),
@@ -127,7 +136,12 @@ export function usageView({ revision, rows, total }: Usage): AnswerView {
   ];
   return {
     ...inColumns({ header: ["stored", "current", "keys", "prefix"], rows: cells }),
-    json: () => ({ revision, prefixes: rows.map(jsonOf), total: jsonOf(total) }),
+    json: () => ({
+      revision,
+      prefixes: rows.map(jsonOf),
+      total: jsonOf(total),
+      file: file && { bytes: file.bytes, freeable_bytes: file.freeableBytes },
+    }),
   };
 }
 
