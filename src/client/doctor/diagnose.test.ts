@@ -4,6 +4,7 @@ import { api, decodeMessage, encodeMessage, type Init } from "../../wire/proto/i
 import { diagnose } from "./diagnose.ts";
 import type { CertificateFacts, Examination, ExaminedMember } from "./examine.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
+import type { Finding } from "./rules/finding.ts";
 import { parseSituation, type Situation } from "./situation.ts";
 import type { EndpointError } from "./survey.ts";
 
@@ -99,6 +100,7 @@ const CASES: readonly (readonly [story: string, members: ExaminedMember[], findi
   ["another server in the place of one", [sees(m1, 2), m2, silent(3, "stranger")], "warning member"],
   ["a load balancer, and no metrics", [{ ...target(1), status: m1.status! }, silent(2, "stranger"),
     silent(3, "stranger")], ""],
+  ["a leader without a majority", [sees(m1), ...away(2, 3)], "critical member, critical member"],
   ["no majority", [sees(lost(1)), silent(2, "down"), silent(3, "down")],
     "critical leader, critical member, critical member"],
   ["a tunnel to a member that tells nothing of the others", [m2, ...away(1, 3)], ""],
@@ -194,10 +196,16 @@ test("a person is not told to change the members where the leader follows a file
     member(5, { status: { isLearner: true } }),
     { ...silent(6, "down"), isLearner: true },
   ];
-  const others = [stalled, ...away(3), silent(4, "unstarted"), member(7), member(8), ...learners];
+  const others = [
+    stalled,
+    ...away(3),
+    silent(4, "unstarted"),
+    ...[7, 8, 9, 10].map((id) => member(id)),
+    ...learners,
+  ];
   const commands = (...members: ExaminedMember[]): number =>
     of(members).findings.filter(({ next }) => next.includes("quordctl member")).length;
-  const leader = sees(m1, 2, 7, 8);
+  const leader = sees(m1, 2, 7, 8, 9, 10);
   assert.equal(commands(leader, ...others), 6);
   assert.equal(commands(listed(leader), ...others), 0);
   assert.equal(commands(leader, listed(stalled), ...others.slice(1)), 6);
@@ -252,14 +260,27 @@ test("an alarm that all members tell is one finding, with the member that has ra
   assert.match(findings[0]!.detail, /NOSPACE is raised for m2\./);
 });
 
-test("a full file needs a defragmentation only at etcd, and a deletion only if it is in use", () => {
-  const next = (dbSizeInUse: number) =>
-    of([member(1, { status: { dbSize: 0.9 * QUOTA, dbSizeInUse } })]).findings[0]!.next;
-  assert.match(next(0.1 * QUOTA), /^800 MB of the file are free/);
-  assert.match(next(0.9 * QUOTA), /^Delete keys/);
-  const alarm = of([member(1, { status: { errors: ["alarm:NOSPACE"] } })]).findings[0]!.next;
-  for (const advice of [next(0.1 * QUOTA), next(0.9 * QUOTA), alarm])
-    assert.match(advice, /quord shrinks its file by itself, and etcd needs `quordctl defrag/);
+test("a full store gets the steps that it still needs, and what a defragmentation would free", () => {
+  const steps = (file: number, inUse: number, ...errors: string[]): string[] => {
+    const status = { dbSize: file * QUOTA, dbSizeInUse: inUse * QUOTA, errors };
+    const [{ detail, next }] = of([member(1, { status })]).findings as [Finding];
+    const commands = next.match(/(?<=`quordctl )(compaction|defrag|alarm)/g)!;
+    assert.doesNotMatch(next, /by itself/);
+    return [/free about (.*?) of/.exec(detail)![1]!, ...commands];
+  };
+  assert.deepEqual(steps(0.9, 0.1), ["800 MB", "defrag"]);
+  assert.deepEqual(steps(0.9, 0.85), ["50 MB", "compaction", "defrag"]);
+  assert.deepEqual(steps(1, 1, "alarm:NOSPACE"), ["0 B", "compaction", "defrag", "alarm"]);
+  assert.deepEqual(steps(1, 0.6, "alarm:NOSPACE"), ["400 MB", "defrag", "alarm"]);
+  assert.deepEqual(steps(2, 1, "alarm:NOSPACE"), ["1.0 GB", "compaction", "defrag", "alarm"]);
+  assert.deepEqual(steps(0.6, 0.6, "alarm:NOSPACE").slice(0, 2), ["0 B", "alarm"]);
+});
+
+test("only a member of etcd is said to block while it defragments", () => {
+  const next = (quordVersion?: string): string =>
+    of([member(1, { status: { dbSize: QUOTA }, metrics: { quordVersion } })]).findings[0]!.next;
+  assert.match(next(), /etcd answers nobody/);
+  assert.doesNotMatch(next("1.0.0"), /etcd/);
 });
 
 function certificate(name: string, daysLeft: number, daysOfLife = 365): CertificateFacts {
@@ -410,7 +431,9 @@ test("the report on backups says what the members may have missed", () => {
 
 test("the certificates between members are unchecked only if a member does not report them", () => {
   const withDaysLeft = (...days: number[]): string[] => {
-    const certificateFiles = days.map((left) => ({ path: "p.crt", notAfterMs: NOW + left * DAY }));
+    const certificateFiles = days.map((left) =>
+      Object.assign(certificate("", left), { path: "p.crt" }),
+    );
     const one = { ...member(1, { metrics: { certificateFiles } }), peerUrls: ["https://m1:2"] };
     const { verdict, findings, unchecked } = of([one]);
     assert.equal(verdict, "healthy");
@@ -466,4 +489,87 @@ test("without a quorum, the only way out that doctor names is a takeover", () =>
     .join();
   assert.match(advice, /quordutl takeover/);
   assert.doesNotMatch(advice, /restore/);
+});
+
+test("a certificate that has expired, or is not valid yet, is critical wherever it is", () => {
+  const valid = certificate("valid", 100);
+  for (const [invalid, title] of [
+    [certificate("old", -0.001), /has expired$/],
+    [certificate("new", 100, 99), /is not valid yet$/],
+  ] as const) {
+    const withFile = member(1, { metrics: { certificateFiles: [{ ...invalid, path: "p.crt" }] } });
+    for (const { verdict, findings } of [
+      of([withFile]),
+      of([{ ...withFile, certificates: [valid] }]),
+      of([{ ...withFile, certificates: [invalid] }]),
+      of([{ ...m1, certificates: [valid, invalid] }]),
+      of([m1], { ownCertificates: [invalid] }),
+    ]) {
+      assert.deepEqual([verdict, findings.length], ["critical", 1]);
+      assert.match(findings[0]!.title, title);
+    }
+  }
+});
+
+test("an endpoint of another cluster is not called silent, nor a reason for a takeover", () => {
+  const given = (id: number) => ({ endpoint: `m${id}:1`, clusterId: BigInt(id), revision: 1 });
+  const failedEndpoints = [{ endpoint: "m9:1", error: { kind: "stranger", reason: "" } as const }];
+  const rest = { failedEndpoints, givenEndpoints: [given(1), given(9)] };
+  assert.deepEqual(
+    of([m1], rest).findings.map(({ check }) => check),
+    ["clusters"],
+  );
+  assert.doesNotMatch(JSON.stringify(of([lost(1), ...away(2, 3)], rest)), /quordutl takeover/);
+});
+
+/** A member with as many findings of its own as can come together. */
+function troubled(id: number, leader: bigint, ...errors: string[]): ExaminedMember {
+  const sizes = { dbSize: QUOTA, dbSizeInUse: QUOTA, header: { revision: 1e6 } };
+  const alarms = ["memberID:1 alarm:NOSPACE", "memberID:1 alarm:CORRUPT"];
+  const one = member(id, {
+    status: { ...sizes, leader, errors: [...alarms, ...errors], version: `3.${id}.0` },
+    metrics: { ...weekOld, shedRequests: 1, comparison: "disputed", continuousBackups: 0 },
+  });
+  return { ...one, enforcement: enforcing([{ maxBytes: 9e8 }, { storedBytes: 9e8 }]).enforcement };
+}
+
+const VOTER_STATES: Record<string, (id: number) => ExaminedMember> = {
+  well: (id) => troubled(id, 1n),
+  leaderless: (id) => troubled(id, 0n),
+  stalled: (id) => troubled(id, 1n, STALLED),
+  down: (id) => silent(id, "down"),
+  unstarted: (id) => silent(id, "unstarted"),
+};
+
+function* combinations(count: number): Generator<string[]> {
+  if (count === 0) return yield [];
+  for (const rest of combinations(count - 1))
+    for (const state of Object.keys(VOTER_STATES)) yield [...rest, state];
+}
+
+test("in all states of four voters, the findings agree on whether there is a quorum", () => {
+  const needsQuorum =
+    /quordctl (member|compaction|alarm|move-leader|policy|del)|delete (the )?keys/i;
+  const learner = member(5, { status: { isLearner: true } });
+  const replica = { ...member(6), isLearner: true, replica: { lagMs: 0, lagEntries: 0 } };
+  for (const states of combinations(4)) {
+    // The leader is the first voter, and only if it answers can the others follow it.
+    const isLed = states[0] === "well" || states[0] === "stalled";
+    if (!isLed && states.some((state) => state === "well" || state === "stalled")) continue;
+    const voters = states.map((state, at) => VOTER_STATES[state]!(at + 1));
+    const running = voters.filter(({ status }) => status).map(({ id }) => Number(id));
+    const members = [...voters, learner, replica].map((one) =>
+      one.status ? sees(one, ...running, 5, 6) : one,
+    );
+    const { findings } = of(members);
+    const all = findings.map(({ title, detail, next }) => `${title}. ${detail} ${next}`).join("\n");
+    const story = `${states}:\n${all}`;
+    if (states.filter((state) => state === "well").length >= 3) {
+      assert.match(all, needsQuorum, story);
+      assert.doesNotMatch(all, /not a majority|has no leader|Bring the quorum/, story);
+    } else {
+      assert.doesNotMatch(all, needsQuorum, story);
+      assert.doesNotMatch(all, /more failure|Nothing needs to be done|Other members have a/, story);
+    }
+  }
 });

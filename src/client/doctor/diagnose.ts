@@ -1,14 +1,23 @@
 import type { Examination, ExaminedMember } from "./examine.ts";
+import { AFTER_QUORUM } from "./rules/advice.ts";
 import { type BackupReport, backupReport, backups } from "./rules/backup.ts";
 import { certificates } from "./rules/certificates.ts";
 import { clusters } from "./rules/clusters.ts";
 import { damages } from "./rules/damage.ts";
 import { comparison, uncheckedComparison } from "./rules/comparison.ts";
-import { byLevel, type Finding, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
+import {
+  byLevel,
+  type Check,
+  type Finding,
+  listOf,
+  nameOf,
+  type Unchecked,
+} from "./rules/finding.ts";
 import { absences, endpoints, lag, leader, learners, versions, voters } from "./rules/members.ts";
 import { origins } from "./rules/origins.ts";
 import { policies, uncheckedPolicies } from "./rules/policies.ts";
 import { isAbsent, presenceOf } from "./rules/presence.ts";
+import { lacksQuorum } from "./rules/quorum.ts";
 import { replicas } from "./rules/replicas.ts";
 import { shares } from "./rules/shares.ts";
 import { alarms, compaction, disk, memory, quota, stalledDisks } from "./rules/storage.ts";
@@ -53,9 +62,27 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   origins,
 ];
 
+/** The checks whose advice allows for a lost quorum. That of all others waits until it is back. */
+const WITHOUT_QUORUM: ReadonlySet<Check> = new Set([
+  "clusters",
+  "certificate",
+  "damage",
+  "disk",
+  "members-file",
+  "leader",
+  "comparison",
+  "member",
+  "endpoint",
+  "replica",
+  "memory",
+]);
+
 /** Applies all rules. This is a pure function: even the current time comes from the examination. */
 export function diagnose(examination: Examination): Diagnosis {
-  const findings = RULES.flatMap((rule) => rule(examination)).sort(byLevel);
+  const isStopped = lacksQuorum(examination);
+  const deferred = (one: Finding): Finding =>
+    isStopped && !WITHOUT_QUORUM.has(one.check) ? { ...one, next: AFTER_QUORUM } : one;
+  const findings = RULES.flatMap((rule) => rule(examination).map(deferred)).sort(byLevel);
   const unchecked = [
     ...uncheckedOf(examination),
     ...uncheckedComparison(examination),

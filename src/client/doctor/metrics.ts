@@ -8,6 +8,14 @@ export interface Buckets {
   readonly total: number;
 }
 
+/** The times are in milliseconds since 1970. */
+interface CertificateFile {
+  readonly path: string;
+  /** It is 0 for quord up to 1.0.0. */
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+}
+
 const BACKUP_KINDS = ["continuous", "snapshot"] as const;
 export type BackupKind = (typeof BACKUP_KINDS)[number];
 
@@ -34,7 +42,7 @@ export interface Metrics {
   /** Whether the member reports an `--auto-compaction-retention`, as quord does since 0.9.1. */
   readonly compactsAutomatically: boolean;
   /** The files of certificates for the ports of clients and of peers. etcd reports none. */
-  readonly certificateFiles: readonly { readonly path: string; readonly notAfterMs: number }[];
+  readonly certificateFiles: readonly CertificateFile[];
   /**
    * The time of the last read by each kind of backup; 0 if there was none since the member's start.
    * The list is empty for etcd, and for quord before 0.9.1.
@@ -80,9 +88,7 @@ export function parseMetrics(page: string): Metrics {
     compactedRevision: Math.max(0, sum("etcd_debugging_mvcc_compact_revision")),
     compactedAtMs: sum("etcd_debugging_mvcc_db_compaction_last") * 1000,
     compactsAutomatically: sum("quord_auto_compaction_enabled") > 0,
-    certificateFiles: samplesOf(lines, "quord_certificate_expiry_timestamp_seconds").map(
-      (sample) => ({ path: labelOf(sample, "file"), notAfterMs: timeOf(sample) }),
-    ),
+    certificateFiles: certificateFilesIn(lines),
     backupReads: samplesOf(lines, "quord_last_backup_read_timestamp_seconds").flatMap((sample) => {
       const kind = BACKUP_KINDS.find((each) => each === labelOf(sample, "kind"));
       return kind === undefined ? [] : { kind, atMs: timeOf(sample) };
@@ -97,6 +103,17 @@ export function parseMetrics(page: string): Metrics {
     logSyncs: bucketsOf(lines, "etcd_disk_wal_fsync_duration_seconds"),
     requests: bucketsOf(lines, "etcd_server_request_duration_seconds"),
   };
+}
+
+function certificateFilesIn(lines: readonly string[]): CertificateFile[] {
+  const times = (name: string): Map<string, number> =>
+    new Map(samplesOf(lines, name).map((sample) => [labelOf(sample, "file"), timeOf(sample)]));
+  const starts = times("quord_certificate_start_timestamp_seconds");
+  return [...times("quord_certificate_expiry_timestamp_seconds")].map(([path, notAfterMs]) => ({
+    path,
+    notBeforeMs: starts.get(path) ?? 0,
+    notAfterMs,
+  }));
 }
 
 interface Sample {

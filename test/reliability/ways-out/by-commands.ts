@@ -58,11 +58,37 @@ export const BY_COMMANDS: Record<string, Scenario> = {
     flags: ["--quota-backend-bytes=4000000"],
     async run(_, first) {
       await assert.rejects(fill(first), /database space exceeded/);
-      await advice(first, "alarm", /Delete keys.*compaction.*alarm disarm/);
-      await ctl(first, "del", "--prefix", "large/");
-      await ctl(first, "compaction", String((await first.status(30_000))!.header!.revision));
-      await until(async () => (await first.status(30_000))!.dbSize < 3_000_000);
-      await ctl(first, "alarm", "disarm");
+      await makeSpace(first, () => ctl(first, "del", "--prefix", "large/"));
+    },
+  },
+  "the alarm NOSPACE is raised, and deletions leave every page in use": {
+    members: ["right", "right", "right"],
+    flags: ["--quota-backend-bytes=4000000"],
+    async run(_, first) {
+      const keyOf = (count: number): Buffer => Buffer.from(`small/${count}`);
+      const batch = (from: number): number[] => Array.from({ length: 100 }, (_, at) => from + at);
+      let count = 0;
+      await assert.rejects(async () => {
+        for (; count < 100_000; count += 100) {
+          const success = batch(count).map((at) => ({
+            request: {
+              case: "requestPut",
+              value: { key: keyOf(at), value: Buffer.alloc(200) },
+            } as const,
+          }));
+          await first.client.call(KV.method.txn, { success });
+        }
+      }, /database space exceeded/);
+      await makeSpace(first, async () => {
+        for (let from = 0; from < count; from += 100) {
+          const success = batch(from)
+            .filter((at) => at % 5 < 2)
+            .map((at) => ({
+              request: { case: "requestDeleteRange", value: { key: keyOf(at) } } as const,
+            }));
+          await first.client.call(KV.method.txn, { success });
+        }
+      });
     },
   },
   "memory is short": {
@@ -180,6 +206,17 @@ export const BY_COMMANDS: Record<string, Scenario> = {
     },
   },
 };
+
+/** Deletes keys, and then runs the commands of the advice as they are written. */
+async function makeSpace(node: ClusterNode, deleteKeys: () => Promise<unknown>): Promise<void> {
+  const steps = await advice(node, "alarm", /delete the keys.*compaction.*defrag.*alarm disarm`/);
+  await deleteKeys();
+  let revision = "";
+  for (const [, line] of steps.matchAll(/`quordctl (.*?)`/g)) {
+    const out = await ctl(node, ...line!.replace("REVISION", revision).split(" "));
+    revision = /"Revision" : (\d+)/.exec(out)?.[1] ?? revision;
+  }
+}
 
 async function takeOver({ nodes }: Cluster, first: ClusterNode): Promise<void> {
   for (const node of nodes) await node.stop();

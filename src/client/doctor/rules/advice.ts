@@ -1,6 +1,7 @@
 /** How a person changes the members: by commands, or by the members file if the cluster has one. */
 import type { Examination } from "../examine.ts";
 import type { Target } from "../survey.ts";
+import { lacksQuorum } from "./quorum.ts";
 import { followsFile } from "./waits.ts";
 
 /** `replace` and `remove` end a sentence, and the others are whole sentences. */
@@ -30,5 +31,16 @@ const BY_FILE: Advice = {
     `List ${voters + 1} or ${voters - 1} members in the members file, and see that all of them run.`,
 };
 
-export const adviceFor = (examination: Examination): Advice =>
-  followsFile(examination) ? BY_FILE : BY_COMMANDS;
+export const AFTER_QUORUM = "Bring the quorum back first, and then run `quordctl doctor` again.";
+
+const WITHOUT_QUORUM: Advice = {
+  replace: "see docs/guides/recovery.md, because no member can be replaced without a quorum",
+  remove: () => "see docs/guides/recovery.md, because no member can be removed without a quorum",
+  promote: () => AFTER_QUORUM,
+  makeOdd: () => AFTER_QUORUM,
+};
+
+export function adviceFor(examination: Examination): Advice {
+  if (lacksQuorum(examination)) return WITHOUT_QUORUM;
+  return followsFile(examination) ? BY_FILE : BY_COMMANDS;
+}

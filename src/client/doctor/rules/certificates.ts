@@ -1,4 +1,4 @@
-/** Findings on certificates that expire. */
+/** Findings on certificates that expire, or are not valid yet. */
 import type { CertificateFacts, Examination, ExaminedMember } from "../examine.ts";
 import { DAY_MS, type Finding, nameOf, namesOf, spanOf, utcMinuteOf } from "./finding.ts";
 
@@ -20,6 +20,8 @@ const NEXT = {
   member:
     "Put a new certificate and key into the files of `--cert-file` and `--key-file`. Members read them again without a restart.",
   file: "Put a new certificate into that file, unless a program renews it.",
+  invalidFile:
+    "Put a valid certificate into that file, and its key into the key's file if it is no authority's. The member reads them again without a restart. Do not restart it before, because only its open connections still work.",
   client: "Get a new certificate for `--cert`. Other clients' may be of the same age.",
   authority:
     "Make a new authority, let members and clients trust both, and then replace every certificate that the old one has signed.",
@@ -50,24 +52,46 @@ export function certificates({ members, ownCertificates, nowMs }: Examination): 
 
 /**
  * Findings on the files that a member reports but its client port does not show, such as those for
- * peers. They are notes, since without its lifetime a short-lived certificate looks always due.
+ * peers. While a file is valid they are notes, since its times may be those of several
+ * certificates, and so do not tell whether it is short-lived.
  */
 function otherFiles(member: ExaminedMember, nowMs: number): Finding[] {
-  const shownEnds = new Set(member.certificates.map(({ notAfterMs }) => notAfterMs));
+  const isShown = (file: Validity): boolean =>
+    member.certificates.some(
+      (shown) =>
+        shown.notAfterMs === file.notAfterMs && isValid(shown, nowMs) === isValid(file, nowMs),
+    );
   return (member.metrics?.certificateFiles ?? [])
-    .filter(({ notAfterMs }) => !shownEnds.has(notAfterMs))
-    .flatMap(({ path, notAfterMs }) => {
-      const subject = `The certificate in ${path} of ${nameOf(member)}`;
-      const [due] = expiry({ notBeforeMs: 0, notAfterMs }, nowMs, { subject, next: NEXT.file });
+    .filter((file) => !isShown(file))
+    .flatMap((file) => {
+      const subject = `The certificate in ${file.path} of ${nameOf(member)}`;
+      if (!isValid(file, nowMs)) return expiry(file, nowMs, { subject, next: NEXT.invalidFile });
+      const [due] = expiry(file, nowMs, { subject, next: NEXT.file });
       return due === undefined ? [] : Object.assign(due, { level: "note" } as const);
     });
 }
 
+type Validity = Pick<CertificateFacts, "notBeforeMs" | "notAfterMs">;
+
+const isValid = ({ notBeforeMs, notAfterMs }: Validity, nowMs: number): boolean =>
+  notBeforeMs <= nowMs && nowMs <= notAfterMs;
+
 function expiry(
-  { notBeforeMs, notAfterMs }: Pick<CertificateFacts, "notBeforeMs" | "notAfterMs">,
+  { notBeforeMs, notAfterMs }: Validity,
   nowMs: number,
   { subject, next }: { readonly subject: string; readonly next: string },
 ): Finding[] {
+  if (nowMs < notBeforeMs) {
+    return [
+      {
+        check: "certificate",
+        level: "critical",
+        title: `${subject} is not valid yet`,
+        detail: `Until ${utcMinuteOf(notBeforeMs)}, no new connection that depends on it can be opened.`,
+        next: `Check the clocks of this machine, the members and the issuer. If they are right: ${next}`,
+      },
+    ];
+  }
   const [leftMs, lifeMs] = [notAfterMs - nowMs, notAfterMs - notBeforeMs];
   const level = (["critical", "warning"] as const).find((each) => {
     const { ms, share } = DUE[each];

@@ -2,6 +2,9 @@
 import type { Examination } from "../examine.ts";
 import { type Finding, listOf } from "./finding.ts";
 
+export const hasSeveralClusters = (examination: Examination): boolean =>
+  clusters(examination).length > 0;
+
 export function clusters({ givenEndpoints = [] }: Examination): Finding[] {
   const groups = Map.groupBy(givenEndpoints, ({ clusterId }) => clusterId);
   if (groups.size < 2) return [];

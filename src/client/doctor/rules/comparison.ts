@@ -2,6 +2,7 @@
 import type { Examination, ExaminedMember } from "../examine.ts";
 import { adviceFor } from "./advice.ts";
 import { type Finding, namesOf, type Unchecked } from "./finding.ts";
+import { lacksQuorum } from "./quorum.ts";
 import { followsFile } from "./waits.ts";
 
 export function comparison(examination: Examination): Finding[] {
@@ -20,9 +21,12 @@ export function comparison(examination: Examination): Finding[] {
 
 /** How all members get the data of one. A new member copies the leader, so that comes first. */
 export function keepOneMember(examination: Examination): string {
+  const takeover =
+    "stop all members, run `quordutl takeover` on the right one, and add the others empty";
+  if (lacksQuorum(examination)) return `If the quorum does not come back, ${takeover}.`;
   // Given the name of a member that runs, `member replace` takes its work for done.
   const how = adviceFor(examination).replace + (followsFile(examination) ? "" : " with its ID");
-  return `Let a member with the right data lead, with \`quordctl move-leader\`. Then, for each member that differs from it, one at a time, ${how}. If the right member cannot lead, or no quorum would be left, stop all members, run \`quordutl takeover\` on the right one, and add the others empty.`;
+  return `Let a member with the right data lead, with \`quordctl move-leader\`. Then, for each member that differs from it, one at a time, ${how}. If the right member cannot lead, or no quorum would be left, ${takeover}.`;
 }
 
 /** Too few answers are no finding, since a sound cluster with members of etcd has them, too. */

@@ -3,10 +3,16 @@ import type { Examination, ExaminedMember } from "../examine.ts";
 import type { DamageReport } from "../situation.ts";
 import { isVoterWithLeader } from "../survey.ts";
 import { type Finding, nameOf } from "./finding.ts";
+import { lacksQuorum } from "./quorum.ts";
 
-export function damages({ members, failedEndpoints }: Examination): Finding[] {
+export function damages(examination: Examination): Finding[] {
+  const { members, failedEndpoints } = examination;
   const reports = [...members, ...failedEndpoints].flatMap(({ damage }) => damage ?? []);
-  return damageFindings(reports, members);
+  const findings = damageFindings(reports, members);
+  if (!lacksQuorum(examination)) return findings;
+  // The advice is that of the damaged member, which does not know the state of the others.
+  const caveat = "There is no quorum now, and no member can be replaced until there is one.";
+  return findings.map((one) => Object.assign(one, { detail: `${one.detail} ${caveat}` }));
 }
 
 /** One finding for each member, at however many endpoints it has answered. */

@@ -1,21 +1,18 @@
 /** Findings on who is in the cluster, and who answers. */
 import type { Examination, ExaminedMember } from "../examine.ts";
-import {
-  hasLeader,
-  type FailedEndpoint,
-  isVoterWithLeader,
-  type Reading,
-  roleOf,
-} from "../survey.ts";
+import { type FailedEndpoint, isVoterWithLeader, type Reading, roleOf } from "../survey.ts";
 import { adviceFor } from "./advice.ts";
+import { hasSeveralClusters } from "./clusters.ts";
 import { counted, type Finding, listOf, nameOf, namesOf } from "./finding.ts";
 import { isAbsent, majorityOf, presenceOf } from "./presence.ts";
+import { isLeaderless, lacksQuorum, missingVoters } from "./quorum.ts";
 import { situationsOf } from "./waits.ts";
 
 /** etcd refuses requests at a member that has this many committed entries left to apply. */
 export const LAG_ENTRIES_MAX = 5000;
 
-export function leader({ members, failedEndpoints }: Examination): Finding[] {
+export function leader(examination: Examination): Finding[] {
+  const { members, failedEndpoints } = examination;
   const lost = [
     ...members.filter(isLeaderless).map(nameOf),
     ...failedEndpoints
@@ -24,11 +21,14 @@ export function leader({ members, failedEndpoints }: Examination): Finding[] {
   ];
   if (lost.length === 0) return [];
   if (members.some(isVoterWithLeader)) {
+    const isStopped = lacksQuorum(examination);
     return lost.map((name) => ({
       check: "leader",
-      level: "warning",
+      level: isStopped ? "critical" : "warning",
       title: `${name} is cut off from the leader`,
-      detail: "Other members have a leader. This one can neither write nor read current values.",
+      detail: isStopped
+        ? "The leader is left without a majority, so nothing can be written."
+        : "Other members have a leader. This one can neither write nor read current values.",
       next: "Check the network and the certificates between its peer URL and those of the others.",
     }));
   }
@@ -43,34 +43,39 @@ export function leader({ members, failedEndpoints }: Examination): Finding[] {
       detail: isSure
         ? `No leader is known to ${listOf(lost)}. Nothing can be written until a majority of the voters has elected one.`
         : "Nothing can be written there. Either the cluster has no leader, or the members that do not answer here have one among themselves.",
-      next: "An election takes seconds. If this lasts, look on each machine whether its member runs, and check the network between them. Only if a majority is lost for good, stop the member with the newest data, and run `quordutl takeover` there; see docs/guides/recovery.md.",
+      // The other cluster may come from a takeover, which must not be made twice.
+      next: hasSeveralClusters(examination)
+        ? "First find out which of the clusters is the one to keep. If it is this one, run `quordctl doctor` with only its endpoints."
+        : "An election takes seconds. If this lasts, look on each machine whether its member runs, and check the network between them. Only if a majority is lost for good, stop the member with the newest data, and run `quordutl takeover` there; see docs/guides/recovery.md.",
     },
   ];
 }
 
-const isLeaderless = (member: ExaminedMember): boolean =>
-  member.status === undefined ? member.error?.kind === "leaderless" : !hasLeader(member);
-
 export function absences(examination: Examination): Finding[] {
   const { members } = examination;
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const absent = voters.filter((member) => isAbsent(member, members));
-  const left = voters.length - absent.length;
+  const missing = missingVoters(members);
+  const left = voters.length - missing.length;
+  const count = `Without ${namesOf(missing)}, ${left} of ${counted(voters.length, "voter")} ${left === 1 ? "is" : "are"} left.`;
   const spare = left - majorityOf(voters.length);
-  const margin =
-    spare < 0
-      ? "That is not a majority."
-      : spare === 0
-        ? "One more failure stops the cluster."
-        : `The cluster survives ${counted(spare, "more failure")}.`;
-  const count = `Without ${namesOf(absent)}, ${left} of ${counted(voters.length, "voter")} ${left === 1 ? "is" : "are"} left.`;
-  // If any voter that answers has a leader, a majority is running, however many members seem
-  // absent from here.
-  const level = spare < 0 && !members.some(isVoterWithLeader) ? "critical" : "warning";
-  return absent.map((member) => {
-    const { title, seen, next } = absenceOf(member, examination);
-    return { check: "member", level, title, detail: `${seen} ${count} ${margin}`, next };
-  });
+  const isStopped = lacksQuorum(examination);
+  const level = spare < 0 && isStopped ? "critical" : "warning";
+  const margin = marginOf(spare, { isStopped });
+  return voters
+    .filter((member) => isAbsent(member, members))
+    .map((member) => {
+      const { title, seen, next } = absenceOf(member, examination);
+      return { check: "member", level, title, detail: `${seen} ${count} ${margin}`, next };
+    });
+}
+
+/** `spare` is the number of voters that are left beyond a majority. */
+function marginOf(spare: number, { isStopped }: { readonly isStopped: boolean }): string {
+  if (isStopped)
+    return spare < 0 ? "That is not a majority." : "That is a majority, but it has no leader.";
+  if (spare < 0) return "A leader is still known, so it may reach more voters than that.";
+  if (spare === 0) return "One more failure stops the cluster.";
+  return `The cluster survives ${counted(spare, "more failure")}.`;
 }
 
 /** The texts for an absent member. They claim only what its `Presence` proves. */
@@ -91,7 +96,9 @@ export function absenceOf(
     return {
       title: `${name} does not ${member.isLearner ? "serve" : "vote"}`,
       seen: "It cannot use its data.",
-      next: "Keep the other members running until it serves again.",
+      next: lacksQuorum(examination)
+        ? "Keep its files, and start all voters that have their data."
+        : "Keep the other members running until it serves again.",
     };
   }
   if (member.situation?.name === name && member.situation.state === "empty") {
@@ -138,7 +145,8 @@ export function endpoints({ members, failedEndpoints }: Examination): Finding[] 
     ...members.flatMap(({ endpoint, error }) =>
       error && kinds.includes(error.kind) ? { endpoint, error } : [],
     ),
-    ...failedEndpoints.filter(({ error }) => ["down", "tls", "stranger"].includes(error.kind)),
+    // An endpoint of another cluster has answered, and `clusters` reports it.
+    ...failedEndpoints.filter(({ error }) => ["down", "tls"].includes(error.kind)),
   ];
   return misses.map(({ endpoint, error: { kind, reason } }) => ({
     check: "endpoint",
@@ -226,8 +234,8 @@ export function voters(examination: Examination): Finding[] {
       check: "voters",
       level: "warning",
       title: `The cluster has an even number of voters: ${count}`,
-      detail: `It survives ${survives}, just as with ${count - 1}, and has one more member that can fail.`,
-      next: adviceFor(examination).makeOdd(count),
+      detail: `With all voters running, it survives ${survives}, just as with ${count - 1}, and has one more member that can fail.`,
+      next: afterReturn(members, adviceFor(examination).makeOdd(count)),
     },
   ];
 }
@@ -256,7 +264,15 @@ export function versions({ members }: Examination): Finding[] {
       level: minors.size > 1 ? "warning" : "note",
       title: "The members run different versions",
       detail: `${list}. What a client can do depends on the member that it reaches.`,
-      next: "Finish the upgrade or the move, one member at a time.",
+      next: afterReturn(members, "Finish the upgrade or the move, one member at a time."),
     },
   ];
+}
+
+/** While a voter is missing, to stop, add or remove another one may cost the quorum. */
+function afterReturn(members: readonly ExaminedMember[], next: string): string {
+  const missing = missingVoters(members);
+  return missing.length === 0
+    ? next
+    : `First see to ${namesOf(missing)}. If this finding stays: ${next}`;
 }

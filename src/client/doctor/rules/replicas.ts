@@ -1,9 +1,10 @@
 /** Findings on replicas: learners that a members file keeps, and that nobody should promote. */
 import type { Examination, ExaminedMember } from "../examine.ts";
-import { hasLeader, isVoterWithLeader } from "../survey.ts";
+import { hasLeader } from "../survey.ts";
 import { counted, type Finding, nameOf, spanOf } from "./finding.ts";
 import { absenceOf, LAG_ENTRIES_MAX, lagOf } from "./members.ts";
 import { isAbsent } from "./presence.ts";
+import { lacksQuorum, stallOf } from "./quorum.ts";
 
 /** The threshold of the alert QuordReplicaIsBehind. */
 const LAG_MS_MAX = 30_000;
@@ -30,7 +31,8 @@ function judge(member: ExaminedMember, examination: Examination): Finding {
     return warning(title, `${seen} ${lag} The voters do not need it.`, next);
   }
   const hasLostLeader = member.status !== undefined && !hasLeader(member);
-  if (hasLostLeader && !members.some(isVoterWithLeader)) {
+  // A replica still names its last leader after that one is gone.
+  if (lacksQuorum(examination)) {
     return warning(
       `${name} has no leader`,
       "It serves only serializable reads, of the data that it has.",
@@ -44,12 +46,13 @@ function judge(member: ExaminedMember, examination: Examination): Finding {
       "After a start it catches up by itself. Otherwise check its disk, and the network between it and the leader.",
     );
   }
+  const isServing = member.status !== undefined && stallOf(member) === undefined;
   return {
     check: "replica",
     level: "note",
     title: `${name} is a replica`,
-    detail: `It serves clients, and has no vote. ${lag}`,
-    next: "Nothing needs to be done.",
+    detail: `It ${isServing ? "serves clients, and " : ""}has no vote. ${lag}`,
+    next: isServing ? "Nothing needs to be done." : "Its role needs no change.",
   };
 }
 

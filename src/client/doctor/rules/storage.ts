@@ -1,19 +1,19 @@
 /** Findings on the database, the disk under it, and memory. */
 import { formatBytes, readableKey } from "../../../common/base/index.ts";
 import { formatSize } from "../../../wire/policy/index.ts";
-import { fail } from "../../../wire/proto/index.ts";
 import type { Largest } from "../contents.ts";
 import type { Examination, ExaminedMember } from "../examine.ts";
 import type { Buckets } from "../metrics.ts";
 import { adviceFor } from "./advice.ts";
 import { keepOneMember } from "./comparison.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
+import { lacksQuorum, stallOf } from "./quorum.ts";
 import { sentenceOnHolder } from "./shares.ts";
 
 const QUOTA_SHARE = { warning: 0.8, critical: 0.95 };
 /**
- * If at least this share of the database file is free space, the advice is to shrink the file, and
- * not to delete keys or raise the quota.
+ * If at least this share of the database file would be freed by a defragmentation, the advice is
+ * to defragment, and not to delete keys or raise the quota.
  */
 const FREE_SHARE = 0.3;
 
@@ -39,8 +39,10 @@ const SLOW_SYNCS = [
 ];
 
 const COMPACT = "`quordctl compaction REVISION`";
-const SHRINK = "quord shrinks its file by itself, and etcd needs `quordctl defrag --cluster`.";
-const MAKE_SPACE = `Delete keys that you can spare, and forget old values with ${COMPACT}, as root; first export those that you may want back. After that, ${SHRINK}`;
+/** Both commands return when their work is done, which may take longer than the default timeout. */
+const DEFRAG = "`quordctl defrag --cluster --command-timeout=10m`";
+const MAKE_SPACE = `As root, delete the keys that you can spare, and export the old values that you may want back. Read the present revision from \`quordctl endpoint status -w fields\`, discard the history with \`quordctl compaction REVISION --physical --command-timeout=10m\`, and run ${DEFRAG}.`;
+const DISARM = "`quordctl alarm disarm`";
 
 export interface Alarm {
   /** NOSPACE or CORRUPT. */
@@ -64,12 +66,17 @@ export function alarms(examination: Examination): Finding[] {
   return [...Map.groupBy(alarmsOf(members), ({ type }) => type)].map(([type, raised]) => {
     const where = `The alarm ${type} is raised for ${raised.map(({ member }) => member).join(", ")}.`;
     if (type === "NOSPACE") {
+      const hasRoom = members.every(
+        (one) => one.status && quotaOf(one) && shareOf(one) < QUOTA_SHARE.warning,
+      );
       return {
         check: "alarm",
         level: "critical",
-        title: "The database is full: writes are refused",
-        detail: `${where} Keys can only be read and deleted.${sentenceOn(largest)}${sentenceOnHolder(members)}`,
-        next: `${MAKE_SPACE} When the files have shrunk, run \`quordctl alarm disarm\`.`,
+        title: `The database ${hasRoom ? "was" : "is"} full: writes are refused`,
+        detail: `${where} Keys can only be read and deleted.${sentenceOnDefrag(members)}${sentenceOn(largest)}${sentenceOnHolder(members)}`,
+        next: hasRoom
+          ? `The files have room now, so run ${DISARM}. If the alarm returns, make more room: ${MAKE_SPACE}`
+          : `${spaceAdvice(members)} Then run ${DISARM}.`,
       };
     }
     return {
@@ -77,7 +84,7 @@ export function alarms(examination: Examination): Finding[] {
       level: "critical",
       title: type === "CORRUPT" ? "The members' data differ" : `The alarm ${type} is raised`,
       detail: `${where} The cluster refuses requests until it is cleared.`,
-      next: `Compare the members with \`quordctl endpoint hashkv --cluster\`. ${keepOneMember(examination)} Finally run \`quordctl alarm disarm\`.`,
+      next: `Compare the members with \`quordctl endpoint hashkv --cluster\`. ${keepOneMember(examination)} Finally run ${DISARM}.`,
     };
   });
 }
@@ -118,27 +125,55 @@ function sentenceOn(largest: Largest | undefined): string {
 export function quota({ members, largest }: Examination): Finding[] {
   const full = members.filter((member) => shareOf(member) >= QUOTA_SHARE.warning);
   if (full.length === 0) return [];
-  const worst = full.reduce((a, b) => (shareOf(b) > shareOf(a) ? b : a));
-  const { dbSize, dbSizeInUse } = worst.status!;
-  const sizes = `${formatBytes(dbSize)} of ${formatBytes(quotaOf(worst)!)}`;
-  const free = dbSize - dbSizeInUse;
+  const worst = fullestOf(full)!;
+  const sizes = `${formatBytes(worst.status!.dbSize)} of ${formatBytes(quotaOf(worst)!)}`;
+  const causes = sentenceOnDefrag(members) + sentenceOn(largest) + sentenceOnHolder(members);
   return [
     {
       check: "quota",
       level: shareOf(worst) >= QUOTA_SHARE.critical ? "critical" : "warning",
       title: `The database is at ${percentOf(shareOf(worst))} of its quota`,
-      detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.${hasNoSpace(members) ? "" : sentenceOn(largest) + sentenceOnHolder(members)}`,
-      next:
-        free >= dbSize * FREE_SHARE
-          ? `${formatBytes(free)} of the file are free: ${SHRINK}`
-          : `${MAKE_SPACE} Or raise \`--quota-backend-bytes\`.`,
+      detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.${hasNoSpace(members) ? "" : causes}`,
+      next: spaceAdvice(members),
     },
   ];
 }
 
+/** Undefined if no member has given its status. */
+function fullestOf(members: readonly ExaminedMember[]): ExaminedMember | undefined {
+  return members.filter(({ status }) => status).sort((a, b) => shareOf(b) - shareOf(a))[0];
+}
+
+/** A sentence with a leading space. At etcd, the size in use includes sparse pages. */
+function sentenceOnDefrag(members: readonly ExaminedMember[]): string {
+  const member = fullestOf(members);
+  if (member === undefined) return "";
+  const { dbSize, dbSizeInUse } = member.status!;
+  const free = formatBytes(Math.max(0, dbSize - dbSizeInUse));
+  return ` A defragmentation would now free about ${free} of ${formatBytes(dbSize)} on ${nameOf(member)}.`;
+}
+
+/** How all files get well below the quota. */
+function spaceAdvice(members: readonly ExaminedMember[]): string {
+  const answering = members.filter(({ status }) => status !== undefined);
+  const isDefragEnough = answering.every((member) => {
+    const { dbSize, dbSizeInUse } = member.status!;
+    const roomyBytes = (quotaOf(member) ?? 0) * QUOTA_SHARE.warning;
+    return dbSize < roomyBytes || dbSizeInUse < Math.min(roomyBytes, dbSize * (1 - FREE_SHARE));
+  });
+  const steps = isDefragEnough
+    ? `Run ${DEFRAG}, as root.`
+    : `${MAKE_SPACE} Or raise \`--quota-backend-bytes\` on all members.`;
+  const hasOnlyQuord = answering.every(({ metrics }) => metrics?.quordVersion);
+  return hasOnlyQuord ? steps : `${steps} A member of etcd answers nobody while it defragments.`;
+}
+
 /** This is only a note, because the counter does not tell whether the refusals go on. */
-export function memory({ members }: Examination): Finding[] {
-  return members.flatMap((member): Finding[] => {
+export function memory(examination: Examination): Finding[] {
+  const other = lacksQuorum(examination)
+    ? ""
+    : ` Or close watches, delete keys in parts, and run ${COMPACT}.`;
+  return examination.members.flatMap((member): Finding[] => {
     if (!member.metrics?.shedRequests) return [];
     const { shedRequests, memoryBytes } = member.metrics;
     return [
@@ -147,7 +182,7 @@ export function memory({ members }: Examination): Finding[] {
         level: "note",
         title: `${nameOf(member)} has been short of memory`,
         detail: `Since its start it has refused ${counted(shedRequests, "request")} for that reason. It now takes ${formatBytes(memoryBytes)}.`,
-        next: `If clients still get "too many requests", raise \`--memory-limit-bytes\` or the limit of its container, and restart it. Or close watches, delete keys in parts, and run ${COMPACT}.`,
+        next: `If clients still get "too many requests", raise \`--memory-limit-bytes\` or the limit of its container, and restart it.${other}`,
       },
     ];
   });
@@ -191,24 +226,15 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
   ];
 }
 
-/**
- * A member reports a stalled disk in its status. It may also refuse a sign-in for that reason,
- * because a sign-in writes to its log.
- */
 export function stalledDisks(examination: Examination): Finding[] {
   const { members, failedEndpoints } = examination;
-  const { message } = fail("diskStalled");
   const reports = [
-    ...members.map((member) => ({
-      name: nameOf(member),
-      texts: [...(member.status?.errors ?? []), member.error?.reason ?? ""],
-    })),
-    ...failedEndpoints.map(({ endpoint, error }) => ({ name: endpoint, texts: [error.reason] })),
+    ...members.map((member) => ({ name: nameOf(member), stall: stallOf(member) })),
+    ...failedEndpoints.map((failed) => ({ name: failed.endpoint, stall: stallOf(failed) })),
   ];
-  return reports.flatMap(({ name, texts }): Finding[] => {
-    const text = texts.find((each) => each.startsWith(message));
-    if (text === undefined) return [];
-    const call = text.slice(message.length + 2) || "its log and `/readyz` name the file";
+  return reports.flatMap(({ name, stall }): Finding[] => {
+    if (stall === undefined) return [];
+    const call = stall || "its log and `/readyz` name the file";
     return [
       {
         check: "disk",
