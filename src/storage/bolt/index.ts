@@ -16,5 +16,5 @@ export { bothMetas, type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.t
 export { isLeafPage, KEY_BYTES_MAX, pageOverflow } from "./page.ts";
 export { type PageSource } from "./pager.ts";
 export { type FilePlace } from "./places.ts";
-export { type Space } from "./space/reclaimer.ts";
+export { type Space } from "./space/shrink.ts";
 export { type PageWrite } from "./spill.ts";

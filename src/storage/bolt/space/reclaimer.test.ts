@@ -115,8 +115,7 @@ test("a steady store is not rewritten again and again, even when space is short"
       doomed.add(numbers[at]!);
       store.put((numbers[at] = next++), 300);
     }
-    store.deleteAll((number) => doomed.has(number));
-    store.commit();
+    store.thin((number) => doomed.has(number));
     for (const pages of store.shrink(undefined, "short")) written += pages;
   }
   assert.ok(written < 40 * 190, `${written} pages are written`);

@@ -3,17 +3,11 @@ import { type Freelist } from "../freelist.ts";
 import { type Pager } from "../pager.ts";
 import { type Tree } from "../tree.ts";
 import { Repacker } from "./repack.ts";
-import { Shrinker } from "./shrink.ts";
+import { GAIN_BYTES_MIN, Shrinker, type Space } from "./shrink.ts";
 import { Slider } from "./slide.ts";
 
-/** Whether the file is near its limit. Smaller gains are then worth their work. */
-export type Space = "ample" | "short";
-
-/** What repacking must gain to begin in the background: a share of the pages in use, and bytes. */
-const GAIN_MIN: Readonly<Record<Space, { share: number; bytes: number }>> = {
-  ample: { share: 1 / 4, bytes: 1024 * 1024 },
-  short: { share: 1 / 12, bytes: 64 * 1024 },
-};
+/** The share of the pages in use that repacking must gain to begin in the background. */
+const GAIN_SHARE_MIN: Readonly<Record<Space, number>> = { ample: 1 / 4, short: 1 / 12 };
 /** The share of their length that neighbouring leaves must gain in a defragmentation. */
 const DEFRAGMENT_GAIN_SHARE_MIN = 1 / 64;
 /** The last leaves of the buckets are partly empty, and stay so. About this many pages are. */
@@ -81,7 +75,7 @@ export class Reclaimer {
   /** Whether `run` or a commit can make the file smaller. */
   isDue(space: Space): boolean {
     if (this.isDefragmenting) return !this.#freelist.isPinned;
-    return this.#shrinker.isDue || this.#wantsRepacking(space);
+    return this.#shrinker.isDue(space) || this.#wantsRepacking(space);
   }
 
   /** Whether the free pages at the end are worth a commit that changes nothing else. */
@@ -107,10 +101,10 @@ export class Reclaimer {
   /** The work in the background. Moving comes first, because it is what cuts the file. */
   *#tidy(trees: readonly Tree[], pagesMax: number, space: Space): Slices<void> {
     const repacker = this.#repacker;
-    if (!this.#wantsRepacking(space) || (!repacker.isUnderWay && this.#shrinker.isDue)) {
-      return yield* this.#shrinker.run(trees, pagesMax);
+    if (!this.#wantsRepacking(space) || (!repacker.isUnderWay && this.#shrinker.isDue(space))) {
+      return yield* this.#shrinker.run(trees, pagesMax, space);
     }
-    if (!repacker.isUnderWay) this.#beginRepacking(trees, GAIN_MIN[space].share / 2);
+    if (!repacker.isUnderWay) this.#beginRepacking(trees, GAIN_SHARE_MIN[space] / 2);
     if (this.#isOutOfRoom) repacker.end();
     yield* this.#repack(pagesMax);
   }
@@ -132,7 +126,7 @@ export class Reclaimer {
 
   *#moveDown(trees: readonly Tree[]): Generator<Step, void> {
     this.#shrinker.defragment();
-    while (this.#shrinker.isDefragmenting) yield (max) => this.#shrinker.run(trees, max);
+    while (this.#shrinker.isDefragmenting) yield (max) => this.#shrinker.run(trees, max, "short");
   }
 
   /**
@@ -145,8 +139,8 @@ export class Reclaimer {
     const { runs, limit, pageSize } = this.#pager;
     this.#gainLeft = Math.min(this.#gainLeft, runs.totalGain);
     const gain = runs.totalGain - this.#gainLeft;
-    const { share, bytes } = GAIN_MIN[space];
-    return gain * pageSize >= bytes && gain >= share * (limit - this.#freelist.count);
+    const isMuch = gain >= GAIN_SHARE_MIN[space] * (limit - this.#freelist.count);
+    return isMuch && gain * pageSize >= GAIN_BYTES_MIN[space];
   }
 
   #beginRepacking(trees: readonly Tree[], gainShareMin: number): void {

@@ -7,8 +7,14 @@ import { type Pager } from "../pager.ts";
 import { type Tree } from "../tree.ts";
 import { BRANCHES_MAX, loading, openLeaf, openPath, Pass, type Path } from "./pass.ts";
 
-/** Shrinking the file by less than this is not worth the work. */
-const GAIN_BYTES_MIN = 1024 * 1024;
+/** Whether the file is near its limit. Smaller gains are then worth their work. */
+export type Space = "ample" | "short";
+
+/** In the background, shrinking the file by less than this is not worth the work. */
+export const GAIN_BYTES_MIN: Readonly<Record<Space, number>> = {
+  ample: 1024 * 1024,
+  short: 96 * 1024,
+};
 /** The file is not shrunk while less than this share of it is free. */
 const FREE_SHARE_MIN = 1 / 10;
 /** Free pages that a pass leaves in the file, so that the next changes need not grow it. */
@@ -60,16 +66,20 @@ export class Shrinker {
   }
 
   /** Whether `run` or a commit can make the file smaller. */
-  get isDue(): boolean {
-    return this.#pass.isUnderWay || this.wantsTrim || this.#wantsPass();
+  isDue(space: Space): boolean {
+    if (this.#pass.isUnderWay || this.wantsTrim) return true;
+    return this.#hasLongTail(space) || this.#wantsPass(space);
   }
 
   /** Whether the free pages at the end are worth a commit that changes nothing else. */
   get wantsTrim(): boolean {
+    return this.#trimsAll ? this.#freelist.tail(this.#pager.limit) > 0 : this.#hasLongTail("ample");
+  }
+
+  #hasLongTail(space: Space): boolean {
     const { limit, pageSize } = this.#pager;
     const tail = this.#freelist.tail(limit);
-    if (this.#trimsAll) return tail > 0;
-    return tail * pageSize >= GAIN_BYTES_MIN && tail >= limit * FREE_SHARE_MIN;
+    return tail * pageSize >= GAIN_BYTES_MIN[space] && tail >= limit * FREE_SHARE_MIN;
   }
 
   /**
@@ -81,11 +91,12 @@ export class Shrinker {
     this.#movedNow = 0;
   }
 
-  #wantsPass(): boolean {
+  #wantsPass(space: Space): boolean {
     const { size, free } = this.#sizes();
     if (this.#passesLeft > 0) return true;
     this.#freePagesMin = Math.min(this.#freePagesMin, free + size * SLACK_SHARE);
-    const isMuch = free * this.#pager.pageSize >= GAIN_BYTES_MIN && free >= size * FREE_SHARE_MIN;
+    const isMuch =
+      free * this.#pager.pageSize >= GAIN_BYTES_MIN[space] && free >= size * FREE_SHARE_MIN;
     return isMuch && free >= this.#freePagesMin;
   }
 
@@ -100,9 +111,10 @@ export class Shrinker {
    * branches. Writes wait meanwhile, so a branch that needs a slow disk is the last. Does nothing
    * if no pass is under way and none is due.
    */
-  *run(trees: Iterable<Tree>, pagesMax: number): Slices<void> {
+  *run(trees: Iterable<Tree>, pagesMax: number, space: Space): Slices<void> {
+    this.#trimsAll ||= this.#hasLongTail(space);
     if (!this.#pass.isUnderWay) {
-      if (!this.#wantsPass()) return;
+      if (!this.#wantsPass(space)) return;
       this.#begin(trees);
     }
     const budget = new SliceBudget();
