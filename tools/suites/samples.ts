@@ -13,6 +13,7 @@ export const SAMPLES: readonly string[] = [
   "install-check",
   "cases --sample",
   "files",
+  "space --seed 1 --mb 8 --only ^20.B.to.100",
   "sim --seeds 10",
   "console --quick --server quord --only ^(safety|keys|folder):",
   "deploy --quick",
