@@ -75,6 +75,13 @@ test("a failed restore can be repeated, wherever the log is", async () => {
   }
 });
 
+test("the certificates that a refused start has made do not stop the next restore", async () => {
+  const targets = targetsIn(freshDir());
+  await restore(fileWith(new Uint8Array(0)), targets);
+  mkdirSync(join(targets.dataDir, "fixtures"));
+  await assertOnlyRestoreHelps(targets);
+});
+
 test("no member starts after a restore into a new directory was killed", async () => {
   const [root, killed] = [freshDir(), freshDir()];
   await fillTargets(targetsIn(root), async () => cpSync(root, killed, { recursive: true }));

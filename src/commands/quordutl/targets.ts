@@ -28,8 +28,9 @@ export const isWithin = (folder: string, path: string): boolean =>
 
 /**
  * Throws `Refusal` if the directories to make are in use. The data directory may exist if it is
- * empty. As in etcdutl, the log's directory must not exist, unless `acceptsEmptyWalDir` is set. What
- * an unfinished restore has left never counts.
+ * empty. As in etcdutl, the log's directory must not exist, unless `acceptsEmptyWalDir` is set.
+ * After an unfinished restore, only a member's data counts: that restore has left directories, and
+ * a refused start may have added certificates or a log file.
  */
 export async function checkTargets(
   targets: Targets,
@@ -37,25 +38,20 @@ export async function checkTargets(
 ): Promise<void> {
   const { dataDir, walDir } = targets;
   const isRepeated = existsSync(join(dataDir, RESTORE_FOLDER));
-  const leftLog = await leftLogOf(targets);
-  const isEmpty = async (folder: string): Promise<boolean> => {
-    const names = await readdir(folder).catch(() => undefined);
-    for (const name of names ?? []) {
-      const path = resolve(folder, name);
-      if (NO_CONTENT.has(name) || path === leftLog) continue;
-      // One target may lie within the other.
-      const isOwn = isRepeated && (isWithin(path, dataDir) || isWithin(path, walDir));
-      if (!isOwn || !(await isEmpty(path))) return false;
-    }
-    return names !== undefined;
-  };
   // A path that cannot be reached counts as missing: making it then fails with the real reason.
-  if (existsSync(dataDir) && !(await isEmpty(dataDir))) {
-    throw new Refusal(`data-dir "${dataDir}" not empty or could not be read`);
-  }
-  if (existsSync(walDir) && !((acceptsEmptyWalDir || isRepeated) && (await isEmpty(walDir)))) {
-    throw new Refusal(`wal-dir "${walDir}" exists`);
-  }
+  const hasData = isRepeated
+    ? existsSync(join(dataDir, "member"))
+    : existsSync(dataDir) && !(await isEmpty(dataDir));
+  if (hasData) throw new Refusal(`data-dir "${dataDir}" not empty or could not be read`);
+  const hasLog = isRepeated
+    ? globSync("*.wal", { cwd: walDir }).length > 0 && (await leftLogOf(targets)) === undefined
+    : existsSync(walDir) && !(acceptsEmptyWalDir && (await isEmpty(walDir)));
+  if (hasLog) throw new Refusal(`wal-dir "${walDir}" exists`);
+}
+
+async function isEmpty(path: string): Promise<boolean> {
+  const names = await readdir(path).catch(() => undefined);
+  return names?.every((name) => NO_CONTENT.has(name)) ?? false;
 }
 
 /** Removes the log of a restore that ended between its renames. The caller holds the lock. */
