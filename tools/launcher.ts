@@ -12,6 +12,9 @@ function words(variable: string): readonly string[] {
 /** Node's flags for the server. */
 export const SERVER_FLAGS: readonly string[] = words("_server_flags");
 
+/** The flag that lifts V8's limit of the server's heap. A user's own must be able to override it. */
+export const HEAP_FLAG: string = words("_heap_flag")[0]!;
+
 /** Node's flags for building the snapshot of the tools, and for starting from it. */
 export const SNAPSHOT_FLAGS: readonly string[] = words("_snapshot_flags");
 

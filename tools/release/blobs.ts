@@ -2,7 +2,7 @@
 import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
-import { NO_DEBUGGER_FLAGS, SERVER_FLAGS, SNAPSHOT_FLAGS } from "../launcher.ts";
+import { HEAP_FLAG, NO_DEBUGGER_FLAGS, SERVER_FLAGS, SNAPSHOT_FLAGS } from "../launcher.ts";
 import { type Command, withMember } from "../snapshot/member.ts";
 import { ownFile, run, writeTree } from "./system.ts";
 
@@ -39,7 +39,8 @@ const SERVER = {
 /** Blobs with a code cache and a snapshot. They fit only the binary that `node` runs. */
 export async function compiledBlobs(node: Command): Promise<Pair<Buffer>> {
   const dir = writeScripts();
-  const tools = await withMember([...node, ...SERVER_FLAGS, join(dir, SERVER.main)], (endpoint) =>
+  const member: Command = [...node, ...SERVER_FLAGS, HEAP_FLAG, join(dir, SERVER.main)];
+  const tools = await withMember(member, (endpoint) =>
     makeBlob(["env", `QUORD_WARM_UP=${endpoint}`, ...node], dir, {
       main: "tools.cjs",
       // For `quordctl run`, the prelude removes --disable-sigusr1, so the debugger needs these
@@ -56,8 +57,10 @@ export async function compiledBlobs(node: Command): Promise<Pair<Buffer>> {
 /** Blobs of source text alone. They fit the version of `node` on every platform. */
 export function portableBlobs(node: Command): Pair<Buffer> {
   const dir = writeScripts();
+  // These executables have no prelude, which would set the last flag.
+  const execArgv = [...SERVER_FLAGS, HEAP_FLAG];
   return {
-    server: makeBlob(node, dir, { ...SERVER, execArgvExtension: "none" }),
+    server: makeBlob(node, dir, { ...SERVER, execArgv, execArgvExtension: "none" }),
     tools: makeBlob(node, dir, { main: "tools.cjs", execArgv: [], execArgvExtension: "none" }),
   };
 }

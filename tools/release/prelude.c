@@ -4,8 +4,9 @@
  * then Node has reset the ignored signals, obeyed its environment and started threads. Node also
  * cannot open a datagram socket of the Unix domain. See docs/design/below-node.md.
  *
- * prelude.ts makes this code the first constructor of Node's binary, and defines IS_SERVER and
- * HIDDEN_VARIABLES. The code has no writable data, and links only to functions that Node imports.
+ * prelude.ts makes this code the first constructor of Node's binary, and defines IS_SERVER,
+ * HEAP_FLAG and HIDDEN_VARIABLES. The code has no writable data, and links only to functions that
+ * Node imports.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -77,10 +78,11 @@ static int may_compile(void) {
   return is_allowed;
 }
 
+/* The server's HEAP_FLAG is not in the blob, where it would override the user's. */
 static void set_node_options(void) {
   const char *users = getenv("QUORD_NODE_OPTIONS") ?: "";
-  char options[strlen(users) + sizeof " --jitless"];
-  snprintf(options, sizeof options, "%s%s", users, may_compile() ? "" : " --jitless");
+  char options[strlen(users) + sizeof HEAP_FLAG "  --jitless"];
+  snprintf(options, sizeof options, HEAP_FLAG " %s%s", users, may_compile() ? "" : " --jitless");
   setenv("NODE_OPTIONS", options, 1);
 }
 

@@ -1,7 +1,7 @@
 /** Compiles prelude.c, and links it for an address inside Node's binary. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { HIDDEN_VARIABLES } from "../launcher.ts";
+import { HEAP_FLAG, HIDDEN_VARIABLES } from "../launcher.ts";
 import { type Constructor, Elf } from "./elf.ts";
 import type { Linux } from "./platforms.ts";
 import { run, writeTree } from "./system.ts";
@@ -32,6 +32,7 @@ export function compilePrelude(
     ["-Os", "-Wall", "-Wextra", "-Werror", "-fno-pie", "-fno-stack-protector", "-U_FORTIFY_SOURCE"],
     ["-static", "-nostdlib", "-Wl,--build-id=none", "-T", "prelude.ld", "-o", "prelude"],
     `-DIS_SERVER=${Number(isServer)}`,
+    `-DHEAP_FLAG="${isServer ? HEAP_FLAG : ""}"`,
     `-DHIDDEN_VARIABLES=${HIDDEN_VARIABLES.map((name) => `"${name}"`).join()}`,
   ].flat();
   run([`${triplet}-gcc`, ...flags, join(import.meta.dirname, "prelude.c")], { cwd });

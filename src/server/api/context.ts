@@ -61,7 +61,7 @@ export interface MemoryBudget {
 /** How much memory the process may still use. */
 export interface MemoryPort {
   readonly budget: MemoryBudget;
-  /** Whether the measured memory is at this level or above; false without a limit. */
+  /** Whether the measured memory, or the heap, is at this level of its limit or above. */
   hasReached(level: MemoryLevel): boolean;
   /** Whether the system kills the process at some amount of memory. */
   readonly hasHardLimit: boolean;
@@ -69,6 +69,11 @@ export interface MemoryPort {
   survives(bytes: number): boolean;
   /** Whether a request that needs about this many more bytes may begin, or go on if it `hasBegun`. */
   admits(bytes: number, hasBegun?: boolean): boolean;
+  /**
+   * Whether another connection or stream may open, when those of its kind hold about `heldBytes`.
+   * They are refused only when the process is about to end, and they are a notable reason.
+   */
+  admitsMore(heldBytes: number): boolean;
   /**
    * Like `admits`, for a request that can wait a moment for memory. Returns true if it may begin
    * now, and otherwise a promise of whether it may begin after the wait.

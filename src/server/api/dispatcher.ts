@@ -4,6 +4,7 @@ import { HeldCalls } from "./access/held-calls.ts";
 import { AuditedCall } from "./audit/audited-call.ts";
 import type { Auditor } from "./audit/auditor.ts";
 import type { HandlerContext } from "./context.ts";
+import { OpenStreams } from "./load/open-streams.ts";
 import { DiskDependentCalls } from "./load/stalled-disk.ts";
 import { malformed } from "./malformed.ts";
 import {
@@ -39,6 +40,7 @@ export class Dispatcher {
    */
   readonly #needLeader = new Set<ServerCall>();
   readonly #held = new HeldCalls(() => this.#context.member.nextTurn());
+  readonly #streams: OpenStreams;
   #leaderlessLooks = 0;
   readonly diskDependent: DiskDependentCalls;
   readonly requests = new ClientRequests();
@@ -59,6 +61,7 @@ export class Dispatcher {
   constructor(context: HandlerContext, auditor?: Auditor) {
     this.#auditor = auditor;
     this.#context = context;
+    this.#streams = new OpenStreams(context.memory);
     this.diskDependent = new DiskDependentCalls(context.member);
   }
 
@@ -74,6 +77,8 @@ export class Dispatcher {
     // takes them, and its clients give a refused watch up.
     const isLed = member.hasLeader || (method.kind === "stream" && member.leadership.isExpected);
     if (needsLeader && !isLed) return call.end(fail("noLeader"));
+    if (method.kind === "stream" && !this.#streams.admit(call))
+      return call.end(fail("tooManyRequests"));
     if (method.waitsFor !== undefined && !this.diskDependent.admit(call, method)) return;
     if (needsLeader && method.kind === "stream") this.#needLeader.add(call);
     const prepared = authorizer.prepare(call, method.needs);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { run } from "../../../test/lib/processes.ts";
+import { HEAP_FLAG, SERVER_FLAGS } from "../../../tools/launcher.ts";
 
 /** Prints for each moment whether V8 has the flags of the start, which the next start has too. */
 const PROGRAM = `
@@ -22,7 +23,21 @@ const PROGRAM = `
   process.on("exit", () => show("exit"));`;
 
 test("compiled code is cached under the flags of the start, also while size is favoured", async () => {
-  const flags = ["--semi-space-growth-factor=4", "--input-type=module"];
+  const flags = [...SERVER_FLAGS, HEAP_FLAG, "--input-type=module"];
   const { stdout, stderr } = await run(process.execPath, [...flags, "--eval", PROGRAM]);
   assert.equal(stdout, "flush true\nstill favours size true\nexit true\n", stderr);
+});
+
+test("a thread keeps its own limit of the heap, although the launcher has set one", async () => {
+  const program = `
+    import { Worker } from "node:worker_threads";
+    const { settleEngine } = await import("${import.meta.resolve("./engine.ts")}");
+    settleEngine();
+    const code = "console.log(require('v8').getHeapStatistics().heap_size_limit / 2 ** 20)";
+    const resourceLimits = { maxOldGenerationSizeMb: 100 };
+    new Worker(code, { eval: true, execArgv: [], resourceLimits });`;
+  const flags = [...SERVER_FLAGS, HEAP_FLAG, "--input-type=module"];
+  const { stdout, stderr } = await run(process.execPath, [...flags, "--eval", program]);
+  // The young generation adds 24 MiB.
+  assert.equal(stdout, "124\n", stderr);
 });

@@ -4,6 +4,9 @@ import { Script } from "node:vm";
 import { spareMemory } from "../../common/base/index.ts";
 import { after, every } from "../../common/timers/index.ts";
 import { GarbageEstimate } from "./garbage.ts";
+import { growthPercent } from "./growth.ts";
+import { heapLimit, heapUsedBytes, startFlag } from "./heap.ts";
+import { cgroupLimitBytes } from "./memory.ts";
 
 /**
  * The compile cache is written this long after the start, and not only at the exit: the process may
@@ -22,15 +25,12 @@ const FREEING = {
 };
 
 /**
- * V8 collects the whole heap whenever new buffers add up to a share of the heap's size. The heap is
- * small, so with values of a few KiB the collections take a third of the CPU time. `ample` sets
- * V8's largest growth factor, with which 64 MiB of buffers pile up first; `usual` lets V8 choose.
- * `streaming` is between them, for a process that moves gigabytes and must stay small.
+ * V8 has read the launcher's limit of the main heap, and would take it for each new thread too, in
+ * place of the thread's own (nodejs/node#43991). So the process runs with `unset`.
  */
-const GROWTH = {
-  ample: "--heap-growing-percent=300",
-  streaming: "--heap-growing-percent=100",
-  usual: "--heap-growing-percent=0",
+const HEAP_LIMIT = {
+  unset: "--max-old-space-size=0",
+  atStart: `--max-old-space-size=${startFlag("max-old-space-size")}`,
 };
 
 /**
@@ -59,7 +59,7 @@ const FAVOUR = {
 /** New buffers of this size together make V8 collect garbage. */
 const OUTSIDE_BYTES = 65 * 1024 * 1024;
 
-/** How often `showRest` and `freeBuffers` run. */
+/** How often the growth is chosen, and `showRest` and `freeBuffers` run. */
 const REST_MS = 4000;
 
 let favoured: keyof typeof FAVOUR = "speed";
@@ -73,19 +73,28 @@ export function settleEngine({
   isStreaming = false,
   isLean = false,
 } = {}): void {
-  const growth = isMemoryAmple ? GROWTH.ample : isStreaming ? GROWTH.streaming : GROWTH.usual;
-  const own = `${FREEING.atOnce} ${growth} ${isLean ? SIZE.lean : SIZE.usual}`;
+  const wish = isMemoryAmple ? "ample" : isStreaming ? "streaming" : "usual";
+  const heapBytesMax = heapLimit().bytes;
+  const setGrowth = (): void => {
+    const memoryBytes = Math.min(heapBytesMax, cgroupLimitBytes());
+    const percent = growthPercent({ wish, heapBytes: heapUsedBytes(), memoryBytes });
+    setFlagsFromString(`--heap-growing-percent=${percent}`);
+  };
+  const own = `${FREEING.atOnce} ${HEAP_LIMIT.unset} ${isLean ? SIZE.lean : SIZE.usual}`;
   setFlagsFromString(own);
+  setGrowth();
   // V8 reads the new trigger only after a collection.
   if (isLean) collectGarbage();
   after(COMPILE_CACHE_MS, () => {
     restoreStartFlags();
     flushCompileCache();
     setFlagsFromString(own);
+    setGrowth();
     if (favoured === "size") favour("size");
   }).unref();
   // Node also writes to the compile cache at the exit, so the default flags must be back by then.
   process.on("exit", restoreStartFlags);
+  every(REST_MS, setGrowth).unref();
   every(REST_MS, showRest).unref();
   const garbage = new GarbageEstimate();
   every(REST_MS, () => freeBuffers(garbage)).unref();
@@ -98,7 +107,9 @@ export function favour(goal: keyof typeof FAVOUR): void {
 }
 
 function restoreStartFlags(): void {
-  setFlagsFromString(`${FREEING.late} ${GROWTH.usual} ${SIZE.usual}`);
+  setFlagsFromString(
+    `${FREEING.late} ${HEAP_LIMIT.atStart} --heap-growing-percent=0 ${SIZE.usual}`,
+  );
   // Programs other than a member may have started with another growth factor.
   if (favoured === "size") setFlagsFromString(FAVOUR.speed);
 }

@@ -4,6 +4,7 @@
  */
 export { collectGarbage, favour, settleEngine } from "./engine.ts";
 export { purgeWarning } from "./etcd-package.ts";
+export { heapLimit, heapUsedBytes } from "./heap.ts";
 export { type Host, machine, poolThreads } from "./host.ts";
 export { commandPath, serverArguments } from "./installation.ts";
 export { checkMachine, connectionLimit } from "./machine-checks.ts";

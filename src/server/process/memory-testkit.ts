@@ -15,7 +15,7 @@ export class ScriptedMemory {
     let nowMs = 0;
     this.gauge = new MemoryGauge({
       limitBytes,
-      hardLimitBytes: limitBytes,
+      hardLimitBytes: () => limitBytes,
       heldBytes: () => this.#heldBytes,
       now: () => (nowMs += STEP_MS),
       sleep: async () => {},

@@ -158,7 +158,7 @@ test("a read that has waited is served while there is space below the bound for 
 test("work survives by the limit of the system, whatever the limit of the flag is", () => {
   const options = { limitBytes: 100 * MIB, heldBytes: () => 90 * MIB };
   assert.ok(new MemoryGauge(options).survives(1000 * MIB));
-  const gauge = () => new MemoryGauge({ ...options, hardLimitBytes: 200 * MIB });
+  const gauge = () => new MemoryGauge({ ...options, hardLimitBytes: () => 200 * MIB });
   assert.deepEqual([gauge().survives(70 * MIB), gauge().survives(90 * MIB)], [true, false]);
 });
 
@@ -202,3 +202,93 @@ for (const [limitMib, expected] of [
     assert.deepEqual(goals, expected);
   });
 }
+
+/** A gauge whose surroundings a test sets, in MiB. `tick` lets a second pass. */
+function surrounded(given: { hard?: number; setting?: number; heapLimit?: number }) {
+  const mib = {
+    hard: Infinity,
+    setting: Infinity,
+    heapLimit: Infinity,
+    held: 0,
+    heap: 0,
+    ...given,
+  };
+  const seen = { logged: [] as object[], goals: [] as string[], collections: 0 };
+  let now = 0;
+  const gauge = new MemoryGauge({
+    limitBytes: mib.setting * MIB,
+    hardLimitBytes: () => mib.hard * MIB,
+    heap: { bytes: mib.heapLimit * MIB, remedy: "restart", usedBytes: () => mib.heap * MIB },
+    heldBytes: () => mib.held * MIB,
+    now: () => now,
+    idleMs: () => 0,
+    collect: () => seen.collections++,
+    favour: (goal) => seen.goals.push(goal),
+    onScarce: (fields) => seen.logged.push(fields),
+    onNewLimit: (fields) => seen.logged.push(fields),
+  });
+  const timers: (() => void)[] = [];
+  gauge.watch((_ms, work) => timers.push(work));
+  const tick = (changes: Partial<typeof mib>): MemoryGauge => {
+    Object.assign(mib, changes);
+    now += 1000;
+    for (const work of timers) work();
+    return gauge;
+  };
+  return { tick, seen };
+}
+
+test("a raised hard limit ends the refusals, and the saving of memory", () => {
+  const { tick, seen } = surrounded({ hard: 128 });
+  assert.ok(!tick({ held: 110 }).admits(1));
+  const gauge = tick({ hard: 4096 });
+  assert.ok(gauge.admits(MIB));
+  assert.equal(gauge.budget.mainBytes, 1024 * MIB);
+  assert.deepEqual(seen.goals, ["size", "speed"]);
+  assert.deepEqual(seen.logged.at(-1), { "limit-bytes": 4096 * MIB });
+});
+
+test("a hard limit that appears later is followed, and so is its removal", () => {
+  const { tick, seen } = surrounded({});
+  assert.ok(tick({ held: 110 }).admits(1));
+  assert.ok(!tick({ hard: 128 }).admits(1));
+  assert.match(JSON.stringify(seen.logged.at(-1)), /"remedy":"restart the member.*"refused":1/);
+  assert.ok(tick({ hard: Infinity }).admits(1));
+});
+
+test("the setting still binds when the hard limit is raised above it", () => {
+  const { tick } = surrounded({ hard: 128, setting: 200 });
+  assert.equal(tick({ hard: 4096 }).limitBytes, 200 * MIB);
+});
+
+test("without a limit of memory, a full heap refuses heavy requests, then light ones", () => {
+  const { tick, seen } = surrounded({ heapLimit: 100 });
+  const admitted = (heap: number) => [tick({ heap }).admits(200 * MIB), tick({}).admits(1)];
+  assert.deepEqual([74, 76, 86].map(admitted), [
+    [true, true],
+    [false, true],
+    [false, false],
+  ]);
+  const fields = { "heap-bytes": 76 * MIB, "heap-limit-bytes": 100 * MIB, remedy: "restart" };
+  assert.deepEqual(seen.logged, [{ ...fields, refused: 1 }]);
+});
+
+test("a full heap does not refuse the deletes that empty it", () => {
+  const { tick } = surrounded({ hard: 1000, heapLimit: 100 });
+  assert.ok(tick({ held: 200, heap: 90 }).survives(10 * MIB));
+});
+
+test("the garbage of a heap is collected before it can cause refusals", () => {
+  const { tick, seen } = surrounded({ heapLimit: 160 });
+  const collectionsAt = (heap: number): number => tick({ heap }) && seen.collections;
+  assert.deepEqual([20, 70, 81, 85, 92].map(collectionsAt), [0, 0, 1, 1, 2]);
+});
+
+test("the kernel's memory for sockets counts towards a hard limit, but not towards the setting", () => {
+  const admits = (limits: { hard?: number; setting?: number }): boolean => {
+    const { tick } = surrounded(limits);
+    tick({}).sockets = () => 5000;
+    return tick({ held: 70 }).admits(1);
+  };
+  assert.deepEqual([admits({ hard: 100 }), admits({ setting: 100 })], [false, true]);
+});

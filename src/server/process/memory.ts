@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { cgroupFolders, kernelText } from "../../common/command-line/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { MemoryBudget, MemoryLevel, MemoryPort } from "../api/index.ts";
+import type { HeapLimit } from "./heap.ts";
 
 /** Requests that need more than this are the heavy ones: they are the first to be refused. */
 const LIGHT_BYTES = 64 * 1024;
@@ -17,6 +18,8 @@ export const LEVELS = {
   veryScarce: 0.8,
   /** Light requests are refused, too. */
   full: 0.85,
+  /** New connections and streams are refused, if there are many. */
+  exhausted: 0.9,
 } as const;
 /** The shares of the limit that make a `MemoryBudget`. */
 const BUDGET = { storeMin: 1 / 4, notable: 1 / 16, main: 1 / 4 } as const;
@@ -29,6 +32,8 @@ const GROWTH_SHARE = 1 / 16;
  * The gap is wider than what that saves, so the choice does not flip back and forth.
  */
 const SPEED_SHARE = 1 / 2;
+/** Below this share of the heap's limit, V8's own collections come early enough. */
+const COLLECTED_HEAP_SHARE = 1 / 2;
 /** Time between two collections while heavy requests are refused. */
 const COLLECT_MS = 1000;
 /**
@@ -43,6 +48,10 @@ const SAMPLE_AGAIN_MS = 5;
  */
 const SAMPLE_WORK_MS = 10;
 const SAMPLE_IDLE_MS = 1000;
+/** Time between two readings of the hard limit, which may change while the process runs. */
+const LIMIT_MS = 1000;
+/** What the kernel charges a control group for an idle socket. */
+const SOCKET_BYTES = 4096;
 /** How long a heavy request waits for memory before it is refused, and how many may wait. */
 const WAIT_MS = 2000;
 const WAIT_STEP_MS = 20;
@@ -59,10 +68,12 @@ const HELD_ENTRIES_SHARE = 1 / 2;
 const AMPLE_BYTES = 1024 * 1024 * 1024;
 
 export interface MemoryGaugeOptions {
-  /** Bytes; infinite when there is no limit. */
+  /** The bytes of `--memory-limit-bytes`; infinite when it is not set. */
   readonly limitBytes: number;
-  /** Bytes at which the system kills the process, if it does. Not less than `limitBytes`. */
-  readonly hardLimitBytes?: number;
+  /** Reads the bytes at which the system kills the process; infinite if it does not. */
+  readonly hardLimitBytes?: () => number;
+  /** The limit of V8's heap, and the bytes in use. The levels apply to the heap, too. */
+  readonly heap?: HeapLimit & { readonly usedBytes: () => number };
   readonly heldBytes?: () => number;
   readonly now?: () => number;
   readonly sleep?: (ms: number) => Promise<unknown>;
@@ -74,45 +85,71 @@ export interface MemoryGaugeOptions {
   readonly favour?: (goal: "size" | "speed") => void;
   /** Called at most every `REPORT_MS` while requests are refused, with fields for the log. */
   readonly onScarce?: (fields: object) => void;
+  /** Called when a new hard limit has changed `limitBytes`, with fields for the log. */
+  readonly onNewLimit?: (fields: object) => void;
 }
 
-/** Compares the memory that the process holds with its limit, and refuses requests that do not fit. */
+const DEFAULTS: Required<Omit<MemoryGaugeOptions, "limitBytes">> = {
+  hardLimitBytes: () => Number.POSITIVE_INFINITY,
+  heap: { bytes: Number.POSITIVE_INFINITY, remedy: "", usedBytes: () => 0 },
+  heldBytes,
+  now: () => performance.now(),
+  sleep,
+  idleMs: () => performance.nodeTiming.idleTime,
+  collect: () => {},
+  favour: () => {},
+  onScarce: () => {},
+  onNewLimit: () => {},
+};
+
+/** The measured use of one kind of memory, in bytes. */
+class Use {
+  bytes = 0;
+  /** The least use since the last collection. */
+  least = Number.POSITIVE_INFINITY;
+
+  note(bytes: number): void {
+    this.bytes = bytes;
+    this.least = Math.min(this.least, bytes);
+  }
+
+  hasGrown(limitBytes: number): boolean {
+    return this.bytes > this.least + GROWTH_SHARE * limitBytes;
+  }
+}
+
+/**
+ * Compares the memory that the process holds with its limit, and the heap with the heap's limit.
+ * Refuses requests that do not fit into both.
+ */
 export class MemoryGauge implements MemoryPort {
-  readonly limitBytes: number;
-  readonly budget: MemoryBudget;
-  readonly #hardLimitBytes: number;
-  readonly #heldBytes: () => number;
-  readonly #now: () => number;
-  readonly #sleep: (ms: number) => Promise<unknown>;
-  readonly #idleMs: () => number;
-  readonly #collect: () => void;
-  readonly #favour: (goal: "size" | "speed") => void;
-  readonly #onScarce: (fields: object) => void;
+  /** The lower of the setting and the hard limit; infinite without either. */
+  limitBytes: number;
+  budget: MemoryBudget;
+  /** Counts the open sockets, whose memory in the kernel counts towards a hard limit. */
+  sockets = (): number => 0;
+  readonly #options: Required<MemoryGaugeOptions>;
+  /** The limit for which `fit` sizes the caches. They keep that size. */
+  readonly #firstLimitBytes: number;
+  #hardLimitBytes: number;
+  readonly #held = new Use();
+  readonly #heap = new Use();
   #sampledAt = Number.NEGATIVE_INFINITY;
   #reportedAt = Number.NEGATIVE_INFINITY;
   #collectedAt = Number.NEGATIVE_INFINITY;
   #favoursSize = false;
-  #used = 0;
   /** Bytes that were admitted since the last measurement. */
   #promised = 0;
   /** Requests that wait for memory. */
   #waiting = 0;
-  /** Least memory used since the last collection. */
-  #least = Number.POSITIVE_INFINITY;
   /** Requests refused so far. */
   shed = 0;
 
   constructor(options: MemoryGaugeOptions) {
-    this.limitBytes = options.limitBytes;
-    this.budget = budgetOf(options.limitBytes);
-    this.#hardLimitBytes = options.hardLimitBytes ?? Number.POSITIVE_INFINITY;
-    this.#heldBytes = options.heldBytes ?? heldBytes;
-    this.#now = options.now ?? (() => performance.now());
-    this.#sleep = options.sleep ?? sleep;
-    this.#idleMs = options.idleMs ?? (() => performance.nodeTiming.idleTime);
-    this.#collect = options.collect ?? (() => {});
-    this.#favour = options.favour ?? (() => {});
-    this.#onScarce = options.onScarce ?? (() => {});
+    this.#options = { ...DEFAULTS, ...options };
+    this.#hardLimitBytes = this.#options.hardLimitBytes();
+    this.limitBytes = this.#firstLimitBytes = Math.min(options.limitBytes, this.#hardLimitBytes);
+    this.budget = budgetOf(this.limitBytes);
   }
 
   /** The page cache that fits the limit, and the bounds of the log entries kept in memory. */
@@ -129,8 +166,8 @@ export class MemoryGauge implements MemoryPort {
   }
 
   hasReached(level: MemoryLevel): boolean {
-    if (Number.isFinite(this.limitBytes)) this.#measure(SAMPLE_AGAIN_MS);
-    return this.#used >= LEVELS[level] * this.limitBytes;
+    this.#measure(SAMPLE_AGAIN_MS);
+    return this.#usedShare >= LEVELS[level];
   }
 
   get isAmple(): boolean {
@@ -143,18 +180,18 @@ export class MemoryGauge implements MemoryPort {
   }
 
   /**
-   * If there is a limit, measures memory on a timer, and not only when a request asks for some:
-   * compactions make garbage while no request comes, and a measurement starts its collection.
+   * Follows the hard limit. Also measures memory on a timer, and not only when a request asks for
+   * some: compactions make garbage while no request comes, and a measurement starts its collection.
    */
   watch(every: (ms: number, work: () => void) => void): void {
-    if (!Number.isFinite(this.limitBytes)) return;
     let workedMs = 0;
     every(SAMPLE_MS, () => {
-      const workMs = this.#now() - this.#idleMs();
+      const workMs = this.#options.now() - this.#options.idleMs();
       const hasWorked = workMs - workedMs >= SAMPLE_WORK_MS;
       if (hasWorked) workedMs = workMs;
       this.#measure(hasWorked ? SAMPLE_AGAIN_MS : SAMPLE_IDLE_MS);
     });
+    every(LIMIT_MS, () => this.#readLimit());
   }
 
   admits(bytes: number, hasBegun = false): boolean {
@@ -165,9 +202,21 @@ export class MemoryGauge implements MemoryPort {
     return this.#fits(bytes, share) || this.#refuse();
   }
 
+  admitsMore(heldBytes: number): boolean {
+    const leastLimitBytes = Math.min(this.limitBytes, this.#options.heap.bytes);
+    if (heldBytes < BUDGET.notable * leastLimitBytes) return true;
+    this.#measure(SAMPLE_AGAIN_MS);
+    return this.#usedShare < LEVELS.exhausted || this.#refuse();
+  }
+
   survives(bytes: number): boolean {
-    const share = (LEVELS.full * this.#hardLimitBytes) / this.limitBytes;
-    return !this.hasHardLimit || this.#fits(bytes, share) || this.#refuse();
+    if (!this.hasHardLimit) return true;
+    // This is asked of deletes, which are the way out of a full heap. So the heap does not count.
+    this.#measure(SAMPLE_AGAIN_MS);
+    const neededBytes = this.#held.bytes + this.#promised + bytes;
+    if (neededBytes > LEVELS.full * this.#hardLimitBytes) return this.#refuse();
+    this.#promised += bytes;
+    return true;
   }
 
   waitFor(bytes: number): true | Promise<boolean> {
@@ -176,11 +225,11 @@ export class MemoryGauge implements MemoryPort {
   }
 
   async #wait(bytes: number): Promise<boolean> {
-    const until = this.#now() + WAIT_MS;
+    const until = this.#options.now() + WAIT_MS;
     this.#waiting++;
     let fits = false;
-    while (!fits && this.#now() < until) {
-      await this.#sleep(WAIT_STEP_MS);
+    while (!fits && this.#options.now() < until) {
+      await this.#options.sleep(WAIT_STEP_MS);
       fits = this.#fits(bytes, LEVELS.scarce);
     }
     this.#waiting--;
@@ -188,7 +237,6 @@ export class MemoryGauge implements MemoryPort {
   }
 
   #fits(bytes: number, share: number): boolean {
-    if (this.limitBytes === Number.POSITIVE_INFINITY) return true;
     this.#measure(SAMPLE_MS);
     if (!this.#hasCapacity(bytes, share)) this.#measure(SAMPLE_AGAIN_MS);
     if (!this.#hasCapacity(bytes, share)) return false;
@@ -197,7 +245,18 @@ export class MemoryGauge implements MemoryPort {
   }
 
   #hasCapacity(bytes: number, share: number): boolean {
-    return this.#used + this.#promised + bytes <= share * this.limitBytes;
+    // Most bytes of a request are in buffers, so a large one is no reason to expect a full heap.
+    const fitsHeap = this.#heap.bytes + this.#promised <= share * this.#options.heap.bytes;
+    return fitsHeap && this.#held.bytes + this.#promised + bytes <= share * this.limitBytes;
+  }
+
+  get #heapShare(): number {
+    return this.#heap.bytes / this.#options.heap.bytes;
+  }
+
+  /** The used share of the limit or of the heap's limit, whichever is larger. */
+  get #usedShare(): number {
+    return Math.max(this.#held.bytes / this.limitBytes, this.#heapShare);
   }
 
   #refuse(): false {
@@ -207,39 +266,67 @@ export class MemoryGauge implements MemoryPort {
   }
 
   #report(): void {
-    const now = this.#now();
+    const now = this.#options.now();
     if (now - this.#reportedAt < REPORT_MS) return;
     this.#reportedAt = now;
-    const { limitBytes, shed } = this;
-    this.#onScarce({ "resident-bytes": this.#used, "limit-bytes": limitBytes, refused: shed });
+    this.#options.onScarce({ ...this.#shortage(), refused: this.shed });
+  }
+
+  /** The fields for the log that say which limit is near, and whether a restart helps. */
+  #shortage(): object {
+    const { bytes, remedy } = this.#options.heap;
+    if (this.#heapShare === this.#usedShare)
+      return { "heap-bytes": this.#heap.bytes, "heap-limit-bytes": bytes, remedy };
+    return { "resident-bytes": this.#held.bytes, ...this.#limitFields() };
+  }
+
+  #limitFields(): object {
+    const wasLowered = this.limitBytes < this.#firstLimitBytes;
+    const remedy = "restart the member, so that its caches fit the lowered limit";
+    // As for --memory-limit-bytes, 0 stands for no limit.
+    const shownBytes = Number.isFinite(this.limitBytes) ? this.limitBytes : 0;
+    return { "limit-bytes": shownBytes, ...(wasLowered && { remedy }) };
+  }
+
+  #readLimit(): void {
+    this.#hardLimitBytes = this.#options.hardLimitBytes();
+    const limitBytes = Math.min(this.#options.limitBytes, this.#hardLimitBytes);
+    if (limitBytes === this.limitBytes) return;
+    this.limitBytes = limitBytes;
+    this.budget = budgetOf(limitBytes);
+    this.#options.onNewLimit(this.#limitFields());
+    this.#measure(0);
   }
 
   /** Measures anew, unless the last measurement is younger than `ageMs`. */
   #measure(ageMs: number): void {
-    const now = this.#now();
+    const now = this.#options.now();
     if (now - this.#sampledAt < ageMs) return;
     this.#sampledAt = now;
-    this.#used = this.#heldBytes();
+    const kernelBytes = this.hasHardLimit ? this.sockets() * SOCKET_BYTES : 0;
+    this.#held.note(Number.isFinite(this.limitBytes) ? this.#options.heldBytes() + kernelBytes : 0);
+    this.#heap.note(this.#options.heap.usedBytes());
     this.#promised = 0;
-    if (!this.isAmple) this.#chooseGoal();
+    this.#chooseGoal();
     this.#maybeCollect(now);
   }
 
   #chooseGoal(): void {
     const share = this.#favoursSize ? SPEED_SHARE : LEVELS.scarce;
-    const favoursSize = this.#used > share * this.limitBytes;
-    if (favoursSize !== this.#favoursSize) this.#favour(favoursSize ? "size" : "speed");
+    const favoursSize = !this.isAmple && this.#held.bytes > share * this.limitBytes;
+    if (favoursSize !== this.#favoursSize) this.#options.favour(favoursSize ? "size" : "speed");
     this.#favoursSize = favoursSize;
   }
 
   #maybeCollect(now: number): void {
-    this.#least = Math.min(this.#least, this.#used);
-    const hasGrown = this.#used > this.#least + GROWTH_SHARE * this.limitBytes;
-    const isScarce = this.#used > LEVELS.scarce * this.limitBytes;
+    const hasGrown =
+      this.#held.hasGrown(this.limitBytes) ||
+      (this.#heapShare > COLLECTED_HEAP_SHARE && this.#heap.hasGrown(this.#options.heap.bytes));
+    const isScarce = this.#usedShare > LEVELS.scarce;
     if (!hasGrown && !(isScarce && now - this.#collectedAt >= COLLECT_MS)) return;
     this.#collectedAt = now;
-    this.#least = this.#used;
-    this.#collect();
+    for (const use of [this.#held, this.#heap]) use.least = use.bytes;
+    this.#options.collect();
   }
 }
 

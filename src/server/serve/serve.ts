@@ -1,6 +1,7 @@
 import { spareMemory } from "../../common/base/index.ts";
 import { Descriptor } from "../../common/command-line/index.ts";
 import type { Logger, LoopMeter } from "../../common/observe/index.ts";
+import { every, type Timer } from "../../common/timers/index.ts";
 import type { CallHandler } from "../../wire/grpc/index.ts";
 import { prepareDataDir } from "../../storage/disk/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
@@ -20,6 +21,8 @@ import {
   cgroupLimitBytes,
   collectGarbage,
   favour,
+  heapLimit,
+  heapUsedBytes,
   connectionLimit,
   machine,
   poolThreads,
@@ -214,8 +217,13 @@ async function openServer(
   await guard.read(dir.wal);
   const directoryId = (): string | undefined => guard.directoryId;
   const host = { ...machine(), reads: { poolThreads: poolThreads(process.env) } };
-  const server = await KvServer.open(dir, { ...options, config: fitting, directoryId }, host);
+  // Loading a store makes garbage, and the member's own timers do not run yet.
+  const timers: Timer[] = [];
+  memory.watch((ms, work) => timers.push(every(ms, work).unref()));
+  const opening = KvServer.open(dir, { ...options, config: fitting, directoryId }, host);
+  const server = await opening.finally(() => timers.forEach((timer) => timer.stop()));
   server.api.connections.limit = connectionsMax;
+  memory.sockets = () => server.api.connections.size;
   await guard.begin(server.member.ids.memberId, server.member.raftStatus().term);
   return server;
 }
@@ -250,14 +258,18 @@ async function beReady(
   api.health.startServing();
 }
 
-/** The lower of two limits counts: the one of the settings and the one of the machine. */
 function newMemoryGauge({ memoryLimitBytes }: Config, logger: Logger): MemoryGauge {
-  const hardLimitBytes = cgroupLimitBytes();
-  return new MemoryGauge({
-    limitBytes: Math.min(memoryLimitBytes || Number.POSITIVE_INFINITY, hardLimitBytes),
-    hardLimitBytes,
+  const gauge: MemoryGauge = new MemoryGauge({
+    limitBytes: memoryLimitBytes || Number.POSITIVE_INFINITY,
+    hardLimitBytes: cgroupLimitBytes,
+    heap: { ...heapLimit(), usedBytes: heapUsedBytes },
     collect: collectGarbage,
     favour,
     onScarce: (fields) => logger.warn("memory is scarce; refusing requests", fields),
+    onNewLimit: (fields) => {
+      spareMemory.bytesMax = gauge.spareBytes;
+      logger.info("the memory limit has changed", fields);
+    },
   });
+  return gauge;
 }

@@ -22,7 +22,8 @@ interface Connection {
 /**
  * The connections of clients by holder. A connection belongs to its host until a call shows a
  * user. Nobody knows whose a new connection is, so it is always accepted; if descriptors or memory
- * are short, and a share limits the largest holder, that user loses one in exchange.
+ * are short, and a share limits the largest holder, that user loses one in exchange. When
+ * connections exhaust the memory, the largest holder loses one even without a share.
  */
 export class Connections {
   /** How many may be open where shares apply. */
@@ -42,6 +43,10 @@ export class Connections {
     }));
   }
 
+  get size(): number {
+    return this.#open.size;
+  }
+
   /**
    * Adds a connection from `host:port`, or from "@" for a Unix socket. It may call the `close` of
    * this or another connection. Call the result when the connection has ended.
@@ -52,7 +57,8 @@ export class Connections {
     this.#open.add(connection);
     if (address !== "@") this.#byAddress.set(address, connection);
     this.#assign(connection, this.#shares.holders.of({ address, token }));
-    if (this.#shares.holders.areUsersSharing) this.#makeRoom();
+    if (!this.#shares.memory.admitsMore(this.size * CONNECTION_BYTES)) this.#shed(connection);
+    else if (this.#shares.holders.areUsersSharing) this.#makeRoom();
     return () => this.#remove(connection);
   }
 
@@ -74,10 +80,21 @@ export class Connections {
     }
   }
 
+  /** Among equal holders the new connection goes, so that running programs go on. */
+  #shed(added: Connection): void {
+    const holder = this.#counts.isAmongLargest(added.holder!)
+      ? added.holder!
+      : this.#counts.largest()!;
+    this.#shares.holders.noteRefusal("connections", holder);
+    this.#closeNewest(holder);
+  }
+
   #makeRoom(): void {
     const largest = this.#counts.largest()!;
     if (!this.#shares.holders.limits(largest)) return;
-    if (this.#open.size > this.limit || this.#takesTooMuchMemory(largest)) this.#closeOne(largest);
+    if (this.#open.size <= this.limit && !this.#takesTooMuchMemory(largest)) return;
+    this.#shares.holders.countRefusal("connections", largest);
+    this.#closeNewest(largest);
   }
 
   /** A holder keeps its connections if its memory is mostly in watches. */
@@ -86,10 +103,9 @@ export class Connections {
     return 2 * bytes >= this.#shares.held.of(holder) && this.#shares.isExceeded(holder);
   }
 
-  /** Closes the user's newest connection, so that its running programs go on. */
-  #closeOne(holder: Holder): void {
+  /** Closes the holder's newest connection, so that its running programs go on. */
+  #closeNewest(holder: Holder): void {
     const connection = this.#byHolder.get(holder)!.at(-1)!;
-    this.#shares.holders.countRefusal("connections", holder);
     this.#remove(connection);
     connection.close();
   }

@@ -188,6 +188,42 @@ sharesTest("without users, no host loses a connection", async ({ leader }) => {
   assert.deepEqual(closed, []);
 });
 
+defaultTest(
+  "connections that exhaust the memory cost the largest host one each",
+  async ({ leader }) => {
+    const { closed, connect } = connector(leader);
+    leader.memory.fill(0.89);
+    for (let port = 0; port < 100; port++) connect(`a:${port}`, {});
+    leader.memory.fill(0.9);
+    connect("a:100");
+    connect("operator:1");
+    assert.deepEqual(closed, ["a:100", "a:99"]);
+  },
+);
+
+defaultTest("among equal hosts, the new connection is the one that goes", async ({ leader }) => {
+  const { closed, connect } = connector(leader);
+  leader.memory.fill(0.95);
+  // 63 connections count as less than a sixteenth of the limit.
+  for (let host = 1; host <= 65; host++) connect(`${host}:1`);
+  assert.deepEqual(closed, ["64:1", "65:1"]);
+});
+
+defaultTest(
+  "streams that exhaust the memory are refused until some have ended",
+  async ({ leader }) => {
+    const open = () => leader.open(RPC.Lease.LeaseKeepAlive, undefined, {});
+    leader.memory.fill(0.95);
+    const calls = Array.from({ length: 300 }, open);
+    assert.equal(calls.filter(({ isOpen }) => isOpen).length, 256);
+    assert.equal(calls.at(-1)!.outcome, "tooManyRequests");
+    calls[0]!.cancel();
+    assert.deepEqual([open().isOpen, open().isOpen], [true, false]);
+    leader.memory.fill(0.89);
+    assert.ok(open().isOpen);
+  },
+);
+
 slicedTest("without users, the lists of a host do not wait for each other", async ({ leader }) => {
   const { connect } = connector(leader);
   for (const address of ["a:1", "b:1"]) connect(address, {});

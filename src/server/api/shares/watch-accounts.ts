@@ -1,14 +1,20 @@
 import type { Caller } from "../../../wire/grpc/index.ts";
 import type { Holder } from "../../../wire/policy/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
+import { STREAM_BYTES } from "../load/open-streams.ts";
 import type { MemoryShares } from "./memory-shares.ts";
 import { Tally } from "./tally.ts";
 
-/** The estimated memory of a stream, and of a watch without its keys. */
-const STREAM_BYTES = 8 * 1024;
+/** The estimated memory of a watch without its keys. */
 const WATCH_BYTES = 1024;
 /** By this size a watch is a heavy request, and these are refused first when memory is scarce. */
 const HEAVY_BYTES = 128 * 1024;
+
+/**
+ * A `Map` of V8 throws beyond 2^24 entries, and up to half of them may be deleted ones. So further
+ * watches are refused, however much memory is free.
+ */
+const WATCHES_MAX = 2 ** 23;
 
 /** Counts the watches of one stream for its holder. */
 export interface WatchAccount {
@@ -57,6 +63,7 @@ export class WatchAccounts {
   #refusal(holder: Holder): Failure | undefined {
     const shares = this.#shares;
     if (shares.isExceeded(holder)) return this.#refuse(holder);
+    if (this.#counts.total >= WATCHES_MAX) return fail("tooManyRequests");
     // Until memory is scarce, a watch reserves only what it needs. A burst of heavy requests would
     // reserve all free memory, and so have the requests of others refused.
     const isLight = !shares.memory.hasReached("scarce") || shares.isSpared(holder);
