@@ -5,26 +5,24 @@ import {
   type PageMiss,
   retry,
   SliceBudget,
-  DamageError,
   type Slices,
   textToBytes,
 } from "../../common/base/index.ts";
 import { Bucket, EMPTY_BUCKET, FILL_PERCENT } from "./bucket.ts";
-import { Check, readFreelist } from "./check.ts";
+import { Check } from "./check.ts";
 import type { PagesCheck } from "./checksums.ts";
 import { Cursor } from "./cursor.ts";
 import { BoltError } from "./errors.ts";
-import { Freelist, FreePages } from "./freelist.ts";
+import { findFreePages } from "./free-pages.ts";
+import { Freelist } from "./freelist.ts";
 import { bothMetas, type Meta, META_PAGES, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
 import { Node } from "./node.ts";
-import { pageOverflow } from "./page.ts";
 import { Pager, type PageSource } from "./pager.ts";
 import { rebalance } from "./rebalance.ts";
 import { Reclaimer } from "./space/reclaimer.ts";
 import type { Space } from "./space/shrink.ts";
 import { type Layout, type PageWrite, Spill } from "./spill.ts";
 import { Tree } from "./tree.ts";
-import { Walk } from "./walk.ts";
 
 const BUCKETS_LAYOUT: Layout = { fillPercent: FILL_PERCENT, packing: "split" };
 
@@ -121,38 +119,7 @@ export class Db {
       yield* reading;
       return;
     }
-    const meta = this.#meta!;
-    const walk = new Walk(this.#pager, {
-      root: meta.root,
-      checksKeys: false,
-      report: (problem) => {
-        throw problem;
-      },
-      onPage: (page) => this.#pager.runs.add(page),
-    });
-    this.#pager.onBriefRead = (page) => walk.noteLeaf(page);
-    try {
-      yield* reading;
-    } catch (error) {
-      // A damaged file can mislead a reader in many ways. The walk names the cause.
-      try {
-        yield* this.#finishWalk(walk, meta);
-      } catch (cause) {
-        // DamageError would mean that only the total is wrong, which the operator may accept.
-        throw cause instanceof DamageError ? new BoltError(cause.message, { cause: error }) : cause;
-      }
-      throw error;
-    } finally {
-      this.#pager.onBriefRead = undefined;
-    }
-    yield* this.#finishWalk(walk, meta);
-    this.#begin(new Freelist(new FreePages(unused(walk.used, meta.sizeInPages))));
-  }
-
-  *#finishWalk(walk: Walk, meta: Meta): Slices<void> {
-    yield* walk.run();
-    if (meta.freelist !== NO_FREELIST) yield* this.#dropStoredFreelist(walk, meta.freelist);
-    yield* this.#pager.source.checksums?.begin(walk.used, meta) ?? [];
+    this.#begin(new Freelist(yield* findFreePages(this.#pager, this.#meta!, reading)));
   }
 
   /** Whether the newest commit has stored a checksum of its pages. */
@@ -163,13 +130,6 @@ export class Db {
   #begin(freelist: Freelist): void {
     this.#freelist = freelist;
     this.#reclaimer = new Reclaimer(this.#pager, freelist);
-  }
-
-  /** Frees a stored free list with the next commit, which does not write a new one. */
-  *#dropStoredFreelist(walk: Walk, id: number): Slices<void> {
-    const pages = 1 + pageOverflow(yield* retry(() => readFreelist(this.#pager, id)));
-    walk.mark(id, pages);
-    this.#pager.free(id, pages);
   }
 
   /**
@@ -423,14 +383,4 @@ function oneMeta(meta: Meta): PageWrite {
   const id = meta.txid % 2 === 0 ? 0 : 1;
   writeMeta(bytes, id, meta);
   return { page: id, bytes };
-}
-
-/** Turns a bit set of used pages into a bit set of free pages, in place. */
-function unused(bits: Uint32Array, sizeInPages: number): Uint32Array {
-  for (let word = 0; word < bits.length; word++) {
-    const pages = Math.min(32, Math.max(0, sizeInPages - word * 32));
-    const existing = pages === 32 ? 0xffff_ffff : (1 << pages) - 1;
-    bits[word] = ~bits[word]! & existing;
-  }
-  return bits;
 }

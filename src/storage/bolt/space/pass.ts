@@ -96,7 +96,7 @@ export function openLeaf(path: Path, index: number, page: Uint8Array): Node {
   return leaf;
 }
 
-/** Runs a step until it misses no page. Results in whether it had to wait for a slow disk. */
+/** Runs a step until it misses no page. Returns whether it had to wait for a slow disk. */
 export function* loading(step: () => void): Slices<boolean> {
   let isSlow = false;
   for (const miss of retry(step)) {

@@ -23,7 +23,7 @@ const GROWTH_MAX = { share: 1 / 16, pages: 512 };
 type Step = (pagesMax: number) => Slices<void>;
 
 /**
- * Decides how each commit helps to make the file smaller. There are three ways, and all of them only
+ * Decides how each commit helps to make the file smaller. There are three ways. All of them only
  * open pages for change, so they need no second file and nothing special after a crash:
  *
  * 1. `Repacker` turns sparse leaves into free pages.
@@ -130,8 +130,8 @@ export class Reclaimer {
   }
 
   /**
-   * A pass begins only when clients have made much new gain since the last one. So the work stays in
-   * proportion to theirs, even where the estimate of the gain is wrong.
+   * A pass begins only when clients have made much new gain since the last one. So the work stays
+   * in proportion to theirs, even where the estimate of the gain is wrong.
    */
   #wantsRepacking(space: Space): boolean {
     if (this.#freelist.isPinned) return false;

@@ -99,8 +99,8 @@ export class Repacker {
   }
 
   /**
-   * Appends the leaves of a group to its first one, and goes on from its last key. The tree is valid
-   * after each leaf, so it can be read between the slices. Results in whether the disk was slow.
+   * Appends the leaves of a group to its first one, and goes on from its last key. The tree is
+   * valid after each leaf, so it can be read between the slices. Returns whether the disk was slow.
    */
   *#merge(path: Path, { from, to }: Group, budget: SliceBudget): Slices<boolean> {
     const pager = this.#pager;
