@@ -40,7 +40,9 @@ import { ReplicaLags } from "./replicas/replica-lags.ts";
 import { RequestLog } from "./checks/request-log.ts";
 import { SentSnapshots } from "./storage/sent-snapshots.ts";
 import { Slicer } from "./work/slices.ts";
+import { OpenImages } from "./space/open-images.ts";
 import { QuotaAlarm } from "./storage/quota-alarm.ts";
+import { SpaceGauge } from "./space/space-gauge.ts";
 import { StateComparer } from "./checks/state-comparer.ts";
 import { StateHistory } from "./checks/state-history.ts";
 import { StorageLogger } from "./storage/storage-logger.ts";
@@ -107,6 +109,8 @@ interface StorageParts {
   readonly pages: PageCommitter;
   readonly logSnapshotter: LogSnapshotter;
   readonly appliedLog: AppliedLog;
+  readonly space: SpaceGauge;
+  readonly images: OpenImages;
   readonly compactor: Compactor;
   readonly sentSnapshots: SentSnapshots;
   readonly receivedSnapshots: ReceivedSnapshots;
@@ -288,8 +292,11 @@ function newStorageParts(
   const { node, state, ownSlicer: slicer } = base;
   const pages = new PageCommitter({ ...base, slicer, logged: () => logWriter.appended });
   const storageLogger = new StorageLogger(base);
+  const space = new SpaceGauge(base);
+  const images = new OpenImages({ ...base, space });
   const compactor = new Compactor({
     ...base,
+    space,
     store: state.store,
     pages,
     slicer,
@@ -298,6 +305,7 @@ function newStorageParts(
   });
   const sentSnapshots = new SentSnapshots({
     ...base,
+    images,
     comparer,
     durable: () => pages.durable,
     matchOf: (to) => node.status().progress.get(to)?.match ?? 0,
@@ -307,6 +315,8 @@ function newStorageParts(
   const logSnapshotter: LogSnapshotter = new LogSnapshotter({ ...base, pages, sentSnapshots });
   return {
     pages,
+    space,
+    images,
     compactor,
     logSnapshotter,
     sentSnapshots,

@@ -13,6 +13,7 @@
  * - `membership/`: changes of the members, their versions, and what they ask of one another.
  * - `replicas/`: how far replicas are behind, and the start of one that is cut off.
  * - `storage/`: commits of the page file, the end of the log, compaction, snapshots and the quota.
+ * - `space/`: how much of the quota is left, and what gives way when that is little.
  * - `checks/`: comparing the members' data; figures and log lines about requests.
  * - `work/`: long work in slices, its scheduling, and work at intervals.
  * - `assemble.ts` joins all parts, `events.ts` says what they do when the loop has news,
@@ -55,6 +56,7 @@ export type {
 } from "./ports.ts";
 export type { ReadWaiter } from "./reads/read-queue.ts";
 export { UnreadableLog } from "./storage/applied-log.ts";
+export { ImageCancelled } from "./storage/image.ts";
 export { dialTimeoutMs, requestTimeoutMs } from "./timeouts.ts";
 export { Slicer } from "./work/slices.ts";
 export type { ChangeWaiter } from "./writes/member-changes.ts";

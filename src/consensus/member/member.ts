@@ -14,7 +14,7 @@ import type { LogView, RawNode } from "../raft/index.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import type { AppliedLog } from "./storage/applied-log.ts";
 import type { DiskMonitor } from "./health/disk-monitor.ts";
-import type { HashedImage } from "./storage/image.ts";
+import { HashedImage } from "./storage/image.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import type { LeaseExpiry } from "./leases/lease-expiry.ts";
 import type { Membership } from "./membership/membership.ts";
@@ -130,13 +130,20 @@ export class Member {
   }
 
   /** Gives free pages of the file back to the file system. */
-  defragment(): Promise<void> {
-    return this.#parts.maintenance.defragment();
+  async defragment(): Promise<void> {
+    const { maintenance, images } = this.#parts;
+    const { lowSpace } = this.metrics;
+    const cancelled = lowSpace.cancelledSnapshots;
+    await maintenance.defragment();
+    images.makeRoom({ isDefragmented: true });
+    // The pages of a snapshot that was cancelled meanwhile may have become free too late.
+    if (lowSpace.cancelledSnapshots > cancelled) await maintenance.defragment();
   }
 
   /** An image of everything applied before this call. The caller has to close it. */
-  openSnapshot(): Promise<HashedImage> {
-    return this.#parts.maintenance.openSnapshot();
+  async openSnapshot(): Promise<HashedImage> {
+    await this.committed();
+    return new HashedImage(this.#parts.images.open(), this.#parts.context.sha256());
   }
 
   // ---- how it is

@@ -37,6 +37,8 @@ export interface MemberConfig {
    */
   readonly autoCompactionMode: AutoCompactionMode;
   readonly autoCompactionRetention: number;
+  /** Whether the leader compacts ahead of the retention when space is short. */
+  readonly compactsOnLowSpace: boolean;
   /** How often all data files are read and checked; 0: never. */
   readonly verifyIntervalMs: number;
   /** How often the leader compares the data of all members; 0: never. */

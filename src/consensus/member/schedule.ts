@@ -1,7 +1,9 @@
 import { api, encodeMessage, REQUEST } from "../../wire/proto/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
 import type { Parts } from "./assemble.ts";
-import { AutoCompactor } from "./storage/auto-compactor.ts";
+import { LowSpaceCompactor } from "./space/low-space-compactor.ts";
+import { SAMPLE_MS } from "./space/space-gauge.ts";
+import { AutoCompactor, type AutoCompactorOptions } from "./storage/auto-compactor.ts";
 import { startScrubber } from "./storage/scrubber.ts";
 
 /** How often expired leases are revoked (etcd: `lessor.runLoop`). */
@@ -28,35 +30,66 @@ export function startSchedule(parts: Parts): void {
   });
   every(batchIntervalMs, () => pages.requestCommit() && applier.wake());
   every(LEASE_CHECK_MS, () => leaseExpiry.check());
+  every(SAMPLE_MS, () => {
+    parts.space.sample();
+    parts.images.makeRoom();
+  });
   if (autoDisarmNoSpace) every(QUOTA_CHECK_MS, () => quotaAlarm.check());
   if (context.verifyIntervalMs > 0) startScrubber(context);
   if (context.autoCompactionRetention > 0) startAutoCompactor(parts);
+  if (context.compactsOnLowSpace) startLowSpaceCompactor(parts);
   startCorruptionChecks(parts);
   parts.comparer.start();
   versions.start();
   context.spawn(elections.advance());
 }
 
-function startAutoCompactor({ context, leadership }: Parts): void {
-  const { state, time, proposeOnce, isStopped } = context;
+function startAutoCompactor(parts: Parts): void {
+  const { context } = parts;
+  const { state, time } = context;
   const compactor = new AutoCompactor({
+    ...compactingOptions(parts),
     mode: context.autoCompactionMode,
     retention: context.autoCompactionRetention,
     now: () => time.now(),
-    sleep: (ms) => time.sleep(ms),
     store: state.store,
     times: state.times,
     runSlices: (slices) => context.slicer.runInBackground(slices),
+    text: context.text,
+  });
+  context.spawn(compactor.run().catch(unlessStopped(context)));
+}
+
+function startLowSpaceCompactor(parts: Parts): void {
+  const { context, space, maintenance } = parts;
+  const compactor = new LowSpaceCompactor({
+    ...compactingOptions(parts),
+    space,
+    store: context.state.store,
+    // Writes depend on this work, so it must not queue behind lists.
+    runSlices: (slices) => context.promptSlicer.run(slices),
+    compacted: (revision) => maintenance.compacted(revision),
+    defragment: () => maintenance.defragment(),
+    metrics: context.metrics,
+  });
+  context.spawn(compactor.run().catch(unlessStopped(context)));
+}
+
+function compactingOptions({
+  context,
+  leadership,
+}: Parts): Pick<AutoCompactorOptions, "sleep" | "state" | "compact" | "logger"> {
+  const { time, proposeOnce, isStopped, logger } = context;
+  return {
+    sleep: (ms) => time.sleep(ms),
     state: () => {
       if (isStopped()) return "stopped";
       return leadership.isOwn ? "leading" : "following";
     },
     compact: (revision) =>
       proposeOnce(REQUEST.compaction, encodeMessage(api.CompactionRequest, { revision })),
-    logger: context.logger,
-    text: context.text,
-  });
-  context.spawn(compactor.run().catch(unlessStopped(context)));
+    logger,
+  };
 }
 
 function startCorruptionChecks(parts: Parts): void {

@@ -189,6 +189,6 @@ function startHub(member: Member): WatchHub {
   const wake = (): void => member.runSoon(() => hub.catchUp(), { isAlone: true });
   const hub = new WatchHub(store, wake);
   hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(hub, member));
-  store.isWatched = (revision) => hub.owes(revision);
+  store.isWatched = (revision, urgency) => hub.owes(revision, urgency);
   return hub;
 }

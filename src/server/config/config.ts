@@ -76,6 +76,7 @@ export interface Config {
   /** The flag's value: 0 stands for the default quota, a negative number for no quota. */
   readonly quotaBytes: number;
   readonly autoDisarmNoSpace: boolean;
+  readonly compactsOnLowSpace: boolean;
   readonly memoryLimitBytes: number;
   readonly hasFairShares: boolean;
   /** Factor for the bytes of log entries kept in memory: below 1 where there is little memory. */
@@ -317,7 +318,9 @@ function limits(settings: Settings) {
     batchOperationsMax: settings.number("backend-batch-limit") || BATCH_OPERATIONS_DEFAULT,
     pageCacheBytes: settings.number("backend-cache-bytes"),
     quotaBytes: settings.number("quota-backend-bytes"),
-    autoDisarmNoSpace: settings.isOn("auto-disarm-nospace"),
+    autoDisarmNoSpace:
+      settings.isOn("auto-disarm-nospace") || settings.isOn("compact-on-low-space"),
+    compactsOnLowSpace: settings.isOn("compact-on-low-space"),
     memoryLimitBytes: settings.number("memory-limit-bytes"),
     hasFairShares: settings.isOn("fair-shares"),
     bootstrapDefragThresholdMb: settings.number("bootstrap-defrag-threshold-megabytes"),

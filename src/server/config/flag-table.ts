@@ -231,6 +231,11 @@ const STORAGE = {
     "0",
     "how much to keep: 8 or 8h for hours, or a number of revisions; 0 keeps all",
   ),
+  "compact-on-low-space": flag(
+    "bool",
+    false,
+    "near the quota, compact the oldest revisions early, and clear NOSPACE (quord's own)",
+  ),
   "compaction-batch-limit": flag(
     "int",
     1000,

@@ -4,6 +4,7 @@ import type { Bucket } from "../bolt/index.ts";
 import { ChangeList } from "./change-list.ts";
 import type { StoreCounters } from "./counters.ts";
 import { type CompactionResult, Compactions } from "./compaction/compaction.ts";
+import { revisionToFree } from "./compaction/revision-to-free.ts";
 import { compareHolds } from "./range/compare.ts";
 import { NO_SLOT } from "./key-index/key-table.ts";
 import { keyRange } from "./key-index/key-walk.ts";
@@ -19,6 +20,7 @@ import { restore } from "./restore.ts";
 import { NO_ROW } from "./key-index/row-slab.ts";
 import { type RevisionRefusal, StoreState } from "./store-state.ts";
 import { WriteTxn } from "./txn.ts";
+import type { Urgency } from "./watch/delayed-watchers.ts";
 
 /** A slot in a node of the key tree that is two thirds full, with its share of the node. */
 const TREE_ENTRY_BYTES = 12;
@@ -34,7 +36,7 @@ export class Store {
   onRemove: (revision: number) => void = () => {};
   onCount: RecordCounter = () => {};
   /** A compaction at a revision removes nothing while this is true: see `WatchHub.owes`. */
-  isWatched: (revision: number) => boolean = () => false;
+  isWatched: (revision: number, urgency: Urgency) => boolean = () => false;
   #state: StoreState;
   readonly #changes = new ChangeList();
   #compactions: Compactions;
@@ -237,6 +239,16 @@ export class Store {
     return this.#compactions.pending;
   }
 
+  /** What the replaced puts and the tombstones take in the page file at least, in bytes. */
+  get historyBytes(): number {
+    return this.#state.index.historyBytes;
+  }
+
+  /** See `compaction/revision-to-free.ts`. Undefined, too, while a compaction is pending. */
+  *revisionToFree(bytes: number): Slices<number | undefined> {
+    return this.#compactions.pending > 0 ? undefined : yield* revisionToFree(this.#state, bytes);
+  }
+
   /** Leaves only the newest scheduled compaction, which does the work of all. None may be running. */
   mergeCompactions(): void {
     this.#compactions.merge();
@@ -244,14 +256,14 @@ export class Store {
 
   /**
    * Runs the oldest scheduled compaction. After each "batch", commit the page file and pause for 10
-   * ms.
+   * ms. `urgency` is asked whenever watchers would delay it.
    */
-  runCompaction(): Generator<
-    PageMiss | "pinned" | "indexed" | "batch" | undefined,
-    CompactionResult
-  > {
+  runCompaction(
+    urgency: () => Urgency = () => "usual",
+  ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     assert(this.#compactions.pending > 0, "a compaction is pending");
-    return this.#compactions.run(this.onRemove, this.onCount, this.isWatched);
+    const isWatched = (revision: number): boolean => this.isWatched(revision, urgency());
+    return this.#compactions.run(this.onRemove, this.onCount, isWatched);
   }
 
   /**

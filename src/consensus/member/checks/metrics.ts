@@ -112,6 +112,8 @@ export class MemberMetrics {
   readonly hashRevision = new Histogram(FROM_10_MS);
 
   readonly storage = new StorageMetrics();
+  /** What this member has done because space was short. It compacts only as the leader. */
+  readonly lowSpace = { compactions: 0, cancelledSnapshots: 0 };
 }
 
 interface BackupMetrics {

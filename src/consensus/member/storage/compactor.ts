@@ -2,13 +2,14 @@ import { PageMiss } from "../../../common/base/index.ts";
 import type { CompactionResult, Store } from "../../../storage/mvcc/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageLoader, TimePort } from "../ports.ts";
+import type { SpaceGauge } from "../space/space-gauge.ts";
 import type { Slicer } from "../work/slices.ts";
 import type { PageCommitter } from "./page-committer.ts";
 
 type Job = ReturnType<Store["runCompaction"]>;
 
 /**
- * Compaction slows down while clients write, unless a client waits for it. Pauses between batches
+ * Compaction slows down while clients write, unless it is urgent. Pauses between batches
  * are then `pauses` times as long, and each slice is followed by a pause, so that a request waits
  * for one slice at most. That pause lasts at least `slices` times the slice, because a member that
  * is short of CPU time would otherwise fall behind with its entries. After `maxMs` these pauses
@@ -39,6 +40,7 @@ export class Compactor {
   readonly #slicer: Slicer;
   readonly #time: TimePort;
   readonly #pauseMs: number;
+  readonly #space: Pick<SpaceGauge, "isShort">;
   readonly #wake: () => void;
   readonly #metrics: MemberMetrics;
   readonly #onDone: (result: CompactionResult, tookMs: number) => void;
@@ -62,6 +64,7 @@ export class Compactor {
     slicer: Slicer;
     time: TimePort;
     compactionPauseMs: number;
+    space: Pick<SpaceGauge, "isShort">;
     wake: () => void;
     metrics: MemberMetrics;
     onDone: (result: CompactionResult, tookMs: number) => void;
@@ -71,6 +74,7 @@ export class Compactor {
     this.#slicer = options.slicer;
     this.#time = options.time;
     this.#pauseMs = options.compactionPauseMs;
+    this.#space = options.space;
     this.#wake = options.wake;
     this.#metrics = options.metrics;
     this.#onDone = options.onDone;
@@ -103,7 +107,7 @@ export class Compactor {
       this.#begunAt = this.#batchBegunAt = begun;
       this.#workMs = 0;
       this.#revision = this.#store.currentRevision;
-      this.#job = this.#store.runCompaction();
+      this.#job = this.#store.runCompaction(() => (this.#isUrgent ? "urgent" : "usual"));
     }
     const job = this.#job;
     const { step, write } = this.#pages.compact(() => job.next());
@@ -170,15 +174,19 @@ export class Compactor {
   }
 
   /**
-   * Whether the compaction should slow down: clients have written since the last call, no client
-   * waits for the compaction, and it has run for less than `CALM.maxMs`.
+   * Whether the compaction should slow down: clients have written since the last call, the
+   * compaction is not urgent, and it has run for less than `CALM.maxMs`.
    */
   #mayTakeLong(): boolean {
     const { currentRevision } = this.#store;
     const isBusy = currentRevision !== this.#revision;
     this.#revision = currentRevision;
     const isEarly = this.#time.now() - this.#begunAt < CALM.maxMs;
-    return isBusy && isEarly && this.#waiting.length === 0;
+    return isBusy && isEarly && !this.#isUrgent;
+  }
+
+  get #isUrgent(): boolean {
+    return this.#waiting.length > 0 || this.#space.isShort;
   }
 
   #finish(revision: number): void {

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { serverTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { deferred } from "../../../common/base/index.ts";
 import { readMeta } from "../../../storage/bolt/index.ts";
-import { PinnedImage } from "./image.ts";
+import { ImageCancelled, PinnedImage } from "./image.ts";
 
 serverTest(
   "an image has the meta pages of its commit, and lasts until its last holder closes",
@@ -29,5 +30,24 @@ serverTest(
     assert.equal(closes, 0);
     second.close();
     assert.equal(closes, 1);
+  },
+);
+
+serverTest(
+  "a cancelled image keeps its pages until the read under way ends",
+  async ({ leader }) => {
+    const { db } = leader.member;
+    await leader.member.committed();
+    const disk = deferred<void>();
+    const image = new PinnedImage(db.pin(), { read: () => disk.promise, close: () => {} });
+    const holder = image.hold();
+    const read = () => holder.read(2 * db.pageSize, new Uint8Array(db.pageSize));
+    const reading = read();
+    image.cancel();
+    assert.equal(db.pins, 1);
+    disk.resolve();
+    await assert.rejects(reading, ImageCancelled);
+    assert.equal(db.pins, 0);
+    await assert.rejects(read(), ImageCancelled);
   },
 );

@@ -2,6 +2,13 @@ import { allocBytes, assert } from "../../../common/base/index.ts";
 import { bothMetas, type Pin, readMeta } from "../../../storage/bolt/index.ts";
 import type { HashPort, RawFile, SnapshotImage } from "../ports.ts";
 
+/** A read of an image that was cancelled rejects with this. */
+export class ImageCancelled extends Error {
+  constructor() {
+    super("the snapshot was cancelled: it kept old pages while the database was near its quota");
+  }
+}
+
 /**
  * A consistent image of the page file while the file goes on changing. Both meta pages are written
  * anew from the pinned commit, as by bbolt's `WriteTo`. An image can have several holders. After
@@ -14,6 +21,8 @@ export class PinnedImage {
   readonly #file: RawFile;
   readonly #metas: Uint8Array;
   #holders = 0;
+  #reads = 0;
+  #isCancelled = false;
 
   constructor(pin: Pin, file: RawFile) {
     this.#pin = pin;
@@ -23,6 +32,19 @@ export class PinnedImage {
     this.#sizeBytes = meta.sizeInPages * meta.pageSize;
     this.#pageSize = meta.pageSize;
     this.#metas = bothMetas(meta);
+  }
+
+  get isPinned(): boolean {
+    return this.#holders > 0 && !this.#isCancelled;
+  }
+
+  /**
+   * Lets the pages be reused. The holders must still close the image. Reads under way end first,
+   * since the file may then be cut, and a read beyond its end would look like damage.
+   */
+  cancel(): void {
+    this.#isCancelled = true;
+    if (this.#reads === 0) this.#pin.release();
   }
 
   /** Adds a holder, which must close what this returns. */
@@ -53,7 +75,14 @@ export class PinnedImage {
     const metas = this.#metas.subarray(offset, offset + bytes.length);
     bytes.set(metas);
     if (metas.length === bytes.length) return;
-    await this.#file.read(offset + metas.length, bytes.subarray(metas.length));
+    if (this.#isCancelled) throw new ImageCancelled();
+    this.#reads++;
+    try {
+      await this.#file.read(offset + metas.length, bytes.subarray(metas.length));
+    } finally {
+      if (--this.#reads === 0 && this.#isCancelled) this.#pin.release();
+    }
+    if (this.#isCancelled) throw new ImageCancelled();
     // After a close, later commits may have written to the pages.
     if (this.#holders === 0) throw new Error("the image was closed during a read");
     this.#pin.check?.(offset / this.#pageSize, bytes);

@@ -5,7 +5,7 @@ import type { BasicLogger, TextPort } from "../ports.ts";
 import type { ProposalWaiter } from "../writes/proposals.ts";
 
 /** The alarm can be cleared when less than this share of the quota is used. */
-const BACK_SHARE = 0.9;
+export const BACK_SHARE = 0.9;
 
 const { NOSPACE } = api.ALARM_TYPE;
 const { ACTIVATE, DEACTIVATE } = api.ALARM_ACTION;

@@ -8,7 +8,8 @@ import { MemberMetrics } from "../checks/metrics.ts";
 import { LogSize } from "./log-size.ts";
 import { LogSnapshotter, type LogSnapshotterOptions } from "./log-snapshotter.ts";
 import type { Position } from "./page-committer.ts";
-import type { NetworkPort, PageFilePort, SnapshotImage, TimePort } from "../ports.ts";
+import type { NetworkPort, SnapshotImage, TimePort } from "../ports.ts";
+import { PinnedImage } from "./image.ts";
 import { SentSnapshots } from "./sent-snapshots.ts";
 
 const SELF = 1n;
@@ -58,12 +59,12 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
   const snapshots = new SentSnapshots({
     db,
     state,
-    pageFile: {
+    images: {
       open: () => {
         opened++;
-        return { read: async () => {}, close: () => opened-- };
+        return new PinnedImage(db.pin(), { read: async () => {}, close: () => opened-- }).hold();
       },
-    } as unknown as PageFilePort,
+    },
     network: {
       sendSnapshot: (message: Message, image: SnapshotImage) => sent.push({ message, image }),
     } as unknown as NetworkPort,

@@ -3,11 +3,11 @@ import type { Db } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { confStateOf, idToHex } from "../../../state/cluster/index.ts";
 import type { StateComparer } from "../checks/state-comparer.ts";
-import { PinnedImage } from "./image.ts";
+import type { OpenImages } from "../space/open-images.ts";
 import type { LogSize } from "./log-size.ts";
 import type { SnapshotData } from "./log-snapshotter.ts";
 import type { Position } from "./page-committer.ts";
-import type { BasicLogger, NetworkPort, PageFilePort, TimePort } from "../ports.ts";
+import type { BasicLogger, NetworkPort, TimePort } from "../ports.ts";
 
 /**
  * How long entries are kept for a member that has received its snapshot and makes no progress
@@ -26,7 +26,7 @@ const WITHHELD_MS = 2000;
 export interface SentSnapshotsOptions {
   readonly db: Db;
   readonly state: Pick<State, "appliedIndex">;
-  readonly pageFile: PageFilePort;
+  readonly images: Pick<OpenImages, "open">;
   readonly network: NetworkPort;
   readonly time: TimePort;
   readonly logger: BasicLogger;
@@ -106,7 +106,7 @@ export class SentSnapshots {
   }
 
   async #send(message: Message, sending: Sending): Promise<void> {
-    const { db, pageFile, network, snapshotData, committed, isStopped, failed } = this.#options;
+    const { images, network, snapshotData, committed, isStopped, failed } = this.#options;
     const { to } = message;
     const maySend = await this.#options.comparer.maySendSnapshot(to);
     if (isStopped()) return;
@@ -120,7 +120,7 @@ export class SentSnapshots {
       failed(to);
       return;
     }
-    const image = new PinnedImage(db.pin(), pageFile.open()).hold();
+    const image = images.open();
     const meta = { index, term, confState: confStateOf(members) };
     const data = snapshotData(members, version, removedIds);
     network.sendSnapshot({ ...message, snapshot: { meta, data } }, image);

@@ -12,6 +12,7 @@ import {
 import { hashAll } from "../../../storage/mvcc/index.ts";
 import { QUOTA_BYTES_DEFAULT } from "../../../state/apply/index.ts";
 import { SERVER_VERSION, shortVersion } from "../../../state/cluster/index.ts";
+import { ImageCancelled } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
 import { sendPaced } from "../streams.ts";
@@ -195,6 +196,9 @@ async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<
     context.member.metrics.storage.backups.readAtMs.snapshot = context.member.wallMs();
     call.end({ code: CODE.ok, message: "" });
     sending.sent();
+  } catch (error) {
+    if (!(error instanceof ImageCancelled)) throw error;
+    if (call.isOpen) call.end({ code: CODE.aborted, message: error.message });
   } finally {
     sending.over();
     image.close();

@@ -127,3 +127,16 @@ for (const [what, happen, outcome, keys] of MEANWHILE) {
     },
   );
 }
+
+testWith({ flags: ["--max-request-bytes=200"] })(
+  "while memory is short, a stream holds no chunk much larger than a request",
+  async ({ leader }, t) => {
+    await fill(leader);
+    leader.memory.fill(0.7);
+    const { mock } = t.mock.method(leader.member.state.store, "range");
+    const call = leader.open(RangeStream, OWN);
+    await call.over;
+    assert.deepEqual(joined(call.answers), await leader.call(RPC.KV.Range, OWN));
+    assert.equal(mock.calls[0]!.arguments[0]!.bytesMax, 200);
+  },
+);

@@ -96,7 +96,7 @@ class RangeSender {
   }
 
   async run(): Promise<void> {
-    const { member, state, authorizer, activity } = this.#context;
+    const { member, state, authorizer, activity, memory, limits } = this.#context;
     const { store, auth } = state;
     const denial = authorizer.refusalToRead(this.#call.caller, this.#request);
     if (denial !== undefined) return this.#call.end(fail(denial));
@@ -112,7 +112,9 @@ class RangeSender {
       // A limit of 0 means all keys. They are read in chunks, too.
       const limit = total === 0 ? this.#keys : Math.min(this.#keys, total - this.#sent);
       const query = { ...this.#request, key, revision, limit, withoutCount: !countOnly };
-      const result = await this.#read(() => store.range({ ...query, bytesMax: CHUNK_BYTES }));
+      // A chunk stays in memory until the client has read it, and the client may stop at any time.
+      const bytesMax = memory.hasReached("short") ? limits.requestBytesMax : CHUNK_BYTES;
+      const result = await this.#read(() => store.range({ ...query, bytesMax }));
       if (typeof result === "string") return this.#call.end(fail(result));
       activity.read(this.#request.key, result.kvs.byteLength, this.#sent === 0 ? 1 : 0);
       this.#sent += result.kvs.length;

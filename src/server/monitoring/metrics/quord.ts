@@ -60,11 +60,7 @@ export function quordFamilies(sources: Sources): Family[] {
     repairsFamily(situation),
     damagedFamily(undefined),
     ...certificateFamilies(sources),
-    gauge(
-      "quord_auto_compaction_enabled",
-      "1 if the member compacts the history while it leads.",
-      () => Number(sources.config.autoCompactionRetention > 0),
-    ),
+    ...spaceFamilies(sources),
     gauge("quord_leases", "Leases that exist.", () => member.state.lessor.size),
     gauge("quord_client_connections", "HTTP/2 connections of clients.", () => grpc.connections),
     gauge("quord_open_calls", "gRPC calls that are open.", () => grpc.openCalls),
@@ -79,6 +75,29 @@ export function quordFamilies(sources: Sources): Family[] {
 
 function gauge(name: string, help: string, value: () => number): Family {
   return { name, type: "gauge", help, samples: () => [[{}, value()]] };
+}
+
+function spaceFamilies({ member, config }: Sources): Family[] {
+  const { lowSpace } = member.metrics;
+  return [
+    gauge(
+      "quord_auto_compaction_enabled",
+      "1 if the member compacts the history while it leads.",
+      () => Number(config.autoCompactionRetention > 0),
+    ),
+    {
+      name: "quord_low_space_compactions_total",
+      type: "counter",
+      help: "Compactions that this member has made as the leader because space was short.",
+      samples: () => [[{}, lowSpace.compactions]],
+    },
+    {
+      name: "quord_snapshots_cancelled_total",
+      type: "counter",
+      help: "Snapshots to clients and members that were cancelled because space was short.",
+      samples: () => [[{}, lowSpace.cancelledSnapshots]],
+    },
+  ];
 }
 
 function backupFamilies({ member }: Sources): Family[] {

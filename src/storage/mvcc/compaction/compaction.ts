@@ -13,7 +13,7 @@ import { packRows } from "./pack-rows.ts";
 import { recordKey, RecordKeys } from "./record-keys.ts";
 import { StoreError } from "../records/errors.ts";
 import { KeyValueReader } from "../records/key-value.ts";
-import { type RecordCounter, sizeOfRecord } from "../records/records-size.ts";
+import { type RecordCounter, sizeOfRecord, storedBytes } from "../records/records-size.ts";
 import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
 import { COMPARE_COST, KEY_COST, RECORD_COST, SCAN_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
@@ -224,6 +224,7 @@ export class Compactions {
       });
       yield* retry(() => records.delete(recordKey(main, sub, isTombstone)));
       onRemove(main);
+      this.#state.index.historyBytes -= storedBytes(bytes);
       budget.spend(bytes);
       if (++removed % this.#batchRecords === 0) yield "batch";
       else if (budget.isSpent()) yield undefined;

@@ -20,6 +20,7 @@
  * row 4. A key whose last row is dropped is forgotten.
  */
 import { ChecksumTotal } from "../../../common/base/index.ts";
+import { storedBytes } from "../records/records-size.ts";
 import { KeyTable, NO_SLOT } from "./key-table.ts";
 import { TreeCursor, KeyTree } from "./key-tree.ts";
 import type { KeyRange } from "./key-walk.ts";
@@ -47,6 +48,8 @@ export class KeyIndex {
    * The newest main revision in the index. While a transaction is open, it is ahead of the store's.
    */
   newestMain = 0;
+  /** The `storedBytes` of replaced puts and of tombstones. A compaction subtracts what it removes. */
+  historyBytes = 0;
 
   constructor() {
     this.tree = new KeyTree(this.keys);
@@ -196,8 +199,12 @@ export class KeyIndex {
     const row = this.rows.add(content, newest, this.keys.oldest(slot));
     this.keys.setNewest(slot, row);
     if (newest === NO_ROW) this.keys.setOldest(slot, row);
-    else if (!this.rows.isTombstone(newest)) this.digest.remove(this.rows.checksum(newest));
+    else if (!this.rows.isTombstone(newest)) {
+      this.digest.remove(this.rows.checksum(newest));
+      this.historyBytes += storedBytes(this.rows.recordBytes(newest));
+    }
     if (content.version > 0) this.digest.add(content.checksum);
+    else this.historyBytes += storedBytes(content.recordBytes);
     this.newestMain = content.main;
   }
 

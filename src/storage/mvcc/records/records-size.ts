@@ -11,6 +11,14 @@ export interface RecordsSize {
   readonly newKeyBytes: number;
 }
 
+/** What a leaf needs beside a record: its element, and its revision key. */
+const RECORD_OVERHEAD_BYTES = 16 + 17;
+
+/** What a record of this length takes in the page file at least. */
+export function storedBytes(recordBytes: number): number {
+  return RECORD_OVERHEAD_BYTES + recordBytes;
+}
+
 /** The size of one record, which `pair` has just read. */
 export function sizeOfRecord(
   revision: number,

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng, textToBytes } from "../../../common/base/index.ts";
 import { SlowFile } from "../testkit.ts";
+import type { Urgency } from "./delayed-watchers.ts";
 import { WatchHub } from "./hub.ts";
 import { options, Recorder } from "./testkit.ts";
 
@@ -12,12 +13,13 @@ class Fixture {
   readonly file = new SlowFile({ prng: new Prng(1), missEvery: 0 });
   readonly store = this.file.openStore();
   readonly sink = new Recorder();
+  urgency: Urgency = "usual";
   readonly hub: WatchHub;
   readonly stream: ReturnType<WatchHub["open"]>;
 
   constructor(sentAtOnceMax?: number) {
     this.hub = new WatchHub(this.store, () => {}, sentAtOnceMax);
-    this.store.isWatched = (revision) => this.hub.owes(revision);
+    this.store.isWatched = (revision, urgency) => this.hub.owes(revision, urgency);
     this.stream = this.hub.open(this.sink);
     this.#put({ a: "1", ...Object.fromEntries([..."bcdefgh"].map((k) => [k, k.repeat(3000)])) });
     this.file.commit();
@@ -39,12 +41,15 @@ class Fixture {
   /** Runs the compaction, with a tick each time that it waits. Returns the number of ticks. */
   compact(waiting: () => void = () => {}): number {
     let ticks = 0;
-    this.file.run(this.store.runCompaction(), (step) => {
-      if (step !== "pinned") return;
-      ticks++;
-      this.hub.tick();
-      waiting();
-    });
+    this.file.run(
+      this.store.runCompaction(() => this.urgency),
+      (step) => {
+        if (step !== "pinned") return;
+        ticks++;
+        this.hub.tick();
+        waiting();
+      },
+    );
     return ticks;
   }
 
@@ -75,26 +80,36 @@ test("new watchers get nothing of what a waiting compaction keeps", () => {
   assert.deepEqual(fixture.sink.take().sort(), [EVENTS, "1 compacted 4", "2 @4: 4 put a=3"]);
 });
 
-test("a compaction waits 2 s for a client that does not read, and 60 s for the disk", () => {
+test("a compaction waits 2 s for a client that does not read, and 10 s for the disk", () => {
   for (const hasCapacity of [false, true]) {
     const fixture = new Fixture();
     fixture.stream.hasCapacity = hasCapacity;
-    assert.equal(fixture.compact(), hasCapacity ? 60 : 2);
+    assert.equal(fixture.compact(), hasCapacity ? 10 : 2);
     fixture.read();
     assert.deepEqual(fixture.sink.take(), ["0 compacted 4"]);
   }
 });
 
-test("a compaction waits for a client that keeps reading, though its stream is full at each tick", () => {
+test("a compaction waits 3 s for a client that keeps reading, but whose stream stays full", () => {
   const fixture = new Fixture();
   const { stream } = fixture;
-  let seconds = 0;
   stream.hasCapacity = false;
-  fixture.compact(() => {
-    if (++seconds === 10) return fixture.read();
+  const ticks = fixture.compact(() => {
     // Other watchers of the stream fill it again at once.
     stream.drained();
     stream.hasCapacity = false;
   });
-  assert.deepEqual(fixture.sink.take(), [EVENTS]);
+  fixture.read();
+  assert.deepEqual([ticks, fixture.sink.take()], [3, ["0 compacted 4"]]);
+});
+
+test("an urgent compaction does not wait for a client, and 2 s for the disk", () => {
+  for (const hasCapacity of [false, true]) {
+    const fixture = new Fixture();
+    fixture.urgency = "urgent";
+    fixture.stream.hasCapacity = hasCapacity;
+    assert.equal(fixture.compact(), hasCapacity ? 2 : 0);
+    fixture.read();
+    assert.deepEqual(fixture.sink.take(), ["0 compacted 4"]);
+  }
 });

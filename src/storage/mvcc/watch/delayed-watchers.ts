@@ -1,24 +1,31 @@
 import type { Watcher } from "./watcher.ts";
 
-/** A watcher keeps compactions waiting for at most this many seconds, since the file grows. */
-const HOLD_SECONDS_MAX = 60;
+/** A compaction is urgent while a client waits for it, or space is short. */
+export type Urgency = "usual" | "urgent";
+
+/**
+ * For how long a watcher may delay compactions, since the file grows: in all, with a full stream,
+ * and if the compaction is urgent. An urgent one waits only for the member's own reads.
+ */
+const HOLD_SECONDS_MAX = { all: 10, full: 3, urgent: 2 };
 
 interface Hold {
   /** The stream's `drains` at the last tick at which it was full. */
   drainsWhenFull?: number;
   heldSeconds: number;
+  fullSeconds: number;
 }
 
 /**
  * Watchers that were current, or began nearly so, and whose clients keep reading. They are behind
  * because a previous pair was not in memory, a revision was large, or a burst has filled their
- * stream. Compactions keep what they still need.
+ * stream. Compactions keep what they still need, for a short time.
  */
 export class DelayedWatchers {
   readonly #watchers = new Map<Watcher, Hold>();
 
   add(watcher: Watcher): void {
-    this.#watchers.set(watcher, { heldSeconds: 0 });
+    this.#watchers.set(watcher, { heldSeconds: 0, fullSeconds: 0 });
   }
 
   has(watcher: Watcher): boolean {
@@ -29,9 +36,13 @@ export class DelayedWatchers {
     this.#watchers.delete(watcher);
   }
 
-  /** Whether a watcher lacks this revision or an earlier one. */
-  lack(revision: number): boolean {
-    for (const { next } of this.#watchers.keys()) if (next <= revision) return true;
+  /** Whether a compaction is to wait for a watcher that lacks this revision or an earlier one. */
+  lack(revision: number, urgency: Urgency): boolean {
+    for (const [{ next, stream }, { heldSeconds }] of this.#watchers) {
+      if (next > revision) continue;
+      if (urgency === "usual") return true;
+      if (stream.hasCapacity && heldSeconds < HOLD_SECONDS_MAX.urgent) return true;
+    }
     return false;
   }
 
@@ -43,8 +54,11 @@ export class DelayedWatchers {
     for (const [watcher, hold] of this.#watchers) {
       const { hasCapacity, drains } = watcher.stream;
       const isStuck = !hasCapacity && hold.drainsWhenFull === drains;
-      hold.heldSeconds = watcher.next > compactedRevision ? 0 : hold.heldSeconds + 1;
-      if (isStuck || hold.heldSeconds >= HOLD_SECONDS_MAX) this.delete(watcher);
+      const holds = watcher.next <= compactedRevision;
+      hold.heldSeconds = holds ? hold.heldSeconds + 1 : 0;
+      hold.fullSeconds = holds ? hold.fullSeconds + Number(!hasCapacity) : 0;
+      const { all, full } = HOLD_SECONDS_MAX;
+      if (isStuck || hold.heldSeconds >= all || hold.fullSeconds >= full) this.delete(watcher);
       if (!hasCapacity) hold.drainsWhenFull = drains;
     }
   }

@@ -1,7 +1,7 @@
 import { assert, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { Backlog } from "./backlog.ts";
 import { type EventBuffer, type HistoryPass, PASS_BYTES_MAX } from "./catch-up.ts";
-import { DelayedWatchers } from "./delayed-watchers.ts";
+import { DelayedWatchers, type Urgency } from "./delayed-watchers.ts";
 import { Batches } from "./events.ts";
 import { gatherEvents } from "./gather-events.ts";
 import type { Changes, History } from "./history.ts";
@@ -166,9 +166,9 @@ export class WatchHub {
   }
 
   /** Whether the hub has delayed events up to this revision. Its compaction should wait then. */
-  owes(revision: number): boolean {
+  owes(revision: number, urgency: Urgency): boolean {
     for (const { unsentFrom = Infinity } of this.#waiting) if (unsentFrom <= revision) return true;
-    return this.#delayed.lack(revision);
+    return this.#delayed.lack(revision, urgency);
   }
 
   /** Call this once a second. It bounds the time for which the hub `owes` a compacted revision. */

@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { textToBytes } from "../../../common/base/index.ts";
+import { prefixRange, RPC } from "../../../wire/proto/index.ts";
+import { put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
+
+const FLAG = "--compact-on-low-space";
+const COMPACTED = "space is short; compacted the oldest revisions";
+const IN_VAIN = "space is short, and compacting would not help; delete keys or raise the quota";
+
+const spaceTest = testWith({ flags: [QUOTA_FLAG, FLAG] });
+const isAlarmed = ({ leader }: Cluster): boolean => leader.member.state.alarms.hasNoSpace;
+
+testWith({ size: 3, flags: [QUOTA_FLAG, FLAG, "--auto-compaction-retention=24h"] })(
+  "three members take four times their quota, keep the newer history, and only the leader compacts",
+  async (cluster) => {
+    const { leader, followers } = cluster;
+    const { store, quota } = leader.member.state;
+    assert.equal(await write(cluster, 60), 60);
+    assert.equal(store.compactedRevision, -1, "there is room");
+    for (let round = 0; round < 340; round++) {
+      assert.equal(await write(cluster, 1), 1);
+      assert.ok(store.currentRevision - store.compactedRevision >= 40, "history is kept");
+      assert.ok(quota.usedBytes < 0.8 * QUOTA_BYTES);
+    }
+    const counts = [leader, ...followers].map((s) => s.member.metrics.lowSpace.compactions);
+    assert.deepEqual(counts, [leader.logged(COMPACTED).length, 0, 0]);
+    assert.ok(10 <= counts[0]! && counts[0]! <= 20, `${counts[0]} compactions`);
+  },
+);
+
+spaceTest("beside keys that take most of the quota, the history stays short", async (cluster) => {
+  assert.equal(await write(cluster, 80, (i) => `key ${i}`), 80);
+  assert.equal(await write(cluster, 200), 200);
+});
+
+spaceTest("keys that fill the store cost no history, until some are deleted", async (cluster) => {
+  const { leader, sleep, until } = cluster;
+  await write(cluster, 3);
+  assert.ok((await write(cluster, 200, (i) => `key ${i}`)) < 200);
+  await sleep(10_000);
+  assert.deepEqual(
+    [
+      isAlarmed(cluster),
+      leader.member.state.store.compactedRevision,
+      leader.logged(IN_VAIN).length,
+    ],
+    [true, -1, 1],
+  );
+  // These are 22 keys.
+  for (const prefix of ["key 2", "key 3"]) {
+    await leader.call(RPC.KV.DeleteRange, prefixRange(textToBytes(prefix)));
+  }
+  await until(() => !isAlarmed(cluster));
+  assert.equal(await put(leader, "more"), "ok");
+});
+
+for (const keys of [0, 80, 85]) {
+  const flags = [QUOTA_FLAG];
+  testWith({ flags })(
+    `a store that is full of history beside ${keys} keys recovers when the setting is turned on`,
+    async (cluster) => {
+      const { leader, until } = cluster;
+      await write(cluster, keys, (i) => `key ${i}`);
+      assert.ok((await write(cluster, 200)) < 200, "without the setting, nothing compacts");
+      await leader.stop();
+      flags.push(FLAG);
+      await leader.start();
+      await until(() => !isAlarmed(cluster));
+      const { store } = leader.member.state;
+      assert.ok(keys > 0 || store.currentRevision - store.compactedRevision > 60);
+      assert.equal(await put(leader, "more"), "ok");
+    },
+  );
+}

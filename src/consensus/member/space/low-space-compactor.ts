@@ -1,0 +1,123 @@
+import type { Slices } from "../../../common/base/index.ts";
+import type { Failure } from "../../../wire/proto/index.ts";
+import type { Store } from "../../../storage/mvcc/index.ts";
+import type { MemberMetrics } from "../checks/metrics.ts";
+import type { BasicLogger } from "../ports.ts";
+import { BACK_SHARE } from "../storage/quota-alarm.ts";
+import { SAMPLE_MS, type SpaceGauge } from "./space-gauge.ts";
+
+/** One compaction removes this part of the history, or more if the alarm needs that. */
+const HISTORY_PART = 1 / 3;
+/** Less than this share of the quota is not worth a compaction or a defragmentation. */
+const GAIN_SHARE_MIN = 0.01;
+/** Under the alarm, the content is brought down to this share, safely below `BACK_SHARE`. */
+const ALARMED_SHARE = 0.85;
+/** The pause after a compaction that could not be proposed. */
+const RETRY_MS = 1000;
+
+type Space = Pick<
+  SpaceGauge,
+  "quotaBytes" | "contentBytes" | "roomBytes" | "isShort" | "isAlarmed"
+>;
+
+/** How many bytes of history to remove now; 0 for none, and "inVain" if the rest fills the store. */
+export function bytesToCompact(space: Space, historyBytes: number): number | "inVain" {
+  const { quotaBytes, contentBytes, roomBytes } = space;
+  if (!space.isShort) return 0;
+  if (contentBytes - historyBytes >= BACK_SHARE * quotaBytes) return "inVain";
+  if (historyBytes < GAIN_SHARE_MIN * quotaBytes) return 0;
+  const part = HISTORY_PART * historyBytes;
+  const excess = space.isAlarmed ? contentBytes - ALARMED_SHARE * quotaBytes : 0;
+  if (excess > 0) return Math.max(part, excess);
+  // Where the keys alone make space short, the history may take half of what they leave.
+  return roomBytes < historyBytes && !space.isAlarmed ? part : 0;
+}
+
+export interface LowSpaceCompactorOptions {
+  readonly space: Space & Pick<SpaceGauge, "fileBytes" | "freeBytes">;
+  readonly store: Pick<Store, "historyBytes" | "compactionsPending" | "revisionToFree">;
+  readonly runSlices: (slices: Slices<number | undefined>) => Promise<number | undefined>;
+  readonly sleep: (ms: number) => Promise<void>;
+  /** Only the leader compacts. */
+  readonly state: () => "leading" | "following" | "stopped";
+  /** Resolves to undefined, or to the error. */
+  readonly compact: (revision: number) => Promise<Failure | undefined>;
+  /** Resolves when the page file shows what the compaction has removed. */
+  readonly compacted: (revision: number) => Promise<void>;
+  readonly defragment: () => Promise<void>;
+  readonly logger: BasicLogger;
+  readonly metrics: MemberMetrics;
+}
+
+/**
+ * Compacts the oldest revisions when the leader's space is short, whatever their retention
+ * (`--compact-on-low-space`). Its compactions are ordinary entries of the log, so all members, and
+ * the replay of a backup, apply them alike. Under the alarm, each member also defragments.
+ */
+export class LowSpaceCompactor {
+  readonly #options: LowSpaceCompactorOptions;
+  /** Whether the warning about full keys was logged since space became short. */
+  #hasWarned = false;
+  /** The free bytes that the last defragmentation has left during this alarm. */
+  #unusableBytes = 0;
+
+  constructor(options: LowSpaceCompactorOptions) {
+    this.#options = options;
+  }
+
+  async run(): Promise<void> {
+    const { space, store, sleep, state } = this.#options;
+    for (; state() !== "stopped"; await sleep(SAMPLE_MS)) {
+      if (!space.isShort) this.#hasWarned = false;
+      if (!space.isAlarmed) this.#unusableBytes = 0;
+      // A pending compaction may free enough. Its records still count as history.
+      if (store.compactionsPending > 0) continue;
+      const bytes = state() === "leading" ? bytesToCompact(space, store.historyBytes) : 0;
+      if (bytes === "inVain") this.#warn();
+      else if (bytes > 0) await this.#compact(bytes);
+      else if (space.isAlarmed) await this.#shrink();
+    }
+  }
+
+  /** The alarm goes by the size of the file, which does not shrink by itself for few free pages. */
+  async #shrink(): Promise<void> {
+    const { space, defragment } = this.#options;
+    const { quotaBytes, fileBytes, freeBytes } = space;
+    const backBytes = BACK_SHARE * quotaBytes;
+    if (fileBytes < backBytes || fileBytes - freeBytes >= backBytes) return;
+    if (freeBytes < this.#unusableBytes + GAIN_SHARE_MIN * quotaBytes) return;
+    await defragment();
+    this.#unusableBytes = space.freeBytes;
+  }
+
+  async #compact(bytes: number): Promise<void> {
+    const { store, runSlices, compact, compacted, sleep, logger, metrics } = this.#options;
+    const revision = await runSlices(store.revisionToFree(bytes));
+    if (revision === undefined) return;
+    const fields = { revision, ...this.#sizes() };
+    const failure = await compact(revision);
+    if (failure !== undefined) {
+      logger.warn("failed to compact for space", { ...fields, error: failure.message });
+      return sleep(RETRY_MS);
+    }
+    logger.info("space is short; compacted the oldest revisions", fields);
+    metrics.lowSpace.compactions++;
+    await compacted(revision);
+  }
+
+  #warn(): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const message = "space is short, and compacting would not help; delete keys or raise the quota";
+    this.#options.logger.warn(message, this.#sizes());
+  }
+
+  #sizes(): Record<string, number> {
+    const { space, store } = this.#options;
+    return {
+      "db-size-in-use-bytes": space.contentBytes,
+      "history-bytes": store.historyBytes,
+      "quota-size-bytes": space.quotaBytes,
+    };
+  }
+}

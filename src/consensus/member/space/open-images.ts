@@ -1,0 +1,97 @@
+import type { Db } from "../../../storage/bolt/index.ts";
+import type { MemberMetrics } from "../checks/metrics.ts";
+import type { BasicLogger, PageFilePort, SnapshotImage } from "../ports.ts";
+import { PinnedImage } from "../storage/image.ts";
+import { BACK_SHARE } from "../storage/quota-alarm.ts";
+import type { SpaceGauge } from "./space-gauge.ts";
+
+/**
+ * Shares of the quota. Images fill the file when less than `left` can still be written, and they
+ * keep at least `kept`. An image that keeps less is not the cause, so a full store can be saved.
+ */
+const FILLING = { left: 0.05, kept: 0.01 };
+/** With this share of the quota free, the file would shrink if no image kept its last pages. */
+const SHRINKING_SHARE = 1 / 8;
+
+export interface OpenImagesOptions {
+  readonly db: Pick<Db, "pin">;
+  readonly pageFile: Pick<PageFilePort, "open">;
+  readonly space: SpaceGauge;
+  readonly logger: BasicLogger;
+  readonly metrics: MemberMetrics;
+}
+
+interface Opened {
+  readonly image: PinnedImage;
+  /** The most content that the file has had since the image was opened. */
+  peakBytes: number;
+}
+
+/**
+ * The images of the page file that clients and other members are receiving. Each keeps the pages of
+ * its commit from being reused, and those count against the quota. A receiver may be as slow as it
+ * likes, until that would make the member refuse writes.
+ */
+export class OpenImages {
+  readonly #options: OpenImagesOptions;
+  /** Oldest first. */
+  #images: Opened[] = [];
+  /** Whether images were cancelled so that the file can shrink, and it is still large. */
+  #hasTriedShrinking = false;
+
+  constructor(options: OpenImagesOptions) {
+    this.#options = options;
+  }
+
+  /** An image of the durable page file. The caller has to close it. */
+  open(): SnapshotImage {
+    const { db, pageFile, space } = this.#options;
+    const image = new PinnedImage(db.pin(), pageFile.open());
+    this.#images.push({ image, peakBytes: space.contentBytes });
+    return image.hold();
+  }
+
+  /**
+   * Cancels the images that stand in the way of writes, the oldest first. Call it at intervals, and
+   * with `isDefragmented` when a defragmentation has done what it can.
+   */
+  makeRoom({ isDefragmented = false } = {}): void {
+    const { space } = this.#options;
+    this.#images = this.#images.filter(({ image }) => image.isPinned);
+    for (const one of this.#images) one.peakBytes = Math.max(one.peakBytes, space.contentBytes);
+    while (this.#images.length > 0 && this.#fillFile) this.#cancelOldest();
+    if (space.fileBytes < BACK_SHARE * space.quotaBytes) this.#hasTriedShrinking = false;
+    else if ((space.isAlarmed || isDefragmented) && this.#blockShrinking) {
+      // Free pages can also be too scattered to be used. Later images are then not to blame.
+      this.#hasTriedShrinking = true;
+      while (this.#images.length > 0) this.#cancelOldest();
+    }
+  }
+
+  get #fillFile(): boolean {
+    const { quotaBytes, contentBytes, waitingBytes, growthBytes, isAlarmed } = this.#options.space;
+    // Half a second is time for a few commits, and for the next check.
+    const leftBytes = quotaBytes - contentBytes - waitingBytes - growthBytes / 2;
+    // Under the alarm, a cancel helps only if something was removed, and not merely written anew.
+    const removedBytes = this.#images[0]!.peakBytes - contentBytes;
+    const keptBytes = isAlarmed ? Math.min(waitingBytes, removedBytes) : waitingBytes;
+    return leftBytes < FILLING.left * quotaBytes && keptBytes >= FILLING.kept * quotaBytes;
+  }
+
+  get #blockShrinking(): boolean {
+    const { space } = this.#options;
+    if (this.#hasTriedShrinking || this.#images.length === 0) return false;
+    return space.waitingBytes > 0 && space.freeBytes >= SHRINKING_SHARE * space.quotaBytes;
+  }
+
+  #cancelOldest(): void {
+    const { space, logger, metrics } = this.#options;
+    logger.warn("space is short; cancelling a snapshot that keeps old pages", {
+      "db-size-bytes": space.fileBytes,
+      "kept-bytes": space.waitingBytes,
+      "quota-size-bytes": space.quotaBytes,
+    });
+    metrics.lowSpace.cancelledSnapshots++;
+    this.#images.shift()!.image.cancel();
+  }
+}
