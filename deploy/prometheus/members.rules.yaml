@@ -115,7 +115,7 @@ groups:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota."
           description: >-
             The cluster will refuse puts when the database reaches the quota. Compact with `quordctl compaction`, shorten
-            --auto-compaction-retention, delete keys, or raise --quota-backend-bytes.
+            --auto-compaction-retention, set --compact-on-low-space, delete keys, or raise --quota-backend-bytes.
 
       - alert: QuordDiskHasStalled
         expr: increase(quord_disk_stalls_total[10m]) > 0

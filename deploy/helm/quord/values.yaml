@@ -43,6 +43,9 @@ fairShares: false
 # How long old values are kept. Set "0" if the application compacts, as Kubernetes does.
 compactionRetention: 24h
 
+# Near the quota, compact the oldest values ahead of their retention, so that writes go on.
+compactOnLowSpace: false
+
 # The ClusterID of `quordctl member list -w fields`, in quotes. With it, members that have all lost
 # their volumes wait, and do not found an empty cluster.
 expectedClusterId: ""

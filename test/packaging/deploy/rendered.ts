@@ -61,6 +61,8 @@ export function checkRendered(): void {
   say("with an issuer each rendering is the same, and a quota beyond the volume gets a warning");
   assert.doesNotMatch(first, /- --fair-shares/);
   assert.match(text({ fairShares: true }), /- --fair-shares\n/);
+  assert.doesNotMatch(first, /- --compact-on-low-space/);
+  assert.match(text({ compactOnLowSpace: true }), /- --compact-on-low-space\n/);
 }
 
 function find<T>(objects: readonly Manifest[], kind: string, prefix: string): T {

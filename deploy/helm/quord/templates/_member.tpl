@@ -52,6 +52,9 @@ spec:
         - --quota-backend-bytes={{ int64 .Values.quotaBytes }}
         - --auto-compaction-retention={{ .Values.compactionRetention }}
         - --auto-disarm-nospace
+        {{- if .Values.compactOnLowSpace }}
+        - --compact-on-low-space
+        {{- end }}
         {{- if .Values.fairShares }}
         - --fair-shares
         {{- end }}
