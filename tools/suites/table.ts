@@ -72,6 +72,7 @@ export const SUITES: Groups = {
     ["mixed-faults", "cluster/mixed-faults.ts", 5, "etcd, strace, root", "the same, in a mix"],
     ["kubernetes", "kubernetes/main.ts", 4, "as move, strace, root", "a hung disk and slow DNS"],
     ["stacked", "kubernetes/stacked.ts", 5, "as move, strace, root", "slow disks under kubeadm"],
+    ["low-space", "kubernetes/low-space.ts", 3, "as move", "ten times the quota in updates"],
     ["cuts", "cluster/cuts.ts", 10, "etcd, root", "networks are cut and delayed"],
     ["snapshots", "cluster/snapshots.ts", 3, "etcd", "kills while a snapshot arrives"],
     ["corruption", "corruption/main.ts", 15, "etcd", "200 damages to the files of members"],

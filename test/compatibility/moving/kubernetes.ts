@@ -29,6 +29,13 @@ export interface Write {
   readonly failure: string | undefined;
 }
 
+interface Options {
+  /** Servers that share a cluster need different names, with which their objects begin. */
+  readonly name?: string;
+  /** Whether the server compacts the store; true by default. */
+  readonly compacts?: boolean;
+}
+
 /** A kube-apiserver, with clients that create, update, delete and watch ConfigMaps. */
 export class Kubernetes {
   /** In the order in which they ended. */
@@ -45,12 +52,12 @@ export class Kubernetes {
   #writers: Promise<void>[] = [];
   #isStopped = false;
 
-  /** Servers that share a cluster need different names, with which their objects begin. */
-  constructor(shell: Shell, port: number, endpoints: readonly string[], name = "kube-apiserver") {
+  constructor(shell: Shell, port: number, endpoints: readonly string[], options: Options = {}) {
+    const { name = "kube-apiserver", compacts = true } = options;
     this.#name = name;
     // The interval is shorter than the default, so that both programs compact during the move.
     const FLAGS = `
-      --etcd-servers=${endpoints.join()} --etcd-compaction-interval=15s
+      --etcd-servers=${endpoints.join()} --etcd-compaction-interval=${compacts ? 15 : 0}s
       --etcd-cafile=ca.pem --etcd-certfile=client.pem --etcd-keyfile=client-key.pem
       --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port=${port}
       --endpoint-reconciler-type=none --service-cluster-ip-range=10.96.0.0/16

@@ -44,7 +44,9 @@ async function measure(program: Program): Promise<Service[]> {
   const members = cluster.nodes.map(({ name }, i) => ({ name, send: httpsTo(ports[i]!, shell) }));
   const servers: Kubernetes[] = [];
   for (const [i, url] of urls.entries()) {
-    servers.push(new Kubernetes(shell, await freePort(), [url], `kube-apiserver-${i + 1}`));
+    servers.push(
+      new Kubernetes(shell, await freePort(), [url], { name: `kube-apiserver-${i + 1}` }),
+    );
     await servers[i]!.startClients();
   }
   const services: Service[] = [];
