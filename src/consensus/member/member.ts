@@ -130,14 +130,8 @@ export class Member {
   }
 
   /** Gives free pages of the file back to the file system. */
-  async defragment(): Promise<void> {
-    const { maintenance, images } = this.#parts;
-    const { lowSpace } = this.metrics;
-    const cancelled = lowSpace.cancelledSnapshots;
-    await maintenance.defragment();
-    images.makeRoom({ isDefragmented: true });
-    // The pages of a snapshot that was cancelled meanwhile may have become free too late.
-    if (lowSpace.cancelledSnapshots > cancelled) await maintenance.defragment();
+  defragment(): Promise<void> {
+    return this.#parts.maintenance.defragment();
   }
 
   /** An image of everything applied before this call. The caller has to close it. */

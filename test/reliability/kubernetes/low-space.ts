@@ -91,7 +91,7 @@ async function total({ nodes }: Cluster, name: string): Promise<number> {
 
 /** Restores the backup, and compares all pairs of the revision with the cluster's. */
 async function assertRestores(shell: Shell, endpoint: string, revision: number): Promise<void> {
-  say((await shell.run("quordutl backup verify backup")).trim());
+  await shell.run("quordutl backup verify backup");
   await shell.run("quordutl backup restore backup --data-dir restored --bump-revision 0");
   const [url, peerUrl] = [await freePort(), await freePort()].map((p) => `http://127.0.0.1:${p}`);
   const flags = `--listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls ${peerUrl}`;

@@ -10,31 +10,28 @@ import { SAMPLE_MS, type SpaceGauge } from "./space-gauge.ts";
 const HISTORY_PART = 1 / 3;
 /** Less than this share of the quota is not worth a compaction or a defragmentation. */
 const GAIN_SHARE_MIN = 0.01;
-/** Under the alarm, the content is brought down to this share, safely below `BACK_SHARE`. */
+/** Under the alarm, the bytes in use are brought down to this share, safely below `BACK_SHARE`. */
 const ALARMED_SHARE = 0.85;
 /** The pause after a compaction that could not be proposed. */
 const RETRY_MS = 1000;
 
-type Space = Pick<
-  SpaceGauge,
-  "quotaBytes" | "contentBytes" | "roomBytes" | "isShort" | "isAlarmed"
->;
+type Space = Pick<SpaceGauge, "quotaBytes" | "inUseBytes" | "roomBytes" | "isShort" | "isAlarmed">;
 
 /** How many bytes of history to remove now; 0 for none, and "inVain" if the rest fills the store. */
-export function bytesToCompact(space: Space, historyBytes: number): number | "inVain" {
-  const { quotaBytes, contentBytes, roomBytes } = space;
+function bytesToCompact(space: Space, historyBytes: number): number | "inVain" {
+  const { quotaBytes, inUseBytes, roomBytes } = space;
   if (!space.isShort) return 0;
-  if (contentBytes - historyBytes >= BACK_SHARE * quotaBytes) return "inVain";
+  if (inUseBytes - historyBytes >= BACK_SHARE * quotaBytes) return "inVain";
   if (historyBytes < GAIN_SHARE_MIN * quotaBytes) return 0;
   const part = HISTORY_PART * historyBytes;
-  const excess = space.isAlarmed ? contentBytes - ALARMED_SHARE * quotaBytes : 0;
+  const excess = space.isAlarmed ? inUseBytes - ALARMED_SHARE * quotaBytes : 0;
   if (excess > 0) return Math.max(part, excess);
   // Where the keys alone make space short, the history may take half of what they leave.
   return roomBytes < historyBytes && !space.isAlarmed ? part : 0;
 }
 
 export interface LowSpaceCompactorOptions {
-  readonly space: Space & Pick<SpaceGauge, "fileBytes" | "freeBytes">;
+  readonly space: Space & Pick<SpaceGauge, "fileBytes">;
   readonly store: Pick<Store, "historyBytes" | "compactionsPending" | "revisionToFree">;
   readonly runSlices: (slices: Slices<number | undefined>) => Promise<number | undefined>;
   readonly sleep: (ms: number) => Promise<void>;
@@ -58,7 +55,7 @@ export class LowSpaceCompactor {
   readonly #options: LowSpaceCompactorOptions;
   /** Whether the warning about full keys was logged since space became short. */
   #hasWarned = false;
-  /** The free bytes that the last defragmentation has left during this alarm. */
+  /** The unused bytes that the last defragmentation has left during this alarm. */
   #unusableBytes = 0;
 
   constructor(options: LowSpaceCompactorOptions) {
@@ -66,28 +63,36 @@ export class LowSpaceCompactor {
   }
 
   async run(): Promise<void> {
-    const { space, store, sleep, state } = this.#options;
+    // A defragmentation can wait for a snapshot, and compactions must go on meanwhile.
+    await Promise.all([this.#repeat(() => this.#check()), this.#repeat(() => this.#shrink())]);
+  }
+
+  /** Compactions that are pending may free enough, so nothing is decided before they end. */
+  async #repeat(work: () => Promise<void>): Promise<void> {
+    const { store, sleep, state } = this.#options;
     for (; state() !== "stopped"; await sleep(SAMPLE_MS)) {
-      if (!space.isShort) this.#hasWarned = false;
-      if (!space.isAlarmed) this.#unusableBytes = 0;
-      // A pending compaction may free enough. Its records still count as history.
-      if (store.compactionsPending > 0) continue;
-      const bytes = state() === "leading" ? bytesToCompact(space, store.historyBytes) : 0;
-      if (bytes === "inVain") this.#warn();
-      else if (bytes > 0) await this.#compact(bytes);
-      else if (space.isAlarmed) await this.#shrink();
+      if (store.compactionsPending === 0) await work();
     }
   }
 
-  /** The alarm goes by the size of the file, which does not shrink by itself for few free pages. */
+  async #check(): Promise<void> {
+    const { space, store, state } = this.#options;
+    if (!space.isShort) this.#hasWarned = false;
+    const bytes = state() === "leading" ? bytesToCompact(space, store.historyBytes) : 0;
+    if (bytes === "inVain") this.#warn();
+    else if (bytes > 0) await this.#compact(bytes);
+  }
+
+  /** The alarm goes by the size of the file, which does not shrink by itself for a small gain. */
   async #shrink(): Promise<void> {
     const { space, defragment } = this.#options;
-    const { quotaBytes, fileBytes, freeBytes } = space;
+    const { quotaBytes, fileBytes, inUseBytes, isAlarmed } = space;
     const backBytes = BACK_SHARE * quotaBytes;
-    if (fileBytes < backBytes || fileBytes - freeBytes >= backBytes) return;
-    if (freeBytes < this.#unusableBytes + GAIN_SHARE_MIN * quotaBytes) return;
+    if (!isAlarmed) this.#unusableBytes = 0;
+    if (!isAlarmed || fileBytes < backBytes || inUseBytes >= backBytes) return;
+    if (fileBytes - inUseBytes < this.#unusableBytes + GAIN_SHARE_MIN * quotaBytes) return;
     await defragment();
-    this.#unusableBytes = space.freeBytes;
+    this.#unusableBytes = space.fileBytes - space.inUseBytes;
   }
 
   async #compact(bytes: number): Promise<void> {
@@ -115,7 +120,7 @@ export class LowSpaceCompactor {
   #sizes(): Record<string, number> {
     const { space, store } = this.#options;
     return {
-      "db-size-in-use-bytes": space.contentBytes,
+      "db-size-in-use-bytes": space.inUseBytes,
       "history-bytes": store.historyBytes,
       "quota-size-bytes": space.quotaBytes,
     };

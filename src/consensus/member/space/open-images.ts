@@ -10,11 +10,11 @@ import type { SpaceGauge } from "./space-gauge.ts";
  * keep at least `kept`. An image that keeps less is not the cause, so a full store can be saved.
  */
 const FILLING = { left: 0.05, kept: 0.01 };
-/** With this share of the quota free, the file would shrink if no image kept its last pages. */
+/** With this share of the quota to gain, the file shrinks by itself once no image is open. */
 const SHRINKING_SHARE = 1 / 8;
 
 export interface OpenImagesOptions {
-  readonly db: Pick<Db, "pin">;
+  readonly db: Pick<Db, "pin" | "isDefragmenting">;
   readonly pageFile: Pick<PageFilePort, "open">;
   readonly space: SpaceGauge;
   readonly logger: BasicLogger;
@@ -23,6 +23,8 @@ export interface OpenImagesOptions {
 
 interface Opened {
   readonly image: PinnedImage;
+  /** The size of the file when the image was opened. */
+  readonly fileBytes: number;
   /** The most content that the file has had since the image was opened. */
   peakBytes: number;
 }
@@ -47,41 +49,46 @@ export class OpenImages {
   open(): SnapshotImage {
     const { db, pageFile, space } = this.#options;
     const image = new PinnedImage(db.pin(), pageFile.open());
-    this.#images.push({ image, peakBytes: space.contentBytes });
+    this.#images.push({ image, fileBytes: space.fileBytes, peakBytes: space.contentBytes });
     return image.hold();
   }
 
-  /**
-   * Cancels the images that stand in the way of writes, the oldest first. Call it at intervals, and
-   * with `isDefragmented` when a defragmentation has done what it can.
-   */
-  makeRoom({ isDefragmented = false } = {}): void {
+  /** Cancels the images that stand in the way of writes, the oldest first. Call it at intervals. */
+  makeRoom(): void {
     const { space } = this.#options;
     this.#images = this.#images.filter(({ image }) => image.isPinned);
     for (const one of this.#images) one.peakBytes = Math.max(one.peakBytes, space.contentBytes);
-    while (this.#images.length > 0 && this.#fillFile) this.#cancelOldest();
+    while (this.#images.length > 0 && this.#fillsFile(this.#images[0]!)) this.#cancelOldest();
     if (space.fileBytes < BACK_SHARE * space.quotaBytes) this.#hasTriedShrinking = false;
-    else if ((space.isAlarmed || isDefragmented) && this.#blockShrinking) {
-      // Free pages can also be too scattered to be used. Later images are then not to blame.
+    else if (this.#images.length > 0 && this.#isShrinkingDue(this.#images[0]!)) {
       this.#hasTriedShrinking = true;
       while (this.#images.length > 0) this.#cancelOldest();
     }
   }
 
-  get #fillFile(): boolean {
-    const { quotaBytes, contentBytes, waitingBytes, growthBytes, isAlarmed } = this.#options.space;
-    // Half a second is time for a few commits, and for the next check.
-    const leftBytes = quotaBytes - contentBytes - waitingBytes - growthBytes / 2;
+  #fillsFile(oldest: Opened): boolean {
+    const { quotaBytes, contentBytes, waitingBytes, isAlarmed } = this.#options.space;
     // Under the alarm, a cancel helps only if something was removed, and not merely written anew.
-    const removedBytes = this.#images[0]!.peakBytes - contentBytes;
+    const removedBytes = oldest.peakBytes - contentBytes;
     const keptBytes = isAlarmed ? Math.min(waitingBytes, removedBytes) : waitingBytes;
-    return leftBytes < FILLING.left * quotaBytes && keptBytes >= FILLING.kept * quotaBytes;
+    return this.#isNearlyFull(oldest) && keptBytes >= FILLING.kept * quotaBytes;
   }
 
-  get #blockShrinking(): boolean {
-    const { space } = this.#options;
-    if (this.#hasTriedShrinking || this.#images.length === 0) return false;
-    return space.waitingBytes > 0 && space.freeBytes >= SHRINKING_SHARE * space.quotaBytes;
+  #isNearlyFull(oldest: Opened): boolean {
+    const { quotaBytes, fileBytes, contentBytes, waitingBytes, growthBytes } = this.#options.space;
+    // If the file grows in spite of free pages, those are too scattered for the values.
+    const takenBytes = fileBytes > oldest.fileBytes ? fileBytes : contentBytes + waitingBytes;
+    // Half a second is time for a few commits, and for the next check.
+    return quotaBytes - takenBytes - growthBytes / 2 < FILLING.left * quotaBytes;
+  }
+
+  /** While an image is open, no leaf is repacked, and the file is not cut below the image's pages. */
+  #isShrinkingDue(oldest: Opened): boolean {
+    const { space, db } = this.#options;
+    if (db.isDefragmenting) return true;
+    // Free pages can be too scattered to be used. Later images are then not to blame.
+    if (this.#hasTriedShrinking || !(space.isAlarmed || this.#isNearlyFull(oldest))) return false;
+    return space.fileBytes - space.inUseBytes >= SHRINKING_SHARE * space.quotaBytes;
   }
 
   #cancelOldest(): void {

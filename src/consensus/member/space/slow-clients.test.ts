@@ -5,7 +5,7 @@ import { textToBytes } from "../../../common/base/index.ts";
 import { type Init, type Message, prefixRange, RPC } from "../../../wire/proto/index.ts";
 import type { SnapshotSink } from "../ports.ts";
 import { ImageCancelled } from "../storage/image.ts";
-import { compact, disarm, put, QUOTA_FLAG, write } from "./testkit.ts";
+import { compact, disarm, put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
 
 const { Defragment, Snapshot } = RPC.Maintenance;
 const CANCELLED = new ImageCancelled().message;
@@ -36,9 +36,9 @@ async function delayWatcher(cluster: Cluster) {
   return call;
 }
 
-async function assertRecovers({ leader, clock }: Cluster, physical = true): Promise<void> {
+async function assertRecovers({ leader, clock }: Cluster): Promise<void> {
   const begun = clock.now;
-  await compact(leader, physical);
+  await compact(leader, true);
   await leader.call(Defragment, {});
   await disarm(leader);
   assert.equal(await put(leader, "more"), "ok");
@@ -62,6 +62,17 @@ for (const reason of ["none", "a client waits", "space is short"]) {
   );
 }
 
+spaceTest("a defragmentation after a plain compaction waits for no watcher", async (cluster) => {
+  const { leader, clock } = cluster;
+  await write(cluster, 50);
+  await delayWatcher(cluster);
+  const begun = clock.now;
+  await compact(leader, false);
+  await leader.call(Defragment, {});
+  assert.ok(clock.now - begun < 900, `${clock.now - begun} ms`);
+  assert.ok(leader.member.state.quota.usedBytes < QUOTA_BYTES / 10);
+});
+
 spaceTest("a stalled snapshot does not keep a store full", async (cluster) => {
   await write(cluster, 200);
   const { finish } = await stall(cluster, Snapshot, {});
@@ -70,20 +81,26 @@ spaceTest("a stalled snapshot does not keep a store full", async (cluster) => {
   assert.equal(cluster.leader.member.metrics.lowSpace.cancelledSnapshots, 1);
 });
 
-spaceTest("nor does one that keeps only the last pages of the file", async (cluster) => {
-  const { leader } = cluster;
-  await write(cluster, 200);
-  const { db } = leader.member;
-  // The file cannot shrink before the snapshot has begun.
-  const { shrink } = db;
-  db.shrink = function* () {};
-  await compact(leader, true);
-  const { finish } = await stall(cluster, Snapshot, {});
-  db.shrink = shrink;
-  await leader.call(Defragment, {});
-  await disarm(leader);
-  assert.deepEqual([await put(leader, "more"), await finish()], ["ok", CANCELLED]);
-});
+for (const way of ["a defragmentation", "the background"]) {
+  spaceTest(
+    `nor does one that began after the compaction, and holds up ${way}`,
+    async (cluster, t) => {
+      const { leader, until } = cluster;
+      await write(cluster, 200);
+      const { db, state } = leader.member;
+      // The file must not shrink before the snapshot has begun.
+      const { mock } = t.mock.method(db, "shrink", function* () {});
+      await disarm(leader);
+      await compact(leader, true);
+      const { finish } = await stall(cluster, Snapshot, {});
+      mock.restore();
+      if (way === "a defragmentation") await leader.call(Defragment, {});
+      else assert.equal(await put(leader, "more"), "noSpace");
+      await until(() => state.quota.usedBytes < QUOTA_BYTES / 2);
+      assert.equal(await finish(), CANCELLED);
+    },
+  );
+}
 
 spaceTest("a stalled snapshot is cancelled before it fills the store", async (cluster) => {
   await write(cluster, 60);
@@ -96,15 +113,18 @@ spaceTest("a stalled snapshot is cancelled before it fills the store", async (cl
 });
 
 spaceTest(
-  "with room, a slow snapshot outlives compactions and defragmentations",
+  "with room, a slow snapshot outlives compactions, and a defragmentation waits",
   async (cluster) => {
     await write(cluster, 50);
     const { finish } = await stall(cluster, Snapshot, {});
     for (let round = 0; round < 5; round++) {
-      await write(cluster, 20);
-      await assertRecovers(cluster);
+      assert.equal(await write(cluster, 20), 20);
+      await compact(cluster.leader, true);
     }
+    const defragmenting = cluster.leader.call(Defragment, {});
+    await cluster.sleep(10_000);
     assert.equal(await finish(), "ok");
+    await defragmenting;
   },
 );
 

@@ -12,7 +12,7 @@ const FORGOTTEN = SAMPLE_MS / 1000;
 const SHORT_SHARE = { usual: 0.1, compacting: 0.25 };
 
 export interface SpaceGaugeOptions {
-  readonly db: Pick<Db, "sizeInPages" | "freePages" | "waitingPages" | "pageSize">;
+  readonly db: Pick<Db, "sizeInPages" | "freePages" | "waitingPages" | "inUseBytes" | "pageSize">;
   readonly state: Pick<State, "quota" | "alarms">;
   readonly compactsOnLowSpace: boolean;
 }
@@ -36,8 +36,9 @@ export class SpaceGauge {
     return this.#options.db.sizeInPages * this.#options.db.pageSize;
   }
 
-  get freeBytes(): number {
-    return this.#options.db.freePages * this.#options.db.pageSize;
+  /** About what a defragmentation would leave of the file. */
+  get inUseBytes(): number {
+    return this.#options.db.inUseBytes;
   }
 
   /** Replaced pages that cannot be reused yet. Without open images, those of one commit at most. */
@@ -47,7 +48,8 @@ export class SpaceGauge {
 
   /** The pages that have keys, history, leases and the like. */
   get contentBytes(): number {
-    return this.fileBytes - this.freeBytes - this.waitingBytes;
+    const { sizeInPages, freePages, waitingPages, pageSize } = this.#options.db;
+    return (sizeInPages - freePages - waitingPages) * pageSize;
   }
 
   /** About what was added to the content in the last second, whatever was removed meanwhile. */
