@@ -519,6 +519,7 @@ test("an endpoint of another cluster is not called silent, nor a reason for a ta
     of([m1], rest).findings.map(({ check }) => check),
     ["clusters"],
   );
+  assert.doesNotMatch(JSON.stringify(of([sees(m1, 2), m2, silent(3, "stranger")])), /not answer/);
   assert.doesNotMatch(JSON.stringify(of([lost(1), ...away(2, 3)], rest)), /quordutl takeover/);
 });
 

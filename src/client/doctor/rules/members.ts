@@ -108,8 +108,9 @@ export function absenceOf(
       next: "If its data is only not mounted, stop it and mount the data. Otherwise the leader replaces it, if the cluster has a quorum and the leader has the members file.",
     };
   }
-  const here =
-    member.error?.kind === "plain" ? "" : `It does not answer here (${member.error?.reason}). `;
+  const { kind, reason } = member.error ?? {};
+  const silence = kind === "stranger" ? "Another server is at its URL" : "It does not answer here";
+  const here = kind === "plain" ? "" : `${silence} (${reason}). `;
   const witnesses = namesOf(all.filter(({ peers }) => peers !== undefined));
   const look =
     "Look on its machine whether it runs. If it does, read its log, and check the network";
