@@ -1,8 +1,9 @@
 /**
- * Measures the page file: how it shrinks by itself, how fast a member restarts, and how much memory
- * big values take. Each step prints one line.
+ * Measures the page file: how it shrinks by itself and by a defragmentation, how fast a member
+ * restarts, and how much memory big values take. Each step prints one line.
  *
  *   npm run bench -- storage shrink  [--mb 1000] [--value 1024] [--kind quord]
+ *   npm run bench -- storage repack  [--mb 256]  [--value 256]  [--kind quord]
  *   npm run bench -- storage restart [--mb 256]  [--value 256]  [--kind quord]
  *   npm run bench -- storage big     [--mb 4000] [--value 40960]
  */
@@ -14,9 +15,19 @@ import { api, decodeMessage, encodeMessage } from "../src/wire/proto/index.ts";
 import type { Kind } from "../test/lib/binaries.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { quantile } from "../test/lib/figures.ts";
-import { memoryMib } from "../test/lib/memory.ts";
+import { memoryMib, resetPeak } from "../test/lib/memory.ts";
 import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
-import { ALL, COMPACT, keyOf, PUT, RANGE_STREAM, rangeRequest, SNAPSHOT, TXN } from "./lib/data.ts";
+import {
+  ALL,
+  COMPACT,
+  DEFRAGMENT,
+  keyOf,
+  PUT,
+  RANGE_STREAM,
+  rangeRequest,
+  SNAPSHOT,
+  TXN,
+} from "./lib/data.ts";
 import { Wire } from "./lib/wire.ts";
 
 const { values, positionals } = parseArgs({
@@ -216,6 +227,26 @@ async function shrink(): Promise<void> {
   await member.stop();
 }
 
+/** Deletes two keys of five, compacts, and defragments beside puts. By default, a million keys. */
+async function repack(): Promise<void> {
+  const what = plan({ mb: 256, value: 256 });
+  const { member, wire } = await filled(what);
+  const doomed = upTo(what.keys, (index) => index % 5 < 2);
+  await inTxns(wire, doomed, 100, (index) => ({ requestDeleteRange: { key: keyOf(index) } }));
+  const revision = await revisionOf(wire);
+  await wire.unary(COMPACT, encodeMessage(api.CompactionRequest, { revision, physical: true }));
+  resetPeak(member.pid);
+  say("compacted", { file: fileMib(member), ...memory(member) });
+  const puts = new Puts(await Wire.connect(member.endpoint));
+  const begun = performance.now();
+  await wire.unary(DEFRAGMENT, new Uint8Array(0));
+  const [ms, file] = [Math.round(performance.now() - begun), fileMib(member)];
+  await sleep(1000);
+  say("defragmented", { ms, file, ...memory(member), ...summary(puts.take()) });
+  await puts.stop();
+  await member.stop();
+}
+
 async function restart(): Promise<void> {
   const what = plan({ mb: 256, value: 256 });
   const { member, wire } = await filled(what);
@@ -261,8 +292,8 @@ async function drain(wire: Wire, path: string, request: Uint8Array): Promise<voi
   say(path, { code, message, mib: Math.round(bytes / MIB) });
 }
 
-const MODES: Readonly<Record<string, () => Promise<void>>> = { shrink, restart, big };
+const MODES: Readonly<Record<string, () => Promise<void>>> = { shrink, repack, restart, big };
 const mode = MODES[positionals[0] ?? ""];
-if (mode === undefined) throw new Error("say what: shrink, restart or big");
+if (mode === undefined) throw new Error("say what: shrink, repack, restart or big");
 await mode();
 process.exit(0);
