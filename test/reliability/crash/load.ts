@@ -41,6 +41,8 @@ export interface LoadOptions {
   readonly round: number;
   /** How much longer than needed each value is. */
   readonly paddingBytes?: number;
+  /** How many keys the writes go to. */
+  readonly keys?: number;
   /** Whether the server may refuse writes. Otherwise a refusal is an error. */
   readonly mayBeRefused?: boolean;
 }
@@ -94,7 +96,7 @@ export class Load {
   }
 
   #key(): string {
-    return `crash/${this.#prng.below(KEYS)}`;
+    return `crash/${this.#prng.below(this.#options.keys ?? KEYS)}`;
   }
 
   #send(write: Write): Promise<Answer> {

@@ -1,7 +1,8 @@
 /**
  * Kills the server in the middle of writing, again and again on one directory, and checks that
  * nothing it had acknowledged is gone and nothing is there twice. Every few rounds real etcd opens
- * a copy of what the kill left behind, and must come to the same store.
+ * a copy of what the kill left behind, and must come to the same store. After each compaction the
+ * server is killed while it defragments, until one defragmentation ends.
  *
  *   npm run suite -- crash [--rounds 200] [--seed N] [--etcd-every 10]
  */
@@ -35,6 +36,10 @@ const KILL_AT_START_EVERY = 9;
 /** The interval, in rounds, at which values are large, so that the log needs new segments. */
 const LARGE_EVERY = 3;
 const LARGE_BYTES = 24_000;
+/** The other rounds have so many keys that a compaction leaves their leaves sparse. */
+const SMALL = { keys: 3000, paddingBytes: 300 };
+/** Each attempt to defragment may take this much longer than the one before. */
+const DEFRAGMENT_STEP_MS = 40;
 /** Low enough that new segments and snapshots are written while the load runs. */
 const FLAGS = ["--snapshot-count", "2000"];
 
@@ -42,6 +47,7 @@ interface Totals {
   acknowledged: number;
   unknown: number;
   comparedWithEtcd: number;
+  killedDefragmenting: number;
 }
 
 /** Writes until the kill. Returns what was sent. */
@@ -49,8 +55,8 @@ async function writeAndKill(options: MemberOptions, prng: Prng, round: number): 
   const member = await startMember("quord", options);
   const client = new Client(member.endpoint);
   const writes: Write[] = [];
-  const paddingBytes = round % LARGE_EVERY === 0 ? LARGE_BYTES : 0;
-  const load = new Load({ client, prng, writes, round, paddingBytes });
+  const values = round % LARGE_EVERY === 0 ? { paddingBytes: LARGE_BYTES } : SMALL;
+  const load = new Load({ client, prng, writes, round, ...values });
   const running = load.run();
   await sleep(1 + prng.below(KILL_AFTER_MS_MAX));
   await member.kill();
@@ -58,6 +64,23 @@ async function writeAndKill(options: MemberOptions, prng: Prng, round: number): 
   client.close();
   await running;
   return writes;
+}
+
+/** Kills the server while it defragments, until that ends in time. Returns the number of kills. */
+async function defragmentAndKill(options: MemberOptions, prng: Prng): Promise<number> {
+  for (let kills = 0; ; kills++) {
+    const member = await startMember("quord", options);
+    const client = new Client(member.endpoint);
+    await client.call(Maintenance.method.status, {});
+    const ended = client.call(Maintenance.method.defragment, {}).then(
+      () => true,
+      () => false,
+    );
+    await sleep(1 + prng.below((kills + 1) * DEFRAGMENT_STEP_MS));
+    await member.kill();
+    client.close();
+    if (await ended) return kills;
+  }
 }
 
 /** Restarts the server on its directory, checks it, and then kills it or stops it cleanly. */
@@ -124,6 +147,10 @@ async function round(
     dropDir(parent);
     totals.comparedWithEtcd++;
   }
+  if (number % COMPACT_EVERY === 0) {
+    totals.killedDefragmenting += await defragmentAndKill(options, prng);
+    await restartAndCheck(options, history, [], false);
+  }
   for (const write of writes) {
     if (write.revision === undefined) totals.unknown++;
     else totals.acknowledged++;
@@ -141,7 +168,12 @@ async function main(): Promise<number> {
   const dir = join(freshDir(), "data");
   const ports = { client: await freePort(), peer: await freePort() };
   const options = { dir, ports, flags: FLAGS };
-  const totals: Totals = { acknowledged: 0, unknown: 0, comparedWithEtcd: 0 };
+  const totals: Totals = {
+    acknowledged: 0,
+    unknown: 0,
+    comparedWithEtcd: 0,
+    killedDefragmenting: 0,
+  };
   const state = {
     prng: new Prng(Number(values.seed)),
     history: new History(),
@@ -163,7 +195,8 @@ async function main(): Promise<number> {
   }
   const etcd = `${totals.comparedWithEtcd} times equal to etcd`;
   console.log(
-    `crash: ${rounds} kills, ${totals.acknowledged} acknowledged writes all there, ` +
+    `crash: ${rounds} kills and ${totals.killedDefragmenting} while defragmenting, ` +
+      `${totals.acknowledged} acknowledged writes all there, ` +
       `${totals.unknown} unknown at most once, ${etcd} (seed ${values.seed})`,
   );
   return 0;

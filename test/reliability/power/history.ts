@@ -20,9 +20,11 @@ export class History {
   /** The puts of each key are in the order of their revisions. */
   readonly #puts: Put[] = [];
   readonly #onPut: (revision: number) => void;
+  readonly #keysPerWriter: number;
   #begun = 0;
 
-  constructor(onPut: (revision: number) => void = () => {}) {
+  constructor(onPut: (revision: number) => void = () => {}, keysPerWriter = KEYS_PER_WRITER) {
+    this.#keysPerWriter = keysPerWriter;
     this.#onPut = onPut;
   }
 
@@ -42,7 +44,7 @@ export class History {
   /** The compare makes it safe to repeat a put that has timed out on a busy machine. */
   async #put(client: Client, writer: number): Promise<void> {
     const number = this.#begun++;
-    const name = `${writer}/${number % KEYS_PER_WRITER}`;
+    const name = `${writer}/${number % this.#keysPerWriter}`;
     const key = Buffer.from(name);
     const value = Buffer.alloc(VALUE_BYTES[number % VALUE_BYTES.length]!, `${number} `);
     const version = BigInt(this.#puts.filter((put) => put.key === name).length);

@@ -20,6 +20,7 @@ export const MEMBER_SCENARIOS: readonly Scenario[] = [
   { name: "first-start", weight: 3, record: (recorder) => firstStart(recorder, {}) },
   { name: "first-start-listed", weight: 3, record: firstStartListed },
   { name: "compaction", weight: 6, record: compaction },
+  { name: "repacking", weight: 4, record: repacking },
   { name: "next-segment", weight: 1, record: nextSegment },
   { name: "leader-snapshot", weight: 3, record: leaderSnapshot },
 ];
@@ -72,6 +73,24 @@ async function compaction(recorder: Recorder): Promise<Recovery> {
       return checkMember(settings, { history, revision, also });
     },
   };
+}
+
+/** Defragments under load. Enough keys outlive the compaction that its leaves are left sparse. */
+async function repacking(recorder: Recorder): Promise<Recovery> {
+  const settings = { dir: join(recorder.path, "data") };
+  const history = new History((revision) => recorder.acknowledge({ revision }), 97);
+  await using server = await Server.spawn(settings);
+  const client = await server.serving();
+  const { status, defragment } = Maintenance.method;
+  await history.write(client, 100);
+  const request = { revision: BigInt(history.revision), physical: true };
+  await isCompacted(() => client.call(KV.method.compact, request));
+  const { dbSize } = await eventually(() => client.call(status, {}));
+  recorder.begin();
+  await Promise.all([eventually(() => client.call(defragment, {})), history.write(client, 4)]);
+  const after = await eventually(() => client.call(status, {}));
+  assert.ok(after.dbSize < dbSize, "the defragmentation has freed something");
+  return { check: ({ revision }) => checkMember(settings, { history, revision }) };
 }
 
 async function checkCompacted(client: Client, compacted: number): Promise<void> {

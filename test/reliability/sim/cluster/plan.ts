@@ -97,6 +97,8 @@ export interface Plan {
   readonly hasSlowProcessor?: boolean;
   /** Whether a compaction meets a long history, see `writeBacklog`. */
   readonly hasBacklog?: boolean;
+  /** Whether members defragment files with sparse leaves, see `repack`. */
+  readonly hasRepacking?: boolean;
   /** Whether disks go back after all other checks, see `endWithCopies`. */
   readonly endsWithCopies?: boolean;
   /** The names that `withFeatures` was given, for the report. */

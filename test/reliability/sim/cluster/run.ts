@@ -6,6 +6,7 @@ import { checkHistory, type Operation } from "../../../lib/history/index.ts";
 import { endWithCopies } from "../copies/run.ts";
 import { Damages } from "../damage/damages.ts";
 import { watchRetention } from "../features/auto-compaction.ts";
+import { repack } from "../features/repacking.ts";
 import { writeBacklog } from "../features/backlog.ts";
 import { FullShare } from "../features/full-share.ts";
 import { Policy } from "../features/policy.ts";
@@ -130,6 +131,7 @@ class Run {
       this.#plan.hasPolicy && policy.set(),
       this.#plan.hasShares && pressMemory({ cluster, users, random, isOver }),
       this.#plan.hasBacklog && writeBacklog(cluster, load, random),
+      this.#plan.hasRepacking && repack(cluster, load, new Prng(this.#plan.seed ^ 0x9ac4)),
       this.#plan.hasSchema && schema.run(random),
       this.#plan.hasFullShare && fullShare.run(random),
       this.#plan.hasAutoCompaction && watchRetention(cluster, load),

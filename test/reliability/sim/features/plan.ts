@@ -22,6 +22,7 @@ const FEATURES = {
   schemas: (plan) => ({ ...plan, hasSchema: true }),
   fullShare: (plan) => ({ ...plan, hasUsers: true, hasFullShare: true }),
   autoCompaction: (plan) => ({ ...plan, hasAutoCompaction: true }),
+  repacking: (plan) => ({ ...plan, hasRepacking: true }),
 } as const satisfies Record<string, (plan: Plan) => Plan>;
 
 export type Feature = keyof typeof FEATURES;

@@ -16,4 +16,18 @@ export const FEATURE_PLANTS: readonly Plant[] = [
     "if (contradiction === undefined) return m;",
     "return m;",
   ),
+  plant(
+    "repacking-drops-a-leaf",
+    "the third leaf of a group is not taken into the repacked ones",
+    "storage/bolt/space/repack.ts",
+    "branch.children[from]!.append(leaf);",
+    "if (i !== 2) branch.children[from]!.append(leaf);",
+  ),
+  plant(
+    "sliding-opens-a-neighbour",
+    "closing the gaps of a file puts a leaf in the place of another",
+    "storage/bolt/space/slide.ts",
+    "openLeaf(path, index,",
+    "openLeaf(path, Math.max(0, index - 1),",
+  ),
 ];
