@@ -189,6 +189,16 @@ test("wrong calls end with etcdctl's texts and statuses", async () => {
   await assertRefused(ctl, REFUSALS);
 });
 
+test("a server that answers gets minutes to defragment, unless a timeout is given", async () => {
+  const UNIT_MS: Readonly<Record<string, number>> = { n: 1e-6, u: 1e-3, m: 1, S: 1000 };
+  const timeoutMs = (): number =>
+    Number.parseInt(server.timeout, 10) * UNIT_MS[server.timeout.at(-1)!]!;
+  await ctl("defrag");
+  assert.ok(timeoutMs() > 60_000, server.timeout);
+  await ctl("defrag --command-timeout=30s");
+  assert.ok(timeoutMs() <= 30_000, server.timeout);
+});
+
 test("defragmenting prints a line for each endpoint, and fails if one of them fails", async () => {
   const well = await ctl("defrag");
   const done = `Finished defragmenting etcd member[${server.endpoint}]. took `;

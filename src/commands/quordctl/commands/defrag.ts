@@ -1,5 +1,7 @@
 import { formatDuration } from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit } from "../../../common/command-line/index.ts";
+import type { Client, Deadline } from "../../../client/core/index.ts";
+import type { Ctl } from "../ctl.ts";
 import { commandDeadline, define } from "../define.ts";
 import { targets } from "../targets.ts";
 
@@ -7,12 +9,14 @@ const flags = {
   cluster: boolFlag("ask all members, not only those in --endpoints"),
 } as const;
 
+const DEFRAG_MS = 10 * 60_000;
+
 export const defrag = define({
   use: "defrag",
   long: `
 A server of quord keeps answering meanwhile. By itself it returns space only
-where that frees much. A server of etcd answers nobody until it is done. For a
-large store, raise --command-timeout.`,
+where that frees much. A server of etcd answers nobody until it is done. A server
+that answers gets ten minutes, unless --command-timeout is given.`,
   example: "quordctl defrag",
   persistentFlags: flags,
   flags,
@@ -21,8 +25,8 @@ large store, raise --command-timeout.`,
     let failed = false;
     for (const endpoint of await targets(ctl, flags.cluster)) {
       const client = await ctl.connect([endpoint]);
-      const deadline = await commandDeadline(ctl);
       const started = performance.now();
+      const deadline = await deadlineOf(ctl, client);
       const took = () => `took ${formatDuration(performance.now() - started)}`;
       try {
         await client.call(maintenance.defragment, {}, { deadline });
@@ -37,3 +41,17 @@ large store, raise --command-timeout.`,
     if (failed) throw new Exit(EXIT.error);
   },
 });
+
+/**
+ * Repacking a large store takes longer than the default of `--command-timeout`. That default still
+ * applies to a server that does not answer, so that the next one soon gets its turn.
+ */
+async function deadlineOf(ctl: Ctl, client: Client): Promise<Deadline> {
+  const core = await import("../../../client/core/index.ts");
+  const deadline = await commandDeadline(ctl);
+  if (ctl.given("command-timeout")) return deadline;
+  return client.call(core.maintenance.status, {}, { deadline }).then(
+    () => core.Deadline.in(DEFRAG_MS),
+    () => deadline,
+  );
+}
