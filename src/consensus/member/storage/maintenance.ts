@@ -2,10 +2,9 @@ import type { Db } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { Applier } from "../writes/applier.ts";
 import type { Compactor } from "./compactor.ts";
-import { HashedImage, PinnedImage } from "./image.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
-import type { HashPort, PageFilePort, TimePort } from "../ports.ts";
+import type { TimePort } from "../ports.ts";
 import type { StorageLogger } from "./storage-logger.ts";
 
 /** A defragmentation waits for a snapshot only if it would free this share of the file. */
@@ -16,7 +15,6 @@ const PINNED_POLL_MS = 20;
 export interface MaintenanceOptions {
   readonly state: State;
   readonly db: Db;
-  readonly pageFile: PageFilePort;
   readonly pages: Pick<
     PageCommitter,
     "compactionOperations" | "durable" | "isCutDue" | "requestCommit" | "requestCut" | "written"
@@ -26,7 +24,6 @@ export interface MaintenanceOptions {
   readonly storageLogger: StorageLogger;
   readonly metrics: MemberMetrics;
   readonly time: TimePort;
-  readonly sha256: () => HashPort;
   readonly isStopped: () => boolean;
 }
 
@@ -92,13 +89,5 @@ export class Maintenance {
     metrics.storage.defragmenting--;
     metrics.storage.defragment.observe((time.now() - begun) / 1000);
     finished(time.now() - begun);
-  }
-
-  /** An image of everything applied before this call. The caller has to close it. */
-  async openSnapshot(): Promise<HashedImage> {
-    const { db, pageFile, sha256 } = this.#options;
-    await this.committed();
-    const image = new PinnedImage(db.pin(), pageFile.open());
-    return new HashedImage(image.hold(), sha256());
   }
 }
