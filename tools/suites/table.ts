@@ -42,6 +42,7 @@ export const SUITES: Groups = {
     ["bounds", "bounds/main.ts", 10, "etcd", "the largest bursts of an ordinary client"],
     ["stories", "story/main.ts", 1, "etcd", "the stories of raft, in etcd's library"],
     ["files", "files/main.ts", 1, "etcd", "directories and snapshots, both ways"],
+    ["space", "files/space.ts", 3, "etcd", "file sizes after the same random histories"],
     ["peers", "peer/endpoints.ts", 1, "etcd", "answers of the peer port"],
     ["learner", "peer/learner.ts", 1, "etcd", "a learner follows a cluster of etcd"],
     ["serving", "mixed/serving.ts", 2, "etcd", "answers of members of a cluster"],

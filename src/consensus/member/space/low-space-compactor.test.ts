@@ -73,3 +73,17 @@ for (const keys of [0, 80, 85]) {
     },
   );
 }
+
+testWith({ size: 3, flags: [QUOTA_FLAG, FLAG] })(
+  "a new leader goes on compacting, and the old one catches up",
+  async (cluster) => {
+    const { leader: old, until } = cluster;
+    assert.equal(await write(cluster, 90), 90);
+    await old.stop();
+    await until(() => cluster.leader !== undefined);
+    assert.equal(await write(cluster, 120), 120);
+    await old.start();
+    assert.equal(await put(old, "more"), "ok");
+    assert.equal(isAlarmed(cluster), false);
+  },
+);
