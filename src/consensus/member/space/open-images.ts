@@ -10,6 +10,11 @@ import type { SpaceGauge } from "./space-gauge.ts";
  * keep at least `kept`. An image that keeps less is not the cause, so a full store can be saved.
  */
 const FILLING = { left: 0.05, kept: 0.01 };
+/**
+ * A few commits can add megabytes between two checks, whatever the quota. So at least `bytes` have
+ * to be left, or this share of a small quota.
+ */
+const LEFT_MIN = { bytes: 8 * 1024 * 1024, share: 1 / 8 };
 /** With this share of the quota to gain, the file shrinks by itself once no image is open. */
 const SHRINKING_SHARE = 1 / 8;
 
@@ -78,8 +83,9 @@ export class OpenImages {
     const { quotaBytes, fileBytes, contentBytes, waitingBytes, growthBytes } = this.#options.space;
     // If the file grows in spite of free pages, those are too scattered for the values.
     const takenBytes = fileBytes > oldest.fileBytes ? fileBytes : contentBytes + waitingBytes;
+    const leftMin = Math.min(LEFT_MIN.bytes, LEFT_MIN.share * quotaBytes);
     // Half a second is time for a few commits, and for the next check.
-    return quotaBytes - takenBytes - growthBytes / 2 < FILLING.left * quotaBytes;
+    return quotaBytes - takenBytes - growthBytes / 2 < Math.max(FILLING.left * quotaBytes, leftMin);
   }
 
   /** While an image is open, no leaf is repacked, and the file is not cut below the image's pages. */
