@@ -7,7 +7,7 @@ import type { SpaceGauge } from "./space-gauge.ts";
 
 /**
  * Shares of the quota. Images fill the file when less than `left` can still be written, and they
- * keep at least `kept`. An image that keeps less is not the cause, so a full store can be saved.
+ * keep at least `kept`. If fewer pages wait, images are not the cause, so a full store can be saved.
  */
 const FILLING = { left: 0.05, kept: 0.01 };
 /**
@@ -28,6 +28,7 @@ export interface OpenImagesOptions {
 
 interface Opened {
   readonly image: PinnedImage;
+  readonly onCancel: () => void;
   /** The size of the file when the image was opened. */
   readonly fileBytes: number;
   /** The most content that the file has had since the image was opened. */
@@ -50,11 +51,15 @@ export class OpenImages {
     this.#options = options;
   }
 
-  /** An image of the durable page file. The caller has to close it. */
-  open(): SnapshotImage {
+  /**
+   * An image of the durable page file. The caller has to close it. `onCancel` is called if it is
+   * cancelled. One that `isSpared` is not, even if the store fills.
+   */
+  open({ isSpared = false, onCancel = (): void => {} } = {}): SnapshotImage {
     const { db, pageFile, space } = this.#options;
     const image = new PinnedImage(db.pin(), pageFile.open());
-    this.#images.push({ image, fileBytes: space.fileBytes, peakBytes: space.contentBytes });
+    const { fileBytes, contentBytes: peakBytes } = space;
+    if (!isSpared) this.#images.push({ image, onCancel, fileBytes, peakBytes });
     return image.hold();
   }
 
@@ -105,6 +110,8 @@ export class OpenImages {
       "quota-size-bytes": space.quotaBytes,
     });
     metrics.lowSpace.cancelledSnapshots++;
-    this.#images.shift()!.image.cancel();
+    const { image, onCancel } = this.#images.shift()!;
+    onCancel();
+    image.cancel();
   }
 }

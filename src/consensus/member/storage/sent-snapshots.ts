@@ -22,6 +22,11 @@ const STALLED = { ms: 30_000, checkMs: 1000 };
 const HELD = { bytes: 256 * 1024 * 1024, share: 1 / 16 };
 /** The pause before raft learns that a snapshot was withheld, since it tries again at once. */
 const WITHHELD_MS = 2000;
+/**
+ * After so many snapshots to a member were cancelled for space, the next one is not. It may fill
+ * the store for a while, but otherwise the member might never catch up.
+ */
+const CANCELS_MAX = 3;
 
 export interface SentSnapshotsOptions {
   readonly db: Db;
@@ -62,6 +67,8 @@ interface Sending {
 export class SentSnapshots {
   readonly #options: SentSnapshotsOptions;
   readonly #held = new Map<bigint, Sending>();
+  /** How many snapshots to each member were cancelled since its last whole one. */
+  readonly #cancels = new Map<bigint, number>();
 
   constructor(options: SentSnapshotsOptions) {
     this.#options = options;
@@ -120,7 +127,13 @@ export class SentSnapshots {
       failed(to);
       return;
     }
-    const image = images.open();
+    const cancels = this.#cancels.get(to) ?? 0;
+    const image = images.open({
+      isSpared: cancels === CANCELS_MAX,
+      onCancel: () => this.#cancels.set(to, cancels + 1),
+    });
+    // If this one fails too, the cause is another, and the member must not keep the store full.
+    if (cancels === CANCELS_MAX) this.#cancels.delete(to);
     const meta = { index, term, confState: confStateOf(members) };
     const data = snapshotData(members, version, removedIds);
     network.sendSnapshot({ ...message, snapshot: { meta, data } }, image);
@@ -138,6 +151,7 @@ export class SentSnapshots {
 
   /** Called when sending has ended. After a failure, no entries are kept for the member. */
   sent(to: bigint, isOk: boolean): void {
+    if (isOk) this.#cancels.delete(to);
     const sending = this.#held.get(to);
     if (sending === undefined) return;
     if (isOk) void this.#followReceiver(to, sending);
