@@ -129,8 +129,8 @@ export class Member {
     return this.#parts.maintenance.compacted(revision);
   }
 
-  /** Gives free pages of the file back to the file system. */
-  defragment(): Promise<void> {
+  /** Makes the file as small as it can be. Resolves to false if the member has stopped before. */
+  defragment(): Promise<boolean> {
     return this.#parts.maintenance.defragment();
   }
 

@@ -69,7 +69,7 @@ function startLowSpaceCompactor(parts: Parts): void {
     // Writes depend on this work, so it must not queue behind lists.
     runSlices: (slices) => context.promptSlicer.run(slices),
     compacted: (revision) => maintenance.compacted(revision),
-    defragment: () => maintenance.defragment(),
+    defragment: () => maintenance.defragment(0),
     metrics: context.metrics,
   });
   context.spawn(compactor.run().catch(unlessStopped(context)));

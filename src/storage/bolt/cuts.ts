@@ -23,8 +23,8 @@ export const EMPTY_SHARE_MAX = { appended: 1 / 8, tight: 1 / 16 } as const;
  */
 const ROWS_MIN = 2;
 /**
- * Values from this length on get a leaf of their own, which wastes at most a sixteenth of its 4 KiB
- * pages.
+ * Unless leaves are `tight`, values from this length on get a leaf of their own, which wastes at
+ * most a sixteenth of its 4 KiB pages.
  */
 const LONG_VALUE_BYTES = 64 * 1024;
 

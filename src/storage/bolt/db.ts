@@ -134,7 +134,7 @@ export class Db {
 
   /**
    * Replaces the content by that of `other`, which must not be used afterwards. Buckets and pins
-   * from before keep the old content.
+   * from before keep the old content. A defragmentation goes on with the new one.
    */
   replaceWith(other: Db): void {
     assert(this.#inFlight === undefined, "no commit is on its way");
@@ -143,6 +143,7 @@ export class Db {
     this.#buckets = other.#buckets;
     this.#handles = other.#handles;
     this.#freelist = other.#freelist;
+    if (this.isDefragmenting) other.defragment();
     this.#reclaimer = other.#reclaimer;
     this.#meta = other.#meta;
     this.#durable = other.#durable;

@@ -17,11 +17,18 @@ const RETRY_MS = 1000;
 
 type Space = Pick<SpaceGauge, "quotaBytes" | "inUseBytes" | "roomBytes" | "isShort" | "isAlarmed">;
 
-/** How many bytes of history to remove now; 0 for none, and "inVain" if the rest fills the store. */
-function bytesToCompact(space: Space, historyBytes: number): number | "inVain" {
+/**
+ * How many bytes of history to remove now; 0 for none, and "inVain" if the alarm would stay.
+ * `addedBytes` is what the history has grown by since the keys have filled the store.
+ */
+function bytesToCompact(space: Space, historyBytes: number, addedBytes: number): number | "inVain" {
   const { quotaBytes, inUseBytes, roomBytes } = space;
   if (!space.isShort) return 0;
-  if (inUseBytes - historyBytes >= BACK_SHARE * quotaBytes) return "inVain";
+  if (keysFill(space, historyBytes)) {
+    if (space.isAlarmed) return "inVain";
+    // Compacting keeps updates going, but it would not stop new keys from raising the alarm.
+    if (addedBytes < GAIN_SHARE_MIN * quotaBytes) return 0;
+  }
   if (historyBytes < GAIN_SHARE_MIN * quotaBytes) return 0;
   const part = HISTORY_PART * historyBytes;
   const excess = space.isAlarmed ? inUseBytes - ALARMED_SHARE * quotaBytes : 0;
@@ -30,9 +37,20 @@ function bytesToCompact(space: Space, historyBytes: number): number | "inVain" {
   return roomBytes < historyBytes && !space.isAlarmed ? part : 0;
 }
 
+function keysFill({ inUseBytes, quotaBytes }: Space, historyBytes: number): boolean {
+  return inUseBytes - historyBytes >= BACK_SHARE * quotaBytes;
+}
+
 export interface LowSpaceCompactorOptions {
   readonly space: Space & Pick<SpaceGauge, "fileBytes">;
-  readonly store: Pick<Store, "historyBytes" | "compactionsPending" | "revisionToFree">;
+  readonly store: Pick<
+    Store,
+    | "currentRevision"
+    | "compactedRevision"
+    | "historyBytes"
+    | "compactionsPending"
+    | "revisionToFree"
+  >;
   readonly runSlices: (slices: Slices<number | undefined>) => Promise<number | undefined>;
   readonly sleep: (ms: number) => Promise<void>;
   /** Only the leader compacts. */
@@ -41,7 +59,8 @@ export interface LowSpaceCompactorOptions {
   readonly compact: (revision: number) => Promise<Failure | undefined>;
   /** Resolves when the page file shows what the compaction has removed. */
   readonly compacted: (revision: number) => Promise<void>;
-  readonly defragment: () => Promise<void>;
+  /** Frees even a small gain, for which open snapshots are cancelled. */
+  readonly defragment: () => Promise<unknown>;
   readonly logger: BasicLogger;
   readonly metrics: MemberMetrics;
 }
@@ -57,6 +76,10 @@ export class LowSpaceCompactor {
   #hasWarned = false;
   /** The unused bytes that the last defragmentation has left during this alarm. */
   #unusableBytes = 0;
+  /** A revision at which no compaction could remove anything. Its tombstones stay until the next. */
+  #exhaustedRevision = 0;
+  /** What is left of the history from before the keys filled the store; all of it if they do not. */
+  #olderBytes = 0;
 
   constructor(options: LowSpaceCompactorOptions) {
     this.#options = options;
@@ -78,8 +101,13 @@ export class LowSpaceCompactor {
   async #check(): Promise<void> {
     const { space, store, state } = this.#options;
     if (!space.isShort) this.#hasWarned = false;
-    const bytes = state() === "leading" ? bytesToCompact(space, store.historyBytes) : 0;
-    if (bytes === "inVain") this.#warn();
+    const { historyBytes } = store;
+    const isFilled = keysFill(space, historyBytes);
+    this.#olderBytes = isFilled ? Math.min(this.#olderBytes, historyBytes) : historyBytes;
+    const addedBytes = historyBytes - this.#olderBytes;
+    const bytes = state() === "leading" ? bytesToCompact(space, historyBytes, addedBytes) : 0;
+    const isExhausted = store.currentRevision === this.#exhaustedRevision;
+    if (bytes === "inVain" || (bytes > 0 && isExhausted)) this.#warn();
     else if (bytes > 0) await this.#compact(bytes);
   }
 
@@ -97,8 +125,12 @@ export class LowSpaceCompactor {
 
   async #compact(bytes: number): Promise<void> {
     const { store, runSlices, compact, compacted, sleep, logger, metrics } = this.#options;
+    const { currentRevision, compactedRevision } = store;
     const revision = await runSlices(store.revisionToFree(bytes));
-    if (revision === undefined) return;
+    if (revision === undefined) {
+      if (store.compactedRevision === compactedRevision) this.#exhaustedRevision = currentRevision;
+      return;
+    }
     const fields = { revision, ...this.#sizes() };
     const failure = await compact(revision);
     if (failure !== undefined) {

@@ -7,7 +7,7 @@ import type { PageCommitter } from "./page-committer.ts";
 import type { TimePort } from "../ports.ts";
 import type { StorageLogger } from "./storage-logger.ts";
 
-/** A defragmentation waits for a snapshot only if it would free this share of the file. */
+/** A client's defragmentation waits for a snapshot only if it would free this share of the file. */
 const WORTH_WAITING_SHARE = 1 / 32;
 /** How often it looks whether that snapshot has ended. */
 const PINNED_POLL_MS = 20;
@@ -66,10 +66,12 @@ export class Maintenance {
 
   /**
    * Makes the file as small as it can be. That includes what earlier compactions remove, and the
-   * pages that a snapshot is reading, so it waits for both.
+   * pages that a snapshot is reading, so it waits for both. With a snapshot open and less than
+   * `worthWaitingShare` of the file to gain, it does nothing. Resolves to false if the member has
+   * stopped meanwhile.
    */
-  async defragment(): Promise<void> {
-    const { state, db, pages, time, metrics, storageLogger } = this.#options;
+  async defragment(worthWaitingShare = WORTH_WAITING_SHARE): Promise<boolean> {
+    const { state, db, pages, time, metrics, storageLogger, isStopped } = this.#options;
     const { compactionsPending, compactedRevision } = state.store;
     if (compactionsPending > 0) await this.compacted(compactedRevision);
     await this.#commitUntil(() => !state.times.wantsPruning);
@@ -77,7 +79,7 @@ export class Maintenance {
     const begun = time.now();
     const finished = storageLogger.defragmenting();
     metrics.storage.defragmenting++;
-    const gainsMuch = db.inUseBytes < (1 - WORTH_WAITING_SHARE) * db.sizeInPages * db.pageSize;
+    const gainsMuch = db.inUseBytes < (1 - worthWaitingShare) * db.sizeInPages * db.pageSize;
     if (db.pins === 0 || gainsMuch) db.defragment();
     await this.#commitUntil(
       () => !db.isDefragmenting,
@@ -87,7 +89,9 @@ export class Maintenance {
     pages.requestCut();
     await this.#commitUntil(() => !pages.isCutDue);
     metrics.storage.defragmenting--;
+    if (isStopped()) return false;
     metrics.storage.defragment.observe((time.now() - begun) / 1000);
     finished(time.now() - begun);
+    return true;
   }
 }

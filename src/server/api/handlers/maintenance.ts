@@ -109,7 +109,7 @@ export function defragment(context: HandlerContext, bytes: Uint8Array, call: Una
   const run = async () => {
     logger.info("starting defragment");
     if (limits.stopsOnDefragment) health.stopServing("defrag is active");
-    await member.defragment();
+    if (!(await member.defragment())) return (each: UnaryCall) => each.fail(fail("stopped"));
     health.startServing();
     logger.info("finished defragment");
     return (each: UnaryCall) => context.reply(each, api.DefragmentResponse, {});
