@@ -256,14 +256,15 @@ export class Store {
 
   /**
    * Runs the oldest scheduled compaction. After each "batch", commit the page file and pause for 10
-   * ms. `urgency` is asked whenever watchers would delay it.
+   * ms. `urgency` is asked again and again, since it can change.
    */
   runCompaction(
     urgency: () => Urgency = () => "usual",
   ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     assert(this.#compactions.pending > 0, "a compaction is pending");
     const isWatched = (revision: number): boolean => this.isWatched(revision, urgency());
-    return this.#compactions.run(this.onRemove, this.onCount, isWatched);
+    const isUrgent = (): boolean => urgency() === "urgent";
+    return this.#compactions.run(this.onRemove, this.onCount, isWatched, isUrgent);
   }
 
   /**

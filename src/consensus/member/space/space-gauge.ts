@@ -67,6 +67,11 @@ export class SpaceGauge {
     return this.#options.state.alarms.hasNoSpace;
   }
 
+  /** Writes are refused by the size of the file, however much of it a compaction has freed. */
+  get isFileNearlyFull(): boolean {
+    return this.fileBytes > (1 - SHORT_SHARE.usual) * this.quotaBytes;
+  }
+
   get isShort(): boolean {
     const share = this.#options.compactsOnLowSpace ? SHORT_SHARE.compacting : SHORT_SHARE.usual;
     return this.isAlarmed || this.roomBytes < share * this.quotaBytes;

@@ -57,7 +57,7 @@ function newCompactor(
     slicer: Slicer.alone({ time, pageFile: {} as PageFilePort }),
     time,
     compactionPauseMs: 10,
-    space: { isShort: false },
+    space: { isShort: false, isFileNearlyFull: false },
     metrics: new MemberMetrics(),
     wake,
     onDone: () => {},

@@ -40,7 +40,7 @@ export class Compactor {
   readonly #slicer: Slicer;
   readonly #time: TimePort;
   readonly #pauseMs: number;
-  readonly #space: Pick<SpaceGauge, "isShort">;
+  readonly #space: Pick<SpaceGauge, "isShort" | "isFileNearlyFull">;
   readonly #wake: () => void;
   readonly #metrics: MemberMetrics;
   readonly #onDone: (result: CompactionResult, tookMs: number) => void;
@@ -64,7 +64,7 @@ export class Compactor {
     slicer: Slicer;
     time: TimePort;
     compactionPauseMs: number;
-    space: Pick<SpaceGauge, "isShort">;
+    space: Pick<SpaceGauge, "isShort" | "isFileNearlyFull">;
     wake: () => void;
     metrics: MemberMetrics;
     onDone: (result: CompactionResult, tookMs: number) => void;
@@ -186,7 +186,7 @@ export class Compactor {
   }
 
   get #isUrgent(): boolean {
-    return this.#waiting.length > 0 || this.#space.isShort;
+    return this.#waiting.length > 0 || this.#space.isShort || this.#space.isFileNearlyFull;
   }
 
   #finish(revision: number): void {

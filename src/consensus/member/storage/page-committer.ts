@@ -19,13 +19,13 @@ const PENDING_BYTES_MAX = 32 * 1024 * 1024;
  */
 const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
 /**
- * While space is short, a compaction adds no more to a commit than the free pages can take, or this
- * share of the file. Its leaves are written anew before the old ones are free, so the file grows by
- * the rest, which the quota or the disk may not have.
+ * Near the quota, a compaction's part of a commit ends with the slice that exceeds both the free
+ * pages and this share of the file. Its leaves are written anew before the old ones are free, so
+ * the file grows by the rest, which the quota or the disk may not have.
  */
-const COMPACTED_SHARE_WHEN_SHORT = 1 / 64;
-/** Space is short when the file has this share of the quota. */
-const SHORT_SHARE = 3 / 4;
+const COMPACTED_SHARE_NEAR_QUOTA = 1 / 64;
+/** The file is near the quota from this share of it on, however much of the file is free. */
+const NEAR_QUOTA_SHARE = 3 / 4;
 /** Pages that each commit repacks or moves, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, urgent: 256 };
 
@@ -131,7 +131,7 @@ export class PageCommitter {
 
   get #space(): Space {
     const { usedBytes, bytesMax } = this.#state.quota;
-    return usedBytes >= SHORT_SHARE * bytesMax ? "short" : "ample";
+    return usedBytes >= NEAR_QUOTA_SHARE * bytesMax ? "short" : "ample";
   }
 
   /** Has the next commits cut all unused space off the file, until `isCutDue` is false. */
@@ -167,18 +167,19 @@ export class PageCommitter {
     const { pendingBytes, pendingOperations } = this.#db;
     this.#compactedBytes += pendingBytes - bytesBefore;
     this.compactionOperations += pendingOperations - operationsBefore;
-    if (this.#compactedBytes < this.#compactedBytesMax) return { step };
+    const roomBytes = this.#compactionRoomBytes;
+    if (this.#compactedBytes < Math.min(COMPACTED.bytes, roomBytes)) return { step };
     this.#due = true;
-    const isInShare = this.#compactedBytes < COMPACTED.factor * this.#clientBytes;
+    const shareBytes = Math.min(COMPACTED.factor * this.#clientBytes, roomBytes);
+    const isInShare = this.#compactedBytes < shareBytes;
     if (isInShare && this.#pending < COMPACTED.pendingMax) return { step };
     return { step, write: this.#writing };
   }
 
-  get #compactedBytesMax(): number {
-    if (this.#space === "ample") return COMPACTED.bytes;
+  get #compactionRoomBytes(): number {
+    if (this.#space === "ample") return Number.POSITIVE_INFINITY;
     const { freePages, sizeInPages, pageSize } = this.#db;
-    const pages = Math.max(freePages, COMPACTED_SHARE_WHEN_SHORT * sizeInPages);
-    return Math.min(COMPACTED.bytes, pages * pageSize);
+    return Math.max(freePages, COMPACTED_SHARE_NEAR_QUOTA * sizeInPages) * pageSize;
   }
 
   /** The pending changes as a share of a usual commit. */

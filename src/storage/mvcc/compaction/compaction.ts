@@ -27,6 +27,11 @@ const HASHES_MAX = 10;
 const CUT_COST = 10 * KEY_COST;
 /** The cost of a record that shares neither its page nor its row of authors with the previous one. */
 const DISTANT_COST = 10 * RECORD_COST;
+/**
+ * What an urgent compaction is charged for each byte of a leaf that it changes, so that a slice
+ * changes about 128 KiB. The file may grow by a slice's leaves, and it may be near its quota.
+ */
+const URGENT_BYTE_COST = 8;
 
 export const SCHEDULED = textToBytes("scheduledCompactRev");
 const FINISHED = textToBytes("finishedCompactRev");
@@ -151,6 +156,7 @@ export class Compactions {
     onRemove: (revision: number) => void,
     count: RecordCounter,
     isWatched: (revision: number) => boolean,
+    isUrgent: () => boolean,
   ): Generator<PageMiss | "pinned" | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
     while (isWatched(job.revision)) yield "pinned";
@@ -162,8 +168,8 @@ export class Compactions {
     if (rows.isSparse) yield* packRows(this.#state);
     yield "indexed";
     const deleted = this.#tombstones.length + obsolete.length;
-    yield* this.#remove(this.#tombstones, onRemove, count);
-    yield* this.#remove(obsolete, onRemove, count);
+    yield* this.#remove(this.#tombstones, onRemove, count, isUrgent);
+    yield* this.#remove(obsolete, onRemove, count, isUrgent);
     yield* retry(() => this.#state.meta.put(FINISHED, revisionKey(job.revision, 0)));
     this.#tombstones = tombstones;
     this.#jobs.shift();
@@ -206,9 +212,11 @@ export class Compactions {
     keys: RecordKeys,
     onRemove: (revision: number) => void,
     count: RecordCounter,
+    isUrgent: () => boolean,
   ): Generator<PageMiss | "batch" | undefined, void> {
     const budget = new SliceBudget();
     const { records } = this.#state;
+    const { pager } = records.tree;
     const lookup = new Lookup(records.tree);
     const pair = new KeyValueReader();
     let [removed, previous] = [0, 0];
@@ -222,7 +230,12 @@ export class Compactions {
         count(sizeOfRecord(main, record, pair), -1);
         return record.length;
       });
-      yield* retry(() => records.delete(recordKey(main, sub, isTombstone)));
+      const openedBytes = yield* retry(() => {
+        const before = pager.sourceBytes;
+        records.delete(recordKey(main, sub, isTombstone));
+        return pager.sourceBytes - before;
+      });
+      if (openedBytes > 0 && isUrgent()) budget.spend(openedBytes * URGENT_BYTE_COST);
       onRemove(main);
       this.#state.index.historyBytes -= storedBytes(bytes);
       budget.spend(bytes);

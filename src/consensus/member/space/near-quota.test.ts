@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import { testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { textToBytes as bytes } from "../../../common/base/index.ts";
+import { prefixRange, RPC } from "../../../wire/proto/index.ts";
+import { compact, put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
+
+const { KV, Maintenance } = RPC;
+const plain = testWith({ flags: [QUOTA_FLAG] });
+const compacting = testWith({ flags: [QUOTA_FLAG, "--compact-on-low-space"] });
+const WARNING = "space is short, and compacting would not help; delete keys or raise the quota";
+
+plain("a compaction that changes every leaf raises no alarm", async ({ leader, sleep }) => {
+  const { quota } = leader.member.state;
+  for (let txn = 0; quota.usedBytes < 0.91 * QUOTA_BYTES; txn++) {
+    const success = Array.from({ length: 20 }, (_, i) => ({
+      requestPut: { key: bytes(`${i % 4}/${txn}/${i}`), value: new Uint8Array(2100) },
+    }));
+    await leader.call(KV.Txn, { success });
+    await leader.member.committed();
+  }
+  await leader.call(KV.DeleteRange, prefixRange(bytes("0/")));
+  await compact(leader, false);
+  for (let i = 0; i < 100; i++) {
+    await leader.call(KV.Put, { key: bytes("small") });
+    await sleep(20);
+  }
+  assert.ok(quota.usedBytes < 0.85 * QUOTA_BYTES);
+});
+
+compacting("updates go on beside keys that take nine tenths of the quota", async (cluster) => {
+  await write(cluster, 92, (number) => `key ${number}`);
+  assert.equal(await write(cluster, 60, () => "key 1"), 60);
+});
+
+compacting(
+  "tombstones that only a further revision can remove get a warning",
+  async (cluster, t) => {
+    const { leader, sleep } = cluster;
+    await write(cluster, 84, (number) => `key ${number}`);
+    const longKey = (number: number): Uint8Array => bytes(`long ${number}`.padEnd(40_000));
+    for (let i = 0; (await leader.outcome(KV.Put, { key: longKey(i) })) === "ok"; i++)
+      await sleep(200);
+    await leader.call(KV.DeleteRange, prefixRange(bytes("long")));
+    await sleep(5000);
+    const searches = t.mock.method(leader.member.state.store, "revisionToFree").mock;
+    await sleep(5000);
+    assert.deepEqual([searches.callCount(), leader.logged(WARNING).length], [0, 1]);
+    await leader.call(KV.DeleteRange, { key: bytes("key 1") });
+    await sleep(5000);
+    assert.equal(await put(leader, "again"), "ok");
+  },
+);
+
+plain("a defragmentation fails if the member stops before its end", async (cluster) => {
+  const { leader, sleep } = cluster;
+  await write(cluster, 30);
+  const image = await leader.member.openSnapshot();
+  await compact(leader, true);
+  const outcome = leader.outcome(Maintenance.Defragment, {});
+  await sleep(1000);
+  await leader.member.stop();
+  assert.equal(await outcome, "stopped");
+  image.close();
+});
+
+testWith({
+  size: 3,
+  flags: [
+    QUOTA_FLAG,
+    "--compact-on-low-space",
+    "--snapshot-count=10",
+    "--snapshot-catchup-entries=5",
+  ],
+})("a member catches up although each snapshot to it would fill the store", async (cluster, t) => {
+  const { leader, follower, network, sleep } = cluster;
+  cluster.isolate(follower);
+  await write(cluster, 100);
+  const receive = follower.inbox.receiveSnapshot.bind(follower.inbox);
+  const receiveSlowly: typeof receive = (message) => {
+    const sink = receive(message);
+    if (typeof sink !== "object" || !("write" in sink)) return sink;
+    const fast = sink.write.bind(sink);
+    sink.write = (part) => sleep(part.length / 300).then(() => fast(part));
+    return sink;
+  };
+  t.mock.method(follower.inbox, "receiveSnapshot", receiveSlowly);
+  network.mendAll();
+  for (let puts = 0; follower.member.state.store.currentRevision < 100; puts++) {
+    assert.ok(puts < 500, "the member has caught up");
+    await put(leader, "updated");
+    await sleep(200);
+  }
+  assert.ok(leader.member.metrics.lowSpace.cancelledSnapshots > 0);
+  await sleep(10_000);
+  assert.equal(await put(leader, "updated"), "ok");
+});
