@@ -17,7 +17,7 @@ const needsMounts = {
 };
 
 async function started(t: TestContext, options: MemberOptions) {
-  const member = await startMember("quord", { flags: ["--unsafe-no-fsync"], ...options });
+  const member = await startMember("quord", options);
   const client = new LoadClient(member.ports.client);
   t.after(() => {
     client[Symbol.dispose]();

@@ -50,8 +50,11 @@ const SAMPLE_WORK_MS = 10;
 const SAMPLE_IDLE_MS = 1000;
 /** Time between two readings of the hard limit, which may change while the process runs. */
 const LIMIT_MS = 1000;
-/** What the kernel charges a control group for an idle socket. */
-const SOCKET_BYTES = 4096;
+/**
+ * What the kernel charges a control group for a socket: 4 KiB for its structures, and a page as
+ * soon as anything arrives. That happens to all sockets at once when their client ends.
+ */
+const SOCKET_BYTES = 8 * 1024;
 /** How long a heavy request waits for memory before it is refused, and how many may wait. */
 const WAIT_MS = 2000;
 const WAIT_STEP_MS = 20;
