@@ -18,6 +18,7 @@ import { Guest, type Part } from "./guest.ts";
 import { HARDENED } from "./hardening.ts";
 import { CONTAINER } from "./image.ts";
 import { nodeFiles } from "./kubernetes-node.ts";
+import { loadFiles, MEMORY } from "./memory.ts";
 import { MOVE } from "./move.ts";
 import { PACKAGE } from "./package.ts";
 import { DEB, IMAGE_FILE, LAST_RELEASE } from "./release.ts";
@@ -29,7 +30,7 @@ import { STATIC_POD } from "./static-pod.ts";
  */
 const GUESTS: readonly Readonly<Record<string, Part>>[] = [
   { package: PACKAGE, hardening: HARDENED, move: MOVE, kubelet: STATIC_POD },
-  { image: CONTAINER, compose: COMPOSE },
+  { memory: MEMORY, image: CONTAINER, compose: COMPOSE },
 ];
 
 const LOGS = `journalctl --lines 60
@@ -40,7 +41,7 @@ function prepareDisk(given: string | undefined): Disk {
   needPackages(["qemu-system-x86", "mmdebstrap", "e2fsprogs", "gcc", "libc6-dev"]);
   // The modes of the guest's files depend on the umask.
   process.umask(0o022);
-  const files = nodeFiles();
+  const files = { ...nodeFiles(), ...loadFiles() };
   const dir = resolve(given ?? freshDir());
   if (given === undefined) buildRelease(dir);
   const release = [join(dir, DEB), join(dir, IMAGE_FILE), join(ROOT, "deploy")];
