@@ -78,11 +78,15 @@ static int may_compile(void) {
   return is_allowed;
 }
 
-/* The server's HEAP_FLAG is not in the blob, where it would override the user's. */
+/*
+ * The server's HEAP_FLAG is not in the blob, where it would override the user's. Beside a user's
+ * --max-heap-size, V8 would abort for it.
+ */
 static void set_node_options(void) {
   const char *users = getenv("QUORD_NODE_OPTIONS") ?: "";
   char options[strlen(users) + sizeof HEAP_FLAG "  --jitless"];
-  snprintf(options, sizeof options, HEAP_FLAG " %s%s", users, may_compile() ? "" : " --jitless");
+  const char *heap = strstr(users, "heap-size") || strstr(users, "heap_size") ? "" : HEAP_FLAG;
+  snprintf(options, sizeof options, "%s %s%s", heap, users, may_compile() ? "" : " --jitless");
   setenv("NODE_OPTIONS", options, 1);
 }
 

@@ -84,6 +84,11 @@ for (const load of ["watches", "leased-keys", "streams"] as const) {
   });
 }
 
+test("a member starts with a user's size for the whole heap", async (t) => {
+  const { client } = await started(t, { env: { QUORD_NODE_OPTIONS: "--max-heap-size=512" } });
+  assert.equal(await client.get(), "");
+});
+
 test("a member follows its hard limit down and up", needsMounts, async (t) => {
   const { program, set } = launcherIn("0::/", { "memory.max": 4096 });
   const { member, client } = await started(t, { program, env: { ETCD_LOG_LEVEL: "info" } });
