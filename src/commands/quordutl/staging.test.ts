@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import {
   chownSync,
   cpSync,
@@ -9,6 +10,8 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
@@ -121,6 +124,7 @@ test("wrong arguments leave nothing behind, and do not undo an earlier failure",
       await restore(join(root, "mistyped.db"), targets),
       await restore(root, targets),
       await restore(SNAPSHOT, { ...targets, walDir: join(SNAPSHOT, "log") }),
+      await restore(SNAPSHOT, { ...targets, walDir: "/proc/none/log" }),
       await restore(SNAPSHOT, targets, "--name=other"),
       await runUtl(["backup", "restore", join(root, "mistyped"), "--data-dir", targets.dataDir]),
       await runUtl(["backup", "restore", SNAPSHOT, "--data-dir", targets.dataDir]),
@@ -132,6 +136,23 @@ test("wrong arguments leave nothing behind, and do not undo an earlier failure",
   await restore(fileWith(new Uint8Array(0)), targets);
   await refuseAll();
   await assertOnlyRestoreHelps(targets);
+});
+
+test("a bucket that does not exist is a wrong argument", async (t) => {
+  const server = createServer((_, response) =>
+    response.writeHead(404).end("<Error><Code>NoSuchBucket</Code><Message>none</Message></Error>"),
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+  const env = {
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    AWS_ACCESS_KEY_ID: "example",
+    AWS_SECRET_ACCESS_KEY: "example",
+  };
+  const root = freshDir();
+  const args = ["backup", "restore", "s3://none/x", "--data-dir", targetsIn(root).dataDir];
+  assert.match((await runUtl(args, env)).err, /NoSuchBucket/);
+  assert.deepEqual(readdirSync(root), []);
 });
 
 test("data that is put back after a failed restore starts, and is not restored over", async () => {

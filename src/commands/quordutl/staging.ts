@@ -1,7 +1,7 @@
 /**
  * A restore makes `member` in the folder `.restoring` of the data directory. While that folder has
  * content and `member` is missing, no member starts. The folder therefore outlasts a restore that
- * fails, and only a finished restore or a person removes it.
+ * fails. A finished restore removes it, and so does `withdrawRestore` or a person.
  */
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, lchown, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
@@ -119,7 +119,9 @@ class Staging {
       this.#made = makeDirectories(this.path, 0o700);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      throw code === "ENOTDIR" ? new Refusal(systemErrorText(error as Error)) : error;
+      throw code === "ENOTDIR" || code === "ENOENT"
+        ? new Refusal(systemErrorText(error as Error))
+        : error;
     }
     // Root often restores into a user's folder, where a link could lead to any other directory.
     const handle = await open(this.path, constants.O_RDONLY | constants.O_NOFOLLOW);
