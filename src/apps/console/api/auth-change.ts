@@ -1,4 +1,5 @@
 /** Changes users, roles or the switch of authentication. */
+import { equalBytes } from "../../../common/base/index.ts";
 import { type api, type ErrorName, PASSWORD_BYTES_MAX } from "../../../wire/proto/index.ts";
 import { auth, errorNameOf, StatusError } from "../../../client/core/index.ts";
 import { isOtherAccess, replacementOf } from "../../../client/permissions/index.ts";
@@ -79,9 +80,10 @@ async function setPermission(
   wanted: api.Permission,
 ): Promise<void> {
   const stored = await client.call(auth.roleGet, { role: name }, context);
-  const steps = stored.perm.some((older) => isOtherAccess(older, wanted))
-    ? replacementOf(wanted)
-    : [{ action: "grant", perm: wanted }];
+  const alike = stored.perm.filter(({ key }) => equalBytes(key, wanted.key));
+  // The server itself replaces the only permission with this start key, in one step.
+  const needsSteps = alike.length > 1 && alike.some((older) => isOtherAccess(older, wanted));
+  const steps = needsSteps ? replacementOf(wanted) : [{ action: "grant", perm: wanted }];
   for (const { action, perm } of steps) {
     const { key, rangeEnd } = perm;
     if (action === "grant") await client.call(auth.roleGrantPermission, { name, perm }, context);
