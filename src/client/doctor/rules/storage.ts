@@ -40,7 +40,7 @@ const SLOW_SYNCS = [
 
 const COMPACT = "`quordctl compaction REVISION`";
 /** Both commands return when their work is done, which may take longer than the default timeout. */
-const DEFRAG = "`quordctl defrag --cluster --command-timeout=10m`";
+const DEFRAG = "`quordctl defrag --cluster`";
 const MAKE_SPACE = `As root, delete the keys that you can spare, and export the old values that you may want back. Read the present revision from \`quordctl endpoint status -w fields\`, discard the history with \`quordctl compaction REVISION --physical --command-timeout=10m\`, and run ${DEFRAG}.`;
 const DISARM = "`quordctl alarm disarm`";
 
@@ -182,7 +182,7 @@ export function memory(examination: Examination): Finding[] {
         level: "note",
         title: `${nameOf(member)} has been short of memory`,
         detail: `Since its start it has refused ${counted(shedRequests, "request")} for that reason. It now takes ${formatBytes(memoryBytes)}.`,
-        next: `If clients still get "too many requests", raise \`--memory-limit-bytes\` or the limit of its container, and restart it.${other}`,
+        next: `If clients still get "too many requests", raise the limit of its container, or raise \`--memory-limit-bytes\` and restart it.${other}`,
       },
     ];
   });

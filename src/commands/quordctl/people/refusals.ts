@@ -137,7 +137,7 @@ const KEYS: readonly Row[] = [
       "Then find the current revision, discard all history before it, and clear the alarm. No rollback reaches that history afterwards, so first export old values that you need:",
       REVISION,
       "$ quordctl compaction REVISION --physical --command-timeout=10m",
-      "$ quordctl defrag --cluster --command-timeout=10m",
+      "$ quordctl defrag --cluster",
       "$ quordctl alarm disarm",
       "Or restart the servers with a larger --quota-backend-bytes, and clear the alarm.",
     ],
