@@ -29,6 +29,7 @@ function dispatcherOf({ isLearner = false, hasLeader = true }) {
     authorizer,
     connections,
     watches,
+    memory: { admitsMore: () => true },
     linearizable: notHere,
   } as unknown as HandlerContext;
   return { dispatcher: new Dispatcher(context), member };
@@ -100,7 +101,7 @@ test("unary calls, streams and the requests made for a lock all carry their call
     connections,
     watches: { serve: keep },
     recipeCalls: new RecipeCalls(),
-    memory: { hasHardLimit: false },
+    memory: { hasHardLimit: false, admitsMore: () => true },
     // The first check of a write ends it.
     storeShares: { refusal: () => fail("noSpace") },
   };

@@ -15,8 +15,8 @@ export const defrag = define({
   use: "defrag",
   long: `
 A server of quord keeps answering meanwhile. By itself it returns space only
-where that frees much. A server of etcd answers nobody until it is done. A server
-that answers gets ten minutes, unless --command-timeout is given.`,
+where that frees much. A server of etcd answers nobody until it is done.
+A server that answers gets ten minutes, unless --command-timeout is given.`,
   example: "quordctl defrag",
   persistentFlags: flags,
   flags,

@@ -145,7 +145,7 @@ const grantPermission = defineSub({
   long: `
 The permission type is read, write or readwrite. With <endkey>, the permission
 is for all keys from <key> up to <endkey>, which is not permitted itself.
-If an older permission with the same <key> still allows more, a warning names it.`,
+If an older permission with the same <key> allows more, a warning names it.`,
   example: `
 quordctl role add writer
 quordctl role grant-permission writer readwrite config/ --prefix`,

@@ -35,7 +35,7 @@ export interface Source {
 }
 
 /** How a store says that its folder is a file, or that its bucket does not exist. */
-const NO_SUCH_PLACE = /: not a directory$|: 404 NoSuchBucket: /;
+const NO_SUCH_PLACE = /: not a directory$| answered 404 NoSuchBucket: /;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
