@@ -27,6 +27,7 @@ const SAMPLE: Readonly<Record<string, readonly string[]>> = {
   console: ["seconds-since-1970"],
   damage: ["flipped-bit-is-served"],
   harm: ["half-the-quota-is-refused"],
+  limits: ["deleted-keys-free-no-space"],
   machines: ["yaml-null-becomes-a-tilde"],
   members: ["jwt-key-label"],
   moving: ["kubeadm-flags"],
