@@ -39,7 +39,7 @@ const SLOW_SYNCS = [
 ];
 
 const COMPACT = "`quordctl compaction REVISION`";
-/** Both commands return when their work is done, which may take longer than the default timeout. */
+/** It waits for each member until that is done. */
 const DEFRAG = "`quordctl defrag --cluster`";
 const MAKE_SPACE = `As root, delete the keys that you can spare, and export the old values that you may want back. Read the present revision from \`quordctl endpoint status -w fields\`, discard the history with \`quordctl compaction REVISION --physical --command-timeout=10m\`, and run ${DEFRAG}.`;
 const DISARM = "`quordctl alarm disarm`";
