@@ -79,8 +79,10 @@ smallTest(
 
 smallTest(
   "a refused user can delete all its small keys without filling the store",
-  async (cluster) => {
+  async (cluster, t) => {
     const { leader } = cluster;
+    // The last puts are meant to meet a file that has free pages, and has yet to shrink.
+    t.mock.method(leader.member.db, "canShrink", () => false);
     await twoWriters(cluster);
     assert.match(await fill(cluster, 300, (i) => put(leader, `locks/order-${i}`, 0)), REFUSED);
     assert.match(
@@ -92,7 +94,6 @@ smallTest(
     assert.equal(await grant(leader, GUEST), "ok");
     await leader.call(RPC.KV.Compact, { revision: await leader.put("a"), physical: true }, ROOT);
     await cluster.sleep(250);
-    // So small a file does not shrink.
     assert.match(await put(leader, "a", 200_000), REFUSED);
     assert.equal(await put(leader, "a", 10_000), "ok");
   },
