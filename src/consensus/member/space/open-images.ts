@@ -28,6 +28,7 @@ export interface OpenImagesOptions {
 
 interface Opened {
   readonly image: PinnedImage;
+  readonly isForReplica: boolean;
   readonly onCancel: () => void;
   /** The size of the file when the image was opened. */
   readonly fileBytes: number;
@@ -53,19 +54,23 @@ export class OpenImages {
 
   /**
    * An image of the durable page file. The caller has to close it. `onCancel` is called if it is
-   * cancelled. One that `isSpared` is not, even if the store fills.
+   * cancelled. One that `isSpared` is not, even if the store fills. One that `isForReplica` is
+   * also cancelled for any defragmentation, since a replica must not delay the voters.
    */
-  open({ isSpared = false, onCancel = (): void => {} } = {}): SnapshotImage {
+  open({ isSpared = false, isForReplica = false, onCancel = (): void => {} } = {}): SnapshotImage {
     const { db, pageFile, space } = this.#options;
     const image = new PinnedImage(db.pin(), pageFile.open());
     const { fileBytes, contentBytes: peakBytes } = space;
-    if (!isSpared) this.#images.push({ image, onCancel, fileBytes, peakBytes });
+    if (!isSpared) this.#images.push({ image, isForReplica, onCancel, fileBytes, peakBytes });
     return image.hold();
   }
 
   /** Cancels the images that stand in the way of writes, the oldest first. Call it at intervals. */
   makeRoom(): void {
-    const { space } = this.#options;
+    const { space, db } = this.#options;
+    for (const { image, isForReplica } of this.#images) {
+      if (isForReplica && image.isPinned && db.isDefragmenting) image.cancel();
+    }
     this.#images = this.#images.filter(({ image }) => image.isPinned);
     for (const one of this.#images) one.peakBytes = Math.max(one.peakBytes, space.contentBytes);
     while (this.#images.length > 0 && this.#fillsFile(this.#images[0]!)) this.#cancelOldest();

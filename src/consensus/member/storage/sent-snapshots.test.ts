@@ -76,6 +76,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     committed: async () => {},
     durable: () => world.position,
     isStopped: () => world.isStopped,
+    roleOf: () => undefined,
     matchOf: () => world.match,
     failed: (to) => failed.push(to),
     released: () => world.released(),

@@ -1,7 +1,7 @@
 import type { Message } from "../../../wire/proto/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
-import { confStateOf, idToHex } from "../../../state/cluster/index.ts";
+import { confStateOf, idToHex, type MemberRole } from "../../../state/cluster/index.ts";
 import type { StateComparer } from "../checks/state-comparer.ts";
 import type { OpenImages } from "../space/open-images.ts";
 import type { LogSize } from "./log-size.ts";
@@ -44,6 +44,7 @@ export interface SentSnapshotsOptions {
   /** What the durable page file contains. */
   readonly durable: () => Position;
   readonly isStopped: () => boolean;
+  readonly roleOf: (id: bigint) => MemberRole | undefined;
   /** The last entry that a member is known to have; 0 if this member does not lead. */
   readonly matchOf: (to: bigint) => number;
   /** Tells raft that the snapshot could not be sent. Raft tries again. */
@@ -113,13 +114,21 @@ export class SentSnapshots {
   }
 
   async #send(message: Message, sending: Sending): Promise<void> {
-    const { images, network, snapshotData, committed, isStopped, failed } = this.#options;
+    const { db, images, network, logger, roleOf } = this.#options;
+    const { snapshotData, committed, isStopped, failed } = this.#options;
     const { to } = message;
     const maySend = await this.#options.comparer.maySendSnapshot(to);
     if (isStopped()) return;
-    if (!maySend) return this.#withhold(to, sending);
+    if (!maySend) {
+      logger.warn("sending no snapshot while a voter has another state than this member", {
+        "remote-peer-id": idToHex(to),
+      });
+      return this.#withhold(to, sending);
+    }
     await committed();
     if (isStopped()) return;
+    const isForReplica = roleOf(to) === "replica";
+    if (isForReplica && db.isDefragmenting) return this.#withhold(to, sending);
     const { index, term, members, version, removedIds } = this.#options.durable();
     // A member that is not in the configuration of the snapshot would refuse it.
     if (!members.some(({ id }) => id === to)) {
@@ -129,6 +138,7 @@ export class SentSnapshots {
     }
     const cancels = this.#cancels.get(to) ?? 0;
     const image = images.open({
+      isForReplica,
       isSpared: cancels === CANCELS_MAX,
       onCancel: () => this.#cancels.set(to, cancels + 1),
     });
@@ -140,10 +150,7 @@ export class SentSnapshots {
   }
 
   async #withhold(to: bigint, sending: Sending): Promise<void> {
-    const { logger, time, failed } = this.#options;
-    logger.warn("sending no snapshot while a voter has another state than this member", {
-      "remote-peer-id": idToHex(to),
-    });
+    const { time, failed } = this.#options;
     this.#release(to, sending);
     await time.sleep(WITHHELD_MS);
     failed(to);
