@@ -133,6 +133,7 @@ class Puts {
       const at = performance.now();
       void this.#wire
         .unary(PUT, encodeMessage(api.PutRequest, { key, value }))
+        .catch(unlessTimedOut)
         .then(() => this.#times.push(performance.now() - at));
     }
   }
@@ -148,6 +149,11 @@ class Puts {
     this.#isStopped = true;
     await this.#running;
   }
+}
+
+/** A put that the member times out counts with its duration. etcd does that while it defragments. */
+function unlessTimedOut(error: unknown): void {
+  if (!(error instanceof Error && error.message.endsWith("request timed out"))) throw error;
 }
 
 function summary(milliseconds: readonly number[]) {
