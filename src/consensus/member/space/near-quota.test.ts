@@ -94,3 +94,15 @@ testWith({
   await sleep(10_000);
   assert.equal(await put(leader, "updated"), "ok");
 });
+
+testWith({ flags: ["--quota-backend-bytes=1"] })(
+  "a snapshot is not cancelled where the content alone exceeds the quota",
+  async (cluster) => {
+    const { leader, sleep } = cluster;
+    assert.equal(await put(leader, "a"), "noSpace");
+    const image = await leader.member.openSnapshot();
+    await sleep(1000);
+    image.close();
+    assert.equal(leader.member.metrics.lowSpace.cancelledSnapshots, 0);
+  },
+);

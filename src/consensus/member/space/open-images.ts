@@ -73,6 +73,8 @@ export class OpenImages {
     }
     this.#images = this.#images.filter(({ image }) => image.isPinned);
     for (const one of this.#images) one.peakBytes = Math.max(one.peakBytes, space.contentBytes);
+    // No cancel brings writes back then, and a snapshot may be the way to save the data.
+    if (space.inUseBytes >= space.quotaBytes && !db.isDefragmenting) return;
     while (this.#images.length > 0 && this.#fillsFile(this.#images[0]!)) this.#cancelOldest();
     if (space.fileBytes < BACK_SHARE * space.quotaBytes) this.#hasTriedShrinking = false;
     else if (this.#images.length > 0 && this.#isShrinkingDue(this.#images[0]!)) {
