@@ -12,10 +12,11 @@ import { Client } from "../grpc.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../processes.ts";
 import { Cluster as ClusterApi, KV, Maintenance, type StatusResponse } from "../api.ts";
 
-/** A server program that a node can run. `quord-HASH` is the build of that commit. */
+/** A server program that a node can run, or its path. `quord-HASH` is the build of that commit. */
 export type Program =
   | "quord"
   | `quord-${string}`
+  | `/${string}`
   | "etcd"
   | "etcd-3.6"
   | "etcd-3.5"
@@ -35,6 +36,8 @@ const LOG_TAIL_CHARS = 64_000;
 export interface NodeOptions {
   readonly name: string;
   readonly flags: readonly string[];
+  /** The folder in which the data directory is made. The default is that for temporary files. */
+  readonly disk?: string | undefined;
   /** Additional variables for the node's processes. */
   readonly env?: NodeJS.ProcessEnv | undefined;
   /** A second URL for clients, with TLS. `flags` name the certificates. */
@@ -64,7 +67,12 @@ function isEarlierQuord(program: Program): program is `quord-${string}` {
   return program.startsWith("quord-");
 }
 
+function isPath(program: Program): program is `/${string}` {
+  return program.startsWith("/");
+}
+
 export function pathOf(program: Program): string | undefined {
+  if (isPath(program)) return program;
   if (program === "quord" || program === "etcd") return serverProgram(program);
   if (isEarlierQuord(program)) return join(earlierQuord(program.slice("quord-".length)), "quord");
   if (program === "etcd-3.5" || program === "etcd-3.6") return peer(program);
@@ -109,7 +117,7 @@ export class ClusterNode {
     this.name = options.name;
     this.address = options.namespace?.address ?? "127.0.0.1";
     [this.clientPort, this.peerPort, this.advertisedPeerPort] = ports;
-    this.dir = join(freshDir(), "data");
+    this.dir = join(freshDir(this.#options.disk), "data");
     this.client = new Client(this.endpoint);
   }
 
@@ -222,7 +230,7 @@ export class ClusterNode {
   /** Deletes the data directory, so that the next process starts empty. */
   forget(): void {
     dropDir(join(this.dir, ".."));
-    this.dir = join(freshDir(), "data");
+    this.dir = join(freshDir(this.#options.disk), "data");
   }
 
   /** The member's answer to Status, or undefined if it does not answer. */
