@@ -38,6 +38,7 @@ var loads = map[string]func(){
 	"calm":            calm,
 	"populate":        populate,
 	"production":      production,
+	"steps":           steps,
 }
 
 const (

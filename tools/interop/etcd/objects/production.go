@@ -11,8 +11,6 @@ import (
 	"log"
 	"math/rand"
 	"os"
-	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -114,103 +112,104 @@ func populate() {
 	}
 }
 
-// A schedule begins calls at fixed times, whether or not the earlier ones have ended.
-type schedule struct {
-	start     time.Time
-	calls     sync.WaitGroup
-	mutex     sync.Mutex
-	latencies []time.Duration
+// A stream is one kind of call on single objects.
+type stream struct {
+	perSecond float64
+	call      func(i int)
+	begun     atomic.Int64
 }
 
-// atRate spreads calls as independent callers would, and returns their number. A latency counts from
-// the time at which the call was due, so a member that stands still is charged for every call.
-func (s *schedule) atRate(perSecond float64, random *rand.Rand, call func(i int)) int {
-	offsets := make([]time.Duration, int(perSecond*duration.Seconds()))
-	for i := range offsets {
-		offsets[i] = time.Duration(random.Int63n(int64(*duration)))
+func (s *stream) next() { s.call(int(s.begun.Add(1)) - 1) }
+
+// traffic has the connections and watches of the API servers.
+type traffic struct {
+	// Watchers get the changes of updates, which are the first of the streams.
+	streams, updates      []*stream
+	delivered, eventLease atomic.Int64
+	// The revision of the next compaction.
+	older int64
+}
+
+func newTraffic() *traffic {
+	t := &traffic{}
+	pods, nodes, nodeLeases := resources()
+	// The events of an earlier run may still exist.
+	events := newResource(fmt.Sprintf("/registry/events/run-%d/", revision()), 0, eventBytes)
+	for _, r := range []*resource{pods, nodes, nodeLeases} {
+		r.watch(&t.delivered)
 	}
-	slices.Sort(offsets)
-	s.calls.Go(func() {
-		for i, offset := range offsets {
-			due := s.start.Add(offset)
-			time.Sleep(time.Until(due))
-			s.calls.Go(func() {
-				call(i)
-				s.mutex.Lock()
-				defer s.mutex.Unlock()
-				s.latencies = append(s.latencies, time.Since(due))
-			})
+	getPod := func(i int) {
+		if reply, err := pods.client(i).Get(ctx, pods.pick(7*i)); isAnswered(err) {
+			expect("bytes", len(reply.Kvs[0].Value), pods.bytes)
 		}
-	})
-	return len(offsets)
+	}
+	createEvent := func(i int) {
+		isNew := clientv3.Compare(clientv3.ModRevision(events.name(i)), "=", 0)
+		put := clientv3.OpPut(events.name(i), value(i, events.bytes), clientv3.WithLease(clientv3.LeaseID(t.eventLease.Load())))
+		_, err := events.client(i).Txn(ctx).If(isNew).Then(put).Commit()
+		isAnswered(err)
+	}
+	// Each second, 40 pods change, 40 are read, and 40 events are created.
+	churn := float64(pods.count) / 1000
+	t.updates = []*stream{
+		// A kubelet renews its lease every 10 s, and reports its status every 300 s: 207 writes a second.
+		{perSecond: float64(nodes.count) / 10, call: nodeLeases.update},
+		{perSecond: float64(nodes.count) / 300, call: nodes.update},
+		{perSecond: churn, call: pods.update},
+	}
+	t.streams = append(t.updates, &stream{perSecond: churn, call: getPod}, &stream{perSecond: churn, call: createEvent})
+	return t
 }
 
-// eachMinute runs work whose own duration is not measured, at this second of each minute.
-func (s *schedule) eachMinute(second time.Duration, work func()) {
-	s.calls.Go(func() {
-		for offset := second * time.Second; offset < *duration; offset += time.Minute {
-			time.Sleep(time.Until(s.start.Add(offset)))
-			work()
-		}
+// grant replaces the lease that new events share.
+func (t *traffic) grant(seconds int64) {
+	if lease, err := client.Grant(ctx, seconds); isAnswered(err) {
+		t.eventLease.Store(int64(lease.ID))
+	}
+}
+
+// run makes the calls at their rates, with a list, a compaction and a new lease in each minute.
+func (t *traffic) run(length time.Duration) *schedule {
+	t.grant(eventSeconds)
+	t.older = revision()
+	s, random := &schedule{start: time.Now(), length: length}, rand.New(rand.NewSource(1))
+	for _, one := range t.streams {
+		s.atRate(one.perSecond, random, one.next)
+	}
+	s.eachMinute(5, func() { listAll(pageLimit) })
+	// As in Kubernetes, a compaction keeps the revisions since the compaction before it.
+	s.eachMinute(40, func() {
+		_, err := client.Compact(ctx, t.older)
+		isAnswered(err)
+		t.older = revision()
 	})
+	s.eachMinute(59, func() { t.grant(eventSeconds) })
+	s.calls.Wait()
+	return s
+}
+
+// expectEvents waits until each watcher has the event of each update.
+func (t *traffic) expectEvents() {
+	most := 0
+	for _, one := range t.updates {
+		most += int(one.begun.Load()) * len(urls())
+	}
+	// A failed update may have happened or not.
+	least := most - int(failedUpdates.Load())*len(urls())
+	for end := time.Now().Add(deliveryLimit); int(t.delivered.Load()) < least && time.Now().Before(end); {
+		time.Sleep(10 * time.Millisecond)
+	}
+	if got := int(t.delivered.Load()); got < least || got > most {
+		log.Fatalf("%d watch events, but %d to %d were expected", got, least, most)
+	}
 }
 
 // production prints the latencies of the calls on single objects, as a line of JSON.
 func production() {
-	pods, nodes, nodeLeases := resources()
-	// The events of an earlier run may still exist.
-	events := newResource(fmt.Sprintf("/registry/events/run-%d/", revision()), 0, eventBytes)
-	var delivered, eventLease atomic.Int64
-	for _, r := range []*resource{pods, nodes, nodeLeases} {
-		r.watch(&delivered)
-	}
-	// The events of a minute share a lease.
-	grant := func() { eventLease.Store(int64(must(client.Grant(ctx, eventSeconds)).ID)) }
-	grant()
-	older := revision()
-
-	s, random := schedule{start: time.Now()}, rand.New(rand.NewSource(1))
-	// A kubelet renews its lease every 10 s, and reports its status every 300 s: 207 writes a second.
-	updates := s.atRate(float64(nodes.count)/10, random, nodeLeases.update)
-	updates += s.atRate(float64(nodes.count)/300, random, nodes.update)
-	// Each second, 40 pods change, 40 are read, and 40 events are created.
-	churn := float64(pods.count) / 1000
-	updates += s.atRate(churn, random, pods.update)
-	s.atRate(churn, random, func(i int) {
-		if reply, err := pods.client(i).Get(ctx, pods.pick(7*i)); isAnswered(err) {
-			expect("bytes", len(reply.Kvs[0].Value), pods.bytes)
-		}
-	})
-	s.atRate(churn, random, func(i int) {
-		isNew := clientv3.Compare(clientv3.ModRevision(events.name(i)), "=", 0)
-		put := clientv3.OpPut(events.name(i), value(i, events.bytes), clientv3.WithLease(clientv3.LeaseID(eventLease.Load())))
-		_, err := events.client(i).Txn(ctx).If(isNew).Then(put).Commit()
-		isAnswered(err)
-	})
-	s.eachMinute(5, func() { listAll(pageLimit) })
-	// As in Kubernetes, a compaction keeps the revisions since the compaction before it.
-	s.eachMinute(40, func() {
-		_, err := client.Compact(ctx, older)
-		isAnswered(err)
-		older = revision()
-	})
-	s.eachMinute(59, grant)
-	s.calls.Wait()
+	t := newTraffic()
+	s := t.run(*duration)
 	// This compaction waits for the earlier ones, so that their whole cost is measured.
-	must(client.Compact(ctx, older, clientv3.WithCompactPhysical()))
-
-	// A failed update may have happened or not.
-	most := updates * len(urls())
-	least := most - int(failedUpdates.Load())*len(urls())
-	for end := time.Now().Add(deliveryLimit); int(delivered.Load()) < least && time.Now().Before(end); {
-		time.Sleep(10 * time.Millisecond)
-	}
-	if got := int(delivered.Load()); got < least || got > most {
-		log.Fatalf("%d watch events, but %d to %d were expected", got, least, most)
-	}
-	slices.Sort(s.latencies)
-	ms := func(share float64) float64 { return s.latencies[int(share*float64(len(s.latencies)))].Seconds() * 1000 }
-	must(0, json.NewEncoder(os.Stdout).Encode(map[string]float64{
-		"medianMs": ms(0.5), "p99Ms": ms(0.99), "p999Ms": ms(0.999), "failedCalls": float64(failures.Load()),
-	}))
+	must(client.Compact(ctx, t.older, clientv3.WithCompactPhysical()))
+	t.expectEvents()
+	must(0, json.NewEncoder(os.Stdout).Encode(s.figures()))
 }
