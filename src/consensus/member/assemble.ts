@@ -275,9 +275,10 @@ function newWriteParts(base: Base): WriteParts {
   return { ...shared, heartbeats, logWriter: log, loop, lost };
 }
 
-function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableReads {
+function newReads(base: Base, { historyGuard, loop, proposals }: WriteParts): LinearizableReads {
   return new LinearizableReads({
     ...base,
+    needsConfirmation: (request) => historyGuard.needsConfirmation(request),
     nextId: () => proposals.nextId(),
     send: (message) => loop.send(message),
     asked: () => loop.hasWork && loop.wake(),

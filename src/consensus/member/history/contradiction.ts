@@ -39,7 +39,8 @@ export function contradictionInSnapshot(own: OwnLog, m: Message): string | undef
 
 /**
  * Judges a read index from a leader of any term. `asked` is the last entry that was committed here
- * when this member asked, and a quorum has confirmed the leader since.
+ * when this member asked. Either a quorum has confirmed the leader since, or the leader has
+ * committed that entry too: see `HistoryGuard.needsConfirmation`.
  */
 export function contradictionInRead(own: OwnLog, m: Message, asked: Mark): string | undefined {
   // The only voter answers before it has committed in its term, so its index may lag behind

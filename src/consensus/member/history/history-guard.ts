@@ -88,6 +88,20 @@ export class HistoryGuard {
     return mark === undefined ? m : { ...m, context: encodeMark(mark) };
   }
 
+  /**
+   * Whether heartbeats must confirm this leader before it answers a request for a read index. The
+   * asker's guard judges the answer even if its term is older, and takes it as confirmed. So a
+   * deposed leader would stop a sound member that has committed more since. That cannot happen if
+   * this leader has committed the asker's last committed entry too. etcd sends no mark.
+   */
+  needsConfirmation(request: Message): boolean {
+    const asked = askedIn(request);
+    if (asked === undefined) return false;
+    const { log } = this.#options.node;
+    const isShared = asked.index <= log.committed && log.term(asked.index) === asked.term;
+    return !isShared || !hasReader(request);
+  }
+
   /** A follower that keeps up has compared its log already, so its messages get no mark. */
   #leaderMark(m: Message): Mark | undefined {
     const { node } = this.#options;
@@ -121,12 +135,10 @@ export class HistoryGuard {
     // Nothing speaks against this leader, so raft may now answer the heartbeat that it was denied.
     const { from, to, term } = m;
     if (term < node.status().term) return message({ type: MESSAGE_TYPE.heartbeat, from, to, term });
-    const { data } = m.entries[0]!;
-    const hasReader = data.length === CONTEXT_BYTES + MARK_BYTES;
     // A later leader vouches for what this member has applied only by an entry after it, which must
     // arrive in an append. The reader will ask again.
-    if (!hasReader || (term > asked.term && m.index <= asked.index)) return undefined;
-    return withData(m, data.subarray(0, CONTEXT_BYTES));
+    if (!hasReader(m) || (term > asked.term && m.index <= asked.index)) return undefined;
+    return withData(m, m.entries[0]!.data.subarray(0, CONTEXT_BYTES));
   }
 
   #committedMark(): Uint8Array {
@@ -166,6 +178,11 @@ export class HistoryGuard {
 /** The mark that the asker has put into a request for a read index. The answer has it too. */
 function askedIn({ entries: [entry] }: Message): Mark | undefined {
   return entry && decodeMark(entry.data.subarray(CONTEXT_BYTES, CONTEXT_BYTES + MARK_BYTES));
+}
+
+/** Whether a client waits for this marked request or answer. */
+function hasReader({ entries: [entry] }: Message): boolean {
+  return entry?.data.length === CONTEXT_BYTES + MARK_BYTES;
 }
 
 function withData(m: Message, data: Uint8Array): Message {

@@ -6,6 +6,7 @@ import type { Leadership } from "../leader/leadership.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { DiskMonitor } from "../health/disk-monitor.ts";
+import { isQuorumWith } from "./pair-quorum.ts";
 import { ReadQueue, type ReadWaiter } from "./read-queue.ts";
 
 /** After this time raft is asked again (etcd: `readIndexRetryTime`). */
@@ -26,6 +27,8 @@ export interface LinearizableReadsOptions {
   readonly requestTimeoutMs: number;
   readonly nextId: () => bigint;
   readonly send: (message: Message) => void;
+  /** See `HistoryGuard.needsConfirmation`. */
+  readonly needsConfirmation: (request: Message) => boolean;
   /** Called after raft was asked, since it may then have messages to send. */
   readonly asked: () => void;
   /** Sends the replies that were written. */
@@ -69,20 +72,29 @@ export class LinearizableReads {
   }
 
   /**
-   * Handles another member's request for the read index. That member gets the index of this
-   * leader's next batch, so one heartbeat confirms the reads of all members. Returns false if this
-   * member is not an established leader: the caller must then pass the message to raft.
+   * Handles another member's request for the read index. It is answered at once if the two are a
+   * quorum. Otherwise it gets the index of this leader's next batch, so one heartbeat confirms the
+   * reads of all members. Returns false if this member is not an established leader: the caller
+   * must then pass the message to raft.
    */
-  answer({ from, entries }: Message): boolean {
-    const { leadership, node, memberId, send } = this.#options;
+  answer(request: Message): boolean {
+    const { leadership, node, needsConfirmation } = this.#options;
     if (!leadership.isEstablished) return false;
-    this.#reads.addOther((index) => {
-      const { term } = node.status();
-      const type = MESSAGE_TYPE.readIndexResp;
-      send(message({ type, to: from, from: memberId, term, index, entries }));
-    });
-    this.#beginSoon();
+    const status = node.status();
+    if (isQuorumWith(request.from, status, node.log) && !needsConfirmation(request)) {
+      this.#sendIndex(request, status.commit);
+    } else {
+      this.#reads.addOther((index) => this.#sendIndex(request, index));
+      this.#beginSoon();
+    }
     return true;
+  }
+
+  #sendIndex({ from, entries }: Message, index: number): void {
+    const { node, memberId, send } = this.#options;
+    const { term } = node.status();
+    const type = MESSAGE_TYPE.readIndexResp;
+    send(message({ type, to: from, from: memberId, term, index, entries }));
   }
 
   /** Reads that arrive in the rest of this turn join the batch. */
