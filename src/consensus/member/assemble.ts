@@ -291,9 +291,9 @@ function newStorageParts(
   { comparer }: CheckParts,
 ): StorageParts {
   const { node, state, ownSlicer: slicer } = base;
-  const pages = new PageCommitter({ ...base, slicer, logged: () => logWriter.appended });
-  const storageLogger = new StorageLogger(base);
   const space = new SpaceGauge(base);
+  const pages = new PageCommitter({ ...base, space, slicer, logged: () => logWriter.appended });
+  const storageLogger = new StorageLogger(base);
   const images = new OpenImages({ ...base, space });
   const compactor = new Compactor({
     ...base,

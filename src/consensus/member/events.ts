@@ -105,6 +105,8 @@ export class Events implements LoopEvents, ApplierEvents {
     const { context, clusterLogger, changes, peers, elections, logSnapshotter } = this.#parts();
     const { id, error, set, removed } = change;
     clusterLogger.changed(change);
+    // A start and the tools take the members from the database file.
+    this.#parts().pages.requestCommit();
     changes.settle(id, error);
     // An older release that returns or joins later would refuse this learner, and from then on
     // have other members than its cluster.

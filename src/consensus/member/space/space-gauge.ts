@@ -10,6 +10,8 @@ const FORGOTTEN = SAMPLE_MS / 1000;
  * begins earlier, so that its file stays below the 80 % at which the alerts warn.
  */
 const SHORT_SHARE = { usual: 0.1, compacting: 0.25 };
+/** A file is near the quota when less than this share is left, however much of the file is free. */
+const NEAR_SHARE = SHORT_SHARE.compacting;
 
 export interface SpaceGaugeOptions {
   readonly db: Pick<Db, "sizeInPages" | "freePages" | "waitingPages" | "inUseBytes" | "pageSize">;
@@ -70,6 +72,11 @@ export class SpaceGauge {
   /** Writes are refused by the size of the file, however much of it a compaction has freed. */
   get isFileNearlyFull(): boolean {
     return this.fileBytes > (1 - SHORT_SHARE.usual) * this.quotaBytes;
+  }
+
+  /** Whether the file is near the quota, or would be with `moreBytes`. */
+  isNearQuota(moreBytes = 0): boolean {
+    return this.fileBytes + moreBytes >= (1 - NEAR_SHARE) * this.quotaBytes;
   }
 
   get isShort(): boolean {

@@ -204,12 +204,15 @@ function onSlowDisk(compactionBatch = 1000) {
   };
   const pageFile = { write, shrink: async () => false } as unknown as PageFilePort;
   const members = { allKnown: () => [], removedIds: () => [] };
-  const applied = { appliedIndex: 1, storedIndex: 1, times: { ages: {} }, quota: {} };
+  const applied = { appliedIndex: 1, storedIndex: 1, times: { ages: {} } };
   const state = { ...applied, members, beforeCommit: () => {} } as unknown as State;
   const pages = new PageCommitter({
     db,
     state,
     pageFile,
+    log: { writeCommitIndex: async () => {} },
+    space: { isNearQuota: () => false },
+    defersCommits: false,
     logged: async () => {},
     slicer: Slicer.alone({ time, pageFile }),
     batchOperationsMax: 10_000,

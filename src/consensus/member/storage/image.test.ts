@@ -13,7 +13,9 @@ serverTest(
     const meta = readMeta(pin.meta);
     assert.ok(typeof meta !== "string");
     let closes = 0;
-    const image = new PinnedImage(pin, {
+    // The file below makes its pages up, so they cannot have the right checksums.
+    const unchecked = { ...pin, check: () => {} };
+    const image = new PinnedImage(unchecked, {
       read: async (offset, into) => void into.fill(offset / db.pageSize),
       close: () => closes++,
     });
