@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { TestContext } from "node:test";
+import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { textToBytes as bytes } from "../../../common/base/index.ts";
 import { prefixRange, RPC } from "../../../wire/proto/index.ts";
 import { compact, put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
@@ -63,36 +65,67 @@ plain("a defragmentation fails if the member stops before its end", async (clust
   image.close();
 });
 
-testWith({
-  size: 3,
-  flags: [
-    QUOTA_FLAG,
-    "--compact-on-low-space",
-    "--snapshot-count=10",
-    "--snapshot-catchup-entries=5",
-  ],
-})("a member catches up although each snapshot to it would fill the store", async (cluster, t) => {
-  const { leader, follower, network, sleep } = cluster;
-  cluster.isolate(follower);
+const LAGGING_FLAGS = [
+  QUOTA_FLAG,
+  "--compact-on-low-space",
+  "--snapshot-count=10",
+  "--snapshot-catchup-entries=5",
+];
+const lagging = testWith({ size: 3, flags: LAGGING_FLAGS });
+
+/** Makes `server` need a snapshot, and receive it so slowly that updates fill the store meanwhile. */
+async function lagOnSlowLink(cluster: Cluster, server: Server, t: TestContext): Promise<void> {
+  cluster.isolate(server);
   await write(cluster, 100);
-  const receive = follower.inbox.receiveSnapshot.bind(follower.inbox);
+  const receive = server.inbox.receiveSnapshot.bind(server.inbox);
   const receiveSlowly: typeof receive = (message) => {
     const sink = receive(message);
     if (typeof sink !== "object" || !("write" in sink)) return sink;
     const fast = sink.write.bind(sink);
-    sink.write = (part) => sleep(part.length / 300).then(() => fast(part));
+    sink.write = (part) => cluster.sleep(part.length / 300).then(() => fast(part));
     return sink;
   };
-  t.mock.method(follower.inbox, "receiveSnapshot", receiveSlowly);
-  network.mendAll();
-  for (let puts = 0; follower.member.state.store.currentRevision < 100; puts++) {
-    assert.ok(puts < 500, "the member has caught up");
-    await put(leader, "updated");
-    await sleep(200);
-  }
-  assert.ok(leader.member.metrics.lowSpace.cancelledSnapshots > 0);
-  await sleep(10_000);
-  assert.equal(await put(leader, "updated"), "ok");
+  t.mock.method(server.inbox, "receiveSnapshot", receiveSlowly);
+  cluster.network.mendAll();
+}
+
+lagging(
+  "a member catches up although each snapshot to it would fill the store",
+  async (cluster, t) => {
+    const { leader, follower, sleep } = cluster;
+    await lagOnSlowLink(cluster, follower, t);
+    for (let puts = 0; follower.member.state.store.currentRevision < 100; puts++) {
+      assert.ok(puts < 500, "the member has caught up");
+      await put(leader, "updated");
+      await sleep(200);
+    }
+    assert.ok(leader.member.metrics.lowSpace.cancelledSnapshots > 0);
+    await sleep(10_000);
+    assert.equal(await put(leader, "updated"), "ok");
+  },
+);
+
+testWith({ flags: LAGGING_FLAGS })(
+  "no snapshot to a replica fills the store",
+  async (cluster, t) => {
+    const { leader, sleep, until } = cluster;
+    const replica = await cluster.join("replica");
+    await sleep(5000);
+    await lagOnSlowLink(cluster, replica, t);
+    assert.equal(await write(cluster, 250), 250);
+    assert.ok(leader.member.metrics.lowSpace.cancelledSnapshots > 3);
+    await until(() => replica.member.state.store.currentRevision > 350);
+  },
+);
+
+lagging("a store can be saved while a snapshot to a member keeps it full", async (cluster, t) => {
+  const { leader, follower, sleep } = cluster;
+  await lagOnSlowLink(cluster, follower, t);
+  assert.ok((await write(cluster, 500)) < 500);
+  const image = await leader.member.openSnapshot();
+  await sleep(1000);
+  await image.read(image.sizeBytes).finally(() => image.close());
+  assert.equal(await put(leader, "updated"), "noSpace");
 });
 
 testWith({ flags: ["--quota-backend-bytes=1"] })(

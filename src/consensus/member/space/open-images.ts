@@ -28,6 +28,7 @@ export interface OpenImagesOptions {
 
 interface Opened {
   readonly image: PinnedImage;
+  readonly isSpared: boolean;
   readonly isForReplica: boolean;
   readonly onCancel: () => void;
   /** The size of the file when the image was opened. */
@@ -54,14 +55,14 @@ export class OpenImages {
 
   /**
    * An image of the durable page file. The caller has to close it. `onCancel` is called if it is
-   * cancelled. One that `isSpared` is not, even if the store fills. One that `isForReplica` is
-   * also cancelled for any defragmentation, since a replica must not delay the voters.
+   * cancelled for space. One that `isSpared` is not, even if the store fills. One that `isForReplica`
+   * is also cancelled for any defragmentation, since a replica must not delay the voters.
    */
   open({ isSpared = false, isForReplica = false, onCancel = (): void => {} } = {}): SnapshotImage {
     const { db, pageFile, space } = this.#options;
     const image = new PinnedImage(db.pin(), pageFile.open());
     const { fileBytes, contentBytes: peakBytes } = space;
-    if (!isSpared) this.#images.push({ image, isForReplica, onCancel, fileBytes, peakBytes });
+    this.#images.push({ image, isSpared, isForReplica, onCancel, fileBytes, peakBytes });
     return image.hold();
   }
 
@@ -75,12 +76,17 @@ export class OpenImages {
     for (const one of this.#images) one.peakBytes = Math.max(one.peakBytes, space.contentBytes);
     // No cancel brings writes back then, and a snapshot may be the way to save the data.
     if (space.inUseBytes >= space.quotaBytes && !db.isDefragmenting) return;
-    while (this.#images.length > 0 && this.#fillsFile(this.#images[0]!)) this.#cancelOldest();
+    while (this.#mayCancelOldest && this.#fillsFile(this.#images[0]!)) this.#cancelOldest();
     if (space.fileBytes < BACK_SHARE * space.quotaBytes) this.#hasTriedShrinking = false;
-    else if (this.#images.length > 0 && this.#isShrinkingDue(this.#images[0]!)) {
+    else if (this.#mayCancelOldest && this.#isShrinkingDue(this.#images[0]!)) {
       this.#hasTriedShrinking = true;
-      while (this.#images.length > 0) this.#cancelOldest();
+      while (this.#mayCancelOldest) this.#cancelOldest();
     }
+  }
+
+  /** Images after a spared one stay too, since the file cannot shrink before that one ends. */
+  get #mayCancelOldest(): boolean {
+    return this.#images[0]?.isSpared === false;
   }
 
   #fillsFile(oldest: Opened): boolean {

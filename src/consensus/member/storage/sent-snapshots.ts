@@ -24,7 +24,8 @@ const HELD = { bytes: 256 * 1024 * 1024, share: 1 / 16 };
 const WITHHELD_MS = 2000;
 /**
  * After so many snapshots to a member were cancelled for space, the next one is not. It may fill
- * the store for a while, but otherwise the member might never catch up.
+ * the store for a while, but otherwise the member might never catch up. Those to a replica are not
+ * counted, since a replica must not stop the voters' writes.
  */
 const CANCELS_MAX = 3;
 
@@ -140,7 +141,9 @@ export class SentSnapshots {
     const image = images.open({
       isForReplica,
       isSpared: cancels === CANCELS_MAX,
-      onCancel: () => this.#cancels.set(to, cancels + 1),
+      onCancel: () => {
+        if (!isForReplica) this.#cancels.set(to, cancels + 1);
+      },
     });
     // If this one fails too, the cause is another, and the member must not keep the store full.
     if (cancels === CANCELS_MAX) this.#cancels.delete(to);
