@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import {
   chownSync,
   cpSync,
@@ -11,12 +10,12 @@ import {
   writeFileSync,
 } from "node:fs";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { nodeFileIo, openWal, prepareDataDir, readWal } from "../../storage/disk/index.ts";
+import { KEYS, listen } from "../../storage/object-store/testkit.ts";
 import { fillTargets } from "./staging.ts";
 import type { Targets } from "./targets.ts";
 import { type Run, runUtl } from "./testkit.ts";
@@ -138,21 +137,32 @@ test("wrong arguments leave nothing behind, and do not undo an earlier failure",
   await assertOnlyRestoreHelps(targets);
 });
 
-test("a bucket that does not exist is a wrong argument", async (t) => {
+/** Restores from an S3 server that answers each request with this error. */
+async function restoreFromFailingS3(
+  t: TestContext,
+  { dataDir }: Targets,
+  status: number,
+  error: string,
+): Promise<Run> {
   const server = createServer((_, response) =>
-    response.writeHead(404).end("<Error><Code>NoSuchBucket</Code><Message>none</Message></Error>"),
+    response.writeHead(status).end(`<Error>${error}</Error>`),
   );
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  t.after(() => server.close());
-  const env = {
-    AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    AWS_ACCESS_KEY_ID: "example",
-    AWS_SECRET_ACCESS_KEY: "example",
-  };
+  const endpoint = `--s3-endpoint=http://127.0.0.1:${await listen(t, server)}`;
+  return runUtl(["backup", "restore", "s3://none/x", "--data-dir", dataDir, endpoint], KEYS);
+}
+
+test("a bucket that does not exist is a wrong argument", async (t) => {
   const root = freshDir();
-  const args = ["backup", "restore", "s3://none/x", "--data-dir", targetsIn(root).dataDir];
-  assert.match((await runUtl(args, env)).err, /NoSuchBucket/);
+  const { err } = await restoreFromFailingS3(t, targetsIn(root), 404, "<Code>NoSuchBucket</Code>");
+  assert.match(err, /NoSuchBucket/);
   assert.deepEqual(readdirSync(root), []);
+});
+
+test("the text of an error of S3 does not make it a wrong argument", async (t) => {
+  const targets = targetsIn(freshDir());
+  const error = "<Code>AccessDenied</Code><Message>open policy: not a directory</Message>";
+  await restoreFromFailingS3(t, targets, 403, error);
+  await assertOnlyRestoreHelps(targets);
 });
 
 test("data that is put back after a failed restore starts, and is not restored over", async () => {

@@ -297,5 +297,5 @@ function explained(error: unknown, what: string): unknown {
   if (syscall === undefined) return error;
   const problem = PROBLEMS[code] ?? "unavailable";
   const hint = problem === "full" ? "the destination is full: " : "";
-  return new StoreError(problem, `${what}: ${hint}${systemErrorText(error as SystemError)}`);
+  return new StoreError(problem, `${what}: ${hint}${systemErrorText(error as SystemError)}`, code);
 }

@@ -65,8 +65,6 @@ export interface S3Response {
 
 /** An error response from the server. */
 export class S3Error extends StoreError {
-  /** S3's name of the error, or else the status. */
-  readonly code: string;
   /** This was a retry, so the server may have refused it because an earlier try had succeeded. */
   isAfterRetry = false;
 
@@ -80,8 +78,7 @@ export class S3Error extends StoreError {
       `S3 answered ${status}${code === String(status) ? "" : ` ${code.slice(0, 80)}`}: ${message}`,
       region === undefined ? "" : ` (the bucket is in the region ${region})`,
     ];
-    super(problem, `${what}: ${readableText(cause.join(""))}`);
-    this.code = code;
+    super(problem, `${what}: ${readableText(cause.join(""))}`, code);
   }
 }
 

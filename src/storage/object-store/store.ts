@@ -61,9 +61,17 @@ export type StoreProblem = "missing" | "full" | "refused" | "unavailable";
 /** The message is for the user, and names the object and the cause. */
 export class StoreError extends Error {
   readonly problem: StoreProblem;
+  /** The system's or S3's name of the error, or else S3's status. Empty for other errors. */
+  readonly code: string;
 
-  constructor(problem: StoreProblem, message: string) {
+  constructor(problem: StoreProblem, message: string, code = "") {
     super(message);
     this.problem = problem;
+    this.code = code;
+  }
+
+  /** Whether the store's folder is a file, or its bucket does not exist. */
+  get isNoSuchPlace(): boolean {
+    return this.code === "ENOTDIR" || this.code === "NoSuchBucket";
   }
 }

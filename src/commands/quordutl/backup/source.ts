@@ -34,8 +34,6 @@ export interface Source {
   readonly catalog: Catalog;
 }
 
-/** How a store says that its folder is a file, or that its bucket does not exist. */
-const NO_SUCH_PLACE = /: not a directory$| answered 404 NoSuchBucket: /;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
@@ -76,7 +74,7 @@ export async function withSource<T>(
 
 /** Whether the remedy is another destination, `--cluster-id`, `--timeline` or `--at`. */
 function selectsNothing(error: unknown): boolean {
-  if (error instanceof StoreError) return NO_SUCH_PLACE.test(error.message);
+  if (error instanceof StoreError) return error.isNoSuchPlace;
   const problems = ["clusters", "ambiguous", "uncovered"];
   return error instanceof ArchiveError && problems.includes(error.problem);
 }
