@@ -82,6 +82,26 @@ test("a snapshot of etcd comes from S3, and no member starts after a damaged one
   assert.deepEqual(globSync("{*,.*}", { cwd: data }), ["member"]);
 });
 
+test("a snapshot in a missing bucket, or a wrong flag for S3, leaves nothing behind", async (t) => {
+  const { data, seed } = alone();
+  const server = createServer((_, response) =>
+    response.writeHead(404).end("<Error><Code>NoSuchBucket</Code></Error>"),
+  );
+  const host = `127.0.0.1:${await listen(t, server)}`;
+  for (const [scheme, reason] of [
+    ["http", /NoSuchBucket/],
+    ["ftp", /endpoint/],
+  ] as const) {
+    const { err } = await seed(
+      "s3://none/etcd.db",
+      "--snapshot",
+      `--s3-endpoint=${scheme}://${host}`,
+    );
+    assert.match(err, reason);
+    assert.ok(!existsSync(data), err);
+  }
+});
+
 test("a member whose seed has failed may join, once another member is to restore", async () => {
   const { dir, data, seed } = alone();
   mkdirSync(join(data, "member/wal"), { recursive: true });

@@ -2,7 +2,12 @@ import { randomUUID } from "node:crypto";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { boolFlag, EXIT, Exit, offering, stringFlag } from "../../../common/command-line/index.ts";
-import { openStore, StoreError, type StoreOptions } from "../../../storage/object-store/index.ts";
+import {
+  type ObjectStore,
+  openStore,
+  StoreError,
+  type StoreOptions,
+} from "../../../storage/object-store/index.ts";
 import { foundCluster } from "../../../server/restore/index.ts";
 import { defineSub } from "../define.ts";
 import { restoreSnapshot } from "../restore.ts";
@@ -84,12 +89,16 @@ quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
 async function localFile(source: string, download: string, options: StoreOptions): Promise<string> {
   if (!/^s3:\/\//i.test(source)) return source;
   const slash = source.lastIndexOf("/");
+  let store: ObjectStore | undefined;
   try {
-    const store = openStore(source.slice(0, slash), options);
+    store = openStore(source.slice(0, slash), options);
     await writeFile(download, store.get(source.slice(slash + 1)), { mode: 0o600 });
   } catch (error) {
-    const isMissing = error instanceof StoreError && error.problem === "missing";
-    throw isMissing ? new Refusal(error.message) : new Exit(EXIT.error, reasonOf(error));
+    const isMissing =
+      error instanceof StoreError && (error.problem === "missing" || error.isNoSuchPlace);
+    // Opening a store only reads its settings.
+    const isRefused = store === undefined || isMissing;
+    throw isRefused ? new Refusal(reasonOf(error)) : new Exit(EXIT.error, reasonOf(error));
   }
   return download;
 }
