@@ -28,7 +28,7 @@ test("compiled code is cached under the flags of the start, also while size is f
   assert.equal(stdout, "flush true\nstill favours size true\nexit true\n", stderr);
 });
 
-test("a thread keeps its own limit of the heap, although the launcher has set one", async () => {
+test("a thread keeps its own limit of the heap, although the launcher or the user has set one", async () => {
   const program = `
     import { Worker } from "node:worker_threads";
     const { settleEngine } = await import("${import.meta.resolve("./engine.ts")}");
@@ -36,8 +36,10 @@ test("a thread keeps its own limit of the heap, although the launcher has set on
     const code = "console.log(require('v8').getHeapStatistics().heap_size_limit / 2 ** 20)";
     const resourceLimits = { maxOldGenerationSizeMb: 100 };
     new Worker(code, { eval: true, execArgv: [], resourceLimits });`;
-  const flags = [...SERVER_FLAGS, HEAP_FLAG, "--input-type=module"];
-  const { stdout, stderr } = await run(process.execPath, [...flags, "--eval", program]);
-  // The young generation adds 24 MiB.
-  assert.equal(stdout, "124\n", stderr);
+  for (const limit of [HEAP_FLAG, "--max-heap-size=512"]) {
+    const flags = [...SERVER_FLAGS, limit, "--input-type=module"];
+    const { stdout, stderr } = await run(process.execPath, [...flags, "--eval", program]);
+    // The young generation adds 24 MiB.
+    assert.equal(stdout, "124\n", stderr);
+  }
 });

@@ -25,12 +25,12 @@ const FREEING = {
 };
 
 /**
- * V8 has read the launcher's limit of the main heap, and would take it for each new thread too, in
+ * V8 has read the flags' limit of the main heap, and would take it for each new thread too, in
  * place of the thread's own (nodejs/node#43991). So the process runs with `unset`.
  */
 const HEAP_LIMIT = {
-  unset: "--max-old-space-size=0",
-  atStart: `--max-old-space-size=${startFlag("max-old-space-size")}`,
+  unset: "--max-old-space-size=0 --max-heap-size=0",
+  atStart: `--max-old-space-size=${startFlag("max-old-space-size")} --max-heap-size=${startFlag("max-heap-size")}`,
 };
 
 /**

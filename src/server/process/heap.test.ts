@@ -84,9 +84,13 @@ for (const load of ["watches", "leased-keys", "streams"] as const) {
   });
 }
 
-test("a member starts with a user's size for the whole heap", async (t) => {
-  const { client } = await started(t, { env: { QUORD_NODE_OPTIONS: "--max-heap-size=512" } });
-  assert.equal(await client.get(), "");
+test("a member keeps to a user's size for the whole heap, and advises no flag beside it", async (t) => {
+  const env = { QUORD_NODE_OPTIONS: "--max-heap-size=56" };
+  const { member, client } = await started(t, { env });
+  const { refusal } = await client.fill("watches", 1_000_000);
+  assert.deepEqual([refusal, await client.get()], [REFUSED, ""], member.log());
+  await until(() => member.log().includes("restart the member"));
+  assert.match(member.log(), /and no --max-heap-size/);
 });
 
 test("a member follows its hard limit down and up", needsMounts, async (t) => {

@@ -29,7 +29,8 @@ export interface HeapBounds {
 }
 
 const REMEDIES: Readonly<Record<keyof HeapBounds, string>> = {
-  v8: "restart the member with a larger --max-old-space-size in QUORD_NODE_OPTIONS, or without one",
+  // V8 aborts if it gets both flags.
+  v8: "restart the member with a larger --max-old-space-size and no --max-heap-size in QUORD_NODE_OPTIONS, or with neither",
   machine: "restart the member on a machine with more memory",
   mappings: "raise the sysctl vm.max_map_count, and restart the member",
 };
@@ -61,7 +62,7 @@ export function heapUsedBytes(): number {
 }
 
 /** The number that Node's command line gives a flag of V8; 0, which is V8's default, if none. */
-export function startFlag(name: "max-old-space-size" | "max-semi-space-size"): number {
+export function startFlag(name: `max-${"heap" | "old-space" | "semi-space"}-size`): number {
   const flag = process.execArgv.findLast((word) => word.replaceAll("_", "-").includes(`-${name}=`));
   return Number(flag?.split("=")[1] ?? 0);
 }
