@@ -7,6 +7,7 @@ export { WalError } from "./errors.ts";
 export { Frame, type FrameStatus, RECORD, RecordEncoder } from "./record.ts";
 export { findIntactRecord, isOneTornWrite, lacksPart } from "./repair.ts";
 export { type Place, type Recovered, Replay } from "./replay.ts";
+export { Salvage } from "./salvage.ts";
 export {
   holdsLog,
   SEGMENT_BYTES,

@@ -204,15 +204,9 @@ export class Replay {
   }
 
   #entry(entry: Entry, dataBytes: number, place: number): void {
-    const { index, term, type } = entry;
-    if (index === 0 || term === 0 || type > ENTRY_TYPE.confChangeV2) {
-      this.#refuse(`entry ${index} of term ${term} and type ${type} cannot be`, place);
-    }
-    // Refuse a hard state whose type bit was flipped: read as an entry, it has type 1 or 2 and no
-    // data.
-    if (type !== ENTRY_TYPE.normal && entry.data.length === 0 && dataBytes < entryBytes(entry)) {
-      this.#refuse(`entry ${index} has no data`, place);
-    }
+    const { index, term } = entry;
+    const fault = faultOfEntry(entry, dataBytes);
+    if (fault !== undefined) this.#refuse(fault, place);
     if (index <= this.#replacedTo) {
       this.#refuse(`entry ${index} comes after entry ${this.#firstIndex}`, place);
     }
@@ -298,4 +292,17 @@ export class Replay {
     const file = this.#segments[Math.floor(place / SEGMENT_STEP)]!.file;
     throw new WalError(reason, { file, offset: place % SEGMENT_STEP });
   }
+}
+
+/** Why no writer can have made this entry of a record with `dataBytes`; undefined if one can. */
+export function faultOfEntry(entry: Entry, dataBytes: number): string | undefined {
+  const { index, term, type } = entry;
+  if (index === 0 || term === 0 || type > ENTRY_TYPE.confChangeV2) {
+    return `entry ${index} of term ${term} and type ${type} cannot be`;
+  }
+  // A hard state whose type bit was flipped reads as an entry of type 1 or 2 without data.
+  if (type !== ENTRY_TYPE.normal && entry.data.length === 0 && dataBytes < entryBytes(entry)) {
+    return `entry ${index} has no data`;
+  }
+  return undefined;
 }
