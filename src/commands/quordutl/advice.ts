@@ -60,7 +60,7 @@ const ERRORS: readonly (readonly [RegExp, Advice])[] = [
     [
       "This file is not a whole snapshot: it does not end with a checksum.",
       SNAPSHOT,
-      "If it is member/snap/db from a data directory, add --skip-hash-check.",
+      "If it is member/snap/db from a data directory, add --skip-hash-check, and --replay-wal DATA-DIR/member/wal for the latest writes.",
     ],
   ],
   [/^invalid database/, ["This file is not a snapshot, or it is damaged.", SNAPSHOT]],

@@ -11,7 +11,8 @@ import {
 } from "../../common/command-line/index.ts";
 import { BlockWriter, fileSink, makeDirectories, readBlocks } from "../../common/files/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { nodeFileIo } from "../../storage/disk/index.ts";
+import { nodeFileIo, withPages } from "../../storage/disk/index.ts";
+import { storedIndexOf, storedTermOf } from "../../state/apply/index.ts";
 import { lineOf, parseList, votingLines } from "../../state/member-list/index.ts";
 import {
   type BootstrapOptions,
@@ -21,6 +22,7 @@ import {
   writeLog,
 } from "../../server/restore/index.ts";
 import { changeDatabase, type OpenDatabase, syncPath } from "./database.ts";
+import { applyLaterEntries, warnOfLaterEntries } from "./later-entries.ts";
 import { Refusal, type Targets } from "./targets.ts";
 import type { Utl } from "./utl.ts";
 
@@ -113,6 +115,8 @@ export interface RestoreOptions extends Targets {
   readonly snapshotPath: string;
   readonly skipHashCheck: boolean;
   readonly acceptsDamage: boolean;
+  /** The log whose later entries are applied to the snapshot; empty for none. */
+  readonly oldWalDir: string;
   /**
    * The amount to add to the latest revision. All revisions below the sum are marked as compacted.
    * 0 changes nothing.
@@ -138,9 +142,15 @@ export async function restoreSnapshot(
   makeDirectories(snapDir, 0o700);
   const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
   if (hasDigest && !options.skipHashCheck) await compareDigest(options, bytes, digest);
+  const isReplayed = options.oldWalDir !== "";
+  if (isReplayed) warnOfAlarms(utl, await applyLaterEntries(utl, join(snapDir, "db"), options));
   const rewrite = async (opened: OpenDatabase): Promise<void> => {
     const metas = await opened.file.readMetas();
     if (metas.some((meta) => typeof meta === "string")) utl.err(LOST_META);
+    if (!isReplayed && !hasDigest) {
+      const position = () => ({ index: storedIndexOf(opened.db), term: storedTermOf(opened.db) });
+      await warnOfLaterEntries(utl, options.snapshotPath, await withPages(opened.file, position));
+    }
     await rewriteDatabase(utl, opened, founding, options.revisionBump);
   };
   await changeDatabase(utl, join(snapDir, "db"), rewrite, options);

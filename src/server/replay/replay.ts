@@ -139,6 +139,10 @@ export class Replay {
     return this.#state.appliedIndex;
   }
 
+  get term(): number {
+    return this.#state.appliedTerm;
+  }
+
   get revision(): number {
     return this.#state.store.currentRevision;
   }

@@ -27,7 +27,7 @@ export {
   State,
   type StateOptions,
 } from "./state.ts";
-export { storedIndexOf } from "./stored-position.ts";
+export { storedIndexOf, storedTermOf } from "./stored-position.ts";
 export { isReadOnly, isSerializable, Transaction } from "./txn.ts";
 export { TxnReply } from "./txn-reply.ts";
 export { Unsupported } from "./unsupported.ts";

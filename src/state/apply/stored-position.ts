@@ -99,6 +99,12 @@ export function storedIndexOf(db: Db): number {
   return index === undefined ? 0 : readU64(index);
 }
 
+/** The term of the last entry in a page file; 0 if it has none. Throws PageMiss. */
+export function storedTermOf(db: Db): number {
+  const term = db.bucket("meta").get(TERM);
+  return term === undefined ? 0 : readU64(term);
+}
+
 function readU64(bytes: Uint8Array): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, 8);
   return view.getUint32(0) * 0x1_0000_0000 + view.getUint32(4);

@@ -8,7 +8,7 @@ import { candidateNames, helpOutline } from "./help-outline.ts";
 
 /** Lines of help and of completion with the commands and flags that only quord's tools have. */
 const EXTRAS =
-  /^ *(apply|backup|certs|console|diff|doctor|export|history|import|policy|replace|rollback|run|service|takeover|top|tree|usage|verify|--accept-damage|--at(?: string)?|--(?:dest-)?certs(?: string)?|--human|--members-file(?: string)?|--once|--prune|--skip-leased|--ttl string|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
+  /^ *(apply|backup|certs|console|diff|doctor|export|history|import|policy|replace|rollback|run|service|takeover|top|tree|usage|verify|--accept-damage|--at(?: string)?|--(?:dest-)?certs(?: string)?|--human|--members-file(?: string)?|--once|--prune|--replay-wal(?: string)?|--skip-leased|--ttl string|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
 const TIMEOUT_MS = 60_000;
 /**

@@ -76,7 +76,7 @@ quordutl backup seed backups --name m1 --members-file members --data-dir m1`,
       const download = join(staged.dataDir, "snapshot.db");
       const snapshotPath = await localFile(args[0]!, download, { flags, env: utl.env });
       const options = { skipHashCheck: false, acceptsDamage: false, revisionBump: BUMP_DEFAULT };
-      await restoreSnapshot(utl, { ...staged, ...options, snapshotPath }, founding);
+      await restoreSnapshot(utl, { ...staged, ...options, snapshotPath, oldWalDir: "" }, founding);
       await rm(download, { force: true });
       await staged.publish();
       return args[0]!;

@@ -1,7 +1,16 @@
 import { join } from "node:path";
 import { formatBytes } from "../../../common/base/index.ts";
-import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
-import { checkExists } from "../database.ts";
+import {
+  boolFlag,
+  EXIT,
+  Exit,
+  offering,
+  stringFlag,
+  uintFlag,
+  type View,
+} from "../../../common/command-line/index.ts";
+import { nodeFileIo, walExists } from "../../../storage/disk/index.ts";
+import { checkExists, exitOnFileError } from "../database.ts";
 import { define, defineSub } from "../define.ts";
 import { foundingOf, MEMBER_FLAGS, restoreSnapshot, targetsOf } from "../restore.ts";
 import { fillTargets } from "../staging.ts";
@@ -33,6 +42,10 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
       "take a file without a checksum, such as one from a data directory",
     ),
     "accept-damage": boolFlag("take a file that is damaged; some of its values may be wrong"),
+    "replay-wal": offering(
+      "directories",
+      stringFlag("add the later writes from this log of the old member, up to any damage"),
+    ),
     "initial-memory-map-size": uintFlag("has no effect", MEMORY_MAP_BYTES),
     "bump-revision": uintFlag(
       "raise the revision by this much, so that clients never see it go back",
@@ -52,7 +65,12 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
       skipHashCheck: flags["skip-hash-check"],
       acceptsDamage: flags["accept-damage"],
     };
-    const options = { snapshotPath: args[0]!, dataDir, walDir, ...checks, revisionBump };
+    const oldWalDir = flags["replay-wal"];
+    if (oldWalDir !== "" && !(await walExists(nodeFileIo, oldWalDir).catch(exitOnFileError))) {
+      const advice = "--replay-wal takes the old member/wal, or the old member's --wal-dir";
+      throw new Exit(EXIT.error, `${oldWalDir} has no log; ${advice}`);
+    }
+    const options = { snapshotPath: args[0]!, oldWalDir, dataDir, walDir, ...checks, revisionBump };
     const founding = await foundingOf(utl, flags);
     await checkTargets(options);
     const where = {

@@ -13,13 +13,8 @@ import type { ClusterMember } from "../../../state/cluster/index.ts";
 import { verifyDirectory } from "../../../server/data-dir/index.ts";
 import { Replay } from "../../../server/replay/index.ts";
 import { CACHE_BYTES } from "../database.ts";
+import { SETTINGS } from "../later-entries.ts";
 import type { Utl } from "../utl.ts";
-
-/**
- * A directory does not record its member's flags. The shortest lease is the default one, and no
- * learner is refused, because it may have become a voter that must be asked.
- */
-const SETTINGS = { leaseTtlSecondsMin: 2, learnersMax: Infinity, persistCheckpoints: false };
 
 /** What a stopped member has at the end of its log. */
 export interface OldState {

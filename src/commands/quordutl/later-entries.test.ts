@@ -1,0 +1,126 @@
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { join } from "node:path";
+import { before, test } from "node:test";
+import { createWal, nodeFileIo } from "../../storage/disk/index.ts";
+import { freshDir, type Member, spawnMember, startMember } from "../../../test/lib/processes.ts";
+import { databasePath } from "./database.ts";
+import { runUtl } from "./testkit.ts";
+
+const SEGMENT = "member/wal/0000000000000000-0000000000000000.wal";
+const killed = freshDir();
+
+async function post({ endpoint }: Member, path: string, request: object): Promise<string> {
+  const init = { method: "POST", body: JSON.stringify(request) };
+  return (await fetch(`http://${endpoint}/v3/kv/${path}`, init)).text();
+}
+
+// The database file has the keys 0 to 9. Only the log has the keys 10 to 19.
+before(async () => {
+  for (const first of [0, 10]) {
+    const flags = ["--backend-batch-interval=1h"];
+    const member = await startMember("quord", { dir: killed, flags });
+    for (let i = first; i < first + 10; i++)
+      await post(member, "put", { key: btoa(`k${i}`), value: btoa(`<${i}>`.padEnd(1000)) });
+    await (first === 0 ? member.stop() : member.kill());
+  }
+  fs.truncateSync(join(killed, SEGMENT), 65_536);
+});
+
+function copyWith(change: (bytes: Buffer) => unknown = () => {}, file = SEGMENT): string {
+  const dir = freshDir();
+  const filter = (path: string) => !path.endsWith(".tmp");
+  fs.cpSync(killed, dir, { recursive: true, filter });
+  const bytes = fs.readFileSync(join(dir, file));
+  change(bytes);
+  fs.writeFileSync(join(dir, file), bytes);
+  return dir;
+}
+
+const flipping = (key: number) => (bytes: Buffer) => (bytes[bytes.indexOf(`<${key}>`)]! ^= 1);
+
+async function restore(dir: string, ...flags: string[]) {
+  const target = join(freshDir(), "new");
+  const argv = ["snapshot", "restore", databasePath(dir), "--skip-hash-check", ...flags];
+  const { status, err } = await runUtl([...argv, `--data-dir=${target}`]);
+  const { out } = await runUtl(["snapshot", "status", databasePath(target), "-w=json"]);
+  return { status, err, target, keys: out && JSON.parse(out).totalKey };
+}
+
+const replay = (dir: string, ...flags: string[]) =>
+  restore(dir, `--replay-wal=${join(dir, "member/wal")}`, ...flags);
+
+test("the way out that a member names keeps the writes before the damage", async (t) => {
+  const dir = copyWith(flipping(17));
+  const refused = await spawnMember("quord", { dir });
+  await refused.exited;
+  assert.match(refused.log(), /quordutl snapshot restore .*--replay-wal/);
+  assert.match((await runUtl(["takeover", dir, "--force"])).err, /--replay-wal/);
+  const files = () => [databasePath(dir), join(dir, SEGMENT)].map((one) => fs.readFileSync(one));
+  const old = files();
+  const { err, target } = await replay(dir, "--bump-revision=1000", "--mark-compacted");
+  assert.match(err, /up to entry \d+, revision 18\b/);
+  assert.match(err, /entries \d+ to \d+ are lost.*0\.wal at offset \d+/);
+  assert.deepEqual(files(), old);
+  const member = await startMember("quord", { dir: target });
+  t.after(() => member.kill());
+  await post(member, "put", { key: btoa("k") });
+  const range = { key: btoa("k"), range_end: btoa("l"), count_only: true };
+  assert.match(await post(member, "range", range), /"revision":"1019".*"count":"18"/);
+});
+
+test("damage to entries that the database file has loses nothing", async () => {
+  for (const change of [() => {}, flipping(3), (bytes: Buffer) => bytes.fill(0, 0, 4096)]) {
+    const { keys, err } = await replay(copyWith(change));
+    assert.equal(keys, 20, err);
+    assert.doesNotMatch(err, /Warning/);
+  }
+});
+
+test("an unreadable block is damage like any other", async (t) => {
+  const { read } = nodeFileIo;
+  t.mock.method(nodeFileIo, "read", async (fd: number, bytes: Uint8Array, at: number) => {
+    const isLog = fs.fstatSync(fd).ino === fs.statSync(join(killed, SEGMENT)).ino;
+    if (!isLog || at >= 4096) return read(fd, bytes, at);
+    throw Object.assign(new Error("EIO"), { code: "EIO" });
+  });
+  assert.equal((await replay(killed)).keys, 20);
+});
+
+test("a log in another place is replayed, also with a record of damage", async () => {
+  const dir = copyWith(flipping(19));
+  const wal = join(dir, "log");
+  fs.renameSync(join(dir, "member/wal"), wal);
+  fs.writeFileSync(join(wal, "damaged"), "");
+  assert.match((await restore(dir)).err, /may lack .*--replay-wal/);
+  const { keys, err } = await restore(dir, `--replay-wal=${wal}`);
+  assert.equal(keys, 19);
+  assert.match(err, /Warning: .* lost/);
+});
+
+test("a damaged database file gets the entries of its log only if it is accepted", async () => {
+  const dir = copyWith(flipping(3), "member/snap/db");
+  assert.match((await replay(dir)).err, /the database file is damaged/);
+  assert.equal((await replay(dir, "--accept-damage")).keys, 20);
+});
+
+test("a restore of the file alone says what it lacks, if anything", async () => {
+  const { keys, err, target } = await restore(copyWith(flipping(17)));
+  assert.equal(keys, 10);
+  assert.match(err, /lacks the entries \d+ to \d+ .*--replay-wal=\S+member\/wal/);
+  assert.doesNotMatch((await restore(target)).err, /Warning/);
+});
+
+test("a missing log and that of another cluster are refused", async () => {
+  const directory = freshDir();
+  await (await createWal({ directory, segmentBytes: 4096 }, { nodeId: 9n, clusterId: 1n })).close();
+  for (const [wal, says] of [
+    [killed, /has no log/],
+    [join(killed, "nothing"), /has no log/],
+    [directory, /member 9, which/],
+  ] as const) {
+    const { status, err, keys } = await restore(killed, `--replay-wal=${wal}`);
+    assert.match(err, says);
+    assert.deepEqual([status, keys], [1, ""]);
+  }
+});
