@@ -76,10 +76,15 @@ export function firstResortOf({ part }: Damage): string {
   );
 }
 
-/** A sentence to append for a member that has the last copy. Empty if nothing can be accepted. */
-export function lastResortOf({ recordCode }: Damage): string {
-  if (recordCode === undefined) return "";
-  return ` As a last resort, --accept-damage=${recordCode} starts on the damaged data.`;
+/** Sentences to append for a member that has the last copy. Empty if nothing can be saved. */
+export function lastResortOf({ part, recordCode }: Damage): string {
+  const restore =
+    part === "log"
+      ? ' If this is the last copy, "quordutl snapshot restore DATA-DIR/member/snap/db ' +
+        '--skip-hash-check --replay-wal WAL-DIR" keeps the writes before the damage.'
+      : "";
+  if (recordCode === undefined) return restore;
+  return `${restore} As a last resort, --accept-damage=${recordCode} starts on the damaged data.`;
 }
 
 /**
