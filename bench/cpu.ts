@@ -9,12 +9,12 @@ import { randomBytes } from "node:crypto";
 import { parseArgs } from "node:util";
 import { type Client, kv, maintenance } from "../src/client/core/index.ts";
 import { prefixRange } from "../src/wire/proto/index.ts";
-import { ROOT } from "../test/lib/binaries.ts";
 import { Cluster } from "../test/lib/cluster/cluster.ts";
+import { say } from "../test/lib/cluster/command.ts";
 import type { Program } from "../test/lib/cluster/node.ts";
 import { median } from "../test/lib/figures.ts";
-import { run } from "../test/lib/processes.ts";
 import { inWaves } from "../test/lib/waves.ts";
+import { builtCommit } from "./lib/commit.ts";
 import { clientOf, putSmall, WARM_UP_PUTS } from "./lib/in-turn.ts";
 import { CORES, table } from "./lib/report.ts";
 import { cpuSecondsOf } from "./lib/usage.ts";
@@ -102,15 +102,18 @@ async function measure(store: string, programs: readonly Program[]): Promise<voi
   }
 }
 
-const commit = await run("git", ["-C", ROOT, "rev-parse", "--short", `${values.against}^{commit}`]);
-if (commit.code !== 0) {
+const earlier = builtCommit(values.against);
+if (earlier === undefined) {
   console.error(`--against must name a commit of this checkout, and is "${values.against}".`);
   process.exit(2);
 }
-const both: readonly Program[] = [`quord-${commit.stdout.trim()}`, "quord"];
+const both: readonly Program[] = [earlier, "quord"];
 for (let round = 0; round < Number(values.rounds); round++) {
   const programs = round % 2 === 0 ? both : both.toReversed();
-  for (const store of Object.keys(STORES)) await measure(store, programs);
+  for (const store of Object.keys(STORES)) {
+    say(`round ${round + 1} of ${values.rounds}: ${store}`);
+    await measure(store, programs);
+  }
 }
 const lines: string[][] = [];
 for (const [name, { before, after }] of rows) {

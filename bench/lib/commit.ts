@@ -4,7 +4,7 @@ import { earlierQuord } from "../../test/lib/earlier-quord.ts";
 
 /**
  * The program of the commit that `--against` names, or undefined if there is no such commit. It is
- * built now, because a build blocks this process, and would use up the deadlines of a cluster's start.
+ * built now, because a build blocks this process, which uses up the deadlines of a start.
  */
 export function builtCommit(revision: string): `quord-${string}` | undefined {
   const args = ["-C", ROOT, "rev-parse", "--short", `${revision}^{commit}`];
