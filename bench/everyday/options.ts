@@ -11,18 +11,27 @@ export interface Contender {
 }
 
 const text = { type: "string" } as const;
-const NUMBERS = { rate: text, warm: text, settle: text, seconds: text, rounds: text };
+const NUMBERS = {
+  rate: text,
+  warm: text,
+  settle: text,
+  seconds: text,
+  rounds: text,
+  callers: text,
+};
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     ...NUMBERS,
+    disk: { ...text, default: "100iops,300iops,10ms" },
     against: { ...text, multiple: true, default: [] },
     "no-etcd": { type: "boolean", default: false },
   },
 });
 
 export const chosenParts: readonly string[] = positionals;
+export const chosenDisks: readonly string[] = values.disk.split(",");
 
 export function refuse(why: string): never {
   console.error(why);

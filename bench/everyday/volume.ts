@@ -1,6 +1,6 @@
 /**
- * A file system for one member: ext4 on a loop device, whose image is in memory. So the kernel counts
- * each member's requests, and no member waits for another's flush.
+ * A file system for one member: ext4 on a loop device, whose image is in memory. So the kernel
+ * counts each member's requests, and no member waits for another's flush.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
@@ -71,7 +71,8 @@ export class Volume {
   /** The kernel frees the loop device when the last open file on it is closed. */
   remove(): void {
     volumes.delete(this);
-    for (const path of [this.path, this.#dir]) spawnSync("umount", ["--lazy", path]);
+    // The image of a slow volume is a mount, too.
+    for (const path of [this.path, this.image, this.#dir]) spawnSync("umount", ["--lazy", path]);
     dropDir(this.#dir);
   }
 }
