@@ -6,6 +6,7 @@
  *   npm run bench -- everyday lone [--warm 4000] [--rounds 11] [--seconds OF_A_ROUND]
  *   npm run bench -- everyday disks [--disk 100iops,300iops,10ms] [--rate 40] [--warm 3000]
  *                                   [--seconds 60] [--callers 64]
+ *   npm run bench -- everyday full [--warm 30000] [--rounds 5]
  *
  * `--warm` is a number of calls. Each `--against` adds a cluster of a commit, or of the folder of a
  * built checkout. `--no-etcd` leaves etcd's out.
@@ -13,11 +14,12 @@
 import { needPeer } from "../../test/lib/binaries.ts";
 import { cost } from "./cost.ts";
 import { disks } from "./disks.ts";
+import { full } from "./full.ts";
 import { lone } from "./lone.ts";
 import { chosenContenders, chosenParts, refuse } from "./options.ts";
 import { enterOwnMounts } from "./volume.ts";
 
-const PARTS = new Map(Object.entries({ cost, lone, disks }));
+const PARTS = new Map(Object.entries({ cost, lone, disks, full }));
 const NAMES = [...PARTS.keys()];
 
 const parts = (chosenParts.length > 0 ? chosenParts : NAMES).map(
