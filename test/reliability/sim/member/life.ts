@@ -17,6 +17,7 @@ export const CONFIG: Config = {
   ...makeConfig(parseFlags(["--name", "sim"], {})),
   electionMs: 500,
   batchIntervalMs: 40,
+  defersCommits: false,
   batchOperationsMax: 60,
   snapshotEntries: 25,
   snapshotCatchUpEntries: 5,
@@ -149,7 +150,8 @@ async function begin(world: {
   const { member, store } = await bootIn(
     DIR,
     {
-      config: CONFIG,
+      // The scripts that fail each file call in turn have the seed 1, and need many commits.
+      config: { ...CONFIG, defersCommits: seed % 4 !== 1 },
       logger: LOGGER,
       onRevision: (changes) => {
         if (changes.revision !== revision + 1) {
