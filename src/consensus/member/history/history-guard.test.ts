@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY_BYTES, textToBytes } from "../../../common/base/index.ts";
+import { concatBytes, EMPTY_BYTES, textToBytes } from "../../../common/base/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import {
   EMPTY_CONF_STATE,
@@ -14,6 +14,7 @@ import {
 } from "../../raft/index.ts";
 import { contextBytes } from "../reads/linearizable-reads.ts";
 import { HistoryGuard } from "./history-guard.ts";
+import { encodeMark } from "./marks.ts";
 
 // Whole clusters meet these rules in test/reliability/sim/copies.
 
@@ -125,4 +126,19 @@ test("a later leader's read index does not vouch for an earlier term's entry at 
   // A leader that has lost entry 12 begins its term there, and marks pass over such an empty entry.
   assert.equal(guard.admit(answer(guard.marked(read), 12, 4)), undefined);
   assert.deepEqual(guard.admit(answer(guard.marked(read), 13, 4)), answer(read, 13, 4));
+});
+
+test("a leader needs heartbeats, unless it has committed all that a reader's member has", () => {
+  const { guard } = new Fixture();
+  const needs = (...parts: Uint8Array[]): boolean => {
+    const entries = [{ ...entry(0, 0), data: concatBytes([contextBytes(7n), ...parts]) }];
+    return guard.needsConfirmation(message({ ...LEADER, type: MESSAGE_TYPE.readIndex, entries }));
+  };
+  const mark = (index: number, term: number) => encodeMark({ index, term, checksum: 0 });
+  assert.ok(!needs(), "etcd judges no answer");
+  assert.ok(!needs(mark(12, 3)) && !needs(mark(10, 2)));
+  assert.ok(needs(mark(13, 3)), "not committed here");
+  assert.ok(needs(mark(12, 4)), "another term");
+  assert.ok(needs(mark(9, 2)), "compacted here");
+  assert.ok(needs(mark(12, 3), Uint8Array.of(0)), "the guard itself asks");
 });
