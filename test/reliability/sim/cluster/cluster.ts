@@ -165,7 +165,8 @@ export class Cluster {
         initialCorruptCheck: settings.checksInitially,
         // A leader whose clock stood still while it was paused does not notice the pause.
         fastLeaseKeepAlive: !this.plan.faults.some(
-          (fault) => fault.kind === "pause" && fault.clock === "stands",
+          (fault) =>
+            fault.kind === "depose" || (fault.kind === "pause" && fault.clock === "stands"),
         ),
       },
       batchOperationsMax: settings.batchOperations,

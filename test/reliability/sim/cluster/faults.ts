@@ -1,8 +1,10 @@
 import type { Damages } from "../damage/damages.ts";
 import { isDamage } from "../damage/plan.ts";
 import { endOf } from "../progress/plan.ts";
+import { type Load, perform } from "./client.ts";
+import { Dialer } from "./dialer.ts";
 import { GOOD_NETWORK } from "./network.ts";
-import type { Fault, Place, Plan, Who } from "./plan.ts";
+import type { Fault, Place, Who } from "./plan.ts";
 import type { Operator } from "./operator.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Machine } from "./machine.ts";
@@ -19,6 +21,9 @@ const HUNG_CALLS = { ...CALLS, all: /^(write|sync|rename|truncate|unlink|create)
 /** What a slow link adds to each message. It is more than an election timeout. */
 const SLOW_LINK_MS = 800;
 
+/** After a deposal: how late the new leader's messages are, and the timeout of each request. */
+const PROBE = { lagMs: 40, timeoutMs: 300 };
+
 /** Time between two changes of a flapping link. */
 const FLAP_MS = 150;
 /** Factor by which a slow disk is slower. */
@@ -30,19 +35,19 @@ const SLOW = 40;
  */
 export class Faults {
   readonly #cluster: Cluster;
-  readonly #plan: Plan;
+  readonly #load: Load;
   readonly #operator: Operator;
   readonly #damages: Damages;
   /** Functions that end the current faults. */
   readonly #ends = new Set<() => void>();
   #isOver = false;
 
-  constructor(cluster: Cluster, plan: Plan, operator: Operator, damages: Damages) {
+  constructor(cluster: Cluster, load: Load, operator: Operator, damages: Damages) {
     this.#damages = damages;
     this.#cluster = cluster;
     this.#operator = operator;
-    this.#plan = plan;
-    for (const fault of plan.faults) {
+    this.#load = load;
+    for (const fault of cluster.plan.faults) {
       cluster.clock.at(fault.at, () => {
         if (!this.#isOver) this.#begin(fault);
       });
@@ -82,6 +87,8 @@ export class Faults {
         return this.#find(fault.who).stop(ms);
       case "pause":
         return this.#find(fault.who).clock.freeze(ms, fault.clock);
+      case "depose":
+        return void this.#depose(fault);
       case "pauseOfAll":
         for (const { clock } of this.#cluster.machines) clock.freeze(ms, "goes");
         return;
@@ -136,6 +143,47 @@ export class Faults {
     this.#cluster.clock.after(ms, () => {
       if (this.#ends.delete(end)) end();
     });
+  }
+
+  /**
+   * Cuts the leader off and stops its clock, so that it still leads by its own account after the
+   * others have elected another. The reader stays on its side, unless the election needs it. Then
+   * a client writes at the new leader, and reads at the reader before that can know of the commit.
+   */
+  async #depose({ who, at, ms }: Fault & { kind: "depose" }): Promise<void> {
+    const cluster = this.#cluster;
+    const { leader: old, members, replica, network } = cluster;
+    if (old === undefined) return;
+    const others = members.filter((machine) => machine !== old);
+    const chosen = this.#find(who) === old ? others.at(-1) : this.#find(who);
+    const isSpared = chosen === replica || others.filter((one) => one !== replica).length > 3;
+    const side = chosen !== undefined && isSpared ? [old, chosen] : [old];
+    const rest = others.filter((machine) => !side.includes(machine));
+    const mends = new Map(rest.map((machine) => [machine, this.#separate(machine, side)]));
+    for (const { clock } of side) clock.freeze(ms, "stands");
+    await cluster.clock.sleep(ms);
+    const { leader } = cluster;
+    const reader = side[1] ?? rest.find((machine) => machine !== leader);
+    if (leader !== undefined && reader !== undefined && !this.#isOver) {
+      const [dialer, key] = [new Dialer("probe", cluster), "k/0"];
+      network.lags.set(leader.name, { leastMs: PROBE.lagMs, until: 0 });
+      const put = { kind: "put", key, value: `probe-${at}` } as const;
+      await perform(this.#load, dialer, leader.name, put, PROBE.timeoutMs);
+      mends.get(reader)?.();
+      await perform(this.#load, dialer, reader.name, { kind: "range", key }, PROBE.timeoutMs);
+      network.lags.delete(leader.name);
+    }
+    for (const mend of mends.values()) mend();
+  }
+
+  /** Cuts the links between a machine and others. The result mends them, at its first call. */
+  #separate({ name }: Machine, others: readonly Machine[]): () => void {
+    const { network } = this.#cluster;
+    const ways = others.flatMap((one) => [[name, one.name] as const, [one.name, name] as const]);
+    for (const [from, to] of ways) network.cut(from, to);
+    return () => {
+      for (const [from, to] of ways.splice(0)) network.mend(from, to);
+    };
   }
 
   #drift({ who, rate, ms }: Fault & { kind: "drift" }): void {
@@ -210,7 +258,7 @@ export class Faults {
     if (fault.kind !== "storm") return;
     network.conditions = fault.conditions;
     this.#until(fault.ms, () => {
-      network.conditions = this.#plan.conditions;
+      network.conditions = this.#cluster.plan.conditions;
     });
   }
 

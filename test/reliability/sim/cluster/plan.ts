@@ -20,6 +20,8 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "isolate"; readonly who: Who; readonly ways: "in" | "out" | "both" }
   | { readonly kind: "split"; readonly first: number }
   | { readonly kind: "cut"; readonly from: Who; readonly to: Who }
+  /** The leader is replaced without noticing, and a client then reads at `who`. */
+  | { readonly kind: "depose"; readonly who: Who }
   | { readonly kind: "flap"; readonly who: Who }
   | { readonly kind: "storm"; readonly conditions: NetworkConditions }
   | { readonly kind: "clientsCut"; readonly who: Who }
@@ -151,7 +153,10 @@ export function drawPlan(
       verifyIntervalMs: seed % 3 === 1 ? 3000 : 3_600_000,
     },
     sliceNanoseconds: [10_000, 100_000][random.below(2)]!,
-    faults: drawFaults(random, { machines, spares, kinds }, ms),
+    faults: [
+      ...drawFaults(random, { machines, spares, kinds }, ms),
+      ...(kinds === undefined && machines > 1 ? drawDeposals(seed, machines, ms) : []),
+    ].toSorted((a, b) => a.at - b.at),
   };
 }
 
@@ -195,6 +200,13 @@ function drawFaults(
     faults.push(drawFault(random, chosen[random.below(chosen.length)]!, machines + spares, at));
   }
   return faults;
+}
+
+/** Only a third of the seeds get these, because they rule out `fastLeaseKeepAlive`. */
+function drawDeposals(seed: number, machines: number, ms: number): Fault[] {
+  const random = new Prng(seed ^ 0xde90);
+  const times = Array.from({ length: random.oneIn(3) ? 3 : 0 }, () => 1500 + random.below(ms));
+  return times.filter((at) => at < ms).map((at) => drawFault(random, "depose", machines, at));
 }
 
 const KINDS_OF_ONE: readonly Fault["kind"][] = [
@@ -266,6 +278,9 @@ export function drawFault(random: Prng, kind: Fault["kind"], machines: number, a
       return { ...base, kind };
     case "pause":
       return { ...base, kind, who, clock: random.oneIn(3) ? "stands" : "goes" };
+    case "depose":
+      // The others need up to two election timeouts for a new leader.
+      return { ...base, kind, who, ms: 1200 };
     case "crashAt": {
       const of = PLACES[random.below(PLACES.length)]!;
       return { ...base, kind, who, of, isKill: random.oneIn(4) };

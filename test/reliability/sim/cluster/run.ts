@@ -114,7 +114,7 @@ class Run {
     const operator = new Operator(cluster, random.next());
     if (cluster.replica !== undefined) operator.keep(cluster.replica);
     const damages = new Damages(cluster, operator, this.#plan.seed ^ 0xda3a);
-    const faults = new Faults(cluster, this.#plan, operator, damages);
+    const faults = new Faults(cluster, load, operator, damages);
     this.#watchLeaders();
     const clients = this.#startClients(random);
     this.#startWatchers(random);

@@ -65,7 +65,7 @@ function focusOf(name: string): string[] {
   if (COPIES_PLANTS.some((one) => one.name === name)) return ["--copies"];
   const timed = PROGRESS_FOCUS.get(name);
   return timed === undefined
-    ? ["--kinds", FOCUS[name] ?? "kill"]
+    ? ["--kinds", ...(FOCUS[name] ?? "kill").split(" ")]
     : ["--kinds", timed, "--progress"];
 }
 

@@ -118,6 +118,52 @@ const RAFT_PLANTS: readonly Plant[] = [
   ),
 ];
 
+const PAIR_PLANTS: readonly Plant[] = [
+  plant(
+    "pair-with-learner",
+    "a leader takes itself and a learner for a quorum, and answers its read at once",
+    "consensus/member/reads/pair-quorum.ts",
+    " && incoming.includes(asker)",
+    "",
+  ),
+  plant(
+    "pair-of-five",
+    "a leader takes two of five voters for a quorum, and answers a read at once",
+    "consensus/member/reads/pair-quorum.ts",
+    "VOTERS_MAX = 3",
+    "VOTERS_MAX = 5",
+  ),
+  {
+    // The last edit is the bug. It does no harm while a follower asks only the leader of its own
+    // term, so the first two, which are safe by themselves, make it ask all voters, without a mark.
+    name: "pair-of-older-term",
+    what: "a follower that asks all voters accepts the read index of an older term",
+    edits: [
+      {
+        file: "consensus/member/reads/linearizable-reads.ts",
+        find: "    node.readIndex(contextBytes(context));",
+        replace: `node.readIndex(contextBytes(context));
+          const { id: from, configuration } = node.status();
+          const entries = [{ term: 0, index: 0, type: 0, data: contextBytes(context) }];
+          for (const to of leadership.isOwn ? [] : configuration.voters.incoming) {
+            if (to === from || to === leadership.leader) continue;
+            this.#options.send(message({ type: MESSAGE_TYPE.readIndex, from, to, entries }));
+          }`,
+      },
+      {
+        file: "consensus/member/history/history-guard.ts",
+        find: "return isUnmarked ?",
+        replace: "return false ?",
+      },
+      {
+        file: "consensus/member/history/history-guard.ts",
+        find: "if (asked === undefined) return m;",
+        replace: "if (!asked) return { ...m, term: Math.max(m.term, node.status().term) };",
+      },
+    ],
+  },
+];
+
 const STATE_PLANTS: readonly Plant[] = [
   plant(
     "applied-twice",
@@ -457,6 +503,7 @@ const ROLLBACK_PLANTS: readonly Plant[] = [
 
 export const PLANTS: readonly Plant[] = [
   ...RAFT_PLANTS,
+  ...PAIR_PLANTS,
   ...STATE_PLANTS,
   ...SNAPSHOT_PLANTS,
   ...API_PLANTS,
@@ -469,7 +516,7 @@ export const PLANTS: readonly Plant[] = [
   ...FEATURE_PLANTS,
 ];
 
-/** The faults that expose each bug in the simulation. The default is kills. */
+/** The faults that expose each bug in the simulation, and further options. The default is kills. */
 export const FOCUS: Readonly<Record<string, string>> = {
   ...DAMAGE_FOCUS,
   "vote-before-sync": "crashAt,isolate",
@@ -479,6 +526,9 @@ export const FOCUS: Readonly<Record<string, string>> = {
   "log-not-compared": "isolate,kill",
   "minority-is-enough": "isolate,power",
   "read-without-quorum": "isolate,pause",
+  "pair-with-learner": "depose --features roles",
+  "pair-of-five": "depose --machines 5",
+  "pair-of-older-term": "depose",
   "votes-twice": "isolate,kill",
   "conflict-kept": "isolate,pause",
   "vote-not-synced": "crashAt,isolate,power",
