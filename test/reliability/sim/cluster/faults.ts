@@ -16,6 +16,9 @@ const CALLS: Readonly<Record<Place, RegExp>> = {
   snap: /^(write|sync|rename|unlink|create) .*(\.snap|snap\/tmp)/,
 };
 
+/** Half of the crashes in a commit wait for this. Other faults seldom hit a deferred commit. */
+const DB_SYNC = /^sync .*db\b/;
+
 const HUNG_CALLS = { ...CALLS, all: /^(write|sync|rename|truncate|unlink|create) /, reads: /^/ };
 
 /** What a slow link adds to each message. It is more than an election timeout. */
@@ -76,7 +79,7 @@ export class Faults {
         return this.#find(fault.who).crash("power lost", ms);
       case "crashAt":
         return this.#find(fault.who).crashAt(
-          CALLS[fault.of],
+          fault.of === "db" && fault.at % 2 === 0 ? DB_SYNC : CALLS[fault.of],
           fault.isKill ? "killed" : "power lost",
           fault.ms,
         );
