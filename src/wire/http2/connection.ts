@@ -142,6 +142,7 @@ export class Connection<Owner> {
     if (this.closeReason !== undefined) return;
     this.nowMs = nowMs;
     this.streamWindows.tick();
+    this.#control.bandwidthPing.answerIfDue(nowMs);
     const verdict = this.#keepalive.check(nowMs, this.#streams.size);
     if (verdict === "ping") this.#control.ping(KEEPALIVE_PING, 0);
     if (verdict === "dead") this.#finish(NOT_ACKED);
@@ -177,6 +178,7 @@ export class Connection<Owner> {
   /** Takes all output that can be sent now. It may be empty. */
   takeOutput(): Uint8Array {
     this.#sender.pump();
+    if (this.isOpen) this.#control.bandwidthPing.answerIfDue(this.nowMs);
     this.#flushAsked = false;
     this.#control.pongBytes = 0;
     return this.#out.take();
@@ -304,6 +306,7 @@ export class Connection<Owner> {
 
   sentData(bytes: number): void {
     this.#stall.sent(bytes);
+    this.#control.bandwidthPing.sentData(bytes);
     this.floods.sentData();
     this.#pings?.entitle();
   }

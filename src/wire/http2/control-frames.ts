@@ -1,4 +1,5 @@
 import { textToBytes } from "../../common/base/index.ts";
+import { BandwidthPing } from "./bandwidth-ping.ts";
 import { Flag, FrameType } from "./frames.ts";
 import type { OutputBuffer } from "./output.ts";
 
@@ -7,6 +8,7 @@ export class ControlFrames {
   readonly #out: OutputBuffer;
   /** The bytes of the pending output that are answers to pings. */
   pongBytes = 0;
+  readonly bandwidthPing: BandwidthPing = new BandwidthPing((payload) => this.pong(payload));
 
   constructor(out: OutputBuffer) {
     this.#out = out;

@@ -168,7 +168,7 @@ export class FrameHandler<Owner> implements FrameSink {
   }
 
   #ping(flags: number, id: number, bytes: Uint8Array, start: number, end: number): void {
-    const { pings, shutdown, streams, control } = this.#parts;
+    const { role, pings, shutdown, streams, control } = this.#parts;
     if (id !== 0) violation("PING on a stream");
     requireLength(end - start, 8);
     if ((flags & Flag.ack) !== 0) {
@@ -178,7 +178,9 @@ export class FrameHandler<Owner> implements FrameSink {
     if (pings?.permits(this.#connection.nowMs, streams.size) === false) {
       throw new ConnectionError(ErrorCode.enhanceYourCalm, "too_many_pings");
     }
-    control.pong(bytes.subarray(start, end));
+    const payload = bytes.subarray(start, end);
+    const isHeld = role === "server" && control.bandwidthPing.take(payload, this.#connection.nowMs);
+    if (!isHeld) control.pong(payload);
   }
 
   #goaway(id: number, bytes: Uint8Array, start: number, end: number): void {
