@@ -15,8 +15,8 @@ import { Intake, SHORT_BYTES, type Worker } from "./intake.ts";
 /** How often expired calls are looked for, while any call has a deadline. */
 const EXPIRE_MS = 20;
 /**
- * How long the answer to a ping waits for other output. Go's clients ping after almost every reply,
- * to measure the connection's bandwidth. A write for each ping would cost both sides much CPU time.
+ * How long the answer to a ping waits for other output. Clients ping after almost every reply, to
+ * measure the connection's bandwidth. A write for each ping would cost both sides much CPU time.
  */
 const PONG_MS = 10;
 /** How often keepalive and the progress of `drain` are checked. */
@@ -77,6 +77,7 @@ export class GrpcServer {
   readonly #ticker: Timer;
   readonly #deadlines: DeadlineWatch;
   #dirty: SocketConnection[] = [];
+  #flushing: NodeJS.Immediate | undefined;
   /** Connections whose only output is answers to pings. */
   readonly #waiting = new Set<SocketConnection>();
   #pongs: Timer | undefined;
@@ -129,6 +130,7 @@ export class GrpcServer {
     const dirty = this.#dirty;
     if (dirty.length === 0) return;
     this.#dirty = [];
+    clearImmediate(this.#flushing);
     for (const connection of dirty) connection.flush();
   }
 
@@ -138,7 +140,7 @@ export class GrpcServer {
   }
 
   flushSoon(connection: SocketConnection): void {
-    if (this.#dirty.push(connection) === 1) setImmediate(() => this.flushAll());
+    if (this.#dirty.push(connection) === 1) this.#flushing = setImmediate(() => this.flushAll());
   }
 
   /**
