@@ -9,6 +9,15 @@ const PAUSE_BOUNDS = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.03, 0.05, 0.1, 
 /** The thread's CPU time is read at most this often. */
 const READ_MS = 1;
 
+/** How often the meter decides whether to measure the next turns. */
+const PERIOD_MS = 100;
+/** A loop that has worked for `ms` in one period is measured for the next `periods`. */
+const BUSY = { ms: 20, periods: 20 };
+/** Otherwise one period in so many is measured. As a prime, it is in step with no other work. */
+const SAMPLED_ONE_IN = 11;
+/** A sampled turn stands for those that were left out, unless it has lasted this many seconds. */
+const LONG_SECONDS = 0.005;
+
 /** The kinds of garbage collections. */
 const KINDS: Readonly<Record<number, string>> = {
   1: "scavenge",
@@ -21,6 +30,8 @@ const KINDS: Readonly<Record<number, string>> = {
 /**
  * Measures how long the event loop was blocked: the main thread's CPU time in each turn, and the
  * pauses of the garbage collector. Wall time would include other processes on a busy machine.
+ * Measuring each turn would take a twentieth of a lightly loaded member's CPU time, so such a
+ * member is only sampled. A single long turn can be missed then, but starts a full measurement.
  */
 export class LoopMeter {
   /**
@@ -34,7 +45,12 @@ export class LoopMeter {
   #timer: Timer | undefined;
   #readAt = 0;
   #cpuSeconds = 0;
-  #isOver = false;
+  /** For how many turns a measured one stands; 0 while none are measured. */
+  #weight = 0;
+  #immediate: NodeJS.Immediate | undefined;
+  /** The periods that are still to be measured fully. It counts on below 0. */
+  #periodsLeft = BUSY.periods;
+  #workedMs = 0;
 
   constructor() {
     this.pauses = new Map(Object.values(KINDS).map((kind) => [kind, new Histogram(PAUSE_BOUNDS)]));
@@ -44,8 +60,9 @@ export class LoopMeter {
    * Begins to measure after `afterMs`. Measuring loads a module of Node, so beginning at once would
    * delay the start of a member.
    */
-  start(afterMs: number): void {
+  start(afterMs: number, every: (ms: number, work: () => void) => void): void {
     this.#timer = after(afterMs, () => this.#begin()).unref();
+    every(PERIOD_MS, () => this.#endPeriod());
   }
 
   #begin(): void {
@@ -53,29 +70,47 @@ export class LoopMeter {
       for (const entry of list.getEntries()) this.#paused(entry);
     });
     this.#observer.observe({ entryTypes: ["gc"] });
-    this.#cpuSeconds = cpuSeconds();
-    this.#readAt = performance.now();
-    this.#next();
+    this.#measure(1);
+  }
+
+  #endPeriod(): void {
+    if (this.#observer === undefined) return;
+    const workedMs = performance.now() - performance.nodeTiming.idleTime;
+    this.#periodsLeft = workedMs - this.#workedMs >= BUSY.ms ? BUSY.periods : this.#periodsLeft - 1;
+    this.#workedMs = workedMs;
+    if (this.#periodsLeft > 0) this.#measure(1);
+    else this.#measure(this.#periodsLeft % SAMPLED_ONE_IN === 0 ? SAMPLED_ONE_IN : 0);
+  }
+
+  #measure(weight: number): void {
+    if (weight === 0) clearImmediate(this.#immediate);
+    else if (this.#weight === 0) {
+      this.#cpuSeconds = cpuSeconds();
+      this.#readAt = performance.now();
+      this.#next();
+    }
+    this.#weight = weight;
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#measure(0);
     this.#timer?.stop();
     this.#observer?.disconnect();
+    this.#observer = undefined;
   }
 
   /** An unref'd immediate runs once in each turn, and does not keep the event loop awake. */
   #next(): void {
-    setImmediate(this.#turn).unref();
+    this.#immediate = setImmediate(this.#turn).unref();
   }
 
   readonly #turn = (): void => {
-    if (this.#isOver) return;
     const now = performance.now();
-    if (now - this.#readAt < READ_MS) this.turns.observe(0);
+    if (now - this.#readAt < READ_MS) this.turns.observe(0, this.#weight);
     else {
       const seconds = cpuSeconds();
-      this.turns.observe(seconds - this.#cpuSeconds);
+      const took = seconds - this.#cpuSeconds;
+      this.turns.observe(took, took < LONG_SECONDS ? this.#weight : 1);
       this.#cpuSeconds = seconds;
       this.#readAt = performance.now();
     }

@@ -99,7 +99,7 @@ function work(ms: number): void {
 
 test("a long turn is seen, idling is not, and the meter keeps nobody awake", async () => {
   const meter = new LoopMeter();
-  meter.start(0);
+  meter.start(0, () => {});
   await new Promise((resume) => setTimeout(resume, 20));
   const longTurns = () => meter.turns.counts.slice(5).reduce((sum, count) => sum + count, 0);
   const before = longTurns();
@@ -112,4 +112,32 @@ test("a long turn is seen, idling is not, and the meter keeps nobody awake", asy
   await new Promise((resume) => setTimeout(resume, 100));
   assert.ok(meter.turns.sum - sum < 0.05);
   meter.stop();
+});
+
+test("a calm loop is sampled without bias, and a busy one is measured whole", async (t) => {
+  let workedMs = 0;
+  let endPeriod: (() => void) | undefined;
+  t.mock.method(performance, "now", () => performance.nodeTiming.idleTime + workedMs);
+  t.mock.method(process, "threadCpuUsage", () => ({ user: 0, system: 0 }));
+  const meter = new LoopMeter();
+  t.after(() => meter.stop());
+  meter.start(0, (_, repeated) => (endPeriod = repeated));
+  await new Promise((resume) => setTimeout(resume, 1));
+  const turnsIn = async (periods: number): Promise<number[]> => {
+    const counts: number[] = [];
+    while (counts.length < periods) {
+      const before = meter.turns.count;
+      endPeriod!();
+      await new Promise(setImmediate);
+      counts.push(meter.turns.count - before);
+    }
+    return counts;
+  };
+  await turnsIn(25);
+  assert.deepEqual(
+    (await turnsIn(22)).filter((count) => count > 0),
+    [11, 11],
+  );
+  workedMs += 30;
+  assert.deepEqual(await turnsIn(3), [1, 1, 1]);
 });

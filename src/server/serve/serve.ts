@@ -253,7 +253,7 @@ async function beReady(
   links.noteServing();
   parts.beforeReady();
   ports.serveClients(config);
-  loop.start(LOOP_METER_MS);
+  loop.start(LOOP_METER_MS, (ms, work) => member.every(ms, work));
   logger.info("ready to serve client requests");
   api.health.startServing();
 }
