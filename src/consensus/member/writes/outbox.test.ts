@@ -26,3 +26,30 @@ test("each delayed commit index leaves once, and heartbeats leave at once and ar
   }
   assert.deepEqual(beats, [3n, 3n]);
 });
+
+test("a commit index waits for further entries only while writes are dense", async () => {
+  const is = { now: 0, index: 0, sent: 0 };
+  const outbox = new Outbox({
+    network: { send: (messages) => (is.sent += messages.length) },
+    time: { now: () => is.now, sleep: async () => {} },
+    forwarded: { commits: () => false },
+    heartbeats: { sent: () => {} },
+    isStopped: () => false,
+  });
+  const entries = [{ term: 1, index: 0, type: 0, data: new Uint8Array(0) }];
+  for (const [gapMs, atOnce] of [
+    [100, 1],
+    [1, 0],
+    [12, 1],
+  ] as const) {
+    for (let write = 0; write < 10; write++, is.now += gapMs) {
+      outbox.add(message({ type: MESSAGE_TYPE.app, to: 2n, index: is.index++, entries }));
+      outbox.flush();
+    }
+    is.sent = 0;
+    outbox.add(message({ type: MESSAGE_TYPE.app, to: 2n, index: is.index, commit: is.index }));
+    outbox.flush();
+    assert.equal(is.sent, atOnce, `with gaps of ${gapMs} ms`);
+    await new Promise(setImmediate);
+  }
+});

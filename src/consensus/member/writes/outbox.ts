@@ -6,6 +6,10 @@ import type { NetworkPort, TimePort } from "../ports.ts";
 
 /** How long a message that only brings a commit index waits for another one to the same member. */
 const COMMIT_WAIT_MS = 1;
+/** It does not wait if new entries are on average further apart than this, since none will follow. */
+const SPARSE_MS = 4;
+/** The weight of the latest gap in that average, and the most that one gap counts for. */
+const GAP = { weight: 1 / 4, msMax: 4 * SPARSE_MS };
 
 export interface OutboxOptions {
   readonly network: Pick<NetworkPort, "send">;
@@ -21,6 +25,7 @@ export class Outbox {
   readonly #acks: AckFilter;
   #messages: Message[] = [];
   #isDelaying = false;
+  #lastAppend = { index: 0, at: 0, gapMs: 0 };
 
   constructor(options: OutboxOptions) {
     this.#options = options;
@@ -30,12 +35,21 @@ export class Outbox {
   add(m: Message): void {
     this.#messages.push(m);
     if (m.type === MESSAGE_TYPE.heartbeat) this.#options.heartbeats.sent(m.to);
+    if (m.type === MESSAGE_TYPE.app && m.entries.length > 0) this.#noteAppend(m.index);
+  }
+
+  #noteAppend(index: number): void {
+    const last = this.#lastAppend;
+    if (index === last.index) return;
+    const at = this.#options.time.now();
+    const gapMs = last.gapMs + GAP.weight * (Math.min(at - last.at, GAP.msMax) - last.gapMs);
+    this.#lastAppend = { index, at, gapMs };
   }
 
   /**
    * Sends the messages. A message that only brings a commit index waits for a moment, since the
    * next message usually contains that index too. It does not wait if the other member needs the
-   * index to answer a client.
+   * index to answer a client, or if writes are sparse.
    */
   flush(): void {
     if (this.#messages.length === 0) return;
@@ -51,7 +65,7 @@ export class Outbox {
   #canWait({ type, to, entries, commit }: Message): boolean {
     if (type !== MESSAGE_TYPE.app) return false;
     const commitsProposal = this.#options.forwarded.commits(to, commit);
-    return entries.length === 0 && !commitsProposal;
+    return entries.length === 0 && !commitsProposal && this.#lastAppend.gapMs <= SPARSE_MS;
   }
 
   #flushLater(): void {
