@@ -368,7 +368,9 @@ export class RawNode {
       to: LOCAL_APPEND,
       from: this.#raft.id,
       entries,
-      ...hardState,
+      term: hardState?.term ?? 0,
+      vote: hardState?.vote ?? NONE,
+      commit: hardState?.commit ?? 0,
       snapshot,
       responses,
     });

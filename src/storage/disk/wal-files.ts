@@ -264,7 +264,10 @@ export class WalFiles {
    * DiskError.
    */
   append(batch: LogBatch): Promise<void> {
-    return this.#submit(batch, undefined);
+    const isBusy = this.#running !== undefined || this.#failure !== undefined;
+    if (batch.mustSync || isBusy) return this.#submit(batch, undefined);
+    this.#encode({ batch, snapshot: undefined });
+    return Promise.resolve();
   }
 
   /**
@@ -464,8 +467,8 @@ export class WalFiles {
   }
 
   /**
-   * Writes the hard state, unsynced if all before it is on the disk. It stays in the encoder, and so
-   * becomes the first record of the next synced write. Only that place is safe: `wal/repair.ts`
+   * Writes the hard state, unsynced if all before it is on the disk. It stays in the encoder, and
+   * so becomes the first record of the next synced write. Only that place is safe: `wal/repair.ts`
    * takes records after an intact hard state as proof that a damaged one before it was durable.
    */
   async #writeState({ done }: Job): Promise<void> {

@@ -26,7 +26,8 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 // the damaged one: entries, then one hard state, with snapshot positions anywhere among them. There
 // was a later write if an entry or another hard state follows the hard state, or if the hard state
 // commits the damaged record, which was durable then. Only the first write of a log can commit its
-// own entries. A write may also begin with a hard state, which then follows no damage of that write.
+// own entries. A write may also begin with a hard state, which then follows no damage of that
+// write.
 //
 // The checksum does not cover the type of a record, so one flipped bit can turn an entry into a
 // hard state with the right checksum. That is never a torn write, and `Replay` refuses the log. It

@@ -8,13 +8,16 @@ function ignore(): void {}
 /** A writer that has begun one write for each size. They end when the test awaits them. */
 function writing(sizes: number[]): LogWriter {
   const ports = {
-    storage: { append: ignore },
+    storage: { append: ignore, setHardState: ignore },
     logSize: { add: ignore },
     log: { append: () => Promise.resolve() },
   };
   const writer = new LogWriter(ports as unknown as LogWriterOptions);
   for (const size of sizes) {
-    writer.write({ entries: [{ data: new Uint8Array(size) }] } as unknown as Ready, ignore);
+    writer.write(
+      { entries: [{ data: new Uint8Array(size) }], mustSync: true } as unknown as Ready,
+      ignore,
+    );
   }
   return writer;
 }
@@ -34,6 +37,17 @@ test("the number of the oldest write grows as writes become durable", async () =
   assert.equal(writer.oldestWrite, 0);
   await writer.settled();
   assert.equal(writer.oldestWrite, undefined);
-  writer.write({ entries: [] } as unknown as Ready, ignore);
+  writer.write({ entries: [], mustSync: true } as unknown as Ready, ignore);
   assert.equal(writer.oldestWrite, 2);
+});
+
+test("a new commit index is done at once, but never before an earlier write", async () => {
+  const commit = { entries: [], hardState: { commit: 1 }, mustSync: false } as unknown as Ready;
+  const writer = writing([1]);
+  let done = 0;
+  writer.write(commit, () => done++);
+  assert.equal(done, 0);
+  await writer.settled();
+  writer.write(commit, () => done++);
+  assert.equal(done, 2);
 });

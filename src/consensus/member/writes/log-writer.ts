@@ -56,10 +56,15 @@ export class LogWriter {
 
   /**
    * Starts to write a Ready. `written` is called when that is durable, in the order of the writes.
+   * If nothing has to be waited for, as for most new commit indexes, that is within this call.
    */
   write(ready: Ready, written: () => void): void {
     const { events, stopProcess } = this.#options;
     const { snapshot, hardState } = ready;
+    if (!ready.mustSync && snapshot === undefined && !this.isWriting) {
+      if (hardState !== undefined) this.#append(ready).catch(stopProcess);
+      return written();
+    }
     const bytes = payloadBytes(ready.entries);
     this.#writes++;
     this.#unwrittenBytes += bytes;
