@@ -74,6 +74,15 @@ test("waits for the processor make neither a quiet period nor a slow read", () =
     }
   }));
 
+test("a lone read on a calm machine sets one timer", (t) =>
+  running(1, async (threads) => {
+    const waiting = threads.time.sleep(1000);
+    const timers = t.mock.method(threads.time, "sleep");
+    threads.blocked(threads.time.now(), 4096);
+    await waiting;
+    assert.equal(timers.mock.callCount(), 1);
+  }));
+
 test("a read that work waits for passes those that lists have asked for in advance", () =>
   running(1, async (threads) => {
     const begun: string[] = [];

@@ -42,7 +42,7 @@ export class ReadThreads {
 
   constructor({ poolThreads, pace }: ReadThreadsOptions, time: Time) {
     this.time = time;
-    this.#clock = new RunningClock(time, LONG_READ_MS);
+    this.#clock = new RunningClock(time, LONG_READ_MS, () => this.#running.size > 0);
     this.#pace = pace ?? new MeasuredPace(time);
     this.#runningMax = Math.max(1, Math.floor(poolThreads * POOL_SHARE.all));
     this.#reserved = Math.ceil(poolThreads * POOL_SHARE.urgent);

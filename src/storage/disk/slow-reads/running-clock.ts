@@ -5,16 +5,19 @@ const STEP_MS = 25;
  * Measures short spans without the time for which the process was kept from running, as beside busy
  * programs or under a CPU limit. A timer reads the clock at each step, so a longer gap between two
  * readings was a wait for the processor. The timer stops `spanMs` after the last use of the clock,
- * and later time counts in full.
+ * and later time counts in full. A punctual timer stops at once unless `isWaiting` holds, so a lone
+ * read on a calm machine costs one wake-up.
  */
 export class RunningClock {
   readonly #time: Time;
   readonly #steps: number;
+  readonly #isWaiting: () => boolean;
   #stepsLeft = 0;
   #readAt = 0;
   #lostMs = 0;
 
-  constructor(time: Time, spanMs: number) {
+  constructor(time: Time, spanMs: number, isWaiting: () => boolean) {
+    this.#isWaiting = isWaiting;
     this.#time = time;
     this.#steps = Math.ceil(spanMs / STEP_MS);
   }
@@ -37,9 +40,12 @@ export class RunningClock {
   }
 
   async #runTimer(): Promise<void> {
-    for (; this.#stepsLeft > 0; this.#stepsLeft--) {
+    while (this.#stepsLeft > 0) {
+      const begun = this.#time.now();
       await this.#time.sleep(STEP_MS);
       this.#read();
+      const isPunctual = this.#readAt - begun < 1.5 * STEP_MS;
+      this.#stepsLeft = isPunctual && !this.#isWaiting() ? 0 : this.#stepsLeft - 1;
     }
   }
 }
