@@ -10,6 +10,12 @@ export interface OpenCall {
   readonly path: string;
 }
 
+interface WrittenFile {
+  readonly fd: number;
+  /** The descriptor's inode number when it was last asked for. */
+  inode?: bigint | undefined;
+}
+
 /**
  * Passes file calls on, and knows which of them are under way. A call cannot be cancelled, so this
  * is how a member learns that its disk hangs, and on which file. It also knows the open files, so
@@ -19,7 +25,7 @@ export class WatchedIo implements FileIo {
   readonly #io: FileIo;
   readonly #paths = new Map<number, string>();
   /** The files that are open for writing, by the path that each should have now. */
-  readonly #written = new Map<string, { readonly fd: number }>();
+  readonly #written = new Map<string, WrittenFile>();
   /** The calls in the order in which they began, with their results. */
   readonly #calls = new Map<OpenCall, Promise<unknown>>();
   /** Set once a path and its descriptor have shown the same inode. Not all file systems do that. */
@@ -42,18 +48,19 @@ export class WatchedIo implements FileIo {
   async lost(isNeeded: (path: string) => boolean): Promise<string[]> {
     const lost: string[] = [];
     for (const [path, file] of [...this.#written].filter(([name]) => isNeeded(name))) {
-      const isLost = await this.#isLost(path, file.fd);
+      const isLost = await this.#isLost(path, file);
       // The member itself may have closed or replaced the file meanwhile.
       if (isLost && this.#written.get(path) === file) lost.push(path);
     }
     return lost;
   }
 
-  async #isLost(path: string, fd: number): Promise<boolean> {
+  async #isLost(path: string, file: WrittenFile): Promise<boolean> {
     try {
-      const [named, open] = await Promise.all([this.#io.inode?.(path), this.#io.inode?.(fd)]);
-      this.#hasStableInodes ||= named === open;
-      return this.#hasStableInodes && named !== open;
+      const named = await this.#io.inode?.(path);
+      if (named !== file.inode) file.inode = await this.#io.inode?.(file.fd);
+      this.#hasStableInodes ||= named === file.inode;
+      return this.#hasStableInodes && named !== file.inode;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       return code === "ENOENT" || code === "ENOTDIR";
