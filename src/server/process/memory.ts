@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { existsSync } from "node:fs";
 import { cgroupFolders, kernelText } from "../../common/command-line/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { MemoryBudget, MemoryLevel, MemoryPort } from "../api/index.ts";
@@ -363,7 +363,9 @@ const LIMIT_BYTES_MAX = 2 ** 60;
  */
 export function cgroupLimitBytes(root = "/"): number {
   const limits = cgroupFolders("memory", root)
-    .flatMap((folder) => [join(folder, "memory.max"), join(folder, "memory.limit_in_bytes")])
+    .flatMap((folder) => [`${folder}/memory.max`, `${folder}/memory.limit_in_bytes`])
+    // This runs each second, and the error for a missing file costs more than all the rest.
+    .filter((file) => existsSync(file))
     .map((file) => Number.parseInt(kernelText(file), 10));
   return Math.min(...limits.filter((bytes) => bytes < LIMIT_BYTES_MAX));
 }
