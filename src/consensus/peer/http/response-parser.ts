@@ -19,6 +19,7 @@ export interface ResponseSink {
 /** Longest head, and longest line before a chunk. */
 const LINES_BYTES_MAX = 64 * 1024;
 const LINE_FEED = 10;
+const CARRIAGE_RETURN = 13;
 
 type State = "head" | "chunkSize" | "chunk" | "chunkEnd" | "trailer" | "length" | "rest" | "done";
 
@@ -41,8 +42,27 @@ export class ResponseParser {
     while (at < bytes.length && this.#state !== "done") {
       if (this.#state === "rest") return this.#sink.body(at === 0 ? bytes : bytes.subarray(at));
       const isBody = this.#state === "chunk" || this.#state === "length";
-      at = isBody ? this.#feedBody(bytes, at) : this.#feedLine(bytes, at);
+      at = isBody
+        ? this.#feedBody(bytes, at)
+        : this.#feedChunk(bytes, at) || this.#feedLine(bytes, at);
     }
+  }
+
+  /**
+   * Takes a whole chunk of the usual form without making strings, and returns where it ends.
+   * Returns 0 for any other input. Nearly each message of a peer arrives so.
+   */
+  #feedChunk(bytes: Uint8Array, from: number): number {
+    if (this.#state !== "chunkSize" || this.#line !== "") return 0;
+    let size = 0;
+    let at = from;
+    for (; at < bytes.length && at < from + 8 && hexDigit(bytes[at]!) >= 0; at++) {
+      size = 16 * size + hexDigit(bytes[at]!);
+    }
+    const end = at + 2 + size;
+    if (size === 0 || !isLineEnd(bytes, at) || !isLineEnd(bytes, end)) return 0;
+    this.#sink.body(bytes.subarray(at + 2, end));
+    return end + 2;
   }
 
   #feedBody(bytes: Uint8Array, at: number): number {
@@ -135,6 +155,16 @@ export class ResponseParser {
     this.#state = "done";
     this.#sink.end();
   }
+}
+
+/** The value of a digit or a lower-case letter from a to f; -1 for other bytes. */
+function hexDigit(byte: number): number {
+  if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
+  return byte >= 0x61 && byte <= 0x66 ? byte - 0x61 + 10 : -1;
+}
+
+function isLineEnd(bytes: Uint8Array, at: number): boolean {
+  return at + 1 < bytes.length && bytes[at] === CARRIAGE_RETURN && bytes[at + 1] === LINE_FEED;
 }
 
 function malformed(what: string): never {
