@@ -27,8 +27,8 @@ export interface LogPort {
     readonly mustSync: boolean;
   }): Promise<void>;
   /**
-   * Writes the commit index of the latest `append`, which otherwise waits for the next synced write.
-   * It then survives the process, but perhaps no power failure. Rejects as `append` does.
+   * Writes the commit index of the latest `append`, which otherwise waits for the next synced
+   * write. It then survives the process, but perhaps no power failure. Rejects as `append` does.
    */
   writeCommitIndex(): Promise<void>;
   /** Writes and syncs a `.snap` file, and then the snapshot record of the log. */
@@ -312,8 +312,12 @@ export interface TimePort {
   turnIsSpent(since?: number): boolean;
   /** Resolves in a later turn, after others that wait. */
   nextTurn(): Promise<void>;
-  /** Calls `work` in a later turn, after all input that has arrived was read. */
-  soon(work: () => void): void;
+  /**
+   * Calls `work` in a later turn, after all input that has arrived was read. If the only `purpose`
+   * is to gather that input and none is likely, it may run in this turn, but never within this
+   * call.
+   */
+  soon(work: () => void, purpose?: "gather"): void;
   sleep(ms: number): Promise<void>;
 }
 

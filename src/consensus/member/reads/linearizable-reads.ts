@@ -104,7 +104,7 @@ export class LinearizableReads {
     this.#options.time.soon(() => {
       this.#isScheduled = false;
       this.#begin();
-    });
+    }, "gather");
   }
 
   #begin(): void {
