@@ -10,6 +10,7 @@ import { Events } from "./events.ts";
 import { ForwardedProposals } from "./writes/forwarded-proposals.ts";
 import { HealthMonitor } from "./health/health-monitor.ts";
 import { HeartbeatMonitor } from "./leader/heartbeat-monitor.ts";
+import { HeartbeatSummaries } from "./checks/heartbeat-summaries.ts";
 import { HistoryGuard } from "./history/history-guard.ts";
 import { Inbox } from "./membership/inbox.ts";
 import { Elections } from "./leader/elections.ts";
@@ -69,6 +70,7 @@ export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly events: Events;
   readonly logSize: LogSize;
   readonly history: StateHistory;
+  readonly summaries: HeartbeatSummaries;
   /** See `Member.roleOf`. */
   readonly roleOf: (id: bigint) => MemberRole | undefined;
 
@@ -208,6 +210,7 @@ function newContext(options: MemberOptions, tasks: Tasks, later: () => Parts): C
   const { config, ids, ports } = options;
   const metrics = options.metrics ?? new MemberMetrics();
   const { isStopped, spawn, every, stopProcess } = tasks;
+  const history = new StateHistory(options.state, options.node.status().lastIndex);
   return {
     ...options,
     ...config,
@@ -224,7 +227,8 @@ function newContext(options: MemberOptions, tasks: Tasks, later: () => Parts): C
     ownSlicer: Slicer.alone(ports),
     promptSlicer: Slicer.prompt(ports),
     logSize: new LogSize(),
-    history: new StateHistory(options.state, options.node.status().lastIndex),
+    history,
+    summaries: new HeartbeatSummaries(history),
     roleOf: (id) => {
       const member = options.state.members.get(id);
       return member && options.listedRole?.(member);

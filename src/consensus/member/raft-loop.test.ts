@@ -121,6 +121,7 @@ class Bench {
       changes: new MemberChanges(timeouts),
       outbox: new Outbox({ ...base, forwarded: this.forwarded }),
       log: new LogWriter(base),
+      summaries: { addTo: (m: Message) => m, received: () => {} },
       historyGuard: { admit: (m: Message) => m, marked: (m: Message) => m, tick: () => {} },
     };
     this.loop = new RaftLoop(parts as unknown as RaftLoopOptions);

@@ -12,6 +12,7 @@ import {
 import type { Applied, State } from "../../state/apply/index.ts";
 import type { RawNode, ReadState, Ready, SoftState } from "../raft/index.ts";
 import type { Applier } from "./writes/applier.ts";
+import type { HeartbeatSummaries } from "./checks/heartbeat-summaries.ts";
 import type { DiskMonitor } from "./health/disk-monitor.ts";
 import type { HealthMonitor } from "./health/health-monitor.ts";
 import type { HistoryGuard } from "./history/history-guard.ts";
@@ -68,6 +69,7 @@ export interface RaftLoopOptions {
   readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isBlocking" | "isLogSlow">;
   readonly health: Pick<HealthMonitor, "reported">;
   readonly historyGuard: Pick<HistoryGuard, "admit" | "marked" | "tick">;
+  readonly summaries: Pick<HeartbeatSummaries, "addTo" | "received">;
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
   readonly forwarded: ForwardedProposals;
@@ -213,7 +215,7 @@ export class RaftLoop {
     this.#options.time.soon(() => {
       this.#isScheduled = false;
       this.runPass();
-    });
+    }, "gather");
   }
 
   // ---- 2. propose
@@ -243,7 +245,9 @@ export class RaftLoop {
     for (const received of this.#received.take()) {
       const m = this.#options.historyGuard.admit(received);
       if (m === undefined) continue;
-      if (m.type === MESSAGE_TYPE.heartbeatResp) this.#events.heartbeatAnswered(m);
+      const isAnswer = m.type === MESSAGE_TYPE.heartbeatResp;
+      if (isAnswer) this.#events.heartbeatAnswered(m);
+      if (isAnswer || m.type === MESSAGE_TYPE.heartbeat) this.#options.summaries.received(m);
       if (m.type === MESSAGE_TYPE.prop) this.#options.forwarded.propose(m);
       else if (m.type !== MESSAGE_TYPE.readIndex || !this.#events.readIndexAsked(m)) {
         this.#node.step(m);
@@ -309,8 +313,9 @@ export class RaftLoop {
    * former leader has a term already, and keeps it.
    */
   #annotated(m: Message): Message {
-    const { health, historyGuard, memberId } = this.#options;
-    if (m.type === MESSAGE_TYPE.heartbeatResp) return health.reported(m);
+    const { health, historyGuard, memberId, summaries } = this.#options;
+    if (m.type === MESSAGE_TYPE.heartbeat) return summaries.addTo(historyGuard.marked(m));
+    if (m.type === MESSAGE_TYPE.heartbeatResp) return summaries.addTo(health.reported(m));
     const isOwnProposal = m.type === MESSAGE_TYPE.prop && m.from === memberId && m.logTerm === 0;
     return isOwnProposal ? withTerm(m, this.#position().term) : historyGuard.marked(m);
   }

@@ -7,7 +7,7 @@
  *   412  the peer is another member than the one that was meant
  *
  * Any change to what a summary covers, or to how a digest is computed, needs a new version in the
- * path. Otherwise a rolling upgrade would stop its first member.
+ * path and in `heartbeat-summaries.ts`. Otherwise a rolling upgrade would stop its first member.
  */
 import type { StateSummary } from "../member/index.ts";
 

@@ -9,6 +9,7 @@ import { peerUrlOf, Server } from "../../../../test/reliability/sim/scripted/ser
 import { DamageError, textToBytes } from "../../../common/base/index.ts";
 import { fail, MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
 import type { PeerReply } from "../ports.ts";
+import { HeartbeatSummaries } from "./heartbeat-summaries.ts";
 
 const ROUND_MS = 2100;
 
@@ -330,3 +331,40 @@ testWith({
   assert.deepEqual(servers.map(resultOf), ["agreed", "agreed", "agreed"]);
   assert.deepEqual(leader.member.state.alarms.list(), []);
 });
+
+for (const isOlder of [false, true]) {
+  clusterTest(
+    isOlder
+      ? "beside members that send no summaries, a member asks each two seconds"
+      : "under steady writes, heartbeats keep three voters agreed without a request",
+    async ({ leader, servers, sleep }, t) => {
+      if (isOlder) t.mock.method(HeartbeatSummaries.prototype, "received", () => {});
+      await sleep(ROUND_MS);
+      const requests = t.mock.method(PeerLinks.prototype, "stateSummary");
+      for (let i = 0; i < 100; i++) await Promise.all([leader.put("k"), sleep(100)]);
+      assert.equal(requests.mock.callCount(), isOlder ? 5 * 3 * 2 : 0);
+      assert.deepEqual(servers.map(resultOf), ["agreed", "agreed", "agreed"]);
+    },
+  );
+}
+
+for (const role of ["leader", "follower"] as const) {
+  for (const writes of [30, 33, 36, 39]) {
+    clusterTest(
+      `a ${role} that diverges after ${writes} steady writes stops within two seconds`,
+      async (cluster) => {
+        const { leader, sleep } = cluster;
+        const write = async (count: number): Promise<void> => {
+          for (let i = 0; i < count; i++) {
+            leader.open(RPC.KV.Put, { key: textToBytes("k") });
+            await sleep(100);
+          }
+        };
+        await write(writes);
+        const damages = diverge(cluster[role]);
+        await write(ROUND_MS / 100);
+        assert.equal(damages.length, 1);
+      },
+    );
+  }
+}

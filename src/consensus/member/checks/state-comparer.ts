@@ -2,11 +2,15 @@ import { DamageError, deferred } from "../../../common/base/index.ts";
 import { connected, otherVoters, type VoterOptions } from "../leader/voters.ts";
 import type { MemberConfig } from "../options.ts";
 import type { ErrorLogger, NetworkPort, StateSummary, TimePort } from "../ports.ts";
+import type { HeartbeatSummaries } from "./heartbeat-summaries.ts";
 import type { StateHistory } from "./state-history.ts";
 import { differences, isDecided, judgeState, type StateVerdict } from "./state-verdict.ts";
 
-/** How often a member compares its state, if that has changed since a majority agreed with it. */
-const COMPARE_MS = 2000;
+/**
+ * At this interval, a member asks the voters unless a majority has agreed with the state that it
+ * had an interval ago, or a later one. So each change is compared within two intervals.
+ */
+const ROUND_MS = 1000;
 
 /** Silent voters delay a start or a snapshot by this many election timeouts at most. */
 const WAIT_TIMEOUTS = 2;
@@ -21,6 +25,7 @@ type EtcdChecks = Pick<
 
 export interface StateComparerOptions extends VoterOptions, EtcdChecks {
   readonly history: StateHistory;
+  readonly summaries: Pick<HeartbeatSummaries, "take" | "tellAgain">;
   readonly network: NetworkPort;
   readonly time: Pick<TimePort, "sleep">;
   readonly logger: ErrorLogger;
@@ -48,6 +53,8 @@ export class StateComparer {
   readonly #initial: StateSummary | undefined;
   #verdict: StateVerdict["kind"] | undefined;
   #agreedIndex = 0;
+  /** The index that a majority must have agreed with by the next round; 0 after a round that asked. */
+  #dueIndex = 0;
   #running = 0;
   #isServing = false;
 
@@ -62,11 +69,38 @@ export class StateComparer {
   }
 
   start(): void {
-    const { every, spawn, history } = this.#options;
+    const { every, spawn, summaries } = this.#options;
     spawn(this.#compare(this.#initial));
-    every(COMPARE_MS, () => {
-      if (this.#running === 0) spawn(this.#compare(history.latest));
+    every(ROUND_MS, () => this.#round());
+    // The rounds of two members are not in step, and each needs a summary from after its last one.
+    every(ROUND_MS / 2, () => summaries.tellAgain());
+  }
+
+  #round(): void {
+    const { history, spawn, summaries } = this.#options;
+    const heard = summaries.take();
+    if (this.#running > 0) return;
+    // Heartbeats can only prolong an agreement. Every other verdict comes from asking.
+    if (this.#verdict === "agreed") {
+      this.#agreedIndex = Math.max(this.#agreedIndex, this.#indexAgreedIn(heard));
+    }
+    const { latest } = history;
+    const mustAsk = this.#agreedIndex < this.#dueIndex;
+    this.#dueIndex = mustAsk ? 0 : (latest?.index ?? 0);
+    if (mustAsk) spawn(this.#compare(latest));
+  }
+
+  /** The highest index at or after which a majority of the voters had this member's state, or 0. */
+  #indexAgreedIn(heard: ReadonlyMap<bigint, StateSummary>): number {
+    const { history, memberId, state } = this.#options;
+    const voters = state.members.list().filter(({ isLearner }) => !isLearner);
+    const indexes = voters.map(({ id }) => {
+      const theirs = id === memberId ? history.latest : heard.get(id);
+      const own = theirs && history.upTo(theirs.index);
+      if (theirs === undefined || own?.index !== theirs.index) return 0;
+      return differences(own, theirs).length === 0 ? own.index : 0;
     });
+    return indexes.toSorted((a, b) => b - a)[voters.length >> 1] ?? 0;
   }
 
   /**

@@ -61,7 +61,7 @@ const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
       "compared-only-at-start",
       "a running member does not compare its state",
       COMPARER,
-      "if (this.#running === 0) spawn(this.#compare(history.latest));",
+      "if (mustAsk) spawn(this.#compare(latest));",
       "",
     ),
     "strayRole",
