@@ -5,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import type { Plugin } from "esbuild";
+import { plainFields } from "./plain-fields.ts";
 
 const CALL =
   /(?<![\w$.#?!)\]])((?:[\w$#]+[?!]?\.)*#?(?:logger|lines))(\.(?:debug|info|warn|error|fatal)|\[level\])\(/g;
@@ -19,7 +20,7 @@ export function markCallers(source: string, path: string, observe: string): stri
   return marked === source ? source : `import { at as logPlace } from "${observe}"; ${marked}`;
 }
 
-/** Marks the calls of the log in a bundle. */
+/** Marks the calls of the log, and runs `plainFields`: only one plugin can load a file. */
 export const callers: Plugin = {
   name: "callers",
   setup(build) {
@@ -29,7 +30,7 @@ export const callers: Plugin = {
       if (file!.startsWith("common/observe/")) return undefined;
       const source = readFileSync(path, "utf8");
       return {
-        contents: markCallers(source, path, `${root}common/observe/index.ts`),
+        contents: plainFields(markCallers(source, path, `${root}common/observe/index.ts`), file!),
         loader: "ts",
       };
     });
