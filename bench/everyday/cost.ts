@@ -9,8 +9,8 @@ import { countThreads, type ThreadWork } from "./threads.ts";
 import type { DiskWork } from "./volume.ts";
 
 const RATES = numbers("rate", [8, 80]);
-/** At 8 calls a second, members have had so many after ten minutes. */
-const WARM_CALLS = number("warm", 5000);
+/** Members count as warm after the calls of this many seconds. */
+const WARM_SECONDS = 600;
 const SETTLE_SECONDS = number("settle", 20);
 const SECONDS = number("seconds", 120);
 
@@ -34,7 +34,8 @@ const FIGURES: Figures<Sample> = {
 export async function cost(contenders: readonly Contender[]): Promise<void> {
   for (const rate of RATES) {
     const sides = await startSides(contenders, { rate });
-    await together(sides, { kind: "mix", calls: WARM_CALLS });
+    const warmCalls = number("warm", rate * WARM_SECONDS);
+    await together(sides, { kind: "mix", calls: warmCalls });
     await together(sides, { kind: "forget" });
     for (const volume of sides.flatMap(({ volumes }) => volumes)) volume.sync();
     // Pauses between calls lead through code that the warm-up has not run.
@@ -44,7 +45,7 @@ export async function cost(contenders: readonly Contender[]): Promise<void> {
     await stopSides(sides);
     printComparison(contenders, rowsOf(FIGURES, samples), [
       `${rate} calls/s for ${SECONDS} s, on three members of each program at the same time.`,
-      `Before that, each cluster had ${WARM_CALLS} such calls one after the other, a compaction,`,
+      `Before that, each cluster had ${warmCalls} such calls one after the other, a compaction,`,
       `and ${SETTLE_SECONDS} s of this load. CPU time, waits and wake-ups are those of all three.`,
     ]);
   }

@@ -2,7 +2,7 @@
  * Three members at everyday load, beside etcd. All clusters run at the same time, so other work on
  * the machine affects them alike. Without the name of a part, all parts run.
  *
- *   npm run bench -- everyday cost [--rate 8,80] [--warm 5000] [--settle 20] [--seconds 120]
+ *   npm run bench -- everyday cost [--rate 8,80] [--warm CALLS] [--settle 20] [--seconds 120]
  *   npm run bench -- everyday lone [--warm 4000] [--rounds 11] [--seconds OF_A_ROUND]
  *   npm run bench -- everyday disks [--disk 100iops,300iops,10ms] [--rate 40] [--warm 3000]
  *                                   [--seconds 60] [--callers 64]
