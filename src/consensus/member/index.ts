@@ -33,6 +33,7 @@ export { Member } from "./member.ts";
 export { type ChangeOutcome, isRefused } from "./membership/membership.ts";
 export type { MemberConfig, MemberOptions } from "./options.ts";
 export type {
+  CpuPort,
   HashPort,
   BasicLogger,
   LogPort,

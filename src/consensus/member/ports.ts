@@ -321,6 +321,13 @@ export interface TimePort {
   sleep(ms: number): Promise<void>;
 }
 
+export interface CpuPort {
+  /** Whether the event loop has lately spent most of its time waiting for a processor. */
+  isStarved(): boolean;
+  /** The CPU time of the event loop so far. Reading it is a system call. */
+  usedMs(): number;
+}
+
 export interface BasicLogger {
   info(message: string, fields?: object): void;
   warn(message: string, fields?: object): void;
@@ -358,6 +365,8 @@ export interface Ports {
   /** Creates the links to the other members. They call this member through the inbox. */
   readonly connect: (inbox: PeerInbox) => NetworkPort;
   readonly time: TimePort;
+  /** Without it, the member never counts as starved. */
+  readonly cpu?: CpuPort | undefined;
   /**
    * Milliseconds since 1970. This clock can jump, so it gives timestamps and never measures waits.
    */

@@ -209,13 +209,14 @@ async function settlePageFile(
 
 function portsOf(
   { connect, logger }: BootOptions,
-  { time, wallMs }: Host,
+  { time, cpu, wallMs }: Host,
   disk: Pick<Ports, "disk" | "log" | "pageFile" | "received">,
 ): Ports {
   return {
     ...disk,
     connect: connect ?? (() => NO_NETWORK),
     time,
+    cpu,
     wallMs,
     logger,
     text: {

@@ -7,7 +7,7 @@ import {
   type ReadThreadsOptions,
 } from "../../storage/disk/index.ts";
 import { SEGMENT_BYTES } from "../../storage/wal/index.ts";
-import type { TimePort } from "../../consensus/member/index.ts";
+import type { CpuPort, TimePort } from "../../consensus/member/index.ts";
 import { loopTime } from "./time.ts";
 
 /** Files, time and random numbers for a member. A simulation passes its own. */
@@ -16,6 +16,8 @@ export interface Host {
   /** Locks an open database file against other processes. Throws LockError. */
   readonly lock: (fd: number, directory: string) => Promise<void>;
   readonly time: TimePort;
+  /** Tells a member that serves whether it is starved of CPU time. */
+  readonly cpu?: CpuPort;
   /**
    * Milliseconds since 1970, with a fraction. Request ids start from this time, so no two runs
    * share any.

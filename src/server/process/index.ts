@@ -2,6 +2,7 @@
  * What a server gets from the operating system: time, memory, open files, signals, and systemd.
  * `memory.ts` decides which requests are refused when memory is scarce.
  */
+export { loopCpu } from "./cpu.ts";
 export { collectGarbage, favour, settleEngine } from "./engine.ts";
 export { purgeWarning } from "./etcd-package.ts";
 export { heapLimit, heapUsedBytes } from "./heap.ts";

@@ -24,6 +24,7 @@ import {
   heapLimit,
   heapUsedBytes,
   connectionLimit,
+  loopCpu,
   machine,
   poolThreads,
   MemoryGauge,
@@ -216,7 +217,7 @@ async function openServer(
   const fitting = { ...config, ...memory.fit(config) };
   await guard.read(dir.wal);
   const directoryId = (): string | undefined => guard.directoryId;
-  const host = { ...machine(), reads: { poolThreads: poolThreads(process.env) } };
+  const host = { ...machine(), cpu: loopCpu, reads: { poolThreads: poolThreads(process.env) } };
   // Loading a store makes garbage, and the member's own timers do not run yet.
   const timers: Timer[] = [];
   memory.watch((ms, work) => timers.push(every(ms, work).unref()));

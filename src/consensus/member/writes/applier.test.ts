@@ -8,11 +8,14 @@ const TURN_MS = 4;
 const OWN_MS = 2;
 
 /** Applies entries that take so long each, one a batch; how long each turn took. */
-async function turnsOf(entries: number, entryMs: number): Promise<readonly number[]> {
+async function turnsOf(entries: number, entryMs: number, cores = 1): Promise<readonly number[]> {
   let now = 0;
   let begun = 0;
   const turns: number[] = [];
+  let timer = (): void => {};
   const parts = {
+    cpu: { isStarved: () => cores < 1, usedMs: () => now * cores },
+    electionMs: 1000,
     state: {
       request: { field: 0, member: 0, sequence: 0, body: {} },
       apply: () => {
@@ -31,7 +34,9 @@ async function turnsOf(entries: number, entryMs: number): Promise<readonly numbe
       nextTurn: async () => {
         turns.push(now - begun);
         begun = now;
+        timer();
       },
+      sleep: () => new Promise<void>((resume) => (timer = resume)),
     },
     requestLog: { limitMs: 100 },
     events: { applied: () => {}, betweenBatches: () => undefined, hasWorkBetween: false },
@@ -60,6 +65,10 @@ test("many short batches take no longer of a turn than one with all of their ent
 
 test("what fits into a turn is done in it", async () => {
   assert.deepEqual(await turnsOf(2, 1.5), [3]);
+});
+
+test("a starved member applies many entries in a turn, although each outlasts its time", async () => {
+  assert.deepEqual(await turnsOf(50, 10, 0.02), [210, 210, 80]);
 });
 
 test("a batch waits for one step of upkeep, however many batches are ahead of it", async () => {

@@ -7,7 +7,14 @@ import type { TimePort } from "../ports.ts";
 import type { Proposals } from "./proposals.ts";
 import type { RequestLog } from "../checks/request-log.ts";
 import type { StateHistory } from "../checks/state-history.ts";
+import { Overtime, type OvertimeOptions } from "../work/overtime.ts";
 import type { Slicer } from "../work/slices.ts";
+
+/**
+ * More than new requests get, because each member applies the writes of all. If entries queued for
+ * as long as a request may take, every call would fail, although all its work is done.
+ */
+const OVERTIME_CPU_MS = 12;
 
 /** Entries, or other work during which no entry may be applied. */
 interface Batch {
@@ -29,7 +36,7 @@ export interface ApplierEvents {
   readonly hasWorkBetween: boolean;
 }
 
-export interface ApplierOptions {
+export interface ApplierOptions extends OvertimeOptions {
   readonly state: State;
   readonly node: RawNode;
   readonly proposals: Proposals;
@@ -54,6 +61,7 @@ export interface ApplierOptions {
 export class Applier {
   readonly #options: ApplierOptions;
   readonly #state: State;
+  readonly #overtime: Overtime;
   readonly #queue: Batch[] = [];
   #running = false;
   #idle: Deferred<void> | undefined;
@@ -66,6 +74,7 @@ export class Applier {
   constructor(options: ApplierOptions) {
     this.#options = options;
     this.#state = options.state;
+    this.#overtime = new Overtime(options, OVERTIME_CPU_MS);
   }
 
   /**
@@ -133,7 +142,7 @@ export class Applier {
     const { proposals, time } = this.#options;
     let begun = time.now();
     for (let i = 0; i < entries.length; i++) {
-      if (time.turnIsSpent(this.#resumedAt)) return this.#applyLater(entries, i, undefined, begun);
+      if (this.#mustPause()) return this.#applyLater(entries, i, undefined, begun);
       proposals.nowMs = begun;
       const entry = entries[i]!;
       const applying = this.#applyEntry(entry);
@@ -168,7 +177,7 @@ export class Applier {
     let begun = time.now();
     for (const entry of entries.slice(from)) {
       if (this.#isStopped) return;
-      if (time.turnIsSpent(this.#resumedAt)) {
+      if (this.#mustPause()) {
         await this.#pause();
         begun = time.now();
       }
@@ -183,6 +192,10 @@ export class Applier {
   #end(): void {
     this.#options.events.applied();
     this.#options.flush();
+  }
+
+  #mustPause(): boolean {
+    return this.#options.time.turnIsSpent(this.#resumedAt) && this.#overtime.isSpent();
   }
 
   async #pause(): Promise<void> {
