@@ -30,6 +30,7 @@ import type { RequestLog } from "./checks/request-log.ts";
 import { publishedOrCutOff } from "./replicas/cut-off-start.ts";
 import type { ReplicaLag } from "./replicas/replica-lags.ts";
 import { startSchedule } from "./schedule.ts";
+import { Overtime } from "./work/overtime.ts";
 import type { Slicer } from "./work/slices.ts";
 import type { QuotaAlarm } from "./storage/quota-alarm.ts";
 import type { StorageLogger } from "./storage/storage-logger.ts";
@@ -181,6 +182,10 @@ export class Member {
     return this.#parts.context.node.log;
   }
 
+  get hasUnappliedEntries(): boolean {
+    return this.raftLog.committed > this.state.appliedIndex;
+  }
+
   get pendingProposals(): number {
     return this.#parts.proposals.pendingCount;
   }
@@ -235,6 +240,10 @@ export class Member {
   /** Runs the work that writes, renewals and locks wait for. It never queues behind `slicer`'s. */
   get promptSlicer(): Slicer {
     return this.#parts.context.promptSlicer;
+  }
+
+  newOvertime(cpuMs: number): Pick<Overtime, "isSpent"> {
+    return new Overtime(this.#parts.context, cpuMs);
   }
 
   /**

@@ -7,7 +7,7 @@ import { type Config, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import type { Sources } from "../monitoring/index.ts";
 import { callType, GrpcServer, Intake } from "../grpc-and-json/index.ts";
 import { ClientPorts, type PortsOptions } from "./client-ports.ts";
-import { clientTurnBudget } from "./turn-budget.ts";
+import { clientTurnBudget, withOvertime } from "./turn-budget.ts";
 import type { KvServer } from "./kv-server.ts";
 import { newWebs } from "./web.ts";
 
@@ -68,7 +68,7 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
 function grpcOptions(config: Config, member: Member) {
   const { requestBytesMax, concurrentStreamsMax, keepAlive } = config;
   return {
-    intake: new Intake(clientTurnBudget(member)),
+    intake: new Intake(withOvertime(clientTurnBudget(member), member)),
     methods: new Set(METHODS.keys()),
     messageBytesMax: requestBytesMax + GRPC_OVERHEAD_BYTES,
     streamsMax: concurrentStreamsMax,

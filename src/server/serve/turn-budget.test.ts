@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientTurnBudget } from "./turn-budget.ts";
+import { clientTurnBudget, withOvertime } from "./turn-budget.ts";
 
 test("clients that send much wait for the proposals before theirs", () => {
   const member = { pendingProposals: 0 };
@@ -24,4 +24,16 @@ test("clients that send much wait for the proposals before theirs", () => {
     "turns are short beside writes",
   );
   assert.deepEqual(spent, [false, false, false, true]);
+});
+
+test("a member with overtime reads on in a spent turn, unless writes queue already", () => {
+  const isSpent = ({ hasOvertime = true, pendingProposals = 1, hasUnappliedEntries = false }) => {
+    const newOvertime = () => ({ isSpent: () => !hasOvertime });
+    const member = { pendingProposals, hasUnappliedEntries, newOvertime };
+    return withOvertime({ turnIsSpent: () => true, soon: () => {} }, member).turnIsSpent();
+  };
+  assert.equal(isSpent({}), false);
+  assert.equal(isSpent({ hasOvertime: false }), true);
+  assert.equal(isSpent({ hasUnappliedEntries: true }), true);
+  assert.equal(isSpent({ pendingProposals: 1001 }), true);
 });

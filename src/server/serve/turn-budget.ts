@@ -12,6 +12,8 @@ const BEHIND_MS = 5;
  */
 const TURN_MS = 4;
 const TURN_MS_BESIDE_WRITES = 1;
+/** The CPU time that a starved member adds to that. */
+const OVERTIME_CPU_MS = 3;
 
 interface Clock {
   turnHasLasted(ms: number): boolean;
@@ -42,5 +44,22 @@ export function clientTurnBudget(
       if (isBehind()) clock.later(BEHIND_MS, work);
       else clock.soon(work);
     },
+  };
+}
+
+/**
+ * Adds overtime to a budget. A starved member would otherwise read one piece in each of its few
+ * turns. It gets none while committed entries wait, since more writes would only queue behind them.
+ */
+export function withOvertime(
+  budget: TurnBudget,
+  member: Pick<Member, "pendingProposals" | "hasUnappliedEntries" | "newOvertime">,
+): TurnBudget {
+  const overtime = member.newOvertime(OVERTIME_CPU_MS);
+  const isBehind = () =>
+    member.pendingProposals > PROPOSALS_AHEAD_MAX || member.hasUnappliedEntries;
+  return {
+    ...budget,
+    turnIsSpent: () => budget.turnIsSpent() && (isBehind() || overtime.isSpent()),
   };
 }
