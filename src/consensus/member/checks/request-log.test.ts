@@ -17,7 +17,7 @@ const call = {
 };
 
 /** A log with etcd's limits, and what it has written. */
-function listen({ isTalkative = false } = {}) {
+function listen({ isTalkative = false, isStarved = false } = {}) {
   const lines: [level: string, message: string, fields: object | undefined][] = [];
   const write = (level: string) => (text: string, fields?: object) =>
     void lines.push([level, text, fields && JSON.parse(JSON.stringify(fields))]);
@@ -32,6 +32,7 @@ function listen({ isTalkative = false } = {}) {
     },
     text: { duration: (ms) => `${ms}ms`, bytes: String, timeAgo: (ms) => `${ms}ms ago` },
     time: { now: () => 0 },
+    cpu: { isStarved: () => isStarved, usedMs: () => 0 },
     metrics,
     warningApplyMs: 100,
     warningUnaryMs: 300,
@@ -62,6 +63,16 @@ test("when all is slow all is counted, and of a second a hundred and some are lo
   const told = Array.from({ length: 1000 }, () => log.shouldLogRead(200)).filter(Boolean);
   assert.equal(told.length, 109);
   assert.equal(log.shouldLog(50), false);
+});
+
+test("a starved member counts all slow requests, and logs few unless the level is debug", () => {
+  const counts = [false, true].map((isTalkative) => {
+    const { log, metrics } = listen({ isTalkative, isStarved: true });
+    const told = Array.from({ length: 50 }, () => log.shouldLogRead(200)).filter(Boolean);
+    assert.equal(metrics.slowApplies, 50);
+    return told.length;
+  });
+  assert.deepEqual(counts, [2, 50]);
 });
 
 test("an entry that could not be applied is logged with the reason, unless it came too late", () => {

@@ -9,7 +9,7 @@ import {
 } from "../../../wire/proto/index.ts";
 import type { Applied } from "../../../state/apply/index.ts";
 import type { MemberMetrics } from "./metrics.ts";
-import type { FullLogger, TextPort, TimePort } from "../ports.ts";
+import type { CpuPort, FullLogger, TextPort, TimePort } from "../ports.ts";
 
 /** Requests that take longer are traced (etcd: `traceThreshold`). */
 const TRACE_MS = 100;
@@ -18,6 +18,7 @@ export interface RequestLogOptions {
   readonly logger: FullLogger;
   readonly text: TextPort;
   readonly time: Pick<TimePort, "now">;
+  readonly cpu?: CpuPort | undefined;
   readonly metrics: MemberMetrics;
   readonly warningApplyMs: number;
   readonly warningUnaryMs: number;
@@ -61,6 +62,11 @@ const SPELLED_BYTES_MAX = 16 * 1024;
  * etcd.
  */
 const LINES_PER_SECOND = 100;
+/**
+ * The same on a member that is starved of CPU time, except at log level debug. All its requests are
+ * slow, and their lines would take the time that it lacks.
+ */
+const LINES_PER_SECOND_STARVED = 2;
 
 /** The latest slow calls stay in memory, each with the beginning of its request. */
 const KEPT_CALLS = 20;
@@ -84,9 +90,11 @@ export class RequestLog {
   constructor(options: RequestLogOptions) {
     const { logger, warningApplyMs, warningUnaryMs } = options;
     this.#options = options;
-    this.#entries = new Sample(options.time);
-    this.#calls = new Sample(options.time);
     this.#logsAll = logger.isOn("debug");
+    const linesMax = (): number =>
+      !this.#logsAll && options.cpu?.isStarved() ? LINES_PER_SECOND_STARVED : LINES_PER_SECOND;
+    this.#entries = new Sample(options.time, linesMax);
+    this.#calls = new Sample(options.time, linesMax);
     this.#slowMs = Math.min(TRACE_MS, warningApplyMs, warningUnaryMs);
     this.limitMs = this.#logsAll ? -1 : this.#slowMs;
   }
@@ -243,11 +251,13 @@ export function errorText(error: ErrorName): string {
 /** Limits log lines: admits the first ones of each second, and a sample of the rest. */
 class Sample {
   readonly #time: Pick<TimePort, "now">;
+  readonly #linesMax: () => number;
   #second = -1;
   #count = 0;
 
-  constructor(time: Pick<TimePort, "now">) {
+  constructor(time: Pick<TimePort, "now">, linesMax: () => number) {
     this.#time = time;
+    this.#linesMax = linesMax;
   }
 
   admits(): boolean {
@@ -255,6 +265,6 @@ class Sample {
     if (second !== this.#second) this.#count = 0;
     this.#second = second;
     this.#count++;
-    return this.#count <= LINES_PER_SECOND || this.#count % LINES_PER_SECOND === 0;
+    return this.#count <= this.#linesMax() || this.#count % LINES_PER_SECOND === 0;
   }
 }
