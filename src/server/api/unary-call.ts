@@ -93,6 +93,10 @@ export class RemoteCall implements UnaryCall {
     settle(this, applied);
   }
 
+  hasLeft(): boolean {
+    return !this.isOpen;
+  }
+
   wasSlow(ms: number, outcome: Outcome | undefined): void {
     if (!this.member.requestLog.shouldLog(ms)) return;
     this.logSlow(ms, outcome === undefined ? UNCOUNTED : countsOf(outcome));

@@ -243,3 +243,18 @@ test("a leader's own request fails if it has stepped down within its term", () =
   proposals.offer({ term: 2, leads: false }, () => assert.fail("proposed"));
   assert.deepEqual(waiter.told, [fail("notLeader").message]);
 });
+
+test("a request whose caller has left is dropped only if it has gathered for long", () => {
+  const proposals = newProposals();
+  const add = (now: number) => {
+    const waiter = { ...recorder(), hasLeft: () => true };
+    proposals.add(REQUEST.put, textToBytes("p"), waiter, now);
+    return waiter.told;
+  };
+  const proposed = add(0);
+  take(proposals);
+  const [old, recent] = [add(0), add(900)];
+  proposals.expire(1000);
+  assert.deepEqual([proposed.length, old.length, recent.length], [0, 1, 0]);
+  assert.deepEqual([take(proposals).length, proposals.pendingCount], [1, 2]);
+});

@@ -22,6 +22,8 @@ export interface ProposalWaiter {
   settle(applied: Applied): void;
   /** The request was refused, or its result is unknown: the entry may still be applied later. */
   fail(failure: Failure): void;
+  /** Whether the caller has stopped waiting, so that its request need not be proposed. */
+  hasLeft?(): boolean | undefined;
   /** Called before `settle` or `fail` if the request took longer than `slowMs`. */
   wasSlow?(ms: number, outcome: Outcome | undefined): void;
 }
@@ -74,6 +76,12 @@ const PROPOSED_MAX = 4000;
  */
 const FORWARDED_BYTES_MAX = 8 * 1024 * 1024;
 const SHORT_REQUEST_BYTES = 1024;
+
+/**
+ * A request that has gathered for this long is dropped if its caller has left. On a healthy member
+ * none does, so a client that writes and disconnects at once still has its write.
+ */
+const LEFT_WAIT_MS = 500;
 
 export interface ProposalOptions {
   /** The low 16 bits of the member id. Every request id begins with them. */
@@ -238,7 +246,7 @@ export class Proposals {
   /**
    * Fails the requests that have waited too long; the oldest come first. One that was never
    * proposed, as when there was no leader, fails with "context deadline exceeded", as in etcd's
-   * client library.
+   * client library. Also drops those whose callers have left.
    */
   expire(now: number): void {
     this.nowMs = now;
@@ -256,6 +264,22 @@ export class Proposals {
     }
     // The expired requests that were never proposed are the first ones in `#gathered`.
     if (withdrawn > 0) this.#gathered.splice(0, withdrawn);
+    this.#dropLeft(now - LEFT_WAIT_MS);
+  }
+
+  /** Drops the gathered requests from before this time whose callers have left. */
+  #dropLeft(before: number): void {
+    const left = new Set<Pending>();
+    for (const pending of this.#gathered) {
+      if (pending.since >= before) break;
+      if (pending.waiter?.hasLeft?.()) left.add(pending);
+    }
+    if (left.size === 0) return;
+    this.#gathered = this.#gathered.filter((pending) => !left.has(pending));
+    for (const pending of left) {
+      this.#gatheredBytes -= pending.bytes;
+      this.#fail(pending, fail("canceled"));
+    }
   }
 
   /** Sets the term of all proposed requests to 0, so that the next `failBefore` fails them. */

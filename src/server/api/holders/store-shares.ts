@@ -62,6 +62,7 @@ export class StoreShares {
         this.#addProposed(holder, -bytes);
         waiter.fail(failure);
       },
+      hasLeft: () => waiter.hasLeft?.(),
       wasSlow: (ms, outcome) => waiter.wasSlow?.(ms, outcome),
     };
   }

@@ -304,6 +304,10 @@ class Reservation implements TracedWaiter {
     this.#waiter.fail(failure);
   }
 
+  hasLeft(): boolean | undefined {
+    return this.#waiter.hasLeft?.();
+  }
+
   wasSlow(ms: number, outcome: Outcome | undefined): void {
     this.#waiter.wasSlow?.(ms, outcome);
   }

@@ -92,6 +92,7 @@ export function notingResult(span: Span, waiter: ProposalWaiter): ProposalWaiter
       span.event("exception", { "exception.message": failure.message });
       waiter.fail(failure);
     },
+    hasLeft: () => waiter.hasLeft?.(),
     wasSlow: (ms, outcome) => waiter.wasSlow?.(ms, outcome),
   };
 }
