@@ -97,7 +97,10 @@ function limitCpu(pid: number, cores: number): string | undefined {
   const group = join(isV1 ? V1 : V2, `quord-${pid}`);
   try {
     mkdirSync(group);
-    writeFileSync(join(group, isV1 ? "cpu.cfs_quota_us" : "cpu.max"), String(cores * PERIOD_US));
+    writeFileSync(
+      join(group, isV1 ? "cpu.cfs_quota_us" : "cpu.max"),
+      (cores * PERIOD_US).toFixed(0),
+    );
     writeFileSync(join(group, "cgroup.procs"), String(pid));
     return group;
   } catch (error) {

@@ -155,6 +155,7 @@ export const BENCHMARKS: Groups = {
   "What does quord cost by itself?": table("bench", [
     ["start", "start.ts", 2, "a release, time", "how soon the commands answer"],
     ["idle", "idle.ts", 4, "etcd", "CPU time and wake-ups of members without clients"],
+    ["starved", "starved.ts", 3, "root, etcd", "failed calls and latency with too little CPU"],
     ["small", "small.ts", 10, "", "writes and lists with 128 MiB of memory"],
     ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],
     ["templates", "templates.ts", 1, "", "how soon a put reaches the agent's file"],
