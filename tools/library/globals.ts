@@ -9,7 +9,7 @@ import timers from "node:timers";
 import util from "node:util";
 
 // Some runners also fake the modules of Node, so these values are read once, at the import.
-export const { setTimeout, clearTimeout, setInterval, setImmediate } = timers;
+export const { setTimeout, clearTimeout, setInterval, setImmediate, clearImmediate } = timers;
 export const { performance } = hooks;
 export const { TextDecoder, TextEncoder } = util;
 export const queueMicrotask = (work: () => void): void => void Promise.resolve().then(work);
