@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { BANDWIDTH_PING, BandwidthPing } from "./bandwidth-ping.ts";
+import { BANDWIDTH_PING, BandwidthPing, PROMPT_PINGS } from "./bandwidth-ping.ts";
 
+/** A connection after its first pings, which must not be held. */
 function fixture(): { ping: BandwidthPing; pongs: Uint8Array[] } {
   const pongs: Uint8Array[] = [];
-  return { ping: new BandwidthPing((payload) => pongs.push(payload)), pongs };
+  const ping = new BandwidthPing((payload) => pongs.push(payload));
+  for (let i = 0; i < PROMPT_PINGS; i++) assert.equal(ping.take(BANDWIDTH_PING, 0), false);
+  return { ping, pongs };
 }
 
 test("on a connection that carries little, the ping is answered once, after five seconds", () => {
