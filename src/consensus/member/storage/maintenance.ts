@@ -38,6 +38,8 @@ export interface MaintenanceOptions {
 /** Work on the page file that a client or another part of the member waits for. */
 export class Maintenance {
   readonly #options: MaintenanceOptions;
+  /** All callers of `updateSizes` share one wait. */
+  #updating: Promise<void> | undefined;
 
   constructor(options: MaintenanceOptions) {
     this.#options = options;
@@ -62,7 +64,9 @@ export class Maintenance {
     const { pages, time } = this.#options;
     if (!pages.isDeferring) return undefined;
     const until = time.now() + SIZES_WAIT_MS;
-    return this.#commitUntil(() => !pages.isDeferring || time.now() >= until);
+    const isOver = (): boolean => !pages.isDeferring || time.now() >= until;
+    this.#updating ??= this.#commitUntil(isOver).finally(() => (this.#updating = undefined));
+    return this.#updating;
   }
 
   /** Commits without waiting for the interval, until the condition holds or the member stops. */
