@@ -27,10 +27,11 @@ const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
  */
 const COMPACTED_SHARE_NEAR_QUOTA = 1 / 64;
 /**
- * Changes of this many `bytes` are never deferred. Nor are any if `growthBytes`, which is more than
- * their pages can take, would bring the file near the quota: that counts only what is committed.
+ * Changes of this many `bytes` or `operations` are never deferred, since entries wait while a commit
+ * is made. Nor are any if `growthBytes`, which is more than their pages can take, would bring the
+ * file near the quota: that counts only what is committed.
  */
-const DEFERRED_MAX = { bytes: 1024 * 1024, growthBytes: 4 * 1024 * 1024 };
+const DEFERRED_MAX = { bytes: 1024 * 1024, operations: 500, growthBytes: 4 * 1024 * 1024 };
 /** Pages that each commit repacks or moves, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, urgent: 256 };
 
@@ -153,6 +154,7 @@ export class PageCommitter {
     const { defersCommits, space, time } = this.#options;
     if (!defersCommits || this.#due || !this.#hasChanges || this.#canTidy) return false;
     if (this.#db.pendingBytes >= DEFERRED_MAX.bytes) return false;
+    if (this.#db.pendingOperations >= DEFERRED_MAX.operations) return false;
     if (space.isNearQuota(DEFERRED_MAX.growthBytes)) return false;
     return !this.#pace.isDue(time.now(), this.#state.appliedIndex);
   }
