@@ -6,8 +6,8 @@ import { type Contender, number } from "./options.ts";
 import { inTurn, MEMBERS, type Side, startSides, stopSides } from "./sides.ts";
 import { countThreads, type ThreadWork } from "./threads.ts";
 
-const WARM_CALLS = number("warm", 4000);
-const ROUNDS = number("rounds", 11);
+const WARM_CALLS = number("warm", 10_000);
+const ROUNDS = number("rounds", 15);
 const ROUND_SECONDS = number("seconds", 0.5);
 
 const CALLS = [

@@ -3,7 +3,7 @@
  * the machine affects them alike. Without the name of a part, all parts run.
  *
  *   npm run bench -- everyday cost [--rate 8,80] [--warm CALLS] [--settle 20] [--seconds 120]
- *   npm run bench -- everyday lone [--warm 4000] [--rounds 11] [--seconds OF_A_ROUND]
+ *   npm run bench -- everyday lone [--warm 10000] [--rounds 15] [--seconds OF_A_ROUND]
  *   npm run bench -- everyday disks [--disk 100iops,300iops,10ms] [--rate 40] [--warm 3000]
  *                                   [--seconds 60] [--callers 64]
  *   npm run bench -- everyday full [--warm 30000] [--rounds 5]
