@@ -46,6 +46,14 @@ serverTest("a mebibyte of changes is not deferred", async (cluster) => {
   assert.equal(await write(cluster, 1, 2 ** 20), 1);
 });
 
+serverTest("500 small changes are not deferred", async (cluster) => {
+  const { leader, sleep } = cluster;
+  await cluster.deferCommits();
+  await Promise.all(Array.from({ length: 500 }, () => leader.put("key")));
+  await sleep(STEP_MS);
+  assert.equal(leader.member.db.pendingOperations, 0);
+});
+
 testWith({ flags: ["--quota-backend-bytes=6000000"] })(
   "nothing is deferred near the quota",
   async (cluster) => {
