@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RecordEncoder } from "./record.ts";
-import { findIntactRecord, lacksPart } from "./repair.ts";
+import { findIntactRecord, isOneTornWrite, lacksPart } from "./repair.ts";
 
 function recordsAfter(junkBytes: number): Uint8Array {
   const encoder = new RecordEncoder(5);
@@ -81,4 +81,30 @@ test("a flipped bit after the length field leaves the record complete", () => {
 test("a record whose length became zero is complete", () => {
   const { bytes } = lastRecord(100);
   assert.ok(!lacksPart(bytes.fill(0, 0, 8), 40));
+});
+
+test("a write is torn whichever of its sectors are missing, wherever their borders fall", () => {
+  const encoder = new RecordEncoder(0);
+  const state = { term: 3, vote: 2n ** 63n, commit: 200 };
+  const starts = [0];
+  encoder.state(state);
+  for (const index of [201, 202]) {
+    starts.push(encoder.length);
+    encoder.entry({ term: 3, index, type: 0, data: Buffer.alloc(600, 7) });
+  }
+  starts.push(encoder.length);
+  encoder.state(state);
+  for (let begin = 0; begin < 512; begin += 8) {
+    const whole = Buffer.concat([Buffer.alloc(begin), encoder.view()], 4 * 512);
+    for (let lost = 1; lost < 2 ** 4; lost++) {
+      const file = whole.map((byte, at) => ((lost >> Math.floor(at / 512)) & 1 ? 0 : byte));
+      const changed = file.findIndex((byte, at) => byte !== whole[at]);
+      if (changed < 0) continue;
+      const offset = begin + starts.findLast((start) => begin + start <= changed)!;
+      const rest = file.subarray(offset);
+      const place = { offset, intact: findIntactRecord(rest, 8), index: 201, commit: 199 };
+      const isTorn = place.intact < 0 ? lacksPart(rest, offset) : isOneTornWrite(rest, place);
+      assert.ok(isTorn, `from ${begin} on, without the sectors ${lost.toString(2)}`);
+    }
+  }
 });

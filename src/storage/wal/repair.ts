@@ -75,8 +75,10 @@ export function isOneTornWrite(
     if (frame.type === RECORD.snapshot) continue;
     if (hasEnded || (frame.type !== RECORD.entry && frame.type !== RECORD.state)) return false;
     hasEnded = frame.type === RECORD.state;
+    // A hard state that has lost its own end with a sector has no commit index to go by.
+    if (!hasEnded || hasZeroSector(bytes.subarray(at, frame.dataEnd), offset + at)) continue;
     const data = bytes.subarray(frame.dataStart, frame.dataEnd);
-    if (hasEnded && commit > 0 && !(commitOf(data) < index)) return false;
+    if (commit > 0 && !(commitOf(data) < index)) return false;
   }
   const sectorsEnd = intact - ((offset + intact) % SECTOR_BYTES);
   if (sectorsEnd <= 0 || lengthIsFlipped(bytes, offset)) return false;
