@@ -40,7 +40,8 @@ mapped database. The traffic of 5,000 nodes overloads two cores with either prog
   everyday: {
     title: "Everyday load",
     text: `The same traffic runs for 1,000 pods, which is eight requests per second. Both programs
-run at the same time. At this rate, most of quord's code runs too seldom for V8 to optimize it.`,
+run at the same time. The members are new, so V8 is still compiling quord's code.
+[Warm members](#warm-members-and-cheap-disks) have their own tables.`,
   },
   "little-cpu": {
     title: "Little CPU",
