@@ -34,6 +34,15 @@ const HEAP_LIMIT = {
 };
 
 /**
+ * By default, V8 aborts from 80 % of the heap's limit on, if a few collections in a row free little
+ * and take most of the time. A member refuses requests at about that share, and must outlive it.
+ */
+const ABORT = {
+  whenFull: "--no-detect-ineffective-gcs-near-heap-limit",
+  early: "--detect-ineffective-gcs-near-heap-limit",
+};
+
+/**
  * The lean settings are for a process that runs on every machine, where memory matters more than
  * peak throughput. V8 then collects the young generation when a tenth is used, so the rest is never
  * touched. And Maglev, where Node has it, stays the highest compiler tier: TurboFan's own code is 5
@@ -80,7 +89,8 @@ export function settleEngine({
     const percent = growthPercent({ wish, heapBytes: heapUsedBytes(), memoryBytes });
     setFlagsFromString(`--heap-growing-percent=${percent}`);
   };
-  const own = `${FREEING.atOnce} ${HEAP_LIMIT.unset} ${isLean ? SIZE.lean : SIZE.usual}`;
+  const size = isLean ? SIZE.lean : SIZE.usual;
+  const own = `${FREEING.atOnce} ${ABORT.whenFull} ${HEAP_LIMIT.unset} ${size}`;
   setFlagsFromString(own);
   setGrowth();
   // V8 reads the new trigger only after a collection.
@@ -108,7 +118,7 @@ export function favour(goal: keyof typeof FAVOUR): void {
 
 function restoreStartFlags(): void {
   setFlagsFromString(
-    `${FREEING.late} ${HEAP_LIMIT.atStart} --heap-growing-percent=0 ${SIZE.usual}`,
+    `${FREEING.late} ${ABORT.early} ${HEAP_LIMIT.atStart} --heap-growing-percent=0 ${SIZE.usual}`,
   );
   // Programs other than a member may have started with another growth factor.
   if (favoured === "size") setFlagsFromString(FAVOUR.speed);
