@@ -12,8 +12,15 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { api, REQUEST } from "../../../src/wire/proto/index.ts";
 import { Recorder } from "../../../src/commands/quordutl/backup/testkit.ts";
-import { ctlProgram, type Kind, serverProgram, utlProgram } from "../../lib/binaries.ts";
-import { endWithUs, freshDir, type Member, run, startMember } from "../../lib/processes.ts";
+import { ctlProgram, type Kind, utlProgram } from "../../lib/binaries.ts";
+import {
+  endWithUs,
+  freshDir,
+  type Member,
+  run,
+  spawnMember,
+  startMember,
+} from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 
 const UTL = utlProgram("quord");
@@ -104,9 +111,10 @@ async function survives(signal: NodeJS.Signals, attempts = 3): Promise<void> {
 }
 
 async function needsAnotherRestore(dir: string): Promise<void> {
-  const { code, stderr } = await run(serverProgram("quord"), ["--data-dir", dir]);
+  const member = await spawnMember("quord", { dir });
+  await assert.rejects(member.serving(), /restore into .* is not finished/);
+  const { code } = await member.exited;
   assert.deepEqual([code, readdirSync(dir)], [1, [".restoring"]]);
-  assert.match(stderr, /restore into .* is not finished/);
   await succeeds(UTL, [...restoreTo(dir), "--at=2"]);
   assert.deepEqual(readdirSync(dir), ["member"]);
 }
