@@ -108,3 +108,18 @@ test("a write is torn whichever of its sectors are missing, wherever their borde
     }
   }
 });
+
+test("a torn hard state does not excuse a lost sector in a write that ended before it", () => {
+  const encoder = new RecordEncoder(0);
+  for (const index of [201, 202]) {
+    encoder.entry({ term: 3, index, type: 0, data: Buffer.alloc(1200, 7) });
+    encoder.state({ term: 3, vote: 2n ** 63n, commit: index - 1 });
+  }
+  for (let offset = 0; offset < 512; offset += 8) {
+    const file = Buffer.concat([Buffer.alloc(offset), encoder.view()]);
+    const lastSector = Math.floor((file.length - 1) / 512) * 512;
+    const rest = file.fill(0, 512, 1024).fill(0, lastSector).subarray(offset);
+    const place = { offset, intact: findIntactRecord(rest, 8), index: 201, commit: 199 };
+    assert.ok(place.intact > 0 && !isOneTornWrite(rest, place), `from ${offset} on`);
+  }
+});

@@ -29,6 +29,10 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 // own entries. A write may also begin with a hard state, which then follows no damage of that
 // write.
 //
+// The format does not mark where a write ends. So if the last write has no readable hard state, and
+// the one before it does not end with one, they have the bytes of a single write. A sector that
+// the disk loses from the earlier one then passes as torn, as one from the last write always does.
+//
 // The checksum does not cover the type of a record, so one flipped bit can turn an entry into a
 // hard state with the right checksum. That is never a torn write, and `Replay` refuses the log. It
 // always notices, because a record with a flipped type is not valid: an entry lacks the hard
