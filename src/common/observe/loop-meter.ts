@@ -1,6 +1,6 @@
 import type { PerformanceEntry, PerformanceObserver as Observer } from "node:perf_hooks";
 import { Histogram } from "../base/index.ts";
-import { after, type Timer } from "../timers/index.ts";
+import { after, threadCpuMs, type Timer } from "../timers/index.ts";
 
 /** Bounds in seconds of CPU time. A turn should take less than 5 ms, and 20 ms are an error. */
 const TURN_BOUNDS = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1];
@@ -85,7 +85,7 @@ export class LoopMeter {
   #measure(weight: number): void {
     if (weight === 0) clearImmediate(this.#immediate);
     else if (this.#weight === 0) {
-      this.#cpuSeconds = cpuSeconds();
+      this.#cpuSeconds = threadCpuMs() / 1000;
       this.#readAt = performance.now();
       this.#next();
     }
@@ -108,7 +108,7 @@ export class LoopMeter {
     const now = performance.now();
     if (now - this.#readAt < READ_MS) this.turns.observe(0, this.#weight);
     else {
-      const seconds = cpuSeconds();
+      const seconds = threadCpuMs() / 1000;
       const took = seconds - this.#cpuSeconds;
       this.turns.observe(took, took < LONG_SECONDS ? this.#weight : 1);
       this.#cpuSeconds = seconds;
@@ -121,13 +121,4 @@ export class LoopMeter {
     const { kind } = (entry as unknown as { detail: { kind: number } }).detail;
     this.pauses.get(KINDS[kind] ?? "")?.observe(entry.duration / 1000);
   }
-}
-
-/**
- * The main thread's CPU time, or that of the process on Node 22, which has no function for a
- * thread.
- */
-function cpuSeconds(): number {
-  const { user, system } = (process.threadCpuUsage ?? process.cpuUsage)();
-  return (user + system) / 1e6;
 }

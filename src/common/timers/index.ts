@@ -5,3 +5,4 @@
  */
 export { after, every, sleep, type Timer } from "./timers.ts";
 export { eachInSlices } from "./each-in-slices.ts";
+export { threadCpuMs } from "./cpu-time.ts";

@@ -1,3 +1,4 @@
+import { threadCpuMs } from "../../common/timers/index.ts";
 import type { CpuPort } from "../../consensus/member/index.ts";
 
 /** The shortest time that is judged. It spans several pauses of a container's CPU limit. */
@@ -19,11 +20,7 @@ export interface LoopClocks {
 const CLOCKS: LoopClocks = {
   now: () => performance.now(),
   idleMs: () => performance.nodeTiming.idleTime,
-  usedMs: () => {
-    // Early releases of Node 22 can only tell the time of the whole process.
-    const { user, system } = (process.threadCpuUsage ?? process.cpuUsage)();
-    return (user + system) / 1000;
-  },
+  usedMs: threadCpuMs,
 };
 
 /**

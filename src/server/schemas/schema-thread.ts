@@ -1,6 +1,7 @@
 /** The thread that checks values for `validator.ts`. It answers each job with one message. */
 import { parentPort, workerData } from "node:worker_threads";
 import { parseExactJson } from "../../common/base/index.ts";
+import { threadCpuMs } from "../../common/timers/index.ts";
 import type { SchemaAnswer, SchemaJob } from "../api/index.ts";
 import { compile, type KeySchema } from "./key-schema.ts";
 import { STEP } from "./protocol.ts";
@@ -34,20 +35,14 @@ function answer(job: SchemaJob): SchemaAnswer {
     };
   const problems: string[] = [];
   const end = performance.now() + TURN_MS;
-  const before = cpuMs();
+  const before = threadCpuMs();
   for (const { name, value } of job.entries) {
     Atomics.store(step, 0, problems.length);
     problems.push(schema.problemOf(name, value) ?? "");
     if (performance.now() > end) break;
   }
-  const slow = cpuMs() - before > SLOW_MS && ({ wasSlow: true } as const);
+  const slow = threadCpuMs() - before > SLOW_MS && ({ wasSlow: true } as const);
   return { kind: "checked", problems, skipped: [], ...slow };
-}
-
-/** Node.js 22.18 cannot measure one thread. There, the time of the whole process counts. */
-function cpuMs(): number {
-  const { user, system } = process.threadCpuUsage?.() ?? process.cpuUsage();
-  return (user + system) / 1000;
 }
 
 /** A part compiles faster than the whole schema, which had a limit, and no value is to blame. */
