@@ -244,7 +244,7 @@ test("a leader's own request fails if it has stepped down within its term", () =
   assert.deepEqual(waiter.told, [fail("notLeader").message]);
 });
 
-test("a request whose caller has left is dropped only if it has gathered for long", () => {
+test("requests whose callers have left are dropped together, once one has gathered for long", () => {
   const proposals = newProposals();
   const add = (now: number) => {
     const waiter = { ...recorder(), hasLeft: () => true };
@@ -255,6 +255,8 @@ test("a request whose caller has left is dropped only if it has gathered for lon
   take(proposals);
   const [old, recent] = [add(0), add(900)];
   proposals.expire(1000);
-  assert.deepEqual([proposed.length, old.length, recent.length], [0, 1, 0]);
+  assert.deepEqual([proposed.length, old.length, recent.length], [0, 1, 1]);
+  add(1000);
+  proposals.expire(1100);
   assert.deepEqual([take(proposals).length, proposals.pendingCount], [1, 2]);
 });

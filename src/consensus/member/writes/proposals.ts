@@ -267,11 +267,14 @@ export class Proposals {
     this.#dropLeft(now - LEFT_WAIT_MS);
   }
 
-  /** Drops the gathered requests from before this time whose callers have left. */
+  /**
+   * Drops the gathered requests whose callers have left, if one of them is from before this time.
+   * The later ones go with it, because a client may have meant them to follow that write.
+   */
   #dropLeft(before: number): void {
     const left = new Set<Pending>();
     for (const pending of this.#gathered) {
-      if (pending.since >= before) break;
+      if (pending.since >= before && left.size === 0) break;
       if (pending.waiter?.hasLeft?.()) left.add(pending);
     }
     if (left.size === 0) return;
