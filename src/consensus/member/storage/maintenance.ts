@@ -58,7 +58,8 @@ export class Maintenance {
 
   /**
    * Begins a commit that was deferred, and resolves when the sizes of the database include it. That
-   * is before it is written. Returns undefined if no commit was deferred.
+   * is before it is written. Returns undefined if no commit was deferred. All callers wait at most
+   * until `SIZES_WAIT_MS` after the first, so that a slow disk holds none of them.
    */
   updateSizes(): Promise<void> | undefined {
     const { pages, time } = this.#options;

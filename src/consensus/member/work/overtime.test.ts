@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Overtime } from "./overtime.ts";
 
-function setUp() {
+async function setUp() {
   const loop = { now: 0, usedMs: 0, isStarved: true };
   const timers: (() => void)[] = [];
   const sleep = () => new Promise<void>((resume) => void timers.push(resume));
@@ -17,22 +17,25 @@ function setUp() {
     for (; !overtime.isSpent(); loop.usedMs++) loop.now += stepMs;
     return loop.usedMs - before;
   };
-  return { loop, timers, steps, runTimer: async () => timers.shift()!() };
+  const runTimer = async (): Promise<void> => timers.shift()!();
+  overtime.isSpent();
+  await runTimer();
+  return { loop, timers, steps, runTimer };
 }
 
-test("overtime ends with its CPU time, or after a fifth of the election timeout", () => {
-  assert.deepEqual([setUp().steps(5), setUp().steps(50)], [12, 4]);
+test("overtime ends with its CPU time, or after a fifth of the election timeout", async () => {
+  assert.deepEqual([(await setUp()).steps(5), (await setUp()).steps(50)], [12, 4]);
 });
 
 test("timers run between two overtimes", async () => {
-  const { steps, runTimer } = setUp();
+  const { steps, runTimer } = await setUp();
   assert.deepEqual([steps(5), steps(5)], [12, 0]);
   await runTimer();
   assert.equal(steps(5), 12);
 });
 
 test("overtime ends half an election timeout after the timers ran", async () => {
-  const { loop, steps, runTimer } = setUp();
+  const { loop, steps, runTimer } = await setUp();
   const counts = [steps(50)];
   for (const lateMs of [400, 500]) {
     await runTimer();
@@ -43,12 +46,14 @@ test("overtime ends half an election timeout after the timers ran", async () => 
 });
 
 test("a member has overtime and its timer only while it is starved", async () => {
-  const { loop, timers, steps, runTimer } = setUp();
+  const { loop, timers, steps, runTimer } = await setUp();
   steps(5);
   loop.isStarved = false;
   await runTimer();
   assert.deepEqual([steps(5), timers.length], [0, 0]);
   loop.now += 60_000;
   loop.isStarved = true;
-  assert.deepEqual([steps(5), timers.length], [12, 1]);
+  assert.deepEqual([steps(5), timers.length], [0, 1], "timers may be overdue");
+  await runTimer();
+  assert.equal(steps(5), 12);
 });

@@ -50,9 +50,11 @@ export class Overtime {
   /** Only a timer allows the next overtime, so a tick that is due comes between any two. */
   async #followTimers(cpu: CpuPort): Promise<void> {
     const { time } = this.#options;
+    // Timers may be overdue already, so the first overtime waits for this one.
+    this.#timerRanAt = Number.NEGATIVE_INFINITY;
     do {
-      this.#timerRanAt = time.now();
       await time.sleep(TIMER_MS);
+      this.#timerRanAt = time.now();
       this.#end = undefined;
     } while (cpu.isStarved());
     this.#timerRanAt = undefined;

@@ -68,7 +68,7 @@ test("what fits into a turn is done in it", async () => {
 });
 
 test("a starved member applies many entries in a turn, although each outlasts its time", async () => {
-  assert.deepEqual(await turnsOf(50, 10, 0.02), [210, 210, 80]);
+  assert.deepEqual(await turnsOf(50, 10, 0.02), [10, 210, 210, 70]);
 });
 
 test("a batch waits for one step of upkeep, however many batches are ahead of it", async () => {
