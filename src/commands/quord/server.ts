@@ -163,7 +163,7 @@ async function runUnlisted(config: Config, die: (error: unknown) => never): Prom
   if (!wasReady) return;
   display?.ready({ isAuthEnabled: running.isAuthEnabled() });
   notifySystemd(process.env, logger);
-  settleEngine({ isMemoryAmple: running.isMemoryAmple });
+  settleEngine({ isMember: true, isMemoryAmple: running.isMemoryAmple });
 }
 
 /** Runs a process with a members file, which outlives the removal of its member. */
@@ -193,7 +193,7 @@ function runListed(
       display?.ready({ isAuthEnabled: isAuthEnabled() });
       if (hasServed) return;
       hasServed = true;
-      settleEngine({ isMemoryAmple });
+      settleEngine({ isMember: true, isMemoryAmple });
     },
     onReady: () => {
       if (!wasReady) notifySystemd(process.env, logger);

@@ -6,26 +6,34 @@ import { HEAP_FLAG, SERVER_FLAGS } from "../../../tools/launcher.ts";
 
 /** Prints for each moment whether V8 has the flags of the start, which the next start has too. */
 const PROGRAM = `
+  import { once } from "node:events";
   import modules from "node:module";
   import { mock } from "node:test";
   import { cachedDataVersionTag } from "node:v8";
+  import { Worker } from "node:worker_threads";
   const atStart = cachedDataVersionTag();
   const show = (moment) => console.log(moment, cachedDataVersionTag() === atStart);
   mock.timers.enable({ apis: ["setTimeout"] });
   modules.flushCompileCache = () => show("flush");
   modules.syncBuiltinESMExports();
   const { favour, settleEngine } = await import("${import.meta.resolve("./engine.ts")}");
-  settleEngine();
+  settleEngine({ isMember: true });
   favour("size");
   const favouring = cachedDataVersionTag();
+  const thread = new Worker("", { eval: true, execArgv: [] });
+  await once(process, "worker");
+  mock.timers.tick(2000);
+  await once(thread, "online");
+  show("thread started");
   mock.timers.tick(2000);
   console.log("still favours size", cachedDataVersionTag() === favouring);
   process.on("exit", () => show("exit"));`;
 
-test("compiled code is cached under the flags of the start, also while size is favoured", async () => {
+test("compiled code is cached under the flags of the start, which a starting thread never sees", async () => {
   const flags = [...SERVER_FLAGS, HEAP_FLAG, "--input-type=module"];
   const { stdout, stderr } = await run(process.execPath, [...flags, "--eval", PROGRAM]);
-  assert.equal(stdout, "flush true\nstill favours size true\nexit true\n", stderr);
+  const moments = "thread started false\nflush true\nstill favours size true\nexit true\n";
+  assert.equal(stdout, moments, stderr);
 });
 
 test("a thread keeps its own limit of the heap, although the launcher or the user has set one", async () => {

@@ -1,6 +1,7 @@
 import { flushCompileCache } from "node:module";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
+import type { Worker } from "node:worker_threads";
 import { spareMemory } from "../../common/base/index.ts";
 import { after, every } from "../../common/timers/index.ts";
 import { GarbageEstimate } from "./garbage.ts";
@@ -36,6 +37,7 @@ const HEAP_LIMIT = {
 /**
  * By default, V8 aborts from 80 % of the heap's limit on, if a few collections in a row free little
  * and take most of the time. A member refuses requests at about that share, and must outlive it.
+ * Other programs refuse nothing, so for them a restart is better than endless collections.
  */
 const ABORT = {
   whenFull: "--no-detect-ineffective-gcs-near-heap-limit",
@@ -78,6 +80,7 @@ let favoured: keyof typeof FAVOUR = "speed";
  * code only under the flags with which it was written, and those must be the default ones.
  */
 export function settleEngine({
+  isMember = false,
   isMemoryAmple = false,
   isStreaming = false,
   isLean = false,
@@ -90,24 +93,44 @@ export function settleEngine({
     setFlagsFromString(`--heap-growing-percent=${percent}`);
   };
   const size = isLean ? SIZE.lean : SIZE.usual;
-  const own = `${FREEING.atOnce} ${ABORT.whenFull} ${HEAP_LIMIT.unset} ${size}`;
+  const abort = isMember ? ABORT.whenFull : ABORT.early;
+  const own = `${FREEING.atOnce} ${abort} ${HEAP_LIMIT.unset} ${size}`;
   setFlagsFromString(own);
   setGrowth();
   // V8 reads the new trigger only after a collection.
   if (isLean) collectGarbage();
-  after(COMPILE_CACHE_MS, () => {
+  afterThreadsStarted(COMPILE_CACHE_MS, () => {
     restoreStartFlags();
     flushCompileCache();
     setFlagsFromString(own);
     setGrowth();
     if (favoured === "size") favour("size");
-  }).unref();
+  });
   // Node also writes to the compile cache at the exit, so the default flags must be back by then.
   process.on("exit", restoreStartFlags);
   every(REST_MS, setGrowth).unref();
   every(REST_MS, showRest).unref();
   const garbage = new GarbageEstimate();
   every(REST_MS, () => freeBuffers(garbage)).unref();
+}
+
+/**
+ * Calls `work` after `ms`, or later while a thread is starting. Such a thread reads V8's flags at
+ * any moment, and must not find `HEAP_LIMIT.atStart`.
+ */
+function afterThreadsStarted(ms: number, work: () => void): void {
+  const starting = new Set<Worker>();
+  const follow = (thread: Worker): void => {
+    starting.add(thread);
+    for (const event of ["online", "exit"]) thread.once(event, () => starting.delete(thread));
+  };
+  process.on("worker", follow);
+  const attempt = (): void => {
+    if (starting.size > 0) return void after(ms, attempt).unref();
+    process.off("worker", follow);
+    work();
+  };
+  after(ms, attempt).unref();
 }
 
 /** Has V8 save memory at the cost of CPU time, or the other way round. Only for a member. */

@@ -9,8 +9,8 @@ const PAGE_BYTES = 256 * 1024;
 /** V8's limit for the whole heap includes a young generation of this many semi-spaces. */
 const SEMI_SPACES = 3;
 /**
- * The share of the heap's bound that a process plans with. V8 may abort from 80 % on, if its
- * collections free little. With this share, requests are refused before that.
+ * The share of the heap's bound that a process plans with. From 80 % on, V8 may spend most of its
+ * time on collections that free little. With this share, requests are refused before that.
  */
 const USABLE_SHARE = 0.9;
 
