@@ -5,7 +5,7 @@
 import { isAscii } from "node:buffer";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
 import { BUNDLED_FILE, bundledPackages } from "./bundled.ts";
@@ -16,6 +16,7 @@ import { digestOfSources, giveBuildToOwner, recordBuild } from "./last-build.ts"
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
+import { writePackageCommands } from "./package-commands.ts";
 import { withMember } from "./snapshot/member.ts";
 
 const COMMANDS = {
@@ -136,6 +137,8 @@ let stepsBegun = 0;
 const sources = digestOfSources(root);
 process.on("exit", () => giveBuildToOwner(root));
 rmSync(`${root}dist`, { recursive: true, force: true });
+// The loaders keep compiled code here if the folder exists. A package is packed without it.
+mkdirSync(`${root}dist/cache`, { recursive: true });
 const start = await startOfProcess();
 for (const [name, entry] of Object.entries(COMMANDS)) {
   beginStep(name);
@@ -159,6 +162,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   // lack the right to write the cache.
   execFileSync(process.execPath, [loader, "--help"], { stdio: "ignore" });
 }
+writePackageCommands(`${root}dist`);
 beginStep("the threads and the console");
 copyFileSync(`${root}src/server/process/notify-socket.sh`, `${root}dist/notify-socket.sh`);
 await bundleWith({
@@ -224,7 +228,7 @@ async function startOfProcess(): Promise<string> {
   const { outputFiles } = await build({
     stdin: {
       contents: `import { settle } from "./src/common/command-line/launched.ts";
-        settle(process.env, { isTool: !__filename.endsWith("/quord.cjs") });`,
+        settle(process.env, { isTool: !__filename.endsWith("quord.cjs") });`,
       resolveDir: root,
     },
     write: false,

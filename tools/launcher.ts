@@ -1,10 +1,11 @@
 /** Settings that bin/quord defines. Snapshots and the executables of a release must use the same. */
 import { readFileSync } from "node:fs";
 
-const script = readFileSync(new URL("../bin/quord", import.meta.url), "utf8");
+/** The text of bin/quord. */
+export const LAUNCHER: string = readFileSync(new URL("../bin/quord", import.meta.url), "utf8");
 
 function words(variable: string): readonly string[] {
-  const value = new RegExp(`^${variable}='([^']+)'`, "m").exec(script)?.[1];
+  const value = new RegExp(`^${variable}='([^']+)'`, "m").exec(LAUNCHER)?.[1];
   if (value === undefined) throw new Error(`bin/quord does not set ${variable}`);
   return value.split(/\s+/);
 }

@@ -1,13 +1,29 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  symlinkSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, test } from "node:test";
+import { after, beforeEach, test } from "node:test";
 import { serverLoader, toolLoader } from "./loaders.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "quord-loaders-"));
 after(() => rmSync(dir, { recursive: true }));
+
+const cache = join(dir, "cache");
+const temporary = join(dir, `quord-code-${process.getuid!()}`);
+const env = { TMPDIR: dir };
+beforeEach(() => {
+  for (const folder of [cache, temporary]) rmSync(folder, { recursive: true, force: true });
+  mkdirSync(cache);
+});
 
 const BUNDLE = `function twice(text) { return text + text; }
 console.log(twice(process.argv[2]), process.argv[1] === __filename, typeof require("node:fs"));`;
@@ -15,7 +31,7 @@ console.log(twice(process.argv[2]), process.argv[1] === __filename, typeof requi
 function run(loader: string): string {
   writeFileSync(join(dir, "tool.main.cjs"), BUNDLE);
   writeFileSync(join(dir, "tool.cjs"), loader);
-  return execFileSync(process.execPath, [join(dir, "tool.cjs"), "ab"], { encoding: "utf8" });
+  return execFileSync(process.execPath, [join(dir, "tool.cjs"), "ab"], { encoding: "utf8", env });
 }
 
 const start = "process.argv[2] += process.argv[2];";
@@ -25,10 +41,10 @@ const SHOWN = "abababab true object\n";
 test("a tool's bundle runs, is kept compiled by its digest, and runs from what is kept", () => {
   assert.equal(run(tool("one")), SHOWN);
   const kept = `tool-one-${process.version}-${process.arch}`;
-  assert.deepEqual(readdirSync(join(dir, "cache")), [kept]);
+  assert.deepEqual(readdirSync(cache), [kept]);
   assert.equal(run(tool("one")), SHOWN);
   assert.equal(run(tool("two")), SHOWN);
-  assert.equal(readdirSync(join(dir, "cache")).length, 2);
+  assert.equal(readdirSync(cache).length, 2);
 });
 
 test("what is kept may be damaged, or not writable: the tool runs all the same", () => {
@@ -39,17 +55,41 @@ test("what is kept may be damaged, or not writable: the tool runs all the same",
   rmSync(join(dir, "cache"), { recursive: true });
   writeFileSync(join(dir, "cache"), "a file where the folder should be");
   assert.equal(run(tool("one")), SHOWN);
-  rmSync(join(dir, "cache"));
 });
 
 test("the server's bundle runs", () => {
   assert.equal(run(serverLoader({ name: "tool", start })), SHOWN);
-  assert.ok(existsSync(join(dir, "cache")));
+  assert.equal(readdirSync(cache).length, 1);
 });
 
 test("a server that another user runs leaves nothing beside the bundle", () => {
-  rmSync(join(dir, "cache"), { recursive: true, force: true });
-  const asOther = `${start} process.getuid = () => ${process.getuid!() + 1};`;
+  const asOther = `${start} process.geteuid = () => ${process.getuid!() + 1};`;
   assert.equal(run(serverLoader({ name: "tool", start: asOther })), SHOWN);
-  assert.ok(!existsSync(join(dir, "cache")));
+  assert.deepEqual(readdirSync(cache), []);
 });
+
+test("an installed package keeps compiled code in a temporary folder of the user", () => {
+  rmSync(cache, { recursive: true });
+  assert.equal(run(tool("one")), SHOWN);
+  assert.equal(run(serverLoader({ name: "tool", start })), SHOWN);
+  assert.equal(readdirSync(temporary).length, 2);
+  assert.ok(!readdirSync(dir).includes("cache"));
+});
+
+const UNSAFE: Record<string, () => void> = {
+  "is a link": () => symlinkSync(mkdtempSync(join(dir, "target-")), temporary),
+  "others can write": () => {
+    mkdirSync(temporary);
+    chmodSync(temporary, 0o777);
+  },
+  "others can replace": () => chmodSync(dir, 0o777),
+};
+for (const [what, prepare] of Object.entries(UNSAFE)) {
+  test(`a temporary folder that ${what} is not used for code`, (t) => {
+    t.after(() => chmodSync(dir, 0o700));
+    rmSync(cache, { recursive: true });
+    prepare();
+    assert.equal(run(tool("one")), SHOWN);
+    assert.deepEqual(readdirSync(temporary), []);
+  });
+}

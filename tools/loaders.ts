@@ -19,17 +19,43 @@ if (major < 22 || (major === 22 && minor < 18)) {
   process.exit(1);
 }
 ${start}
+const fs = require("node:fs");
+const path = require("node:path");
 // The bundle runs its command when it is the file that Node was started with.
-const file = (process.argv[1] = __dirname + "/${name}.main.cjs");
+const file = (process.argv[1] = path.join(__dirname, "${name}.main.cjs"));
+${CACHE_FOLDER}`;
+
+/**
+ * Finds the folder for compiled code, if there is one. A checkout has it beside the bundles. An
+ * installed package stays as it is, and uses a temporary folder. The code in there gets executed,
+ * so no other user may be able to write that folder or to replace it.
+ */
+const CACHE_FOLDER = `
+// Windows shows 0 as the owner of every file, and gives each user a temporary folder.
+const uid = process.geteuid ? process.geteuid() : 0;
+function cacheFolder() {
+  const beside = path.join(__dirname, "cache");
+  if (fs.existsSync(beside)) return beside;
+  try {
+    const parent = require("node:os").tmpdir();
+    const folder = path.join(parent, "quord-code-" + uid);
+    if (!fs.existsSync(folder)) fs.mkdirSync(folder, 0o700);
+    if (!process.geteuid) return folder;
+    const [outer, inner] = [fs.statSync(parent), fs.lstatSync(folder)];
+    const isFixed = [0, uid].includes(outer.uid) && (outer.mode & 0o1000 || !(outer.mode & 0o22));
+    if (isFixed && inner.isDirectory() && inner.uid === uid && !(inner.mode & 0o22)) return folder;
+  } catch {}
+}
+const folder = cacheFolder();
 `;
 
 /**
- * For a server: Node keeps compiled code in a cache beside the bundle, in a folder for each user.
- * Only the bundle's owner gets one, since the owner's next build could not delete that of root.
+ * For a server: Node keeps compiled code from version 22.8 on. Only the folder's owner gets a cache,
+ * since the owner's next build could not delete that of root.
  */
 export const serverLoader = (loaded: Loaded): string => `${head(loaded)}
-if (require("node:fs").statSync(__dirname).uid === process.getuid())
-  require("node:module").enableCompileCache(__dirname + "/cache");
+const { enableCompileCache } = require("node:module");
+if (enableCompileCache && folder && fs.statSync(folder).uid === uid) enableCompileCache(folder);
 require(file);
 `;
 
@@ -42,17 +68,17 @@ export const toolLoader = ({
   digest,
   ...loaded
 }: Loaded & { readonly digest: string }) => `${head(loaded)}
-const { closeSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } = require("node:fs");
 const { Script } = require("node:vm");
 const source =
-  "(function(exports,require,module,__filename,__dirname){\\n" + readFileSync(file, "utf8") + "\\n})";
+  "(function(exports,require,module,__filename,__dirname){\\n" + fs.readFileSync(file, "utf8") + "\\n})";
 // The first line only opens a function. Without it, positions fit the source map.
 const origin = { filename: file, lineOffset: -1 };
-const cache = [__dirname + "/cache/${loaded.name}", "${digest}", process.version, process.arch].join("-");
+const cache = [folder + "/${loaded.name}", "${digest}", process.version, process.arch].join("-");
 
 function compile() {
+  if (!folder) return new Script(source, origin);
   try {
-    return new Script(source, { ...origin, cachedData: readFileSync(cache) });
+    return new Script(source, { ...origin, cachedData: fs.readFileSync(cache) });
   } catch {
     return compileWhole();
   }
@@ -63,8 +89,7 @@ function compileWhole() {
   const part = cache + "." + process.pid;
   let fd;
   try {
-    mkdirSync(__dirname + "/cache", { recursive: true });
-    fd = openSync(part, "wx");
+    fd = fs.openSync(part, "wx");
   } catch {
     return new Script(source, origin);
   }
@@ -72,9 +97,13 @@ function compileWhole() {
   setFlagsFromString("--no-lazy");
   const script = new Script(source, origin);
   setFlagsFromString("--lazy");
-  const data = script.createCachedData();
-  if (writeSync(fd, data) === data.length) renameSync(part, cache);
-  closeSync(fd);
+  try {
+    fs.writeFileSync(fd, script.createCachedData());
+    fs.renameSync(part, cache);
+  } catch {
+    fs.rmSync(part, { force: true });
+  }
+  fs.closeSync(fd);
   return script;
 }
 
