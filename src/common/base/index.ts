@@ -80,6 +80,7 @@ export {
 } from "./system-error.ts";
 export { trimEnd } from "./trim.ts";
 export { holdsPassword, looksSecret } from "./values/secrets.ts";
+export { TRAILING_COMMA, trailingCommaProblem } from "./values/trailing-comma.ts";
 export { hexDump, indentJson, isJson } from "./values/value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";
 export { SerialQueue } from "./tasks/serial-queue.ts";

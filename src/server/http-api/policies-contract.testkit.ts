@@ -31,6 +31,7 @@ export function policiesContract(target: () => Target): void {
   claim(target, "a wrong policy is refused with its cause", async ({ api }) => {
     for (const [name, body, detail] of [
       ["p", "prefix: a", /not JSON/],
+      ["p", '{"prefix":"a",}', /column 14: JSON allows no comma/],
       ["p", "null", /not an object/],
       ["p", '{"prefix":"a","maxkeys":1}', /"maxkeys" is none of/],
       ["p", JSON.stringify({ prefix: "a", schema: { title: "x".repeat(70_000) } }), /65536/],

@@ -124,7 +124,10 @@ export function route(head: RequestHead): { operations: Operations; parts: Uint8
   const operations = ROUTES[path];
   if (operations !== undefined) return { operations, parts: variables.map(unescapeBytes) };
   const unknown = shown(keyToBytes(rawPath));
-  throw new Problem(404, `there is no path ${unknown}; /v1/openapi.json describes all paths`);
+  const advice = /^\/v1\/kv(?:\/|$)/.test(rawPath)
+    ? "in place of Consul's /v1/kv/, use /v1/keys/KEY for a value and /v1/keys?prefix=PREFIX for a list"
+    : "/v1/openapi.json describes all paths";
+  throw new Problem(404, `there is no path ${unknown}; ${advice}`);
 }
 
 /** Splits a path into its template, as `ROUTES` spells it, and its variable parts. */

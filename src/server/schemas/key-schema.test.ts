@@ -60,6 +60,7 @@ test("the JSON Schema of a zod schema accepts what the program accepts", () => {
     ["db", "null"],
     ["db", '\uFEFF{"host":"a.example"}'],
     ["db", '{"host":"a.example"', /must be object/],
+    ["db", '{"host":"a",}', /must be object.*column 12: JSON allows no comma/],
     ["db", '{"host":"a","port":"x"}', /^\/port must be integer \(type\), or must be null/],
     ["db/host", "a b", /\(pattern\)$/],
     ["db/port", "x", /^must be integer \(type\)$/],

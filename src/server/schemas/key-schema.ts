@@ -5,7 +5,7 @@
  * folder that depend on its other keys are skipped.
  */
 import { isUtf8 } from "node:buffer";
-import { bytesToText, isJsonNumber } from "../../common/base/index.ts";
+import { bytesToText, isJsonNumber, trailingCommaProblem } from "../../common/base/index.ts";
 import { isShallow } from "../../wire/policy/index.ts";
 import { draftsNamed } from "./drafts.ts";
 import { Outline, type Rules, type Schema } from "./outline.ts";
@@ -126,7 +126,8 @@ export class KeySchema {
     }
     if (!isUtf8(bytes)) return "must be text in UTF-8";
     let first: string | undefined;
-    for (const { value, isFallback } of readingsOf(bytesToText(bytes))) {
+    const text = bytesToText(bytes);
+    for (const { value, isFallback } of readingsOf(text)) {
       if (!isShallow(value, DEPTH_MAX - segments.length)) return TOO_DEEP;
       let counts = !isFallback;
       const problem = follow((part) => {
@@ -138,7 +139,8 @@ export class KeySchema {
       // For a number where text is wanted, "too short" says more than "must be string".
       if (first === undefined || first === broken("type", "must be string")) first = problem;
     }
-    return first;
+    const comma = first?.includes("(type)") && trailingCommaProblem(text);
+    return comma ? `${first}; ${comma}` : first;
   }
 
   /** Checks the segments from `depth` on, and then the value, against a part of the schema. */

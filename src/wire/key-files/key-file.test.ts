@@ -104,7 +104,12 @@ const BOMB = Array.from("bcdefghij", (name, i) => {
 const BAD_FILES: readonly (readonly [KeyFileFormat, file: string | Uint8Array, error: string])[] = [
   ["json", '{"a": 1,\n "a": {"b": 1}}', 'line 2, column 2: "a" is set in line 1 already'],
   ["json", '{"a/b": 1,\n"a": {"b": 1}}', 'line 2, column 7: "a/b" is set in line 1 already'],
-  ["json", '{"a": 1,}', "line 1, column 9: expected a name in double quotes"],
+  ["json", '{"a": 1,}', "line 1, column 8: JSON allows no comma after the last item: remove it"],
+  [
+    "json",
+    '{"a": [1,\n]}',
+    "line 1, column 9: JSON allows no comma after the last item: remove it",
+  ],
   ["json", '{"a": 1 // b\n}', "line 1, column 9: expected a comma or }; JSON has no comments"],
   ["json", '{"a": 007}', "line 1, column 7: a number of JSON cannot begin with 0"],
   ["json", '{"😀": "C:\\dir"}', "line 1, column 10: unknown escape"],

@@ -1,4 +1,5 @@
 /** A JSON parser (RFC 8259). `JSON.parse` reports neither duplicate names nor positions. */
+import { TRAILING_COMMA } from "../../common/base/index.ts";
 import { DEPTH_MAX, JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
 import type { Source } from "./source.ts";
 
@@ -55,8 +56,12 @@ class JsonReader {
   #until<T>(bracket: string, item: () => T): T[] {
     const items: T[] = [];
     if (this.#take(bracket)) return items;
-    do items.push(item());
-    while (this.#take(","));
+    items.push(item());
+    while (this.#take(",")) {
+      const comma = this.#at - 1;
+      if (this.#peek() === bracket) this.#source.fail(comma, TRAILING_COMMA);
+      items.push(item());
+    }
     return this.#take(bracket) ? items : this.#expected(`a comma or ${bracket}`);
   }
 

@@ -58,3 +58,7 @@ test("only a schema that is too long loses its descriptions, and it keeps all ru
     assert.deepEqual(stored(text).policy?.schema, schemaWith(kept));
   }
 });
+
+test("a stored policy with a trailing comma is unusable, and the problem names the place", () => {
+  assert.match(stored('{"prefix":"a",}').problems.join(), /column 14: JSON allows no comma/);
+});

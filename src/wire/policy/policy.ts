@@ -13,6 +13,7 @@ import {
   quoteText,
   readableKey,
   textToBytes,
+  trailingCommaProblem,
 } from "../../common/base/index.ts";
 import { isObject, withoutDescriptions } from "./schema-parts.ts";
 import { parseSize } from "./size.ts";
@@ -104,7 +105,8 @@ export function readStoredPolicy(value: Uint8Array): PolicyReading {
   try {
     fields = parseExactJson(text);
   } catch {
-    return unusable("it is not JSON; `quordctl policy set` also takes YAML");
+    const advice = trailingCommaProblem(text) ?? "`quordctl policy set` also takes YAML";
+    return unusable(`it is not JSON; ${advice}`);
   }
   const { policy, problems } = readPolicy(fields);
   if (!isObject(fields) || "version" in fields) return { policy, problems };

@@ -1,14 +1,10 @@
 /** Policies, and the usage of prefixes. */
-import {
-  bytesToText,
-  EMPTY_BYTES,
-  encodingOf,
-  parseExactJson,
-} from "../../../common/base/index.ts";
+import { bytesToText, EMPTY_BYTES, parseExactJson } from "../../../common/base/index.ts";
 import { POLICY_LIMITS } from "../../../wire/policy/index.ts";
 import { Deadline } from "../../../client/core/index.ts";
 import * as policies from "../../../client/policies/index.ts";
 import { Problem, shown } from "../calls/problem.ts";
+import { parseBody } from "./json-body.ts";
 import { jsonText, keyJson, listed } from "./json.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -72,11 +68,7 @@ function trialJson(trial: policies.Trial): object {
 function fieldsOf(body: Uint8Array): unknown {
   if (body.length > BODY_BYTES_MAX)
     throw new Problem(413, `the body of a policy may have ${BODY_BYTES_MAX} bytes`);
-  try {
-    return parseExactJson(new TextDecoder(encodingOf(body), { fatal: true }).decode(body));
-  } catch (error) {
-    throw new Problem(400, `the body is not JSON: ${(error as Error).message}`);
-  }
+  return parseBody(body, parseExactJson);
 }
 
 const nameOf = ({ parts }: ApiRequest): string => bytesToText(parts[0]!);

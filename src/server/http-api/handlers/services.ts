@@ -1,5 +1,5 @@
 /** Registering and finding services, in the layout of `client/directory`. */
-import { bytesToText, encodingOf } from "../../../common/base/index.ts";
+import { bytesToText } from "../../../common/base/index.ts";
 import { isTlsRefusal, kv, responseOf, StatusError } from "../../../client/core/index.ts";
 import {
   addressProblem,
@@ -26,6 +26,7 @@ import { Problem, shown } from "../calls/problem.ts";
 import { bytesOf, Scan } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
 import { eachInSharedSlices } from "../calls/slices.ts";
+import { parseBody } from "./json-body.ts";
 import { listed } from "./json.ts";
 import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 
@@ -202,12 +203,7 @@ function descriptionIn(body: Uint8Array): Omit<Offer, keyof Named> {
   if (body.length > BODY_BYTES_MAX) {
     throw new Problem(413, `a registration may have ${BODY_BYTES_MAX} bytes`);
   }
-  let description: unknown;
-  try {
-    description = JSON.parse(new TextDecoder(encodingOf(body), { fatal: true }).decode(body));
-  } catch (error) {
-    throw new Problem(400, `the body is not JSON: ${(error as Error).message}`);
-  }
+  const description = parseBody(body, JSON.parse);
   if (!isObject(description)) throw new Problem(400, "the body must be a JSON object, or empty");
   for (const [name, value] of Object.entries(description)) {
     const [kind, isValid] = FIELDS.get(name) ?? [];
