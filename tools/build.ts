@@ -113,6 +113,9 @@ const PLUGINS: Record<string, Plugin[]> = {
 /** The bundles contain these libraries, whose licenses have to come with them. */
 const LICENSES = {
   yaml: "LICENSE",
+  "dot-properties": "LICENSE",
+  "toml-eslint-parser": "LICENSE",
+  "eslint-visitor-keys": "LICENSE",
   bcryptjs: "LICENSE",
   jose: "LICENSE.md",
   diff: "LICENSE",

@@ -174,7 +174,8 @@ async function checkRefusals(): Promise<void> {
     ["import - --prefix=", '"": 1', /^3 Error: the name "" needs a prefix/],
     ["import -", "a: 1", /^1 Error: required flag\(s\) "prefix" not set/],
     ["import a.txt --prefix=a/", "", /^128 Error: the name a.txt shows no format/],
-    ["import a.properties --prefix=a/", "", /^128 Error: .properties files are not supported/],
+    ["import a.hcl --prefix=a/", "", /^128 Error: .hcl files are not supported/],
+    ["import - --prefix=a/", "[db]\nport=1", /^3 .* add --format toml or --format ini$/],
     ["import /no/a.json --prefix=a/", "", /^1 Error: open \/no\/a.json: no such file/],
     ["import - --prefix=a/", documents, /^3 Error: standard input, line 2, column 1: a second/],
     ["import - --prefix=a/ --document=3", documents, /the file ends before document 3$/],
@@ -182,6 +183,52 @@ async function checkRefusals(): Promise<void> {
     assert.match(await refusal(line, input), error);
   assert.match(await out("import - --prefix=a/ --document=2 --dry-run", documents), /\+ 2\n/);
   assert.match(await out("import - --prefix=race/ --prune --force"), /^deleted race\/k0\n/);
+}
+
+async function checkDumps(): Promise<void> {
+  const file = "a: 1\nempty:\n!!binary /w==: !!binary /gA=";
+  await out("import - --prefix=dump/", file);
+  const get = (flags = "") => out(`get dump/ --prefix -w json${flags}`);
+  const [dump, part] = [await get(), await get(" --limit=1")];
+  const exported = await out("export dump/ --format=yaml");
+  const inPlace = "--prefix=dump/ --strip-prefix=dump/ --prune";
+  const similar = '{"kvs": [{"key": "name", "value": "shop"}]}';
+  for (const [flags, input, error] of [
+    ["--prefix=dump", dump, /would become "dump\/dump\/a": add --strip-prefix dump /],
+    ["--prefix=other/ --prune", dump, /would become "other\/dump\/a"/],
+    ["--prefix=a/ --strip-prefix=b/", dump, /"dump\/a" does not begin with/],
+    ["--prefix=", part, /lacks some keys.* --incomplete/],
+    [`${inPlace} --force --incomplete`, part, /--prune would delete those/],
+    [`${inPlace} --force`, await get(" --keys-only"), /no values/],
+    [inPlace, await out("get none -w json"), /the file has no keys/],
+    ["--prefix=a/", similar, /--format etcd .* --format json/],
+  ] as const)
+    assert.match(await refusal(`import - ${flags}`, input), error);
+  assert.match(await out("import - --prefix=like/ --format=json", similar), /^added +like\/kvs\n/);
+  assert.match(await out("import - --prefix=part/ --incomplete", part), /^added +part\/dump\/a\n/);
+  for (const flags of ["--prefix=", "--prefix= --format=json", inPlace]) {
+    await out("del dump/ --prefix");
+    await out(`import - ${flags}`, dump);
+    assert.equal(await out("export dump/ --format=yaml"), exported);
+  }
+  await out(`put dump/held 1 ${await lease()}`);
+  assert.match(await out("import - --prefix=leased/", await get()), /without their lease: 1\n/);
+  const consul = '[{"key": "consul/a", "flags": 7, "value": "MQ=="}]';
+  assert.match(await out("import - --prefix=", consul), /^added +consul\/a\n.* flags: 1\n/);
+}
+
+async function checkFileNames(): Promise<void> {
+  const folder = freshDir();
+  for (const [name, value] of [
+    ["a.properties", '"A\t"'],
+    ["a.toml", "A\t"],
+    ["A.INI", "\\u0041\\t"],
+    ["a.env.toml", "\\u0041\t"],
+  ] as const) {
+    writeFileSync(join(folder, name), 'V="\\u0041\\t"');
+    await out(`import ${join(folder, name)} --prefix=named/`);
+    assert.equal(await out("get named/V --print-value-only"), `${value}\n`);
+  }
 }
 
 /** A shell in which `run` stands for `quordctl run` with the flags that reach the member. */
@@ -354,6 +401,8 @@ for (const kind of ["quord", "etcd"] as const) {
     test("import nests its operations, and names the limit of bytes", checkLimits);
     test("import changes nothing behind another's write, and tries again", checkConcurrentWrites);
     test("import prunes nothing by accident, and says what is wrong", checkRefusals);
+    test("import brings back the keys of a dump, and harms none by surprise", checkDumps);
+    test("import takes the format from the name of a file", checkFileNames);
     test("run sets the keys on top of the caller's variables, or refuses", checkVariables);
     if (kind === "quord")
       test("names keep their case on request, or are said to change", checkNames);

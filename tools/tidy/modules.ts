@@ -40,6 +40,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     x509: { kind: "edge", imports: "base" },
     tls: { kind: "edge", imports: "base timers files sockets x509" },
     "key-files": { kind: "pure", imports: "base" },
+    "settings-files": { kind: "pure", imports: "base key-files" },
     policy: { kind: "pure", imports: "base proto" },
   },
   client: {
@@ -171,7 +172,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers files command-line points proto sockets x509 tls key-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
+        "base timers files command-line points proto sockets x509 tls key-files settings-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
       folders: "printers people top replace program rollback apply mirror commands",
     },
   },

@@ -194,7 +194,7 @@ const EXTRA_ROWS: readonly Row[] = [
   [
     KEYS,
     "import",
-    "Store the keys of a JSON, YAML or .env file in one step",
+    "Store the keys of a settings file or a dump in one step",
     () => import("./commands/import.ts").then((m) => m.importKeys),
   ],
   [

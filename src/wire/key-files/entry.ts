@@ -1,10 +1,18 @@
-import { quoteBytes } from "../../common/base/index.ts";
+import { anyTextToBytes, compareBytes, quoteBytes } from "../../common/base/index.ts";
 
 /** A key and its value. Both may be any bytes, and may be empty. */
 export interface Entry {
   /** The key without the prefix that all keys of the file share. */
   readonly name: Uint8Array;
   readonly value: Uint8Array;
+}
+
+/** Values by their keys, both as `bytesToAnyText` gives them, as entries in byte order. */
+export function sortedEntries(texts: ReadonlyMap<string, string>): Entry[] {
+  return Array.from(texts, ([name, value]) => ({
+    name: anyTextToBytes(name),
+    value: anyTextToBytes(value),
+  })).toSorted((a, b) => compareBytes(a.name, b.name));
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { parseExactJson } from "../../common/base/index.ts";
 import { isDoubtful, isYamlNull, literalOf } from "./plain-scalars.ts";
-import type { Source } from "./source.ts";
+import type { Source, Warn } from "./source.ts";
 
 /** The most levels of nested maps and lists. A deeper file is refused. */
 export const DEPTH_MAX = 100;
@@ -16,7 +16,6 @@ export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
  */
 const GROWTH_MAX = 64;
 const CHARACTERS_OF_ANY_FILE = 2 ** 22;
-const WARNINGS_MAX = 10;
 
 /** A number, `true`, `false` or `null` (RFC 8259, §3 and §6). */
 export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
@@ -31,8 +30,6 @@ export type Tree =
   | { readonly kind: "list"; readonly at: number; readonly items: readonly Tree[] }
   | { readonly kind: "map"; readonly at: number; readonly members: readonly Member[] };
 
-/** Gets a warning that begins with a line and a column. */
-export type Warn = (warning: string) => void;
 /** Gives the JSON of a plain scalar; undefined if it is a text. */
 type ReadPlain = (plain: string, at: number) => string | undefined;
 
@@ -83,10 +80,7 @@ export function valueOf(source: Source, root: Tree, warn?: Warn): unknown {
  * as earlier releases took `True` and `~` for texts.
  */
 function plainReader(source: Source, warn?: Warn): ReadPlain {
-  let warnings = 0;
-  const say = (at: number, warning: string): void => {
-    if (warnings++ < WARNINGS_MAX) warn?.(`${source.placeOf(at)}: ${warning}`);
-  };
+  const say = source.warner(warn);
   return (plain, at) => {
     if (isDoubtful(plain)) {
       say(at, `${plain} is read as text, and not as a number`);

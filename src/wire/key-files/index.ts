@@ -5,10 +5,13 @@
  * In reading order: `key-file.ts` chooses the format; `source.ts` decodes a file and names places
  * in it; `read-json.ts` and `read-yaml.ts` parse it into the tree that `flatten.ts` turns into keys;
  * `write-tree.ts` goes the other way. `variables.ts` makes keys an environment, which `dotenv.ts`
- * writes. `pasted-space.ts` finds no-break spaces, also for the agent's file.
+ * writes. `pasted-space.ts` finds no-break spaces, also for the agent's file. `dumps.ts`
+ * recognizes and reads the dumps of etcd and Consul.
  */
 export { quoteForDotenv } from "./dotenv.ts";
-export { type Entry, KeyFileError } from "./entry.ts";
+export { DUMP_COMMANDS, type Dump, likenessToDump, readDump } from "./dumps.ts";
+export { type Entry, KeyFileError, sortedEntries } from "./entry.ts";
+export { flatten, type Member, type Tree } from "./flatten.ts";
 export {
   foreignFormatProblem,
   formatOfName,
@@ -21,5 +24,6 @@ export {
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
 export { isYamlNull } from "./plain-scalars.ts";
+export { Source, type Warn } from "./source.ts";
 export { type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
 export { isExactScalar, writeValueFile } from "./write-tree.ts";

@@ -1,10 +1,9 @@
-import { anyTextToBytes, compareBytes } from "../../common/base/index.ts";
 import { readDotenv, writeDotenv } from "./dotenv.ts";
-import type { Entry } from "./entry.ts";
-import { flatten, valueOf, type Warn } from "./flatten.ts";
+import { type Entry, sortedEntries } from "./entry.ts";
+import { flatten, valueOf } from "./flatten.ts";
 import { readJson } from "./read-json.ts";
 import { readYaml } from "./read-yaml.ts";
-import { Source } from "./source.ts";
+import { Source, type Warn } from "./source.ts";
 import { type Naming, variablesOf } from "./variables.ts";
 import { writeJson, writeYaml } from "./write-tree.ts";
 
@@ -40,11 +39,7 @@ export function readKeyFile(
   warn?: Warn,
 ): Entry[] {
   const source = new Source(bytes);
-  const texts = textsOf(source, format ?? formatOfText(source.text), document, warn);
-  return Array.from(texts, ([name, value]) => ({
-    name: anyTextToBytes(name),
-    value: anyTextToBytes(value),
-  })).toSorted((a, b) => compareBytes(a.name, b.name));
+  return sortedEntries(textsOf(source, format ?? formatOfText(source.text), document, warn));
 }
 
 /**

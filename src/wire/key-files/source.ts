@@ -2,6 +2,11 @@ import { bytesToAnyText, encodingOf, quoteText } from "../../common/base/index.t
 import { KeyFileError } from "./entry.ts";
 import { pastedSpaceProblem } from "./pasted-space.ts";
 
+const WARNINGS_MAX = 10;
+
+/** Gets a warning that begins with a line and a column. */
+export type Warn = (warning: string) => void;
+
 /** The text of a file, and errors that name a place in it. */
 export class Source {
   /** Without a byte order mark. Each line ends with a line feed alone. */
@@ -27,6 +32,14 @@ export class Source {
   /** Throws `KeyFileError` for an index of the text. */
   fail(at: number, problem: string): never {
     throw new KeyFileError(`${this.placeOf(at)}: ${problem}`);
+  }
+
+  /** Returns a function that warns of an index of the text. Only the first few warnings are told. */
+  warner(warn: Warn | undefined): (at: number, warning: string) => void {
+    let warnings = 0;
+    return (at, warning) => {
+      if (warnings++ < WARNINGS_MAX) warn?.(`${this.placeOf(at)}: ${warning}`);
+    };
   }
 
   /** The line and the column of an index of the text. */

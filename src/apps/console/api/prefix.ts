@@ -46,11 +46,13 @@ import {
   shown,
 } from "../../../server/http-api/index.ts";
 import {
+  DUMP_COMMANDS,
   foreignFormatProblem,
   formatOfName,
   KEY_FILE_FORMATS,
   KeyFileError,
   type KeyFileFormat,
+  likenessToDump,
   readKeyFile,
   writeKeyFile,
 } from "../../../wire/key-files/index.ts";
@@ -216,6 +218,7 @@ export async function findRollbackLeases(request: ApiRequest): Promise<RollbackL
 function plannerOf(request: ApiRequest): (revision?: number) => Promise<Plan> {
   const { query, bytes } = request;
   const folder = folderIn(query);
+  refuseDump(request);
   const entries = orInvalid(() => readKeyFile(bytes, formatIn(query)));
   if (entries.length === 0) throw new Problem(400, "the file has no keys");
   const pairs = pairsBelow(folder, entries);
@@ -225,6 +228,17 @@ function plannerOf(request: ApiRequest): (revision?: number) => Promise<Plan> {
     throw new Problem(400, "this would delete other keys in the whole store: name a prefix");
   const pruned = prunes ? folder : undefined;
   return (revision) => planImport(boundedReader(request, "import"), pairs, pruned, revision);
+}
+
+/** Read as JSON, a dump would become keys named `header/…` and `kvs`. */
+function refuseDump({ query, bytes }: ApiRequest): void {
+  const likeness = likenessToDump(bytes);
+  if (likeness === undefined) return;
+  const { format, isCertain } = likeness;
+  const problem = `the file resembles the output of "${DUMP_COMMANDS[format]}": use quordctl import`;
+  if (isCertain || format === "consul") throw new Problem(400, problem);
+  if (query.choice("format", ["auto", ...KEY_FILE_FORMATS]) === "auto")
+    throw new Problem(400, `${problem}, or choose JSON to store its fields as settings`);
 }
 
 /** The file's format. Undefined means that it is detected from the file's first line. */

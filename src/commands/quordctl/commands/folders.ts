@@ -58,13 +58,13 @@ export function formatOf(flag: string): KeyFileFormat {
   return format ?? badArgs("--format must be json, yaml or env");
 }
 
-/** Turns a `KeyFileError` into an `Exit` whose message begins with `where`. */
-export function orInvalid<T>(where: string, work: () => T): T {
+/** Turns a `KeyFileError` into an `Exit` whose message begins with `where`, and ends with `advice`. */
+export function orInvalid<T>(where: string, work: () => T, advice = ""): T {
   try {
     return work();
   } catch (error) {
     if (!(error instanceof KeyFileError)) throw error;
-    throw new Exit(EXIT.invalidInput, `${where} ${error.message}`);
+    throw new Exit(EXIT.invalidInput, `${where} ${error.message}${advice}`);
   }
 }
 

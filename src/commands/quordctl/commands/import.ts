@@ -1,29 +1,19 @@
-import { readFileSync } from "node:fs";
-import { basename, extname } from "node:path";
-import { readableText } from "../../../common/base/index.ts";
 import {
   boolFlag,
   EXIT,
   Exit,
   offering,
-  readAll,
   required,
   stringFlag,
   uintFlag,
 } from "../../../common/command-line/index.ts";
-import {
-  type Entry,
-  foreignFormatProblem,
-  formatOfName,
-  KEY_FILE_FORMATS,
-  readKeyFile,
-  variableNamesIn,
-} from "../../../wire/key-files/index.ts";
+import type { Entry } from "../../../wire/key-files/index.ts";
 import { countsOf, type Plan, pairsBelow, planImport } from "../../../client/transfer/index.ts";
 import { changeView } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
-import { folderOf, formatOf, orInvalid, warnOfNewNames } from "./folders.ts";
+import { folderOf } from "./folders.ts";
+import { FORMAT_NAMES, IMPORT_FORMATS, readEntries } from "./import-file.ts";
 import { commit, preview } from "./import-txn.ts";
 import { reader } from "./stored-keys.ts";
 
@@ -35,6 +25,10 @@ export const importKeys = define({
 Stores the values of a file below <prefix>; - is standard input. Maps nest with
 slashes, a list is one value in JSON, and 1.10, 007 and no stay as typed.
 
+The file is JSON, YAML, .env, .properties, TOML or INI, or a dump from
+"etcdctl get -w json" or "consul kv export". A dump has whole keys, so
+--prefix '' stores them where they were.
+
 All changes are one transaction, so programs see all of them or none. Only keys
 that differ are written, and they keep their leases.`,
   example: `
@@ -44,11 +38,13 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run
 quordctl export shop/ | quordctl import - --prefix staging/shop/`,
   flags: {
     prefix: required(stringFlag("the prefix for each name in the file; '' is none")),
-    format: offering(KEY_FILE_FORMATS, stringFlag("json, yaml or env, if the name does not tell")),
+    "strip-prefix": stringFlag("first remove this prefix from each name in the file"),
+    format: offering(IMPORT_FORMATS, stringFlag(FORMAT_NAMES)),
     document: uintFlag("which document of a YAML file with several, from 1 on"),
     "dry-run": boolFlag("show the differences, and fail if they would be refused"),
     prune: boolFlag("delete the other keys below <prefix>, except those with a lease"),
     force: boolFlag("let --prune go on with a file without keys, or the prefix '' or /"),
+    incomplete: boolFlag("accept a dump that lacks some keys, or all values"),
   },
   run: async ({ args, context: ctl }, flags) => {
     if (args.length !== 1) badArgs("import command needs one file, or - for standard input");
@@ -74,27 +70,6 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
     throw new Exit(EXIT.error, `nothing was imported: ${why}`);
   },
 });
-
-/** Throws `Exit`, or the error of a file that cannot be read. */
-async function readEntries(
-  ctl: Ctl,
-  file: string,
-  { format: flag, document }: { format: string; document: number },
-): Promise<Entry[]> {
-  const name = file === "-" ? "standard input" : readableText(file);
-  const format = flag === "" ? formatOfName(basename(file)) : formatOf(flag);
-  // An unknown extension is refused: TOML or Java properties would be misread as .env.
-  if (format === undefined && extname(file) !== "")
-    badArgs(
-      foreignFormatProblem(file) ??
-        `the name ${name} shows no format: if it is json, yaml or env, add --format`,
-    );
-  const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
-  const warn = (warning: string): void => ctl.err(`Warning: ${name}, ${warning}\n`);
-  const entries = orInvalid(`${name},`, () => readKeyFile(bytes, format, document, warn));
-  warnOfNewNames(ctl, variableNamesIn(bytes, format));
-  return entries;
-}
 
 /**
  * Refuses a `--prune` that looks like an accident: an empty prefix from an unset shell variable, or

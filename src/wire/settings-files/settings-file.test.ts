@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bytesToText } from "../../common/base/index.ts";
+import { KeyFileError } from "../key-files/index.ts";
+import { readSettingsFile, type SettingsFormat } from "./index.ts";
+
+type File = string | Uint8Array;
+
+/** Each key as `NAME=VALUE`, and then each warning. */
+function read(format: SettingsFormat, file: File): string[] {
+  const warnings: string[] = [];
+  const entries = readSettingsFile(Buffer.from(file), format, (one) => warnings.push(one));
+  return [
+    ...entries.map(({ name, value }) => `${bytesToText(name)}=${bytesToText(value)}`),
+    ...warnings,
+  ];
+}
+
+const READINGS: readonly (readonly [SettingsFormat, string, ...string[]])[] = [
+  ["properties", "! x\n# y\ndb.host:a\nb  1.10 \nc", "b=1.10 ", "c=", "db.host=a"],
+  ["properties", 'a = "x" # y;z\n__proto__=1', "__proto__=1", 'a="x" # y;z'],
+  ["properties", "a\\ b=1,\\\n  2\nc=\\u00e9é\\ud83d\\ude00\\\\u", "a b=1,2", "c=éé😀\\u"],
+  ["toml", "a=1.10\nb=9223372036854775807\nc=-inf", "a=1.10", "b=9223372036854775807", "c=-inf"],
+  ["toml", "a=[1_000,0xff,+1_0.50,1e400,nan,true]", 'a=[1000,255,10.50,1e400,"nan",true]'],
+  ["toml", "a=1979-05-27 07:32:00.123456789-07:00", "a=1979-05-27 07:32:00.123456789-07:00"],
+  ["toml", '[a.b]\n"c.d"={e=1}\n[a]\nf.g="#" # x\n[h]', "a/b/c.d/e=1", "a/f/g=#", "h={}"],
+  ["toml", "[[a]]\nb=1\n[[a]]\n[[a.c]]\n[a.c.0]", 'a=[{"b":1},{"c":[{"0":{}}]}]'],
+  ["toml", "[__proto__]\n0='''\nx\\\ny'''", "__proto__/0=x\\\ny"],
+  ["ini", "a=007\n; x\n[b.c] # y\nD: 1.10\nskip-it\n[e]", "a=007", "b.c/D=1.10", "b.c/skip-it="],
+  ["ini", "a=x;y#z\nb=\\\\host\\new\nc=#fff", "a=x;y#z", "b=\\\\host\\new", "c=#fff"],
+  ["ini", `a=" x ; y" ; z\nb='1.10'\nc="x" "y"`, "a= x ; y", "b=1.10", 'c="x" "y"'],
+  ["ini", "[s]\n\ta=x\n\t  y\n\n# z\n\t  w\n\n\tb=", "s/a=x\ny\n\nw", "s/b="],
+  ["ini", "a:b=1\nc: x=y\nd:2", "a:b=1", "c=x=y", "d=2"],
+  ["ini", "[__proto__]\na=1\n[b]\n[__proto__]\nc=2", "__proto__/a=1", "__proto__/c=2"],
+];
+
+test("values keep their meaning, also with the line ends and encodings of Windows", () => {
+  for (const [format, text, ...expected] of READINGS) {
+    const windows = `\uFEFF${text.replaceAll("\n", "\r\n")}`;
+    for (const file of [text, windows, Buffer.from(windows, "utf16le")])
+      assert.deepEqual(read(format, file), expected);
+  }
+});
+
+test("what other programs read differently gets a warning with its line", () => {
+  for (const [format, file, expected] of [
+    ["properties", Buffer.from("#é\na=é", "latin1"), /^a=é,line 2, .* Latin-1$/],
+    ["properties", "a=1\na=2", /^a=2,line 2, .* set again/],
+    ["ini", "a=1 ; x", /^a=1 ; x,line 1, .* a comment needs/],
+    ["ini", "a=1\n b=2", /^a=1\nb=2,line 2, .* indented/],
+  ] as const)
+    assert.match(read(format, file).join(), expected);
+});
+
+test("a wrong file is refused with the cause", () => {
+  for (const [format, file, cause] of [
+    ["properties", "a=C:\\users", /^line 1, column 5: \\u needs four/],
+    ["properties", "a=\\ud800", /half a surrogate/],
+    ["properties", "a\u00a0= 1", /no-break space/],
+    ["properties", Buffer.from("a=\x80", "latin1"), /neither in UTF-8 nor in Latin-1/],
+    ["properties", "\\\n# x", /continues nothing/],
+    ["toml", "a=1\na=2", /^line 2, column 1: .* multiple times/],
+    ["toml", '"a/b"=1\na.b=2', /"a\/b" is set in line 1/],
+    ["toml", `a=${"[".repeat(20_000)}${"]".repeat(20_000)}`, /deep/],
+    ["ini", "[s]\na=1\na=2", /^line 3, column 1: "s\/a" is set in line 2/],
+    ["ini", "[s\na=1", /expected \[SECTION]/],
+    ["ini", "!include other.ini", /expected NAME = VALUE/],
+    ["ini", Buffer.from("a=é", "latin1"), /not in UTF-8/],
+  ] as const) {
+    assert.throws(
+      () => read(format, file),
+      (error) => error instanceof KeyFileError && cause.test(error.message),
+    );
+  }
+});
