@@ -81,6 +81,14 @@ test("a repeated import names no revision, also if it only deletes", async () =>
   }
 });
 
+test("a dump is refused, and a file that resembles one needs its format", async () => {
+  const dump = '{"header":{"cluster_id":1,"member_id":2,"revision":3}}';
+  const similar = '{"kvs":[{"key":"name"}]}';
+  await assert.rejects(previewImport(ask("prefix=d/&format=json", dump)), /use quordctl import$/);
+  await assert.rejects(previewImport(ask("prefix=d/&name=a.json", similar)), /or choose JSON/);
+  assert.equal((await previewImport(ask("prefix=d/&format=json", similar))).counts.added, 1);
+});
+
 test("the leases of a rollback take one call, however many keys it has", async () => {
   const { revision: to } = await sdk.put("many/first", "");
   const puts = Array.from({ length: 100 }, (_, at) => op.put(`many/${at}`, "x".repeat(1000)));
