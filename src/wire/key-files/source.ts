@@ -31,19 +31,19 @@ export class Source {
 
   /** Throws `KeyFileError` for an index of the text. */
   fail(at: number, problem: string): never {
-    throw new KeyFileError(`${this.placeOf(at)}: ${problem}`);
+    throw new KeyFileError(`${this.#placeOf(at)}: ${problem}`);
   }
 
   /** Returns a function that warns of an index of the text. Only the first few warnings are told. */
   warner(warn: Warn | undefined): (at: number, warning: string) => void {
     let warnings = 0;
     return (at, warning) => {
-      if (warnings++ < WARNINGS_MAX) warn?.(`${this.placeOf(at)}: ${warning}`);
+      if (warnings++ < WARNINGS_MAX) warn?.(`${this.#placeOf(at)}: ${warning}`);
     };
   }
 
   /** The line and the column of an index of the text. */
-  placeOf(at: number): string {
+  #placeOf(at: number): string {
     const lines = this.#linesBefore(at);
     const column = Array.from(lines.at(-1)!).length + 1;
     return `line ${lines.length}, column ${column}`;
