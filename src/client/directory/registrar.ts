@@ -13,6 +13,7 @@ import {
   within,
 } from "../core/index.ts";
 import { CALL_MS, keepAliveOnce, LeaseKeeper, type Pause, RETRY } from "../recipes/index.ts";
+import { watchDeletions } from "./deletion-watch.ts";
 import { type Offer, offerProblem } from "./instance.ts";
 import { isPassing, type Named, storeTxn } from "./layout.ts";
 import {
@@ -31,6 +32,8 @@ const BATCH_SIZE = 40;
  * refused writes.
  */
 const AUDIT_MS = 5_000;
+/** The most instances whose records are watched. Deletions of the others wait for the audit. */
+const WATCHED_MAX = 8;
 const RIVAL = "another owner has registered this instance, so this one stands by";
 
 export interface RegistrarOptions {
@@ -59,12 +62,12 @@ interface OwnedInstance extends Named {
 /**
  * Keeps the instances of one owner in the directory, on one lease.
  *
- * The registrar reads before it writes, and writes only what differs. It needs no watch: an
- * operator's drain moves the record without the owner's help, and a periodic audit finds keys that
- * were deleted or restored. If two owners register the same instance, the last one to store a
- * change holds it. The earlier owner waits until the record is gone, so the two never keep
- * overwriting each other. After `close` without `withdraw`, the instances stay for at least two
- * thirds of the TTL, and the next owner can take them over in that time.
+ * The registrar reads before it writes, and writes only what differs. An operator's drain moves the
+ * record without the owner's help. Watches and a periodic audit find keys that were deleted or
+ * restored. If two owners register the same instance, the last one to store a change holds it. The
+ * earlier owner waits until the record is gone, so the two never keep overwriting each other. After
+ * `close` without `withdraw`, the instances stay for at least two thirds of the TTL, and the next
+ * owner can take them over in that time.
  */
 export class Registrar extends LeaseKeeper {
   readonly #onError: (error: Error) => void;
@@ -84,6 +87,8 @@ export class Registrar extends LeaseKeeper {
    * refused, it is tried again.
    */
   readonly #written = new Set<string>();
+  /** Ends the watches of an instance, by its id. */
+  readonly #watches = new Map<string, AbortController>();
   #auditAt = Deadline.in(AUDIT_MS);
   #flushes: PromiseWithResolvers<void>[] = [];
   /**
@@ -121,9 +126,10 @@ export class Registrar extends LeaseKeeper {
     const problem = offerProblem(offer);
     if (problem !== undefined) throw new TypeError(problem);
     const old = this.#instances.get(idOf(offer));
-    if (isDeepStrictEqual(old?.offer, offer)) return;
+    // Only copies are compared: under Jest, a copy has other prototypes than its original.
     const copy = structuredClone(offer);
-    if (!old || !isDeepStrictEqual({ ...old.offer, reason: "" }, { ...offer, reason: "" }))
+    if (isDeepStrictEqual(old?.offer, copy)) return;
+    if (!old || !isDeepStrictEqual({ ...old.offer, reason: "" }, { ...copy, reason: "" }))
       return this.#change(offer, copy);
     // A new reason alone does not take the instance back from another owner.
     this.#instances.set(idOf(offer), { ...old, offer: copy });
@@ -182,6 +188,7 @@ export class Registrar extends LeaseKeeper {
   }
 
   protected stopped(): void {
+    for (const watch of this.#watches.values()) watch.abort();
     for (const flush of this.#flushes.splice(0)) flush.reject(canceled());
   }
 
@@ -300,9 +307,24 @@ export class Registrar extends LeaseKeeper {
   #settle(owned: OwnedInstance): void {
     [owned.isSettled, owned.problem] = [true, undefined];
     const id = idOf(owned);
-    if (owned.offer !== undefined || this.#instances.get(id) !== owned) return;
+    if (owned.offer !== undefined) return this.#watch(owned);
+    if (this.#instances.get(id) !== owned) return;
     this.#instances.delete(id);
     this.#written.delete(id);
+    this.#watches.get(id)?.abort();
+    this.#watches.delete(id);
+  }
+
+  #watch(instance: Named): void {
+    const id = idOf(instance);
+    if (this.#watches.has(id) || this.#watches.size >= WATCHED_MAX) return;
+    const watch = new AbortController();
+    this.#watches.set(id, watch);
+    // An instance that is not settled is being written, or waits for the retry of a refused write.
+    const review = (): void => {
+      if (this.#instances.get(id)?.isSettled) this.#review([id]);
+    };
+    watchDeletions(this.client, instance, review, watch.signal);
   }
 
   #report(owned: OwnedInstance, cause: Error): void {

@@ -49,11 +49,12 @@ export interface RegistrationOptions {
 /**
  * Keeps keys on a lease, and writes them again after the lease was lost or the keys deleted.
  *
- * A full database refuses puts, so the keys are written only if one of them is missing.
+ * A full database refuses puts, so the keys are written only if one of them is missing. A key that
+ * a later owner has moved to its own lease stays there, so two owners never keep overwriting it.
  */
 export class Registration extends LeaseKeeper {
   readonly #options: RegistrationOptions;
-  /** Whether the keys were on the lease when they were last checked. */
+  /** Whether the keys were written with this lease, and were there at the last check. */
   #hasKeys = false;
   /** Aborted when the keys may be missing. */
   #stored = new AbortController();
@@ -104,13 +105,14 @@ export class Registration extends LeaseKeeper {
     void this.#watchKeys(stored);
   }
 
-  /** Aborts `stored` when the keys may be missing, and also when the watch has failed. */
+  /** Restores deleted keys. If that or the watch fails, it aborts `stored` for the next round. */
   async #watchKeys(stored: AbortController): Promise<void> {
     const { signal } = stored;
     const areThere = (): Promise<boolean> =>
       this.#findKeys(this.context(signal)).catch(() => false);
     try {
-      await waitWhile(this.client, this.#options.pairs[0]!.key, areThere, signal);
+      do await waitWhile(this.client, this.#options.pairs[0]!.key, areThere, signal);
+      while (await this.#restoreKeys(this.context(signal)).catch(() => false));
     } catch (error) {
       // A user who may write the key but not read it cannot watch it, so a deletion goes unnoticed.
       if ((error as Error).message.endsWith(fail("permissionDenied").message)) return;
@@ -120,13 +122,25 @@ export class Registration extends LeaseKeeper {
     stored.abort();
   }
 
-  /** Whether all keys are still on the lease. Keys that the user may not read count as stored. */
+  /**
+   * Writes missing keys without waiting for a round, whose `isHealthy` may be slow. Resolves to
+   * false if the lease was given up.
+   */
+  async #restoreKeys(context: CallContext): Promise<boolean> {
+    const areThere = await this.#findKeys(context);
+    if (!this.lease.isRenewed) return false;
+    if (!areThere) await this.#writeKeys(context);
+    this.#options.onState();
+    return true;
+  }
+
+  /** Whether all keys are still on some lease. Keys that the user may not read count as stored. */
   async #findKeys(context: CallContext): Promise<boolean> {
     for (const { key } of this.#options.pairs) {
       if (!this.#hasKeys) break;
       try {
         const { kvs } = await this.client.call(kv.range, { key }, context);
-        if (kvs[0]?.lease !== this.lease.id) this.#hasKeys = false;
+        if (!kvs[0]?.lease) this.#hasKeys = false;
       } catch (error) {
         if (!(error instanceof StatusError) || !error.is("permissionDenied")) throw error;
       }
