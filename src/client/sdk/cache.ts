@@ -6,6 +6,7 @@ import type { WatchEvent } from "./api/watch.ts";
 import { bytesOf, checkOptions, rangeOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { notify } from "./failures.ts";
+import { libraryOfClient } from "./library.ts";
 import { Mirror } from "./mirror.ts";
 import { Space } from "./space.ts";
 
@@ -47,6 +48,8 @@ export async function watchCache(
   keys: Keys,
   options: CacheOptions = {},
 ): Promise<LiveCache> {
+  const maker = libraryOfClient(client);
+  if (maker.watchCache !== watchCache) return maker.watchCache(client, keys, options);
   checkOptions(options, "onChange", "onError");
   return new Cache(Space.coreOf(client), keys, options).start();
 }

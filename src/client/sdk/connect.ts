@@ -3,12 +3,20 @@ import type { Client } from "./api/client.ts";
 import type { ClientOptions, ConnectionState } from "./api/connection.ts";
 import type { QuordError } from "./api/errors.ts";
 import { callback, checkNames, checkNoMore, duration, flag } from "./arguments.ts";
+import { watchCache } from "./cache.ts";
 import { ClusterClient } from "./cluster-client.ts";
+import { watchConfig } from "./config/watch-config.ts";
 import { loginOf, tlsOf } from "./connection/credentials.ts";
 import { endpointsOf } from "./connection/endpoints.ts";
 import { MemberFollower } from "./connection/member-follower.ts";
 import { Monitor } from "./connection/monitor.ts";
 import { Core } from "./core.ts";
+import { type Library, MAJOR } from "./library.ts";
+import { op } from "./operations.ts";
+import { discover } from "./services/discover.ts";
+import { register } from "./services/register.ts";
+
+const THIS_COPY: Library = { major: MAJOR, discover, op, register, watchCache, watchConfig };
 
 const OPTIONS: readonly (keyof ClientOptions)[] = [
   "endpoints",
@@ -54,7 +62,7 @@ export function connect(options: ClientOptions): Client {
     ? new MemberFollower(rpc, monitor, transport)
     : undefined;
   rpc.closed.addEventListener("abort", () => monitor.close());
-  return new MonitoredClient(Core.of(rpc, timeoutMs), monitor, transport);
+  return new MonitoredClient(Core.of(rpc, timeoutMs, THIS_COPY), monitor, transport);
 }
 
 class MonitoredClient extends ClusterClient implements Client {

@@ -6,9 +6,11 @@ import { ClosedError } from "./api/errors.ts";
 import type { CallOptions, ReadOptions } from "./api/keys.ts";
 import { duration } from "./arguments.ts";
 import { publicError } from "./failures.ts";
+import type { Library } from "./library.ts";
 
 /** What a client shares with its namespaces. */
 interface Shared {
+  readonly library: Library;
   readonly timeoutMs: number;
   /** Functions that end the open watches, leases and registrations. */
   readonly closers: Set<() => Promise<void>>;
@@ -38,8 +40,13 @@ export class Core {
     this.#shared = shared;
   }
 
-  static of(rpc: Client, timeoutMs: number): Core {
-    return new Core(rpc, { timeoutMs, closers: new Set() });
+  static of(rpc: Client, timeoutMs: number, library: Library): Core {
+    return new Core(rpc, { library, timeoutMs, closers: new Set() });
+  }
+
+  /** The copy of the library that has made the client. */
+  get library(): Library {
+    return this.#shared.library;
   }
 
   namespace(prefix: Uint8Array): Core {

@@ -54,6 +54,7 @@ import { PagedDiff, PagedHistory, revisionAt } from "./history/listings.ts";
 import { previewRollback, rollback } from "./history/rollback.ts";
 import { checkSchema, readJson } from "./json.ts";
 import { KeptLease, timeToLive } from "./lease.ts";
+import { LIBRARY, type Library, NO_CLIENT } from "./library.ts";
 import { acquire, sessionOf } from "./lock.ts";
 import { observe } from "./observe.ts";
 import { PagedRange, read } from "./range.ts";
@@ -75,7 +76,11 @@ export class Space implements KeySpace {
 
   static coreOf(space: KeySpace): Core {
     if (space instanceof Space) return space.#core;
-    throw new TypeError("the first argument must be a client from connect(), or a namespace of it");
+    throw new TypeError(NO_CLIENT);
+  }
+
+  get [LIBRARY](): Library {
+    return this.#core.library;
   }
 
   async get(key: Bytes, options: ReadOptions = {}): Promise<Entry | undefined> {

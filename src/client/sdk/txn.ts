@@ -5,8 +5,12 @@ import type { CallOptions } from "./api/keys.ts";
 import type { Comparison, Operation, Txn, TxnResult } from "./api/txn.ts";
 import { checkOptions } from "./arguments.ts";
 import type { Core } from "./core.ts";
+import { LIBRARY, type Library } from "./library.ts";
 
 const READ_ONLY_TXN = { ...kv.txn, retry: "repeatable" } as const;
+
+// Conditions and steps belong to no client, so the transactions of other copies of the library take
+// them as they are. Their fields, which hold etcd's messages, must stay within a major version.
 
 /** The internal form of a `Comparison`. */
 export interface Condition extends Comparison {
@@ -70,6 +74,10 @@ export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> impl
       options,
     );
     return this.resultOf(response, response.header.revision);
+  }
+
+  get [LIBRARY](): Library {
+    return this.#core.library;
   }
 
   get prefix(): Uint8Array {

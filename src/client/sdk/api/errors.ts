@@ -1,3 +1,4 @@
+import { shareClasses } from "../library.ts";
 import type { Issue } from "./schema.ts";
 
 /** The base of all errors of the client. A member's error has etcd's message. */
@@ -114,3 +115,21 @@ export class ValidationError extends QuordError {
     this.issues = issues;
   }
 }
+
+shareClasses({
+  AuthError,
+  ClosedError,
+  CompactedError,
+  ConflictError,
+  InvalidArgumentError,
+  LeaseLostError,
+  LockLostError,
+  PermissionDeniedError,
+  PolicyError,
+  QuordError,
+  ResourceExhaustedError,
+  TimeUnknownError,
+  TimeoutError,
+  UnavailableError,
+  ValidationError,
+});

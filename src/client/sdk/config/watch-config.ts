@@ -9,6 +9,7 @@ import { checkOptions, oneOf, rangeOf, wrong } from "../arguments.ts";
 import type { Core } from "../core.ts";
 import { notify, warn } from "../failures.ts";
 import { checkSchema, validate } from "../json.ts";
+import { libraryOfClient } from "../library.ts";
 import { Mirror } from "../mirror.ts";
 import { Space } from "../space.ts";
 import { CacheFile } from "./cache-file.ts";
@@ -83,6 +84,8 @@ export async function watchConfig<T>(
   schema: Schema<T>,
   options: ConfigOptions<NoInfer<T>> = {},
 ): Promise<LiveConfig<T>> {
+  const maker = libraryOfClient(client);
+  if (maker.watchConfig !== watchConfig) return maker.watchConfig(client, prefix, schema, options);
   checkSchema(schema);
   checkOptions(options, "onChange", "onReject", "onError", "cacheFile", "values");
   const { cacheFile, values } = options;

@@ -9,6 +9,7 @@ import { checkOptions, flag, rangeOf } from "../arguments.ts";
 import type { Core } from "../core.ts";
 import { notify } from "../failures.ts";
 import { invalid, parseJson } from "../json.ts";
+import { libraryOfClient } from "../library.ts";
 import { Mirror } from "../mirror.ts";
 import { Space } from "../space.ts";
 import { prefixOf } from "./layout.ts";
@@ -58,6 +59,8 @@ export async function discover(
   service: string,
   options: DiscoverOptions = {},
 ): Promise<Service> {
+  const maker = libraryOfClient(client);
+  if (maker.discover !== discover) return maker.discover(client, service, options);
   checkOptions(options, "directory", "onChange", "onError", "checkLeases");
   flag(options.checkLeases ?? false, "checkLeases");
   return new Instances(Space.coreOf(client), prefixOf(service, options), options).start();

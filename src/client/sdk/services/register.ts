@@ -7,6 +7,7 @@ import type { KeySpace } from "../api/client.ts";
 import { TimeoutError, UnavailableError } from "../api/errors.ts";
 import { checkOptions, jsonOf, text, ttlOf } from "../arguments.ts";
 import { notify, publicError, warn } from "../failures.ts";
+import { libraryOfClient } from "../library.ts";
 import { Space } from "../space.ts";
 import { DirectoryKeeper } from "./directory-keeper.ts";
 import { prefixOf, skyDnsPair } from "./layout.ts";
@@ -61,6 +62,8 @@ export async function register(
   address: string,
   options: RegisterOptions = {},
 ): Promise<Registration> {
+  const maker = libraryOfClient(client);
+  if (maker.register !== register) return maker.register(client, service, address, options);
   checkOptions(options, "directory", "ttl", "metadata", "check", "skydns", "onError");
   const core = Space.coreOf(client);
   const { check, skydns, timeoutMs, onError = warn } = options;
