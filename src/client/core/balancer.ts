@@ -62,8 +62,12 @@ export class Balancer {
 
   constructor(options: BalancerOptions) {
     this.#options = options;
-    // Each attempt to connect listens to the signal.
-    setMaxListeners(0, this.#closing.signal);
+    try {
+      // Each attempt to connect listens to the signal.
+      setMaxListeners(0, this.#closing.signal);
+    } catch {
+      // Node refuses the signals of a simulated browser, such as jsdom. They have no such limit.
+    }
     this.setEndpoints(options.endpoints);
   }
 

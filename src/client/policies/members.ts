@@ -94,15 +94,16 @@ export async function awaitMembers(
     await survey.ask(endpoint, policies.try, trial);
     return { member, ...(await poll(list, change, deadline)) };
   };
-  const ended = AbortSignal.any(signal === undefined ? [client.closed] : [client.closed, signal]);
-  ended.addEventListener("abort", close);
-  if (ended.aborted) close();
+  // `AbortSignal.any` would refuse a caller's signal of another implementation.
+  const signals = signal === undefined ? [client.closed] : [client.closed, signal];
+  for (const each of signals) each.addEventListener("abort", close);
+  if (signals.some(({ aborted }) => aborted)) close();
   try {
     const { readings, failedEndpoints } = await survey.look();
     if (readings.length > 0) return await Promise.all(readings.map(stateOf));
     return failedEndpoints.map(({ endpoint, error }) => silent(endpoint, error));
   } finally {
-    ended.removeEventListener("abort", close);
+    for (const each of signals) each.removeEventListener("abort", close);
     close();
   }
 }

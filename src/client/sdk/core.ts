@@ -5,7 +5,7 @@ import { withFutureHint } from "../history/index.ts";
 import { ClosedError } from "./api/errors.ts";
 import type { CallOptions, ReadOptions } from "./api/keys.ts";
 import { duration } from "./arguments.ts";
-import { publicError } from "./failures.ts";
+import { publicError, throwIfAborted } from "./failures.ts";
 import type { Library } from "./library.ts";
 
 /** What a client shares with its namespaces. */
@@ -87,7 +87,7 @@ export class Core {
    */
   lifetime(signal: AbortSignal | undefined, cleanUp?: () => Promise<unknown>): Lifetime {
     const { closers, closing } = this.#shared;
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     if (closing !== undefined) throw closed();
     const ending = new AbortController();
     let done: Promise<unknown> | undefined;

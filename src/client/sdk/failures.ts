@@ -67,3 +67,8 @@ export function notify<A extends unknown[]>(
 ): void {
   if (listener !== undefined) queueMicrotask(() => listener(...args));
 }
+
+/** Throws the reason of an aborted signal. In the jsdom of Jest 29, signals lack such a method. */
+export function throwIfAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true) throw signal.reason;
+}

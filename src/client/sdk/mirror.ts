@@ -8,7 +8,7 @@ import type { WatchEvent } from "./api/watch.ts";
 import { checkOptions } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { entryOf } from "./entry.ts";
-import { notify, warn } from "./failures.ts";
+import { notify, throwIfAborted, warn } from "./failures.ts";
 import { PagedRange, read } from "./range.ts";
 
 const NOTHING_YET = { revision: -1, size: 0 };
@@ -125,7 +125,7 @@ export abstract class Mirror implements LiveCopy {
   protected async until(holds: () => boolean, options: CallOptions): Promise<void> {
     if (holds()) return;
     const { signal } = this.life;
-    signal.throwIfAborted();
+    throwIfAborted(signal);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const check = (): void => {
       if (holds()) resolve();
@@ -153,7 +153,7 @@ export abstract class Mirror implements LiveCopy {
     for (const [id, previous] of this.#entries) {
       if (!entries.has(id)) changes.push(changeOf("delete", previous, previous, range.revision));
     }
-    this.life.signal.throwIfAborted();
+    throwIfAborted(this.life.signal);
     this.#entries = entries;
     await this.#publish(changes, range.revision);
     return range.revision;

@@ -2,6 +2,7 @@ import { observeLeader } from "../recipes/index.ts";
 import type { Entry } from "./api/keys.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { firstEntry } from "./entry.ts";
+import { throwIfAborted } from "./failures.ts";
 import { leavable } from "./leavable.ts";
 
 /** The leaders of an election, from the first `next` on. */
@@ -21,7 +22,7 @@ export function observe(
     } finally {
       await life.close();
     }
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
   }
   return leavable(leaders(), () => life?.close());
 }

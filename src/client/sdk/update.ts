@@ -6,6 +6,7 @@ import type { Txn, TxnResult } from "./api/txn.ts";
 import { leaseIdOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { firstEntry } from "./entry.ts";
+import { throwIfAborted } from "./failures.ts";
 import { compare, op } from "./operations.ts";
 import { read } from "./range.ts";
 import { TxnBuilder } from "./txn.ts";
@@ -56,7 +57,7 @@ async function settle<S extends unknown[]>(
     if (!(error instanceof UnavailableError && error.mayHaveApplied)) throw error;
     const second = await swap.commit(limits()).catch(() => undefined);
     if (second?.succeeded) return second;
-    limits().signal?.throwIfAborted();
+    throwIfAborted(limits().signal);
     throw error;
   }
 }

@@ -6,6 +6,7 @@ import type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
 import { checkNames, checkNoMore, oneOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { eventOf } from "./entry.ts";
+import { throwIfAborted } from "./failures.ts";
 import { leavable } from "./leavable.ts";
 import { read } from "./range.ts";
 
@@ -35,7 +36,7 @@ export class ResumingWatcher implements Watcher {
     this.#responses = this.#follow();
     // The first response is the confirmation. If nobody awaits `ready`, the reader's loop throws
     // the failure.
-    this.ready = this.#responses.next().then(() => options.signal?.throwIfAborted());
+    this.ready = this.#responses.next().then(() => throwIfAborted(options.signal));
     this.ready.catch(() => this.close());
   }
 
@@ -62,7 +63,7 @@ export class ResumingWatcher implements Watcher {
           if (!this.#life.signal.aborted) yield batch;
         }
       }
-      this.#options.signal?.throwIfAborted();
+      throwIfAborted(this.#options.signal);
     } finally {
       await this.close();
     }

@@ -5,6 +5,7 @@ import type { Bytes, CallOptions } from "../api/keys.ts";
 import type { Policies, PolicyResult, Usage, UsageOptions } from "../api/policies.ts";
 import { bytesOf, checkOptions, jsonOf, text, wholeNumber } from "../arguments.ts";
 import type { Core } from "../core.ts";
+import { throwIfAborted } from "../failures.ts";
 import { sourceFor } from "../history/points.ts";
 
 /** The longest wait for the members, for a caller whose `timeoutMs` is longer or infinite. */
@@ -17,7 +18,7 @@ export function policiesOf(core: Core, { hasTls }: { hasTls: boolean }): Policie
     const waitMs = Math.min(deadline!.remainingMs!, WAIT_MS_MAX);
     const tls = hasTls ? {} : undefined;
     const members = await policies.awaitMembers(core.rpc, change, { waitMs, tls, signal });
-    signal?.throwIfAborted();
+    throwIfAborted(signal);
     return members;
   };
   return {
