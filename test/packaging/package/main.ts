@@ -3,7 +3,8 @@
  * each folder of examples/, and runs the folder as its README says. The folder `consumer` beside
  * this file runs in the same way, and gets the code examples of quord's own README. Its copy of the
  * package then runs with each kind of TLS on the oldest supported Node.js, on the checkout's, and
- * on the newest. With `--quick`, the three share the kinds among them.
+ * on the newest. With `--quick`, the three share the kinds among them. The folder `jsdom` runs the
+ * libraries in an old Jest.
  */
 import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
@@ -17,6 +18,7 @@ import { blocksOf, hasNamespaces, quoted, runBlocks } from "./readme.ts";
 /** Pinned, so that a release of Node.js does not change the result for a commit. */
 const NODE_NEWEST = "26.15.1";
 const CONSUMER = join(import.meta.dirname, "consumer");
+const JSDOM = join(import.meta.dirname, "jsdom");
 /** Examples without Node.js have suites of their own. */
 const EXAMPLES = readdirSync(join(ROOT, "examples"))
   .map((name) => join(ROOT, "examples", name))
@@ -31,7 +33,7 @@ const { values, positionals: names } = parseArgs({
   options: { quick: { type: "boolean" } },
   allowPositionals: true,
 });
-const folders = [CONSUMER, ...EXAMPLES].filter(
+const folders = [CONSUMER, JSDOM, ...EXAMPLES].filter(
   (folder) => names.length === 0 || names.includes(basename(folder)),
 );
 assert.ok(folders.length >= names.length, `not all of ${names.join(", ")} are examples`);
@@ -91,11 +93,11 @@ async function pack(): Promise<string> {
 /** Resolves to a copy of the folder that depends on the tarball instead of the checkout. */
 async function install(folder: string): Promise<string> {
   const copy = freshDir();
-  const filter = (path: string) => basename(path) !== "node_modules";
+  const filter = (path: string) => !["node_modules", ".next"].includes(basename(path));
   cpSync(folder, copy, { recursive: true, filter });
   const manifest = join(copy, "package.json");
   writeFileSync(manifest, readFileSync(manifest, "utf8").replace(/file:[./]+/, `file:${tarball}`));
-  if (folder !== CONSUMER) unlockQuord(folder, copy);
+  if (EXAMPLES.includes(folder)) unlockQuord(folder, copy);
   await npm("install", "--prefix", copy, "--prefer-offline", "--no-audit", "--no-fund");
   return copy;
 }
