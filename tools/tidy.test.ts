@@ -27,6 +27,12 @@ const breaches: { what: string; file: string; text: string; says: RegExp }[] = [
     says: /imports shared, which is above/,
   },
   {
+    what: "a condition on the operating system",
+    file: "src/storage/disk/planted.ts",
+    text: 'export const x = process.platform === "win32";\n',
+    says: /asks for the platform/,
+  },
+  {
     what: "a file outside the modules",
     file: "src/wire/planted.ts",
     text: "export const x = 1;\n",

@@ -10,7 +10,7 @@ import { SIZE_EXCEPTIONS, type SizeExceptions } from "./tidy/size-exceptions.ts"
 import { checkSizes } from "./tidy/sizes.ts";
 import { readSources } from "./tidy/sources.ts";
 import { unusedFiles, unusedNames } from "./tidy/unused.ts";
-import { checkWords } from "./tidy/words.ts";
+import { checkPlatform, checkWords } from "./tidy/words.ts";
 
 /** All problems of a checkout, each as "file:line: problem". */
 export function tidy(root: string, exceptions: SizeExceptions = SIZE_EXCEPTIONS): string[] {
@@ -20,6 +20,7 @@ export function tidy(root: string, exceptions: SizeExceptions = SIZE_EXCEPTIONS)
       ...checkImports(source),
       ...checkEntryPoint(source),
       ...checkWords(source),
+      ...checkPlatform(source),
       ...checkLines(source),
     ]),
     ...checkSizes(sources, exceptions),

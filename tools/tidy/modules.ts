@@ -25,9 +25,10 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   common: {
     base: { kind: "pure", imports: "" },
     timers: { kind: "edge", imports: "base" },
-    files: { kind: "edge", imports: "base timers" },
-    observe: { kind: "edge", imports: "base timers files" },
-    "command-line": { kind: "edge", imports: "base timers" },
+    system: { kind: "edge", imports: "timers" },
+    files: { kind: "edge", imports: "base timers system" },
+    observe: { kind: "edge", imports: "base timers system files" },
+    "command-line": { kind: "edge", imports: "base timers system" },
     points: { kind: "edge", imports: "base" },
   },
   wire: {
@@ -36,9 +37,9 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     http2: { kind: "pure", imports: "base" },
     grpc: { kind: "pure", imports: "base proto http2" },
     dns: { kind: "pure", imports: "base" },
-    sockets: { kind: "edge", imports: "base timers files dns" },
+    sockets: { kind: "edge", imports: "base timers system files dns" },
     x509: { kind: "edge", imports: "base" },
-    tls: { kind: "edge", imports: "base timers files sockets x509" },
+    tls: { kind: "edge", imports: "base timers system files sockets x509" },
     "key-files": { kind: "pure", imports: "base" },
     "settings-files": { kind: "pure", imports: "base key-files" },
     policy: { kind: "pure", imports: "base proto" },
@@ -74,8 +75,8 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base proto bolt",
       folders: "records key-index range compaction watch",
     },
-    disk: { kind: "edge", imports: "base timers files proto wal bolt" },
-    "object-store": { kind: "edge", imports: "base timers files command-line sockets tls" },
+    disk: { kind: "edge", imports: "base timers system files proto wal bolt" },
+    "object-store": { kind: "edge", imports: "base timers system files command-line sockets tls" },
     archive: { kind: "edge", imports: "base command-line proto object-store" },
   },
   state: {
@@ -136,7 +137,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   apps: {
     shared: {
       kind: "edge",
-      imports: "base timers observe command-line sockets process",
+      imports: "base timers system observe command-line sockets process",
       types: "tls",
     },
     "dns-server": {
@@ -167,12 +168,12 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordutl: {
       kind: "edge",
       imports:
-        "base timers files points command-line proto sockets x509 tls key-files history transfer wal bolt mvcc disk object-store archive cluster member-list member-ids times apply peer config bootstrap data-dir members-file restore replay keys changes",
+        "base timers system files points command-line proto sockets x509 tls key-files history transfer wal bolt mvcc disk object-store archive cluster member-list member-ids times apply peer config bootstrap data-dir members-file restore replay keys changes",
     },
     quordctl: {
       kind: "edge",
       imports:
-        "base timers files command-line points proto sockets x509 tls key-files settings-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
+        "base timers system files command-line points proto sockets x509 tls key-files settings-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
       folders: "printers people top replace program rollback apply mirror commands",
     },
   },

@@ -31,6 +31,17 @@ const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
 /** The module that wraps Node's timers, and the one that runs in a browser. */
 const OWN_TIMERS: ReadonlySet<string> = new Set(["timers", "console-ui"]);
 
+/** The differences between operating systems belong into one module. */
+export function checkPlatform(source: Source): string[] {
+  const { module, isTest, lines } = source;
+  if (isTest || module?.name === "system") return [];
+  return lines.flatMap((line, i) =>
+    /\b(process|os)\.platform\b/.test(line)
+      ? [at(source, i + 1, "asks for the platform; use a trait of the module system")]
+      : [],
+  );
+}
+
 export function checkWords(source: Source): string[] {
   const { module } = source;
   if (module === undefined || source.isTest || OWN_TIMERS.has(module.name)) return [];

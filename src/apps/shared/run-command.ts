@@ -10,6 +10,7 @@ import {
   quoteText,
 } from "../../common/base/index.ts";
 import { userEnvironment } from "../../common/command-line/index.ts";
+import { system } from "../../common/system/index.ts";
 import { after, sleep } from "../../common/timers/index.ts";
 
 /** Output beyond this is read and dropped, so the command never waits for a reader. */
@@ -79,6 +80,8 @@ export async function runCommand(
   options: CommandOptions,
 ): Promise<CommandResult> {
   if (options.signal?.aborted === true) return { failure: "canceled", output: "" };
+  if (!system.hasJobControl)
+    return { failure: "a command needs a process group, and Windows has none", output: "" };
   const id = JSON.stringify([options.cwd, program, ...args]);
   if (survivors.has(id)) return { failure: "its last run cannot be killed", output: "" };
   try {

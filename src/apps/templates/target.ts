@@ -10,7 +10,7 @@
  * No such name matches `*.conf` or the like in a shell or in glob(3), which skip a leading dot.
  */
 import * as fs from "node:fs/promises";
-import { basename, dirname, join, resolve } from "node:path";
+import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { equalBytes } from "../../common/base/index.ts";
 import { makeDirectoriesInPool, type Owner, syncFolderOf } from "../../common/files/index.ts";
 import type { LoadedTemplate } from "./options.ts";
@@ -129,7 +129,7 @@ async function followLinks(path: string): Promise<string> {
   const link = await fs.readlink(path).catch(ifMissing);
   if (link === undefined) return resolve(path);
   // `resolve` would remove `..` without following links, which could lead into an endless loop.
-  return followLinks(link.startsWith("/") ? link : `${await fs.realpath(dirname(path))}/${link}`);
+  return followLinks(isAbsolute(link) ? link : `${await fs.realpath(dirname(path))}/${link}`);
 }
 
 async function stateOf(path: string): Promise<FileState | undefined> {

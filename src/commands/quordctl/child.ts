@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { quoteText, errnoText } from "../../common/base/index.ts";
 import { ignoredSignals } from "../../common/command-line/index.ts";
+import { system } from "../../common/system/index.ts";
 
 /** Why a command that the user gave has failed. */
 export interface ChildFailure {
@@ -19,15 +20,24 @@ export async function runChild(
   env: NodeJS.ProcessEnv,
 ): Promise<ChildFailure | undefined> {
   const [program = "", ...args] = keepIgnoring(command);
-  const child = spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] });
-  return new Promise((resolve) => {
-    child.once("error", (error) => resolve({ status: 1, why: startFailure(program, error) }));
+  return new Promise<ChildFailure | undefined>((resolve, reject) => {
+    const child = spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] });
+    child.once("error", reject);
     child.once("close", (status, signal) => {
       if (signal !== null) resolve({ status: 255, why: `signal: ${SIGNALS[signal] ?? signal}` });
       else if (status === 0) resolve(undefined);
       else resolve({ status: status!, why: `exit status ${status}` });
     });
+  }).catch((error: NodeJS.ErrnoException) => {
+    // Node refuses a batch file with EINVAL. Only the errors of a started attempt have a path.
+    if (error.path === undefined && error.code !== "EINVAL") throw error;
+    return { status: 1, why: startFailure(program, error) + batchHint() };
   });
+}
+
+/** What to add to the reason why a program did not start. */
+export function batchHint(): string {
+  return system.executesScripts ? "" : ' (put "cmd /c" before a batch file, such as npm)';
 }
 
 /**

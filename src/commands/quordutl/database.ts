@@ -2,6 +2,7 @@ import { open, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { DamageError, systemErrorText } from "../../common/base/index.ts";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
+import { cannotSyncDirectory, flagsToSync } from "../../common/system/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { ProtoError } from "../../wire/proto/index.ts";
 import { BoltError, type Db } from "../../storage/bolt/index.ts";
@@ -166,10 +167,10 @@ export async function checkExists(path: string): Promise<void> {
 
 /** Syncs a file or a directory to the disk. */
 export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, "r");
   try {
-    await handle.sync();
-  } finally {
-    await handle.close();
+    const handle = await open(path, flagsToSync());
+    await handle.sync().finally(() => handle.close());
+  } catch (error) {
+    if (!cannotSyncDirectory(error) || !(await stat(path)).isDirectory()) throw error;
   }
 }

@@ -4,12 +4,13 @@
  * fails. A finished restore removes it, and so does `withdrawRestore` or a person.
  */
 import { constants, existsSync } from "node:fs";
-import { type FileHandle, lchown, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
+import { lchown, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { makeDirectories, syncFolderOf } from "../../common/files/index.ts";
-import { LockError, lockFile, RESTORE_FOLDER } from "../../storage/disk/index.ts";
+import { retryWhileInUse } from "../../common/system/index.ts";
+import { LockError, lockFile, nodeFileIo, RESTORE_FOLDER } from "../../storage/disk/index.ts";
 import { exitOnFileError, syncPath } from "./database.ts";
 import { isWithin, Refusal, removeLeftLog, type Targets } from "./targets.ts";
 
@@ -97,7 +98,7 @@ class Staging {
   readonly #isInside: boolean;
   /** The topmost directory that this attempt has made. */
   #made: string | undefined;
-  #lock: FileHandle | undefined;
+  #lockedFd: number | undefined;
 
   constructor(
     target: string,
@@ -124,12 +125,12 @@ class Staging {
         : error;
     }
     // Root often restores into a user's folder, where a link could lead to any other directory.
-    const handle = await open(this.path, constants.O_RDONLY | constants.O_NOFOLLOW);
-    await lockFile(handle.fd, this.#target).catch(async (error: unknown) => {
-      await handle.close();
+    const fd = await nodeFileIo.open(this.path, constants.O_RDONLY | constants.O_NOFOLLOW);
+    await lockFile(fd, this.#target).catch(async (error: unknown) => {
+      await nodeFileIo.close(fd);
       throw error;
     });
-    this.#lock = handle;
+    this.#lockedFd = fd;
     this.wasUnfinished = (await readdir(this.path)).length > 0;
   }
 
@@ -149,12 +150,13 @@ class Staging {
   async publish(part = this.path): Promise<void> {
     await rm(join(this.path, MARK), { recursive: true });
     await syncPath(part);
-    if (!this.#isInside) await rename(part, this.#target);
+    if (!this.#isInside) await retryWhileInUse(() => rename(part, this.#target));
     else {
       // A server takes `member` for the sign of a data directory, so `member` is moved last.
       const names = await readdir(part);
       names.sort((a, b) => Number(a === "member") - Number(b === "member"));
-      for (const name of names) await rename(join(part, name), join(this.#target, name));
+      for (const name of names)
+        await retryWhileInUse(() => rename(join(part, name), join(this.#target, name)));
     }
     await syncPath(dirname(this.path));
   }
@@ -164,15 +166,14 @@ class Staging {
    * together with the empty directories that `lock` has made.
    */
   async end(how: "keep" | "mark" | "remove"): Promise<void> {
-    if (this.#lock === undefined) return;
+    if (this.#lockedFd === undefined) return;
     // If these steps fail, too, the first error is the one to report.
     if (how === "mark") await this.clear().catch(() => {});
     if (how !== "remove") await this.#giveToOwner().catch(() => {});
-    else {
-      await rm(this.path, { recursive: true, force: true }).catch(() => {});
-      for (const path of this.#madeParents()) await rmdir(path).catch(() => {});
-    }
-    await this.#lock.close();
+    else await rm(this.path, { recursive: true, force: true }).catch(() => {});
+    // On Windows, a removed directory may stay in its parent until it is closed.
+    await nodeFileIo.close(this.#lockedFd);
+    if (how === "remove") for (const path of this.#madeParents()) await rmdir(path).catch(() => {});
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The directories that a restore makes, and what may be in them before it begins. */
 import { existsSync, globSync } from "node:fs";
 import { readdir, rmdir, unlink } from "node:fs/promises";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
 import { RESTORE_FOLDER, readOnlyFileIo, readWal } from "../../storage/disk/index.ts";
 
@@ -23,8 +23,11 @@ export class Refusal extends Exit {
 }
 
 /** Whether `path` is `folder`, or lies below it. */
-export const isWithin = (folder: string, path: string): boolean =>
-  !/^\.\.($|\/)/.test(relative(folder, path));
+export function isWithin(folder: string, path: string): boolean {
+  // The way to another drive is an absolute path.
+  const way = relative(folder, path);
+  return !isAbsolute(way) && way.split(sep)[0] !== "..";
+}
 
 /**
  * Throws `Refusal` if the directories to make are in use. The data directory may exist if it is

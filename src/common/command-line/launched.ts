@@ -12,6 +12,7 @@
  */
 import { accessSync, constants, writeFileSync } from "node:fs";
 import { basename } from "node:path";
+import { system } from "../system/index.ts";
 import { fitPool, threadLimits } from "./limits/threads.ts";
 
 /** Signals that Go programs ignore. In Node they end the process or open its debugger. */
@@ -60,7 +61,7 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
     env["QUORD_CALLED"] = basename(process.argv0);
     // The start-up code for Linux (tools/release/prelude.c) has set NODE_OPTIONS for this process.
     // Child processes must not inherit it.
-    if (process.platform === "linux") delete env["NODE_OPTIONS"];
+    if (system.hasPrelude) delete env["NODE_OPTIONS"];
   }
   if (env["QUORD_TUNED"] !== undefined) delete env["GLIBC_TUNABLES"];
   delete env["QUORD_TUNED"];
@@ -75,7 +76,7 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   });
   if (process.pid === 1) ENDING.filter((signal) => !ignored.includes(signal)).forEach(endFirst);
   const name = env["QUORD_CALLED"];
-  if (name !== undefined && process.platform === "linux") showName(name);
+  if (name !== undefined && system.hasProc) showName(name);
 }
 
 function sizePool(env: NodeJS.ProcessEnv, wanted: number): void {

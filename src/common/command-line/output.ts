@@ -1,5 +1,6 @@
 import { writeSync } from "node:fs";
 import { errnoText } from "../base/index.ts";
+import { system } from "../system/index.ts";
 import { EXIT } from "./command.ts";
 
 /** Standard output or standard error of a program. */
@@ -19,7 +20,7 @@ const STATUS_BROKEN_PIPE = 141;
 /**
  * Standard output or standard error, written synchronously. Node's own streams do the same, but
  * loading them takes a tenth of the time of a short command. If the descriptor is non-blocking and
- * full, all further output goes through Node's stream.
+ * full, all further output goes through Node's stream. So does all output to a console of Windows.
  */
 export class Descriptor implements Output {
   readonly #fd: 1 | 2;
@@ -28,6 +29,7 @@ export class Descriptor implements Output {
 
   constructor(fd: 1 | 2) {
     this.#fd = fd;
+    if (!system.hasPosixStreams && this.isTTY) this.#useStream();
   }
 
   get isTTY(): boolean {
@@ -68,10 +70,14 @@ export class Descriptor implements Output {
         this.#fail(refused);
         return bytes.length;
       }
-      this.#stream = this.#nodeStream();
-      this.#stream.on("error", (failed: Error) => this.#fail(failed));
+      this.#useStream();
       return 0;
     }
+  }
+
+  #useStream(): void {
+    this.#stream = this.#nodeStream();
+    this.#stream.on("error", (failed: Error) => this.#fail(failed));
   }
 
   /**
@@ -90,7 +96,7 @@ export class Descriptor implements Output {
   }
 }
 
-/** Whether the reader is gone. A socket with unread data is reset instead of closed. */
+/** Whether the reader is gone. A socket with unread data is reset, and Windows says EOF. */
 function isGone(code: string | undefined): boolean {
-  return code === "EPIPE" || code === "ECONNRESET";
+  return code === "EPIPE" || code === "ECONNRESET" || code === "EOF";
 }

@@ -1,3 +1,5 @@
+import { system } from "../system/index.ts";
+
 /**
  * The build replaces this identifier with the commit. It is undefined when the sources run
  * unbundled.
@@ -15,6 +17,6 @@ export const QUORD_COMMIT: string =
 export function buildText(): string {
   return (
     `Git SHA: ${QUORD_COMMIT}\nquord Version: ${QUORD_VERSION}\n` +
-    `Node.js Version: ${process.versions.node}\nOS/Arch: ${process.platform}/${process.arch}\n`
+    `Node.js Version: ${process.versions.node}\nOS/Arch: ${system.name}/${process.arch}\n`
   );
 }

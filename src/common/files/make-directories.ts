@@ -16,7 +16,7 @@ export async function makeDirectoriesInPool(
   const path = resolve(given);
   const isThere = async (): Promise<boolean> => isDirectory(path, await stat(path).catch(absent));
   if (await isThere()) return undefined;
-  const first = await makeDirectoriesInPool(dirname(path), mode);
+  const first = await makeDirectoriesInPool(parentOf(path), mode);
   try {
     await mkdir(path, { mode });
   } catch (error) {
@@ -33,7 +33,7 @@ export function makeDirectories(given: string, mode = 0o777): string | undefined
   const path = resolve(given);
   const isThere = (): boolean => isDirectory(path, statSync(path, { throwIfNoEntry: false }));
   if (isThere()) return undefined;
-  const first = makeDirectories(dirname(path), mode);
+  const first = makeDirectories(parentOf(path), mode);
   try {
     mkdirSync(path, { mode });
   } catch (error) {
@@ -41,6 +41,12 @@ export function makeDirectories(given: string, mode = 0o777): string | undefined
     throw error;
   }
   return first ?? path;
+}
+
+/** The parent of a missing directory. Throws for a root, such as a drive that does not exist. */
+function parentOf(path: string): string {
+  if (dirname(path) === path) throw mkdirError("ENODEV", path);
+  return dirname(path);
 }
 
 /** Whether `mkdir` failed because the path exists: another process may have just created it. */
@@ -53,6 +59,9 @@ function absent(error: NodeJS.ErrnoException): undefined {
 /** False when nothing exists at the path. Throws when something else than a directory does. */
 function isDirectory(path: string, stats: Stats | undefined): boolean {
   if (stats === undefined || stats.isDirectory()) return stats !== undefined;
-  const code = "ENOTDIR";
-  throw Object.assign(new Error(`${code}: ${path}`), { code, syscall: "mkdir", path });
+  throw mkdirError("ENOTDIR", path);
+}
+
+function mkdirError(code: string, path: string): Error {
+  return Object.assign(new Error(`${code}: ${path}`), { code, syscall: "mkdir", path });
 }

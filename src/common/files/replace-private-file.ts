@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { retryWhileInUse } from "../system/index.ts";
 import { makeDirectoriesInPool } from "./make-directories.ts";
 
 /**
@@ -15,7 +16,7 @@ export async function replacePrivateFile(
   try {
     await makeDirectoriesInPool(dirname(part));
     await writeFile(part, content, { mode: 0o600, flag: "wx", flush: true });
-    await rename(part, path);
+    await retryWhileInUse(() => rename(part, path));
   } catch (error) {
     await rm(part).catch(() => {});
     throw error;

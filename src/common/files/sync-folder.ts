@@ -1,5 +1,6 @@
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
+import { flagsToSync } from "../system/index.ts";
 
 /** How SMB, FUSE and others say that they cannot sync a directory. EIO is a real failure. */
 const CANNOT_SYNC = /^E(INVAL|NOTSUP|NOSYS|NOTTY|BADF|ISDIR|ACCES|PERM|NOENT)$/;
@@ -10,7 +11,7 @@ const CANNOT_SYNC = /^E(INVAL|NOTSUP|NOSYS|NOTTY|BADF|ISDIR|ACCES|PERM|NOENT)$/;
  */
 export async function syncFolderOf(path: string): Promise<void> {
   try {
-    const folder = await open(dirname(path), "r");
+    const folder = await open(dirname(path), flagsToSync());
     await folder.sync().finally(() => folder.close());
   } catch (error) {
     if (!CANNOT_SYNC.test((error as NodeJS.ErrnoException).code ?? "")) throw error;

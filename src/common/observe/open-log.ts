@@ -44,7 +44,10 @@ function openSink(path: string, rotation: Rotation | undefined): Sink {
     const quoted = quoteText(path);
     throw new Error(`open sink ${quoted}: can't parse ${quoted} as a URL: ${problem}`);
   }
-  const scheme = /^([a-z][a-z0-9+.-]*):/i.exec(path)?.[1]?.toLowerCase();
+  // A drive letter is no scheme.
+  const scheme = isAbsolute(path)
+    ? undefined
+    : /^([a-z][a-z0-9+.-]*):/i.exec(path)?.[1]?.toLowerCase();
   if (scheme !== undefined && scheme !== "file") {
     throw new Error(`open sink "${path}": no sink found for scheme "${scheme}"`);
   }

@@ -1,5 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, writeSync } from "node:fs";
 import { Socket } from "node:net";
+import { system } from "../system/index.ts";
 import { after, type Timer } from "../timers/index.ts";
 import { FileSink, PlainFile } from "./file-sink.ts";
 import { countLines, PendingLines } from "./pending-lines.ts";
@@ -90,13 +91,29 @@ const STREAM_NAMES = { 1: "/dev/stdout", 2: "/dev/stderr" };
 /** The sink for standard output (1) or standard error (2). */
 export function standardSink(fd: 1 | 2): Sink {
   if (fstatSync(fd).isFile()) return new FileSink(new PlainFile(STREAM_NAMES[fd], fd));
-  return streamSink(fd);
+  if (system.hasPosixStreams || !process.getBuiltinModule("node:tty").isatty(fd))
+    return streamSink(fd);
+  return consoleSink(fd === 1 ? process.stdout : process.stderr);
+}
+
+/** The sink for a console of Windows, which needs Node's stream to show UTF-8 and colours. */
+function consoleSink(terminal: NodeJS.WriteStream): Sink {
+  terminal.on("error", () => {});
+  return {
+    write: (line) => void terminal.write(line),
+    writeBatch: (lines, done) =>
+      void terminal.write(lines.join(""), (error) => done(error ? lines.length : 0)),
+    flush: () => {},
+    onLost: () => {},
+  };
 }
 
 /**
- * The sink for a pipe, a socket or a terminal. It drops lines rather than wait for a slow reader.
+ * The sink for a pipe, a socket or a terminal. It drops lines rather than wait for a slow reader,
+ * except on Windows.
  */
 export function streamSink(fd: number): Sink {
+  if (!system.hasPosixStreams) return new StreamSink(fd);
   const stat = fstatSync(fd);
   try {
     // Opening the stream again gives a descriptor with its own flags, so other processes that share

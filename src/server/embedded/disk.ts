@@ -1,8 +1,12 @@
 import { constants } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, normalize } from "node:path";
 import { type DataDir, MemoryFiles } from "../../storage/disk/index.ts";
 
-export const DIR: DataDir = { path: "/data", snap: "/data/member/snap", wal: "/data/member/wal" };
+export const DIR: DataDir = {
+  path: normalize("/data"),
+  snap: normalize("/data/member/snap"),
+  wal: normalize("/data/member/wal"),
+};
 
 /** Far smaller than on a real disk, so that a new member allocates little memory. */
 export const SEGMENT_BYTES = 256 * 1024;

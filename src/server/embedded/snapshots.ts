@@ -1,5 +1,6 @@
 /** Snapshots as `quordctl snapshot save` writes them: a page file, and then its SHA-256. */
 import { createHash } from "node:crypto";
+import { join } from "node:path";
 import { isUint8Array } from "node:util/types";
 import { PageFile, runSlices, withPages } from "../../storage/disk/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
@@ -54,7 +55,7 @@ export async function restoreDisk(
 ): Promise<{ readonly disk: MemoryDisk; readonly revision: number }> {
   const founding = await foundCluster(SILENT, member);
   const disk = new MemoryDisk();
-  const path = `${DIR.snap}/db`;
+  const path = join(DIR.snap, "db");
   disk.addFile(path, pages.slice());
   const file = await PageFile.open(path, { io: disk, growthBytes: PAGE_GROWTH_BYTES });
   try {

@@ -1,4 +1,5 @@
 import { stat } from "node:fs/promises";
+import { isAbsolute } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import type { Archive } from "../../storage/archive/index.ts";
 import { type Wait, waits } from "../../state/member-list/index.ts";
@@ -17,7 +18,7 @@ export function backupCheck(destination: string): () => Promise<Wait | undefined
       archive ??= openArchive(destination, { flags: {}, env });
       if (await hasBackups(archive)) return waits.backupExists(archive.store.url);
       // A store lists a missing folder as empty, but its share may just not be mounted.
-      if (archive.store.url.startsWith("/")) await stat(archive.store.url);
+      if (isAbsolute(archive.store.url)) await stat(archive.store.url);
       return undefined;
     } catch (error) {
       return waits.backupUnknown(systemErrorText(error as Error));

@@ -2,6 +2,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { formatDuration } from "../../common/base/index.ts";
 import { QUORD_COMMIT, QUORD_VERSION } from "../../common/command-line/index.ts";
+import { system } from "../../common/system/index.ts";
 import type { TlsSettings } from "../../wire/tls/index.ts";
 import { idToHex, SERVER_VERSION, shortVersion } from "../../state/cluster/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
@@ -22,7 +23,7 @@ export function startFields(config: Config, { isInitialized }: { isInitialized: 
     "quord-version": QUORD_VERSION,
     "go-version": "none",
     "node-version": process.versions.node,
-    "go-os": process.platform,
+    "go-os": system.name,
     "go-arch": process.arch === "x64" ? "amd64" : process.arch,
     "max-cpu-set": availableParallelism(),
     "max-cpu-available": availableParallelism(),

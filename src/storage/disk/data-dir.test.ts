@@ -172,18 +172,6 @@ test("the lock goes with the process that holds it", async () => {
   closeSync(fd);
 });
 
-test("without the command flock it says what to install", async () => {
-  const path = process.env["PATH"];
-  process.env["PATH"] = root;
-  const fd = openSync(join(root, "db"), "w");
-  try {
-    await assert.rejects(lockFile(fd, "/data"), /install util-linux/);
-  } finally {
-    process.env["PATH"] = path;
-    closeSync(fd);
-  }
-});
-
 test("a slow flock gets its lock, and one that hangs is named", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const fd = openSync(join(root, "slow"), "w");

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, type Stats, statSync, unlinkSync, writeFileSyn
 import { dirname, join, resolve } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
+import { system } from "../../common/system/index.ts";
 import { type FileIo, nodeFileIo, syncDirectory } from "./file-io.ts";
 
 // <data-dir>/                       0700
@@ -125,7 +126,7 @@ async function syncNewDirectories(first: string, last: string): Promise<void> {
 
 function warnOfMode(path: string, stats: Stats, warn: (text: string) => void): void {
   const mode = stats.mode & 0o777;
-  if ((mode & 0o077) === 0) return;
+  if (!system.hasFileModes || (mode & 0o077) === 0) return;
   warn(
     `directory ${path} has permission 0${mode.toString(8)}: other users may reach the data; ` +
       `chmod 700 is recommended`,
@@ -148,6 +149,7 @@ function reasonOf(error: unknown, path: string): string {
  * another user.
  */
 function ownersOf(path: string): string {
+  if (!system.hasFileModes) return "";
   const user = process.geteuid?.();
   for (let at = resolve(path); ; at = dirname(at)) {
     const owner = uidOf(at);

@@ -1,6 +1,12 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { chargeBlocked, errnoText } from "../../common/base/index.ts";
+import {
+  cannotSyncDirectory,
+  flagsToSync,
+  releasePipeLock,
+  retryWhileInUse,
+} from "../../common/system/index.ts";
 
 /**
  * All file calls of durable code, in one object, so that a test can make any of them fail. Errors
@@ -45,7 +51,10 @@ const CACHED_READ_MS = 0.05;
 /** Node's file system. */
 export const nodeFileIo: FileIo = {
   open: (path, flags, mode) => call((done) => fs.open(path, flags, mode, done)),
-  close: (fd) => call((done) => fs.close(fd, done)),
+  close: (fd) => {
+    releasePipeLock(fd);
+    return call((done) => fs.close(fd, done));
+  },
   read: (fd, bytes, position) =>
     call((done) => fs.read(fd, bytes, 0, bytes.length, position, done)),
   readSync: (fd, bytes, position) => {
@@ -61,7 +70,7 @@ export const nodeFileIo: FileIo = {
   sync: (fd) => call((done) => fs.fdatasync(fd, done)),
   truncate: (fd, length) => call((done) => fs.ftruncate(fd, length, done)),
   size: (fd) => call<fs.Stats>((done) => fs.fstat(fd, done)).then((stats) => stats.size),
-  rename: (from, to) => call((done) => fs.rename(from, to, done)),
+  rename: (from, to) => retryWhileInUse(() => call((done) => fs.rename(from, to, done))),
   unlink: (path) => call((done) => fs.unlink(path, done)),
   mkdir: (path, mode) => call((done) => fs.mkdir(path, mode, done)),
   readdir: (path) => call((done) => fs.readdir(path, done)),
@@ -187,11 +196,14 @@ export async function writeNewFile(
 
 /** Makes created, renamed and removed files of a directory durable. Throws DiskError. */
 export async function syncDirectory(io: FileIo, path: string): Promise<void> {
-  const fd = await orDiskError(io.open(path, fs.constants.O_RDONLY), { path, doing: "open" });
+  let fd: number | undefined;
   try {
+    fd = await orDiskError(io.open(path, flagsToSync()), { path, doing: "open" });
     await orDiskError(io.sync(fd), { path, doing: "sync" });
+  } catch (error) {
+    if (!cannotSyncDirectory(error)) throw error;
   } finally {
-    await io.close(fd);
+    if (fd !== undefined) await io.close(fd);
   }
 }
 

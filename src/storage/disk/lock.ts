@@ -1,50 +1,80 @@
 import { spawn } from "node:child_process";
 import { errnoText } from "../../common/base/index.ts";
+import { system, takePipeLock } from "../../common/system/index.ts";
 import { after } from "../../common/timers/index.ts";
 
-/**
- * The data directory cannot be locked: another process uses it, or the command `flock` does not
- * work.
- */
+/** The data directory cannot be locked: another process uses it, or locking does not work. */
 export class LockError extends Error {}
 
 /**
- * `flock -n` waits for no lock, but a busy or throttled machine may need many seconds to start it.
+ * A command waits for no lock, but a busy or throttled machine may need many seconds to start it.
  * The limit is for machines on which the command hangs.
  */
 const FLOCK_TIMEOUT_MS = 120_000;
-/** Exit code of `flock -n` when another process has the lock. */
+/** The exit code of a command when another process has the lock. */
 const HELD = 1;
 
+/** 6 is LOCK_EX | LOCK_NB. */
+const PERL_FLOCK = `open(F, "<&=3") && flock(F, 6) or exit($!{EWOULDBLOCK} ? ${HELD} : 2)`;
+
 /**
- * Locks an open database file with flock until the descriptor is closed or the process ends. bbolt
- * uses the same lock, so quord and etcd cannot use `directory` at the same time. Node has no flock
- * call: a child process locks the inherited descriptor, and the lock stays with the open file.
- * Throws LockError at once when the file is locked.
+ * Commands that call flock on descriptor 3. The first that exists is used. Linux comes with
+ * `flock`, from util-linux or BusyBox, though the PATH may lack it. macOS comes with Perl, whose
+ * `-T` ignores the user's PERL5OPT and PERL5LIB.
  */
-export function lockFile(fd: number, directory: string): Promise<void> {
+const FLOCK_COMMANDS = [
+  ["flock", "-xn", "3"],
+  ["/usr/bin/flock", "-xn", "3"],
+  ["/bin/flock", "-xn", "3"],
+  ["/usr/bin/perl", "-T", "-e", PERL_FLOCK],
+] as const;
+
+/**
+ * Locks an open file or directory until `nodeFileIo` closes the descriptor, or the process ends.
+ * Except on Windows, this is the lock that bbolt uses, so quord and etcd cannot use `directory` at
+ * the same time. Throws LockError at once when the file is locked.
+ */
+export async function lockFile(fd: number, directory: string): Promise<void> {
+  const problem = await (system.hasFlock ? flock(fd) : takePipeLock(fd)).then(
+    (isTaken) => (isTaken ? undefined : "another process is using it"),
+    errnoText,
+  );
+  if (problem === undefined) return;
+  throw new LockError(`cannot lock the data directory ${directory}: ${problem}`);
+}
+
+/**
+ * Resolves to whether it got the lock. Node has no flock call: a child process locks the inherited
+ * descriptor, and the lock stays with the open file.
+ */
+async function flock(fd: number): Promise<boolean> {
+  for (const [program, ...args] of FLOCK_COMMANDS) {
+    try {
+      return await runOn(fd, program, args);
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code === "EAGAIN")
+        throw new Error(`the limit of tasks leaves none for the command ${program}`, { cause });
+      if (code !== "ENOENT") throw cause;
+    }
+  }
+  throw new Error("this system has neither flock nor Perl; install util-linux or BusyBox");
+}
+
+function runOn(fd: number, program: string, args: readonly string[]): Promise<boolean> {
   return new Promise((resolve, reject) => {
-    const fail = (why: string) =>
-      reject(new LockError(`cannot lock the data directory ${directory}: ${why}`));
-    const child = spawn("flock", ["-xn", "3"], {
-      // The child's three standard streams are our standard error. "ignore" would open /dev/null,
-      // which a chroot may lack.
-      stdio: [2, 2, 2, fd],
-    });
+    // The child's three standard streams are our standard error. "ignore" would open /dev/null,
+    // which a chroot may lack.
+    const child = spawn(program, args, { stdio: [2, 2, 2, fd] });
     const timer = after(FLOCK_TIMEOUT_MS, () => {
       child.kill("SIGKILL");
-      fail(`the command flock has not ended within ${FLOCK_TIMEOUT_MS / 1000} s`);
+      reject(new Error(`the command ${program} has not ended within ${FLOCK_TIMEOUT_MS / 1000} s`));
     });
     child.on("close", () => timer.stop());
-    child.on("error", (error: NodeJS.ErrnoException) => {
-      if (error.code === "EAGAIN") fail("the limit of tasks leaves none for the command flock");
-      else if (error.code !== "ENOENT") fail(errnoText(error));
-      else fail("the command flock is missing; install util-linux (Linux) or flock (Homebrew)");
-    });
+    child.on("error", reject);
     child.on("exit", (code, signal) => {
-      if (code === 0) resolve();
-      else if (code === HELD) fail("another process is using it");
-      else fail(`flock ended with ${code ?? signal}`);
+      if (code === 0 || code === HELD) resolve(code === 0);
+      else reject(new Error(`${program} ended with ${code ?? signal}`));
     });
   });
 }

@@ -1,4 +1,5 @@
 import { constants } from "node:fs";
+import { basename, dirname, sep } from "node:path";
 import type { FileIo } from "./file-io.ts";
 
 interface Inode {
@@ -15,7 +16,7 @@ export type Survival = () => boolean;
 /**
  * For tests: files in memory that know what was synced. `afterPowerLoss` returns the disk after a
  * power failure. Content is durable after `sync` or with O_DSYNC, names after a `sync` of their
- * directory.
+ * directory. Paths are in the form that `join` gives them on this system, without a drive.
  */
 export class MemoryFiles implements FileIo {
   readonly #names = new Map<string, Inode>();
@@ -24,7 +25,7 @@ export class MemoryFiles implements FileIo {
   #nextFd = 3;
 
   constructor() {
-    this.addDirectory("/");
+    this.addDirectory(sep);
   }
 
   addDirectory(path: string): void {
@@ -55,7 +56,7 @@ export class MemoryFiles implements FileIo {
   async open(path: string, flags: number): Promise<number> {
     if (!this.#names.has(path)) {
       if ((flags & constants.O_CREAT) === 0) throw systemError("ENOENT", "open", path);
-      this.#inode(parentOf(path));
+      this.#inode(dirname(path));
       const inode = { bytes: new Uint8Array(0), durable: new Uint8Array(0), isDirectory: false };
       this.#names.set(path, inode);
     }
@@ -116,14 +117,14 @@ export class MemoryFiles implements FileIo {
 
   async mkdir(path: string): Promise<void> {
     if (this.#names.has(path)) throw systemError("EEXIST", "mkdir", path);
-    this.#inode(parentOf(path));
+    this.#inode(dirname(path));
     const inode = { bytes: new Uint8Array(0), durable: new Uint8Array(0), isDirectory: true };
     this.#names.set(path, inode);
   }
 
   async readdir(path: string): Promise<string[]> {
     this.#inode(path);
-    return namesIn(this.#names, path).map((name) => name.slice(name.lastIndexOf("/") + 1));
+    return namesIn(this.#names, path).map((name) => basename(name));
   }
 
   #syncNames(directory: string): void {
@@ -144,7 +145,7 @@ export class MemoryFiles implements FileIo {
         if (inode.isDirectory) add(name);
       }
     };
-    add("/");
+    add(sep);
     return surviving;
   }
 
@@ -166,12 +167,8 @@ export function systemError(code: string, syscall: string, path: string): Error 
   return Object.assign(new Error(`${code}: ${syscall} '${path}'`), { code, syscall, path });
 }
 
-function parentOf(path: string): string {
-  return path.slice(0, Math.max(1, path.lastIndexOf("/")));
-}
-
 function namesIn(names: ReadonlyMap<string, Inode>, directory: string): string[] {
-  return [...names.keys()].filter((name) => name !== "/" && parentOf(name) === directory);
+  return [...names.keys()].filter((name) => name !== sep && dirname(name) === directory);
 }
 
 function overwritten(old: Uint8Array, bytes: Uint8Array, position: number): Uint8Array {

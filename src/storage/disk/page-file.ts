@@ -79,6 +79,7 @@ export class PageFile {
    */
   #isSecure = false;
   #failure: unknown;
+  #isClosed = false;
 
   private constructor(path: string, fd: number, options: PageFileOptions) {
     this.path = path;
@@ -281,7 +282,10 @@ export class PageFile {
     await readFully(this.#io, this, bytes, offset);
   }
 
+  /** A second call does nothing. */
   async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#reader.close();
     this.#failure ??= new Error(`${this.path} is closed`);
     await this.#io.close(this.fd);

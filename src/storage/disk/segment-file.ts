@@ -1,4 +1,5 @@
 import { constants } from "node:fs";
+import { system } from "../../common/system/index.ts";
 import { DiskError, type FileIo, orDiskError, writeFully } from "./file-io.ts";
 
 /** Zeros written at once, and the pause between two writes: at most 20 MB/s. */
@@ -19,11 +20,8 @@ const SMALL_BYTES = 8192;
 const SLOW_WRITE_MS = 3;
 const SLOW_DISK_MS = 1000;
 
-/**
- * On Linux, segments are opened with O_DSYNC, so one call writes and syncs. Elsewhere a sync
- * follows each write, because on macOS O_DSYNC does not reach the disk.
- */
-const WRITES_ARE_SYNCED = process.platform === "linux";
+/** With O_DSYNC, one call writes and syncs. Without it, a sync follows each write. */
+const WRITES_ARE_SYNCED = system.hasSyncedWrites;
 const OPEN_FLAGS = constants.O_RDWR | (WRITES_ARE_SYNCED ? constants.O_DSYNC : 0);
 
 const ZEROS = new Uint8Array(PIECE_BYTES);

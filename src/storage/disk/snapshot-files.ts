@@ -1,6 +1,7 @@
 import { constants } from "node:fs";
 import { join } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
+import { system } from "../../common/system/index.ts";
 import type { Snapshot, SnapshotMeta } from "../../wire/proto/index.ts";
 import {
   decodeSnapFile,
@@ -103,6 +104,13 @@ export class SnapshotFiles {
    * path. The old page file disappears when it is closed. Throws DiskError.
    */
   async adoptDatabase(index: number): Promise<string> {
+    if (!system.replacesOpenFiles && (await this.#list()).includes("db")) {
+      // A removed file may keep its name until it is closed, so it gets another name first. After
+      // a crash here, the start finds no `db`, and takes the received database that the log names.
+      const old = this.#temporaryName();
+      await this.#name("db", old);
+      await this.#remove([old]);
+    }
     await this.#name(snapDatabaseName(index), "db");
     return join(this.#options.directory, "db");
   }

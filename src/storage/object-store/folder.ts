@@ -10,6 +10,7 @@ import {
   makeDirectoriesInPool,
   syncFolderOf,
 } from "../../common/files/index.ts";
+import { retryWhileInUse } from "../../common/system/index.ts";
 import type { Chunks } from "./byte-stream.ts";
 import { FileCalls } from "./file-calls.ts";
 import {
@@ -89,7 +90,10 @@ export class FolderStore implements ObjectStore {
       await writer.flush();
       await this.#calls.wait(file.sync(), signal);
       await this.#calls.wait(file.close(), signal);
-      await this.#calls.wait(rename(part, path), signal);
+      await this.#calls.wait(
+        retryWhileInUse(() => rename(part, path)),
+        signal,
+      );
       return writer.sizeBytes;
     } catch (error) {
       const removal = opening.then((file) => file.close().finally(() => unlink(part)));

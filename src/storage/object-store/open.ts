@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { isAbsolute } from "node:path";
 import { fileURLToPath } from "node:url";
 import { quoteText } from "../../common/base/index.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../../common/command-line/index.ts";
@@ -63,16 +64,16 @@ function whyNoPath(text: string, { flags }: StoreOptions): string | undefined {
   if (/^(s3[an]?(:|\/\/)|arn:|gs:|https?:)/i.test(text)) {
     return `looks like a bucket: ${bucket}; ${local}`;
   }
-  // As for scp, a colon before the first slash ends the name of a machine.
+  // As for scp, a colon before the first slash ends the name of a machine, or else of a drive.
   const server = /^\/\/[^/]+/.exec(text)?.[0];
-  const hasMachine = /^([^/]*:|\\\\)/.test(text.replace(TIMES, ""));
+  const hasMachine = !isAbsolute(text) && /^([^/]*:|\\\\)/.test(text.replace(TIMES, ""));
   if (hasMachine || (server !== undefined && !existsSync(server))) {
     const share = "mount its folder and name the mount point";
     return `looks like another machine: ${share}, or ${bucket}; ${local}`;
   }
   // A script may pass its S3 region and keys to all its commands. So a destination that is clearly
-  // a path (it begins with `.` or `/`) conflicts only with `--s3-endpoint`.
-  const names = /^[./]/.test(text) ? ["s3-endpoint" as const] : S3_FLAGS;
+  // a path (it is absolute or begins with `.`) conflicts only with `--s3-endpoint`.
+  const names = isAbsolute(text) || text.startsWith(".") ? ["s3-endpoint" as const] : S3_FLAGS;
   const flag = names.find((name) => flags[name]);
   if (flag === undefined) return undefined;
   return `is a local folder, but --${flag} is for S3: write s3://bucket/prefix, or drop the flag`;

@@ -2,6 +2,7 @@ import { existsSync, rmdirSync, lstatSync, unlinkSync } from "node:fs";
 import { isIP, type ListenOptions, type Server } from "node:net";
 import { dirname } from "node:path";
 import { errnoWord, systemErrorText } from "../../common/base/index.ts";
+import { system } from "../../common/system/index.ts";
 import { type Address, joinHostPort, plainAddress, PORT_MAX } from "./addresses.ts";
 import { ipv4First, type LookUp, systemLookUp } from "./names/look-up.ts";
 
@@ -31,6 +32,8 @@ export async function listenOn(
   { lookUp = systemLookUp, reusePort = false }: BindOptions = {},
 ): Promise<void> {
   if (address.kind === "unix") {
+    if (system.socketPathBytesMax === 0)
+      throw new Error(`listen unix ${address.path}: Node.js has no unix sockets on Windows`);
     removeSocketFile(address.path);
     return attempt(server, { path: address.path }, `unix ${address.path}`);
   }
@@ -78,12 +81,10 @@ function attempt(server: Server, where: ListenOptions, place: string): Promise<v
   });
 }
 
-/** Longest path of a unix socket (`sun_path`). */
-const PATH_BYTES_MAX = process.platform === "linux" ? 107 : 103;
-const TOO_LONG = ` (the path of a socket has at most ${PATH_BYTES_MAX} bytes)`;
+const TOO_LONG = ` (the path of a socket has at most ${system.socketPathBytesMax} bytes)`;
 
 const isTooLong = ({ path = "" }: ListenOptions): boolean =>
-  Buffer.byteLength(path) > PATH_BYTES_MAX;
+  Buffer.byteLength(path) > system.socketPathBytesMax;
 
 /**
  * The error's code, but ENOENT for a unix socket in a missing folder, where Node reports EACCES.

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { system } from "../../common/system/index.ts";
 import { lazyRoots, type Roots } from "../x509/index.ts";
 import { tls } from "./late-modules.ts";
 
@@ -35,7 +36,7 @@ export function readSystemAuthorities(env: NodeJS.ProcessEnv): Roots {
   const isChosen = Boolean(file || folders);
   // `quord/client` also runs on Node.js before 22.15, which lacks `getCACertificates`.
   const found =
-    isChosen || process.platform === "linux"
+    isChosen || system.isConfiguredInEtc
       ? readPlaces(file ? [file] : BUNDLES, folders ? folders.split(delimiter) : FOLDERS)
       : (tls().getCACertificates?.("system") ?? []);
   const texts = isChosen || found.length > 0 ? found : tls().rootCertificates;

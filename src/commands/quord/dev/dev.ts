@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { Descriptor, ignoredSignals } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
+import { system } from "../../../common/system/index.ts";
 import { after } from "../../../common/timers/index.ts";
 import { type RunningConsole, startConsole } from "../../../apps/console-loader/index.ts";
 import { isForPerson } from "../terminal/audience.ts";
@@ -16,7 +17,7 @@ import { DevMember, print } from "./member.ts";
 import { DevError, type Options, readOptions, SHAPE_FILE, USAGE } from "./options.ts";
 
 const HELP = `kill NAME     kill a member (SIGKILL)
-stop NAME     stop a member as an operator would
+stop NAME     stop a member as an operator would; on Windows, kill it
 start NAME    start a member again, on its data; restart NAME does both
 pause NAME    suspend a member (SIGSTOP); resume NAME continues it
 status        show which members run, and which one leads
@@ -70,7 +71,8 @@ class Dev {
   #takeDir(): void {
     const { dir, members, port } = this.#options;
     makeDirectories(dir);
-    const names = readdirSync(dir);
+    // On Windows no member outlives its run, and other processes soon get the recorded ids.
+    const names = system.hasJobControl ? readdirSync(dir) : [];
     const running = names.filter((name) => name.endsWith(".pid") && isAlive(join(dir, name)));
     if (running.length > 0) {
       throw new DevError(
@@ -127,7 +129,8 @@ class Dev {
     const endpoints = this.#members.map(({ client }) => client).join(",");
     print(`data and logs are in ${dir}; from another terminal:\n`);
     print(`  ${typedCommand("quordctl")} --endpoints ${endpoints} put greeting hello`);
-    print(`  kill -9 $(cat ${join(dir, "m1.pid")})\n`);
+    if (system.hasJobControl) print(`  kill -9 $(cat ${join(dir, "m1.pid")})\n`);
+    else print(`  taskkill /f /pid ${this.#members[0]!.pid}\n`);
     print(
       `here: ${HELP.split("\n")
         .flatMap((line) => /^\w+( NAME)?/.exec(line)?.[0] ?? [])
@@ -198,10 +201,7 @@ class Dev {
   #stop(code: number): void {
     const signal = this.#isStopping ? "SIGKILL" : "SIGTERM";
     this.#isStopping = true;
-    for (const member of this.#members) {
-      member.signal("SIGCONT");
-      member.signal(signal);
-    }
+    for (const member of this.#members) member.signal(signal);
     const ends = this.#members.map((member) => member.exited);
     void Promise.all(ends).then(() => this.#stopped.resolve(code));
   }
@@ -226,8 +226,8 @@ const ACTIONS: Readonly<Record<string, (member: DevMember) => unknown>> = {
     await member.end("SIGTERM");
     await member.startAgain();
   },
-  pause: (member) => member.signal("SIGSTOP"),
-  resume: (member) => member.signal("SIGCONT"),
+  pause: (member) => member.control("SIGSTOP"),
+  resume: (member) => member.control("SIGCONT"),
 };
 
 /** Whether the process with the id in the file runs. */

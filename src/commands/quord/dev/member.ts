@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
+import { system } from "../../../common/system/index.ts";
 import { after, sleep } from "../../../common/timers/index.ts";
 import { serverArguments } from "../../../server/process/index.ts";
 import { errorText, isForPerson, LOG_FLAGS } from "../terminal/audience.ts";
@@ -56,8 +57,9 @@ export class DevMember {
     const child = spawn(process.execPath, [...serverArguments(), ...this.#flags()], {
       // "ignore" would open /dev/null, which a chroot may lack.
       stdio: ["pipe", log, log],
-      // Ctrl-C must reach only `quord dev`, which then stops the members itself.
-      detached: true,
+      // Ctrl-C must reach only `quord dev`, which then stops the members itself. On Windows, a
+      // child that is not detached ends with its parent.
+      detached: system.hasJobControl,
     });
     closeSync(log);
     this.#child = child;
@@ -121,13 +123,20 @@ export class DevMember {
     print(`${this.name}  http://${this.client}  pid ${this.pid}`);
   }
 
+  /** Pauses or resumes the process. */
+  control(signal: "SIGSTOP" | "SIGCONT"): void {
+    if (system.hasJobControl) this.#child?.kill(signal);
+    else print(`${this.name} is left as it is, because Windows has no ${signal}`);
+  }
+
+  /** Sends a signal that ends the process, even if it is paused. */
   signal(signal: NodeJS.Signals): void {
+    if (system.hasJobControl) this.control("SIGCONT");
     this.#child?.kill(signal);
   }
 
   async end(signal: NodeJS.Signals): Promise<void> {
     if (this.#child === undefined) return print(`${this.name} does not run`);
-    this.signal("SIGCONT");
     this.signal(signal);
     await this.exited;
   }

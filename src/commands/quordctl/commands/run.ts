@@ -8,6 +8,7 @@ import {
   required,
   stringsFlag,
 } from "../../../common/command-line/index.ts";
+import { system } from "../../../common/system/index.ts";
 import { type Naming, type Variable, variablesOf } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
@@ -56,6 +57,8 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
   run: async ({ args, argv, context: ctl }, flags) => {
     if (!args[0]) badArgs("run command needs a program, as in: run --env shop/ -- ./server");
     if (flags.env.length === 0 || flags.env.includes("")) badArgs("--env has an empty prefix");
+    if (flags.restart && !system.hasJobControl)
+      badArgs("--restart stops the program by its process group, and Windows has no such groups");
     warnOfMistakes(ctl, argv, args);
     ctl.isOutputData = true;
     const client = await ctl.connect(undefined, { isQuiet: true });

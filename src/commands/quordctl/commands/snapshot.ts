@@ -8,6 +8,7 @@ import {
   type Progress,
 } from "../../../common/command-line/index.ts";
 import { BlockWriter, fileSink, syncFolderOf } from "../../../common/files/index.ts";
+import { retryWhileInUse } from "../../../common/system/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import type { Client, Deadline, MessageStream } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
@@ -126,7 +127,7 @@ class Download {
   }
 
   async #rename(partPath: string, path: string): Promise<void> {
-    await rename(partPath, path).catch((error: NodeJS.ErrnoException) => {
+    await retryWhileInUse(() => rename(partPath, path)).catch((error: NodeJS.ErrnoException) => {
       const why = error.code === "EISDIR" ? "file exists" : errnoText(error);
       refuse(`could not rename ${partPath} to ${path} (rename ${partPath} ${path}: ${why})`);
     });

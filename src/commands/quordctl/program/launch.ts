@@ -14,6 +14,7 @@ import {
   rawEnv,
   userEnvironment,
 } from "../../../common/command-line/index.ts";
+import { system } from "../../../common/system/index.ts";
 import type { Ctl } from "../ctl.ts";
 
 export const SHELL = "/bin/sh";
@@ -65,7 +66,7 @@ export function launchOf(
   // dash drops variables with names such as `a.b`. If there are any, the shell is used only when a
   // signal must stay ignored.
   const hasOddNames = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
-  if (!existsSync(SHELL) || (hasOddNames && ignored.length === 0))
+  if (!system.executesScripts || !existsSync(SHELL) || (hasOddNames && ignored.length === 0))
     return { argv: command, env, descriptors, canReplace: false };
   const init = initOf(process.env);
   const script = [

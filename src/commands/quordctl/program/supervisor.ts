@@ -3,7 +3,9 @@ import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { errnoText, quoteText } from "../../../common/base/index.ts";
 import { Exit, inheritanceOf, initOf, keepBlocking } from "../../../common/command-line/index.ts";
+import { system } from "../../../common/system/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
+import { batchHint } from "../child.ts";
 import { GroupSignals } from "./group-signals.ts";
 import { hasTerminal, type Launch, SHELL, STATUS_CANNOT_RUN } from "./launch.ts";
 import { hasOnlyZombies, stateOf } from "./proc.ts";
@@ -49,6 +51,7 @@ export class Supervisor {
   #target: number | undefined;
 
   static async start(options: SupervisorOptions): Promise<Supervisor> {
+    if (!system.hasJobControl) return new Supervisor({ ...options, hasOwnGroup: false });
     if (!existsSync(SHELL)) {
       // Without a shell, the terminal's signals cannot be told from others. So the program gets its
       // own group, and receives every signal through this process.
@@ -88,7 +91,7 @@ export class Supervisor {
       });
     }).catch((error: NodeJS.ErrnoException) => {
       const status = error.code === "ENOENT" ? STATUS_NOT_FOUND : STATUS_CANNOT_RUN;
-      throw new Exit(status, `cannot run ${quoteText(program)}: ${errnoText(error)}`);
+      throw new Exit(status, `cannot run ${quoteText(program)}: ${errnoText(error)}${batchHint()}`);
     });
   }
 
@@ -111,6 +114,8 @@ export class Supervisor {
     const isEnd = ENDING.includes(signal) && !isIgnored;
     this.isEnding ||= isEnd;
     if (isEnd && signal !== "SIGQUIT") this.#ending ??= this.#options.beforeEnd?.();
+    // Windows tells all programs of a console about Ctrl-C, and a signal from here would kill.
+    if (!system.hasJobControl) return;
     const receiver = (await this.#groupSignals?.receiverOf(signal)) ?? "process";
     // Some programs, such as timeout(1), move to a group of their own.
     const isApart = this.#options.hasOwnGroup || program?.group !== stateOf(process.pid)?.group;

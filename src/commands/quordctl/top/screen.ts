@@ -1,5 +1,6 @@
 import type { ReadStream } from "node:tty";
 import { columnsOf, type Io } from "../../../common/command-line/index.ts";
+import { system } from "../../../common/system/index.ts";
 import type { Line } from "./layout.ts";
 
 /**
@@ -76,7 +77,7 @@ export class Screen {
 
   #pressed(key: string): void {
     if (key === "q" || key === CTRL_C) this.#options.onQuit();
-    else if (key === CTRL_Z) this.#suspend();
+    else if (key === CTRL_Z && system.hasJobControl) this.#suspend();
     else this.#options.onKey(key);
   }
 

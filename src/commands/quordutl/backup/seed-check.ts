@@ -58,7 +58,7 @@ async function hasData(dataDir: string): Promise<boolean> {
   const paths = await readdir(join(dataDir, "member"), { recursive: true }).catch(
     (error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? [] : exitOnFileError(error)),
   );
-  return paths.some((path) => !/^(snap|wal|wal\/member-claim(\.tmp)?)$/.test(path));
+  return paths.some((path) => !/^(snap|wal|wal[/\\]member-claim(\.tmp)?)$/.test(path));
 }
 
 /** Asks with the certificate that the member of this line would show. */

@@ -1,4 +1,4 @@
-import { open } from "node:fs/promises";
+import { constants } from "node:fs";
 import { join } from "node:path";
 import { systemErrorText } from "../../../common/base/index.ts";
 import {
@@ -14,7 +14,7 @@ import {
 } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
 import { hostsOf } from "../../../wire/x509/index.ts";
-import { LockError } from "../../../storage/disk/index.ts";
+import { LockError, nodeFileIo } from "../../../storage/disk/index.ts";
 import { openFolder, writeFiles } from "../certs/folder.ts";
 import { CA_CERT, CA_KEY, DAY_MS, dayText, type Outcome, plan } from "../certs/plan.ts";
 import { readSubjects } from "../certs/subjects.ts";
@@ -72,11 +72,11 @@ quordutl certs --client app --days 90 --out certs`,
 async function withLock<T>(utl: Utl, path: string, work: () => Promise<T>): Promise<T> {
   try {
     makeDirectories(path, 0o755);
-    const folder = await open(path, "r");
+    const fd = await nodeFileIo.open(path, constants.O_RDONLY);
     const lock = waitForLock(utl, path, () => utl.err(`Waiting for the lock on ${path}.\n`));
-    return await lock(folder.fd)
+    return await lock(fd)
       .then(work)
-      .finally(() => folder.close());
+      .finally(() => nodeFileIo.close(fd));
   } catch (error) {
     if (error instanceof LockError) {
       throw new Exit(EXIT.error, error.message.replace("the data directory", "the folder"));

@@ -9,6 +9,7 @@ import {
   required,
   stringFlag,
 } from "../../../common/command-line/index.ts";
+import { retryWhileInUse, system } from "../../../common/system/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
 import { commitTo, PageFile, runSlices } from "../../../storage/disk/index.ts";
 import { changeDatabase, databasePath, type OpenDatabase, syncPath } from "../database.ts";
@@ -53,7 +54,7 @@ interface Sizes {
  * Copies the database without its free pages, and replaces the database by the copy. The old file
  * stays locked until the end, so that no server opens it meanwhile.
  */
-async function rewrite(utl: Utl, path: string, { db }: OpenDatabase): Promise<void> {
+async function rewrite(utl: Utl, path: string, { db, file }: OpenDatabase): Promise<void> {
   const started = performance.now();
   const before = sizesOf(db);
   utl.log("backend/backend.go:532", "defragmenting", {
@@ -71,7 +72,9 @@ async function rewrite(utl: Utl, path: string, { db }: OpenDatabase): Promise<vo
     await rm(temporary, { force: true });
     throw error;
   });
-  await rename(temporary, path);
+  // Windows replaces the file only if no process has it open, which is as good as the lock.
+  if (!system.replacesOpenFiles) await file.close();
+  await retryWhileInUse(() => rename(temporary, path));
   await syncPath(dirname(path));
   utl.log("backend/backend.go:602", "finished defragmenting directory", {
     path,

@@ -3,10 +3,10 @@
  * `old-cluster.ts` asks the other members, and `replacement.ts` exchanges the files.
  */
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
-import { open } from "node:fs/promises";
+import { constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { system } from "../../../common/system/index.ts";
 import { type DataDir, lockFile, nodeFileIo, walExists } from "../../../storage/disk/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
 import { foundAlone, writeLog } from "../../../server/restore/index.ts";
@@ -53,7 +53,7 @@ export function takeOver(utl: Utl, dir: DataDir, options: TakeoverOptions): Prom
     if (!existsSync(dir.snap)) refuse(`${dir.path} is not a data directory: it has no member/snap`);
     if (!(await walExists(nodeFileIo, dir.wal)))
       refuse(`${dir.wal} has no log; if the log is elsewhere, use --wal-dir`);
-    return whileLocked(databasePath(dir.path), dir, async () => {
+    const outcome = await whileLocked(databasePath(dir.path), dir, async () => {
       try {
         await replacement.begin();
         const old = await replayDirectory(utl, dir, join(replacement.snap, "db"));
@@ -62,12 +62,14 @@ export function takeOver(utl: Utl, dir: DataDir, options: TakeoverOptions): Prom
         const founded = await writeNewCluster(utl, old, replacement);
         await replacement.decide({ ...outcomeOf(old), ...founded });
         warnOfAlarms(utl, old.alarms);
-        return await replacement.finish();
+        return system.replacesOpenFiles ? await replacement.finish() : undefined;
       } finally {
         // If removing fails, too, the first error is the one to report.
         if (!replacement.isDecided) await replacement.discard().catch(() => {});
       }
     });
+    // Windows moves `member` only if none of its files is open, which is as good as the lock.
+    return outcome ?? replacement.finish();
   });
 }
 
@@ -77,12 +79,12 @@ function refuse(message: string): never {
 
 /** Does not wait for the lock: a running member may replace the file, and so release the old one. */
 async function whileLocked<T>(path: string, dir: DataDir, work: () => Promise<T>): Promise<T> {
-  const handle = await open(path, "r");
+  const fd = await nodeFileIo.open(path, constants.O_RDONLY);
   try {
-    await lockFile(handle.fd, dir.path);
+    await lockFile(fd, dir.path);
     return await work();
   } finally {
-    await handle.close();
+    await nodeFileIo.close(fd);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Addresses of names, and names of addresses. docs/reference/bounds.md has the rules in short. */
 import type { LookupAddress } from "node:dns";
 import { isIP } from "node:net";
+import { system } from "../../../common/system/index.ts";
 import { after } from "../../../common/timers/index.ts";
 import { isName } from "../../dns/index.ts";
 import { type HostPort, shortAddress } from "../addresses.ts";
@@ -117,7 +118,7 @@ async function addressesOf(
 function isOrdinary(host: string): boolean {
   const isNumber = /(^|\.)(\d+|0x[\da-f]+)$/i.test(host);
   const hasAliases = process.env["HOSTALIASES"] !== undefined;
-  return process.platform === "linux" && isName(host) && !isNumber && !hasAliases && !isReplaced();
+  return system.isConfiguredInEtc && isName(host) && !isNumber && !hasAliases && !isReplaced();
 }
 
 /**

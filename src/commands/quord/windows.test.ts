@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { test } from "node:test";
+import { openLogger } from "../../common/observe/index.ts";
+import { actAsWindows, useWindowsPaths } from "../../common/system/testkit.ts";
+import { listenOn } from "../../wire/sockets/bind.ts";
+import { runCommand } from "../../apps/shared/index.ts";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { writeShims } from "./shims.ts";
+
+test("what Windows cannot do is refused with the cause, before a file is replaced", async (t) => {
+  actAsWindows(t);
+  const dir = freshDir();
+  const path = join(dir, "etcd");
+  writeFileSync(path, "kept");
+  await assert.rejects(writeShims([dir]), /through a link/);
+  await assert.rejects(listenOn(createServer(), { kind: "unix", path }), /no unix sockets/);
+  assert.match((await runCommand(["rm", path], { timeoutMs: 60_000 })).failure!, /process group/);
+  assert.equal(readFileSync(path, "utf8"), "kept");
+  assert.deepEqual(readdirSync(dir), ["etcd"]);
+});
+
+test("the drive letter of a log is not taken for a scheme", (t) => {
+  useWindowsPaths(t);
+  const open = () => openLogger({ level: "info", format: "json", outputs: ["Q:/quord.log"] });
+  assert.throws(open, /open Q:\/quord.log: no such file/);
+});
