@@ -1,4 +1,4 @@
-# This workflow only prepares a machine. The checks are in .ci/run.
+# This workflow only prepares machines. The checks for Linux are in .ci/run.
 name: CI
 
 on:
@@ -25,3 +25,23 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/machine
       - run: .ci/run
+
+  # The package on the systems that are for development only.
+  system:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 40
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run suite -- windows --native
+        # PowerShell would drop the "--".
+        shell: bash

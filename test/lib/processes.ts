@@ -129,9 +129,15 @@ export async function freePort(): Promise<number> {
 }
 
 /** A member of `quord dev` takes its port and the next one, so both have to be reserved. */
-export async function freePortPair(): Promise<number> {
-  const port = await freePort();
-  return (await reserve(port + 1)) && (await isFree(port + 1)) ? port : freePortPair();
+export const freePortPair = (): Promise<number> => freePorts(2);
+
+/** The first of so many consecutive ports, each of which is free as by `freePort`. */
+export async function freePorts(count: number): Promise<number> {
+  const first = await freePort();
+  for (let port = first + 1; port < first + count; port++) {
+    if (!(await reserve(port)) || !(await isFree(port))) return freePorts(count);
+  }
+  return first;
 }
 
 const RESERVED_MAX = 100;

@@ -1,4 +1,5 @@
 /** Programs of the system that checks use as a user does. `tools/system-programs.ts` installs them. */
+import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { EXIT_SKIPPED } from "./binaries.ts";
@@ -38,6 +39,25 @@ export function needProgram(name: SystemProgram): string {
   if (path !== undefined) return path;
   console.log(`skipped: ${name} not found; run as root: npx node tools/system-programs.ts`);
   process.exit(EXIT_SKIPPED);
+}
+
+/** Installs packages of Debian. Without root and apt the command prints "skipped" and ends. */
+export function installPackages(names: readonly string[]): void {
+  if (process.getuid?.() !== 0 || findProgram("apt-get") === undefined) {
+    console.log(`skipped: installing ${names.join(", ")} needs root and apt`);
+    process.exit(EXIT_SKIPPED);
+  }
+  console.log(`installing ${names.join(", ")}`);
+  apt("update");
+  apt("install", "--yes", "--no-install-recommends", ...names);
+}
+
+/** The checks start their own servers. These variables keep the packages from starting theirs. */
+const QUIET = { DEBIAN_FRONTEND: "noninteractive", RUNLEVEL: "1", SYSTEMD_OFFLINE: "1" };
+
+function apt(...words: string[]): void {
+  const env = { ...process.env, ...QUIET };
+  execFileSync("apt-get", ["-qq", ...words], { env, stdio: ["ignore", "ignore", "inherit"] });
 }
 
 /** Flags that turn off Chromium's own background traffic. */

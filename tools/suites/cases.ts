@@ -14,6 +14,7 @@ import { runtimeProgram } from "../../test/lib/clients/runtimes.ts";
 import { runCommand, say, skip } from "../../test/lib/cluster/command.ts";
 import { needKubeApiServer, needKubeControllerManager } from "../../test/lib/conda.ts";
 import { needHelm } from "../../test/packaging/deploy/helm.ts";
+import { needWindowsNode } from "../../test/packaging/systems/wine.ts";
 
 const FOLDER = join(ROOT, "../shared/cases");
 
@@ -74,5 +75,7 @@ await runCommand("cases", async () => {
   if (values.sample) return Object.entries(SAMPLE).flatMap(([set, names]) => runSet(set, names));
   providePrograms();
   const all = new Set(globSync(["*.sh", "*/*.sh"], { cwd: FOLDER }).map(dirname).sort());
-  return (positionals.length > 0 ? positionals : [...all]).flatMap((set) => runSet(set));
+  const sets = positionals.length > 0 ? positionals : [...all];
+  if (sets.includes("package")) process.env["WINDOWS_NODE"] ??= needWindowsNode();
+  return sets.flatMap((set) => runSet(set));
 });

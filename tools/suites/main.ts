@@ -7,6 +7,7 @@
  *   npm run suite -- all [[--except] NAME...]       each suite whole, with today's seeds
  *   npm run bench -- [NAME [ARGUMENT...]]
  */
+import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { buildIfStale } from "../last-build.ts";
@@ -30,8 +31,11 @@ const groups = script === "bench" ? BENCHMARKS : SUITES;
 const suite = findSuite(groups, name ?? "");
 if (suite !== undefined) {
   buildIfStale(ROOT);
+  const argv = [join(ROOT, suite.file), ...args];
+  if (process.platform === "win32")
+    process.exit(spawnSync(process.execPath, argv, { stdio: "inherit" }).status ?? 1);
   // The suite takes the place of this process, so that signals and the exit status are its own.
-  process.execve!(process.execPath, [process.execPath, join(ROOT, suite.file), ...args]);
+  process.execve!(process.execPath, [process.execPath, ...argv]);
 } else if (script === "suite" && (name === "samples" || name === "all")) {
   buildIfStale(ROOT);
   const run = name === "all" ? runAll : runSamples;

@@ -130,6 +130,7 @@ export const SUITES: Groups = {
     ["examples", "package/main.ts", 2, "root", "examples, types, pnpm, three Node.js"],
     ["old-node", "package/old-node.ts", 1, "", "the libraries on Node.js 18 and 20"],
     ["deploy", "deploy/main.ts", 1, "micromamba, Debian, root", "chart, compose file, alerts"],
+    ["windows", "systems/main.ts", 4, "Debian, root", "the package under Wine, or --native"],
     ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],
     ["machine", "machine/main.ts", 25, "micromamba, Debian, root", "systemd, Docker and a kubelet"],
     ["sites", "release/sites.ts", 2, "Debian, root", "a site 60 ms away takes over, and back"],
