@@ -5,7 +5,10 @@
  */
 import { once } from "node:events";
 import { fstatSync } from "node:fs";
-import { connect, createServer, type Server } from "node:net";
+import type { Server } from "node:net";
+
+/** Every program loads this module first, and only few need sockets that early. */
+const net = () => process.getBuiltinModule("node:net");
 
 const held = new Map<number, Server>();
 
@@ -19,7 +22,9 @@ export async function takePipeLock(fd: number): Promise<boolean> {
   const pipe = `\\\\.\\pipe\\quord-lock-${BigInt.asUintN(32, dev)}-${ino}`;
   // Wine lets a second process create the pipe.
   if (await answers(pipe)) return false;
-  const server = createServer((socket) => socket.destroy()).unref();
+  const server = net()
+    .createServer((socket) => socket.destroy())
+    .unref();
   try {
     await once(server.listen({ path: pipe, exclusive: true }), "listening");
   } catch (error) {
@@ -39,7 +44,7 @@ export function releasePipeLock(fd: number): void {
 }
 
 function answers(pipe: string): Promise<boolean> {
-  const socket = connect({ path: pipe });
+  const socket = net().connect({ path: pipe });
   return once(socket, "connect")
     .then(() => true)
     .catch(() => false)
