@@ -50,7 +50,7 @@ const TYPES: Readonly<Record<Kind, string>> = {
 
 /** The flags of etcd that act differently. quord's own flags say so in their help texts. */
 const DIFFERENCES: Readonly<Partial<Record<FlagName, string>>> = {
-  "socket-reuse-port": "It is refused on macOS, where Node.js does not support it.",
+  "socket-reuse-port": "It is refused on macOS and Windows, where Node.js does not support it.",
   "discovery-fallback": "`proxy`, the default of etcd 3.5, gets a warning.",
   cors: "Requests from other origins [get 403](http.md#browsers).",
   "client-cert-file":

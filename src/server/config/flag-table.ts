@@ -88,7 +88,7 @@ const ADDRESSES = {
     "where to serve HTTP; --listen-client-urls then serve only gRPC",
   ),
   "listen-metrics-urls": flag("urls", "", "where to serve /metrics and health checks, too"),
-  "socket-reuse-port": flag("bool", false, "share the ports with other processes; not on macOS"),
+  "socket-reuse-port": flag("bool", false, "share the ports with other processes; only on Linux"),
 } satisfies Flags;
 
 const CLUSTER = {
