@@ -43,6 +43,7 @@ import {
   serve,
   standByDamaged,
 } from "../../server/serve/index.ts";
+import { npmFlagAdvice } from "./npm-flags.ts";
 import { writeShims } from "./shims.ts";
 import { isForPerson, LOG_FLAGS } from "./terminal/audience.ts";
 import type { GivenFlags } from "./terminal/failures.ts";
@@ -64,6 +65,8 @@ let onUncaught: (error: unknown) => void;
 
 /** Runs a member, or one of the commands around members: `dev`, `preflight` and `shims`. */
 export function runServer(argv: readonly string[]): void {
+  const advice = npmFlagAdvice(process.env);
+  if (advice !== undefined) new Descriptor(2).write(`quord: ${advice}\n`);
   if (isForPerson(argv, LOG_FLAGS)) {
     display = new MemberDisplay();
     logger = display.logger;
