@@ -1,14 +1,17 @@
 /**
- * `npm run bench -- start DIR [ROUNDS]`: how soon the commands of the unpacked release in DIR
- * answer, beside those of the checkout and an empty Node. The commands alternate; the tables show
- * medians.
+ * `npm run bench -- start [DIR [ROUNDS]] [--against COMMIT]`: how soon the commands of the unpacked
+ * release in DIR answer, beside those of the checkout and an empty Node. Without DIR, a release is
+ * built. `--against` also builds a checkout and a release of that commit, and adds their tools. The
+ * commands alternate; the tables show medians.
  */
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
+import { parseArgs } from "node:util";
 import { peer, ROOT } from "../test/lib/binaries.ts";
+import { checkOut } from "../test/lib/earlier-quord.ts";
 import { median } from "../test/lib/figures.ts";
-import { dropDir, startMember } from "../test/lib/processes.ts";
+import { dropDir, freshDir, startMember } from "../test/lib/processes.ts";
 
 interface Cost {
   readonly ms: number;
@@ -18,11 +21,37 @@ interface Cost {
 
 type Measure = () => Cost | Promise<Cost>;
 
-const [dir, roundsText = "31"] = process.argv.slice(2);
+const { values, positionals } = parseArgs({
+  options: { against: { type: "string" } },
+  allowPositionals: true,
+});
+const [given, roundsText = "31"] = positionals;
 const rounds = Number(roundsText);
-if (dir === undefined || !(rounds >= 1)) {
-  console.error("usage: npm run bench -- start UNPACKED_RELEASE [ROUNDS]");
+if (!(rounds >= 1)) {
+  console.error("usage: npm run bench -- start [UNPACKED_RELEASE [ROUNDS]] [--against COMMIT]");
   process.exit(2);
+}
+
+const dir = given ?? releaseOf(ROOT);
+const earlier = values.against === undefined ? {} : clientsOf(values.against);
+
+/** Builds the release of a checkout, and returns the folder of its executables. */
+function releaseOf(cwd: string): string {
+  const out = freshDir();
+  const flags = ["--platform=linux-amd64", "--light", "--loose-pins", "--built", `--out=${out}`];
+  execFileSync("npm", ["run", "release", "--", ...flags], { cwd });
+  const archive = readdirSync(out).find((name) => name.endsWith("amd64.tar"))!;
+  execFileSync("tar", ["-xf", archive], { cwd: out });
+  return join(out, basename(archive, ".tar"));
+}
+
+function clientsOf(commit: string): Record<string, string> {
+  const root = freshDir();
+  checkOut(commit, root);
+  return {
+    [`release of ${commit}`]: join(releaseOf(root), "quordctl"),
+    [`checkout of ${commit}`]: join(root, "bin/quordctl"),
+  };
 }
 
 /** bash measures milliseconds, and GNU time measures memory. Each gets a run of its own. */
@@ -88,6 +117,7 @@ const at = `--endpoints=${member.endpoint}`;
 const clients = {
   release: resolve(dir, "quordctl"),
   checkout: join(ROOT, "bin/quordctl"),
+  ...earlier,
   etcdctl: peer("etcdctl"),
 };
 tool(clients.release, at, "put", "greeting", "hello");
