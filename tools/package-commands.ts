@@ -11,7 +11,7 @@
  *   file by name, and Windows chooses the `.cmd` file of that name.
  */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LAUNCHER } from "./launcher.ts";
 
@@ -22,12 +22,13 @@ export function writePackageCommands(dist: string): void {
   assert(!LAUNCHER.includes("*/"), "bin/quord must fit into a comment of JavaScript");
   const shebang = "#!/bin/sh".padEnd(SHEBANG_BYTES_MAX);
   for (const name of ["quord", "quordctl", "quordutl"]) {
-    const forNode = `process.env.QUORD_CALLED = "${name}"; require("./${name}.cjs");`;
+    const forNode = `require("./from-node.cjs")("${name}");`;
     writeFileSync(join(dist, name), `${shebang}#\r${forNode} /*\n${LAUNCHER}# */\n`, {
       mode: 0o755,
     });
     writeFileSync(join(dist, `${name}.cmd`), `@node "%~dp0${name}" %*\r\n`);
   }
+  copyFileSync(join(import.meta.dirname, "from-node.cjs"), join(dist, "from-node.cjs"));
   // Node.js would take a file without an extension for an ES module.
   writeFileSync(join(dist, "package.json"), '{ "type": "commonjs" }\n');
 }
