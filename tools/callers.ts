@@ -3,9 +3,12 @@
  * `logger.info(` becomes `at(logger, "serve/serve.ts:96").info(`.
  */
 import { readFileSync } from "node:fs";
-import { basename, dirname } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import type { Plugin } from "esbuild";
+import { withSlashes } from "./paths.ts";
 import { plainFields } from "./plain-fields.ts";
+
+const SOURCES = withSlashes(join(import.meta.dirname, "../src"));
 
 const CALL =
   /(?<![\w$.#?!)\]])((?:[\w$#]+[?!]?\.)*#?(?:logger|lines))(\.(?:debug|info|warn|error|fatal)|\[level\])\(/g;
@@ -24,13 +27,17 @@ export function markCallers(source: string, path: string, observe: string): stri
 export const callers: Plugin = {
   name: "callers",
   setup(build) {
-    build.onLoad({ filter: /\/src\/.*\.ts$/ }, ({ path }) => {
-      const [, root, file] = /^(.*\/src\/)(.*)$/.exec(path)!;
+    build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const file = withSlashes(relative(SOURCES, path));
+      if (file.startsWith("../")) return undefined;
       // observe/ implements the logger, so its calls only pass on the messages of other modules.
-      if (file!.startsWith("common/observe/")) return undefined;
+      if (file.startsWith("common/observe/")) return undefined;
       const source = readFileSync(path, "utf8");
       return {
-        contents: plainFields(markCallers(source, path, `${root}common/observe/index.ts`), file!),
+        contents: plainFields(
+          markCallers(source, path, `${SOURCES}/common/observe/index.ts`),
+          file,
+        ),
         loader: "ts",
       };
     });

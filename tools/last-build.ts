@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, globSync, lchownSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
+import { withSlashes } from "./paths.ts";
 import { TEST_FILE } from "./test-files.ts";
 
 const DIGEST_FILE = "dist/sources.sha256";
@@ -19,7 +20,7 @@ export function isBuildInput(path: string): boolean {
 /** A digest of the names and contents of all files that the build may read. */
 export function digestOfSources(root: string): string {
   const hash = createHash("sha256");
-  for (const path of globSync(INPUTS, { cwd: root }).sort()) {
+  for (const path of globSync(INPUTS, { cwd: root }).map(withSlashes).sort()) {
     if (isNeverRead(path) || !statSync(join(root, path)).isFile()) continue;
     const content = readFileSync(join(root, path));
     hash.update(`${path} ${content.length}\n`).update(content);

@@ -15,7 +15,8 @@ if (env.npm_command === "pack" && env.npm_config_ignore_scripts === "true") proc
 // treats this clone as a global package, too: npm leaves out the development dependencies, and puts
 // a link to the clone where the package belongs, although npm soon deletes the clone.
 if (env._PACOTE_NO_PREPARE_ && env.npm_config_global === "true") {
-  const place = join(env.npm_config_global_prefix, "lib/node_modules/quord");
+  const lib = process.platform === "win32" ? "" : "lib";
+  const place = join(env.npm_config_global_prefix, lib, "node_modules/quord");
   rmSync(place, { force: true });
   mkdirSync(place);
 }

@@ -74,10 +74,11 @@ function copyLicenses({ inputs }: Metafile): void {
     (path) => /^node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? [],
   );
   for (const library of new Set(libraries)) {
-    const [license] = globSync(join(root, "node_modules", library, "LICENSE*"));
+    const cwd = join(root, "node_modules", library);
+    const [license] = globSync("LICENSE*", { cwd });
     if (license === undefined) throw new Error(`${library} has no file with its license`);
     const name = library.replace("@", "").replace("/", "-");
-    copyFileSync(license, join(root, `dist/${name}.LICENSE`));
+    copyFileSync(join(cwd, license), join(root, `dist/${name}.LICENSE`));
   }
 }
 

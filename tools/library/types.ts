@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { promisify } from "node:util";
+import { withSlashes } from "../paths.ts";
 
 export const ROOT = join(import.meta.dirname, "../..");
 
@@ -26,8 +27,8 @@ export async function writeTypes(folder: string): Promise<void> {
         "--listFilesOnly",
         `${module}/index.d.ts`,
       );
-      for (const file of listed.trim().split("\n")) {
-        const path = relative(all, file);
+      for (const file of listed.trim().split(/\r?\n/)) {
+        const path = withSlashes(relative(all, file));
         if (!path.startsWith(`${module}/`)) throw new Error(`the types of ${module} reach ${path}`);
         cpSync(file, join(folder, path));
       }

@@ -21,6 +21,7 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { buildIfStale } from "../last-build.ts";
+import { withSlashes } from "../paths.ts";
 import { readSources } from "../tidy/sources.ts";
 import { ENGINE_FLAGS } from "./engine-flags.ts";
 import { groupTests } from "./groups.ts";
@@ -32,12 +33,15 @@ import { tierOf, TIERS } from "./tiers.ts";
 /** Many tests wait for other processes or for the disk, so one process per core would idle. */
 const PROCESSES = 2 * availableParallelism();
 
+/** Many integration tests need /proc, signals or the shell. */
+const IS_LINUX = process.platform === "linux";
+
 const PRELOADS = ["test/lib/preload.ts", "tools/tests/hang-guard.ts"];
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    tier: { type: "string", multiple: true, default: [...TIERS] },
+    tier: { type: "string", multiple: true, default: IS_LINUX ? [...TIERS] : ["unit"] },
     changed: { type: "boolean", default: false },
     since: { type: "string", default: "HEAD" },
     name: { type: "string", multiple: true, default: [] },
@@ -50,6 +54,7 @@ const urlOf = (file: string): string => pathToFileURL(join(ROOT, file)).href;
 const isNamed = positionals.length > 0 || flags.name.length > 0;
 const hasLong = isNamed || flags.changed || flags.coverage;
 const files = chosenTests().filter((file) => hasLong || !LONG_FILES.has(file));
+if (!IS_LINUX) console.log("The integration tests need Linux, so by default only unit tests run.");
 if (!hasLong) console.log("The long tests have their own command: npm run suite -- long-tests\n");
 if (files.some((file) => tierOf(file, read) === "integration")) buildIfStale(ROOT);
 const scripts = mkdtempSync(join(tmpdir(), "quord-tests-"));
@@ -91,7 +96,7 @@ function chosenTests(): string[] {
     : all;
   if (positionals.length === 0) return tests;
   const paths = positionals.map((path) =>
-    relative(ROOT, resolve(process.env["INIT_CWD"] ?? "", path)),
+    withSlashes(relative(ROOT, resolve(process.env["INIT_CWD"] ?? "", path))),
   );
   const empty = paths.find((path) => filesUnder([path], all).length === 0);
   if (empty !== undefined) refuse(`There are no ${flags.tier.join(" or ")} tests in ${empty}.`);

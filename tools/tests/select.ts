@@ -2,13 +2,14 @@
 import { execFileSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { isBuildInput } from "../last-build.ts";
+import { withSlashes } from "../paths.ts";
 import type { Source } from "../tidy/sources.ts";
 
 /** Test code that names the built programs or their folders. */
 const USES_BUILD = /\b(server|ctl|utl)Program\(|["'/](bin|dist)["'/]/;
 
 export function allTests(root: string): string[] {
-  return globSync("{src,test,tools,bench}/**/*.test.ts", { cwd: root }).sort();
+  return globSync("{src,test,tools,bench}/**/*.test.ts", { cwd: root }).map(withSlashes).sort();
 }
 
 /** The files that are one of the paths, or lie in one of them. */

@@ -1,5 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
-import { dirname, join, normalize } from "node:path";
+import { dirname, join } from "node:path";
+import { withSlashes } from "../paths.ts";
 import { TEST_FILE } from "../test-files.ts";
 import { type Module, moduleOf } from "./modules.ts";
 
@@ -38,6 +39,7 @@ const IMPORTS: readonly RegExp[] = [
 /** All sources of the checkout but the generated ones. */
 export function readSources(root: string): Source[] {
   return globSync("{src,test,tools,bench}/**/*.{ts,tsx}", { cwd: root })
+    .map(withSlashes)
     .filter((path) => !path.includes("/gen/"))
     .sort()
     .map((path) => parseSource(path, readFileSync(join(root, path), "utf8")));
@@ -52,7 +54,7 @@ function parseSource(path: string, text: string): Source {
 function importsOf(path: string, text: string): Import[] {
   return IMPORTS.flatMap((form) =>
     [...text.matchAll(form)].map(({ index, groups }) => ({
-      target: normalize(join(dirname(path), groups!["file"]!)),
+      target: withSlashes(join(dirname(path), groups!["file"]!)),
       isTypeOnly: groups!["type"] !== undefined,
       line: text.slice(0, index).split("\n").length,
     })),
