@@ -16,6 +16,7 @@ import { digestOfSources, giveBuildToOwner, recordBuild } from "./last-build.ts"
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
+import { FOR_PROGRAMS } from "./oldest-node/settings.ts";
 import { writePackageCommands } from "./package-commands.ts";
 import { withMember } from "./snapshot/member.ts";
 
@@ -40,7 +41,7 @@ const BUNDLE: BuildOptions = {
   // reads every export of that module.
   format: "cjs",
   supported: { "dynamic-import": false },
-  target: "node22.18",
+  ...FOR_PROGRAMS,
   sourcemap: "linked",
   sourcesContent: false,
   define: {
@@ -62,7 +63,7 @@ const asciiLiquid: Plugin = {
   name: "ascii-liquid",
   setup({ onLoad }) {
     const escape = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
-    onLoad({ filter: /\/node_modules\/liquidjs\/.*js$/ }, ({ path }) => ({
+    onLoad({ filter: /node_modules[\\/]liquidjs[\\/]/ }, ({ path }) => ({
       contents: readFileSync(path, "utf8").replace(/[\u0080-\uffff]/g, escape),
     }));
   },
@@ -84,7 +85,8 @@ if (process.argv.slice(2).some((word) => word &&
 const withoutBackup: Plugin = {
   name: "without-backup",
   setup({ onLoad }) {
-    const filter = /\/quord(ctl|utl)\/(commands\/(backup|rollback|verify)|backup\/past-state)\.ts$/;
+    const filter =
+      /quord(ctl|utl)[\\/](commands[\\/](backup|rollback|verify)|backup[\\/]past-state)\.ts$/;
     const contents = 'require("node:assert").fail("not in this bundle");';
     onLoad({ filter }, () => ({ contents }));
   },
@@ -208,9 +210,13 @@ async function buildSnapshot(): Promise<void> {
   await bundleWith({
     entryPoints: ["tools/snapshot/entry.ts"],
     outfile: script,
+    // Only the Node.js of a checkout or a release runs this bundle.
+    inject: [],
     // A tool runs its command if its file is Node's main script. An empty name prevents that here.
     define: { "import.meta.filename": '""', "import.meta.dirname": '""', BUILT_FROM_COMMIT },
   });
+  // Only the shell launcher starts from a snapshot.
+  if (process.platform === "win32") return;
   const args = [...SNAPSHOT_FLAGS, "--snapshot-blob=dist/snapshot/tools.blob", "--build-snapshot"];
   await withMember([process.execPath, `${root}dist/quord.cjs`], (endpoint) =>
     // Only the Node that built a snapshot can read it, so the build uses the launcher's Node.
@@ -238,7 +244,7 @@ async function startOfProcess(): Promise<string> {
     bundle: true,
     platform: "node",
     format: "cjs",
-    target: "node22.18",
+    target: FOR_PROGRAMS.target,
     minifyWhitespace: true,
     minifySyntax: true,
   });

@@ -1,7 +1,8 @@
 /**
  * Generates the scripts that Node is started with. They load the bundles, and their syntax is valid
- * in every version of Node.
+ * from Node.js 10 on.
  */
+import { IS_TOO_OLD, tooOldText } from "./oldest-node/settings.ts";
 
 interface Loaded {
   readonly name: string;
@@ -11,11 +12,8 @@ interface Loaded {
 
 /** Refuses a Node that is too old for the bundle. */
 const head = ({ name, start }: Loaded) => `"use strict";
-const [major, minor] = process.versions.node.split(".").map(Number);
-if (major < 22 || (major === 22 && minor < 18)) {
-  process.stderr.write(
-    "${name} needs Node.js 22.18 or newer, this is " + process.versions.node + "\\n",
-  );
+if (${IS_TOO_OLD}) {
+  console.error(${tooOldText(name)});
   process.exit(1);
 }
 ${start}

@@ -6,6 +6,7 @@ import { writeFileSync } from "node:fs";
 import { createRequire, isBuiltin } from "node:module";
 import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
+import { FOR_CLIENT, FOR_PROGRAMS, IS_TOO_OLD, tooOldText } from "../oldest-node/settings.ts";
 import { LIBRARIES, ROOT, writeTypes } from "./types.ts";
 
 /**
@@ -26,31 +27,8 @@ export const builtins: Plugin = {
   },
 };
 
-/** The settings with which a bundle runs on Node.js 20. */
-export const FOR_NODE_20 = {
-  target: "node20.16",
-  inject: [join(import.meta.dirname, "node20.ts")],
-};
-
-interface Runtime {
-  readonly target: string;
-  readonly inject: readonly string[];
-  /** The versions of Node.js that the library supports, for the error on others. */
-  readonly needs: string;
-  /** An expression that is false on a runtime that is too old. */
-  readonly check: string;
-}
-
-/** The checks ask for functions, because the versions that Bun and Deno report say little. */
-const RUNTIMES: Readonly<Record<string, Runtime>> = {
-  client: { ...FOR_NODE_20, needs: "20.16+ or 22.3+", check: "process.getBuiltinModule" },
-  testing: {
-    target: "node22.18",
-    inject: [],
-    needs: "22.18 or newer",
-    check: "process.getBuiltinModule && Promise.withResolvers",
-  },
-};
+const NO_MAIN_EXPORT =
+  'The package "quord" has no main export. Import from "quord/client", or from "quord/testing" for a test server.';
 
 export async function buildLibraries(): Promise<void> {
   const bundles = Object.entries(LIBRARIES).map(([name, module]) => bundle(name, module));
@@ -61,18 +39,23 @@ export async function buildLibraries(): Promise<void> {
     write(`${name}.d.mts`, [`export * from "./${name}.cjs";`]);
     write(`${name}.d.cts`, [HEAD, `export * from "./types/${module}/index.js";`]);
   }
+  write("index.cjs", [
+    `throw new Error(${JSON.stringify(NO_MAIN_EXPORT)});`,
+    "// Node.js looks for the imported names before it runs this file.",
+    `module.exports = { ...require("./client.cjs"), ...require("./testing.cjs") };`,
+  ]);
 }
 
 /** The bundles are not minified: their lines appear in the stack traces of other programs. */
 async function bundle(name: string, module: string): Promise<void> {
-  const { target, inject, needs, check } = RUNTIMES[name]!;
-  const message = `"quord/${name} needs Node.js ${needs}, this is " + process.versions.node`;
+  const { target, inject } = name === "client" ? FOR_CLIENT : FOR_PROGRAMS;
+  const message = tooOldText(`quord/${name}`);
   await build({
     absWorkingDir: ROOT,
     entryPoints: [`./src/${module}/index.ts`],
     outfile: `dist/${name}.cjs`,
     // The directive counts only as the first statement.
-    banner: { js: `"use strict";\nif (!(${check}))\n  throw new Error(${message});` },
+    banner: { js: `"use strict";\nif (${IS_TOO_OLD})\n  throw new Error(${message});` },
     bundle: true,
     platform: "node",
     format: "cjs",

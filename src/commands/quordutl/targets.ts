@@ -1,5 +1,5 @@
 /** The directories that a restore makes, and what may be in them before it begins. */
-import { existsSync, globSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { readdir, rmdir, unlink } from "node:fs/promises";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
 import { EXIT, Exit } from "../../common/command-line/index.ts";
@@ -47,9 +47,14 @@ export async function checkTargets(
     : existsSync(dataDir) && !(await isEmpty(dataDir));
   if (hasData) throw new Refusal(`data-dir "${dataDir}" not empty or could not be read`);
   const hasLog = isRepeated
-    ? globSync("*.wal", { cwd: walDir }).length > 0 && (await leftLogOf(targets)) === undefined
+    ? (await hasFile(walDir, ".wal")) && (await leftLogOf(targets)) === undefined
     : existsSync(walDir) && !(acceptsEmptyWalDir && (await isEmpty(walDir)));
   if (hasLog) throw new Refusal(`wal-dir "${walDir}" exists`);
+}
+
+async function hasFile(folder: string, extension: string): Promise<boolean> {
+  const names = await readdir(folder).catch(() => []);
+  return names.some((name) => name.endsWith(extension));
 }
 
 async function isEmpty(path: string): Promise<boolean> {
@@ -74,8 +79,8 @@ export async function removeLeftLog(targets: Targets): Promise<void> {
  * a term above 1, and the log has no entry after the restore's own snapshot record.
  */
 async function leftLogOf({ dataDir, walDir }: Targets): Promise<string | undefined> {
-  const staged = globSync("*.snap", { cwd: join(dataDir, RESTORE_FOLDER, "member", "snap") });
-  if (staged.length === 0 || existsSync(join(dataDir, "member"))) return undefined;
+  const isStaged = await hasFile(join(dataDir, RESTORE_FOLDER, "member", "snap"), ".snap");
+  if (!isStaged || existsSync(join(dataDir, "member"))) return undefined;
   const log = await readWal(readOnlyFileIo, walDir).catch(() => undefined);
   const isUnused = log?.hardState?.term === 1 && log.lastIndex === log.snapshot.index;
   return isUnused ? resolve(walDir, FIRST_SEGMENT) : undefined;

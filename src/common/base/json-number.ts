@@ -1,4 +1,4 @@
-/** Node.js 20, on which the client also runs, lacks both. */
+/** Node.js 20 lacks both. The programs get stand-ins there, but the client does not. */
 const RAW = JSON as typeof JSON & {
   rawJSON?(text: string): object;
   isRawJSON?(value: unknown): boolean;
@@ -18,7 +18,8 @@ export function isJsonNumber(value: unknown): value is { readonly rawJSON: strin
 
 /**
  * Like `JSON.parse`, but `JSON.stringify` writes each integer of the result with all its digits. A
- * number for which it would not is raw JSON; Node.js 20 rounds it. Throws SyntaxError.
+ * number for which it would not is raw JSON; the client on Node.js 20 rounds it.
+ * Throws SyntaxError.
  */
 export function parseExactJson(text: string): unknown {
   return parseJsonWith(text, ({ value, source, printsSame }) =>

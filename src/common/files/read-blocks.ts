@@ -14,7 +14,7 @@ export async function* readBlocks(
   let position = 0;
   const readNext = async (): Promise<Uint8Array> => {
     const block = spareMemory.take(Math.min(BLOCK_BYTES, bytesMax - position));
-    const { bytesRead } = await file.read(block, { position });
+    const { bytesRead } = await file.read({ buffer: block, position });
     position += bytesRead;
     return block.subarray(0, bytesRead);
   };

@@ -1,4 +1,4 @@
-import { flushCompileCache } from "node:module";
+import Module from "node:module";
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
 import type { Worker } from "node:worker_threads";
@@ -18,12 +18,14 @@ const COMPILE_CACHE_MS = 2000;
 /**
  * By default, V8's compiler thread frees its memory only when it has compiled all that waits. In a
  * new member that is busy at once, 20 MB pile up until then, and much of that never goes back to
- * the system. So the process runs with `atOnce`; `late` is V8's default.
+ * the system. So the process runs with `atOnce`; `late` is V8's default. Node.js 20 lacks the flag.
  */
-const FREEING = {
-  atOnce: "--no-maglev-destroy-on-background",
-  late: "--maglev-destroy-on-background",
-};
+const FREEING = process.version.startsWith("v20.")
+  ? { atOnce: "", late: "" }
+  : {
+      atOnce: "--no-maglev-destroy-on-background",
+      late: "--maglev-destroy-on-background",
+    };
 
 /**
  * V8 has read the flags' limit of the main heap, and would take it for each new thread too, in
@@ -101,7 +103,8 @@ export function settleEngine({
   if (isLean) collectGarbage();
   afterThreadsStarted(COMPILE_CACHE_MS, () => {
     restoreStartFlags();
-    flushCompileCache();
+    // Node.js has this function from 22.10 on.
+    (Module as { flushCompileCache?(): void }).flushCompileCache?.();
     setFlagsFromString(own);
     setGrowth();
     if (favoured === "size") favour("size");

@@ -5,7 +5,7 @@ import type { DataObject } from "./names.ts";
  * - `damaged`: an object is not as it was written
  * - `missing`: an object that a restore needs is not there
  * - `key`: no key, a wrong key, or a key for plain objects
- * - `version`: a later quord wrote the archive
+ * - `version`: a later quord wrote the archive, or Node.js is too old
  * - `clusters`: the destination has backups of another cluster
  * - `ambiguous`: several timelines or moments fit the target
  * - `uncovered`: no timeline covers the target

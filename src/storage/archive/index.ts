@@ -10,6 +10,7 @@
  */
 export { StoreError } from "../object-store/index.ts";
 export { type Archive, ARCHIVE_FLAGS, type ArchiveOptions, openArchive } from "./archive.ts";
+export { needZstandard } from "./envelope.ts";
 export {
   type Catalog,
   type CatalogOptions,

@@ -46,7 +46,8 @@ function agentWith(secureContext: SecureContext | undefined): Agent {
 }
 
 function trusting(authorities: string[] | undefined): SecureContext {
-  const { createSecureContext, getCACertificates } = tls();
+  // Node.js before 22.15 lists only its own authorities.
+  const { createSecureContext, getCACertificates = () => tls().rootCertificates } = tls();
   const ca = authorities ?? [...new Set([...getCACertificates(), ...getCACertificates("system")])];
   // As in curl and Go, a named authority is trusted also if it is an intermediate one.
   return createSecureContext({ ca, allowPartialTrustChain: true });

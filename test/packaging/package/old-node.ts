@@ -8,7 +8,8 @@ import { globSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { test } from "node:test";
 import { build, type Plugin } from "esbuild";
-import { builtins, FOR_NODE_20 } from "../../../tools/library/build.ts";
+import { builtins } from "../../../tools/library/build.ts";
+import { FOR_CLIENT, FOR_PROGRAMS } from "../../../tools/oldest-node/settings.ts";
 import { ROOT } from "../../lib/binaries.ts";
 import { freshDir, run } from "../../lib/processes.ts";
 import { runtimeProgram } from "../../lib/clients/runtimes.ts";
@@ -25,13 +26,12 @@ for (const load of ["require", "import"]) {
   test(`${load} of a library on a Node.js that is too old names the version that it needs`, () => {
     const [client, testing] = [`${load}("quord/client")`, `${load}("quord/testing")`];
     assert.match(outputOf(node18, client), /^Error: quord\/client needs Node.js 20.16.* is 18\./m);
-    assert.match(outputOf(node18, testing), /^Error: quord\/testing needs Node.js 22.18.* 18\./m);
-    assert.match(outputOf(node20, testing), /^Error: quord\/testing needs Node.js 22.18.* 20\./m);
+    assert.match(outputOf(node18, testing), /^Error: quord\/testing needs Node.js 20.16.* 18\./m);
   });
 }
 
-test("the client changes no globals on Node.js 20", () => {
-  const script = `const { parse } = JSON; require("quord/client");
+test("the libraries change no globals on Node.js 20", () => {
+  const script = `const { parse } = JSON; require("quord/client"); require("quord/testing");
     console.log(Promise.withResolvers, Map.groupBy, parse === JSON.parse)`;
   assert.equal(outputOf(node20, script), "undefined undefined true\n");
 });
@@ -49,9 +49,6 @@ const ownPaths: Plugin = {
   },
 };
 
-/** Some tests run members in their own process, which use this function for numbers in the log. */
-const FOR_MEMBERS = "JSON.rawJSON = Number;";
-
 test("the client does not rely on what only the members of these tests are given", async () => {
   // Each use must be an optional call, as in `rawJSON?.(text)`.
   assert.ok(!/rawJSON\(/i.test(readFileSync(join(ROOT, "dist/client.cjs"), "utf8")));
@@ -60,23 +57,22 @@ test("the client does not rely on what only the members of these tests are given
     const stored = '{"version":1,"prefix":"a/","schema":{"maximum":9223372036854775807}}';
     console.log(readStoredPolicy(Buffer.from(stored)).policy.schema.maximum);`;
   const stdin = { contents, resolveDir: ROOT };
-  await build({ ...FOR_NODE_20, stdin, outfile, bundle: true, platform: "node" });
+  await build({ ...FOR_CLIENT, stdin, outfile, bundle: true, platform: "node" });
   const { stdout, stderr } = await run(node20, [outfile]);
   assert.equal(Number(stdout), 2 ** 63, stderr);
 });
 
-// Node.js 20 cannot run TypeScript, so each file is bundled, with the settings of the library.
+// Node.js 20 cannot run TypeScript, so each file is bundled. Some tests run members in their process.
 for (const file of globSync(join(ROOT, "src/client/sdk/**/*.test.ts"))) {
   test(`${basename(file)} passes on Node.js 20`, async () => {
     const outfile = join(freshDir(), "test.mjs");
     await build({
-      ...FOR_NODE_20,
+      ...FOR_PROGRAMS,
       entryPoints: [file],
       outfile,
       bundle: true,
       platform: "node",
       format: "esm",
-      banner: { js: FOR_MEMBERS },
       plugins: [builtins, ownPaths],
     });
     const args = ["--test-force-exit", "--test-reporter=tap", outfile];

@@ -45,7 +45,7 @@ export function readOptions(argv: readonly string[]): Options | undefined {
   const own = end < 0 ? argv : argv.slice(0, end);
   const values = parse(own);
   if (values.help) return undefined;
-  const dir = values["data-dir"];
+  const dir = values["data-dir"]!;
   const { members, port } = readShape(dir, values);
   if (!(Number.isInteger(members) && members >= 1 && members <= MEMBERS_MAX)) {
     throw new DevError(`--members must be 1 to ${MEMBERS_MAX}`);

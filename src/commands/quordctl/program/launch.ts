@@ -80,7 +80,9 @@ export function launchOf(
   const argv = [SHELL, "-c", script.join("; "), "quordctl", ...command];
   // As process 1, the launcher script forwards the terminal's signals, so they arrive twice. Only a
   // `Supervisor` can drop the second copy.
-  const canReplace = descriptors.length === 0 && !(init === "shell" && hasTerminal());
+  const getsSignalsTwice = init === "shell" && hasTerminal();
+  // Node.js has `execve` from 22.15 on.
+  const canReplace = "execve" in process && descriptors.length === 0 && !getsSignalsTwice;
   return { argv, env, descriptors, canReplace };
 }
 

@@ -1,5 +1,5 @@
 /**
- * What `quord/client` uses and Node.js 20 lacks. In the bundle, each export takes the place of the
+ * What quord uses and Node.js 20.16 lacks. In the bundles, each export takes the place of the
  * expression that it is named after, so the globals of the user's program stay as they are.
  */
 
@@ -23,6 +23,20 @@ function groupBy<K, T>(items: Iterable<T>, keyOf: (item: T, index: number) => K)
     else group.push(item);
   }
   return groups;
+}
+
+async function fromAsync<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const all: T[] = [];
+  for await (const item of items) all.push(item);
+  return all;
+}
+
+function parseUrl(text: string, base?: string | URL): URL | null {
+  try {
+    return new URL(text, base);
+  } catch {
+    return null;
+  }
 }
 
 type Reviver = (key: string, value: unknown, context?: { readonly source?: string }) => unknown;
@@ -56,7 +70,9 @@ const hasSources = nativeParse("1", (_key, _value, context) => context?.source) 
 const parse = hasSources ? nativeParse : parseWithSources;
 
 export {
+  fromAsync as "Array.fromAsync",
   groupBy as "Map.groupBy",
   parse as "JSON.parse",
+  parseUrl as "URL.parse",
   withResolvers as "Promise.withResolvers",
 };
