@@ -1,15 +1,21 @@
 /**
  * `npm run suite -- install-check`: installs quord as users do, into empty prefixes: the last
- * commit from git, and a package of this checkout. Each must bring three commands that work.
+ * commit from git, and a package of this checkout. Each must bring three commands that work
+ * on the oldest accepted Node.js, and stay small.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../lib/binaries.ts";
+import { runtimeProgram } from "../lib/clients/runtimes.ts";
 import { freshDir, startMember } from "../lib/processes.ts";
 
 const TIMEOUT_MS = 300_000;
+const INSTALLED_BYTES_MAX = 16_000_000;
 const COMMANDS = { quord: "--version", quordctl: "version", quordutl: "version" };
+
+const node = runtimeProgram("node20");
 
 /** The environment of a user's shell, without the settings of this `npm run`. */
 const env = Object.fromEntries(
@@ -50,6 +56,9 @@ async function checkStore(bin: string): Promise<void> {
 async function check(from: string, what: string): Promise<void> {
   const prefix = freshDir();
   run("npm", ["install", "--global", "--loglevel=error", "--prefix", prefix, what]);
+  // A prefix has its Node.js beside the commands, where they find it whatever the PATH is.
+  symlinkSync(node, join(prefix, "bin/node"));
+  assert.match(run(join(prefix, "bin/quord"), ["--version"]), /20\.16\.0/);
   for (const [command, flag] of Object.entries(COMMANDS)) {
     const [first = ""] = run(join(prefix, "bin", command), [flag]).split("\n");
     if (!/version: \d/i.test(first)) throw new Error(`${command} says ${JSON.stringify(first)}`);
@@ -57,7 +66,9 @@ async function check(from: string, what: string): Promise<void> {
     if (!/^Git SHA: [\da-f]{12}/m.test(build)) throw new Error(`${command} names no commit`);
   }
   await checkStore(join(prefix, "bin"));
-  console.log(`ok  from ${from}`);
+  const bytes = 1024 * Number.parseInt(run("du", ["-sk", prefix]), 10);
+  assert.ok(bytes <= INSTALLED_BYTES_MAX, `after its first use, the package takes ${bytes} bytes`);
+  console.log(`ok  from ${from}, ${(bytes / 1e6).toFixed(1)} MB`);
 }
 
 const packed = freshDir();
@@ -65,4 +76,6 @@ const [{ filename }] = JSON.parse(
   run("npm", ["pack", "--json", "--ignore-scripts", "--pack-destination", packed]),
 ) as [{ filename: string }];
 await check("a package", join(packed, filename));
+// As on Windows, git would give the launcher carriage returns.
+env["GIT_CONFIG_PARAMETERS"] = "'core.autocrlf=true'";
 await check("git", `git+file://${ROOT}`);

@@ -21,6 +21,7 @@ export const SAMPLES: readonly string[] = [
   "backup --quick --seed 1",
   "corruption --quick --seed 1",
   "crash --rounds 12 --seed 1",
+  "managers --only pnpm-node20",
   "readme",
   "sim --copies --seeds 30",
   "sim-members --seeds 150",

@@ -62,7 +62,7 @@ test("the client does not rely on what only the members of these tests are given
   assert.equal(Number(stdout), 2 ** 63, stderr);
 });
 
-// Node.js 20 cannot run TypeScript, so each file is bundled. Some tests run members in their process.
+// Node.js 20 cannot run TypeScript, so each file is bundled. Some tests contain members.
 for (const file of globSync(join(ROOT, "src/client/sdk/**/*.test.ts"))) {
   test(`${basename(file)} passes on Node.js 20`, async () => {
     const outfile = join(freshDir(), "test.mjs");
