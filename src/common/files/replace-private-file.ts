@@ -1,6 +1,9 @@
 import { randomUUID } from "node:crypto";
-import { rename, rm, writeFile } from "node:fs/promises";
+import { createWriteStream } from "node:fs";
+import { rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { retryWhileInUse } from "../system/index.ts";
 import { makeDirectoriesInPool } from "./make-directories.ts";
 
@@ -15,7 +18,9 @@ export async function replacePrivateFile(
   const part = `${path}.${randomUUID()}`;
   try {
     await makeDirectoriesInPool(dirname(part));
-    await writeFile(part, content, { mode: 0o600, flag: "wx", flush: true });
+    // Under Yarn's Plug'n'Play, `writeFile` takes no iterable.
+    const file = createWriteStream(part, { mode: 0o600, flags: "wx", flush: true });
+    await pipeline(Readable.from(content), file);
     await retryWhileInUse(() => rename(part, path));
   } catch (error) {
     await rm(part).catch(() => {});
