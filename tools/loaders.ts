@@ -48,8 +48,8 @@ const folder = cacheFolder();
 `;
 
 /**
- * For a server: Node keeps compiled code from version 22.8 on. Only the folder's owner gets a cache,
- * since the owner's next build could not delete that of root.
+ * For a server: Node keeps compiled code from version 22.8 on. Only the folder's owner gets a
+ * cache, since the owner's next build could not delete that of root.
  */
 export const serverLoader = (loaded: Loaded): string => `${head(loaded)}
 const { enableCompileCache } = require("node:module");

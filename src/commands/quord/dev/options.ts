@@ -63,7 +63,7 @@ export function readOptions(argv: readonly string[]): Options | undefined {
  */
 function readShape(
   dir: string,
-  asked: { readonly members?: string; readonly port?: string },
+  asked: { readonly members?: string | undefined; readonly port?: string | undefined },
 ): Shape {
   const file = join(dir, SHAPE_FILE);
   const kept = existsSync(file) ? shapeIn(file) : undefined;
