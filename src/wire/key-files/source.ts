@@ -38,7 +38,9 @@ export class Source {
   warner(warn: Warn | undefined): (at: number, warning: string) => void {
     let warnings = 0;
     return (at, warning) => {
-      if (warnings++ < WARNINGS_MAX) warn?.(`${this.#placeOf(at)}: ${warning}`);
+      if (warnings > WARNINGS_MAX) return;
+      const text = warnings++ < WARNINGS_MAX ? warning : "more warnings from here on are not shown";
+      warn?.(`${this.#placeOf(at)}: ${text}`);
     };
   }
 

@@ -5,10 +5,13 @@
  */
 import type { Member, Source, Tree, Warn } from "../key-files/index.ts";
 
+/** Each key repeats its section, so a long one would make the work grow faster than the file. */
+const SECTION_LENGTH_MAX = 1000;
 const SECTION = /^\[([^\]]+)\][ \t]*(?:[;#].*)?$/s;
-const QUOTED = /^(?:"([^"]*)"|'([^']*)')(?:[ \t]+[;#][^\n]*)?$/;
-/** A colon needs a blank after it, because names have colons too, as in `Logging:Level=2`. */
-const SEPARATOR = /=|:(?![^ \t])/;
+/** Does not match `"a\" ; b"`, which is one value for PHP and git. */
+const QUOTED = /^(?!"[^"]*\\"[^"]*")(?:"([^"]*)"|'([^']*)')(?:[ \t]+[;#][^\n]*)?$/;
+/** A colon needs a blank or a URL after it, because names have colons too: `Logging:Level=2`. */
+const SEPARATOR = /=|:(?=[ \t]|$|[\w+]+:\/\/)/;
 /** A switch without a value, such as MySQL's `skip-networking`. */
 const SWITCH = /^[\w.-]+$/;
 
@@ -32,18 +35,37 @@ export function readIni(source: Source, warn?: Warn): Tree {
     const add = (name: string, value: string) =>
       members.push({ name: folder + name, at, value: { kind: "text", at, text: value } });
     if (text.startsWith("[")) {
-      folder = `${SECTION.exec(text)?.[1]?.trim() || source.fail(at, "expected [SECTION]")}/`;
+      const section = SECTION.exec(text)?.[1]?.trim() || source.fail(at, "expected [SECTION]");
+      if (section.length > SECTION_LENGTH_MAX)
+        source.fail(at, `the name of a section may have ${SECTION_LENGTH_MAX} characters`);
+      folder = `${section}/`;
     } else if (SWITCH.test(text)) add(text, "");
     else if (text !== "") {
       const cut = SEPARATOR.exec(text)?.index ?? text.indexOf(":");
       if (cut <= 0) source.fail(at, "expected NAME = VALUE, or a comment after ; or #");
+      const name = text.slice(0, cut).trim();
+      if (name.includes(":")) say(at, "a colon without a blank after it is part of the name");
       const start = next;
       while (lines[next] && (lines[next]!.text === "" || lines[next]!.indent > indent)) next++;
       const first = { text: text.slice(cut + 1), at };
-      add(text.slice(0, cut).trim(), valueOf(first, lines.slice(start, next), say));
+      add(name, valueOf(first, lines.slice(start, next), say));
     }
   }
-  return { kind: "map", at: 0, members };
+  return { kind: "map", at: 0, members: withLists(members) };
+}
+
+/** Gathers the values of `NAME[]` in a list, as PHP and npm do. */
+function withLists(members: readonly Member[]): Member[] {
+  const lists = new Map<string, Tree[]>();
+  return members.flatMap((member): Member[] => {
+    const { name, at, value } = member;
+    if (!name.endsWith("[]")) return [member];
+    const items = lists.get(name) ?? [];
+    lists.set(name, items);
+    items.push(value);
+    if (items.length > 1) return [];
+    return [{ name: name.slice(0, -2), at, value: { kind: "list", at, items } }];
+  });
 }
 
 /** All lines but the comments. */
@@ -68,6 +90,10 @@ function valueOf(first: Pick<Line, "text" | "at">, rest: readonly Line[], say: S
   if (setting) say(setting.at, "this line is indented, so it is stored as part of the value above");
   const quoted = QUOTED.exec(value);
   if (quoted) return quoted[1] ?? quoted[2]!;
+  if (/^["']/.test(head))
+    say(first.at, "the quotes are stored too, as they are not one pair around the whole value");
+  const continued = [first, ...rest].find(({ text }) => text.endsWith("\\"));
+  if (continued) say(continued.at, "the backslash at the end is stored, and does not join lines");
   const commented = [first, ...rest].find(({ text }) => /[ \t][;#]/.test(text));
   if (commented)
     say(commented.at, "; or # is stored as part of the value: a comment needs a line of its own");

@@ -20,13 +20,15 @@ export function readProperties(bytes: Uint8Array, warn?: Warn): Map<string, stri
   const texts = new Map<string, string>();
   for (const line of parseLines(source.text, true)) {
     if (!(line instanceof Pair)) continue;
-    const { key, value, range } = line;
-    const [at, keyEnd] = range;
-    const typed = source.text.slice(at, range[3]);
+    const [at, keyEnd, , end] = line.range;
+    const typed = source.text.slice(at, end);
     for (const edge of [at, keyEnd - 1]) source.refusePastedSpace(edge);
     // The library would take a comment below such a line for a name.
     if (typed.startsWith("\\\n")) source.fail(at, "this backslash continues nothing: remove it");
     refuseBadEscapes(source, typed, at);
+    // Unlike the library, Java joins lines first, so a line may end in the middle of an escape.
+    const joined = typed.replaceAll(/(\\\\)|\\\n[ \t\f]*/g, "$1");
+    const { key, value } = parseLines(joined, true)[0] as Pair;
     if (!key.isWellFormed() || !value.isWellFormed())
       source.fail(at, "an escape is half a surrogate pair");
     if (isLatin1 && /[\x80-\x9f]/.test(typed))
@@ -47,7 +49,9 @@ function isInLatin1(bytes: Uint8Array): boolean {
 
 /** Java refuses `C:\users`, where the library would drop the backslash. */
 function refuseBadEscapes(source: Source, typed: string, at: number): void {
-  for (const { 0: escape, index } of typed.matchAll(/\\(?:u[\dA-Fa-f]{4}|.)/g)) {
+  for (const { 0: escape, index } of typed.matchAll(
+    /\\(?:u(?:(?:\\\n[ \t\f]*)?[\dA-Fa-f]){4}|.)/g,
+  )) {
     if (escape === "\\u")
       source.fail(at + index, "\\u needs four hex digits: write \\\\ for a backslash");
   }

@@ -20,6 +20,7 @@ const READINGS: readonly (readonly [SettingsFormat, string, ...string[]])[] = [
   ["properties", "! x\n# y\ndb.host:a\nb  1.10 \nc", "b=1.10 ", "c=", "db.host=a"],
   ["properties", 'a = "x" # y;z\n__proto__=1', "__proto__=1", 'a="x" # y;z'],
   ["properties", "a\\ b=1,\\\n  2\nc=\\u00e9é\\ud83d\\ude00\\\\u", "a b=1,2", "c=éé😀\\u"],
+  ["properties", "a=\\u00\\\n  e9\\\\\nb=1", "a=é\\", "b=1"],
   ["toml", "a=1.10\nb=9223372036854775807\nc=-inf", "a=1.10", "b=9223372036854775807", "c=-inf"],
   ["toml", "a=[1_000,0xff,+1_0.50,1e400,nan,true]", 'a=[1000,255,10.50,1e400,"nan",true]'],
   ["toml", "a=1979-05-27 07:32:00.123456789-07:00", "a=1979-05-27 07:32:00.123456789-07:00"],
@@ -28,9 +29,10 @@ const READINGS: readonly (readonly [SettingsFormat, string, ...string[]])[] = [
   ["toml", "[__proto__]\n0='''\nx\\\ny'''", "__proto__/0=x\\\ny"],
   ["ini", "a=007\n; x\n[b.c] # y\nD: 1.10\nskip-it\n[e]", "a=007", "b.c/D=1.10", "b.c/skip-it="],
   ["ini", "a=x;y#z\nb=\\\\host\\new\nc=#fff", "a=x;y#z", "b=\\\\host\\new", "c=#fff"],
-  ["ini", `a=" x ; y" ; z\nb='1.10'\nc="x" "y"`, "a= x ; y", "b=1.10", 'c="x" "y"'],
+  ["ini", `a=" x ; y" ; z\nb='1.10'`, "a= x ; y", "b=1.10"],
   ["ini", "[s]\n\ta=x\n\t  y\n\n# z\n\t  w\n\n\tb=", "s/a=x\ny\n\nw", "s/b="],
-  ["ini", "a:b=1\nc: x=y\nd:2", "a:b=1", "c=x=y", "d=2"],
+  ["ini", "a:http://b/?c=1\nc: x=y\nd:2", "a=http://b/?c=1", "c=x=y", "d=2"],
+  ["ini", 'a[]=1\nb="C:\\" ; x\na[]="y"\n[s]\na[]=z', 'a=["1","y"]', "b=C:\\", 's/a=["z"]'],
   ["ini", "[__proto__]\na=1\n[b]\n[__proto__]\nc=2", "__proto__/a=1", "__proto__/c=2"],
 ];
 
@@ -48,6 +50,13 @@ test("what other programs read differently gets a warning with its line", () => 
     ["properties", "a=1\na=2", /^a=2,line 2, .* set again/],
     ["ini", "a=1 ; x", /^a=1 ; x,line 1, .* a comment needs/],
     ["ini", "a=1\n b=2", /^a=1\nb=2,line 2, .* indented/],
+    ["ini", 'a="x\\" ; y"', /^a="x\\" ; y",line 1, .* quotes/],
+    ["ini", 'a="x\nb=y"', /^a="x,b=y",line 1, .* quotes/],
+    ["ini", 'a="x" "y"', /^a="x" "y",line 1, .* quotes/],
+    ["ini", 'a="x";y', /^a="x";y,line 1, .* quotes/],
+    ["ini", "a=x \\\nb=2", /^a=x \\,b=2,line 1, .* backslash/],
+    ["ini", "a:YQ==", /^a:YQ==,line 1, .* colon/],
+    ["properties", "a=1\n".repeat(30), /counts,line 12, column 1: more warnings[^:]*$/],
   ] as const)
     assert.match(read(format, file).join(), expected);
 });
@@ -63,7 +72,9 @@ test("a wrong file is refused with the cause", () => {
     ["toml", '"a/b"=1\na.b=2', /"a\/b" is set in line 1/],
     ["toml", `a=${"[".repeat(20_000)}${"]".repeat(20_000)}`, /deep/],
     ["ini", "[s]\na=1\na=2", /^line 3, column 1: "s\/a" is set in line 2/],
+    ["ini", "a=1\na[]=2", /"a" is set in line 1/],
     ["ini", "[s\na=1", /expected \[SECTION]/],
+    ["ini", `[${"s".repeat(1001)}]`, /section may have 1000/],
     ["ini", "!include other.ini", /expected NAME = VALUE/],
     ["ini", Buffer.from("a=é", "latin1"), /not in UTF-8/],
   ] as const) {
