@@ -197,6 +197,9 @@ async function checkDumps(): Promise<void> {
     ["--prefix=dump", dump, /would become "dump\/dump\/a": add --strip-prefix dump /],
     ["--prefix=other/ --prune", dump, /would become "other\/dump\/a"/],
     ["--prefix=a/ --strip-prefix=b/", dump, /"dump\/a" does not begin with/],
+    ["--prefix=dump/ --strip-prefix= --prune", dump, /--prune would delete the original/],
+    ["--prefix=dump/ --format=json --prune --force", dump, /--prune .* --format etcd/],
+    ["--prefix=dump/ --format=yaml --prune", dump, /--prune .* --format etcd/],
     ["--prefix=", part, /lacks some keys.* --incomplete/],
     [`${inPlace} --force --incomplete`, part, /--prune would delete those/],
     [`${inPlace} --force`, await get(" --keys-only"), /no values/],
@@ -206,7 +209,11 @@ async function checkDumps(): Promise<void> {
     assert.match(await refusal(`import - ${flags}`, input), error);
   assert.match(await out("import - --prefix=like/ --format=json", similar), /^added +like\/kvs\n/);
   assert.match(await out("import - --prefix=part/ --incomplete", part), /^added +part\/dump\/a\n/);
-  for (const flags of ["--prefix=", "--prefix= --format=json", inPlace]) {
+  assert.match(await out("import - --prefix=raw/ --format=json", dump), /raw\/kvs\n.*format etcd/);
+  assert.match(await out("import - --prefix=like/ --format=etcd", similar), /1 added/);
+  const twice = "import - --prefix=dump/ --strip-prefix= --prune --force";
+  assert.match(await out(twice, dump), /added +dump\/dump\/a\n/);
+  for (const flags of ["--prefix=", "--prefix= --format=etcd", inPlace]) {
     await out("del dump/ --prefix");
     await out(`import - ${flags}`, dump);
     assert.equal(await out("export dump/ --format=yaml"), exported);
@@ -215,6 +222,8 @@ async function checkDumps(): Promise<void> {
   assert.match(await out("import - --prefix=leased/", await get()), /without their lease: 1\n/);
   const consul = '[{"key": "consul/a", "flags": 7, "value": "MQ=="}]';
   assert.match(await out("import - --prefix=", consul), /^added +consul\/a\n.* flags: 1\n/);
+  const folder = '[{"key":"c/","flags":0,"value":""}, {"key":"c/top","flags":0,"value":""}]';
+  assert.match(await out("import - --prefix= --strip-prefix=c/", folder), /^added +top\n.*1 added/);
 }
 
 async function checkFileNames(): Promise<void> {

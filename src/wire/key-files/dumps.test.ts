@@ -22,6 +22,12 @@ test("only a file with all marks of a dump is certainly one", () => {
     [{ header: { revision: 1 }, count: 2 }, undefined],
     [{ header: "x", kvs: [{ key: "color", value: "red" }] }, undefined],
     [[pair], undefined],
+    [{ header: { cluster_id: "eu", member_id: "a", revision: "v2" } }, undefined],
+    [{ kvs: [{ key: "host", value: "db1" }] }, undefined],
+    [{ title: "x", kvs: [{ key: "name", value: "shop" }] }, undefined],
+    [{ title: "x", kvs: [pair] }, false],
+    [{ header: { cluster_id: "cdf8", member_id: "8e9e" }, kvs: [pair] }, false],
+    [{ header: { cluster_id: "1", member_id: "2", revision: "3" }, kvs: [pair] }, true],
   ])
     assert.equal(likenessToDump(json(file))?.isCertain, isCertain, JSON.stringify(file));
 });

@@ -66,17 +66,25 @@ export function likenessToDump(bytes: Uint8Array): DumpLikeness | undefined {
 }
 
 function likenessToEtcd(root: Tree): DumpLikeness | undefined {
-  const marks = HEADER_FIELDS.filter((name) => field(field(root, "header"), name)).length;
-  const kvs = field(root, "kvs");
+  const [header, kvs] = [field(root, "header"), field(root, "kvs")];
+  const marks = HEADER_FIELDS.filter((name) => /^\d+$/.test(scalar(header, name) ?? "")).length;
   const pairs = kvs?.kind === "list" ? kvs.items : [];
-  if (marks === HEADER_FIELDS.length) {
-    const hasRevisions = pairs.length > 0 && pairs.every((pair) => field(pair, "mod_revision"));
-    const isCertain = !unknownField(root, RESPONSE_FIELDS) && (kvs === undefined || hasRevisions);
-    return { format: "etcd", isCertain };
-  }
-  const hasKeys = pairs.length > 0 && pairs.every((pair) => base64Of(field(pair, "key")));
-  const isSimilar = hasKeys || (marks > 0 && kvs?.kind === "list");
+  const hasRevisions = pairs.length > 0 && pairs.every((pair) => field(pair, "mod_revision"));
+  const isResponse = !unknownField(root, RESPONSE_FIELDS);
+  if (marks === HEADER_FIELDS.length)
+    return { format: "etcd", isCertain: isResponse && (kvs === undefined || hasRevisions) };
+  const decodes = isResponse && pairs.length > 0 && pairs.every(isInBase64);
+  const isSimilar = hasRevisions || decodes || (marks > 0 && kvs?.kind === "list");
   return isSimilar ? { format: "etcd", isCertain: false } : undefined;
+}
+
+function isInBase64(pair: Tree): boolean {
+  const value = field(pair, "value");
+  return Boolean(base64Of(field(pair, "key")) && (isEmpty(value) || base64Of(value)));
+}
+
+function isEmpty(value: Tree | undefined): boolean {
+  return value === undefined || (value.kind === "literal" && value.text === "null");
 }
 
 /** Reads a dump. Throws `KeyFileError` with a line and a column. */
@@ -115,10 +123,9 @@ function entryOf(source: Source, pair: Tree, format: DumpFormat): Entry {
   const [key, value] = [field(pair, "key"), field(pair, "value")];
   if (key?.kind !== "text" || key.text === "") source.fail(pair.at, 'expected a text as "key"');
   const decoded = (tree: Tree) => base64Of(tree) ?? source.fail(tree.at, "expected base64");
-  const isEmpty = value === undefined || (value.kind === "literal" && value.text === "null");
   return {
     name: format === "etcd" ? decoded(key) : textToBytes(key.text),
-    value: isEmpty ? EMPTY_BYTES : decoded(value),
+    value: isEmpty(value) ? EMPTY_BYTES : decoded(value!),
   };
 }
 

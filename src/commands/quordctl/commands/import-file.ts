@@ -20,6 +20,7 @@ import {
   readDump,
   readKeyFile,
   variableNamesIn,
+  type Warn,
 } from "../../../wire/key-files/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs } from "../define.ts";
@@ -36,6 +37,7 @@ export interface FileFlags {
   readonly format: string;
   readonly document: number;
   readonly prune: boolean;
+  readonly force: boolean;
   readonly incomplete: boolean;
 }
 
@@ -45,11 +47,14 @@ export interface FileFlags {
  */
 export async function readEntries(ctl: Ctl, file: string, flags: FileFlags): Promise<Entry[]> {
   const stripped = folderOf(flags["strip-prefix"]);
-  return (await entriesIn(ctl, file, flags)).map(({ name, value }) => {
+  return (await entriesIn(ctl, file, flags)).flatMap(({ name, value }) => {
     if (!isBelow(stripped, name))
       refuse(
         `the key ${quoteBytes(name)} does not begin with --strip-prefix ${quoteBytes(stripped)}`,
       );
+    // Consul's dump has an empty key for the folder itself, which would be left without a name.
+    const isFolder = name.length > 0 && name.length === stripped.length && value.length === 0;
+    if (isFolder && flags.prefix === "") return [];
     return { name: name.subarray(stripped.length), value };
   });
 }
@@ -58,19 +63,17 @@ async function entriesIn(ctl: Ctl, file: string, flags: FileFlags): Promise<read
   const name = file === "-" ? "standard input" : readableText(file);
   const named = namedFormat(file, flags.format);
   const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
-  const format =
-    named === "etcd" || named === "consul"
-      ? named
-      : (detectDump(name, bytes, flags.format) ?? named);
   const warn = (warning: string): void => ctl.err(`Warning: ${name}, ${warning}\n`);
+  const format = flags.format === "" ? (detectDump(name, bytes) ?? named) : named;
+  if (flags.format === "json" || flags.format === "yaml") checkDumpAsSettings(bytes, flags, warn);
   switch (format) {
     case "etcd":
     case "consul": {
       const dump = orInvalid(`${name},`, () => readDump(bytes, format));
-      if (flags.format === "json") warn("a dump is read as keys; --format yaml stores its fields");
       if (dump.entries.length === 0 && !dump.lacksKeys) warn("the dump has no keys");
       refuseIncomplete(dump, flags);
       if (!ctl.given("strip-prefix")) refuseUnclearPrefix(dump, flags);
+      else if (flags["strip-prefix"] === "") refusePruningOriginals(dump, flags);
       if (dump.leased > 0) warn(`keys that are imported without their lease: ${dump.leased}`);
       if (dump.flagged > 0) warn(`keys that are imported without Consul's flags: ${dump.flagged}`);
       return dump.entries;
@@ -111,18 +114,26 @@ function namedFormat(file: string, flag: string): Format | undefined {
 }
 
 /** The format of a dump; undefined if the file holds settings. Throws `Exit` if that is unclear. */
-function detectDump(name: string, bytes: Uint8Array, flag: string): Format | undefined {
+function detectDump(name: string, bytes: Uint8Array): Format | undefined {
   const likeness = likenessToDump(bytes);
   if (likeness === undefined) return undefined;
   const { format, isCertain } = likeness;
-  // A dump is JSON too, so `--format json` after `get -w json` does not ask for keys named header/….
-  if (isCertain && (flag === "" || flag === "json")) return format;
-  if (flag !== "") return undefined;
+  if (isCertain) return format;
   const otherwise = format === "etcd" ? ", or --format json to store its fields as settings" : "";
   return refuse(
     `${name} resembles the output of "${DUMP_COMMANDS[format]}": ` +
       `add --format ${format} to store the keys that it encodes${otherwise}`,
   );
+}
+
+/** The flag decides, but `--format json` is an easy mistake to make after `get -w json`. */
+function checkDumpAsSettings(bytes: Uint8Array, { format, prune }: FileFlags, warn: Warn): void {
+  const likeness = likenessToDump(bytes);
+  if (!likeness?.isCertain) return;
+  const problem = `--format ${format} does not decode this dump`;
+  const advice = `use --format ${likeness.format} to store its keys`;
+  if (prune) refuse(`${problem}, so --prune would delete the real keys: ${advice}`);
+  warn(`${problem}: ${advice}`);
 }
 
 function refuseIncomplete({ lacksKeys, lacksValues }: Dump, flags: FileFlags): void {
@@ -149,6 +160,18 @@ function refuseUnclearPrefix({ entries }: Dump, { prefix, prune }: FileFlags): v
   badArgs(
     `a dump has whole keys, so ${quoteBytes(example.name)} would become ${stored}: ` +
       `add --strip-prefix ${advice}, or --strip-prefix= if that is meant`,
+  );
+}
+
+/** An empty `--strip-prefix` may come from an unset shell variable. */
+function refusePruningOriginals({ entries }: Dump, { prefix, prune, force }: FileFlags): void {
+  if (prefix === "" || !prune || force) return;
+  const folder = folderOf(prefix);
+  const doubled = entries.find(({ name }) => isBelow(folder, name));
+  if (doubled === undefined) return;
+  badArgs(
+    `--strip-prefix is empty, so ${quoteBytes(doubled.name)} would get its prefix twice, ` +
+      "and --prune would delete the original: add --force if that is meant",
   );
 }
 
