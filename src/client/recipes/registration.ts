@@ -40,7 +40,7 @@ export interface RegistrationOptions {
   readonly pairs: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
   /** Called at each heartbeat. While it resolves to false, the keys are withdrawn. */
   isHealthy?(): Promise<boolean>;
-  /** Called when the keys are stored, and whenever `isHealthy` has resolved to false. */
+  /** Called when the keys are stored or found, and whenever `isHealthy` has resolved to false. */
   onState(): void;
   /** Called with each failure. Another attempt follows. */
   onError(error: StatusError): void;

@@ -24,6 +24,8 @@ export interface Txn<Success extends unknown[] = [], Failure extends unknown[] =
     ...operations: { [I in keyof R]: Operation<R[I]> }
   ): Txn<Success, [...Failure, ...R]>;
   commit(options?: CallOptions): Promise<TxnResult<Success, Failure>>;
+  /** Never set at run time. `op.txn` infers from it, also in another copy of the library. */
+  readonly types?: [Success, Failure];
 }
 
 /** `results` has one item for each operation of the branch that ran. */
@@ -76,5 +78,7 @@ export interface Operations {
   ): Operation<PutResult>;
   delete(keys: Keys, options?: Pick<DeleteOptions, "previous">): Operation<DeleteResult>;
   /** A nested transaction. Its keys are in the namespace of the outer one. */
-  txn<S extends unknown[], F extends unknown[]>(txn: Txn<S, F>): Operation<TxnResult<S, F>>;
+  txn<S extends unknown[], F extends unknown[]>(
+    txn: NoInfer<Txn<S, F>> & Pick<Txn<S, F>, "types">,
+  ): Operation<TxnResult<S, F>>;
 }
