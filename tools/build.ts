@@ -23,9 +23,8 @@ import { withMember } from "./snapshot/member.ts";
 const COMMANDS = {
   quord: "src/commands/quord/main.ts",
   quordctl: "src/commands/quordctl/main.ts",
-  "quordctl-backup": "src/commands/quordctl/main.ts",
   quordutl: "src/commands/quordutl/main.ts",
-  "quordutl-backup": "src/commands/quordutl/main.ts",
+  "whole-tools": "tools/whole-tools.ts",
 };
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -71,7 +70,7 @@ const asciiLiquid: Plugin = {
 
 /**
  * The code for backups is half of quordutl, and a run without the start-up snapshot loads its whole
- * bundle. So each tool has that code, and that of `verify`, only in a second bundle. It is loaded
+ * bundle. So that code, and that of `verify`, is only in a bundle that both share. It is loaded
  * if any argument is a prefix of a command below, because commands may be abbreviated.
  */
 const BACKUP_COMMANDS: Record<string, readonly string[]> = {
@@ -81,7 +80,7 @@ const BACKUP_COMMANDS: Record<string, readonly string[]> = {
 const toBackup = (tool: string): string => `
 if (process.argv.slice(2).some((word) => word &&
     ${JSON.stringify(BACKUP_COMMANDS[tool])}.some((command) => command.startsWith(word))))
-  return require("./${tool}-backup.cjs");`;
+  return require("./whole-tools.cjs").${tool}();`;
 const withoutBackup: Plugin = {
   name: "without-backup",
   setup({ onLoad }) {

@@ -46,7 +46,7 @@ export async function buildLibraries(): Promise<void> {
   ]);
 }
 
-/** The bundles are not minified: their lines appear in the stack traces of other programs. */
+/** The bundles keep their names and short lines, which appear in the errors of other programs. */
 async function bundle(name: string, module: string): Promise<void> {
   const { target, inject } = name === "client" ? FOR_CLIENT : FOR_PROGRAMS;
   const message = tooOldText(`quord/${name}`);
@@ -62,6 +62,8 @@ async function bundle(name: string, module: string): Promise<void> {
     target,
     define: { "import.meta.filename": "__filename", "import.meta.dirname": "__dirname" },
     inject: [join(import.meta.dirname, "globals.ts"), ...inject],
+    // The test server is the largest file of the package.
+    ...(name === "testing" && { minifyWhitespace: true, lineLimit: 200 }),
     plugins: [builtins],
     logLevel: "warning",
   });
