@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import fs, { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -16,10 +16,22 @@ test("what Windows cannot do is refused with the cause, before a file is replace
   const path = join(dir, "etcd");
   writeFileSync(path, "kept");
   await assert.rejects(writeShims([dir]), /through a link/);
-  await assert.rejects(listenOn(createServer(), { kind: "unix", path }), /no unix sockets/);
+  await assert.rejects(
+    listenOn(createServer(), { kind: "unix", secure: false, path }),
+    /no unix sockets/,
+  );
   assert.match((await runCommand(["rm", path], { timeoutMs: 60_000 })).failure!, /process group/);
   assert.equal(readFileSync(path, "utf8"), "kept");
   assert.deepEqual(readdirSync(dir), ["etcd"]);
+});
+
+test("on Windows the log goes to an output that cannot be examined", (t) => {
+  t.mock.method(fs, "fstatSync", () => assert.fail("EBADF"));
+  const write = t.mock.method(fs, "writeSync", (_fd: number, bytes: Buffer) => bytes.length);
+  t.mock.method(process.getBuiltinModule("node:tty"), "isatty", () => false);
+  actAsWindows(t);
+  openLogger({ level: "info", format: "json", outputs: ["stderr"] }).info("hello");
+  assert.match(String(write.mock.calls[0]?.arguments), /^2,.*"hello"/);
 });
 
 test("the drive letter of a log is not taken for a scheme", (t) => {

@@ -67,7 +67,7 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   delete env["QUORD_TUNED"];
   sizePool(env, isTool ? POOL_THREADS.tool : POOL_THREADS.server);
   if (!isTool && !("WebAssembly" in globalThis)) warn(env, WITHOUT_COMPILERS);
-  exitWithoutThreads({ isTool });
+  if (system.executesScripts) exitWithoutThreads({ isTool });
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});
   process.on("SIGQUIT", () => {

@@ -5,7 +5,7 @@ import { after, type Timer } from "../timers/index.ts";
 import { FileSink, PlainFile } from "./file-sink.ts";
 import { countLines, PendingLines } from "./pending-lines.ts";
 
-/** Writes log lines. No method throws, or waits for a reader or a disk. */
+/** Writes log lines. No method throws or, except on Windows, waits for a reader or a disk. */
 export interface Sink {
   write(line: string, level: string): void;
   /**
@@ -90,14 +90,18 @@ const STREAM_NAMES = { 1: "/dev/stdout", 2: "/dev/stderr" };
 
 /** The sink for standard output (1) or standard error (2). */
 export function standardSink(fd: 1 | 2): Sink {
+  if (!system.hasPosixStreams) return windowsSink(fd);
   if (fstatSync(fd).isFile()) return new FileSink(new PlainFile(STREAM_NAMES[fd], fd));
-  if (system.hasPosixStreams || !process.getBuiltinModule("node:tty").isatty(fd))
-    return streamSink(fd);
-  return consoleSink(fd === 1 ? process.stdout : process.stderr);
+  return streamSink(fd);
 }
 
-/** The sink for a console of Windows, which needs Node's stream to show UTF-8 and colours. */
-function consoleSink(terminal: NodeJS.WriteStream): Sink {
+/**
+ * A console needs Node's stream to show UTF-8 and colours. Files and pipes get blocking writes, and
+ * no `fstat`, which fails on a handle that may only write.
+ */
+function windowsSink(fd: 1 | 2): Sink {
+  if (!process.getBuiltinModule("node:tty").isatty(fd)) return new StreamSink(fd);
+  const terminal = fd === 1 ? process.stdout : process.stderr;
   terminal.on("error", () => {});
   return {
     write: (line) => void terminal.write(line),
@@ -109,11 +113,9 @@ function consoleSink(terminal: NodeJS.WriteStream): Sink {
 }
 
 /**
- * The sink for a pipe, a socket or a terminal. It drops lines rather than wait for a slow reader,
- * except on Windows.
+ * The sink for a pipe, a socket or a terminal. It drops lines rather than wait for a slow reader.
  */
 export function streamSink(fd: number): Sink {
-  if (!system.hasPosixStreams) return new StreamSink(fd);
   const stat = fstatSync(fd);
   try {
     // Opening the stream again gives a descriptor with its own flags, so other processes that share
