@@ -3,5 +3,5 @@
  * `traits.ts` lists what a system can do, and the other files stand in for what Windows lacks.
  */
 export { cannotSyncDirectory, flagsToSync, retryWhileInUse } from "./files.ts";
-export { releasePipeLock, takePipeLock } from "./pipe-lock.ts";
+export { detachPipeLock, releasePipeLock, takePipeLock } from "./pipe-lock.ts";
 export { system } from "./traits.ts";

@@ -39,8 +39,14 @@ export async function takePipeLock(fd: number): Promise<boolean> {
 
 /** Ends the lock of a descriptor, if it has one. */
 export function releasePipeLock(fd: number): void {
-  held.get(fd)?.close();
+  detachPipeLock(fd)();
+}
+
+/** Lets the lock of a descriptor, if any, outlast its closing. Returns the function that ends it. */
+export function detachPipeLock(fd: number): () => void {
+  const server = held.get(fd);
   held.delete(fd);
+  return () => void server?.close();
 }
 
 function answers(pipe: string): Promise<boolean> {

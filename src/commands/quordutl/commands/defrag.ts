@@ -9,7 +9,7 @@ import {
   required,
   stringFlag,
 } from "../../../common/command-line/index.ts";
-import { retryWhileInUse, system } from "../../../common/system/index.ts";
+import { detachPipeLock, retryWhileInUse, system } from "../../../common/system/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
 import { commitTo, PageFile, runSlices } from "../../../storage/disk/index.ts";
 import { changeDatabase, databasePath, type OpenDatabase, syncPath } from "../database.ts";
@@ -72,9 +72,10 @@ async function rewrite(utl: Utl, path: string, { db, file }: OpenDatabase): Prom
     await rm(temporary, { force: true });
     throw error;
   });
-  // Windows replaces the file only if no process has it open, which is as good as the lock.
+  // Windows replaces only a closed file. A server that ran before the rename would lose its writes.
+  const unlock = detachPipeLock(file.fd);
   if (!system.replacesOpenFiles) await file.close();
-  await retryWhileInUse(() => rename(temporary, path));
+  await retryWhileInUse(() => rename(temporary, path)).finally(unlock);
   await syncPath(dirname(path));
   utl.log("backend/backend.go:602", "finished defragmenting directory", {
     path,
