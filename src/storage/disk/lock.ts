@@ -18,7 +18,7 @@ const HELD = 1;
 const PERL_FLOCK = `open(F, "<&=3") && flock(F, 6) or exit($!{EWOULDBLOCK} ? ${HELD} : 2)`;
 
 /**
- * Commands that call flock on descriptor 3. The first that exists is used. Linux comes with
+ * Commands that call flock on descriptor 3. The first that starts is used. Linux comes with
  * `flock`, from util-linux or BusyBox, though the PATH may lack it. macOS comes with Perl, whose
  * `-T` ignores the user's PERL5OPT and PERL5LIB.
  */
@@ -28,6 +28,7 @@ const FLOCK_COMMANDS = [
   ["/bin/flock", "-xn", "3"],
   ["/usr/bin/perl", "-T", "-e", PERL_FLOCK],
 ] as const;
+const NO_COMMAND = "this system has neither flock nor Perl; install util-linux or BusyBox";
 
 /**
  * Locks an open file or directory until `nodeFileIo` closes the descriptor, or the process ends.
@@ -48,6 +49,7 @@ export async function lockFile(fd: number, directory: string): Promise<void> {
  * descriptor, and the lock stays with the open file.
  */
 async function flock(fd: number): Promise<boolean> {
+  let problem: unknown = new Error(NO_COMMAND);
   for (const [program, ...args] of FLOCK_COMMANDS) {
     try {
       return await runOn(fd, program, args);
@@ -55,10 +57,12 @@ async function flock(fd: number): Promise<boolean> {
       const { code } = cause as NodeJS.ErrnoException;
       if (code === "EAGAIN")
         throw new Error(`the limit of tasks leaves none for the command ${program}`, { cause });
-      if (code !== "ENOENT") throw cause;
+      // One folder of the PATH that this user may not enter turns ENOENT into EACCES.
+      if (code === "EACCES") problem = cause;
+      else if (code !== "ENOENT") throw cause;
     }
   }
-  throw new Error("this system has neither flock nor Perl; install util-linux or BusyBox");
+  throw problem;
 }
 
 function runOn(fd: number, program: string, args: readonly string[]): Promise<boolean> {

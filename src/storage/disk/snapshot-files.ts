@@ -109,7 +109,7 @@ export class SnapshotFiles {
       // a crash here, the start finds no `db`, and takes the received database that the log names.
       const old = this.#temporaryName();
       await this.#name("db", old);
-      await this.#remove([old]);
+      await this.#tryToRemove(() => [old]);
     }
     await this.#name(snapDatabaseName(index), "db");
     return join(this.#options.directory, "db");

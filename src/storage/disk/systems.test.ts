@@ -84,3 +84,22 @@ test("on Windows a leader's database replaces the open one (etcd#7489)", async (
   assert.equal(fs.readFileSync(await snapshots.adoptDatabase(9), "utf8"), "new");
   assert.deepEqual(fs.readdirSync(directory), ["db"]);
 });
+
+test("on Windows an old database that cannot be removed does not stop the new one", async (t) => {
+  actAsWindows(t);
+  const [directory, warn] = [freshDir(), t.mock.fn()];
+  const unlink = () => Promise.reject(new Error("EBUSY"));
+  const snapshots = new SnapshotFiles({ directory, io: { ...io, unlink }, kept: 1, warn });
+  fs.writeFileSync(snapshots.databasePath(9), "new");
+  fs.writeFileSync(join(directory, "db"), "old");
+  assert.equal(fs.readFileSync(await snapshots.adoptDatabase(9), "utf8"), "new");
+  assert.equal(warn.mock.callCount(), 1);
+});
+
+test("a PATH that denies access does not prevent the lock", async (t) => {
+  const [dir, path] = [freshDir(), process.env["PATH"]];
+  t.after(() => void (process.env["PATH"] = path));
+  fs.writeFileSync(join(dir, "flock"), "");
+  process.env["PATH"] = dir;
+  await checkLocks();
+});
