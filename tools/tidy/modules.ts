@@ -147,7 +147,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     templates: {
       kind: "edge",
       imports:
-        "base timers files observe command-line proto key-files core recipes directory shared",
+        "base timers system files observe command-line proto key-files core recipes directory shared",
       folders: "language .",
     },
     "tcp-gateway": {

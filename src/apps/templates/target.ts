@@ -13,6 +13,7 @@ import * as fs from "node:fs/promises";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { equalBytes } from "../../common/base/index.ts";
 import { makeDirectoriesInPool, type Owner, syncFolderOf } from "../../common/files/index.ts";
+import { system } from "../../common/system/index.ts";
 import type { LoadedTemplate } from "./options.ts";
 
 const NEW_FILE_MODE = 0o644;
@@ -54,7 +55,9 @@ export async function changeTo(
 ): Promise<Change | undefined> {
   const { path } = await locate(loaded);
   const before = await stateOf(path);
-  const mode = loaded.options.mode ?? before?.mode ?? NEW_FILE_MODE;
+  // On Windows a mode can only make the file read-only, and then no rename could replace it.
+  const wanted = system.hasFileModes ? loaded.options.mode : undefined;
+  const mode = wanted ?? before?.mode ?? NEW_FILE_MODE;
   const { uid = before?.uid, gid = before?.gid } = loaded.owner;
   const after = { bytes, mode, uid, gid };
   const hasSameAccess = before?.mode === mode && before.uid === uid && before.gid === gid;
