@@ -25,6 +25,8 @@ export interface Traits {
   readonly hasPosixStreams: boolean;
   /** Whether files in /etc decide how names resolve and which authorities are trusted. */
   readonly isConfiguredInEtc: boolean;
+  /** Whether variables are those of Windows: names have no case, and `COMSPEC` names the shell. */
+  readonly hasWindowsVariables: boolean;
   readonly hasProc: boolean;
   /** Whether the executables of a release begin with tools/release/prelude.c. */
   readonly hasPrelude: boolean;
@@ -46,6 +48,7 @@ export function traitsOf(name: NodeJS.Platform): Traits {
     executesScripts: isPosix,
     hasPosixStreams: isPosix,
     isConfiguredInEtc: isLinux,
+    hasWindowsVariables: !isPosix,
     hasProc: isLinux,
     hasPrelude: isLinux,
     socketPathBytesMax: isLinux ? 107 : isPosix ? 103 : 0,

@@ -31,6 +31,12 @@ const DANGEROUS = [
   "NODE_TLS_REJECT_UNAUTHORIZED HTTP_PROXY HTTPS_PROXY ALL_PROXY QUORD_* ETCDCTL_*",
 ].flatMap((line) => line.split(" "));
 
+/** On other systems these names are harmless, and may be ordinary settings. */
+const DANGEROUS_ON_WINDOWS = [
+  "COMSPEC PATHEXT SYSTEMROOT SYSTEMDRIVE WINDIR PROGRAMFILES PROGRAMDATA PSMODULEPATH",
+  "USERPROFILE HOMEDRIVE HOMEPATH APPDATA LOCALAPPDATA TEMP TMP COR_* COMPLUS_*",
+].flatMap((line) => line.split(" "));
+
 /** Which keys become variables, and under which names. */
 export interface Naming {
   /**
@@ -40,6 +46,8 @@ export interface Naming {
   readonly allowed?: readonly string[];
   /** Keeps the case of the key. Without this, all letters become capitals. */
   readonly keepsCase?: boolean;
+  /** Also refuses the names that are dangerous only on Windows. */
+  readonly isForWindows?: boolean;
 }
 
 export interface Variable {
@@ -71,7 +79,7 @@ export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Var
   for (const entry of entries) {
     const name = nameOf(entry);
     if (!matches(allowed, name)) continue;
-    const problem = nameProblem(name, allowed);
+    const problem = nameProblem(name, naming);
     if (!settings.has(entry) && (problem || taken.has(name) || variables.has(name))) continue;
     if (problem) refuseKey(entry, problem);
     const other = variables.get(name)?.entry.name;
@@ -85,10 +93,11 @@ export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Var
   return [...variables.values()];
 }
 
-function nameProblem(name: string, allowed: readonly string[]): string | undefined {
+function nameProblem(name: string, { allowed = [], isForWindows }: Naming): string | undefined {
   if (!/^[A-Za-z_]\w*$/.test(name))
     return "makes no variable: it may have letters, _ - . / and, not first, digits";
-  if (matches(DANGEROUS, name.toUpperCase()) && !allowed.includes(name))
+  const dangerous = isForWindows ? [...DANGEROUS, ...DANGEROUS_ON_WINDOWS] : DANGEROUS;
+  if (matches(dangerous, name.toUpperCase()) && !allowed.includes(name))
     return `would set ${name}, which can take over a program and is not allowed`;
   return undefined;
 }

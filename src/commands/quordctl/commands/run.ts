@@ -64,7 +64,11 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     const client = await ctl.connect(undefined, { isQuiet: true });
     if (ctl.hasAskedPassword) keepBlocking(process.stdin);
     const folders = flags.env.map(folderOf);
-    const naming = { allowed: flags.allow, keepsCase: flags["keep-case"] };
+    const naming = {
+      allowed: flags.allow,
+      keepsCase: flags["keep-case"],
+      isForWindows: system.hasWindowsVariables,
+    };
     let warned = new Set<string>();
     const read = async () => {
       const found = await readVariables(reader(ctl, client), folders, naming);

@@ -59,7 +59,10 @@ export function launchOf(
   variables: ReadonlyMap<string, string>,
 ): Launch {
   const callers = Object.entries(userEnvironment(rawEnv(process.env)));
-  const kept = callers.filter(([name]) => !CREDENTIALS.has(name));
+  // Of two names that differ only in case, Node on Windows passes on the one that sorts first.
+  const idOf = (name: string): string => (system.hasWindowsVariables ? name.toUpperCase() : name);
+  const dropped = new Set([...CREDENTIALS, ...variables.keys()].map(idOf));
+  const kept = callers.filter(([name]) => !dropped.has(idOf(name)));
   const env = Object.fromEntries([...kept, ...variables]) as Record<string, string>;
   check(command, env);
   const { descriptors, ignored, filesMax } = inheritanceOf(process.env);
