@@ -11,7 +11,9 @@ export function typedCommand(program: string): string {
   try {
     const path = relative(process.cwd(), commandPath(program));
     if (!existsSync(path) || path.startsWith("..") || isAbsolute(path)) return program;
-    if (!system.executesScripts) return `npx ${program}`;
+    // Outside a project or a clone, npx would download whatever package has this name.
+    if (!system.executesScripts)
+      return /^(node_modules|bin)[/\\]/.test(path) ? `npx ${program}` : program;
     return path.includes("/") ? path : `./${path}`;
   } catch {
     // The working directory was deleted, which must not end a member.

@@ -6,9 +6,11 @@ import { test } from "node:test";
 import { openLogger } from "../../common/observe/index.ts";
 import { actAsWindows, useWindowsPaths } from "../../common/system/testkit.ts";
 import { listenOn } from "../../wire/sockets/bind.ts";
+import { commandPath } from "../../server/process/index.ts";
 import { runCommand } from "../../apps/shared/index.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { writeShims } from "./shims.ts";
+import { typedCommand } from "./typed-command.ts";
 
 test("what Windows cannot do is refused with the cause, before a file is replaced", async (t) => {
   actAsWindows(t);
@@ -38,4 +40,13 @@ test("the drive letter of a log is not taken for a scheme", (t) => {
   useWindowsPaths(t);
   const open = () => openLogger({ level: "info", format: "json", outputs: ["Q:/quord.log"] });
   assert.throws(open, /open Q:\/quord.log: no such file/);
+});
+
+test("npx is advised only where it finds the command without a download", (t) => {
+  t.mock.method(fs, "existsSync", () => true);
+  const cwd = t.mock.method(process, "cwd", () => join(commandPath("quordctl"), "../.."));
+  actAsWindows(t);
+  assert.equal(typedCommand("quordctl"), "npx quordctl");
+  cwd.mock.mockImplementation(() => join(commandPath("quordctl"), "../../.."));
+  assert.equal(typedCommand("quordctl"), "quordctl");
 });
