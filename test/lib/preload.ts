@@ -14,7 +14,11 @@ for (const name of Object.keys(process.env)) {
 
 // Property tests use the same seed in every run, so that a failure repeats. To try other cases, run
 // `QUORD_SEED=$RANDOM npm test`.
-fc.configureGlobal({ seed: Number(process.env["QUORD_SEED"] ?? 1) });
+fc.configureGlobal({
+  seed: Number(process.env["QUORD_SEED"] ?? 1),
+  // By default, `maxLength` is only a ceiling, and arrays stop at about ten items.
+  defaultSizeToMaxWhenMaxSpecified: true,
+});
 
 // The fuzzers count steps by V8's coverage, which misses code that is cached or loaded earlier.
 if (process.argv[1]?.endsWith("security/fuzz/fuzz.test.ts") !== true) {

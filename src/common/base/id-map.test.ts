@@ -15,12 +15,14 @@ test("a map of ids holds what a sorted Map would", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), (steps) => {
       const [map, model] = [new IdMap<string>(), new Map<number, string>()];
+      const used = new Set<number>();
       let last = 0;
       for (const { add, skip, isBelow, which } of steps) {
         const present = [...model.keys()].toSorted((a, b) => a - b);
         if (add || present.length === 0) {
           const id = isBelow ? last + skip - 0.5 : (last += skip);
-          if (model.has(id)) continue;
+          if (used.has(id)) continue;
+          used.add(id);
           map.add(id, `${id}`);
           model.set(id, `${id}`);
         } else {

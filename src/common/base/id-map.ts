@@ -32,7 +32,7 @@ export class IdMap<V> {
     return at < 0 ? undefined : this.#values[at];
   }
 
-  /** The id must be new. The cost grows with the number of higher ids that the map has. */
+  /** The map must never have had the id. The cost grows with the number of its higher ids. */
   add(id: number, value: V): void {
     if (this.#end === this.#ids.length) this.#makeSpace();
     let at = this.#end++;
