@@ -105,6 +105,21 @@ test("a restore that was killed between its renames can be repeated", async () =
   }
 });
 
+test("member appears only after the log is in its place", async () => {
+  for (const log of ["log", "new/data/a", "new/data/z"]) {
+    const targets = targetsIn(freshDir(), log);
+    const filling = fillTargets(targets, async ({ dataDir, walDir, publish }) => {
+      // A folder with content cannot be replaced, so the log's rename fails.
+      const obstacle = join(targets.walDir, "obstacle");
+      for (const path of [join(dataDir, "member"), walDir, obstacle])
+        mkdirSync(path, { recursive: true });
+      await publish();
+    });
+    await assert.rejects(filling, /not empty|exists/);
+    assert.ok(!readdirSync(targets.dataDir).includes("member"), log);
+  }
+});
+
 test("a repeated restore does not remove a log that a member has used", async () => {
   const targets = targetsIn(freshDir(), "log");
   await endBetweenRenames(targets);

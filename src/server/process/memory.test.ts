@@ -138,6 +138,22 @@ test("a heavy request waits while memory is scarce, and is refused when it stays
   assert.equal(gauge.waitFor(MIB), true);
 });
 
+test("at most 1,000 requests wait for memory, and their places are free again afterwards", async () => {
+  let [held, now] = [0, 0];
+  const gauge = new MemoryGauge({
+    limitBytes: 1000 * MIB,
+    heldBytes: () => held,
+    now: () => (now += 100),
+    sleep: async () => {},
+  });
+  for (const refused of [1, 2]) {
+    held = 900 * MIB;
+    const waiting = Array.from({ length: 1001 }, async () => gauge.waitFor(1));
+    held = 100 * MIB;
+    assert.deepEqual([(await Promise.all(waiting)).indexOf(false), gauge.shed], [1000, refused]);
+  }
+});
+
 test("a read of many quick slices is stopped by the memory it takes, not by their number", () => {
   let held = 90 * MIB;
   const gauge = new MemoryGauge({ limitBytes: 128 * MIB, heldBytes: () => held, now: () => 0 });

@@ -66,6 +66,11 @@ test("a compaction waits until a delayed watcher has its pairs, also one of a la
   }
 });
 
+test("a delayed watcher holds compactions from the first revision that it lacks", () => {
+  const { hub } = new Fixture();
+  assert.deepEqual([hub.owes(2, "usual"), hub.owes(3, "usual")], [false, true]);
+});
+
 test("a compaction waits for a stream that is full for a moment", () => {
   const fixture = new Fixture();
   fixture.stream.hasCapacity = false;
