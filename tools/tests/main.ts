@@ -1,5 +1,5 @@
 /**
- * `npm test`: runs tests with node:test. Before integration tests, it builds dist/ if it is stale.
+ * `npm test`: runs tests with node:test. If they need dist/, it builds a stale one first.
  *
  *   npm test                                all tests but those of long-files.ts
  *   npm test -- --tier unit|integration     only one tier; see tiers.ts
@@ -27,7 +27,7 @@ import { ENGINE_FLAGS } from "./engine-flags.ts";
 import { groupTests } from "./groups.ts";
 import { LONG_FILES } from "./long-files.ts";
 import { Report } from "./report.ts";
-import { allTests, changedFiles, testsReachedBy, filesUnder } from "./select.ts";
+import { allTests, changedFiles, filesUnder, testsReachedBy, testsUsingBuild } from "./select.ts";
 import { tierOf, TIERS } from "./tiers.ts";
 
 /** Many tests wait for other processes or for the disk, so one process per core would idle. */
@@ -56,7 +56,7 @@ const hasLong = isNamed || flags.changed || flags.coverage;
 const files = chosenTests().filter((file) => hasLong || !LONG_FILES.has(file));
 if (!IS_LINUX) console.log("The integration tests need Linux, so by default only unit tests run.");
 if (!hasLong) console.log("The long tests have their own command: npm run suite -- long-tests\n");
-if (files.some((file) => tierOf(file, read) === "integration")) buildIfStale(ROOT);
+if (needsBuild()) buildIfStale(ROOT);
 const scripts = mkdtempSync(join(tmpdir(), "quord-tests-"));
 process.on("exit", () => rmSync(scripts, { recursive: true }));
 const stop = new AbortController();
@@ -101,6 +101,12 @@ function chosenTests(): string[] {
   const empty = paths.find((path) => filesUnder([path], all).length === 0);
   if (empty !== undefined) refuse(`There are no ${flags.tier.join(" or ")} tests in ${empty}.`);
   return filesUnder(paths, tests);
+}
+
+function needsBuild(): boolean {
+  const integration = files.filter((file) => tierOf(file, read) === "integration");
+  if (integration.length === 0) return false;
+  return testsUsingBuild(readSources(ROOT)).some((test) => integration.includes(test));
 }
 
 function refuse(problem: string): never {

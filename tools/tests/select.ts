@@ -31,16 +31,31 @@ export function changedFiles(root: string, commit: string): string[] {
  * all tests. Prose reaches only the tests of tools/, which check the manual.
  */
 export function testsReachedBy(changed: readonly string[], sources: readonly Source[]): string[] {
-  const tests = sources.map(({ path }) => path).filter((path) => path.endsWith(".test.ts"));
   const isData = (path: string) => !/\.(tsx?|md)$/.test(path);
-  if (changed.some((path) => isData(path) || path === "test/lib/preload.ts")) return tests;
+  if (changed.some((path) => isData(path) || path === "test/lib/preload.ts"))
+    return testsIn(sources);
   const reached = new Set(changed);
   const isBuildChanged = changed.some(isBuildInput);
   const isProseChanged = changed.some((path) => path.endsWith(".md"));
-  for (const { path, text, isTest } of sources) {
-    if (isBuildChanged && isTest && USES_BUILD.test(text)) reached.add(path);
+  for (const source of sources) {
+    const { path } = source;
+    if (isBuildChanged && usesBuild(source)) reached.add(path);
     if (isProseChanged && /^tools\/.*\.test\.ts$/.test(path)) reached.add(path);
   }
+  return testsImporting([...reached], sources);
+}
+
+/** The tests that need `dist/`. */
+export function testsUsingBuild(sources: readonly Source[]): string[] {
+  return testsImporting(
+    sources.filter(usesBuild).map(({ path }) => path),
+    sources,
+  );
+}
+
+/** The tests that are one of the files, or import one, directly or not. */
+export function testsImporting(files: readonly string[], sources: readonly Source[]): string[] {
+  const reached = new Set(files);
   const importers = Map.groupBy(
     sources.flatMap(({ path, imports }) => imports.map((one) => ({ ...one, path }))),
     ({ target }) => target,
@@ -50,5 +65,13 @@ export function testsReachedBy(changed: readonly string[], sources: readonly Sou
     for (const { path, isTypeOnly } of importers.get(file) ?? [])
       if (!isTypeOnly) reached.add(path);
   }
-  return tests.filter((test) => reached.has(test));
+  return testsIn(sources).filter((test) => reached.has(test));
+}
+
+function testsIn(sources: readonly Source[]): string[] {
+  return sources.map(({ path }) => path).filter((path) => path.endsWith(".test.ts"));
+}
+
+function usesBuild({ isTest, text }: Source): boolean {
+  return isTest && USES_BUILD.test(text);
 }
