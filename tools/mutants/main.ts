@@ -1,6 +1,7 @@
 /**
- * Mutation testing: plants small bugs, one at a time, and prints those that no unit test notices.
- * The work tree is never changed.
+ * Mutation testing: plants small bugs, one at a time, and prints those that no test notices.
+ * It runs the tests of the changed module, and all unit tests. The work tree is never changed, so
+ * programs that a test starts have no bug.
  *
  *   npm run suite -- mutants [--seed 1] [--count 30] [PATH...]   random bugs in files or folders
  *   npm run suite -- mutants --bugs FILE    the bugs of a JSON file: [{ file, find, replace }]
@@ -14,7 +15,7 @@ import { dirname, join, relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { groupTests } from "../tests/groups.ts";
-import { testsReachedBy, filesUnder } from "../tests/select.ts";
+import { filesUnder, testsImporting } from "../tests/select.ts";
 import { tierOf } from "../tests/tiers.ts";
 import { moduleOf } from "../tidy/modules.ts";
 import { readSources } from "../tidy/sources.ts";
@@ -42,8 +43,10 @@ const mutants = flags.bugs === undefined ? draw() : parseMutants(ROOT, read(from
 if (mutants.length === 0) throw new Error("There are no mutants; check the paths and --count.");
 let caught = 0;
 for (const mutant of mutants) {
-  const failure = await firstFailure(mutant, nearestFirst(mutant.file));
-  if (failure === undefined) console.log(`SURVIVED ${describe(mutant)}`);
+  const groups = nearestFirst(mutant.file);
+  const failure = await firstFailure(mutant, groups);
+  if (groups.length === 0) console.log(`NO TESTS ${describe(mutant)}`);
+  else if (failure === undefined) console.log(`SURVIVED ${describe(mutant)}`);
   else {
     caught++;
     console.log(`caught   ${describe(mutant)}\n         by: ${failure}`);
@@ -63,11 +66,13 @@ function draw(): Mutant[] {
     .map(({ mutant }) => mutant);
 }
 
-/** The unit tests that load a file: its own, those of its folder and module, and then the others. */
+/** The tests that load a file: its own, those of its folder and module, and other unit tests. */
 function nearestFirst(file: string): string[][] {
   const near = [file.replace(/\.ts$/, ".test.ts"), dirname(file), moduleOf(file)?.path ?? file];
   const rings = flags.own ? near : [...near, "src", "test"];
-  const tests = testsReachedBy([file], sources).filter((test) => tierOf(test, read) === "unit");
+  const tests = testsImporting([file], sources).filter(
+    (test) => tierOf(test, read) === "unit" || filesUnder(near, [test]).length > 0,
+  );
   const byRing = Map.groupBy(tests, (test) =>
     rings.findIndex((ring) => filesUnder([ring], [test]).length > 0),
   );

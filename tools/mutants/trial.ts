@@ -1,5 +1,5 @@
 /**
- * `node trial.ts MUTANT FILE...` runs files of unit tests. MUTANT is JSON, or `null` for none. The
+ * `node trial.ts MUTANT FILE...` runs files of tests. MUTANT is JSON, or `null` for none. The
  * source is changed while it is loaded, and never on the disk.
  */
 import { readFileSync } from "node:fs";
@@ -27,6 +27,5 @@ delete process.env["NODE_TEST_CONTEXT"];
 const [mutant, ...files] = process.argv.slice(2);
 if (mutant !== "null") plant(JSON.parse(mutant!));
 await import("../../test/lib/preload.ts");
-await import("../tests/no-programs.ts");
 console.log("trial: begun");
 await runFiles(files);

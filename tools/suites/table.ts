@@ -92,7 +92,7 @@ export const SUITES: Groups = {
   "Do all tests pass, and do they notice bugs?": table("tools", [
     ["long-tests", "tests/long.ts", 5, "", "the tests that `npm test` leaves out"],
     ["cases", "suites/cases.ts", 18, "etcd, micromamba, root", "users' scripts in ../shared/cases"],
-    ["mutants", "mutants/main.ts", 15, "", "random small bugs against the unit tests"],
+    ["mutants", "mutants/main.ts", 15, "", "random small bugs against the tests"],
   ]),
   "Can a stranger get in, or hold others up?": table("test/security", [
     ["apply", "users/apply.ts", 1, "etcd", "`quordctl apply` against etcd 3.5 to 3.7"],
