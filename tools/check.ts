@@ -16,6 +16,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   "unused members": ["node", "tools/unused-members.ts"],
   "regular expressions": ["node", "tools/regexps.ts"],
   "reference pages": ["node", "tools/library/reference.ts", "--check"],
+  "the page of metrics": ["node", "tools/metrics-page.ts"],
   links: ["node", "tools/links.ts"],
 };
 

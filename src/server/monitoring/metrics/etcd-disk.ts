@@ -1,7 +1,7 @@
-import type { EtcdRow } from "./etcd-row.ts";
+import type { MetricRow } from "./row.ts";
 
 /** etcd's metrics of the log, the page file and snapshots. */
-export const DISK_ROWS: readonly EtcdRow[] = [
+export const DISK_ROWS: readonly MetricRow[] = [
   [
     "histogram",
     "etcd_debugging_disk_backend_commit_rebalance_duration_seconds",

@@ -4,7 +4,7 @@ import { api } from "../../../wire/proto/index.ts";
 import { CLUSTER_VERSION, idToHex, SERVER_VERSION } from "../../../state/cluster/index.ts";
 import { OPERATION, type OperationTimes } from "../../../consensus/member/index.ts";
 import { GATES } from "../../config/index.ts";
-import type { EtcdRow } from "./etcd-row.ts";
+import type { MetricRow } from "./row.ts";
 import type { Sources } from "./metrics.ts";
 
 /** The two parts of a version that labels show: `3.7` of `3.7.0`. */
@@ -17,7 +17,7 @@ const one = (labels: Labels): Sample[] => [[labels, 1]];
  * include the `etcd_network_*` about clients and the number of peers. `peers.ts` has those about the
  * links to other members.
  */
-export const SERVER_ROWS: readonly EtcdRow[] = [
+export const SERVER_ROWS: readonly MetricRow[] = [
   [
     "gauge",
     "etcd_cluster_version",

@@ -1,7 +1,7 @@
-import type { EtcdRow } from "./etcd-row.ts";
+import type { MetricRow } from "./row.ts";
 
 /** etcd's metrics of keys, revisions, watchers and leases. */
-export const STORE_ROWS: readonly EtcdRow[] = [
+export const STORE_ROWS: readonly MetricRow[] = [
   [
     "counter",
     "etcd_debugging_lease_granted_total",

@@ -12,7 +12,7 @@ import type { Config } from "../../config/index.ts";
 import type { MemoryGauge } from "../../process/index.ts";
 import type { GrpcServer, Page, RequestHead } from "../../grpc-and-json/index.ts";
 import { DISK_ROWS } from "./etcd-disk.ts";
-import { toFamily } from "./etcd-row.ts";
+import { toFamily } from "./row.ts";
 import { SERVER_ROWS } from "./etcd-server.ts";
 import { STORE_ROWS } from "./etcd-store.ts";
 import { peerFamilies } from "./peers.ts";

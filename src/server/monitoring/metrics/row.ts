@@ -2,15 +2,15 @@ import type { Histogram } from "../../../common/base/index.ts";
 import type { Family, Sample } from "../../../common/observe/index.ts";
 import type { Sources } from "./metrics.ts";
 
-/** One of etcd's metrics. Name, type, help, labels and buckets are etcd's. */
-export type EtcdRow = readonly [
+/** One metric. In those of etcd, name, type, help, labels and buckets are etcd's. */
+export type MetricRow = readonly [
   type: "counter" | "gauge" | "histogram",
   name: string,
   help: string,
   read: (sources: Sources) => number | Histogram | Iterable<Sample>,
 ];
 
-export function toFamily([type, name, help, read]: EtcdRow, sources: Sources): Family {
+export function toFamily([type, name, help, read]: MetricRow, sources: Sources): Family {
   const samples = (): Iterable<Sample> => {
     const value = read(sources);
     const isOne = typeof value === "number" || "observe" in value;
