@@ -4,11 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isRunnable } from "../../lib/cpu.ts";
 import { endWithUs, freshDir, type Member } from "../../lib/processes.ts";
 import { atTerminal, textOfTerminal, underName } from "../../lib/terminal.ts";
+import { type Tool, withoutExtras } from "./extras.ts";
 import { candidateNames, helpOutline } from "./help-outline.ts";
-
-/** Lines of help and of completion with the commands and flags that only quord's tools have. */
-const EXTRAS =
-  /^ *(apply|backup|certs|console|diff|doctor|export|history|import|policy|replace|rollback|run|service|takeover|top|tree|usage|verify|--accept-damage|--at(?: string)?|--(?:dest-)?certs(?: string)?|--human|--members-file(?: string)?|--once|--prune|--replay-wal(?: string)?|--skip-leased|--ttl string|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
 const TIMEOUT_MS = 60_000;
 /**
@@ -109,10 +106,18 @@ export interface Served {
  * The output of a command line, without the sentences that explain commands and flags, and
  * otherwise tidied.
  */
-export function comparable(line: string, text: string, tidied: (text: string) => string): string {
-  if (line.startsWith("__complete")) return candidateNames(text).replace(EXTRAS, "");
+export function comparable(
+  tool: Tool,
+  line: string,
+  text: string,
+  tidied: (text: string) => string,
+): string {
+  const completed = /^__complete\w*(?: help)?((?: [a-z][\w-]*)*) /.exec(line)?.[1];
+  if (completed !== undefined) return withoutExtras(tool, completed.trim(), candidateNames(text));
   const outline = helpOutline(text);
-  return outline === text ? tidied(text) : `${outline}\n`.replace(EXTRAS, "");
+  if (outline === text) return tidied(text);
+  const explained = /^Usage:\n +\S+((?: [a-z][\w-]*)*)/m.exec(text)?.[1] ?? "";
+  return withoutExtras(tool, explained.trim(), outline);
 }
 
 /** One program, and the server it talks to. */
@@ -147,7 +152,7 @@ export class Side {
     await this.#settled(line);
     const { code } = shown;
     const tidied = (text: string) => {
-      const own = comparable(line.line, this.#named(text), tidy);
+      const own = comparable("ctl", line.line, this.#named(text), tidy);
       const alike = this.#asksAny(line.line) ? withoutMember(own) : own;
       return line.sorted ? inOrder(alike) : alike;
     };

@@ -74,7 +74,7 @@ async function run(program: string, dir: string, entry: UtlLine): Promise<Shown>
   clearTimeout(timeout);
   if (terminal === true) shown.stdout = textOfTerminal(shown.stdout);
   const { stdout, stderr } = shown;
-  const tidied = (text: string) => comparable(line, named(text, dir), tidy);
+  const tidied = (text: string) => comparable("utl", line, named(text, dir), tidy);
   return { stdout: tidied(stdout), stderr: tidied(stderr), code };
 }
 
