@@ -54,11 +54,8 @@ await runCommand("releases", async () => {
   return problems;
 });
 
-function releasesWith({ since, until }: Part): Release[] {
-  return releases.filter(
-    (release) =>
-      isSince(release, since) && isSince(until ?? "today", release) && isSince(after.name, release),
-  );
+function releasesWith({ since }: Part): Release[] {
+  return releases.filter((release) => isSince(release, since) && isSince(after.name, release));
 }
 
 async function problemsOf(part: Part): Promise<string[]> {

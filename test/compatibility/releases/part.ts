@@ -33,8 +33,6 @@ export interface Part {
   readonly name: string;
   /** The first release that has the feature. */
   readonly since: Release;
-  /** The last release that the part is about. The default is the newest. */
-  readonly until?: Release;
   /** A row that matches nothing in a full run fails the suite, so no row may depend on the seed. */
   readonly accepted: readonly Accepted[];
   /** Is called once for each release, one after the other. */

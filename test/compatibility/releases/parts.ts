@@ -6,7 +6,6 @@ import { FLAGS } from "./flags.ts";
 import type { Part } from "./part.ts";
 import { GRPC } from "./requests/grpc.ts";
 import { V1, V3 } from "./requests/http.ts";
-import { ROLES } from "./roles.ts";
 import { ROLLING } from "./rolling/part.ts";
 import { AGES, LEASE_HOLDERS } from "./stored/of-accounts.ts";
 import { BACKUP, BACKUP_OWNERS, RETENTION } from "./stored/of-backups.ts";
@@ -60,8 +59,6 @@ export const PARTS: readonly Part[] = [
   AGENT_STATE,
   AGENT_CLUSTERS,
   LAST_LISTS,
-  // A release does no harm where it meets a later feature.
-  ROLES,
   // A cluster is upgraded and downgraded while it serves.
   ROLLING,
 ];

@@ -17,6 +17,9 @@ export type Release = (typeof VERSIONS)[number]["commit"];
 
 export const RELEASES: readonly Release[] = VERSIONS.map(({ commit }) => commit);
 
+/** The last release, as the program of a member. */
+export const LAST_QUORD: `quord-${Release}` = `quord-${RELEASES.at(-1)!}`;
+
 export interface Build {
   readonly name: Release | "today";
   /** The folder with `package.json`, `bin/` and `dist/`. */

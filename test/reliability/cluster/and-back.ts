@@ -1,5 +1,5 @@
 /**
- * Each member of a cluster goes to etcd or an earlier quord and back, under load, by a stop or by a
+ * Each member of a cluster goes to etcd or the last release and back, under load, by a stop or by a
  * kill. Neither the checksums nor the comparison of members may raise an alarm.
  *
  *   npm run suite -- and-back
@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client, dial, kv, LONG_LIVED_CLIENT } from "../../../src/client/core/index.ts";
+import { LAST_QUORD } from "../../compatibility/releases/releases.ts";
 import { needPeer, utlProgram } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import type { ClusterNode, Program } from "../../lib/cluster/node.ts";
@@ -40,7 +41,6 @@ async function write(): Promise<never> {
 
 async function serveWith(node: ClusterNode, program: Program): Promise<void> {
   node.start(program);
-  if (program === "quord") await until(() => TRUSTED.test(lastLog(node)));
   await node.serving();
   const goal = puts + 100;
   await until(() => puts >= goal);
@@ -59,15 +59,17 @@ function assertNoAlarm(): void {
 }
 
 void write();
-for (const other of ["etcd", "quord-645cba7c"] as const) {
+for (const other of ["etcd", LAST_QUORD] as const) {
   for (const [at, node] of cluster.nodes.entries()) {
     const end = (): Promise<void> => (at === 0 ? node.stop() : node.kill());
     await end();
     assert.match(await verify(node), /db is intact/);
     await serveWith(node, other);
     await end();
-    assert.match(await verify(node), /db is well-formed/);
+    // Only etcd writes no checksums.
+    assert.match(await verify(node), other === "etcd" ? /db is well-formed/ : /db is intact/);
     await serveWith(node, "quord");
+    assert.equal(TRUSTED.test(lastLog(node)), other === "etcd");
     await until(() => VERIFIED.test(lastLog(node)));
     assertNoAlarm();
   }

@@ -1,12 +1,13 @@
 /**
- * The faults of `failover` in clusters of quord with etcd and with an earlier quord. Each program
+ * The faults of `failover` in clusters of quord with etcd and with the last release. Each program
  * runs the faulty member once. Times are not checked, since the other programs determine them. The
  * history has to be linearizable, with no write twice and none that was refused; watches and hashes
  * have to agree.
  *
- *   npm run suite -- mixed-faults [--trials 2] [--with etcd,quord-41e0e260] [--rate 200] [--seed N]
+ *   npm run suite -- mixed-faults [--trials 2] [--with etcd,quord-COMMIT] [--rate 200] [--seed N]
  *       [--faults kill,stop,pause,cut,disk,follower-disk]
  */
+import { LAST_QUORD } from "../../compatibility/releases/releases.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { type Program, pathOf } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
@@ -54,7 +55,7 @@ async function main(): Promise<string[]> {
   needFaults(faults);
   say(`seed ${args.seed}`);
   const problems: string[] = [];
-  for (const other of (args.text("with") ?? "etcd,quord-41e0e260").split(",") as Program[]) {
+  for (const other of (args.text("with") ?? `etcd,${LAST_QUORD}`).split(",") as Program[]) {
     // An earlier quord is built now, and not while the other members wait for it.
     pathOf(other);
     problems.push(...(await mix(other)));

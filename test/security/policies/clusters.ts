@@ -1,5 +1,6 @@
 /** Policies in clusters of three members. */
 import assert from "node:assert/strict";
+import { LAST_QUORD } from "../../compatibility/releases/releases.ts";
 import { KV } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { say } from "../../lib/cluster/command.ts";
@@ -105,10 +106,10 @@ const BROKEN = {
   partly: '{"version":1,"prefix":"partly/","maxKeys":1,"maxRate":5}',
 };
 
-/** Members that know nothing of policies store them, and stay equal to one that enforces them. */
+/** etcd knows nothing of policies, but stores them, and stays equal to those that enforce them. */
 export async function mixed({ isQuick }: { readonly isQuick: boolean }): Promise<void> {
-  // The earlier quord would have to be built first.
-  const third = isQuick ? "etcd" : "quord-41e0e260";
+  // The last release would have to be built first.
+  const third = isQuick ? "etcd" : LAST_QUORD;
   const cluster = await Cluster.start({ programs: ["quord", "etcd", third] });
   const [own, etcd, other] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   const leaders = isQuick ? [etcd] : cluster.nodes;
@@ -118,7 +119,11 @@ export async function mixed({ isQuick }: { readonly isQuick: boolean }): Promise
     await setPolicy(etcd.client, name, { prefix: `${name}/`, maxKeys: 10 }, [own.client]);
     const putNext = (i: number) => put(own.client, `${name}/${i}`);
     assert.equal(await untilRefused(putNext, refusedBy(name, "maxKeys"), 10), 10);
-    for (const node of [etcd, other]) await put(node.client, `${name}/${node.name}`);
+    for (const key of ["a", "b"]) await put(etcd.client, `${name}/${key}`);
+    if (third !== "etcd") {
+      await until(async () => (await statusOf(other.client, name))?.keys === 12n);
+      await assert.rejects(put(other.client, `${name}/c`), refusedBy(name, "maxKeys"));
+    }
     assert.equal(await countKeys(own.client, `${name}/`), 12);
     assert.equal((await statusOf(own.client, name))?.keys, 12n);
   }
