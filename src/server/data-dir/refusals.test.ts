@@ -144,12 +144,12 @@ const REFUSALS: readonly Refusal[] = [
   {
     what: "a newer storage version",
     prepare: inPages(put("meta", "storageVersion", "3.8.0")),
-    says: /^version "3.8.0" is not supported$/,
+    says: /^version "3.8.0" is not supported; .*downgrade enable 3.7/,
   },
   {
     what: "a newer cluster version",
     prepare: inPages(put("cluster", "clusterVersion", "3.8.0")),
-    says: /^invalid downgrade; server version is lower than determined cluster version: 3.8.0$/,
+    says: /^invalid downgrade; server version is lower than determined cluster version: 3.8.0; /,
   },
   {
     what: "a member that was removed",
@@ -212,7 +212,7 @@ const REFUSALS: readonly Refusal[] = [
       await edit(join(dataDir, RECEIVED), put("meta", "storageVersion", "3.8.0"));
       await edit(join(dataDir, PAGES), holdUpTo(100));
     },
-    says: /^version "3.8.0" is not supported$/,
+    says: /^version "3.8.0" is not supported; .*downgrade enable 3.7/,
   },
   {
     what: "the same without a page file of its own",
@@ -221,7 +221,7 @@ const REFUSALS: readonly Refusal[] = [
       await edit(join(dataDir, RECEIVED), put("meta", "storageVersion", "3.8.0"));
       rmSync(join(dataDir, PAGES));
     },
-    says: /^version "3.8.0" is not supported$/,
+    says: /^version "3.8.0" is not supported; .*downgrade enable 3.7/,
   },
   {
     what: "a damaged log",

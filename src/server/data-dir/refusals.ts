@@ -93,11 +93,22 @@ export function lastResortOf({ part, recordCode }: Damage): string {
  */
 export function refuseVersions({ members }: State, config: Config): void {
   const storageVersion = refusalOfStorageVersion(members.storageVersion);
-  if (storageVersion !== undefined) throw startError(storageVersion);
+  if (storageVersion !== undefined)
+    throw startError(storageVersion + remedyFor(members.storageVersion));
   const clusterVersion = refusalOfClusterVersion(members.version);
-  if (clusterVersion !== undefined) throw new BootError(`${clusterVersion}: ${members.version}`);
+  if (clusterVersion !== undefined)
+    throw new BootError(`${clusterVersion}: ${members.version}${remedyFor(members.version)}`);
   const hold = refusalOfHold(members.version, config.maxClusterVersion);
   if (hold !== undefined) throw new BootError(hold);
+}
+
+/** What follows etcd's text for the data of a newer etcd. It is empty for that of an older one. */
+function remedyFor(version: string): string {
+  if (refusalOfClusterVersion(version) === undefined) return "";
+  return (
+    '; start the etcd that wrote this data, run "etcdctl downgrade enable 3.7", ' +
+    'and wait until "endpoint status" shows the storage version 3.7.0'
+  );
 }
 
 type Paths = Readonly<Record<"database" | "log", string>>;

@@ -108,7 +108,7 @@ test("a directory of a newer version is refused, in etcd's words", () =>
       age(first);
       if (at === 1) first.state.members.setStorageVersion("3.7.0");
       await first.stop();
-      await assert.rejects(start(dataDir), { message: text });
+      await assert.rejects(start(dataDir), ({ message }: Error) => message.startsWith(`${text}; `));
     }
   }));
 
