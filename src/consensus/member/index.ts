@@ -14,6 +14,7 @@
  * - `replicas/`: how far replicas are behind, and the start of one that is cut off.
  * - `storage/`: commits of the page file, the end of the log, compaction, snapshots and the quota.
  * - `space/`: how much of the quota is left, and what gives way when that is little.
+ * - `history/`: noticing that this member's committed entries are not the leader's.
  * - `checks/`: comparing the members' data; figures and log lines about requests.
  * - `work/`: long work in slices, its scheduling, and work at intervals.
  * - `assemble.ts` joins all parts, `events.ts` says what they do when the loop has news,

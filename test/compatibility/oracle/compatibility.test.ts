@@ -36,7 +36,7 @@ function readRows(): Row[] {
     if (line.startsWith("## ")) section = line.slice(3);
     if (!line.startsWith("| ") || line.startsWith("| --")) continue;
     const cells = line.split("|").map((cell) => cell.trim());
-    if (cells[2] === "state") continue;
+    if (cells[2] === "state" || section === "Versions and programs") continue;
     const names = [...cells[1]!.matchAll(/`([^`]+)`/g)].map(([, name]) => name!);
     rows.push({ section, names, state: cells[2]!, reason: cells[3] ?? "", line });
   }
