@@ -98,7 +98,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     edits: [
       {
         file: "client/recipes/registration.ts",
-        find: "if (kvs[0]?.lease !== this.lease.id)",
+        find: "if (!kvs[0]?.lease)",
         replace: "if (false)",
       },
     ],
