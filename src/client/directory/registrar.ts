@@ -321,8 +321,10 @@ export class Registrar extends LeaseKeeper {
     const watch = new AbortController();
     this.#watches.set(id, watch);
     // An instance that is not settled is being written, or waits for the retry of a refused write.
+    // A failing one waits for the audit, so that a healthy owner of its address comes first.
     const review = (): void => {
-      if (this.#instances.get(id)?.isSettled) this.#review([id]);
+      const { isSettled, offer } = this.#instances.get(id) ?? {};
+      if (isSettled && offer !== undefined && isPassing(offer)) this.#review([id]);
     };
     watchDeletions(this.client, instance, review, watch.signal);
   }

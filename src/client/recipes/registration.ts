@@ -6,6 +6,8 @@ import { LeaseKeeper, type Pause, RETRY } from "./lease-keeper.ts";
 import { waitWhile } from "./waiting.ts";
 
 const HEARTBEATS_PER_TTL = 6;
+/** The time that `isHealthy` has to object before deleted keys are written again. */
+const CHECK_WAIT_MS = 250;
 
 /** One instance of a service. */
 export interface EndpointRecord {
@@ -112,7 +114,7 @@ export class Registration extends LeaseKeeper {
       this.#findKeys(this.context(signal)).catch(() => false);
     try {
       do await waitWhile(this.client, this.#options.pairs[0]!.key, areThere, signal);
-      while (await this.#restoreKeys(this.context(signal)).catch(() => false));
+      while (await this.#restoreKeys(signal).catch(() => false));
     } catch (error) {
       // A user who may write the key but not read it cannot watch it, so a deletion goes unnoticed.
       if ((error as Error).message.endsWith(fail("permissionDenied").message)) return;
@@ -123,10 +125,15 @@ export class Registration extends LeaseKeeper {
   }
 
   /**
-   * Writes missing keys without waiting for a round, whose `isHealthy` may be slow. Resolves to
-   * false if the lease was given up.
+   * Writes missing keys after a new check of health. If that check is slow, the last one counts.
+   * Resolves to false if the lease was given up.
    */
-  async #restoreKeys(context: CallContext): Promise<boolean> {
+  async #restoreKeys(signal: AbortSignal): Promise<boolean> {
+    if (this.#options.isHealthy !== undefined) {
+      this.wake();
+      await sleep(CHECK_WAIT_MS, signal);
+    }
+    const context = this.context(signal);
     const areThere = await this.#findKeys(context);
     if (!this.lease.isRenewed) return false;
     if (!areThere) await this.#writeKeys(context);

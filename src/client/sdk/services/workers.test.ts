@@ -76,3 +76,28 @@ for (const directory of [true, false]) {
     });
   });
 }
+
+test("failing workers leave a freed address to the healthy one", async (t) => {
+  const { start, assertBackSoon } = await startWorkers(t, { directory: true });
+  for (const verdict of [true, false, false]) {
+    await start({ check: () => verdict });
+    await sleep(500);
+  }
+  const holder = await start();
+  await sleep(500);
+  await holder.close();
+  await assertBackSoon();
+  await sleep(6_000);
+  await assertBackSoon();
+});
+
+test("a deleted key is not written again if the check has begun to fail", async (t) => {
+  const { fixture, start } = await startWorkers(t, { directory: false });
+  let isHealthy = true;
+  await start({ check: () => isHealthy });
+  await sleep(500);
+  isHealthy = false;
+  const { revision } = await fixture.client.delete("web/a:1");
+  await sleep(900);
+  assert.equal((await fixture.client.put("next", "")).revision, revision + 1);
+});
