@@ -7,10 +7,11 @@ import {
   mkdtempSync,
   readdirSync,
   rmSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { after, beforeEach, test } from "node:test";
 import { serverLoader, toolLoader } from "./loaders.ts";
 
@@ -36,6 +37,7 @@ function run(loader: string): string {
 
 const start = "process.argv[2] += process.argv[2];";
 const tool = (digest: string) => toolLoader({ name: "tool", start, digest });
+const toolAfter = (code: string) => toolLoader({ name: "tool", start: start + code, digest: "1" });
 const SHOWN = "abababab true object\n";
 
 test("a tool's bundle runs, is kept compiled by its digest, and runs from what is kept", () => {
@@ -82,6 +84,10 @@ const UNSAFE: Record<string, () => void> = {
     mkdirSync(temporary);
     chmodSync(temporary, 0o777);
   },
+  "others can enter": () => {
+    mkdirSync(temporary);
+    chmodSync(temporary, 0o755);
+  },
   "others can replace": () => chmodSync(dir, 0o777),
 };
 for (const [what, prepare] of Object.entries(UNSAFE)) {
@@ -93,3 +99,43 @@ for (const [what, prepare] of Object.entries(UNSAFE)) {
     assert.deepEqual(readdirSync(temporary), []);
   });
 }
+
+test("a temporary folder is not used if others can replace a folder above it", (t) => {
+  t.after(() => chmodSync(dir, 0o700));
+  rmSync(cache, { recursive: true });
+  const below = mkdtempSync(join(dir, "below-"));
+  chmodSync(dir, 0o777);
+  assert.equal(run(toolAfter(`process.env.TMPDIR = "${below}";`)), SHOWN);
+  assert.deepEqual(readdirSync(join(below, basename(temporary))), []);
+});
+
+test("on Windows, only a temporary folder in the user's profile is used", () => {
+  rmSync(cache, { recursive: true });
+  const countWith = (home: string): number => {
+    run(toolAfter(`delete process.geteuid; process.env.HOME = "${home}";`));
+    return readdirSync(join(dir, "quord-code-0")).length;
+  };
+  assert.equal(countWith(import.meta.dirname), 0);
+  assert.equal(countWith(tmpdir()), 1);
+});
+
+test("compiled code is on the disk before it gets its name", () => {
+  const trace = `for (const name of ["fsyncSync", "renameSync"])
+    require("node:fs")[name] = () => console.log(name);`;
+  assert.equal(run(toolAfter(trace)), `fsyncSync\nrenameSync\n${SHOWN}`);
+});
+
+test("tools and servers delete the oldest compiled code", () => {
+  const inner = join(cache, "of-servers");
+  for (const loader of [tool("one"), serverLoader({ name: "tool", start })]) {
+    rmSync(cache, { recursive: true });
+    mkdirSync(inner, { recursive: true });
+    for (let second = 1; second <= 20; second++) {
+      writeFileSync(join(inner, `${second}`), "");
+      utimesSync(join(inner, `${second}`), second, second);
+    }
+    assert.equal(run(loader), SHOWN);
+    const left = readdirSync(inner).map(Number);
+    assert.deepEqual([left.length, Math.min(...left)], [16, 5]);
+  }
+});

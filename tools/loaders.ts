@@ -10,6 +10,9 @@ interface Loaded {
   readonly start: string;
 }
 
+/** An installation has up to five files of compiled code, of a few megabytes each. */
+const CACHED_FILES_KEPT = 16;
+
 /** Refuses a Node that is too old for the bundle. */
 const head = ({ name, start }: Loaded) => `"use strict";
 if (${IS_TOO_OLD}) {
@@ -29,19 +32,38 @@ ${CACHE_FOLDER}`;
  * so no other user may be able to write that folder or to replace it.
  */
 const CACHE_FOLDER = `
-// Windows shows 0 as the owner of every file, and gives each user a temporary folder.
+// Windows shows 0 as the owner of every file.
 const uid = process.geteuid ? process.geteuid() : 0;
 function cacheFolder() {
   const beside = path.join(__dirname, "cache");
   if (fs.existsSync(beside)) return beside;
   try {
-    const parent = require("node:os").tmpdir();
+    const os = require("node:os");
+    const parent = fs.realpathSync.native(os.tmpdir());
     const folder = path.join(parent, "quord-code-" + uid);
     if (!fs.existsSync(folder)) fs.mkdirSync(folder, 0o700);
-    if (!process.geteuid) return folder;
-    const [outer, inner] = [fs.statSync(parent), fs.lstatSync(folder)];
-    const isFixed = [0, uid].includes(outer.uid) && (outer.mode & 0o1000 || !(outer.mode & 0o22));
-    if (isFixed && inner.isDirectory() && inner.uid === uid && !(inner.mode & 0o22)) return folder;
+    // On Windows, a temporary folder outside the user's profile may be shared.
+    if (!process.geteuid) return folder.startsWith(os.homedir() + path.sep) ? folder : undefined;
+    const own = fs.lstatSync(folder);
+    const isPrivate = own.isDirectory() && own.uid === uid && !(own.mode & 0o77);
+    if (isPrivate && isFixed(parent)) return folder;
+  } catch {}
+}
+/** Whether no other user can rename what is in this folder, or in any folder above it. */
+function isFixed(dir) {
+  const { uid: owner, mode } = fs.lstatSync(dir);
+  const isGuarded = [0, uid].includes(owner) && (mode & 0o1000 || !(mode & 0o22));
+  return isGuarded && (dir === "/" || isFixed(path.dirname(dir)));
+}
+/** Each version and each place of installation adds files, and not every system deletes them. */
+function dropOldCode() {
+  try {
+    fs.readdirSync(folder, { recursive: true })
+      .map((name) => ({ name, stats: fs.lstatSync(path.join(folder, name)) }))
+      .filter(({ stats }) => stats.isFile())
+      .sort((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)
+      .slice(${CACHED_FILES_KEPT})
+      .forEach(({ name }) => fs.unlinkSync(path.join(folder, name)));
   } catch {}
 }
 const folder = cacheFolder();
@@ -53,7 +75,10 @@ const folder = cacheFolder();
  */
 export const serverLoader = (loaded: Loaded): string => `${head(loaded)}
 const { enableCompileCache } = require("node:module");
-if (enableCompileCache && folder && fs.statSync(folder).uid === uid) enableCompileCache(folder);
+if (enableCompileCache && folder && fs.statSync(folder).uid === uid) {
+  dropOldCode();
+  enableCompileCache(folder);
+}
 require(file);
 `;
 
@@ -84,6 +109,7 @@ function compile() {
 
 /** Where no cache can be written, each run compiles only the functions that it calls. */
 function compileWhole() {
+  dropOldCode();
   const part = cache + "." + process.pid;
   let fd;
   try {
@@ -97,6 +123,8 @@ function compileWhole() {
   setFlagsFromString("--lazy");
   try {
     fs.writeFileSync(fd, script.createCachedData());
+    // V8 checks no sum, and crashes on a file of which a power failure has lost some blocks.
+    fs.fsyncSync(fd);
     fs.renameSync(part, cache);
   } catch {
     fs.rmSync(part, { force: true });
