@@ -14,7 +14,7 @@ import { freshDir, run } from "../../lib/processes.ts";
 import { type Block, blocksOf, hasNamespaces, quoted, runBlocks } from "./readme.ts";
 import { sh, text, typed } from "./reader.ts";
 
-/** The oldest accepted release of each major version, the checkout's, and the newest. */
+/** The oldest usable release of each major version, the checkout's, and the newest. */
 const NODES = ["node20", "node22", "node23", "node24", "node26"] as const;
 type NodeName = (typeof NODES)[number];
 const WITHOUT_ZSTANDARD = new Set<NodeName>(["node20", "node22", "node23"]);
