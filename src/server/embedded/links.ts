@@ -38,6 +38,8 @@ const WAITING_MAX = 4096;
 /** Links a member to the others in this process. Each message takes an event loop turn. */
 export class MemoryLinks implements NetworkPort {
   readonly #inbox: PeerInbox;
+  /** The latest snapshot for each member. Only its result is reported. */
+  readonly #snapshots = new Map<bigint, SnapshotImage>();
   readonly #options: LinksOptions;
   /** Functions that fail the requests which this member has yet to answer. */
   readonly #unanswered = new Set<() => void>();
@@ -92,8 +94,11 @@ export class MemoryLinks implements NetworkPort {
 
   sendSnapshot(message: Message, image: SnapshotImage): void {
     const copy = copyOf(message);
+    this.#snapshots.set(copy.to, image);
     void this.#ask(copy.to, (inbox) => upload(copy, image, inbox)).then(({ kind }) => {
       image.close();
+      if (this.#snapshots.get(copy.to) !== image) return;
+      this.#snapshots.delete(copy.to);
       this.#inbox.reportSnapshot(copy.to, kind === "value");
     });
   }

@@ -62,6 +62,8 @@ const DIAL_MS = 1000;
 export class PeerLinks implements NetworkPort {
   readonly #around: LinkContext;
   readonly #inbox: PeerInbox;
+  /** The latest snapshot for each member. Only its result is reported. */
+  readonly #snapshots = new Map<bigint, SnapshotImage>();
   readonly #hosts = new Map<bigint, string>();
   /** As with `Transport.meet`, a sender is answered even if the member list does not have it yet. */
   readonly #senders = new Map<bigint, string>();
@@ -149,7 +151,10 @@ export class PeerLinks implements NetworkPort {
     const { to } = message;
     const meta = message.snapshot?.meta;
     this.#around.say(`=> ${this.#hosts.get(to)} snapshot ${meta?.term}/${meta?.index}`);
+    this.#snapshots.set(to, image);
     const done = (isOk: boolean) => {
+      if (this.#snapshots.get(to) !== image) return;
+      this.#snapshots.delete(to);
       this.#around.say(`=> ${this.#hosts.get(to)} snapshot ${isOk ? "is there" : "failed"}`);
       this.#inbox.reportSnapshot(to, isOk);
     };
