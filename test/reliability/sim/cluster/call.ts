@@ -206,6 +206,7 @@ export class ClientCall implements ServerCall {
     if (!this.#isServerOpen) return;
     this.#isServerOpen = false;
     this.#options.host.calls.delete(this);
+    this.hooks.ended(status);
     this.onClose(status);
   }
 }
