@@ -9,7 +9,7 @@ import type { Member, Source, Tree, Warn } from "../key-files/index.ts";
 const SECTION_LENGTH_MAX = 1000;
 const SECTION = /^\[([^\]]+)\][ \t]*(?:[;#].*)?$/s;
 /** Does not match `"a\" ; b"`, which is one value for PHP and git. */
-const QUOTED = /^(?!"[^"]*\\"[^"]*")(?:"([^"]*)"|'([^']*)')(?:[ \t]+[;#][^\n]*)?$/;
+const QUOTED = /^(?!"[^"]*\\"[^"]*"|'[^']*\\'[^']*')(?:"([^"]*)"|'([^']*)')(?:[ \t]+[;#][^\n]*)?$/;
 /** A colon needs a blank or a URL after it, because names have colons too: `Logging:Level=2`. */
 const SEPARATOR = /=|:(?=[ \t]|$|[\w+]+:\/\/)/;
 /** A switch without a value, such as MySQL's `skip-networking`. */
@@ -64,7 +64,7 @@ function withLists(members: readonly Member[]): Member[] {
     lists.set(name, items);
     items.push(value);
     if (items.length > 1) return [];
-    return [{ name: name.slice(0, -2), at, value: { kind: "list", at, items } }];
+    return [{ name: name.slice(0, -2).trimEnd(), at, value: { kind: "list", at, items } }];
   });
 }
 
