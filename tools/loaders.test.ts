@@ -125,11 +125,13 @@ test("compiled code is on the disk before it gets its name", () => {
   assert.equal(run(toolAfter(trace)), `fsyncSync\nrenameSync\n${SHOWN}`);
 });
 
-test("tools and servers delete the oldest compiled code", () => {
-  const inner = join(cache, "of-servers");
+test("tools and servers delete the oldest compiled code, and no other file", () => {
+  const inner = join(cache, "v24.0.0-x64");
   for (const loader of [tool("one"), serverLoader({ name: "tool", start })]) {
     rmSync(cache, { recursive: true });
     mkdirSync(inner, { recursive: true });
+    writeFileSync(join(cache, "other"), "");
+    utimesSync(join(cache, "other"), 0, 0);
     for (let second = 1; second <= 20; second++) {
       writeFileSync(join(inner, `${second}`), "");
       utimesSync(join(inner, `${second}`), second, second);
@@ -137,5 +139,6 @@ test("tools and servers delete the oldest compiled code", () => {
     assert.equal(run(loader), SHOWN);
     const left = readdirSync(inner).map(Number);
     assert.deepEqual([left.length, Math.min(...left)], [16, 5]);
+    assert.ok(readdirSync(cache).includes("other"));
   }
 });

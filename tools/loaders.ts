@@ -59,6 +59,7 @@ function isFixed(dir) {
 function dropOldCode() {
   try {
     fs.readdirSync(folder, { recursive: true })
+      .filter((name) => /v\\d+\\.\\d+\\.\\d+-/.test(name))
       .map((name) => ({ name, stats: fs.lstatSync(path.join(folder, name)) }))
       .filter(({ stats }) => stats.isFile())
       .sort((a, b) => b.stats.mtimeMs - a.stats.mtimeMs)
