@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
 
+// within.ts starts the programs of "dist", so `npm test` must build them for this file.
 const skip = spawnSync("unshare", ["-m", "-n", "ip", "link"]).status !== 0 && "needs root";
 
 test("names that DNS does not answer stop nobody (within.ts)", { skip }, () => {
