@@ -291,7 +291,8 @@ test("a log continues in the file it finds", async () => {
   assert.equal(readFileSync(path, "utf8"), "one\ntwo\n");
 });
 
-test("rotation loses and reorders nothing", async () => {
+test("rotation loses and reorders nothing, even within one millisecond", async (t) => {
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
   const sizes = fc.array(fc.integer({ min: 1, max: 300_000 }), { maxLength: 20 });
   let run = 0;
   await fc.assert(

@@ -47,6 +47,7 @@ export class RotatingFile implements LogFile {
   readonly #bytesMax: number;
   #fd: number | undefined;
   #bytes = 0;
+  #rotatedAtMs = 0;
   #tidying: Promise<void> | undefined;
 
   constructor(path: string, rotation: Rotation) {
@@ -112,7 +113,9 @@ export class RotatingFile implements LogFile {
   async #rotate(): Promise<void> {
     const { mode } = await statOpenFile(this.#fd!);
     await this.#close();
-    await rename(this.path, this.#asideName(new Date()));
+    // With the same millisecond in its name, a file would replace the one before it.
+    this.#rotatedAtMs = Math.max(Date.now(), this.#rotatedAtMs + 1);
+    await rename(this.path, this.#asideName(new Date(this.#rotatedAtMs)));
     await this.#open(mode & 0o777);
   }
 
