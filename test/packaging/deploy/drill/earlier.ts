@@ -9,7 +9,7 @@ import { type Build, buildOf, RELEASES } from "../../../compatibility/releases/r
 import { say } from "../../../lib/cluster/command.ts";
 import { Load } from "../../../lib/cluster/load.ts";
 import { CHART } from "../helm.ts";
-import { CORE } from "../kubelet/objects.ts";
+import { CORE } from "../stand-in/objects.ts";
 import { awaitWrites, judge, reach, rollOut, settle } from "../pods/checks.ts";
 import type { Release } from "../pods/release.ts";
 

@@ -7,9 +7,9 @@ import { bytesOf } from "../../../lib/cluster/calls.ts";
 import { freshFile } from "../../../lib/daemon.ts";
 import { startS3Server } from "../../../reliability/backup-store/s3-server.ts";
 import { CHART } from "../helm.ts";
-import { NODE_ADDRESS } from "../kubelet/network.ts";
-import { CORE } from "../kubelet/objects.ts";
-import type { Pod } from "../kubelet/pod.ts";
+import { NODE_ADDRESS } from "../stand-in/network.ts";
+import { CORE } from "../stand-in/objects.ts";
+import type { Pod } from "../stand-in/pod.ts";
 import { reach, settle, soon } from "../pods/checks.ts";
 import { NAME, type Release } from "../pods/release.ts";
 

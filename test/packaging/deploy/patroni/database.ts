@@ -9,7 +9,7 @@ import { interopBin } from "../../../lib/binaries.ts";
 import { Daemon } from "../../../lib/daemon.ts";
 import { must } from "../../../lib/machine.ts";
 import { run } from "../../../lib/processes.ts";
-import type { Files } from "../kubelet/volumes.ts";
+import type { Files } from "../stand-in/volumes.ts";
 
 const PYTHON = "/usr/bin/python3";
 const POSTGRES = "/usr/lib/postgresql/15/bin";

@@ -5,7 +5,7 @@ import { Cluster, Maintenance } from "../../../lib/api.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import type { Load } from "../../../lib/cluster/load.ts";
 import { checkHistory, type History } from "../../../lib/history/index.ts";
-import type { Pod } from "../kubelet/pod.ts";
+import type { Pod } from "../stand-in/pod.ts";
 import { ordinals, type Release, WAIT_MS_MAX } from "./release.ts";
 
 const CALL_MS = 10_000;

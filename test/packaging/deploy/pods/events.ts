@@ -5,7 +5,7 @@ import type { Prng } from "../../../../src/common/base/index.ts";
 import type { Load } from "../../../lib/cluster/load.ts";
 import { dropDir } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import type { Ending } from "../kubelet/pod.ts";
+import type { Ending } from "../stand-in/pod.ts";
 import { membersAt, reach, rollOut, type Settled, settle } from "./checks.ts";
 import { ordinals, type Release, WAIT_MS_MAX } from "./release.ts";
 

@@ -10,11 +10,11 @@ import { Daemon } from "../../../lib/daemon.ts";
 import { isWithin, runWithin } from "../../../lib/machine.ts";
 import { ApiServer } from "../api-server.ts";
 import { needHelm } from "../helm.ts";
-import { Journal } from "../kubelet/journal.ts";
-import { Kubelet, type KubeletOptions } from "../kubelet/kubelet.ts";
-import { PodNetwork, SERVICE_RANGE } from "../kubelet/network.ts";
-import { CORE } from "../kubelet/objects.ts";
-import { serveServices } from "../kubelet/services.ts";
+import { Journal } from "../stand-in/journal.ts";
+import { Kubelet, type KubeletOptions } from "../stand-in/kubelet.ts";
+import { PodNetwork, SERVICE_RANGE } from "../stand-in/network.ts";
+import { CORE } from "../stand-in/objects.ts";
+import { serveServices } from "../stand-in/services.ts";
 import { Release, WAIT_MS_MAX } from "./release.ts";
 
 const CONTROLLERS =

@@ -6,7 +6,7 @@ import { KV } from "../../../lib/api.ts";
 import { ROOT } from "../../../lib/binaries.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { CHART } from "../helm.ts";
-import type { Pod } from "../kubelet/pod.ts";
+import type { Pod } from "../stand-in/pod.ts";
 import {
   assertEqualHashes,
   hashAt,

@@ -5,12 +5,12 @@ import { freshDir, run } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
 import type { ApiServer, Stored } from "../api-server.ts";
 import { CHART, needHelm } from "../helm.ts";
-import type { Journal } from "../kubelet/journal.ts";
-import type { Kubelet } from "../kubelet/kubelet.ts";
-import type { PodNetwork } from "../kubelet/network.ts";
-import { NAMESPACE } from "../kubelet/objects.ts";
-import type { Ending, Pod } from "../kubelet/pod.ts";
-import type { Files } from "../kubelet/volumes.ts";
+import type { Journal } from "../stand-in/journal.ts";
+import type { Kubelet } from "../stand-in/kubelet.ts";
+import type { PodNetwork } from "../stand-in/network.ts";
+import { NAMESPACE } from "../stand-in/objects.ts";
+import type { Ending, Pod } from "../stand-in/pod.ts";
+import type { Files } from "../stand-in/volumes.ts";
 
 /** This limit of each wait only turns a hang into a failure. */
 export const WAIT_MS_MAX = 300_000;
