@@ -42,7 +42,7 @@ export function needKubeControllerManager(): string {
   );
 }
 
-/** The path of a program of a node. Without it the command prints "skipped" and ends. */
-export function needKubeNodeProgram(program: "kubeadm" | "kubelet"): string {
+/** The path of a program such as kubelet. Without it the command prints "skipped" and ends. */
+export function needKubeProgram(program: string): string {
   return condaProgram({ ...KUBERNETES, program }) ?? skip("needs micromamba");
 }

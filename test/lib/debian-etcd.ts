@@ -26,10 +26,14 @@ export function debianEtcd(suite: Suite): string {
 }
 
 /**
- * The folder with the programs of these packages, without their dependencies. Where the packages
- * cannot be had, the command prints "skipped" and ends.
+ * The folder with the programs that these packages have in `path`, without their dependencies.
+ * Where the packages cannot be had, the command prints "skipped" and ends.
  */
-export function debianPrograms(suite: Suite, packages: readonly string[]): string {
+export function debianPrograms(
+  suite: Suite,
+  packages: readonly string[],
+  path = "usr/bin",
+): string {
   const cache = join(interopBin(), "..", "debian");
   const folder = join(cache, `${suite}-${packages[0]}`);
   if (existsSync(folder)) return folder;
@@ -37,7 +41,7 @@ export function debianPrograms(suite: Suite, packages: readonly string[]): strin
   const work = mkdtempSync(join(cache, "work-"));
   try {
     unpack(suite, packages, work);
-    if (!existsSync(folder)) renameSync(join(work, "root/usr/bin"), folder);
+    if (!existsSync(folder)) renameSync(join(work, "root", path), folder);
   } catch (error) {
     console.log(`skipped: no ${packages[0]} of Debian ${suite}: ${(error as Error).message}`);
   }

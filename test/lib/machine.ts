@@ -8,7 +8,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freshDir } from "./processes.ts";
 
-const WITHIN = "QUORD_TEST_MACHINE";
+/** This variable is "yes" in a process that has mounts and a network of its own. */
+export const WITHIN = "QUORD_TEST_MACHINE";
 const FILES = {
   hosts: "/etc/hosts",
   resolver: "/etc/resolv.conf",

@@ -29,14 +29,14 @@ export function debianRoot(): string {
   });
 }
 
-/** The path of the Debian package of a commit, as the tools of that commit make it. */
-export function packageOf(commit: string): string {
-  return cached(`quord-${commit}.deb`, (path) => {
+/** The path of the package or the image of a commit, as the tools of that commit make it. */
+export function releaseFileOf(commit: string, extension: "deb" | "oci.tar"): string {
+  return cached(`quord-${commit}.${extension}`, (path) => {
     const cwd = freshDir(CACHE);
     checkOut(commit, cwd);
     const flags = ["--platform=linux-amd64", "--light", "--loose-pins", "--built"];
     run(["npm", "run", "release", "--", ...flags], { cwd });
-    renameSync(join(cwd, globSync("release/*.deb", { cwd })[0]!), path);
+    renameSync(join(cwd, globSync(`release/*.${extension}`, { cwd })[0]!), path);
   });
 }
 

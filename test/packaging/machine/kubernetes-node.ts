@@ -1,23 +1,14 @@
 /** The files that make the guest a node of Kubernetes without an API server. */
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { run, sha256, type Tree, writeTree } from "../../../tools/release/system.ts";
-import { tar } from "../../../tools/release/tar.ts";
-import { needKubeNodeProgram } from "../../lib/conda.ts";
+import { run, type Tree } from "../../../tools/release/system.ts";
+import { needKubeProgram } from "../../lib/conda.ts";
+import { PAUSE, pauseImage } from "../deploy/kubelet/node/images.ts";
 
 /** kubeadm refuses 127.0.0.1, so the guest gives its loopback device this address, too. */
 export const NODE_ADDRESS = "192.0.2.1";
 
 /** On this port the kubelet shows its pods and its metrics. */
 export const KUBELET_PORT = 10255;
-
-const PAUSE = "localhost/pause:1";
-
-/** The first process of a namespace gets only the signals that it handles. */
-const PAUSE_SOURCE = `#include <signal.h>
-#include <unistd.h>
-int main(void) { signal(SIGTERM, _exit); pause(); }
-`;
 
 const CONTAINERD = `version = 2
 [plugins."io.containerd.grpc.v1.cri"]
@@ -51,37 +42,13 @@ encryptionAlgorithm: ECDSA-P256
 `;
 
 export function nodeFiles(): Tree {
-  const kubeadm = needKubeNodeProgram("kubeadm");
+  const kubeadm = needKubeProgram("kubeadm");
   return {
     "usr/local/bin/kubeadm": { program: readFileSync(kubeadm) },
-    "usr/local/bin/kubelet": { program: readFileSync(needKubeNodeProgram("kubelet")) },
+    "usr/local/bin/kubelet": { program: readFileSync(needKubeProgram("kubelet")) },
     "etc/containerd/config.toml": CONTAINERD,
     "root/kubelet.yaml": KUBELET,
     "root/kubeadm.yaml": kubeadmConfig(run([kubeadm, "version", "--output=short"]).trim()),
-    "root/pause.tar": pauseImage(),
+    "root/pause.tar": readFileSync(pauseImage()),
   };
-}
-
-/** The image whose process holds a pod's namespaces, in the format of `docker save`. */
-function pauseImage(): Buffer {
-  const cwd = writeTree({ "pause.c": PAUSE_SOURCE });
-  run(["gcc", "-static", "-o", "pause", "pause.c"], { cwd });
-  const layer = tarOf({ pause: { program: readFileSync(join(cwd, "pause")) } });
-  const config = {
-    os: "linux",
-    architecture: "amd64",
-    config: { Entrypoint: ["/pause"] },
-    rootfs: { type: "layers", diff_ids: [`sha256:${sha256(layer)}`] },
-  };
-  return tarOf({
-    layer,
-    config: JSON.stringify(config),
-    "manifest.json": JSON.stringify([{ Config: "config", RepoTags: [PAUSE], Layers: ["layer"] }]),
-  });
-}
-
-function tarOf(files: Tree): Buffer {
-  const dir = writeTree(files);
-  tar(dir, ["--create", "--file", "all.tar", ...Object.keys(files)]);
-  return readFileSync(join(dir, "all.tar"));
 }

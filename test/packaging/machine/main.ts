@@ -11,7 +11,7 @@ import { ROOT } from "../../lib/binaries.ts";
 import { runCommand, say } from "../../lib/cluster/command.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { buildRelease, needMachines } from "../release/checks.ts";
-import { packageOf } from "./cache.ts";
+import { releaseFileOf } from "./cache.ts";
 import { COMPOSE } from "./compose.ts";
 import { type Disk, makeDisk } from "./disk.ts";
 import { Guest, type Part } from "./guest.ts";
@@ -38,14 +38,14 @@ const LOGS = `journalctl --lines 60
 
 function prepareDisk(given: string | undefined): Disk {
   needMachines("machine");
-  needPackages(["qemu-system-x86", "mmdebstrap", "e2fsprogs", "gcc", "libc6-dev"]);
+  needPackages(["qemu-system-x86", "mmdebstrap", "e2fsprogs"]);
   // The modes of the guest's files depend on the umask.
   process.umask(0o022);
   const files = { ...nodeFiles(), ...loadFiles() };
   const dir = resolve(given ?? freshDir());
   if (given === undefined) buildRelease(dir);
   const release = [join(dir, DEB), join(dir, IMAGE_FILE), join(ROOT, "deploy")];
-  return makeDisk(files, [...release, packageOf(LAST_RELEASE)]);
+  return makeDisk(files, [...release, releaseFileOf(LAST_RELEASE, "deb")]);
 }
 
 /** Boots a guest, and runs the parts up to the first failure. Returns that problem, or none. */

@@ -1,0 +1,84 @@
+/** A namespace of Kubernetes on the node, and a user's shell for it. */
+import { chownSync, copyFileSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../../lib/binaries.ts";
+import { freshFile } from "../../../lib/daemon.ts";
+import { freshDir, run } from "../../../lib/processes.ts";
+import { ROOT_ID, WAIT_MS_MAX } from "./node/node.ts";
+
+/** No volume is used twice. A claim beyond this number stays pending. */
+const VOLUMES = 16;
+
+export class Namespace {
+  readonly name: string;
+  readonly #node: string;
+  readonly #home = freshDir();
+
+  private constructor(node: string, name: string) {
+    this.#node = node;
+    this.name = name;
+  }
+
+  /** The namespace enforces the restricted Pod Security level, and its claims get empty volumes. */
+  static async make(node: string, name: string): Promise<Namespace> {
+    const namespace = new Namespace(node, name);
+    mkdirSync(join(namespace.#home, ".kube"));
+    copyFileSync(join(node, "conf/super-admin.conf"), join(namespace.#home, ".kube/config"));
+    const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
+    await namespace.apply(
+      { apiVersion: "v1", kind: "Namespace", metadata: { name, labels } },
+      ...Array.from({ length: VOLUMES }, (_, i) => makeVolume(node, `${name}-${i}`)),
+    );
+    await namespace.sh(`kubectl config set-context --current --namespace ${name}
+      kubectl wait serviceaccount/default --for create --timeout 5m`);
+    return namespace;
+  }
+
+  /**
+   * Runs a script of bash in the checkout, with kubectl, helm and the release's programs. Resolves
+   * with its trimmed standard output, or rejects with all output if a command fails.
+   */
+  async sh(script: string): Promise<string> {
+    const env = ["-i", `--chdir=${ROOT}`, `HOME=${this.#home}`, "GOGC=400"];
+    const path = `PATH=${this.#node}/bin:/usr/bin:/bin`;
+    // Unlike a signal to bash, timeout also ends the command for which bash waits.
+    const bash = ["timeout", `${WAIT_MS_MAX / 1_000}`, "bash", "-eo", "pipefail", "-c", script];
+    const ran = await run("env", [...env, path, ...bash], { timeoutMs: 2 * WAIT_MS_MAX });
+    if (ran.code !== 0)
+      throw new Error(`${script}\nstatus ${ran.code}: ${ran.stdout}${ran.stderr}`);
+    return ran.stdout.trim();
+  }
+
+  /** What `kubectl get` finds, as in `get("pod/a")`. The caller states the fields that it reads. */
+  async get<T>(what: string): Promise<T> {
+    return JSON.parse(await this.sh(`kubectl get ${what} --output json`)) as T;
+  }
+
+  async apply(...items: readonly object[]): Promise<void> {
+    const list = JSON.stringify({ apiVersion: "v1", kind: "List", items });
+    await this.sh(`kubectl apply --filename ${freshFile("list.json", list)}`);
+  }
+
+  /** The pods, the last events, and the last lines of each container. */
+  describe(): Promise<string> {
+    return this.sh(`kubectl get pods --output wide; kubectl events | tail -n 20
+      for pod in $(kubectl get pods --output name); do
+        kubectl logs $pod --all-containers --prefix --tail 15 | cut -c -300 || true
+      done`);
+  }
+}
+
+function makeVolume(node: string, name: string): object {
+  mkdirSync(join(node, "volumes", name));
+  chownSync(join(node, "volumes", name), ROOT_ID, ROOT_ID);
+  const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "Exists" }];
+  const spec = {
+    storageClassName: "local",
+    capacity: { storage: "8Gi" },
+    accessModes: ["ReadWriteOnce"],
+    // Unlike hostPath, this kind of volume follows fsGroup.
+    local: { path: `/opt/volumes/${name}` },
+    nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+  };
+  return { apiVersion: "v1", kind: "PersistentVolume", metadata: { name }, spec };
+}

@@ -1,0 +1,57 @@
+/** An application that knows only a Service. It writes, reads and watches, and keeps a history. */
+import assert from "node:assert/strict";
+import { say } from "../../../lib/cluster/command.ts";
+import { Load } from "../../../lib/cluster/load.ts";
+import { Client, type ClientTls } from "../../../lib/grpc.ts";
+import { until } from "../../../lib/until.ts";
+import { assertHistory } from "../pods/checks.ts";
+import { WAIT_MS_MAX } from "./node/node.ts";
+
+/** kube-proxy chooses a member for each connection, so a few of them reach most members. */
+const CONNECTIONS = 6;
+
+export interface WriterOptions {
+  /** host:port */
+  readonly endpoint: string;
+  readonly tls?: ClientTls;
+  /** The revision of the first write, before which the store has no keys. The default is 2. */
+  readonly from?: number;
+}
+
+export class Writer {
+  readonly clients: readonly Client[];
+  readonly load: Load;
+
+  /** Begins at once. */
+  constructor({ endpoint, tls, from = 2 }: WriterOptions) {
+    this.clients = Array.from({ length: CONNECTIONS }, () => new Client(endpoint, tls));
+    const targets = this.clients.map((client, i) => {
+      return { name: `connection ${i}`, program: "quord", isServing: true, client } as const;
+    });
+    this.load = new Load({ nodes: () => targets, seed: 1, perSecond: 30, from });
+    this.load.start();
+  }
+
+  /** Waits until some more writes are acknowledged. */
+  awaitWrites(): Promise<void> {
+    const enough = this.load.acknowledgedAt.length + 20;
+    return until(() => this.load.acknowledgedAt.length >= enough, WAIT_MS_MAX);
+  }
+
+  /** Stops after some more writes, checks the history, and prints what the application noticed. */
+  async judge(): Promise<void> {
+    await this.awaitWrites();
+    await this.load.stop();
+    const { late, failures, acknowledgedAt } = this.load;
+    assert.deepEqual(late, []);
+    assertHistory(this.load);
+    const pauseMs = Math.max(...acknowledgedAt.slice(1).map((at, i) => at - acknowledgedAt[i]!));
+    say(`    writes paused for at most ${Math.round(pauseMs)} ms`);
+    for (const [kind, count] of failures) say(`    ${count} times: ${kind}`);
+  }
+
+  [Symbol.dispose](): void {
+    this.load.abort();
+    for (const client of this.clients) client.close();
+  }
+}
