@@ -133,6 +133,19 @@ test("a compaction takes its time while others write, unless somebody waits for 
   assert.ok(calm > 4 * quick && calm <= 10 * quick, `${calm} ms, ${quick} ms when nobody writes`);
 });
 
+test("one write slows a compaction down for a tenth of a second", async () => {
+  const store = newStore();
+  for (let i = 0; i < KEYS; i++) put(store, `key ${i}`);
+  const time = new Turns();
+  const compactor = newCompactor(store, time);
+  store.compact(KEYS);
+  await compactor.step(() => {});
+  put(store, "key");
+  while (store.compactionsPending > 0) await compactor.step(() => {});
+  assert.equal(time.now(), 100);
+  assert.ok(time.passed > 1, "later slices follow each other at once");
+});
+
 test("batches that take longer than the pause follow each other at once", async (t) => {
   const store = newStore();
   for (let i = 0; i < REVISIONS; i++) put(store, `key ${i % 100}`);

@@ -16,6 +16,8 @@ type Job = ReturnType<Store["runCompaction"]>;
  * end, so that compaction is finished before the next one is due.
  */
 const CALM = { pauses: 4, slicePauseMs: 10, slices: 5, maxMs: 120_000 };
+/** Clients count as writing for this long after a write. At a light load, few slices meet one. */
+const WRITING_MS = 100;
 /**
  * A slice that takes longer than `ms`, as when it waits for a busy disk, is followed by an equally
  * long pause. A write needs several turns, and would otherwise wait for such a slice in each.
@@ -54,6 +56,8 @@ export class Compactor {
   #isResting = false;
   /** The current revision of the store when the last pause, or the compaction, began. */
   #revision = 0;
+  /** When a compaction last saw that revision change. */
+  #writtenAt = Number.NEGATIVE_INFINITY;
   #waiting: { revision: number; done: () => void }[] = [];
   /** All compactions up to this revision are finished. */
   #finishedRevision = -1;
@@ -174,14 +178,16 @@ export class Compactor {
   }
 
   /**
-   * Whether the compaction should slow down: clients have written since the last call, the
+   * Whether the compaction should slow down: clients have written within `WRITING_MS`, the
    * compaction is not urgent, and it has run for less than `CALM.maxMs`.
    */
   #mayTakeLong(): boolean {
     const { currentRevision } = this.#store;
-    const isBusy = currentRevision !== this.#revision;
+    const now = this.#time.now();
+    if (currentRevision !== this.#revision) this.#writtenAt = now;
     this.#revision = currentRevision;
-    const isEarly = this.#time.now() - this.#begunAt < CALM.maxMs;
+    const isBusy = now - this.#writtenAt < WRITING_MS;
+    const isEarly = now - this.#begunAt < CALM.maxMs;
     return isBusy && isEarly && !this.#isUrgent;
   }
 
