@@ -58,13 +58,14 @@ export function readIni(source: Source, warn?: Warn): Tree {
 function withLists(members: readonly Member[]): Member[] {
   const lists = new Map<string, Tree[]>();
   return members.flatMap((member): Member[] => {
-    const { name, at, value } = member;
-    if (!name.endsWith("[]")) return [member];
+    if (!member.name.endsWith("[]")) return [member];
+    const { at, value } = member;
+    const name = member.name.slice(0, -2).trimEnd();
     const items = lists.get(name) ?? [];
     lists.set(name, items);
     items.push(value);
     if (items.length > 1) return [];
-    return [{ name: name.slice(0, -2).trimEnd(), at, value: { kind: "list", at, items } }];
+    return [{ name, at, value: { kind: "list", at, items } }];
   });
 }
 

@@ -32,7 +32,7 @@ const READINGS: readonly (readonly [SettingsFormat, string, ...string[]])[] = [
   ["ini", `a=" x ; y" ; z\nb='1.10'`, "a= x ; y", "b=1.10"],
   ["ini", "[s]\n\ta=x\n\t  y\n\n# z\n\t  w\n\n\tb=", "s/a=x\ny\n\nw", "s/b="],
   ["ini", "a:http://b/?c=1\nc: x=y\nd:2", "a=http://b/?c=1", "c=x=y", "d=2"],
-  ["ini", 'a[]=1\nb="C:\\" ; x\na[]="y"\n[s]\na []=z', 'a=["1","y"]', "b=C:\\", 's/a=["z"]'],
+  ["ini", 'a[]=1\nb="C:\\" ; x\na []="y"\n[s]\na []=z', 'a=["1","y"]', "b=C:\\", 's/a=["z"]'],
   ["ini", "[__proto__]\na=1\n[b]\n[__proto__]\nc=2", "__proto__/a=1", "__proto__/c=2"],
 ];
 
