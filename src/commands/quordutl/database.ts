@@ -87,25 +87,15 @@ export async function changeDatabase<T>(
   });
 }
 
-/**
- * A member that takes a leader's snapshot replaces its file, and so releases the lock of the old
- * one. If that happens during the wait for the lock, the new file is opened and waited for.
- */
-async function openFile(
+function openFile(
   path: string,
   options: Parameters<typeof PageFile.open>[1],
   status: number,
 ): Promise<PageFile> {
-  const inode = async () => nodeFileIo.inode?.(path).catch(() => undefined);
-  const before = await inode();
-  const file = await PageFile.open(path, options).catch((error: unknown) => {
+  return PageFile.open(path, options).catch((error: unknown) => {
     if (error instanceof LockError) throw new Exit(CANNOT_OPEN, error.message);
     exitOnFileError(error, { status });
   });
-  if (options?.lock === undefined || (await inode()) === before) return file;
-  await file.close();
-  await checkExists(path);
-  return openFile(path, options, status);
 }
 
 async function withFile<T>(file: PageFile, use: () => Promise<T>): Promise<T> {

@@ -94,7 +94,7 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
   const opening = { config, host, acceptsDamage: isAccepted && recorded.part === "database" };
   let begun: Promise<Bootstrap> | undefined;
   const own = await openPageFile(path, opening, () => {
-    if (isNew) begun = bootstrap();
+    if (isNew) begun ??= bootstrap();
     begun?.catch(() => {});
   });
   return closingOnRefusal(own, async () => {

@@ -4,6 +4,7 @@ import { DamageError } from "../../common/base/index.ts";
 import type { Progress } from "../../common/command-line/index.ts";
 import {
   type DataDir,
+  openLocked,
   PageFile,
   readOnlyFileIo as io,
   readWal,
@@ -53,8 +54,7 @@ export async function verifyDirectory(dir: DataDir, options: VerifyOptions): Pro
   let fd: number | undefined;
   try {
     if (!existsSync(path)) throw new DamageError("database", "the file is missing");
-    fd = await io.open(path, constants.O_RDONLY);
-    await options.lock(fd);
+    fd = await openLocked(io, path, constants.O_RDONLY, options.lock);
     if (!(await walExists(io, dir.wal))) throw new DamageError("log", "it has no segment");
     const log = await readWal(io, dir.wal);
     const own = await verifyDatabase(path, options);

@@ -39,7 +39,7 @@ export interface FileIo {
   mkdir(path: string, mode: number): Promise<void>;
   readdir(path: string): Promise<string[]>;
   /** The inode number of a path or a descriptor. Without it, a deleted file goes unnoticed. */
-  inode?(file: string | number): Promise<bigint>;
+  inode?(file: string | number): Promise<bigint | undefined>;
 }
 
 /**

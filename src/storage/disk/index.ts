@@ -24,7 +24,7 @@ export {
   syncDirectory,
   writeNewFile,
 } from "./file-io.ts";
-export { LockError, lockFile } from "./lock.ts";
+export { LockError, lockFile, openLocked } from "./lock.ts";
 export { makeDirectories } from "../../common/files/index.ts";
 export { MemoryFiles } from "./memory-files.ts";
 export { PageFiles } from "./page-files.ts";

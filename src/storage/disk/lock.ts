@@ -1,7 +1,9 @@
 import { spawn } from "node:child_process";
+import { constants } from "node:fs";
 import { errnoText } from "../../common/base/index.ts";
 import { system, takePipeLock } from "../../common/system/index.ts";
 import { after } from "../../common/timers/index.ts";
+import type { FileIo } from "./file-io.ts";
 
 /** The data directory cannot be locked: another process uses it, or locking does not work. */
 export class LockError extends Error {}
@@ -42,6 +44,33 @@ export async function lockFile(fd: number, directory: string): Promise<void> {
   );
   if (problem === undefined) return;
   throw new LockError(`cannot lock the data directory ${directory}: ${problem}`);
+}
+
+/**
+ * Opens a file and locks it. A defragmentation or a leader's snapshot replaces the file, and so
+ * releases the lock of the old one. If that happens between the two steps, both are repeated for
+ * the new file. Rejects with the errors of `io.open` and of `lock`.
+ */
+export async function openLocked(
+  io: FileIo,
+  path: string,
+  flags: number,
+  lock: (fd: number) => Promise<void>,
+): Promise<number> {
+  const inode = async (file: string | number) => io.inode?.(file).catch(() => undefined);
+  const before = await inode(path);
+  const fd = await io.open(path, flags, 0o600);
+  try {
+    await lock(fd);
+  } catch (error) {
+    await io.close(fd);
+    throw error;
+  }
+  // Some file systems renumber a file that is not open, and others number a descriptor differently.
+  const now = await inode(path);
+  if (before === undefined || now === before || now === (await inode(fd))) return fd;
+  await io.close(fd);
+  return openLocked(io, path, flags & ~constants.O_CREAT, lock);
 }
 
 /**

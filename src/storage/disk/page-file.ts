@@ -20,6 +20,7 @@ import {
   syncDirectory,
   writeFully,
 } from "./file-io.ts";
+import { openLocked } from "./lock.ts";
 import { PageReader } from "./page-reader.ts";
 import { FileLoader } from "./slow-reads/file-loader.ts";
 import type { ReadThreads } from "./slow-reads/read-threads.ts";
@@ -94,11 +95,11 @@ export class PageFile {
 
   /** Opens the file, and creates an empty one when it is missing. */
   static async open(path: string, options: PageFileOptions = {}): Promise<PageFile> {
-    const io = options.io ?? nodeFileIo;
-    const fd = await io.open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+    const { io = nodeFileIo, lock } = options;
+    const flags = constants.O_RDWR | constants.O_CREAT;
+    const fd = await (lock ? openLocked(io, path, flags, lock) : io.open(path, flags, 0o600));
     const file = new PageFile(path, fd, options);
     try {
-      await options.lock?.(fd);
       await file.#measure();
       file.checksums = new PageChecksums(file.pageSize, options);
     } catch (error) {

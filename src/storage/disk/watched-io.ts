@@ -126,6 +126,10 @@ export class WatchedIo implements FileIo {
     return this.#watch("stat", fd, () => this.#io.size(fd));
   }
 
+  async inode(file: string | number): Promise<bigint | undefined> {
+    return this.#io.inode && this.#watch("stat", file, async () => this.#io.inode?.(file));
+  }
+
   async rename(from: string, to: string): Promise<void> {
     const file = this.#written.get(from);
     this.#written.delete(from);
