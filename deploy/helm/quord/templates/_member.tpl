@@ -119,6 +119,14 @@ spec:
         periodSeconds: 5
         timeoutSeconds: 5
         failureThreshold: 3
+      # The member serves for 5 s more, until the nodes have taken its pod out of the Service.
+      # The image has no `sleep`, and Kubernetes refuses its own sleep action before 1.30. So the
+      # second flock waits in vain for the lock of the first, and never runs its command.
+      lifecycle:
+        preStop:
+          exec:
+            command: [flock, /etc/quord/members,
+              flock, --timeout=5, --conflict-exit-code=0, /etc/quord/members, "true"]
       resources: {{- toYaml .Values.resources | nindent 8 }}
       volumeMounts:
         - { name: data, mountPath: /var/lib/etcd }
