@@ -16,6 +16,7 @@ const ALL: readonly Suite[] = Object.values(SUITES).flat();
 const VARIANTS: Readonly<Record<string, readonly string[]>> = {
   sim: ["--copies"],
   // Kubernetes replaces pods by other rules with the feature gate MaxUnavailableStatefulSet.
+  kubelet: ["--gate on"],
   pods: ["--gate on"],
   drill: ["--gate on"],
 };

@@ -37,6 +37,14 @@ export function helm(words: readonly string[], values: object, kubeconfig = "/de
   });
 }
 
+/** The path of a temporary copy of a commit's chart. */
+export function chartOf(commit: string): string {
+  const folder = freshDir();
+  const input = execFileSync("git", ["archive", commit, "deploy/helm"], { cwd: ROOT });
+  execFileSync("tar", ["-x"], { input, cwd: folder });
+  return join(folder, "deploy/helm/quord");
+}
+
 /** The objects of a release. Each call makes new certificates, because it sees no cluster. */
 export function render(values: object, release = "store", namespace = "default"): Manifest[] {
   const text = helm(["template", release, CHART, `--namespace=${namespace}`], values);

@@ -1,12 +1,8 @@
 /** Upgrades of a release whose pods exist. `pods/` shows what the controller then does with them. */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
-import { ROOT } from "../../lib/binaries.ts";
 import { say } from "../../lib/cluster/command.ts";
-import { freshDir } from "../../lib/processes.ts";
 import type { ApiServer } from "./api-server.ts";
-import { CHART } from "./helm.ts";
+import { CHART, chartOf } from "./helm.ts";
 import { Release } from "./release.ts";
 
 /** The commit of the first release that had a chart. */
@@ -15,12 +11,10 @@ const NEXT = { image: { tag: "next" } };
 
 /** `variants` are values that the first chart takes, by a name for each. */
 export async function checkFirstChart(server: ApiServer, variants: object): Promise<void> {
-  const folder = freshDir();
-  const input = execFileSync("git", ["archive", FIRST_CHART, "deploy/helm"], { cwd: ROOT });
-  execFileSync("tar", ["-x"], { input, cwd: folder });
+  const chart = chartOf(FIRST_CHART);
   for (const [name, values] of Object.entries(variants)) {
     const release = await Release.prepare(server, `first-${name}`);
-    release.apply(values, join(folder, "deploy/helm/quord"));
+    release.apply(values, chart);
     await release.startPods();
     const before = [await release.certificates(), await release.members()];
     assert.throws(() => release.apply({ updateStrategy: "OnDelete" }), /cascade=orphan/);

@@ -8,11 +8,18 @@ import {
   type Answer,
   type History,
   mergeWatches,
-  type Operation,
   type Pair,
   type Request,
 } from "../../../lib/history/index.ts";
-import { assertHistory, awaitWrites, judge, reach, rollOut, settle } from "../pods/checks.ts";
+import {
+  assertHistory,
+  awaitWrites,
+  judge,
+  reach,
+  rollOut,
+  settle,
+  watchedPartOf,
+} from "../pods/checks.ts";
 import { assertWaiting, loseVolumes } from "../pods/lost-quorum.ts";
 import { ordinals, type Release } from "../pods/release.ts";
 import { awaitBackup, DESTINATION, install, QUOTA_BYTES, SHOP } from "./install.ts";
@@ -30,7 +37,7 @@ export async function loseAndRestore(release: Release, load: Load, seed: number)
   });
   load.abort();
   say("all volumes are lost: the members wait, and found no empty cluster");
-  const history = watchedPartOf(load);
+  const history = { ...watchedPartOf(load), foreign: FOREIGN };
   assertHistory(history);
   await release.uninstall();
 
@@ -77,29 +84,6 @@ function ask(release: Release, request: Request): Promise<Answer> {
     if ("failure" in outcome) throw new Error(outcome.failure.text);
     return outcome.answer;
   });
-}
-
-/**
- * The history up to the last revision that a watch of all keys has received. The members were
- * killed before they had sent the later ones, so calls at those count as unanswered.
- */
-function watchedPartOf({ operations, watches }: Load): History {
-  const ends = watches
-    .filter(({ key }) => key === ALL_KEYS.key)
-    .map(({ messages }) => messages.flatMap(({ changes }) => changes).at(-1)!.revision);
-  const last = Math.max(...ends);
-  const cut = ({ answer, ...call }: Operation): Operation =>
-    answer !== undefined && answer.revision <= last ? { ...call, answer } : call;
-  return {
-    operations: operations.map(cut),
-    watches: watches.map((watch) => {
-      const messages = watch.messages.filter(({ changes }) =>
-        changes.every(({ revision }) => revision <= last),
-      );
-      return Object.assign({}, watch, { messages });
-    }),
-    foreign: FOREIGN,
-  };
 }
 
 /**

@@ -2,8 +2,9 @@
  * The chart and the release's image under a real kubelet, containerd and kube-proxy. In each part
  * of `parts.ts` an application writes through the Service, and its history is checked.
  *
- *   npm run suite -- kubelet [PART...] [--release DIR] [--hold | --node DIR]
+ *   npm run suite -- kubelet [PART...] [--gate on|off] [--release DIR] [--hold | --node DIR]
  *
+ * `--gate` sets MaxUnavailableStatefulSet, which changes the rules of a rolling upgrade.
  * `--release` has the release's files for linux-amd64. By default they are first made from dist/.
  * `--hold` runs no part, and keeps the node until it is interrupted. `--node` uses such a node.
  */
@@ -22,12 +23,18 @@ import { importImage, pidOf, startNode } from "./node/node.ts";
 import { PARTS } from "./parts.ts";
 
 const { values: args, positionals } = parseArgs({
-  options: { release: { type: "string" }, hold: { type: "boolean" }, node: { type: "string" } },
+  options: {
+    gate: { type: "string", default: "off" },
+    release: { type: "string" },
+    hold: { type: "boolean" },
+    node: { type: "string" },
+  },
   allowPositionals: true,
 });
 const all = Object.keys(PARTS);
 const names = positionals.length > 0 ? [...new Set(positionals)] : all;
 for (const name of names) assert.ok(all.includes(name), `no part ${name}; there are ${all}`);
+assert.ok(["on", "off"].includes(args.gate), "--gate must be on or off");
 const trial = spawnSync("unshare", ["--mount", "unshare", "--user", "dpkg", "--version"]);
 if (process.arch !== "x64" || trial.status !== 0) skip("needs Debian for x64, root and namespaces");
 
@@ -41,7 +48,8 @@ const images: (readonly [string, string])[] = [
   // This one comes last, because the last release's archive may have the same name inside.
   [`docker.io/library/${IMAGE}`, join(release, IMAGE_FILE)],
 ];
-const node = resolve(args.node ?? (await startNode(release)));
+const gates = `MaxUnavailableStatefulSet=${args.gate === "on"}`;
+const node = resolve(args.node ?? (await startNode({ release, gates })));
 for (const [name, archive] of images) importImage(node, name, archive);
 say(`the node is ready: --node ${node} --release ${release}`);
 

@@ -59,6 +59,12 @@ export class Namespace {
     await this.sh(`kubectl apply --filename ${freshFile("list.json", list)}`);
   }
 
+  /** While `action` runs, new pods find no node. */
+  async whileCordoned(action: () => Promise<void>): Promise<void> {
+    await this.sh("kubectl cordon node");
+    await action().finally(() => this.sh("kubectl uncordon node"));
+  }
+
   /** The pods, the last events, and the last lines of each container. */
   describe(): Promise<string> {
     return this.sh(`kubectl get pods --output wide; kubectl events | tail -n 20

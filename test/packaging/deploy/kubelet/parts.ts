@@ -1,6 +1,14 @@
 /** The parts of the suite, in the order in which they run. */
-import { installByGuide } from "./events.ts";
+import {
+  evictLeader,
+  installByGuide,
+  loseLeadersVolume,
+  renewCertificates,
+  scale,
+} from "./events.ts";
 import type { Namespace } from "./namespace.ts";
+import { takeOver } from "./takeover.ts";
+import { lastImage, rollingUpgrade, upgradeLastRelease } from "./upgrades.ts";
 
 export interface Part {
   /**
@@ -14,4 +22,11 @@ export interface Part {
 
 export const PARTS: Readonly<Record<string, Part>> = {
   install: { run: installByGuide },
+  eviction: { run: evictLeader },
+  volume: { run: loseLeadersVolume },
+  scaling: { run: scale },
+  certificates: { run: renewCertificates },
+  takeover: { run: takeOver },
+  rolling: { run: rollingUpgrade },
+  upgrade: { prepare: lastImage, run: upgradeLastRelease },
 };

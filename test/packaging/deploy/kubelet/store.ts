@@ -10,6 +10,7 @@ import { Writer } from "./writer.ts";
 export const GUIDE = guideCommands("docs/guides/kubernetes.md");
 export const UPGRADE = "helm upgrade store deploy/helm/quord --reuse-values";
 export const QUORDCTL = `kubectl exec ${NAME}-0 -- quordctl`;
+const MEMBERS = "app.kubernetes.io/component=member";
 
 export interface Member {
   /** The member's id, in hexadecimal. */
@@ -34,7 +35,7 @@ interface Pod {
 
 export const hostOf = ({ name }: Namespace): string => `${NAME}.${name}.svc.cluster.local`;
 
-/** Installs a chart with its defaults, and resolves with an application that has begun to write. */
+/** Installs a chart, which flags may follow. Resolves with an application that has begun to write. */
 export async function install(namespace: Namespace, chart = "deploy/helm/quord"): Promise<Writer> {
   await namespace.sh(`helm install store ${chart} --wait`);
   return startWriter(namespace);
@@ -42,7 +43,10 @@ export async function install(namespace: Namespace, chart = "deploy/helm/quord")
 
 export async function startWriter(namespace: Namespace, from = 2): Promise<Writer> {
   const tls = await certificateOf(namespace, "admin");
-  const writer = new Writer({ endpoint: `${hostOf(namespace)}:2379`, tls, from });
+  const host = hostOf(namespace);
+  // kube-proxy learns a little later than helm that the first pod is ready.
+  await eventually(() => namespace.sh(`: < /dev/tcp/${host}/2379`));
+  const writer = new Writer({ endpoint: `${host}:2379`, tls, from });
   await writer.awaitWrites();
   return writer;
 }
@@ -62,7 +66,7 @@ export async function certificateOf(namespace: Namespace, holder: string): Promi
 export async function settle(namespace: Namespace, count = 3): Promise<Member[]> {
   await namespace.sh(`kubectl rollout status statefulset/${NAME}`);
   return eventually(async () => {
-    const { items } = await namespace.get<{ items: Pod[] }>("pods");
+    const { items } = await namespace.get<{ items: Pod[] }>(`pods --selector ${MEMBERS}`);
     const states = items.map(({ metadata: { name }, status }) => {
       const [{ ready, restartCount }] = status.containerStatuses;
       return { name, ready, restartCount };
@@ -80,6 +84,22 @@ export async function settle(namespace: Namespace, count = 3): Promise<Member[]>
       return { id, name, uid, address: status.podIP, image: spec.containers[0].image };
     });
   });
+}
+
+/** The ordinals of `before` that are now other members, and those that have other pods. */
+export function changed(
+  before: readonly Member[],
+  after: readonly Member[],
+): Record<"members" | "pods", number[]> {
+  const by = (field: keyof Member): number[] =>
+    ordinals(before.length).filter((i) => before[i]![field] !== after[i]![field]);
+  return { members: by("id"), pods: by("uid") };
+}
+
+/** Resolves when the pod is gone. Its successor gets an empty volume. */
+export async function loseVolume(namespace: Namespace, ordinal: number): Promise<void> {
+  await namespace.sh(`kubectl delete pvc data-${NAME}-${ordinal} --wait=false
+    kubectl delete pod ${NAME}-${ordinal} --now`);
 }
 
 /** Checks the application's history, and that all members have the same data. */

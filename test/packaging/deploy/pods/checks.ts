@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster, Maintenance } from "../../../lib/api.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import type { Load } from "../../../lib/cluster/load.ts";
-import { checkHistory, type History } from "../../../lib/history/index.ts";
+import { checkHistory, type History, type Operation } from "../../../lib/history/index.ts";
 import type { Pod } from "../stand-in/pod.ts";
 import { ordinals, type Release, WAIT_MS_MAX } from "./release.ts";
 
@@ -154,6 +154,28 @@ export function assertHistory(history: History): void {
   assert.ok(violations.length === 0, violations.join("\n"));
   const answered = history.operations.filter(({ answer }) => answer !== undefined).length;
   say(`${history.operations.length} calls, ${answered} answered; their history has no violation`);
+}
+
+/**
+ * The history up to the last revision that a watch of all keys has received. The members were
+ * killed before they had sent the later ones, so calls at those count as unanswered.
+ */
+export function watchedPartOf({ operations, watches }: Load): History {
+  const ends = watches
+    .filter(({ key }) => key === "")
+    .map(({ messages }) => messages.flatMap(({ changes }) => changes).at(-1)!.revision);
+  const last = Math.max(...ends);
+  const cut = ({ answer, ...call }: Operation): Operation =>
+    answer !== undefined && answer.revision <= last ? { ...call, answer } : call;
+  return {
+    operations: operations.map(cut),
+    watches: watches.map((watch) => {
+      const messages = watch.messages.filter(({ changes }) =>
+        changes.every(({ revision }) => revision <= last),
+      );
+      return Object.assign({}, watch, { messages });
+    }),
+  };
 }
 
 /** Stops the load, and checks its history and the members' hashes. */

@@ -1,5 +1,5 @@
 # The first process of the node, as an unprivileged root. node.ts makes its namespaces, and passes
-# its folder. The node ends when the standard input closes.
+# its folder and $GATES. The node ends when the standard input closes.
 set -eu
 mount --bind "$1" /opt
 cd /opt
@@ -45,7 +45,7 @@ kubeadm init phase kubeconfig all --config etc/kubeadm.yaml --kubeconfig-dir con
 until kubectl get service kubernetes && kubectl get --raw /readyz; do
   [ -d "/proc/${server:-none}" ] || start kube-apiserver --advertise-address $ADDRESS \
     --etcd-servers http://127.0.0.1:2379 --service-cluster-ip-range $SERVICES \
-    --authorization-mode Node,RBAC --client-ca-file pki/ca.crt \
+    --authorization-mode Node,RBAC --client-ca-file pki/ca.crt --feature-gates "$GATES" \
     --tls-cert-file pki/apiserver.crt --tls-private-key-file pki/apiserver.key \
     --kubelet-client-certificate pki/apiserver-kubelet-client.crt \
     --kubelet-client-key pki/apiserver-kubelet-client.key \
@@ -58,7 +58,7 @@ until kubectl get service kubernetes && kubectl get --raw /readyz; do
 done
 
 alone=(--kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0)
-start kube-controller-manager "${alone[@]}" --root-ca-file pki/ca.crt
+start kube-controller-manager "${alone[@]}" --root-ca-file pki/ca.crt --feature-gates "$GATES"
 start kube-scheduler "${alone[@]}"
 start kubelet --config etc/kubelet.yaml --kubeconfig conf/kubelet.conf --node-ip $ADDRESS
 # The zeros leave settings of the whole machine alone. With masquerading, answers between pods

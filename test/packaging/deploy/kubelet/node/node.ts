@@ -36,16 +36,20 @@ done
 exec nsenter --user --target "$1" \
   unshare --mount --net --pid --ipc --uts --cgroup --kill-child --mount-proc bash boot.sh "$PWD"`;
 
-/**
- * Starts a node whose API server keeps its objects in the quord of the folder `release`. Resolves
- * with the node's folder when it is ready. The node ends with this process.
- */
-export async function startNode(release: string): Promise<string> {
+export interface NodeOptions {
+  /** The folder of a release, in whose quord the API server keeps its objects. */
+  readonly release: string;
+  /** The feature gates of the API server and the controllers, as in `A=true,B=false`. */
+  readonly gates: string;
+}
+
+/** Resolves with the node's folder when it is ready. The node ends with this process. */
+export async function startNode({ release, gates }: NodeOptions): Promise<string> {
   const cwd = makeFolder(release);
   const users = await holdUserNamespace();
   const log = openSync(join(cwd, "boot.log"), "w");
   const words = ["--mount", "--net", "sh", "-c", ISOLATE, "-", String(users.pid)];
-  const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" };
+  const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin", GATES: gates };
   const node = spawn("unshare", words, { cwd, env, stdio: ["pipe", log, log] });
   endWithUs(node);
   writeFileSync(join(cwd, "pid"), String(node.pid));
