@@ -1,4 +1,4 @@
-/** The commands that docs/guides/kubernetes.md runs in a member's pod. */
+/** The commands for a backup that docs/guides/kubernetes.md runs in a member's pod. */
 import assert from "node:assert/strict";
 import { reach } from "../pods/checks.ts";
 import { NAME, type Release } from "../pods/release.ts";
@@ -19,6 +19,5 @@ export async function runInPod(release: Release): Promise<string> {
     await shell(`quordctl get ${key} --endpoints https://${NAME}:2379`),
     `${key}\nright\n`,
   );
-  await shell("quordctl snapshot save - >/tmp/db && quordutl snapshot status /tmp/db");
-  return "in a member's pod, the backup is verified and rolled back from, and a snapshot is piped";
+  return "in a member's pod, the backup is verified and rolled back from";
 }

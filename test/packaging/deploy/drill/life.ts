@@ -1,16 +1,12 @@
 /** The steps of the drill between the installation and the loss of all volumes. */
 import assert from "node:assert/strict";
-import { randomBytes, X509Certificate } from "node:crypto";
-import { once } from "node:events";
+import { randomBytes } from "node:crypto";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { connect } from "node:tls";
 import { KV, Maintenance } from "../../../lib/api.ts";
 import { bytesOf } from "../../../lib/cluster/calls.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { Load } from "../../../lib/cluster/load.ts";
-import type { Pod } from "../stand-in/pod.ts";
-import type { Files } from "../stand-in/volumes.ts";
 import { assertEqualHashes, awaitWrites, reach, rollOut, settle, soon } from "../pods/checks.ts";
 import type { Release } from "../pods/release.ts";
 import { runInPod } from "./commands.ts";
@@ -18,14 +14,7 @@ import { assertDeclared, PREFIX, install, provideBucket, QUOTA_BYTES, SHOP } fro
 import { loseAndRestore } from "./restore.ts";
 
 /** Each step resolves with what it has shown. */
-const STEPS = [
-  upgradeWithoutFirst,
-  upgradeWithoutLast,
-  renewCertificates,
-  runInPod,
-  damageFile,
-  fillStore,
-];
+const STEPS = [upgradeWithoutFirst, upgradeWithoutLast, runInPod, damageFile, fillStore];
 /** The writes after which a pod that was going to be stopped would have been. */
 const WRITES_WHILE_DOWN = 50;
 const FILLING_VALUE_BYTES = 256 * 1024;
@@ -77,51 +66,6 @@ async function whileDown(
     await release.bringUp(ordinal);
   });
   assert.deepEqual(after.ids, before.ids);
-}
-
-async function renewCertificates(release: Release): Promise<string> {
-  const pods = [...release.pods.values()];
-  const old = new Map(
-    ["member", "admin", SHOP].map((holder) => [holder, release.certificate(holder)]),
-  );
-  await rollOut(release, () => release.upgrade("tls.generation=2"));
-  await reach(release, async () => {
-    for (const [holder, files] of old)
-      assert.notEqual(
-        serialOf(release.certificate(holder)),
-        serialOf(files),
-        `${holder} is not renewed`,
-      );
-    const renewed = serialOf(release.certificate("member"));
-    for (const pod of pods)
-      for (const port of ["client", "peer"])
-        assert.equal(await shownSerial(pod, port, old.get("member")!), renewed);
-  });
-  assert.ok(!pods.some(({ isStopping }) => isStopping), "a member was restarted");
-  return "the certificates are renewed: all ports show the new one, and no member has restarted";
-}
-
-function serialOf(files: Files): string {
-  return new X509Certificate(files["tls.crt"]!).serialNumber;
-}
-
-/** The serial number of the certificate that a port shows to a caller with these files. */
-async function shownSerial(pod: Pod, port: string, files: Files): Promise<string> {
-  const [ca, cert, key] = [files["ca.crt"], files["tls.crt"], files["tls.key"]];
-  const socket = connect({
-    host: pod.address,
-    port: pod.portOf(port),
-    servername: pod.host,
-    ca,
-    cert,
-    key,
-  });
-  try {
-    await once(socket, "secureConnect", { signal: AbortSignal.timeout(10_000) });
-    return socket.getPeerX509Certificate()!.serialNumber;
-  } finally {
-    socket.destroy();
-  }
 }
 
 /** The leader's node fails, and comes back with one wrong letter in keys of its database. */

@@ -21,10 +21,11 @@ export async function takeOver(namespace: Namespace): Promise<void> {
     // These writes need the survivor's vote, so its log has all that is ever acknowledged.
     await first.awaitWrites();
     await loseVolume(namespace, 2);
+    // No write can succeed now, and each unanswered one would excuse a missing put.
+    first.load.abort();
   });
   // A person comes after Kubernetes has noticed, and a survivor that is not ready is the hard case.
   await namespace.sh(`kubectl wait pod/${NAME}-1 --for condition=Ready=false --timeout 5m`);
-  first.load.abort();
   assertHistory(watchedPartOf(first.load));
 
   await namespace.sh(guide.takeover);
@@ -38,7 +39,7 @@ export async function takeOver(namespace: Namespace): Promise<void> {
   using second = await startWriter(namespace, emptied.revision + 1);
   await namespace.sh(`kubectl delete pvc data-${NAME}-{0,2} --ignore-not-found\n${guide.grow}`);
   assert.deepEqual(changed(before, await settle(namespace)).members, [0, 1, 2]);
-  // The recovery has let the controller stop two pods at a time. Without the gate there is no field.
+  // The recovery has let the controller stop two pods at a time. The field needs the gate.
   const limit = `kubectl get statefulset ${NAME} --output jsonpath={.spec..maxUnavailable}`;
   assert.match(await namespace.sh(limit), /^1?$/);
   say("the other pods have joined as new members");

@@ -25,8 +25,10 @@ export function lastImage(): Record<string, string> {
   return { "docker.io/library/quord:last": releaseFileOf(LAST_RELEASE, "oci.tar") };
 }
 
+/** Goes from the last release's chart and image to the checkout's, back, and forward again. */
 export async function upgradeLastRelease(namespace: Namespace): Promise<void> {
-  using writer = await install(namespace, `${chartOf(LAST_RELEASE)} --set image.tag=last`);
+  const last = `${chartOf(LAST_RELEASE)} --set image.tag=last`;
+  using writer = await install(namespace, last);
   const certificate = await certificateOf(namespace, "admin");
   const imageId = (): Promise<string> =>
     namespace.sh(`kubectl get pod ${NAME}-0 --output jsonpath={..imageID}`);
@@ -34,9 +36,9 @@ export async function upgradeLastRelease(namespace: Namespace): Promise<void> {
   // A pod stops by its own settings, and those of 1.0.0 have no preStop. So connections may fail.
   await roll(namespace, `${UPGRADE} --wait --set image.tag=`, IMAGE);
   assert.notEqual(await imageId(), lastId);
+  assert.deepEqual(await roll(namespace, `helm upgrade store ${last} --wait`, "quord:last"), []);
+  await roll(namespace, "helm rollback store --wait", IMAGE);
   assert.deepEqual(await certificateOf(namespace, "admin"), certificate);
-  await writer.awaitWrites();
-  assert.deepEqual(await roll(namespace, "helm rollback store --wait", "quord:last"), []);
   await judge(namespace, writer);
 }
 

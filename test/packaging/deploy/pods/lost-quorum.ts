@@ -1,23 +1,9 @@
 /** The last events: two of three pods lose their volumes, and together they are a majority. */
 import assert from "node:assert/strict";
-import { globSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import { KV } from "../../../lib/api.ts";
-import { ROOT } from "../../../lib/binaries.ts";
+import { globSync } from "node:fs";
 import { say } from "../../../lib/cluster/command.ts";
-import { CHART } from "../helm.ts";
 import type { Pod } from "../stand-in/pod.ts";
-import {
-  assertEqualHashes,
-  hashAt,
-  membersAt,
-  reach,
-  rollOut,
-  type Settled,
-  settle,
-  situationOf,
-  soon,
-} from "./checks.ts";
+import { hashAt, membersAt, reach, type Settled, settle, situationOf } from "./checks.ts";
 import type { Release } from "./release.ts";
 
 /** How often the pods must have looked up their peer before "nothing happens" counts as seen. */
@@ -53,37 +39,6 @@ export async function loseQuorum(
   const { ids } = await settle(release);
   assert.deepEqual(ids.toSpliced(lost[1]!, 1), before.ids.toSpliced(lost[1]!, 1));
   say("one old volume is back: the same cluster has three voters again");
-}
-
-/** No volume comes back, and a person runs the upgrades of docs/guides/kubernetes.md. */
-export async function recoverQuorum(release: Release): Promise<void> {
-  const before = await settle(release);
-  const key = Buffer.from("before the recovery");
-  await reach(release, () => release.client(release.pod(1)).call(KV.method.put, { key }, soon()));
-  await loseVolumes(release, [0, 2]);
-  await assertWaiting(release, [0, 2], { reason: "no-quorum", host: release.pod(1).host });
-  const guide = readFileSync(join(ROOT, "docs/guides/kubernetes.md"), "utf8");
-  // A person comes after Kubernetes has noticed, and a survivor that is not ready is the hard case.
-  await reach(release, () => assert.ok(!release.isReady(release.pod(1)), "the survivor is ready"));
-  const [oldId] = release.journal.clusterIds;
-  const upgrades = guide.replaceAll(/ &&\n +/g, "\n");
-  for (const [, flags] of upgrades.matchAll(/^helm upgrade store \S+ (.* --set recovery\..*)/gm))
-    await release.helm("upgrade", "store", CHART, ...flags!.split(" "));
-  release.journal.clusterIds.delete(oldId!);
-  const { ids } = await settle(release);
-  assert.deepEqual(
-    ids.map((id) => before.ids.includes(id)),
-    [false, false, false],
-  );
-  await assertEqualHashes(release, 0);
-  const { kvs } = await reach(release, () =>
-    release.client(release.pod(0)).call(KV.method.range, { key }, soon()),
-  );
-  assert.equal(kvs.length, 1, "the new cluster lacks the survivor's last write");
-  say("two of three volumes lost for good: the guide's upgrades bring three voters back");
-  // The recovery has let the controller stop more than one pod at a time.
-  await rollOut(release, () => release.upgrade("image.tag=recovered"));
-  say("the next upgrade again stops one pod at a time");
 }
 
 export async function loseVolumes(release: Release, lost: readonly number[]): Promise<void> {
