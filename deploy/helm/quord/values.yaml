@@ -14,6 +14,12 @@ updateStrategy: RollingUpdate
 nameOverride: ""
 fullnameOverride: ""
 
+# For members that another chart has started, as in docs/guides/bitnami.md: the serviceName and the
+# matchLabels of its StatefulSet. They cannot change after the installation.
+adopt:
+  serviceName: ""
+  selector: {}
+
 # quord is in no public registry. Load the image of a release into the nodes, or push it to a
 # registry of yours and name that here.
 image:

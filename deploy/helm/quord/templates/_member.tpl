@@ -3,7 +3,7 @@
 {{- $name := include "quord.name" . }}
 {{- $scheme := include "quord.scheme" . }}
 {{- $domain := include "quord.membersDomain" . }}
-{{- $selector := include "quord.selector" (list . "member") }}
+{{- $selector := include "quord.podSelector" (list . "member") }}
 {{- $source := include "quord.restoreSource" . }}
 {{- $hasKey := and .Values.backup.encryptionSecret (or .Values.backup.enabled $source) }}
 {{- /* The user's own variables and mounts take the place of those for the tools. */}}

@@ -18,9 +18,13 @@
 {{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{- define "quord.membersService" -}}
+{{ (.Values.adopt).serviceName | default (print (include "quord.name" .) "-members") }}
+{{- end }}
+
 {{/* The domain in which each member's pod has its host name. */}}
 {{- define "quord.membersDomain" -}}
-{{ include "quord.name" . }}-members.{{ include "quord.domain" . }}
+{{ include "quord.membersService" . }}.{{ include "quord.domain" . }}
 {{- end }}
 
 {{- define "quord.scheme" -}}
@@ -65,6 +69,15 @@ file is empty, and members ignore an empty file.
 app.kubernetes.io/name: {{ include "quord.appName" (first .) | quote }}
 app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{/* Takes (list $ COMPONENT). The pods of adopted members keep the labels that they had. */}}
+{{- define "quord.podSelector" -}}
+{{- with and (eq (last .) "member") ((first .).Values.adopt).selector -}}
+{{ toYaml . }}
+{{- else -}}
+{{ include "quord.selector" . }}
+{{- end -}}
 {{- end }}
 
 {{/* Takes (list $ COMPONENT SUFFIX), where the suffix ends the object's name. */}}

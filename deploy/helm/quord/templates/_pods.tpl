@@ -4,7 +4,7 @@
 {{- define "quord.podMetadata" -}}
 {{- $values := (first .).Values -}}
 labels:
-  {{- merge (include "quord.selector" . | fromYaml) $values.podLabels | toYaml | nindent 2 }}
+  {{- merge (include "quord.podSelector" . | fromYaml) $values.podLabels | toYaml | nindent 2 }}
 {{- with $values.podAnnotations }}
 annotations: {{- toYaml . | nindent 2 }}
 {{- end }}

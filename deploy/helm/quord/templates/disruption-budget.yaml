@@ -4,4 +4,4 @@ metadata: {{- include "quord.metadata" (list . "member" "") | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {{- include "quord.selector" (list . "member") | nindent 6 }}
+    matchLabels: {{- include "quord.podSelector" (list . "member") | nindent 6 }}

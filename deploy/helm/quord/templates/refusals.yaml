@@ -135,6 +135,14 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- end }}
 {{- end }}
 
+{{- /* The API server would refuse this only after the services have lost their pods. */}}
+{{- with $statefulSet.spec }}
+{{- $selector := include "quord.podSelector" (list $ "member") | fromYaml }}
+{{- if not (and (deepEqual .selector.matchLabels $selector) (eq .serviceName (include "quord.membersService" $))) }}
+{{- fail (printf "adopt cannot change: the StatefulSet %s has the serviceName %s and the selector %s. If it belongs to another chart, see docs/guides/bitnami.md" $name .serviceName (toJson .selector.matchLabels)) }}
+{{- end }}
+{{- end }}
+
 {{- /* A StatefulSet from before 0.9.1 has only its init container to show that it was restored. */}}
 {{- $restored := "" }}
 {{- range dig "spec" "template" "spec" "initContainers" list $statefulSet }}

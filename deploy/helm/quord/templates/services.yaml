@@ -1,11 +1,12 @@
 # Gives each pod its host name. Members must find each other before any of them is ready.
 apiVersion: v1
 kind: Service
-metadata: {{- include "quord.metadata" (list . "member" "-members") | nindent 2 }}
+{{- $metadata := include "quord.metadata" (list . "member" "") | fromYaml }}
+metadata: {{- set $metadata "name" (include "quord.membersService" .) | toYaml | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "quord.selector" (list . "member") | nindent 4 }}
+  selector: {{- include "quord.podSelector" (list . "member") | nindent 4 }}
   ports:
     - { name: client, port: 2379, appProtocol: tcp }
     - { name: peer, port: 2380, appProtocol: tcp }
@@ -26,7 +27,7 @@ spec:
   {{ $key }}: {{ toJson . }}
   {{- end }}
   {{- end }}
-  selector: {{- include "quord.selector" (list . "member") | nindent 4 }}
+  selector: {{- include "quord.podSelector" (list . "member") | nindent 4 }}
   ports:
     - name: client
       port: 2379

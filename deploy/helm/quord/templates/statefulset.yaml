@@ -1,4 +1,3 @@
-{{- $name := include "quord.name" . }}
 {{- $recovery := .Values.recovery | default dict }}
 {{- $pod := include "quord.memberPod" . | fromYaml }}
 {{- with $pod.Error }}{{ fail . }}{{ end }}
@@ -26,11 +25,11 @@ spec:
   {{- else }}
   replicas: {{ int .Values.replicas }}
   {{- end }}
-  serviceName: {{ $name }}-members
+  serviceName: {{ include "quord.membersService" . }}
   # No member is ready before a quorum runs, so the pods cannot start one after the other.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{- include "quord.selector" (list . "member") | nindent 6 }}
+    matchLabels: {{- include "quord.podSelector" (list . "member") | nindent 6 }}
   updateStrategy:
     {{- if $recovery.survivor }}
     # With the feature gate MaxUnavailableStatefulSet, a pod that is not ready uses up the default
