@@ -18,7 +18,7 @@ const PAGES = globSync(["*.md", "{deploy,docs,examples}/**/*.md", "test/**/READM
 
 /** The pages whose blocks are the steps of a recovery, or of another change of members' files. */
 const PROCEDURES =
-  /^docs\/guides\/(backups|cluster|cluster-by-hand|damage|kubernetes|members-file|moving|production|recovery|two-sites|upgrading)\.md$/;
+  /^docs\/guides\/(backups|bitnami|cluster|cluster-by-hand|damage|kubernetes|members-file|moving|production|recovery|two-sites|upgrading)\.md$/;
 /** In these sections, a block has commands that do not depend on each other. */
 const INDEPENDENT = new Set(["Commands in a pod"]);
 

@@ -1,4 +1,5 @@
 /** The parts of the suite, in the order in which they run. */
+import { BITNAMI_PARTS } from "./bitnami/move.ts";
 import {
   evictLeader,
   installByGuide,
@@ -29,4 +30,5 @@ export const PARTS: Readonly<Record<string, Part>> = {
   takeover: { run: takeOver },
   rolling: { run: rollingUpgrade },
   upgrade: { prepare: lastImage, run: upgradeLastRelease },
+  ...BITNAMI_PARTS,
 };
