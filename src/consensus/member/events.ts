@@ -125,8 +125,10 @@ export class Events implements LoopEvents, ApplierEvents {
   }
 
   applied(): void {
-    const { clusterLogger, versions, reads, leaseExpiry, appliedLog, lost } = this.#parts();
+    const { clusterLogger, versions, reads, leaseExpiry, appliedLog, lost, compactor } =
+      this.#parts();
     appliedLog.applied();
+    compactor.applied();
     clusterLogger.applied();
     versions.applied();
     reads.release();

@@ -80,6 +80,7 @@ test("whoever writes has a turn after each slice of a compaction, not only after
     await compactor.step(() => {});
     assert.ok(time.passed <= steps, "a step has one turn");
     put(store, `key ${steps}`);
+    compactor.applied();
   }
   await compactor.finished(KEYS);
   assert.equal(store.keyCount, KEYS);
@@ -119,6 +120,7 @@ async function restOf(options: { busy: boolean; awaited: boolean }): Promise<num
   if (options.awaited) void compactor.finished(REVISIONS);
   for (let steps = 1; store.compactionsPending > 0; steps++) {
     if (options.busy) put(store, `key ${steps}`);
+    compactor.applied();
     if (compactor.isDue) await compactor.step(() => {});
     else await Promise.resolve();
   }
@@ -133,14 +135,14 @@ test("a compaction takes its time while others write, unless somebody waits for 
   assert.ok(calm > 4 * quick && calm <= 10 * quick, `${calm} ms, ${quick} ms when nobody writes`);
 });
 
-test("one write slows a compaction down for a tenth of a second", async () => {
+test("a write just before a compaction slows it down for a tenth of a second", async () => {
   const store = newStore();
   for (let i = 0; i < KEYS; i++) put(store, `key ${i}`);
   const time = new Turns();
   const compactor = newCompactor(store, time);
-  store.compact(KEYS);
-  await compactor.step(() => {});
   put(store, "key");
+  compactor.applied();
+  store.compact(KEYS);
   while (store.compactionsPending > 0) await compactor.step(() => {});
   assert.equal(time.now(), 100);
   assert.ok(time.passed > 1, "later slices follow each other at once");
@@ -170,6 +172,7 @@ test("a compaction that goes on for long takes no more time than it must", async
   const rests = new Set<number>();
   for (let steps = 1; store.compactionsPending > 0; steps++) {
     put(store, `key ${steps}`);
+    compactor.applied();
     const before = time.now();
     if (compactor.isDue) await compactor.step(() => {});
     else await Promise.resolve();
@@ -193,6 +196,7 @@ for (const [clients, sliceMs, pauseMs] of [
     const compact = <T>(slice: () => T): { step: T } => {
       void time.sleep(sliceMs);
       if (clients === "write") put(store, "key");
+      compactor.applied();
       return { step: slice() };
     };
     const compactor = newCompactor(store, time, () => {}, { compact });

@@ -54,9 +54,8 @@ export class Compactor {
   #job: Job | undefined;
   #loader: PageLoader | undefined;
   #isResting = false;
-  /** The current revision of the store when the last pause, or the compaction, began. */
-  #revision = 0;
-  /** When a compaction last saw that revision change. */
+  /** The revision of the store after the latest entries, and when it last changed. */
+  #revision: number;
   #writtenAt = Number.NEGATIVE_INFINITY;
   #waiting: { revision: number; done: () => void }[] = [];
   /** All compactions up to this revision are finished. */
@@ -74,6 +73,7 @@ export class Compactor {
     onDone: (result: CompactionResult, tookMs: number) => void;
   }) {
     this.#store = options.store;
+    this.#revision = options.store.currentRevision;
     this.#pages = options.pages;
     this.#slicer = options.slicer;
     this.#time = options.time;
@@ -86,6 +86,13 @@ export class Compactor {
 
   get isDue(): boolean {
     return !this.#isResting && (this.#job !== undefined || this.#store.compactionsPending > 0);
+  }
+
+  /** Entries were applied. */
+  applied(): void {
+    const { currentRevision } = this.#store;
+    if (currentRevision !== this.#revision) this.#writtenAt = this.#time.now();
+    this.#revision = currentRevision;
   }
 
   /** Resolves when the compaction to the revision, or a later one, is finished. */
@@ -110,7 +117,6 @@ export class Compactor {
     if (this.#job === undefined) {
       this.#begunAt = this.#batchBegunAt = begun;
       this.#workMs = 0;
-      this.#revision = this.#store.currentRevision;
       this.#job = this.#store.runCompaction(() => (this.#isUrgent ? "urgent" : "usual"));
     }
     const job = this.#job;
@@ -182,10 +188,7 @@ export class Compactor {
    * compaction is not urgent, and it has run for less than `CALM.maxMs`.
    */
   #mayTakeLong(): boolean {
-    const { currentRevision } = this.#store;
     const now = this.#time.now();
-    if (currentRevision !== this.#revision) this.#writtenAt = now;
-    this.#revision = currentRevision;
     const isBusy = now - this.#writtenAt < WRITING_MS;
     const isEarly = now - this.#begunAt < CALM.maxMs;
     return isBusy && isEarly && !this.#isUrgent;
