@@ -185,6 +185,20 @@ test("the txn of a rollback is compared and written in slices", () => {
   assert.ok([...transaction.execute(plan, state.store.begin(), unwanted)].length >= 8);
 });
 
+for (const [parts, change] of [
+  ["compares", (shop: Shop) => shop.put("a/new")],
+  ["writes", (shop: Shop) => shop.apply(REQUEST.deleteRange, api.DeleteRangeRequest, RANGE)],
+] as const) {
+  test(`a txn with many ${parts} is encoded in slices`, () => {
+    const shop = new Shop();
+    shop.fill(2000, "good");
+    change(shop);
+    const plan = shop.plan(shop.revision - 1);
+    assert.equal(toEnd(plan.prepare()), undefined);
+    assert.ok([...plan.encode()].length >= 5);
+  });
+}
+
 test("the names of many skipped keys are encoded in slices", () => {
   const shop = new Shop();
   shop.grant(1n);

@@ -172,6 +172,15 @@ test("a compaction at the current revision hides nothing from a txn that only re
   assert.equal(toEnd(transaction.read(txn, 2, new TxnReply(0))), undefined);
 });
 
+test("a txn that only reads stops when its reply is dropped", (t) => {
+  const { store, transaction } = newState();
+  const { mock } = t.mock.method(store, "range");
+  const reply = new TxnReply(0, () => mock.callCount() < 2);
+  const txn = decoded({ success: Array(5).fill({ requestRange: keys("a") }) });
+  assert.equal(toEnd(transaction.read(txn, 1, reply)), undefined);
+  assert.deepEqual([mock.callCount(), reply.finish(NO_BYTES)], [2, undefined]);
+});
+
 test("a member on which no client waits makes the same writes", () => {
   const { store, lessor, transaction } = newState();
   lessor.grant(1n, 60, 0);

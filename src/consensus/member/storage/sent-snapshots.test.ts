@@ -55,12 +55,14 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER], heldEntriesByt
     compactionOperations: 0,
   };
   const state = { appliedIndex: 100 };
-  const world = { isStopped: false, position, match: 0, released: (): void => {} };
+  const latestImage: { isSpared?: boolean | undefined; onCancel?: (() => void) | undefined } = {};
+  const world = { isStopped: false, position, latestImage, match: 0, released: (): void => {} };
   const snapshots = new SentSnapshots({
     db,
     state,
     images: {
-      open: () => {
+      open: (options = {}) => {
+        world.latestImage = options;
         opened++;
         return new PinnedImage(db.pin(), { read: async () => {}, close: () => opened-- }).hold();
       },
@@ -103,6 +105,18 @@ test("a snapshot says which entry and which members its page file holds", async 
   const { voters, learners }: ConfState = confState;
   assert.deepEqual([voters, learners], [[SELF, OTHER], [LEARNER]]);
   assert.deepEqual([...snapshot!.data], [3, 5]);
+});
+
+test("after three snapshots were cancelled for space, only the next one is spared", async () => {
+  const { snapshots, world, send } = sending();
+  const spared: number[] = [];
+  for (let attempt = 1; attempt <= 8; attempt++) {
+    await send(OTHER);
+    if (world.latestImage.isSpared) spared.push(attempt);
+    else world.latestImage.onCancel?.();
+    snapshots.sent(OTHER, false);
+  }
+  assert.deepEqual(spared, [4, 8]);
 });
 
 test("no snapshot goes to a member that the page file does not list, and raft learns that", async () => {
