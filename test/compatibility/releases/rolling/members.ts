@@ -2,13 +2,18 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { metric } from "../../../lib/cluster/metrics.ts";
 import type { Program, Target } from "../../../lib/cluster/node.ts";
 import type { Daemon } from "../../../lib/daemon.ts";
 import { Client } from "../../../lib/grpc.ts";
+import { eventually } from "../../../lib/until.ts";
 import type { Fixture } from "../fixture.ts";
 import type { Build } from "../releases.ts";
 
 const ROLES = ["", "", "", "replica"];
+/** A member cuts its log after this many entries, and then keeps as many for the others. */
+export const LOG_ENTRIES = 200;
+const LOG_FLAGS = `--snapshot-count ${LOG_ENTRIES} --snapshot-catchup-entries ${LOG_ENTRIES}`;
 const PROBE_PAUSE_MS = 500;
 /** This limit only turns a hang into a failure. */
 const READY_MS_MAX = 120_000;
@@ -36,12 +41,13 @@ export function flagsFor(members: readonly Member[]): string {
 export class Member implements Target, Replaceable {
   readonly name: string;
   readonly endpoint: string;
+  readonly isVoter: boolean;
   /** This client has the certificate of the user `app`. */
   readonly client: Client;
   program: Program = "quord";
   isServing = false;
   readonly #fixture: Fixture;
-  readonly #probeUrl: string;
+  readonly #probeAddress: string;
   #daemon: Daemon | undefined;
 
   constructor(fixture: Fixture, number: number) {
@@ -49,23 +55,53 @@ export class Member implements Target, Replaceable {
     const tls = { ca: read("ca.crt"), cert: read("app.crt"), key: read("app.key") };
     this.name = `m${number}`;
     this.endpoint = `127.0.0.${number}:2379`;
+    this.isVoter = ROLES[number - 1] === "";
     this.client = new Client(this.endpoint, { ...tls, serverName: "localhost" });
     this.#fixture = fixture;
-    this.#probeUrl = `http://127.0.0.${number}:2381`;
+    this.#probeAddress = `127.0.0.${number}:2381`;
   }
 
   async runAs({ name, quord }: Build): Promise<void> {
-    // The member gets its share of the load until it has exited.
-    await this.#daemon?.stop();
-    this.isServing = false;
+    await this.stop("SIGTERM");
     this.program = name === "today" ? "quord" : `quord-${name}`;
     const flags = `--name ${this.name} --members-file members --certs certs --bcrypt-cost 4`;
     this.#daemon = await start(
       this.#fixture,
-      `'${quord}' ${flags} --listen-metrics-urls ${this.#probeUrl}`,
-      `${this.#probeUrl}/readyz`,
+      `'${quord}' ${flags} ${LOG_FLAGS} --listen-metrics-urls http://${this.#probeAddress}`,
+      `http://${this.#probeAddress}/readyz`,
     );
     this.isServing = true;
+  }
+
+  /** The member gets its share of the load until it has exited. */
+  async stop(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    await this.#daemon?.stop(signal);
+    this.isServing = false;
+  }
+
+  signal(name: "SIGSTOP" | "SIGCONT"): void {
+    process.kill(this.#daemon!.pid, name);
+  }
+
+  /** Takes the leadership from whichever of the voters has it. */
+  async lead(voters: readonly Member[]): Promise<void> {
+    const id = `$(quordctl ${flagsFor([this])} endpoint status | cut -d, -f2)`;
+    await eventually(() => this.#fixture.run(`quordctl ${flagsFor(voters)} move-leader ${id}`));
+  }
+
+  async isLeader(): Promise<boolean> {
+    return (await metric(this.#probeAddress, "etcd_server_is_leader")) === 1;
+  }
+
+  /** The number of snapshots that the present process has sent or received. */
+  snapshots(direction: "send" | "receive"): Promise<number> {
+    return metric(this.#probeAddress, `etcd_network_snapshot_${direction}_success`);
+  }
+
+  /** The revision in the database file of a stopped member. */
+  async storedRevision(): Promise<number> {
+    const status = `quordutl snapshot status ${this.name}.etcd/member/snap/db -w json`;
+    return JSON.parse(await this.#fixture.run(status)).revision;
   }
 }
 

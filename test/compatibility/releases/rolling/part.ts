@@ -1,22 +1,21 @@
 /**
- * A cluster with users, a replica and a backup is upgraded under load, one process at a time, and
- * then downgraded. The clients' history must be linearizable, and their watches complete.
+ * A cluster with users, a replica and a backup is upgraded under load and faults, one process at a
+ * time, and then downgraded. The clients' history must be linearizable, and their watches complete.
  */
 import assert from "node:assert/strict";
 import { say } from "../../../lib/cluster/command.ts";
 import { Load } from "../../../lib/cluster/load.ts";
 import { checkHistory } from "../../../lib/history/index.ts";
-import { eventually, until } from "../../../lib/until.ts";
+import { eventually } from "../../../lib/until.ts";
 import { Fixture } from "../fixture.ts";
 import type { Pair, Part } from "../part.ts";
 import type { Build } from "../releases.ts";
 import { backupOf, flagsFor, type Member, prepareMembers } from "./members.ts";
+import { untilAllTakePuts, Voters } from "./voters.ts";
 
 /** Two busy cores must still carry this load beside a member that catches up. */
 const REQUESTS_PER_SECOND = 20;
-/** Each member must acknowledge this many puts after each step. */
-const PUTS_PER_STEP = 5;
-/** The gRPC codes that a restart may cause: cancelled, deadline exceeded, and unavailable. */
+/** The gRPC codes that a fault may cause: cancelled, deadline exceeded, and unavailable. */
 const OUTAGE = /^(watch: )?(1|4|14) /;
 /** The load uses expired leases, and a change of users refuses requests in flight, as in etcd. */
 const REFUSAL = /lease not found|revision of auth store is old/;
@@ -52,7 +51,7 @@ export const ROLLING: Part = {
       observers: members.length,
     });
     try {
-      await upgradeAndDowngrade(fixture, members, builds, load);
+      await upgradeAndDowngrade(fixture, members, builds, load, seed);
     } finally {
       load.abort();
       for (const { client } of members) client.close();
@@ -77,36 +76,30 @@ async function upgradeAndDowngrade(
   members: readonly Member[],
   { before, after }: Pair<Build>,
   load: Load,
+  seed: number,
 ): Promise<void> {
   const ctl = (...commands: string[]): Promise<string> =>
     fixture.run(...commands.map((command) => `quordctl ${flagsFor(members)} ${command}`));
   const backup = backupOf(fixture, members);
+  const voters = new Voters(members, load, seed);
   // The backup comes last both times, so each build of it follows members of the other build.
-  const rollTo = async (build: Build): Promise<void> => {
-    for (const one of [...members, backup]) {
-      await one.runAs(build);
+  const roll = async (from: Build, to: Build): Promise<void> => {
+    await voters.roll({ from, to });
+    for (const one of [...members.filter(({ isVoter }) => !isVoter), backup]) {
+      await one.runAs(to);
       await untilAllTakePuts(load, members);
     }
-    say(`rolling: all processes run ${build.name} at revision ${load.revision}`);
+    say(`rolling: all processes run ${to.name} at revision ${load.revision}`);
   };
   await Promise.all(members.map((member) => member.runAs(before)));
   await ctl(...USERS);
   await backup.runAs(before);
   load.start();
   await untilAllTakePuts(load, members);
-  await rollTo(after);
+  await roll(before, after);
   await ctl(...LATER_USER, `compaction ${load.watchedRevision} --physical`);
-  await rollTo(before);
+  await roll(after, before);
   await load.stop();
-}
-
-async function untilAllTakePuts({ operations }: Load, members: readonly Member[]): Promise<void> {
-  const from = operations.length;
-  const putsAt = ({ name }: Member): number =>
-    operations
-      .slice(from)
-      .filter((one) => one.by === name && one.request.kind === "put" && one.answer).length;
-  await until(() => members.every((member) => putsAt(member) >= PUTS_PER_STEP));
 }
 
 function checkLoad({ operations, watches, late, failures }: Load): void {
