@@ -1,7 +1,7 @@
 /** A table with the figures of each program, and quord's as a share of each other's. */
 import { median } from "../../test/lib/figures.ts";
 import { CORES, table } from "../lib/report.ts";
-import type { Contender } from "./options.ts";
+import type { Contender } from "./sides.ts";
 
 /** The figures are in the order of the contenders. NaN leaves a cell empty. */
 export type Row = readonly [label: string, figures: readonly number[]];

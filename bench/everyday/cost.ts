@@ -1,25 +1,17 @@
-/** What warm members cost their disks and processors under the traffic of a small Kubernetes cluster. */
-import { say } from "../../test/lib/cluster/command.ts";
-import { type Memory, memoryMib } from "../../test/lib/memory.ts";
+/** The options and the table of the part `cost`. */
 import { type Figures, printComparison, rowsOf } from "./comparison.ts";
-import type { Outcome } from "./driver.ts";
-import { type Contender, number, numbers } from "./options.ts";
-import { MEMBERS, type Side, startSides, stopSides, together } from "./sides.ts";
-import { countThreads, type ThreadWork } from "./threads.ts";
-import type { DiskWork } from "./volume.ts";
+import { COST, measureCost, perWrite, type Sample } from "./measure/cost.ts";
+import { number, numbers } from "./options.ts";
+import type { Contender } from "./sides.ts";
 
-const RATES = numbers("rate", [8, 80]);
-/** Members count as warm after the calls of this many seconds. */
-const WARM_SECONDS = 600;
-const SETTLE_SECONDS = number("settle", 20);
-const SECONDS = number("seconds", 120);
-
-type Sample = Outcome & ThreadWork & DiskWork & { isEtcd: boolean; memory: readonly Memory[] };
+const RATES = numbers("rate", COST.rates);
+const SETTLE_SECONDS = number("settle", COST.settleSeconds);
+const SECONDS = number("seconds", COST.seconds);
 
 const FIGURES: Figures<Sample> = {
-  "block writes for a write and member": (s) => s.blockWrites / s.writes / MEMBERS,
-  "flushes for a write and member": (s) => s.flushes / s.writes / MEMBERS,
-  "KiB for a write and member": (s) => s.writtenKib / s.writes / MEMBERS,
+  "block writes for a write and member": (s) => perWrite(s, "blockWrites"),
+  "flushes for a write and member": (s) => perWrite(s, "flushes"),
+  "KiB for a write and member": (s) => perWrite(s, "writtenKib"),
   "CPU time, ms/s": (s) => s.cpuMs / s.seconds,
   "waits for a core, ms/s": (s) => s.queuedMs / s.seconds,
   "wake-ups for a call, all threads": (s) => s.wakeUps / s.calls,
@@ -33,37 +25,13 @@ const FIGURES: Figures<Sample> = {
 
 export async function cost(contenders: readonly Contender[]): Promise<void> {
   for (const rate of RATES) {
-    const sides = await startSides(contenders, { rate });
-    const warmCalls = number("warm", rate * WARM_SECONDS);
-    await together(sides, { kind: "mix", calls: warmCalls });
-    await together(sides, { kind: "forget" });
-    for (const volume of sides.flatMap(({ volumes }) => volumes)) volume.sync();
-    // Pauses between calls lead through code that the warm-up has not run.
-    await together(sides, { kind: "traffic", seconds: SETTLE_SECONDS });
-    say(`measuring ${rate} calls/s for ${SECONDS} s`);
-    const samples = await Promise.all(sides.map(async (side) => [await measure(side)]));
-    await stopSides(sides);
+    const warmCalls = number("warm", rate * COST.warmSeconds);
+    const plan = { rate, warmCalls, settleSeconds: SETTLE_SECONDS, seconds: SECONDS };
+    const samples = await measureCost(contenders, plan);
     printComparison(contenders, rowsOf(FIGURES, samples), [
       `${rate} calls/s for ${SECONDS} s, on three members of each program at the same time.`,
       `Before that, each cluster had ${warmCalls} such calls one after the other, a compaction,`,
       `and ${SETTLE_SECONDS} s of this load. CPU time, waits and wake-ups are those of all three.`,
     ]);
   }
-}
-
-async function measure({ program, cluster, volumes, driver }: Side): Promise<Sample> {
-  const before = volumes.map((volume) => volume.work());
-  const growth = (name: keyof DiskWork): number =>
-    volumes.reduce((sum, volume, at) => sum + volume.work()[name] - before[at]![name], 0);
-  const threadWork = countThreads(cluster);
-  const outcome = await driver.take({ kind: "traffic", seconds: SECONDS });
-  return {
-    ...outcome,
-    ...threadWork(),
-    blockWrites: growth("blockWrites"),
-    flushes: growth("flushes"),
-    writtenKib: growth("writtenKib"),
-    isEtcd: program === "etcd",
-    memory: cluster.nodes.map(({ pid }) => memoryMib(pid)),
-  };
 }

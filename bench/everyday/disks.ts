@@ -1,26 +1,14 @@
-/** Latencies and the highest steady rate on cheap disks, which `throttle.ts` defines. */
-import { existsSync } from "node:fs";
-import { Maintenance } from "../../test/lib/api.ts";
-import { say, skip } from "../../test/lib/cluster/command.ts";
+/** The options and the tables of the part `disks`. */
 import { type Figures, printComparison, rowsOf } from "./comparison.ts";
-import { type Outcome, rateOf } from "./driver.ts";
-import { type Contender, chosenDisks, number, refuse } from "./options.ts";
-import { type Side, startSides, stopSides, together } from "./sides.ts";
-import { SlowDisks } from "./slow-disks.ts";
-import { countThreads, type ThreadWork } from "./threads.ts";
-import type { Limits } from "./throttle.ts";
+import { rateOf } from "./driver.ts";
+import { type Disk, DISKS, measureDisks, type Plan, type Sample } from "./measure/disks.ts";
+import { chosenDisks, number, refuse } from "./options.ts";
+import type { Contender } from "./sides.ts";
 
-const DISKS = chosenDisks.map(diskOf);
-const WARM_CALLS = number("warm", 3000);
-const SECONDS = number("seconds", 60);
-const CALLERS = number("callers", 64);
-/** The first seconds fill the members' buffers. The others span several commits of the database. */
-const FLAT_OUT = { uncountedSeconds: 5, seconds: 15 };
-
-interface Sample {
-  readonly paced: Outcome;
-  readonly flatOut: Outcome & ThreadWork;
-}
+const CHOSEN = chosenDisks.map(diskOf);
+const WARM_CALLS = number("warm", DISKS.warmCalls);
+const SECONDS = number("seconds", DISKS.seconds);
+const CALLERS = number("callers", DISKS.callers);
 
 const FIGURES: Figures<Sample> = {
   "p50, ms": (s) => s.paced.medianMs,
@@ -34,49 +22,18 @@ const FIGURES: Figures<Sample> = {
 };
 
 export async function disks(contenders: readonly Contender[]): Promise<void> {
-  if (!existsSync("/dev/fuse")) skip("slow disks need FUSE");
-  const rate = number("rate", 40);
-  const slow = new SlowDisks();
-  const sides = await startSides(contenders, { rate, beforeMount: (volume) => slow.add(volume) });
-  await together(sides, { kind: "mix", calls: WARM_CALLS });
-  for (const { label, limits } of DISKS) {
-    await prepare(sides, rate);
-    say(`measuring ${label}`);
-    slow.limit(limits);
-    const samples = await measure(sides);
-    slow.limit({});
+  const rate = number("rate", DISKS.rate);
+  const plan: Plan = { ...DISKS, rate, warmCalls: WARM_CALLS, seconds: SECONDS, callers: CALLERS };
+  for await (const [label, samples] of measureDisks(contenders, CHOSEN, plan)) {
     printComparison(contenders, rowsOf(FIGURES, samples, `${label}: `), [
       `${rate} calls/s for ${SECONDS} s, on three members of each program at the same time.`,
       "Each minute has a compaction at 40 s. The highest steady rate is that of answered calls",
-      `when ${CALLERS} callers never pause, over ${FLAT_OUT.seconds} s after a run-up.`,
+      `when ${CALLERS} callers never pause, over ${plan.flatOutSeconds} s after a run-up.`,
     ]);
   }
-  await stopSides(sides);
 }
 
-/** Leaves a compact store, with the revisions of one minute for the next compaction. */
-async function prepare(sides: readonly Side[], rate: number): Promise<void> {
-  await together(sides, { kind: "forget" });
-  // Otherwise quord would shrink its file on the slow disk, during the measurement.
-  const nodes = sides.flatMap(({ cluster }) => cluster.nodes);
-  for (const { client } of nodes) await client.call(Maintenance.method.defragment, {});
-  await together(sides, { kind: "mix", calls: 60 * rate, callers: 16 });
-  await together(sides, { kind: "traffic", seconds: 2 });
-  for (const volume of sides.flatMap(({ volumes }) => volumes)) volume.sync();
-}
-
-async function measure(sides: readonly Side[]): Promise<Sample[][]> {
-  const paced = await together(sides, { kind: "traffic", seconds: SECONDS });
-  const samples = sides.map(async ({ cluster, driver }, at) => {
-    await driver.take({ kind: "mix", callers: CALLERS, seconds: FLAT_OUT.uncountedSeconds });
-    const threadWork = countThreads(cluster);
-    const flatOut = await driver.take({ kind: "mix", callers: CALLERS, seconds: FLAT_OUT.seconds });
-    return [{ paced: paced[at]!, flatOut: { ...flatOut, ...threadWork() } }];
-  });
-  return Promise.all(samples);
-}
-
-function diskOf(word: string): { label: string; limits: Limits } {
+function diskOf(word: string): Disk<string> {
   const [, amount, unit] = /^([1-9]\d*)(iops|ms)$/.exec(word) ?? [];
   if (unit === "iops") return { label: `${amount} IOPS`, limits: { iops: Number(amount) } };
   if (unit === "ms") return { label: `${amount} ms a flush`, limits: { flushMs: Number(amount) } };

@@ -8,8 +8,8 @@ import { generate } from "../lib/generate.ts";
 import { LOADS, type Load, READ_KEY, type Sample } from "../lib/loads.ts";
 import { cpuSecondsOf, peakMibOf, secondsOf } from "../lib/usage.ts";
 import { type Figures, printComparison, type Row, rowsOf } from "./comparison.ts";
-import { type Contender, number } from "./options.ts";
-import { inTurn, type Side, startSides, stopSides } from "./sides.ts";
+import { number } from "./options.ts";
+import { type Contender, inTurn, type Side, startSides, stopSides } from "./sides.ts";
 
 const WARM_CALLS = number("warm", 30_000);
 const ROUNDS = number("rounds", 5);

@@ -4,11 +4,7 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import type { Program } from "../../test/lib/cluster/node.ts";
 import { builtCommit } from "../lib/commit.ts";
-
-export interface Contender {
-  readonly name: string;
-  readonly program: Program;
-}
+import type { Contender } from "./sides.ts";
 
 const text = { type: "string" } as const;
 const NUMBERS = {

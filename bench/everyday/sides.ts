@@ -1,11 +1,16 @@
 /** The sides of a comparison: three members of each program, which all run at the same time. */
 import { Cluster } from "../../test/lib/cluster/cluster.ts";
 import { say } from "../../test/lib/cluster/command.ts";
+import type { Program } from "../../test/lib/cluster/node.ts";
 import { type Driver, type Outcome, type Step, startDriver } from "./driver.ts";
-import type { Contender } from "./options.ts";
 import { Volume } from "./volume.ts";
 
 export const MEMBERS = 3;
+
+export interface Contender {
+  readonly name: string;
+  readonly program: Program;
+}
 
 export interface Side extends Contender {
   readonly cluster: Cluster;

@@ -29,7 +29,6 @@ import type { Order } from "./rounds.ts";
 const ROUNDS = 3;
 /** A part that hangs fails after this time for each of its rounds, so that the others still run. */
 const ROUND_DEADLINE_MS = 60 * 60_000;
-const IN_OWN_NETWORK = { execPath: "unshare", execArgv: ["--net", process.execPath] };
 const NAMES = Object.keys(PARTS) as readonly PartName[];
 
 const { values, positionals } = parseArgs({
@@ -69,12 +68,16 @@ function copyOfPages(): string {
 
 /** Resolves with undefined if the part fails. Its process prints why. */
 async function measure(order: Order): Promise<Result | undefined> {
-  const { rival: name, hasOwnNetwork } = PARTS[order.name];
+  const { rival: name, namespace } = PARTS[order.name];
   const rival = name && { name, version: name === "etcd" ? versionOf("etcd") : VERSIONS.consul };
   const versions = { quordVersion: versionOf("quord"), ...(rival && { rival }) };
   const date = new Date().toISOString().slice(0, 10);
   const timeout = order.rounds * ROUND_DEADLINE_MS;
-  const options = { timeout, ...(hasOwnNetwork && IN_OWN_NETWORK) };
+  const within = namespace && {
+    execPath: "unshare",
+    execArgv: [`--${namespace}`, process.execPath],
+  };
+  const options = { timeout, ...within };
   const child = fork(join(import.meta.dirname, "rounds.ts"), [JSON.stringify(order)], options);
   let figures: Figure[] | undefined;
   child.once("message", (message: Figure[]) => (figures = message));

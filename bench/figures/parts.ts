@@ -1,6 +1,13 @@
 /** How each part of the published figures is measured. `pages/sections.ts` says it in words. */
 import { emptyMember, firstStart, idleMembers } from "./at-rest.ts";
-import { alone, besideConsul, besideEtcd, type Part, withEtcdAtOnce } from "./compare.ts";
+import {
+  alone,
+  besideConsul,
+  besideEtcd,
+  type Part,
+  withEtcdAtOnce,
+  withEtcdOnVolumes,
+} from "./compare.ts";
 import { dnsOfConsul, dnsOfQuord } from "./consul/dns.ts";
 import { keysOfConsul, keysOfQuord } from "./consul/keys.ts";
 import { everyday } from "./everyday.ts";
@@ -13,6 +20,7 @@ import { production } from "./production.ts";
 import { largeStore } from "./size/measure.ts";
 import { slowReads } from "./slow-reads.ts";
 import { oneMember, threeMembers } from "./small-values.ts";
+import { cheapDisks, loneClient, warmMembers } from "./warm.ts";
 import { manyWatchers } from "./watchers.ts";
 
 const WRITES: readonly LoadName[] = ["create", "update", "catch-up"];
@@ -58,6 +66,9 @@ export const PARTS: Readonly<Record<PartName, Part>> = {
   empty: once(besideEtcd(emptyMember)),
   idle: once(besideEtcd(idleMembers)),
   everyday: once(withEtcdAtOnce([everyday])),
+  warm: once(withEtcdOnVolumes(warmMembers)),
+  disks: once(withEtcdOnVolumes(cheapDisks)),
+  lone: once(withEtcdOnVolumes(loneClient)),
   "little-cpu": once(
     withEtcdAtOnce([
       littleCpu("neighbours-3", { neighbours: 3 }),

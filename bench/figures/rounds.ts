@@ -20,7 +20,7 @@ process.once("disconnect", () => process.exit(1));
 
 const { name, rounds, isQuick } = JSON.parse(process.argv[2]!) as Order;
 const part = PARTS[name];
-if (part.hasOwnNetwork) must("ip link set dev lo up");
+if (part.namespace === "net") must("ip link set dev lo up");
 const all: Record<Side, Round[]> = { quord: [], rival: [] };
 for (let round = 1; round <= rounds; round++) {
   const first = round % 2 === 1 ? "quord" : "rival";

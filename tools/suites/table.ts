@@ -144,7 +144,7 @@ export const SUITES: Groups = {
 
 export const BENCHMARKS: Groups = {
   "How fast is quord beside etcd?": table("bench", [
-    ["figures", "figures/main.ts", 105, "root, cc, dnsperf, micromamba, etcd", "published figures"],
+    ["figures", "figures/main.ts", 120, "root, cc, dnsperf, micromamba, etcd", "published figures"],
     ["everyday", "everyday/main.ts", 16, "root, etcd", "light load, one client, cheap disks"],
     ["long-reads", "long-reads.ts", 3, "etcd", "watchers catch up, a streamed list, a restart"],
     ["tls", "tls.ts", 4, "etcd", "small puts and gets with TLS, and with users"],

@@ -8,7 +8,7 @@ when its peak memory is read.`,
   },
   three: {
     title: "Small values on three members",
-    text: `The loads are the same, and the clients are spread over all members.`,
+    text: `The same loads are spread over all members.`,
   },
   consul: {
     title: "Puts and gets beside Consul",
@@ -19,7 +19,7 @@ connection to the leader, and each load runs for 3 s after a warm-up.
 - quord is called over gRPC, and Consul over HTTP/1.1, without a client agent in between.
 - Consul's gets use \`?consistent&raw\`. Its default reads are cheaper, but not linearizable.
 - quord keeps every revision in a database file. Consul keeps only the current values, in memory.
-- This Consul is the newest on conda-forge, but it is years old. Later versions may be faster.`,
+- This Consul, conda-forge's newest, is years old. Later versions may be faster.`,
   },
   dns: {
     title: "DNS beside Consul",
@@ -33,22 +33,37 @@ development mode, with \`use_cache\`. So both answer from a copy in memory that 
 client acts as three API servers with their watches. It sends about 290 writes and 40 gets per
 second, and once a minute it compacts and lists all pods. The warm-up lasts a minute.
 
-Latency counts from the time at which a request on one object was due. Disk writes are those of the
-whole machine. Reads are what system calls return from files and sockets, which leaves out etcd's
+Latency counts from when a request on one object was due. Disk writes are the
+whole machine's. Reads are what system calls return from files and sockets, which leaves out etcd's
 mapped database. The traffic of 5,000 nodes overloads two cores with either program.`,
   },
   everyday: {
     title: "Everyday load",
     text: `The same traffic runs for 1,000 pods, which is eight requests per second. Both programs
-run at the same time. The members are new, so V8 is still compiling quord's code.
-[Warm members](#warm-members-and-cheap-disks) have their own tables.`,
+run at the same time. V8 is still compiling the new members' code.`,
+  },
+  warm: {
+    title: "Warm members",
+    text: `Both clusters carry this traffic at once, without TLS, for two minutes after ten minutes'
+worth of requests. Each member has its own ext4 in memory.
+[Disk work](../design/004-everyday-load.md) is per write and member.`,
+  },
+  disks: {
+    title: "Cheap disks",
+    text: `On slowed disks, such members get 40 requests per second for a minute, with a compaction.
+Throughput is that of 64 clients that never pause. For quord, the shared cores limit it too.`,
+  },
+  lone: {
+    title: "One client",
+    text: `Three warm members get one linearizable request at a time, with 256-byte values. A run
+gives the medians of 15 alternating rounds.`,
   },
   "little-cpu": {
     title: "Little CPU",
     text: `Three new members carry the traffic of 2,000 pods and a lease of 5 s, and a client
 lists all pods with pauses of 2 s. The members share one core, either with busy processes or each
-under a container's CPU limit. Both programs run at the same time, on different cores. The list
-times are the medians of the first and the second minute, and the p99 latency is that of the second.
+under a container's CPU limit. Both programs run at the same time, on different cores. List
+times are each minute's median, and the p99 latency is the second minute's.
 Give a member at least 0.25 cores.`,
   },
   objects: {
@@ -115,7 +130,7 @@ it. Both write to the member's disk. CPU time and memory leave out these tools.`
     title: "A store of 20 GB",
     text: `The store has five million objects of 4 KiB, and gets 100 puts per second while it
 serves. A second member shares the disk from its catch-up until after the compaction. CPU time and
-memory are those of the first member. etcd is left out, because it advises no more than 8 GB.`,
+memory are the first member's. etcd is left out, because it advises no more than 8 GB.`,
   },
 } as const;
 
