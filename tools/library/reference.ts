@@ -14,13 +14,16 @@ import { flagsPage } from "../flags-page.ts";
 import { LIBRARIES, ROOT, writeTypes } from "./types.ts";
 
 const NOTE = "<!-- `npm run reference` writes this page from the types. -->";
+const LEGEND = "All fields are read-only.";
 const SEPARATOR = "\n// ---\n";
+/** An error that adds only its name to its base class. */
+const PLAIN_ERROR = /^class \w+ extends (\w+) \{\s+readonly name = "\w+";\s+\}$/;
 
 interface Declaration {
   readonly name: string;
   /** The docstring with its delimiters, or an empty text. */
   readonly comment: string;
-  /** The statement without `export` and `declare`. */
+  /** The statement, as `codeOf` gives it. */
   readonly code: string;
 }
 
@@ -37,7 +40,7 @@ try {
       .sort()
       .map(parsed);
     const declarations = inOrderOf(parsed(join(types, module, "index.d.ts")), files);
-    const head = `# \`quord/${name}\`\n\nThe [guide](../guides/${name}.md) shows these types in use.`;
+    const head = `# \`quord/${name}\`\n\nThe [guide](../guides/${name}.md) shows these types in use. ${LEGEND}`;
     publish(`docs/reference/${name}-api.md`, `${head}\n\n${reference(declarations)}\n`);
   }
 } finally {
@@ -74,8 +77,22 @@ function declarationOf(statement: Node): Declaration {
   return {
     name: identifiersIn(statement)[0]!,
     comment: statement.jsDoc?.at(-1)?.getText() ?? "",
-    code: statement.getText().replace(/^(export )?(declare )?/, ""),
+    code: codeOf(statement),
   };
+}
+
+/** Omits `export` and `declare`, and an optional field's `| undefined`. */
+function codeOf(statement: Node): string {
+  let code = statement.getText();
+  const visit = (node: Node): void => {
+    const text = node.getText();
+    if (/^readonly \w+\?:/.test(text)) {
+      code = code.replace(text, () => text.replace(/ \| undefined;$/, ";"));
+    }
+    node.forEachChild(visit);
+  };
+  visit(statement);
+  return code.replace(/^(export )?(declare )?/, "");
 }
 
 function identifiersIn(node: Node): string[] {
@@ -84,17 +101,34 @@ function identifiersIn(node: Node): string[] {
   return found;
 }
 
-function reference(declarations: readonly Declaration[]): string {
+function reference(all: readonly Declaration[]): string {
+  const errors = all.filter(({ code }) => PLAIN_ERROR.test(code));
+  const declarations = all.filter((declaration) => !errors.includes(declaration));
   const source = declarations.map(({ code }) => `declare ${code}`).join(SEPARATOR);
   const codes = formatted("all.d.ts", source)
     .replace(/^declare /gm, "")
+    .replaceAll("  readonly ", "  ")
     .split(SEPARATOR);
   const sections = declarations.flatMap(({ name, comment }, i) => [
     name === declarations[i - 1]?.name ? "" : `## \`${name}\``,
-    comment.replace(/^\/\*\*|\*\/$|^ \*(?!\/) ?/gm, "").trim(),
+    textOf(comment),
     `\`\`\`ts\n${codes[i]!.trim()}\n\`\`\``,
   ]);
-  return [NOTE, ...sections].filter(Boolean).join("\n\n");
+  return [NOTE, ...sections, errorTable(errors)].filter(Boolean).join("\n\n");
+}
+
+function errorTable(errors: readonly Declaration[]): string {
+  if (errors.length === 0) return "";
+  const rows = errors.map(({ name, comment, code }) => {
+    const base = PLAIN_ERROR.exec(code)![1];
+    return `| \`${name}\` | \`${base}\` | ${textOf(comment).replaceAll("\n", " ")} |`;
+  });
+  const head = ["| class and `name` | extends | meaning |", "| --- | --- | --- |"];
+  return ["## Other errors", "", ...head, ...rows].join("\n");
+}
+
+function textOf(comment: string): string {
+  return comment.replace(/^\/\*\*|\*\/$|^ \*(?!\/) ?/gm, "").trim();
 }
 
 function formatted(path: string, input: string): string {
