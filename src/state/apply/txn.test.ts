@@ -176,7 +176,7 @@ test("a txn that only reads stops when its reply is dropped", (t) => {
   const { store, transaction } = newState();
   const { mock } = t.mock.method(store, "range");
   const reply = new TxnReply(0, () => mock.callCount() < 2);
-  const txn = decoded({ success: Array(5).fill({ requestRange: keys("a") }) });
+  const txn = decoded({ success: ["a", "b", "c"].map((key) => ({ requestRange: keys(key) })) });
   assert.equal(toEnd(transaction.read(txn, 1, reply)), undefined);
   assert.deepEqual([mock.callCount(), reply.finish(NO_BYTES)], [2, undefined]);
 });
