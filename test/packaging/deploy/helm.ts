@@ -1,5 +1,6 @@
 /** helm, and the chart as helm renders it. */
 import { execFileSync } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { ROOT } from "../../lib/binaries.ts";
@@ -35,6 +36,22 @@ export function helm(words: readonly string[], values: object, kubeconfig = "/de
     stdio: "pipe",
     timeout: 120_000,
   });
+}
+
+/** Installs a post-renderer that runs a script of sed, and returns the flag that selects it. */
+export function postRenderer(script: string): string {
+  const folder = join(HOME, ".local/share/helm/plugins/sed");
+  const plugin = {
+    apiVersion: "v1",
+    type: "postrenderer/v1",
+    name: "sed",
+    version: "1.0.0",
+    runtime: "subprocess",
+    runtimeConfig: { platformCommand: [{ command: "/bin/sed", args: ["-E", script] }] },
+  };
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "plugin.yaml"), JSON.stringify(plugin));
+  return "--post-renderer=sed";
 }
 
 /** The path of a temporary copy of a commit's chart. */

@@ -49,10 +49,10 @@ export class Release {
   }
 
   /** Installs, or changes some values and keeps the others. Gives the notes, or throws a refusal. */
-  apply(values: object, chart = CHART, reuse = "--reuse-values"): string {
+  apply(values: object, chart = CHART, flag = "--reuse-values"): string {
     const words = ["upgrade", "--install", this.#name, chart, `--namespace=${this.#namespace}`];
     // The server checks each field in any case. helm's own check would double the CPU time.
-    return helm([...words, reuse, "--disable-openapi-validation"], values, this.#server.kubeconfig);
+    return helm([...words, flag, "--disable-openapi-validation"], values, this.#server.kubeconfig);
   }
 
   /** The StatefulSet, and then the Deployments and the Job. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { say } from "../../lib/cluster/command.ts";
 import type { ApiServer } from "./api-server.ts";
-import { CHART, chartOf } from "./helm.ts";
+import { CHART, chartOf, postRenderer } from "./helm.ts";
 import { Release } from "./release.ts";
 
 /** The commit of the first release that had a chart. */
@@ -23,6 +23,17 @@ export async function checkFirstChart(server: ApiServer, variants: object): Prom
     assert.deepEqual([await release.certificates(), await release.members()], before);
     say(`${name}: the first chart upgrades to this one, with its values and certificates`);
   }
+}
+
+/** Like `commonLabels` of kustomize, this post-renderer also adds its label to the selectors. */
+export async function checkPostRenderer(server: ApiServer): Promise<void> {
+  const release = await Release.prepare(server, "post-rendered");
+  const flag = postRenderer(String.raw`s,^( +)app.kubernetes.io/component: .*,&\n\1team: shop,`);
+  release.apply({}, CHART, flag);
+  assert.match(JSON.stringify(await release.workloads()), /"selector":[^}]{1,200}"team":"shop"/);
+  release.apply(NEXT, CHART, flag);
+  assert.throws(() => release.apply({ adopt: { serviceName: "other" } }), /adopt cannot change/);
+  say("a release upgrades although a post-renderer has changed its selector");
 }
 
 export async function checkPodsDown(server: ApiServer): Promise<void> {

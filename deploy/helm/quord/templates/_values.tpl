@@ -17,6 +17,11 @@ value that 0.2.0 did not have as `(.Values.group).field`, and treat a missing on
 {{ include "quord.withoutNulls" (.Values.auth).users }}
 {{- end }}
 
+{{/* The value `adopt` as JSON. Empty if it has its defaults. */}}
+{{- define "quord.adopted" -}}
+{{- if or (.Values.adopt).serviceName (.Values.adopt).selector }}{{ toJson .Values.adopt }}{{ end -}}
+{{- end }}
+
 {{/* One line for each setting that is allowed, but probably a mistake. */}}
 {{- define "quord.warnings" -}}
 {{- $size := .Values.storage.size }}

@@ -135,12 +135,12 @@ Changes that would harm a running cluster. `lookup` sees the cluster in `helm in
 {{- end }}
 {{- end }}
 
-{{- /* The API server would refuse this only after the services have lost their pods. */}}
-{{- with $statefulSet.spec }}
-{{- $selector := include "quord.podSelector" (list $ "member") | fromYaml }}
-{{- if not (and (deepEqual .selector.matchLabels $selector) (eq .serviceName (include "quord.membersService" $))) }}
-{{- fail (printf "adopt cannot change: the StatefulSet %s has the serviceName %s and the selector %s. If it belongs to another chart, see docs/guides/bitnami.md" $name .serviceName (toJson .selector.matchLabels)) }}
-{{- end }}
+{{- /*
+The API server would refuse this only after the services have lost their pods. The selector itself
+is not compared, because a post-renderer may have changed it.
+*/}}
+{{- if and $statefulSet (ne (include "quord.adopted" .) (dig "metadata" "annotations" "quord/adopt" "" $statefulSet)) }}
+{{- fail (printf "adopt cannot change: the StatefulSet %s has the serviceName %s and the selector %s. If it belongs to another chart, see docs/guides/bitnami.md" $name $statefulSet.spec.serviceName (toJson $statefulSet.spec.selector.matchLabels)) }}
 {{- end }}
 
 {{- /* A StatefulSet from before 0.9.1 has only its init container to show that it was restored. */}}

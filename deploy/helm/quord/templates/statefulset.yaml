@@ -15,6 +15,9 @@ metadata:
     {{- if .Values.tls.enabled }}
     quord/certificates: {{ include "quord.certificateSource" . | quote }}
     {{- end }}
+    {{- with include "quord.adopted" . }}
+    quord/adopt: {{ quote . }}
+    {{- end }}
     {{- with include "quord.restoreSource" . }}
     quord/restore: {{ quote . }}
     {{- end }}
