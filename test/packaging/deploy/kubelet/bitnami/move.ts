@@ -40,7 +40,7 @@ const OLD: Layout = { ...LATEST, chart: 8, version: "3.5" };
 
 export const BITNAMI_PARTS = {
   bitnami: partOf(LATEST, withMistakes),
-  "bitnami-subchart": partOf({ ...OLD, auth: "simple", isSubchart: true }, thereAndBack),
+  "bitnami-subchart": partOf({ ...OLD, auth: "simple", isSubchart: true }, withWrongBlocks),
   "bitnami-tls": partOf({ ...LATEST, hasTls: true }, thereAndBack),
   "bitnami-single": partOf({ ...OLD, auth: "off", replicas: 1 }, toTheFinish),
 };
@@ -114,6 +114,21 @@ function identityOf({ access, layout, type }: Fixture): Promise<string> {
   );
 }
 
+async function assertNoUpgrade({ type }: Fixture, ...blocks: string[]): Promise<void> {
+  await type(prepare);
+  await assert.rejects(type(...blocks));
+  assert.match(await type("helm get metadata $RELEASE"), /^REVISION: 1$/m);
+}
+
+async function withWrongBlocks(fixture: Fixture): Promise<void> {
+  // A refused release leaves this file empty, and its pods are not detached.
+  await assertNoUpgrade(fixture, ": > quord.json", subchart);
+  await assertNoUpgrade(fixture, detach, alone);
+  await move(fixture, "quord", [subchart]);
+  await fixture.type(check);
+  await moveBack(fixture);
+}
+
 /** The first attempt names an image that the node lacks. A JWT from etcd outlasts the second. */
 async function withMistakes(fixture: Fixture): Promise<void> {
   const { namespace, access, type } = fixture;
@@ -122,6 +137,7 @@ async function withMistakes(fixture: Fixture): Promise<void> {
     return fetch(`${access.url}/v3/${path}`, request);
   };
   await checkRefusedReleases(namespace);
+  await assertNoUpgrade(fixture, alone);
   const signedIn = await post("auth/authenticate", { name: "root", password: PASSWORD });
   const { token } = (await signedIn.json()) as { token: string };
 
@@ -133,6 +149,7 @@ async function withMistakes(fixture: Fixture): Promise<void> {
   await moveThere(fixture);
   assert.equal((await post("kv/range", { key: "aw==" }, token)).status, 200);
   assert.equal((await post("kv/range", { key: "aw==" }, "wrong")).status, 401);
+  assert.equal((await fetch(`${access.url}/v1/keys/k`)).status, 401);
   await checkRefusedUpgrades(namespace, RELEASE);
   await moveBack(fixture);
 }
