@@ -1,4 +1,5 @@
 import { EMPTY_BYTES, textToBytes } from "../../../../src/common/base/index.ts";
+import { api, encodeMessage } from "../../../../src/wire/proto/index.ts";
 import type { Answer, Request } from "../../../lib/history/index.ts";
 import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
 import { Dialer } from "../cluster/dialer.ts";
@@ -41,6 +42,16 @@ export class Clients {
       } else await clock.sleep(PAUSE_MS);
     }
     return true;
+  }
+
+  /** Clears an alarm through the leader. */
+  async disarm(alarm: api.AlarmMember): Promise<void> {
+    const bytes = encodeMessage(api.AlarmRequest, {
+      ...alarm,
+      action: api.ALARM_ACTION.DEACTIVATE,
+    });
+    const path = "/etcdserverpb.Maintenance/Alarm";
+    await this.#dialer.ask(this.#cluster.leader!.name, path, bytes, WRITE_MS);
   }
 
   /** Checks linearizable reads at a machine, until it is exempt or the simulation ends. */

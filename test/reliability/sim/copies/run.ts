@@ -15,6 +15,7 @@
  * member's writes.
  */
 import { SLICE } from "../../../../src/common/base/index.ts";
+import { api } from "../../../../src/wire/proto/index.ts";
 import type { Damage } from "../../../../src/server/data-dir/index.ts";
 import { Cluster, ELECTION_MS } from "../cluster/cluster.ts";
 import type { Machine } from "../cluster/machine.ts";
@@ -159,7 +160,7 @@ class CopiesRun {
     await clock.sleep(SETTLE_MS);
     network.conditions = GOOD_NETWORK;
     if (this.#hasStoppedUnanswered(before)) return this.#checkKept();
-    await this.#write(1);
+    if (!(await clients.write(1))) await this.#recoverFromAlarm();
     await clock.sleep(SETTLE_MS);
     if (machines.some(({ life }) => life?.member?.isOutvoted))
       await clock.sleep(Math.min(settings.compactHashCheckMs, ALARM_MS) + ALARM_MS);
@@ -208,6 +209,21 @@ class CopiesRun {
 
   async #write(count: number): Promise<void> {
     if (!(await this.clients.write(count))) throw new Error("the cluster takes no writes");
+  }
+
+  /**
+   * The check of compaction hashes may notice a mixed history before its member has stopped. The
+   * alarm then stops all writes, as in etcd, until an operator clears it. Nothing else may do that.
+   */
+  async #recoverFromAlarm(): Promise<void> {
+    const { leader, clock } = this.#cluster;
+    const alarm = leader?.life!.member!.state.alarms.list(api.ALARM_TYPE.CORRUPT)[0];
+    if (alarm === undefined || ![...this.#mayMix].some((one) => one.memberId === alarm.memberID))
+      throw new Error("the cluster takes no writes");
+    // By then the member has stopped, so that the next check does not raise the alarm again.
+    await clock.sleep(2 * ALARM_MS);
+    await this.clients.disarm(alarm);
+    await this.#write(1);
   }
 
   async found(seed: number): Promise<void> {
