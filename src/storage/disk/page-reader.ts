@@ -82,8 +82,7 @@ export class PageReader implements PageSource {
   }
 
   read(id: number): Uint8Array {
-    this.#loaded?.touch(id);
-    const cached = this.#cache.get(id);
+    const cached = this.#touched(id, this.#cache.get(id));
     if (cached !== undefined) return cached;
     const bytes = copyBytes(this.#inFlight?.get(id) ?? this.#readRun(this.#aheadOfCache, id));
     this.#cache.set(id, bytes);
@@ -174,8 +173,12 @@ export class PageReader implements PageSource {
   }
 
   #held(id: number): Uint8Array | undefined {
-    this.#loaded?.touch(id);
-    return this.#cache.peek(id) ?? this.#inFlight?.get(id);
+    return this.#touched(id, this.#cache.peek(id) ?? this.#inFlight?.get(id));
+  }
+
+  #touched(id: number, found: Uint8Array | undefined): Uint8Array | undefined {
+    this.#loaded?.touch(id, found?.length ?? this.#file.pageSize);
+    return found;
   }
 
   #forget(): void {

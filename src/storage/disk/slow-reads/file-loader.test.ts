@@ -93,6 +93,24 @@ test("an operation that needs all pages at once ends without a cache, and reads 
   assert.ok(missOf(100), "the pages are released");
 });
 
+test("an operation ends although the cache has, and then evicts, a page that took two loads", async () => {
+  const keys = [190, 170, 150, 130, 110, 90, 70, 50];
+  for (let cacheBytes = 16_384; cacheBytes <= 131_072; cacheBytes += 8192) {
+    const { file, check } = await fixture({ cacheBytes });
+    const missed: number[] = [];
+    await withPages(file, () => {
+      try {
+        for (const key of keys) check(key);
+      } catch (error) {
+        missed.push(pageMissed(error).page);
+        // The first leaf is missed twice, because its length is not known yet.
+        assert.ok(missed.length <= keys.length + 2, `a cache of ${cacheBytes} misses ${missed}`);
+        throw error;
+      }
+    });
+  }
+});
+
 test("a commit of other pages does not repeat a read, and readers of one page share it", async () => {
   const { io, file, db, check } = await fixture({ cacheBytes: 1e6 });
   const other = await withPages(file, () => db.bucket("other"));

@@ -76,10 +76,17 @@ export class LoadedPages {
     return parts.length === 1 ? parts[0] : concatBytes(parts);
   }
 
-  /** Notes that a page is in use, although it was found in the cache, which may evict it. */
-  touch(page: number): void {
-    const extent = this.#extents.get(page);
-    if (extent !== undefined) extent.uses++;
+  /**
+   * Notes that a page of `length` bytes is in use, although it was found in the cache, which may
+   * evict it. Its overflow can lie in other extents, and is needed just as much.
+   */
+  touch(first: number, length: number): void {
+    const end = first + length / this.#options.file.pageSize;
+    for (let page = first; page < end; page++) {
+      const extent = this.#extents.get(page);
+      if (extent === undefined) return;
+      extent.uses++;
+    }
   }
 
   /** Whether the pages from `first` up to `end` are in the file, and none is being written. */
