@@ -218,10 +218,11 @@ class CopiesRun {
   async #recoverFromAlarm(): Promise<void> {
     const { leader, clock } = this.#cluster;
     const alarm = leader?.life!.member!.state.alarms.list(api.ALARM_TYPE.CORRUPT)[0];
-    if (alarm === undefined || ![...this.#mayMix].some((one) => one.memberId === alarm.memberID))
-      throw new Error("the cluster takes no writes");
+    const named = [...this.#mayMix].find(({ memberId }) => memberId === alarm?.memberID);
+    if (alarm === undefined || named === undefined) throw new Error("the cluster takes no writes");
     // By then the member has stopped, so that the next check does not raise the alarm again.
     await clock.sleep(2 * ALARM_MS);
+    if (!this.stopped.has(named.name)) throw new Error(`the alarm names the healthy ${named.name}`);
     await this.clients.disarm(alarm);
     await this.#write(1);
   }
