@@ -29,6 +29,8 @@ export class PageMiss extends Error {
   readonly isSlow: boolean;
   /** What the work is going to miss next: see `lookAhead`. */
   readonly later: PageMiss[] = [];
+  /** Whether the same operation made the miss before this one. It then needs those pages, too. */
+  isOfSameOperation = false;
 
   constructor(page: number, { isSlow = false } = {}) {
     super(`page ${page} is not in memory`);
@@ -101,11 +103,13 @@ export class SliceBudget {
 
 /** Calls `operation` until it misses no page, and returns its result. */
 export function* retry<T>(operation: () => T): Slices<T> {
-  for (;;) {
+  for (let attempt = 0; ; attempt++) {
     try {
       return operation();
     } catch (error) {
-      yield pageMissed(error);
+      const miss = pageMissed(error);
+      miss.isOfSameOperation = attempt > 0;
+      yield miss;
     }
   }
 }

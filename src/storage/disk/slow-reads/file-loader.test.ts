@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { pageMissed, Prng } from "../../../common/base/index.ts";
+import { Lookup } from "../../bolt/index.ts";
 import { defragment } from "../defragment.ts";
 import { DiskError } from "../file-io.ts";
 import { MemoryFiles, systemError } from "../memory-files.ts";
@@ -105,6 +106,32 @@ test("an operation ends although the cache has, and then evicts, a page that too
         missed.push(pageMissed(error).page);
         // The first leaf is missed twice, because its length is not known yet.
         assert.ok(missed.length <= keys.length + 2, `a cache of ${cacheBytes} misses ${missed}`);
+        throw error;
+      }
+    });
+  }
+});
+
+test("an operation misses no page again, although its attempts take different ways", async () => {
+  // Long keys make the tree deep. A `Lookup` begins where it was left, and skips the pages above.
+  const longKey = (key: number): Uint8Array => Buffer.alloc(3000, key);
+  const { file, db } = await fixture();
+  const bucket = await withPages(file, () => db.bucket("deep"));
+  for (let key = 0; key < KEYS; key++) bucket.put(longKey(key), keyOf(key));
+  await commitTo(file, db);
+  const readers = [bucket, new Lookup(bucket.tree)];
+  const random = new Prng(1);
+  for (let round = 0; round < 100; round++) {
+    const gets = Array.from({ length: 12 }, () => [random.below(2), random.below(KEYS)] as const);
+    const missed = new Map<number, number>();
+    await withPages(file, () => {
+      try {
+        for (const [reader, key] of gets) readers[reader]!.get(longKey(key));
+      } catch (error) {
+        const { page } = pageMissed(error);
+        missed.set(page, (missed.get(page) ?? 0) + 1);
+        // The overflow may take a load of its own.
+        assert.ok(missed.get(page)! <= 2, `round ${round} misses page ${page} again`);
         throw error;
       }
     });

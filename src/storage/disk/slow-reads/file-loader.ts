@@ -31,9 +31,9 @@ export class FileMiss extends PageMiss {
 }
 
 /**
- * Loads the pages that one piece of work misses. An operation that is repeated reads all its pages
- * again, so the loader holds a page for as long as it is read between the misses. Thus the work
- * makes progress however small the cache is, and whatever others read.
+ * Loads the pages that one piece of work misses. While `retry` repeats an operation, no page is
+ * released. Thus the operation ends however small the cache is, and whatever others read. Work that
+ * goes from item to item keeps a page for as long as it reads that page between its misses.
  */
 export class FileLoader {
   readonly #priority: { readonly isUrgent: boolean };
@@ -58,7 +58,7 @@ export class FileLoader {
         this.#hold(extent);
       }
     }
-    this.#releaseIdle();
+    if (!miss.isOfSameOperation) this.#releaseIdle();
     for (const extent of needed) {
       if (extent.state !== "loading") continue;
       // Only one read at a time has the work's full rank, so a get passes the many reads of lists.
