@@ -66,21 +66,12 @@ export function drawProgressPlan(
   const movesAfterHang = faults.some(
     ({ kind }, i) => kind === "move" && faults[i - 1]?.kind === "hungDisk",
   );
-  // A snapshot needs the leader's disk, so only entries let a member catch up while that hangs.
-  const returnsDuringHang = faults.some(
-    (hang) =>
-      hang.kind === "hungDisk" &&
-      faults.some(
-        (other) =>
-          hang.at < endOf(other) && endOf(other) < endOf(hang) && OF_ONE.includes(other.kind),
-      ),
-  );
   return {
     ...plan,
     settings: {
       ...plan.settings,
       ...(hasSlowLog && { batchOperations: 10_000 }),
-      ...((movesAfterHang || returnsDuringHang) && { snapshotCatchUpEntries: 10_000 }),
+      ...(movesAfterHang && { snapshotCatchUpEntries: 10_000 }),
     },
     ...quiet,
     machines,

@@ -59,6 +59,7 @@ export class Progress {
       this.#repeat(() => this.#call(machine, { kind: "range", key: keyOf(machine) })),
       this.#repeat(() => this.#renew(machine)),
       this.#repeat(this.#stallWatcher(machine)),
+      this.#repeat(() => this.#allowLateSnapshot(machine)),
     ]);
     // The last calls and leases outlast the load, and an election gives them more time, too.
     let hasEnded = false;
@@ -159,6 +160,20 @@ export class Progress {
         this.#cluster.violate(`the log of ${machine.name} grows while its disk hangs`);
       }
     };
+  }
+
+  /** A machine that needs a snapshot after its fault cannot recover while the leader's disk hangs. */
+  #allowLateSnapshot({ name, life }: Machine): void {
+    const { health, clock, leader } = this.#cluster;
+    const [member, log] = [life?.member, leader?.life?.member?.raftLog];
+    if (member === undefined || log === undefined) return;
+    if (member.raftStatus().lastIndex + 1 >= log.firstIndex) return;
+    const incidents = health.during(clock.now, clock.now);
+    const hangsAtLeader = ({ fault, machine, until }: Incident): boolean =>
+      fault.kind === "hungDisk" && machine === leader?.name && until > clock.now;
+    if (!incidents.some(hangsAtLeader)) return;
+    for (const own of incidents)
+      if (own.machine === name) own.until = Math.max(own.until, clock.now);
   }
 
   /** Grants leases that nobody renews, one after the other, and waits for the end of each. */
