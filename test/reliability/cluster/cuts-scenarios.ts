@@ -7,6 +7,7 @@ import type { Network } from "../../lib/cluster/network.ts";
 import { probe } from "../../lib/cluster/probes.ts";
 import type { LinkConditions, Proxy } from "../../lib/cluster/proxy.ts";
 import type { ClusterNode } from "../../lib/cluster/node.ts";
+import { awaitMoreWrites } from "../../lib/cluster/writes.ts";
 
 interface Fixture {
   readonly cluster: Cluster;
@@ -115,8 +116,7 @@ export const CUTS: readonly Scenario[] = [
       const sent = () => metric(leader.endpoint, "etcd_network_snapshot_send_success");
       const before = await sent();
       fixture.network!.isolate(at.follower);
-      const enough = fixture.load.acknowledgedAt.length + 1_300;
-      while (fixture.load.acknowledgedAt.length < enough) await sleep(50);
+      await awaitMoreWrites(fixture.load.acknowledgedAt, 1_300);
       fixture.network!.healAll();
       const problems = await stillLeads(fixture, leader, term);
       await fixture.cluster.serving();

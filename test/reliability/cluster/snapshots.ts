@@ -16,6 +16,7 @@ import { Load } from "../../lib/cluster/load.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
 import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
+import { awaitMoreWrites } from "../../lib/cluster/writes.ts";
 
 const FLAGS = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
 const PER_SECOND = 300;
@@ -59,8 +60,7 @@ async function walk(programs: readonly Program[], rounds: number): Promise<strin
   let kills = 0;
   for (let round = 0; round < rounds; round++) {
     await killed.kill();
-    const enough = load.acknowledgedAt.length + MISSED;
-    while (load.acknowledgedAt.length < enough) await sleep(20);
+    await awaitMoreWrites(load.acknowledgedAt, MISSED);
     for (let left = random.below(KILLS_MAX + 1); left > 0; left--) {
       killed.start(killed.program);
       await sleep(random.below(KILL_MS_MAX));

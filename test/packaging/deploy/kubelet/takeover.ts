@@ -42,7 +42,7 @@ export async function takeOver(namespace: Namespace): Promise<void> {
   // The recovery has let the controller stop two pods at a time. The field needs the gate.
   const limit = `kubectl get statefulset ${NAME} --output jsonpath={.spec..maxUnavailable}`;
   assert.match(await namespace.sh(limit), /^1?$/);
-  say("the other pods have joined as new members");
+  say("the other pods have joined as new members. Since the takeover:");
   await judge(namespace, second);
 }
 

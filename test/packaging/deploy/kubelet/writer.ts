@@ -2,10 +2,9 @@
 import assert from "node:assert/strict";
 import { say } from "../../../lib/cluster/command.ts";
 import { Load } from "../../../lib/cluster/load.ts";
+import { awaitMoreWrites, longestPauseMs } from "../../../lib/cluster/writes.ts";
 import { Client, type ClientTls } from "../../../lib/grpc.ts";
-import { until } from "../../../lib/until.ts";
 import { assertHistory } from "../pods/checks.ts";
-import { WAIT_MS_MAX } from "./node/node.ts";
 
 /** kube-proxy chooses a member for each connection, so a few of them reach most members. */
 const CONNECTIONS = 6;
@@ -34,8 +33,7 @@ export class Writer {
 
   /** Waits until some more writes are acknowledged. */
   awaitWrites(): Promise<void> {
-    const enough = this.load.acknowledgedAt.length + 20;
-    return until(() => this.load.acknowledgedAt.length >= enough, WAIT_MS_MAX);
+    return awaitMoreWrites(this.load.acknowledgedAt);
   }
 
   /** Stops after some more writes, checks the history, and prints what the application noticed. */
@@ -45,7 +43,7 @@ export class Writer {
     const { late, failures, acknowledgedAt } = this.load;
     assert.deepEqual(late, []);
     assertHistory(this.load);
-    const pauseMs = Math.max(...acknowledgedAt.slice(1).map((at, i) => at - acknowledgedAt[i]!));
+    const pauseMs = longestPauseMs(acknowledgedAt);
     say(`    writes paused for at most ${Math.round(pauseMs)} ms`);
     for (const [kind, count] of failures) say(`    ${count} times: ${kind}`);
   }

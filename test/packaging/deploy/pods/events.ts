@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Prng } from "../../../../src/common/base/index.ts";
 import type { Load } from "../../../lib/cluster/load.ts";
+import { longestPauseMs } from "../../../lib/cluster/writes.ts";
 import { dropDir } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
 import type { Ending } from "../stand-in/pod.ts";
@@ -88,7 +89,7 @@ async function wipe(world: World): Promise<Outcome> {
   });
   const endedAt = performance.now();
   const moments = [lostAt, ...load.acknowledgedAt.filter((at) => at > lostAt), endedAt];
-  const gapMs = Math.max(...moments.slice(1).map((at, i) => at - moments[i]!));
+  const gapMs = longestPauseMs(moments);
   const writes = load.acknowledgedAt.filter((at) => at > goneAt).length;
   assert.ok(writes > 0, "no write was acknowledged while a member was being replaced");
   world.recoveries.push({ ms: endedAt - lostAt, writes, gapMs });

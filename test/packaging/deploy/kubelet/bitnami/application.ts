@@ -8,6 +8,7 @@ import { type Client, connect, type Entry } from "../../../../../src/client/sdk/
 import { needPeer } from "../../../../lib/binaries.ts";
 import { END } from "../../../../lib/cluster/calls.ts";
 import { say } from "../../../../lib/cluster/command.ts";
+import { awaitMoreWrites, longestPauseMs } from "../../../../lib/cluster/writes.ts";
 import { Daemon } from "../../../../lib/daemon.ts";
 import type {
   Answer,
@@ -61,12 +62,11 @@ export class Application {
 
   /** Runs a step, prints the longest pause of the writes, and checks the lease. */
   async through(name: string, step: () => Promise<unknown>): Promise<void> {
-    await this.#awaitWrites();
+    await awaitMoreWrites(this.#acknowledgedAt);
     const first = this.#acknowledgedAt.length - 1;
     await step();
-    await this.#awaitWrites();
-    const times = this.#acknowledgedAt.slice(first);
-    const pauseMs = Math.max(...times.slice(1).map((at, i) => at - times[i]!));
+    await awaitMoreWrites(this.#acknowledgedAt);
+    const pauseMs = longestPauseMs(this.#acknowledgedAt.slice(first));
     say(`${name}: writes paused for at most ${Math.round(pauseMs)} ms`);
     assert.ok((await this.#client.get(LEASED))?.lease, "the lease has lost its key");
   }
@@ -91,11 +91,6 @@ export class Application {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isStopped = true;
     await Promise.all([this.#client.close(), this.#keeper.stop(), this.#writing]);
-  }
-
-  #awaitWrites(): Promise<void> {
-    const enough = this.#acknowledgedAt.length + 20;
-    return until(() => this.#acknowledgedAt.length >= enough, WAIT_MS_MAX);
   }
 
   async #write(): Promise<void> {
