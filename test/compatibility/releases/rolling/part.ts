@@ -11,7 +11,7 @@ import { Fixture } from "../fixture.ts";
 import type { Pair, Part } from "../part.ts";
 import type { Build } from "../releases.ts";
 import { backupOf, flagsFor, type Member, prepareMembers } from "./members.ts";
-import { untilAllTakePuts, Voters } from "./voters.ts";
+import { untilAllServe, Voters } from "./voters.ts";
 
 /** Two busy cores must still carry this load beside a member that catches up. */
 const REQUESTS_PER_SECOND = 20;
@@ -87,7 +87,7 @@ async function upgradeAndDowngrade(
     await voters.roll({ from, to });
     for (const one of [...members.filter(({ isVoter }) => !isVoter), backup]) {
       await one.runAs(to);
-      await untilAllTakePuts(load, members);
+      await untilAllServe(load, members);
     }
     say(`rolling: all processes run ${to.name} at revision ${load.revision}`);
   };
@@ -95,7 +95,7 @@ async function upgradeAndDowngrade(
   await ctl(...USERS);
   await backup.runAs(before);
   load.start();
-  await untilAllTakePuts(load, members);
+  await untilAllServe(load, members);
   await roll(before, after);
   await ctl(...LATER_USER, `compaction ${load.watchedRevision} --physical`);
   await roll(after, before);

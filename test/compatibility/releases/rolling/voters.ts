@@ -9,7 +9,7 @@ import { until } from "../../../lib/until.ts";
 import type { Build } from "../releases.ts";
 import { LOG_ENTRIES, type Member } from "./members.ts";
 
-/** Each member must acknowledge this many puts after each step. */
+/** Each member must acknowledge this many puts after each step, and a linearizable read. */
 const PUTS_PER_STEP = 5;
 const PUTS_AT_ONCE = 20;
 /** This limit only turns a hang into a failure. */
@@ -37,9 +37,9 @@ export class Voters {
     const kills = this.#shuffled<Role | undefined>(["leader", "follower", undefined]);
     const change = async (member: Member): Promise<void> => {
       const role = kills.pop();
-      if (role !== undefined) await this.#kill(member, role);
+      if (role !== undefined) await until(() => this.#kill(member, role, from), ATTEMPTS_MS_MAX);
       await member.runAs(to);
-      await untilAllTakePuts(this.#load, this.#members);
+      await untilAllServe(this.#load, this.#members);
     };
     // The leader in each fault is the only voter of its build, so it deals with the other build.
     await change(first);
@@ -51,15 +51,20 @@ export class Voters {
     await change(third);
   }
 
-  async #kill(member: Member, role: Role): Promise<void> {
+  /**
+   * The other build must find a write that is only in the log. If a commit came in between, this
+   * starts the member as `build` again, and resolves with false.
+   */
+  async #kill(member: Member, role: Role, build: Build): Promise<boolean> {
     await this.#lead(role === "leader" ? member : this.#otherThan(member));
-    // Unless a commit happens to follow, the other build finds this write only in the log.
     await this.#put(member);
     await member.stop("SIGKILL");
     const answers = this.#load.operations.filter(({ by }) => by === member.name);
     const answered = Math.max(...answers.map(({ answer }) => answer?.revision ?? 0));
     const lag = Math.max(0, answered - (await member.storedRevision()));
     this.#report(`killed the ${role} ${nameOf(member)}, whose database lacks ${lag} revisions`);
+    if (lag === 0) await member.runAs(build);
+    return lag > 0;
   }
 
   /** The paused leader still gets requests, which it must not answer from its old state. */
@@ -67,10 +72,10 @@ export class Voters {
     const others = this.#members.filter((one) => one !== leader);
     await this.#lead(leader);
     leader.signal("SIGSTOP");
-    await untilAllTakePuts(this.#load, others);
+    await untilAllServe(this.#load, others);
     leader.signal("SIGCONT");
     this.#report(`paused the leader ${nameOf(leader)} until the other build led`);
-    await untilAllTakePuts(this.#load, this.#members);
+    await untilAllServe(this.#load, this.#members);
   }
 
   /** Keeps a follower, which runs `build`, down until the leader's log lacks its next entry. */
@@ -85,7 +90,7 @@ export class Voters {
         await Promise.all(Array.from({ length: PUTS_AT_ONCE }, () => this.#put(leader)));
       }
       await follower.runAs(build);
-      await untilAllTakePuts(this.#load, this.#members);
+      await untilAllServe(this.#load, this.#members);
       return (await leader.snapshots("send")) > sent && (await follower.snapshots("receive")) > 0;
     }, ATTEMPTS_MS_MAX);
     this.#report(`killed ${nameOf(follower)}, which then took a snapshot from ${nameOf(leader)}`);
@@ -95,7 +100,7 @@ export class Voters {
   #lead(member: Member): Promise<void> {
     return until(async () => {
       await member.lead(this.#voters);
-      await untilAllTakePuts(this.#load, this.#members);
+      await untilAllServe(this.#load, this.#members);
       return member.isLeader();
     }, ATTEMPTS_MS_MAX);
   }
@@ -118,16 +123,19 @@ export class Voters {
   }
 }
 
-export async function untilAllTakePuts(
+export async function untilAllServe(
   { operations }: Load,
   members: readonly Member[],
 ): Promise<void> {
   const from = operations.length;
-  const putsAt = ({ name }: Member): number =>
-    operations
-      .slice(from)
-      .filter((one) => one.by === name && one.request.kind === "put" && one.answer).length;
-  await until(() => members.every((member) => putsAt(member) >= PUTS_PER_STEP));
+  const serves = ({ name }: Member): boolean => {
+    const answered = operations.slice(from).filter((one) => one.by === name && one.answer);
+    return (
+      answered.filter(({ request }) => request.kind === "put").length >= PUTS_PER_STEP &&
+      answered.some(({ request }) => request.kind === "range" && !request.isSerializable)
+    );
+  };
+  await until(() => members.every(serves));
 }
 
 function nameOf({ name, program }: Member): string {
