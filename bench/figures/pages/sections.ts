@@ -51,12 +51,13 @@ worth of requests. Each member has its own ext4 in memory.
   disks: {
     title: "Cheap disks",
     text: `On slowed disks, such members get 40 requests per second for a minute, with a compaction.
-Throughput is that of 64 clients that never pause. For quord, the shared cores limit it too.`,
+Both stores are defragmented first. Throughput is that of 64 clients that never pause. For
+quord, the shared cores limit it too.`,
   },
   lone: {
     title: "One client",
-    text: `Three warm members get one linearizable request at a time, with 256-byte values. A run
-gives the medians of 15 alternating rounds.`,
+    text: `Three warm members on disks in memory get one linearizable request at a time, for one key
+of 256 bytes. A run gives the medians of 15 alternating rounds.`,
   },
   "little-cpu": {
     title: "Little CPU",
