@@ -14,6 +14,9 @@ def isExtraVolume:
   IN(.name; "data", "empty-dir", "etcd-secrets", "snapshot-volume", "init-snapshot-volume") | not;
 def named($name): .[]? | select(.name == $name);
 def fileName: . // "" | split("/") | last;
+def hasUsualFileNames($prefix):
+  [.["\($prefix)_\("TRUSTED_CA", "CERT", "KEY")_FILE"] | fileName]
+    == ["ca.crt", "tls.crt", "tls.key"];
 def withoutNulls: with_entries(select(.value != null));
 def withoutKeys($pattern): . // {} | with_entries(select(.key | test($pattern) | not));
 def need(condition; reason): if condition then empty else reason end;
@@ -61,9 +64,7 @@ INDEX(inputs.items[]; .kind) as {StatefulSet: $set, Service: $service}
   need(($tls | any | not) or (($tls | all)
       and $env.ETCD_CLIENT_CERT_AUTH == "true" and $env.ETCD_PEER_CLIENT_CERT_AUTH == "true");
     "TLS must be off, or have enableAuthentication for both clients and peers"),
-  need(($env.ETCD_CLIENT_CERT_AUTH | not)
-      or [$env.ETCD_TRUSTED_CA_FILE, $env.ETCD_CERT_FILE, $env.ETCD_KEY_FILE | fileName]
-        == ["ca.crt", "tls.crt", "tls.key"];
+  need(($env.ETCD_CLIENT_CERT_AUTH | not) or ($env | hasUsualFileNames("ETCD"));
     "the files of auth.client must have the names ca.crt, tls.crt and tls.key"),
   need([
       ($container | .command[]?, .args[]?, .envFrom[]?),
@@ -115,6 +116,9 @@ INDEX(inputs.items[]; .kind) as {StatefulSet: $set, Service: $service}
   priorityClassName: $pod.priorityClassName,
   antiAffinity: (if $pod.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution
     then "required" else null end),
+  # A restore asks the peers whether they have data, and they may have an authority of their own.
+  restore: (($env | select(hasUsualFileNames("ETCD_PEER"))
+    | {extraArgs: ["--certs=\(.ETCD_PEER_CERT_FILE | rtrimstr("/tls.crt"))"]}) // null),
   # The first keeps the way back open. The second forbids a new cluster, which has no users.
   extraArgs: ["--max-cluster-version=\($version)", "--initial-cluster-state=existing"],
   extraEnv: [

@@ -41,7 +41,7 @@ const OLD: Layout = { ...LATEST, chart: 8, version: "3.5" };
 export const BITNAMI_PARTS = {
   bitnami: partOf(LATEST, withMistakes),
   "bitnami-subchart": partOf({ ...OLD, auth: "simple", isSubchart: true }, withWrongBlocks),
-  "bitnami-tls": partOf({ ...LATEST, hasTls: true }, thereAndBack),
+  "bitnami-tls": partOf({ ...LATEST, hasTls: true }, thereAndBack, restoreSnapshot),
   "bitnami-single": partOf({ ...OLD, auth: "off", replicas: 1 }, toTheFinish),
 };
 
@@ -54,7 +54,10 @@ interface Fixture {
   readonly type: (...blocks: string[]) => Promise<string>;
 }
 
-function partOf(layout: Layout, scenario: (fixture: Fixture) => Promise<void>) {
+type Scenario = (fixture: Fixture) => Promise<void>;
+
+/** `afterwards` runs when the application has stopped writing. */
+function partOf(layout: Layout, scenario: Scenario, afterwards?: Scenario) {
   return {
     prepare(): Record<string, string> {
       needProgram("jq");
@@ -68,8 +71,10 @@ function partOf(layout: Layout, scenario: (fixture: Fixture) => Promise<void>) {
       const start = `cd ${folder}; RELEASE=${RELEASE} NAME=${NAME} CHART=${chartOf(layout)}`;
       const type = (...blocks: string[]) => namespace.sh([start, ...blocks].join(" &&\n"));
       await type("echo 'etcd: {enabled: false}' > external.yaml");
-      await scenario({ namespace, layout, access, application, type });
+      const fixture = { namespace, layout, access, application, type };
+      await scenario(fixture);
       await application.judge();
+      await afterwards?.(fixture);
     },
   };
 }
@@ -162,4 +167,31 @@ async function toTheFinish(fixture: Fixture): Promise<void> {
     const response = await fetch(`${fixture.access.url}/version`);
     assert.match(await response.text(), /"etcdcluster":"3\.7/);
   });
+  // A single member of Bitnami's chart could not grow: bitnami/charts#4393.
+  const { application, access, type } = fixture;
+  await application.through("to three members", () => type(`${alone} --set replicas=3`));
+  await eventually(async () => {
+    const list = await type(`${etcdctl(access)} member list`);
+    assert.equal(list.match(/, started, .*, false$/gm)?.length, 3, list);
+  });
+}
+
+/** The values of the move also serve for a restore, although the peers have their own authority. */
+async function restoreSnapshot({ access, type }: Fixture): Promise<void> {
+  const ctl = etcdctl({ ...access, podUrls: [access.url] });
+  const before = await type(`${ctl} get k/ --prefix`);
+  const withSnapshot = `.restore.snapshot = "/snapshot/db"
+    | .extraVolumes += [{name: "snapshot", secret: {secretName: "snapshot"}}]
+    | .extraVolumeMounts += [{name: "snapshot", mountPath: "/snapshot"}]`;
+  await type(
+    `${ctl} snapshot save db`,
+    "kubectl create secret generic snapshot --from-file db",
+    // Uninstalling Bitnami's chart would delete the secrets.
+    detach,
+    `${alone} --wait=hookOnly`,
+    "helm uninstall $RELEASE",
+    "kubectl delete pods,persistentvolumeclaims --all",
+    `jq '${withSnapshot}' quord.json | helm install $RELEASE deploy/helm/quord --values - --wait`,
+  );
+  assert.equal(await eventually(() => type(`${ctl} get k/ --prefix`)), before);
 }
