@@ -19,6 +19,7 @@ import { Client, Load } from "./client.ts";
 import { Cluster } from "./cluster.ts";
 import { encode, END } from "./encode.ts";
 import { Faults } from "./faults.ts";
+import type { Machine } from "./machine.ts";
 import { Operator } from "./operator.ts";
 import { FASTEST, type Plan } from "./plan.ts";
 import { ROLLED_BACK, Rollbacks } from "./rollbacks.ts";
@@ -27,6 +28,8 @@ import { Watcher } from "./watcher.ts";
 
 /** Time in which all members must agree after the faults are over. */
 const SETTLE_MS = 30_000;
+/** A run that lasts this much longer than its plan hangs, and its trace would fill the memory. */
+const CHECKS_MS_MAX = 600_000;
 const LOOK_MS = 50;
 /** With so few revisions in a row of times, a backlog has as many rows as a long history. */
 const BACKLOG_ROW_REVISIONS = 4;
@@ -93,6 +96,9 @@ class Run {
       failure = error;
       this.#isOver = true;
     });
+    cluster.clock.after(this.#plan.ms + CHECKS_MS_MAX, () => {
+      if (!this.#isOver) cluster.violate("the last checks do not end");
+    });
     await cluster.clock.runUntil(() => this.#isOver || cluster.violations.length > 0);
     if (failure !== undefined) throw failure;
     if (cluster.violations.length > 0) return;
@@ -148,9 +154,7 @@ class Run {
     // A last put may wait for seconds, and would change what the checks below count.
     await Promise.all(clients);
     await this.#compare();
-    for (const { name, host } of cluster.machines) {
-      if (host?.member !== undefined) await cluster.agreement.stamps.compare(name, host.member);
-    }
+    for (const machine of cluster.machines) await this.#compareStamps(machine);
     await users.check();
     rollbacks.check();
     await policy.check();
@@ -257,6 +261,17 @@ class Run {
       if (!hashes.has("") && new Set(hashes.values()).size === 1) return;
       if (lastIndex !== agreement.lastIndex && clock.now < until) continue;
       this.cluster.violate(`the stores differ: ${JSON.stringify([...hashes])}`);
+    }
+  }
+
+  /** The comparison runs in the member's process, which a pending `crashAt` may still end. */
+  async #compareStamps(machine: Machine): Promise<void> {
+    const { agreement, clock } = this.cluster;
+    const member = machine.host?.member;
+    if (member === undefined) return;
+    const compared = agreement.stamps.compare(machine.name, member).then(() => true);
+    while (machine.host?.member === member) {
+      if (await Promise.race([compared, clock.sleep(LOOK_MS)])) return;
     }
   }
 
