@@ -111,8 +111,8 @@ more CPU time in that first minute, and on a leader with TLS and a members file.
   million: {
     title: "A million keys",
     text: `Values of 256 bytes are put in random order, a tenth of them twice. A client sends 200
-puts per second during the long requests. To defragment, etcd rewrites its whole file. quord 1.0.0
-only moves pages; repacking has [its own figure](divergence.md#defragmentation). Memory at rest is
+puts per second during the long requests. To defragment, etcd rewrites its whole file, and quord
+[repacks it in place](divergence.md#defragmentation) while it serves. Memory at rest is
 read 3 s after the last put, so it includes garbage that either program may free later.`,
   },
   "slow-reads": {
