@@ -14,9 +14,8 @@ def isExtraVolume:
   IN(.name; "data", "empty-dir", "etcd-secrets", "snapshot-volume", "init-snapshot-volume") | not;
 def named($name): .[]? | select(.name == $name);
 def fileName: . // "" | split("/") | last;
-def hasUsualFileNames($prefix):
-  [.["\($prefix)_\("TRUSTED_CA", "CERT", "KEY")_FILE"] | fileName]
-    == ["ca.crt", "tls.crt", "tls.key"];
+def tlsFiles($prefix): .["\($prefix)_\("TRUSTED_CA", "CERT", "KEY")_FILE"];
+def usualFileNames: "ca.crt", "tls.crt", "tls.key";
 def withoutNulls: with_entries(select(.value != null));
 def withoutKeys($pattern): . // {} | with_entries(select(.key | test($pattern) | not));
 def need(condition; reason): if condition then empty else reason end;
@@ -64,7 +63,8 @@ INDEX(inputs.items[]; .kind) as {StatefulSet: $set, Service: $service}
   need(($tls | any | not) or (($tls | all)
       and $env.ETCD_CLIENT_CERT_AUTH == "true" and $env.ETCD_PEER_CLIENT_CERT_AUTH == "true");
     "TLS must be off, or have enableAuthentication for both clients and peers"),
-  need(($env.ETCD_CLIENT_CERT_AUTH | not) or ($env | hasUsualFileNames("ETCD"));
+  need(($env.ETCD_CLIENT_CERT_AUTH | not)
+      or [$env | tlsFiles("ETCD") | fileName] == [usualFileNames];
     "the files of auth.client must have the names ca.crt, tls.crt and tls.key"),
   need([
       ($container | .command[]?, .args[]?, .envFrom[]?),
@@ -117,8 +117,9 @@ INDEX(inputs.items[]; .kind) as {StatefulSet: $set, Service: $service}
   antiAffinity: (if $pod.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution
     then "required" else null end),
   # A restore asks the peers whether they have data, and they may have an authority of their own.
-  restore: (($env | select(hasUsualFileNames("ETCD_PEER"))
-    | {extraArgs: ["--certs=\(.ETCD_PEER_CERT_FILE | rtrimstr("/tls.crt"))"]}) // null),
+  restore: (($env.ETCD_PEER_CERT_FILE | values | rtrimstr("/tls.crt")
+    | select([$env | tlsFiles("ETCD_PEER")] == ["\(.)/\(usualFileNames)"])
+    | {extraArgs: ["--certs=\(.)"]}) // null),
   # The first keeps the way back open. The second forbids a new cluster, which has no users.
   extraArgs: ["--max-cluster-version=\($version)", "--initial-cluster-state=existing"],
   extraEnv: [

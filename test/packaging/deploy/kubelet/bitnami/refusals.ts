@@ -41,6 +41,14 @@ export async function checkRefusedReleases(namespace: Namespace): Promise<void> 
     await assert.rejects(convert(change), new RegExp(`status 1: cannot move: .*${reason}`));
   await assert.rejects(convert(".", "3.4.37"), /must run etcd 3.5/);
   say("a release that cannot move safely gets no values");
+
+  const restoreWith = async (authority: string): Promise<unknown> => {
+    const files = { TRUSTED_CA: authority, CERT: "/peer/tls.crt", KEY: "/peer/tls.key" };
+    const changes = Object.entries(files).map(([of, path]) => variable(`PEER_${of}_FILE`, path));
+    return JSON.parse(await convert(changes.join(" | "))).restore;
+  };
+  assert.deepEqual(await restoreWith("/peer/ca.crt"), { extraArgs: ["--certs=/peer"] });
+  assert.equal(await restoreWith("/other/ca.crt"), undefined);
 }
 
 export async function checkRefusedUpgrades(namespace: Namespace, release: string): Promise<void> {
