@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { pageMissed, Prng } from "../../../common/base/index.ts";
+import { inSlices, pageMissed, Prng } from "../../../common/base/index.ts";
 import { Lookup } from "../../bolt/index.ts";
 import { defragment } from "../defragment.ts";
 import { DiskError } from "../file-io.ts";
 import { MemoryFiles, systemError } from "../memory-files.ts";
-import { commitTo, PageFile, withPages } from "../page-file.ts";
+import { commitTo, PageFile, runSlices, withPages } from "../page-file.ts";
 import { PageFiles } from "../page-files.ts";
 import { slowThreads } from "./testkit.ts";
 
@@ -99,9 +99,11 @@ test("an operation ends although the cache has, and then evicts, a page that too
   for (let cacheBytes = 16_384; cacheBytes <= 131_072; cacheBytes += 8192) {
     const { file, check } = await fixture({ cacheBytes });
     const missed: number[] = [];
-    await withPages(file, () => {
+    // Unlike `retry`, `inSlices` lets the loader release pages between the attempts.
+    const slices = inSlices(() => {
       try {
         for (const key of keys) check(key);
+        return true;
       } catch (error) {
         missed.push(pageMissed(error).page);
         // The first leaf is missed twice, because its length is not known yet.
@@ -109,6 +111,7 @@ test("an operation ends although the cache has, and then evicts, a page that too
         throw error;
       }
     });
+    await runSlices(file, slices);
   }
 });
 
