@@ -88,12 +88,17 @@ export async function scale(namespace: Namespace): Promise<void> {
     say(`there are ${replicas} voters, and the first three have not restarted`);
   }
   await judge(namespace, writer);
+  // Leases may expire meanwhile, so both reads are of one revision.
+  const read = `${QUORDCTL} get "" --prefix --rev ${writer.load.revision}`;
+  const pairs = await namespace.sh(read);
+  assert.notEqual(pairs, "");
   // People switch a cluster off in this way, and Bitnami's stayed down: bitnami/charts#10009.
   await namespace.sh(`kubectl scale statefulset ${NAME} --replicas 0
     kubectl wait pod ${NAME}-{0,1,2} --for delete --timeout 5m
     kubectl scale statefulset ${NAME} --replicas 3`);
   assert.deepEqual(changed(before, await settle(namespace)), { members: [], pods: [0, 1, 2] });
-  say("the same members come back from no pods at all");
+  assert.equal(await namespace.sh(read), pairs);
+  say("the same members come back from no pods at all, with their data");
 }
 
 export async function renewCertificates(namespace: Namespace): Promise<void> {
