@@ -5,6 +5,7 @@ import { Load } from "../../lib/cluster/load.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
 import type { Program } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
+import { awaitMoreWrites } from "../../lib/cluster/writes.ts";
 
 const FLAGS = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
 const PUTS_MIN = 500;
@@ -15,7 +16,7 @@ export async function emptyLearners(other: Program): Promise<string[]> {
   const nodes = () => cluster.running();
   const load = new Load({ nodes, seed: 1, perSecond: 300 });
   load.start();
-  while (load.acknowledgedAt.length < PUTS_MIN) await new Promise((go) => setTimeout(go, 20));
+  await awaitMoreWrites(load.acknowledgedAt, PUTS_MIN);
   const problems: string[] = [];
   for (const [leader, learner] of [
     [0, other],

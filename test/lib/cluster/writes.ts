@@ -11,5 +11,6 @@ export function awaitMoreWrites(acknowledgedAt: readonly number[], count = 20): 
 }
 
 export function longestPauseMs(acknowledgedAt: readonly number[]): number {
-  return Math.max(...acknowledgedAt.slice(1).map((at, i) => at - acknowledgedAt[i]!));
+  const pauses = acknowledgedAt.slice(1).map((at, i) => at - acknowledgedAt[i]!);
+  return pauses.reduce((longest, pause) => Math.max(longest, pause), 0);
 }
