@@ -96,8 +96,9 @@ class Run {
       failure = error;
       this.#isOver = true;
     });
+    // The clock stops with the last check, which may be that of `endWithCopies`.
     cluster.clock.after(this.#plan.ms + CHECKS_MS_MAX, () => {
-      if (!this.#isOver) cluster.violate("the last checks do not end");
+      cluster.violate("the last checks do not end");
     });
     await cluster.clock.runUntil(() => this.#isOver || cluster.violations.length > 0);
     if (failure !== undefined) throw failure;
@@ -264,15 +265,17 @@ class Run {
     }
   }
 
-  /** The comparison runs in the member's process, which a pending `crashAt` may still end. */
+  /** The comparison runs in the member's process. If a pending `crashAt` ends that, it is repeated. */
   async #compareStamps(machine: Machine): Promise<void> {
     const { agreement, clock } = this.cluster;
+    if (machine.host === undefined && !machine.isSpare) await this.#settle();
     const member = machine.host?.member;
     if (member === undefined) return;
     const compared = agreement.stamps.compare(machine.name, member).then(() => true);
     while (machine.host?.member === member) {
       if (await Promise.race([compared, clock.sleep(LOOK_MS)])) return;
     }
+    await this.#compareStamps(machine);
   }
 
   /**
