@@ -343,6 +343,8 @@ export class Member {
     await this.#parts.logSnapshotter.settled();
     await this.#parts.pages.flush();
     await context.log.close();
+    // Reads of calls that have ended may still wait for their turn, and will find the file closed.
+    tasks.abandon();
     await context.pageFile.close();
   }
 

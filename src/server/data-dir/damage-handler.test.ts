@@ -27,6 +27,8 @@ class Fixture {
   readonly io: FileIo = { ...nodeFileIo };
   readonly time = new LoopTime();
   #end: { readonly damage?: Damage; readonly fatal?: unknown } | undefined;
+  /** Is set in the turn of the failure, while `ended` may take longer. */
+  hasFailed = false;
 
   path(file: string): string {
     return join(this.dataDir, file);
@@ -42,8 +44,14 @@ class Fixture {
         logger: new Logger({ level: "fatal" }),
         onRevision: () => {},
         flush: () => {},
-        onDamage: { halted: () => {}, damaged: (damage) => (this.#end = { damage }) },
-        onFatal: (fatal) => (this.#end = { fatal }),
+        onDamage: {
+          halted: () => (this.hasFailed = true),
+          damaged: (damage) => (this.#end = { damage }),
+        },
+        onFatal: (fatal) => {
+          this.hasFailed = true;
+          this.#end = { fatal };
+        },
       },
       { ...machine(), io, time, segmentBytes: 64 * 1024, pageGrowthBytes: 64 * 1024 },
     );
@@ -95,6 +103,39 @@ test("damage halts the member in the same turn, and each restart finds it", asyn
   assert.equal(readFileSync(fixture.path(DATABASE)).includes("uncommitted"), false);
   assert.deepEqual(damage?.ids, member.ids);
   assert.deepEqual([await fixture.refusal(), await fixture.refusal()], [damage, damage]);
+});
+
+/** A member, and a read of a page that only its file has. */
+async function withColdRead(fixture: Fixture): Promise<Booted & { readonly read: () => void }> {
+  const key = Buffer.from("key");
+  const first = (await fixture.start()).member;
+  first.db.bucket("cold").put(key, Buffer.alloc(1_000_000));
+  await first.stop();
+  const booted = await fixture.start();
+  return { ...booted, read: () => void booted.member.db.bucket("cold").get(key) };
+}
+
+test("a read of a file that the member has closed is not damage", async () => {
+  const fixture = new Fixture();
+  const { member, fail, read } = await withColdRead(fixture);
+  const error = await member
+    .stop()
+    .then(read)
+    .catch((thrown: unknown) => thrown);
+  assert.ok(error instanceof DiskError);
+  fail(error);
+  assert.deepEqual(await fixture.ended(), { fatal: error });
+  await fixture.serves();
+});
+
+test("work that outlasts a clean stop does not turn it into a failure", async () => {
+  const fixture = new Fixture();
+  const { member, read } = await withColdRead(fixture);
+  const work = member.stop().then(read);
+  member.spawn(work);
+  await assert.rejects(work, DiskError);
+  assert.equal(fixture.hasFailed, false);
+  await fixture.serves();
 });
 
 test("a bug, a full disk, a missing permission and a passing error are not damage", async () => {

@@ -237,7 +237,8 @@ export class PageReader implements PageSource {
     let done = 0;
     try {
       // After a close, the system may have given the descriptor's number to another file.
-      if (this.#isClosed) throw new Error("the file is closed");
+      // Without its code, this error would count as damage.
+      if (this.#isClosed) throw Object.assign(new Error("the file is closed"), { code: "EBADF" });
       while (done < length) {
         const rest = done === 0 ? bytes : bytes.subarray(done);
         const count = this.#io.readSync(fd, rest, offset + done);

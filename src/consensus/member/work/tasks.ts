@@ -24,6 +24,7 @@ export class Tasks {
   /** Repeated work, by the interval of its timer in milliseconds. */
   readonly #timers = new Map<number, Repeated[]>();
   #isStopped = false;
+  #isAbandoned = false;
 
   constructor(options: TasksOptions) {
     this.#options = options;
@@ -35,10 +36,15 @@ export class Tasks {
     this.#isStopped = true;
   };
 
+  /** Ignores the errors of the remaining work. The member must have stopped, with all stored. */
+  readonly abandon = (): void => {
+    this.#isAbandoned = true;
+  };
+
   /** Stops the process because of an error after which this member cannot continue. */
   readonly stopProcess = (error: unknown): void => {
     this.#isStopped = true;
-    this.#options.onFatal(error);
+    if (!this.#isAbandoned) this.#options.onFatal(error);
   };
 
   /** Runs work in the background. */
