@@ -64,8 +64,7 @@ of 256 bytes. A run gives the medians of 15 alternating rounds.`,
     text: `Three new members carry the traffic of 2,000 pods and a lease of 5 s, and a client
 lists all pods with pauses of 2 s. The members share one core, either with busy processes or each
 under a container's CPU limit. Both programs run at the same time, on different cores. List
-times are each minute's median, and the p99 latency is the second minute's.
-Give a member at least 0.25 cores.`,
+times are each minute's median, and the p99 latency is the second minute's.`,
   },
   objects: {
     title: "Kubernetes objects",
