@@ -53,3 +53,16 @@ serverTest(
     await assert.rejects(read(), ImageCancelled);
   },
 );
+
+serverTest("a closed image keeps its pages until the read under way ends", async ({ leader }) => {
+  const { db } = leader.member;
+  await leader.member.committed();
+  const disk = deferred<void>();
+  const holder = new PinnedImage(db.pin(), { read: () => disk.promise, close: () => {} }).hold();
+  const reading = holder.read(2 * db.pageSize, new Uint8Array(db.pageSize));
+  holder.close();
+  assert.equal(db.pins, 1);
+  disk.resolve();
+  await assert.rejects(reading, /closed during a read/);
+  assert.equal(db.pins, 0);
+});

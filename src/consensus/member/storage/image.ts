@@ -38,13 +38,10 @@ export class PinnedImage {
     return this.#holders > 0 && !this.#isCancelled;
   }
 
-  /**
-   * Lets the pages be reused. The holders must still close the image. Reads under way end first,
-   * since the file may then be cut, and a read beyond its end would look like damage.
-   */
+  /** Lets the pages be reused. The holders must still close the image. */
   cancel(): void {
     this.#isCancelled = true;
-    if (this.#reads === 0) this.#pin.release();
+    this.#maybeRelease();
   }
 
   /** Adds a holder, which must close what this returns. */
@@ -80,7 +77,8 @@ export class PinnedImage {
     try {
       await this.#file.read(offset + metas.length, bytes.subarray(metas.length));
     } finally {
-      if (--this.#reads === 0 && this.#isCancelled) this.#pin.release();
+      this.#reads--;
+      this.#maybeRelease();
     }
     if (this.#isCancelled) throw new ImageCancelled();
     // After a close, later commits may have written to the pages.
@@ -90,8 +88,13 @@ export class PinnedImage {
 
   #letGo(): void {
     if (--this.#holders > 0) return;
-    this.#pin.release();
+    this.#maybeRelease();
     this.#file.close();
+  }
+
+  /** Reads end first: the file may then be cut, and a read beyond its end would look like damage. */
+  #maybeRelease(): void {
+    if (this.#reads === 0 && !this.isPinned) this.#pin.release();
   }
 }
 
