@@ -471,3 +471,11 @@ test("the cache does not keep the pages that a commit has replaced", async (t) =
   await commitTo(file, db);
   assert.ok(cache.bytes < before / 10, `${cache.bytes} of ${before} bytes`);
 });
+
+test("a read that fails after the file was closed does not blame the disk", async () => {
+  const io = new MemoryFiles();
+  const file = await PageFile.open("/db", { io });
+  // The descriptor's number has gone to an empty file meanwhile.
+  io.read = () => file.close().then(() => 0);
+  await assert.rejects(file.readRaw(0, 4096), { message: "/db is closed" });
+});

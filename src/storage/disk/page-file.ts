@@ -280,7 +280,12 @@ export class PageFile {
   /** As `readRaw`, into existing memory. */
   async fill(offset: number, bytes: Uint8Array): Promise<void> {
     this.#checkAlive();
-    await readFully(this.#io, this, bytes, offset);
+    try {
+      await readFully(this.#io, this, bytes, offset);
+    } finally {
+      // After a close, the read may have gone to another file with the same descriptor.
+      this.#checkAlive();
+    }
   }
 
   /** A second call does nothing. */
