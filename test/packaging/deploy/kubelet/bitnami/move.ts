@@ -21,7 +21,7 @@ import {
   PASSWORD,
   RELEASE,
 } from "./layout.ts";
-import { checkRefusedReleases, checkRefusedUpgrades } from "./refusals.ts";
+import { checkConversions, checkRefusedUpgrades } from "./refusals.ts";
 
 const GUIDE = guideCommands("docs/guides/bitnami.md");
 const { prepare } = GUIDE("Prepare", ["prepare"]);
@@ -141,7 +141,7 @@ async function withMistakes(fixture: Fixture): Promise<void> {
     const request = { method: "POST", headers: { authorization }, body: JSON.stringify(body) };
     return fetch(`${access.url}/v3/${path}`, request);
   };
-  await checkRefusedReleases(namespace);
+  await checkConversions(namespace);
   await assertNoUpgrade(fixture, alone);
   const signedIn = await post("auth/authenticate", { name: "root", password: PASSWORD });
   const { token } = (await signedIn.json()) as { token: string };

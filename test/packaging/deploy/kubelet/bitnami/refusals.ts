@@ -30,18 +30,28 @@ const CHANGES: readonly (readonly [string, string])[] = [
   ['.items[1].spec.clusterIP = "None"', "headless"],
 ];
 
+/** Gives our chart's values as JSON, for the installed release after a change by a filter of jq. */
+type Convert = (change: string, etcdVersion?: string) => Promise<string>;
+
 /** The installed release must have no TLS. */
-export async function checkRefusedReleases(namespace: Namespace): Promise<void> {
+export async function checkConversions(namespace: Namespace): Promise<void> {
   const list = await namespace.get(`statefulset/${NAME} service/${NAME}`);
   const file = freshFile("list.json", JSON.stringify(list));
-  const convert = (change: string, version = "3.6.4"): Promise<string> =>
+  const convert: Convert = (change, version = "3.6.4") =>
     namespace.sh(`jq '${change}' ${file} |
       jq -n -f deploy/helm/from-bitnami.jq --arg etcd 'etcd Version: ${version}'`);
+  await checkRefusedReleases(convert);
+  await checkRestoreValues(convert);
+}
+
+async function checkRefusedReleases(convert: Convert): Promise<void> {
   for (const [change, reason] of CHANGES)
     await assert.rejects(convert(change), new RegExp(`status 1: cannot move: .*${reason}`));
   await assert.rejects(convert(".", "3.4.37"), /must run etcd 3.5/);
   say("a release that cannot move safely gets no values");
+}
 
+async function checkRestoreValues(convert: Convert): Promise<void> {
   const restoreWith = async (authority: string): Promise<unknown> => {
     const files = { TRUSTED_CA: authority, CERT: "/peer/tls.crt", KEY: "/peer/tls.key" };
     const changes = Object.entries(files).map(([of, path]) => variable(`PEER_${of}_FILE`, path));
