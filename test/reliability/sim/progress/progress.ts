@@ -118,7 +118,7 @@ export class Progress {
     if (isHealthy) this.#checkTime(machine, `a ${request.kind}`, calledAt);
     else if (isDiskHung) {
       // Once its disk is overdue, a member must refuse its calls within the bound.
-      const overdueAt = Math.max(...incidents.map(({ from }) => from)) + OVERDUE_MS;
+      const overdueAt = Math.max(...incidents.map((one) => hungSince(one, machine))) + OVERDUE_MS;
       this.#checkTime(machine, `a ${request.kind}`, Math.max(calledAt, overdueAt));
     }
     const mayFail = request.kind === "put" || request.kind === "grant";
@@ -280,6 +280,15 @@ function costMs(incidents: readonly Incident[], { plan }: Cluster): number {
   // A leader counts this timeout in ticks, and has none while its machine stands still.
   const runningShare = plan.hasSlowProcessor ? 1 - THROTTLE.pauseMsMax / 2 / THROTTLE.periodMs : 1;
   return incidents.length * FAULT_COSTS_MS + (late.length * OVERDUE_MS) / runningShare;
+}
+
+/**
+ * A disk is stalled once a call has exceeded the timeout (docs/reference/hangs.md). The log gets
+ * calls all the time, but the database file may get none until a deferred commit begins.
+ */
+function hungSince({ fault, from }: Incident, { life }: Machine): number {
+  if (fault.kind !== "hungDisk" || fault.of !== "db") return from;
+  return Math.max(from, life?.time.firstDelayed?.at ?? from);
 }
 
 const PREFIX = "p/";
