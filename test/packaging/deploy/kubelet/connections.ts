@@ -14,6 +14,14 @@ const PAUSE_MS = 10;
 const ANSWER_MS = 30_000;
 
 /**
+ * After an unanswered SYN, conntrack sends whatever comes from that port to the same pod for 120 s,
+ * even if the pod is gone. An allowed failure could thus repeat itself in a later check. So the
+ * requests take these ports in turn, which lasts longer than that.
+ */
+const PORTS = { first: 12_000, count: 18_000 };
+let requests = 0;
+
+/**
  * Sends one request after the other through the Service while `action` runs, each on a new
  * connection and without a retry. Resolves with the errors.
  */
@@ -38,7 +46,8 @@ export async function failuresDuring(
 }
 
 async function request(options: RequestOptions): Promise<void> {
-  const sent = get({ ...options, agent: false, signal: AbortSignal.timeout(ANSWER_MS) });
+  const localPort = PORTS.first + (requests++ % PORTS.count);
+  const sent = get({ ...options, localPort, agent: false, signal: AbortSignal.timeout(ANSWER_MS) });
   // An error after the headers also fails the reading of the body.
   sent.on("error", () => {});
   const [response] = (await once(sent, "response")) as [IncomingMessage];
