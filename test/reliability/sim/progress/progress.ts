@@ -14,6 +14,8 @@ import type { Incident } from "./health.ts";
 const FAULT_COSTS_MS = 3 * ELECTION_MS;
 /** Only after this time can a member tell a disk or a link that hangs from a slow one. */
 const OVERDUE_MS = requestTimeoutMs(ELECTION_MS);
+/** The longest time by which the manual lets a commit of the database file be deferred. */
+const FILE_LAG_MS = 5000;
 /** The founders have elected their first leader by then. */
 const BEGIN_MS = 2000;
 const PAUSE_MS = 150;
@@ -286,9 +288,10 @@ function costMs(incidents: readonly Incident[], { plan }: Cluster): number {
  * A disk is stalled once a call has exceeded the timeout (docs/reference/hangs.md). The log gets
  * calls all the time, but the database file may get none until a deferred commit begins.
  */
-function hungSince({ fault, from }: Incident, { life }: Machine): number {
-  if (fault.kind !== "hungDisk" || fault.of !== "db") return from;
-  return Math.max(from, life?.time.firstDelayed?.at ?? from);
+function hungSince({ fault, machine, from }: Incident, { name, life }: Machine): number {
+  if (fault.kind !== "hungDisk" || fault.of !== "db" || machine !== name) return from;
+  const firstCallAt = Math.max(from, life?.time.firstDelayed?.at ?? from);
+  return Math.min(firstCallAt, from + FILE_LAG_MS);
 }
 
 const PREFIX = "p/";
