@@ -24,7 +24,7 @@ adopt:
 # registry of yours and name that here.
 image:
   repository: quord
-  # By default the chart's version of quord, such as v1.0.0.
+  # By default the chart's version of quord, such as v1.1.0.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
