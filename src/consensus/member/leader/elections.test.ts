@@ -31,6 +31,15 @@ test("candidates begin one after the other", async () => {
   assert.equal(raft.campaigns[0], ELECTION_MS + 150);
 });
 
+test("a member that has just voted skips one campaign, which could depose the winner", async () => {
+  const { leadership, elections, raft, silence } = newWorld({ 2: 9 }, { memberId: 3n });
+  leadership.change({ lead: 1n, role: "follower" });
+  elections.gone(1n);
+  raft.term++;
+  await silence(0);
+  assert.deepEqual(raft.campaigns, [250, 450, 650, 850]);
+});
+
 /** When a member first campaigns that is connected to another one 400 ms after its start. */
 async function campaignOf(memberId: bigint, lead = 0n): Promise<number | undefined> {
   const links: Record<string, number> = {};

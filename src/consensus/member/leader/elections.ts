@@ -208,11 +208,16 @@ export class Elections {
   async #campaign(pauseMs: number): Promise<void> {
     const { time, node, wake, electionMs, isStopped } = this.#options;
     const run = ++this.#run;
+    let termBefore = node.status().term;
     await time.sleep(pauseMs);
     for (let tries = 0; tries < EARLY_CAMPAIGNS; tries++) {
-      const { softState } = node.status();
+      const { softState, term } = node.status();
       if (softState.lead !== NONE || run !== this.#run || isStopped()) return;
-      if (softState.role !== "candidate" && !this.#isStoringVote) node.campaign();
+      // A new term means that an election has just begun. Until its voters hear from the winner,
+      // they would grant a PreVote for the next term, which would depose the winner.
+      const isElecting = term > termBefore || softState.role === "candidate" || this.#isStoringVote;
+      if (!isElecting) node.campaign();
+      termBefore = term;
       wake();
       await time.sleep(electionMs / CAMPAIGN_PARTS);
     }
