@@ -4,6 +4,14 @@ import { test } from "node:test";
 import { run } from "../../../test/lib/processes.ts";
 import { HEAP_FLAG, SERVER_FLAGS } from "../../../tools/launcher.ts";
 
+/**
+ * V8 caches the hash of its flags without a lock, so a thread that loads code while they change can
+ * leave an old hash behind. This thread reports when it has loaded all, and then does nothing.
+ */
+const THREAD = `
+  require("node:worker_threads").parentPort.postMessage("loaded");
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);`;
+
 /** Prints for each moment whether V8 has the flags of the start, which the next start has too. */
 const PROGRAM = `
   import { once } from "node:events";
@@ -20,10 +28,11 @@ const PROGRAM = `
   settleEngine({ isMember: true });
   favour("size");
   const favouring = cachedDataVersionTag();
-  const thread = new Worker("", { eval: true, execArgv: [] });
+  const thread = new Worker(${JSON.stringify(THREAD)}, { eval: true, execArgv: [] });
   await once(process, "worker");
   mock.timers.tick(2000);
-  await once(thread, "online");
+  await Promise.all([once(thread, "online"), once(thread, "message")]);
+  thread.unref();
   show("thread started");
   mock.timers.tick(2000);
   console.log("still favours size", cachedDataVersionTag() === favouring);
