@@ -31,13 +31,22 @@ test("candidates begin one after the other", async () => {
   assert.equal(raft.campaigns[0], ELECTION_MS + 150);
 });
 
-test("a member that has just voted skips one campaign, which could depose the winner", async () => {
+/** When a member campaigns that has lost its leader, and enters a new term before its turn. */
+async function campaignsInNewTerm(vote: bigint): Promise<number[]> {
   const { leadership, elections, raft, silence } = newWorld({ 2: 9 }, { memberId: 3n });
   leadership.change({ lead: 1n, role: "follower" });
   elections.gone(1n);
-  raft.term++;
+  Object.assign(raft, { term: raft.term + 1, vote });
   await silence(0);
-  assert.deepEqual(raft.campaigns, [250, 450, 650, 850]);
+  return raft.campaigns;
+}
+
+test("a member that has just voted skips one campaign, which could depose the winner", async () => {
+  assert.deepEqual(await campaignsInNewTerm(2n), [250, 450, 650, 850]);
+});
+
+test("a member that has only learned of a newer term skips no campaign", async () => {
+  assert.deepEqual(await campaignsInNewTerm(0n), [50, 250, 450, 650, 850]);
 });
 
 /** When a member first campaigns that is connected to another one 400 ms after its start. */

@@ -211,12 +211,12 @@ export class Elections {
     let termBefore = node.status().term;
     await time.sleep(pauseMs);
     for (let tries = 0; tries < EARLY_CAMPAIGNS; tries++) {
-      const { softState, term } = node.status();
+      const { softState, term, vote } = node.status();
       if (softState.lead !== NONE || run !== this.#run || isStopped()) return;
-      // A new term means that an election has just begun. Until its voters hear from the winner,
-      // they would grant a PreVote for the next term, which would depose the winner.
-      const isElecting = term > termBefore || softState.role === "candidate" || this.#isStoringVote;
-      if (!isElecting) node.campaign();
+      // Until the voters of an election hear from its winner, they would grant a PreVote for the
+      // next term, which would depose the winner.
+      const hasJustVoted = term > termBefore && vote !== NONE;
+      if (softState.role !== "candidate" && !hasJustVoted && !this.#isStoringVote) node.campaign();
       termBefore = term;
       wake();
       await time.sleep(electionMs / CAMPAIGN_PARTS);

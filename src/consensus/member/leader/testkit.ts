@@ -4,6 +4,17 @@ import { Leadership, type LeadershipOptions } from "./leadership.ts";
 
 export const ELECTION_MS = 1000;
 
+/** The state of raft that tests set and read. */
+interface Raft {
+  lead: bigint;
+  term: number;
+  vote: bigint;
+  electionElapsed: number;
+  /** The times at which the member campaigned. */
+  readonly campaigns: number[];
+  ticks: number;
+}
+
 const FIXED_PARTS = {
   text: { duration: (ms: number) => `${ms}ms` },
   tickMs: 100,
@@ -27,7 +38,7 @@ export function newWorld(
   let leadership: Leadership | undefined;
   const lines: string[] = [];
   const asked: bigint[] = [];
-  const raft = { lead: 1n, term: 1, electionElapsed: 0, campaigns: [] as number[], ticks: 0 };
+  const raft: Raft = { lead: 1n, term: 1, vote: 0n, electionElapsed: 0, campaigns: [], ticks: 0 };
   const members = [1n, 2n, 3n, 4n].map((id) => ({ id, isLearner: id === 4n }));
   const time = {
     now: () => now,
@@ -87,15 +98,13 @@ export function newWorld(
   };
 }
 
-function nodeOf(
-  matches: Record<string, number>,
-  raft: { lead: bigint; term: number; ticks: number; readonly electionElapsed: number },
-) {
+function nodeOf(matches: Record<string, number>, raft: Raft) {
   return {
     status: () => ({
       progress: new Map(Object.entries(matches).map(([id, match]) => [BigInt(id), { match }])),
       softState: { lead: raft.lead, role: "follower" },
       term: raft.term,
+      vote: raft.vote,
       electionElapsed: raft.electionElapsed,
       configuration: { voters: { incoming: [1n, 2n, 3n], outgoing: [] } },
     }),
