@@ -9,6 +9,7 @@ import type { RequestLog } from "../checks/request-log.ts";
 import type { StateHistory } from "../checks/state-history.ts";
 import { Overtime, type OvertimeOptions } from "../work/overtime.ts";
 import type { Slicer } from "../work/slices.ts";
+import type { LedEntry } from "../membership/own-removal.ts";
 
 /**
  * More than new requests get, because each member applies the writes of all. If entries queued for
@@ -27,7 +28,8 @@ interface Batch {
 export interface ApplierEvents {
   /** This member is the leader, and is about to apply the first entry of its term. */
   termBegins(): Promise<void>;
-  membersChanged(change: MemberChange): void;
+  /** `led` is the entry of the change, if this member was the leader. */
+  membersChanged(change: MemberChange, led?: LedEntry): void;
   /** A batch was applied. */
   applied(): void;
   /** Runs other work that changes the state or the page file. No entry is applied during it. */
@@ -223,12 +225,14 @@ export class Applier {
   #applyEntry(entry: Entry): Promise<void> | undefined {
     const { node, proposals, slicer, events } = this.#options;
     if (entry.type !== ENTRY_TYPE.normal) {
+      const { softState, term } = node.status();
+      const led = softState.role === "leader" ? { entry, term } : undefined;
       const toRaft = (change: ConfChange) => node.applyConfChange(change);
       const changed = this.#state.applyConfChange(entry, toRaft);
       if ("next" in changed) {
-        return slicer.run(changed).then((change) => events.membersChanged(change));
+        return slicer.run(changed).then((change) => events.membersChanged(change, led));
       }
-      events.membersChanged(changed);
+      events.membersChanged(changed, led);
       return undefined;
     }
     if (entry.data.length === 0 && this.#beginsOwnTerm(entry)) return this.#beginTerm(entry);
