@@ -2,10 +2,12 @@ import { otherVoters, type VoterOptions } from "../leader/voters.ts";
 import { type Entry, MESSAGE_TYPE, message } from "../../raft/index.ts";
 import type { NetworkPort, TimePort } from "../ports.ts";
 
+/** A removed member runs for one more second, whatever its heartbeat interval. */
+const REPEAT_MS = 100;
+
 export interface OwnRemovalOptions extends VoterOptions {
   readonly network: NetworkPort;
   readonly time: TimePort;
-  readonly tickMs: number;
   readonly isStopped: () => boolean;
 }
 
@@ -16,24 +18,24 @@ export interface LedEntry {
 }
 
 /**
- * Tells the last voter with each tick, until this member stops, that the removal of its leader is
- * committed. A removed leader steps down, so raft says that only once. A voter that missed it would
- * wait for this member's vote for ever. Two or more voters can elect a leader without that vote.
+ * Tells the voters again and again, until this member stops, that the removal of their leader is
+ * committed. A removed leader steps down, so raft says that only once. Voters that missed it would
+ * still count this member, and might never reach a quorum.
  *
  * The leader could have sent this very append before it stepped down, so to raft each repetition is
- * a late duplicate. The voter has the entry, because the commit needed both members.
+ * a late duplicate. A voter that lacks the entry rejects it.
  */
 export async function repeatCommitOfRemoval(
   options: OwnRemovalOptions,
   { entry: { index, term: logTerm }, term }: LedEntry,
 ): Promise<void> {
-  const { memberId: from, network, time, tickMs, isStopped } = options;
-  const [to, ...others] = otherVoters(options);
-  if (to === undefined || others.length > 0) return;
-  const append = message({ type: MESSAGE_TYPE.app, from, to, term, index, logTerm, commit: index });
-  await time.sleep(tickMs);
+  const { memberId: from, network, time, isStopped } = options;
+  const appends = otherVoters(options).map((to) =>
+    message({ type: MESSAGE_TYPE.app, from, to, term, index, logTerm, commit: index }),
+  );
+  await time.sleep(REPEAT_MS);
   while (!isStopped()) {
-    network.send([append]);
-    await time.sleep(tickMs);
+    network.send(appends);
+    await time.sleep(REPEAT_MS);
   }
 }
