@@ -91,6 +91,17 @@ test("reset brings killed members back, and empties all", async () => {
   assert.deepEqual(await Promise.all(servers.members.map(versionAt)), [0, 0, 0]);
 });
 
+test("a leader answers the request that removes it, and the others go on", async () => {
+  await using servers = await cluster(3);
+  const leader = await servers.leader();
+  const request = { ID: String(leader.id) };
+  const { members } = await post(leader.endpoint, "cluster/member/remove", request);
+  assert.equal(members.length, 2);
+  const next = await servers.leader();
+  assert.notEqual(next, leader);
+  await put(next);
+});
+
 test("a member that a client removes stops for good", async () => {
   await using servers = await cluster(3);
   const leader = await servers.leader();
