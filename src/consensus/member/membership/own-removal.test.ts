@@ -10,7 +10,7 @@ async function removeLeader(cluster: Cluster, voters: Server[], cutMs: number): 
   await sleep(6000);
   const { lastIndex } = leader.member.raftStatus();
   network.conditions = { ...network.conditions, delayMs: [5, 5] };
-  const removing = leader.call(RPC.Cluster.MemberRemove, { ID: leader.member.ids.memberId });
+  const removing = leader.call(RPC.Cluster.MemberRemove, { ID: leader.id });
   await until(() => voters.every(({ member }) => member.raftStatus().lastIndex > lastIndex));
   for (const { name } of voters) network.cut(leader.name, name);
   await sleep(cutMs);

@@ -2,7 +2,7 @@ import { otherVoters, type VoterOptions } from "../leader/voters.ts";
 import { type Entry, MESSAGE_TYPE, message } from "../../raft/index.ts";
 import type { NetworkPort, TimePort } from "../ports.ts";
 
-/** A removed member runs for one more second, whatever its heartbeat interval. */
+/** A removed member runs for at most one more second, whatever its heartbeat interval. */
 const REPEAT_MS = 100;
 
 export interface OwnRemovalOptions extends VoterOptions {
@@ -24,6 +24,9 @@ export interface LedEntry {
  *
  * The leader could have sent this very append before it stepped down, so to raft each repetition is
  * a late duplicate. A voter that lacks the entry rejects it.
+ *
+ * This makes the loss of the quorum rare, but does not rule it out: this member stops as soon as
+ * any peer tells it that it was removed. See docs/guarantees.md.
  */
 export async function repeatCommitOfRemoval(
   options: OwnRemovalOptions,
@@ -33,6 +36,8 @@ export async function repeatCommitOfRemoval(
   const appends = otherVoters(options).map((to) =>
     message({ type: MESSAGE_TYPE.app, from, to, term, index, logTerm, commit: index }),
   );
+  // A shared timer could fire at once, and a peer's refusal would then stop this member too early
+  // to answer its clients.
   await time.sleep(REPEAT_MS);
   while (!isStopped()) {
     network.send(appends);
