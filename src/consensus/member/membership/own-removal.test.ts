@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
 import { RPC } from "../../../wire/proto/index.ts";
+import { MESSAGE_TYPE, type Message } from "../../raft/index.ts";
+import { decodeMark, markOf } from "../history/marks.ts";
 
 /** Removes the leader. Once these voters have that entry, they hear nothing of it for `cutMs`. */
 async function removeLeader(cluster: Cluster, voters: Server[], cutMs: number): Promise<void> {
@@ -40,3 +42,15 @@ for (const [what, { size, cutMs, flags }] of Object.entries({
     }
   });
 }
+
+testWith({ size: 2 })("a repeated commit has the mark of the removal's entry", async (cluster) => {
+  const { follower } = cluster;
+  const appends: Message[] = [];
+  follower.drops = (message) => {
+    if (message.type === MESSAGE_TYPE.app) appends.push(message);
+    return false;
+  };
+  await removeLeader(cluster, [follower], 50);
+  const removal = appends.flatMap(({ entries }) => entries).at(-1)!;
+  assert.deepEqual(decodeMark(appends.at(-1)!.context), markOf(removal));
+});
