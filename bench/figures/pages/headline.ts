@@ -38,7 +38,7 @@ const LIGHT_LOAD: readonly Choice<Text>[] = [
     "warm",
     "rate-8",
     "cpuMsPerSecond",
-    { en: "CPU time at 8 requests/s", zh: "每秒 8 个请求时的 CPU 时间" },
+    { en: "Total CPU time at 8 requests/s", zh: "每秒 8 个请求时的 CPU 总时间" },
   ],
   [
     "warm",
