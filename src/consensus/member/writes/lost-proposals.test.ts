@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EMPTY_BYTES } from "../../../common/base/index.ts";
-import { CONF_CHANGE_TYPE, fail, REQUEST } from "../../../wire/proto/index.ts";
+import { clusterTest } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import { EMPTY_BYTES, textToBytes } from "../../../common/base/index.ts";
+import { CONF_CHANGE_TYPE, fail, REQUEST, RPC } from "../../../wire/proto/index.ts";
 import { recorder } from "../testkit.ts";
 import { lateProposalMs } from "../timeouts.ts";
 import { LostProposals } from "./lost-proposals.ts";
@@ -68,4 +69,18 @@ test("a request whose entry may have come within a snapshot ends, and later ones
   assert.deepEqual(before, []);
   next({ now: 1300 });
   assert.deepEqual([before, after], [[fail("timeout").message], []]);
+});
+
+clusterTest("a write that a brief cut loses times out, and delays no other", async (cluster) => {
+  const { leader, follower, network, isolate, sleep } = cluster;
+  isolate(leader);
+  const lost = follower.open(RPC.KV.Put, { key: textToBytes("lost") });
+  await sleep(300);
+  network.mendAll();
+  const later = follower.put("later").then(() => "later");
+  assert.equal(await Promise.race([later, lost.over]), "later");
+  await lost.over;
+  assert.equal(lost.outcome, "timeoutDueToConnectionLost");
+  assert.equal(cluster.leader, leader);
+  assert.deepEqual(await follower.list(), ["later="]);
 });
