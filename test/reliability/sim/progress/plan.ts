@@ -66,8 +66,12 @@ export function drawProgressPlan(
   const movesAfterHang = faults.some(
     ({ kind }, i) => kind === "move" && faults[i - 1]?.kind === "hungDisk",
   );
+  // The end of the run must not shorten a second fault. A cut that is too brief for an election can
+  // lose a forwarded write, which then waits for its timeout, as in etcd.
+  const begun = faults.filter(({ kind, at }) => kind !== "move" && at <= ms);
   return {
     ...plan,
+    ms: Math.max(ms, ...begun.map(({ at }) => at + FAULT_MS.least)),
     settings: {
       ...plan.settings,
       ...(hasSlowLog && { batchOperations: 10_000 }),
