@@ -72,15 +72,17 @@ test("a request whose entry may have come within a snapshot ends, and later ones
 });
 
 clusterTest("a write that a brief cut loses times out, and delays no other", async (cluster) => {
-  const { leader, follower, network, isolate, sleep } = cluster;
+  const { leader, follower, network, clock, isolate, sleep } = cluster;
+  const [begun, { term }] = [clock.now, leader.member.raftStatus()];
   isolate(leader);
   const lost = follower.open(RPC.KV.Put, { key: textToBytes("lost") });
   await sleep(300);
   network.mendAll();
-  const later = follower.put("later").then(() => "later");
-  assert.equal(await Promise.race([later, lost.over]), "later");
+  await follower.put("later");
+  assert.ok(clock.now - begun < 500, "the later write does not wait");
   await lost.over;
+  assert.equal(Math.round((clock.now - begun) / 1000), 7);
   assert.equal(lost.outcome, "timeoutDueToConnectionLost");
-  assert.equal(cluster.leader, leader);
+  assert.equal(leader.member.raftStatus().term, term);
   assert.deepEqual(await follower.list(), ["later="]);
 });
