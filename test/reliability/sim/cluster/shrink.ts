@@ -1,3 +1,4 @@
+import { endOfRun } from "../progress/plan.ts";
 import type { Fault, Plan } from "./plan.ts";
 import { type Outcome, run } from "./run.ts";
 import { GOOD_NETWORK } from "./network.ts";
@@ -60,6 +61,7 @@ class Shrinking {
       for (;;) {
         const ms = Math.floor(this.#plan.ms * part);
         const faults = this.#plan.faults.filter(({ at }) => at < ms);
+        if (this.#plan.checksProgress && endOfRun(faults, ms) > ms) break;
         if (ms < 500 || !(await this.tries({ ...this.#plan, ms, faults }))) break;
       }
     }

@@ -66,12 +66,9 @@ export function drawProgressPlan(
   const movesAfterHang = faults.some(
     ({ kind }, i) => kind === "move" && faults[i - 1]?.kind === "hungDisk",
   );
-  // The end of the run must not shorten a second fault. A cut that is too brief for an election can
-  // lose a forwarded write, which then waits for its timeout, as in etcd.
-  const begun = faults.filter(({ kind, at }) => kind !== "move" && at <= ms);
   return {
     ...plan,
-    ms: Math.max(ms, ...begun.map(({ at }) => at + FAULT_MS.least)),
+    ms: endOfRun(faults, ms),
     settings: {
       ...plan.settings,
       ...(hasSlowLog && { batchOperations: 10_000 }),
@@ -89,6 +86,16 @@ export function drawProgressPlan(
 export function drawTimedDamagePlan(seed: number, ms = PLAN_MS): Plan {
   const plan = drawProgressPlan(seed, ms / 2);
   return endWithDamage(plan, Math.max(0, ...plan.faults.map(endOf)) + RECOVERY_MS);
+}
+
+/**
+ * Puts off the end of a run from `ms` until each fault that has begun has had its shortest
+ * duration. A cut that is too brief for an election can lose a forwarded write, which then waits
+ * for its timeout, as in etcd.
+ */
+export function endOfRun(faults: readonly Fault[], ms: number): number {
+  const begun = faults.filter(({ kind, at }) => kind !== "move" && at <= ms);
+  return Math.max(ms, ...begun.map(({ at }) => at + FAULT_MS.least));
 }
 
 /** The simulated time at which a fault is over. */
