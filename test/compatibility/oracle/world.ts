@@ -7,6 +7,7 @@ import { CompactionResponseSchema, KV, type RangeRequestSchema } from "../../lib
 import { pathOf } from "../../lib/grpc.ts";
 import { forgive, forgiveChunks, sameSpaces } from "./allowed.ts";
 import { avoidFaultsOfProxy, forgiveCached, isSameRefusal } from "./allowed-proxy.ts";
+import { decoded } from "./decoded.ts";
 import { gatewayPaths } from "./gateway-paths.ts";
 import { jsonText } from "./json-text.ts";
 import { Model } from "./model.ts";
@@ -236,18 +237,6 @@ export class World {
 
   #both<T>(act: (side: Side) => Promise<T>): Promise<[T, T]> {
     return Promise.all([act(this.sides[0]), act(this.sides[1])]);
-  }
-}
-
-/**
- * Decodes bytes that may be malformed. If the library cannot decode them, the result is an empty
- * message.
- */
-function decoded<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageShape<D> {
-  try {
-    return fromBinary(schema, bytes);
-  } catch {
-    return create(schema);
   }
 }
 
