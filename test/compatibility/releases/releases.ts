@@ -11,6 +11,7 @@ export const VERSIONS = [
   { commit: "645cba7c", version: "0.2.0" },
   { commit: "7d46c9a0", version: "0.9.1" },
   { commit: "7d836e23", version: "1.0.0" },
+  { commit: "d201de1a", version: "1.1.0" },
 ] as const;
 
 export type Release = (typeof VERSIONS)[number]["commit"];
