@@ -6,7 +6,6 @@ import { readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import type { Plugin } from "esbuild";
 import { withSlashes } from "./paths.ts";
-import { plainFields } from "./plain-fields.ts";
 
 const SOURCES = withSlashes(join(import.meta.dirname, "../src"));
 
@@ -23,7 +22,6 @@ export function markCallers(source: string, path: string, observe: string): stri
   return marked === source ? source : `import { at as logPlace } from "${observe}"; ${marked}`;
 }
 
-/** Marks the calls of the log, and runs `plainFields`: only one plugin can load a file. */
 export const callers: Plugin = {
   name: "callers",
   setup(build) {
@@ -34,10 +32,7 @@ export const callers: Plugin = {
       if (file.startsWith("common/observe/")) return undefined;
       const source = readFileSync(path, "utf8");
       return {
-        contents: plainFields(
-          markCallers(source, path, `${SOURCES}/common/observe/index.ts`),
-          file,
-        ),
+        contents: markCallers(source, path, `${SOURCES}/common/observe/index.ts`),
         loader: "ts",
       };
     });
