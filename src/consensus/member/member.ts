@@ -123,11 +123,6 @@ export class Member {
     return this.#parts.maintenance.committed();
   }
 
-  /** To be awaited before sizes of `db` are reported. Returns undefined if they are current. */
-  updateSizes(): Promise<void> | undefined {
-    return this.#parts.maintenance.updateSizes();
-  }
-
   /**
    * Resolves when the compaction to `revision` is finished, and the durable page file shows that.
    */

@@ -17,8 +17,6 @@ export interface MemberConfig {
   readonly requestBytesMax: number;
   readonly batchOperationsMax: number;
   readonly batchIntervalMs: number;
-  /** Whether small changes may wait for longer than that interval; see `CommitPace`. */
-  readonly defersCommits: boolean;
   readonly snapshotEntries: number;
   readonly snapshotCatchUpEntries: number;
   /** Least time from one batch of a compaction to the next (`--compaction-sleep-interval`). */

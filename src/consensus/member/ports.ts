@@ -26,11 +26,6 @@ export interface LogPort {
     readonly entries: readonly Entry[];
     readonly mustSync: boolean;
   }): Promise<void>;
-  /**
-   * Writes the commit index of the latest `append`, which otherwise waits for the next synced
-   * write. It then survives the process, but perhaps no power failure. Rejects as `append` does.
-   */
-  writeCommitIndex(): Promise<void>;
   /** Writes and syncs a `.snap` file, and then the snapshot record of the log. */
   saveSnapshot(meta: SnapshotMeta, v2json: Uint8Array): Promise<void>;
   /**

@@ -28,7 +28,7 @@ export function startSchedule(parts: Parts): void {
     leaseExpiry.settle();
     reads.tick();
   });
-  every(batchIntervalMs, () => pages.intervalPassed() && applier.wake());
+  every(batchIntervalMs, () => pages.requestCommit() && applier.wake());
   every(LEASE_CHECK_MS, () => leaseExpiry.check());
   every(SAMPLE_MS, () => {
     parts.space.sample();

@@ -71,7 +71,6 @@ export interface Config {
   readonly requestBytesMax: number;
   readonly concurrentStreamsMax: number;
   readonly batchIntervalMs: number;
-  readonly defersCommits: boolean;
   readonly batchOperationsMax: number;
   readonly pageCacheBytes: number;
   /** The flag's value: 0 stands for the default quota, a negative number for no quota. */

@@ -245,7 +245,7 @@ const STORAGE = {
   "backend-batch-interval": flag(
     "duration",
     "0s",
-    "how often changes go from the log to the database; 0s is 100ms to 5s, by their amount",
+    "how often changes go from the log to the database; 0s is 100ms",
   ),
   "backend-batch-limit": flag("int", 0, "number of changes after which they go sooner; 0 is 10000"),
   "bootstrap-defrag-threshold-megabytes": flag(

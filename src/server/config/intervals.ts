@@ -20,7 +20,6 @@ const GRPC = {
 export function intervals(settings: Settings, onNote: OnNote) {
   return {
     batchIntervalMs: settings.ms("backend-batch-interval") || BATCH_MS_DEFAULT,
-    defersCommits: settings.ms("backend-batch-interval") === 0,
     compactionPauseMs: settings.ms("compaction-sleep-interval") || COMPACTION_PAUSE_MS_DEFAULT,
     warningApplyMs: settings.ms("warning-apply-duration"),
     warningUnaryMs: settings.ms("warning-unary-request-duration") || WARNING_UNARY_MS_DEFAULT,

@@ -23,7 +23,6 @@ type NewMetrics = (tallies: { probes: Probes; health: Health }) => Metrics;
 /** Health and metrics, which every HTTP port serves. */
 export class MetricsPages implements Pages {
   readonly folders: readonly string[] = [];
-  readonly #member: Member;
   readonly #probes: Probes;
   readonly #health: Health;
   readonly #newMetrics: NewMetrics;
@@ -31,7 +30,6 @@ export class MetricsPages implements Pages {
   #metrics: Metrics | undefined;
 
   constructor(member: Member, logger: Logger, newMetrics: NewMetrics, situation?: () => Situation) {
-    this.#member = member;
     this.#situation = situation && situationPage(situation);
     this.#probes = new Probes(member, logger, situation);
     this.#health = new Health(member, logger);
@@ -45,8 +43,7 @@ export class MetricsPages implements Pages {
   }
 
   /** The tables of metrics are built at the first request. */
-  async #page(head: RequestHead): Promise<Page> {
-    await this.#member.updateSizes();
+  #page(head: RequestHead): Promise<Page> {
     this.#metrics ??= this.#newMetrics({ probes: this.#probes, health: this.#health });
     return this.#metrics.page(head);
   }

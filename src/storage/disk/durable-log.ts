@@ -20,10 +20,6 @@ export class DurableLog {
     return this.#wal.append(batch);
   }
 
-  writeCommitIndex(): Promise<void> {
-    return this.#wal.writeCommitIndex();
-  }
-
   /** Writes the snapshot file first, because the log must not name a missing file. */
   async saveSnapshot(meta: SnapshotMeta, v2json: Uint8Array): Promise<void> {
     await this.#snapshots.save({ meta, data: v2json });

@@ -72,8 +72,6 @@ export class SegmentFile {
    * each descriptor, so with a single one, a failed sync of zeros could hide that of a record.
    */
   readonly #zerosFd: number;
-  /** A descriptor without O_DSYNC, for `writeUnsynced`. */
-  readonly #unsyncedFd: number;
   readonly #segmentBytes: number;
   readonly #port: SegmentPort;
 
@@ -90,9 +88,8 @@ export class SegmentFile {
     const what = { path: at.path, doing: "open" };
     const fd = await orDiskError(io.open(at.path, flags, 0o600), what);
     const zerosFd = await orDiskError(io.open(at.path, OPEN_FLAGS), what);
-    const unsyncedFd = await orDiskError(io.open(at.path, constants.O_RDWR), what);
     const fileBytes = await orDiskError(io.size(fd), what);
-    return new SegmentFile(port, { ...at, fd, zerosFd, unsyncedFd, fileBytes });
+    return new SegmentFile(port, { ...at, fd, zerosFd, fileBytes });
   }
 
   private constructor(
@@ -101,7 +98,6 @@ export class SegmentFile {
       path: string;
       fd: number;
       zerosFd: number;
-      unsyncedFd: number;
       position: number;
       fileBytes: number;
       segmentBytes: number;
@@ -111,7 +107,6 @@ export class SegmentFile {
     this.#io = port.io;
     this.#fd = at.fd;
     this.#zerosFd = at.zerosFd;
-    this.#unsyncedFd = at.unsyncedFd;
     this.path = at.path;
     this.position = at.position;
     this.#prepared = at.fileBytes;
@@ -135,20 +130,6 @@ export class SegmentFile {
     }
     if (!WRITES_ARE_SYNCED) await this.#sync();
     if (this.#aheadBytes > 0) this.#prepareNext(PIECE_PAUSE_MS);
-  }
-
-  /** Whether so many bytes fit into the zeros that are on the disk. */
-  hasPrepared(bytes: number): boolean {
-    return this.position + bytes <= this.#prepared;
-  }
-
-  /**
-   * Puts bytes after the records, into prepared space, and does not sync them. They survive the
-   * process, but perhaps no power failure. The position stays, and the next `write` must begin with
-   * the same bytes, because O_DSYNC covers only the range of its own call. Throws DiskError.
-   */
-  writeUnsynced(bytes: Uint8Array): Promise<void> {
-    return writeFully(this.#io, { fd: this.#unsyncedFd, path: this.path }, bytes, this.position);
   }
 
   /**
@@ -205,7 +186,6 @@ export class SegmentFile {
 
   async close(): Promise<void> {
     await this.#stopPreparing();
-    await this.#io.close(this.#unsyncedFd);
     await this.#io.close(this.#zerosFd);
     await this.#io.close(this.#fd);
   }

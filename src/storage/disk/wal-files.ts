@@ -270,14 +270,6 @@ export class WalFiles {
     return Promise.resolve();
   }
 
-  /**
-   * Writes the latest commit index if the file lacks it, usually without a flush. It then survives
-   * the death of the process. Rejects with DiskError.
-   */
-  writeCommitIndex(): Promise<void> {
-    return this.#submit(COMMIT_INDEX, undefined);
-  }
-
   /** Appends a snapshot position, synced. Rejects with DiskError. */
   saveSnapshot(meta: SnapshotMeta): Promise<void> {
     return this.#submit(SYNC_ONLY, meta);
@@ -382,8 +374,7 @@ export class WalFiles {
       this.#queue = [];
       try {
         await this.#save(jobs);
-        for (const job of jobs) if (job.batch !== COMMIT_INDEX) job.done.resolve();
-        for (const job of jobs) if (job.batch === COMMIT_INDEX) await this.#writeState(job);
+        for (const job of jobs) job.done.resolve();
         if (this.#tail.position >= this.#segmentBytes) await this.#cut();
       } catch (error) {
         this.#fail(error as Error, jobs);
@@ -466,24 +457,6 @@ export class WalFiles {
     this.#isStateDue = commit < state.commit;
   }
 
-  /**
-   * Writes the hard state, unsynced if all before it is on the disk. It stays in the encoder, and
-   * so becomes the first record of the next synced write. Only that place is safe: `wal/repair.ts`
-   * takes records after an intact hard state as proof that a damaged one before it was durable.
-   */
-  async #writeState({ done }: Job): Promise<void> {
-    // A synced write that follows at once has the state anyway, and should not wait.
-    if (this.#isStateDue && !this.#queue.some(({ batch }) => batch.mustSync)) {
-      const encoder = this.#encoder;
-      const isFirstRecord = encoder.length === 0;
-      this.#encodeState();
-      if (isFirstRecord && this.#tail.hasPrepared(encoder.length)) {
-        await this.#tail.writeUnsynced(encoder.view());
-      } else await this.#writeTail();
-    }
-    done.resolve();
-  }
-
   async #writeTail(): Promise<void> {
     this.#encodeState();
     if (this.#encoder.length > 0) await this.#write(this.#tail);
@@ -552,7 +525,6 @@ export class WalFiles {
 }
 
 const SYNC_ONLY: LogBatch = { hardState: undefined, entries: [], mustSync: true };
-const COMMIT_INDEX: LogBatch = { ...SYNC_ONLY, mustSync: false };
 
 const POSITION_0: SnapshotMeta = {
   index: 0,

@@ -6,10 +6,7 @@
  * loss
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { nodeFileIo, readWal } from "../../../src/storage/disk/index.ts";
 import { KV } from "../../lib/api.ts";
 import { ctlProgram, type Kind, utlProgram } from "../../lib/binaries.ts";
 import { dropDir, freshDir } from "../../lib/processes.ts";
@@ -20,7 +17,6 @@ import { equalHashes } from "../../lib/cluster/verdict.ts";
 
 const KEYS = 200;
 const BUMP = 1_000_000;
-const STEADY = { putsMax: 200, pauseMs: 150 };
 
 const args = readArguments(["programs"]);
 
@@ -83,40 +79,6 @@ async function fromOneMember(programs: readonly Program[]): Promise<string[]> {
   return problems;
 }
 
-/**
- * A member is killed while it defers the commit of its last write. etcd's `--force-new-cluster`
- * keeps that write only if the log shows it as committed.
- */
-async function fromDeferredCommit(): Promise<string[]> {
-  const flags: string[] = [];
-  const cluster = await Cluster.start({ programs: ["quord"], node: () => ({ flags }) });
-  const node = cluster.nodes[0]!;
-  const key = await pauseWhenDeferred(node);
-  await node.kill();
-  flags.push("--force-new-cluster");
-  node.start("etcd");
-  await node.serving();
-  const { kvs } = await node.client.call(KV.method.range, { key });
-  say(`from a deferred commit: killed after ${text(key)}`);
-  await cluster.stop();
-  return kvs.length === 1 ? [] : [`etcd has lost ${text(key)}`];
-}
-
-/** Puts keys steadily, until only the log has the last one as committed. Returns that key. */
-async function pauseWhenDeferred(node: ClusterNode): Promise<Buffer> {
-  for (let i = 0; i < STEADY.putsMax; i++) {
-    const key = Buffer.from(nameOf(i));
-    await node.client.call(KV.method.put, { key });
-    await sleep(STEADY.pauseMs);
-    node.pause();
-    const { hardState, lastIndex } = await readWal(nodeFileIo, join(node.dir, "member/wal"));
-    const isStored = readFileSync(join(node.dir, "member/snap/db")).includes(key);
-    if (!isStored && hardState?.commit === lastIndex) return key;
-    node.resume();
-  }
-  throw new Error("the log never had the commit index of a deferred write");
-}
-
 /** All members are gone, and a snapshot is left: a new cluster begins with what it holds. */
 async function fromSnapshot(programs: readonly Program[], tools: Kind): Promise<string[]> {
   const dir = freshDir();
@@ -173,7 +135,6 @@ function run(program: string, argv: readonly string[]): void {
 await runCommand("recovery", async () => {
   const programs = (args.text("programs") ?? "quord,quord,quord").split(",") as Program[];
   const problems = await fromOneMember(programs);
-  problems.push(...(await fromDeferredCommit()));
   for (const tools of ["quord", "etcd"] as const) {
     problems.push(...(await fromSnapshot(programs, tools)));
   }

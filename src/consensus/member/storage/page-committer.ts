@@ -3,10 +3,9 @@ import type { Commit, Db, Space } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { ClusterMember } from "../../../state/cluster/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
-import type { LogPort, PageFilePort, TimePort } from "../ports.ts";
+import type { PageFilePort, TimePort } from "../ports.ts";
 import type { SpaceGauge } from "../space/space-gauge.ts";
 import type { Slicer } from "../work/slices.ts";
-import { CommitPace } from "./commit-pace.ts";
 
 /**
  * A commit is due after this many bytes of changes, or earlier by the number of operations. Writing
@@ -26,12 +25,6 @@ const COMPACTED = { bytes: 4 * 1024 * 1024, factor: 7, pendingMax: 2 };
  * the file grows by the rest, which the quota or the disk may not have.
  */
 const COMPACTED_SHARE_NEAR_QUOTA = 1 / 64;
-/**
- * Changes of this many `bytes` or `operations` are never deferred, since entries wait while a commit
- * is made. Nor are any if `growthBytes`, which is more than their pages can take, would bring the
- * file near the quota: that counts only what is committed.
- */
-const DEFERRED_MAX = { bytes: 1024 * 1024, operations: 500, growthBytes: 4 * 1024 * 1024 };
 /** Pages that each commit repacks or moves, so that the file can shrink. */
 const MOVED_PAGES_MAX = { calm: 64, urgent: 256 };
 
@@ -57,13 +50,11 @@ export interface PageCommitterOptions {
   readonly db: Db;
   readonly state: State;
   readonly pageFile: PageFilePort;
-  readonly log: Pick<LogPort, "writeCommitIndex">;
   readonly space: Pick<SpaceGauge, "isNearQuota">;
   /** Resolves when the log on the disk has all entries that were applied before the call. */
   readonly logged: () => Promise<void>;
   readonly slicer: Slicer;
   readonly batchOperationsMax: number;
-  readonly defersCommits: boolean;
   readonly metrics: MemberMetrics;
   readonly time: Pick<TimePort, "now">;
   readonly stopProcess: (error: unknown) => void;
@@ -72,6 +63,13 @@ export interface PageCommitterOptions {
 /**
  * Commits the page file at intervals. The changes of many entries gather in memory, and one commit
  * writes them. No request waits for it, since the log has the entries.
+ *
+ * The file is also the only evidence of how far the log has reached, because a log that has lost
+ * its last sectors looks like a shorter one. A start refuses a file that is ahead of the log, so:
+ *
+ * 1. A commit counts only after the log has its entries. No crash then leads to that refusal.
+ * 2. Each interval with an applied entry ends with a commit, however small. Every write that waits
+ *    for one could be lost with the end of the log, unnoticed.
  */
 export class PageCommitter {
   readonly #options: PageCommitterOptions;
@@ -79,9 +77,6 @@ export class PageCommitter {
   readonly #state: State;
   #writing: Promise<void> | undefined;
   #due = false;
-  readonly #pace = new CommitPace();
-  /** The applied index at the latest interval that deferred a commit; 0 if none is deferred. */
-  #deferredIndex = 0;
   /** The part of the pending bytes that a compaction has caused. */
   #compactedBytes = 0;
   /** The bytes that clients changed in the latest commit. */
@@ -109,7 +104,6 @@ export class PageCommitter {
   /** A received page file has replaced this one, and is durable. */
   restart(): void {
     assert(this.#writing === undefined, "no commit is on its way");
-    this.#deferredIndex = 0;
     this.#durable = this.#position();
   }
 
@@ -139,30 +133,7 @@ export class PageCommitter {
     return this.#due;
   }
 
-  /** As `requestCommit`, but for the timer: small changes may wait for a later interval. */
-  intervalPassed(): boolean {
-    if (!this.#mayDefer()) return this.requestCommit();
-    const { log, stopProcess } = this.#options;
-    const { appliedIndex } = this.#state;
-    // etcd's `--force-new-cluster` discards the entries that neither file shows as committed.
-    if (appliedIndex !== this.#deferredIndex) log.writeCommitIndex().catch(stopProcess);
-    this.#deferredIndex = appliedIndex;
-    return false;
-  }
-
-  #mayDefer(): boolean {
-    const { defersCommits, space, time } = this.#options;
-    if (!defersCommits || this.#due || !this.#hasChanges || this.#canTidy) return false;
-    if (this.#db.pendingBytes >= DEFERRED_MAX.bytes) return false;
-    if (this.#db.pendingOperations >= DEFERRED_MAX.operations) return false;
-    if (space.isNearQuota(DEFERRED_MAX.growthBytes)) return false;
-    return !this.#pace.isDue(time.now(), this.#state.appliedIndex);
-  }
-
-  /** Whether the sizes of the database lack changes only because their commit was deferred. */
-  get isDeferring(): boolean {
-    return this.#deferredIndex > 0 && this.#writing === undefined;
-  }
+  readonly isDeferring = false;
 
   get #hasChanges(): boolean {
     const { hasUnstoredIndex, times } = this.#state;
@@ -247,7 +218,6 @@ export class PageCommitter {
   async #begin(pausing: () => void): Promise<void> {
     assert(this.#writing === undefined, "one commit at a time");
     this.#due = false;
-    this.#pace.committed(this.#options.time.now());
     this.#clientBytes = this.#db.pendingBytes - this.#compactedBytes;
     this.#compactedBytes = 0;
     await this.#options.slicer.retry(() => this.#state.beforeCommit());
@@ -274,7 +244,6 @@ export class PageCommitter {
     yield* this.#shrink();
     const shrunk = time.now();
     const commit = yield* this.#db.commit();
-    this.#deferredIndex = 0;
     if (commit === undefined) {
       this.#durable = position;
       if (this.isCutDue) this.#writing = this.#cut().catch(stopProcess);

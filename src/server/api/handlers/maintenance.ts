@@ -19,12 +19,6 @@ import { sendPaced } from "../streams.ts";
 
 export function status(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   decodeMessage(api.StatusRequest, bytes);
-  const updating = context.member.updateSizes();
-  if (updating === undefined) replyStatus(context, call);
-  else context.member.spawn(updating.then(() => replyStatus(context, call)));
-}
-
-function replyStatus(context: HandlerContext, call: UnaryCall): void {
   const { member, state } = context;
   const { enabled, target } = state.members.downgrade;
   const { db } = member;

@@ -17,7 +17,6 @@ export const CONFIG: Config = {
   ...makeConfig(parseFlags(["--name", "sim"], {})),
   electionMs: 500,
   batchIntervalMs: 40,
-  defersCommits: false,
   batchOperationsMax: 60,
   snapshotEntries: 25,
   snapshotCatchUpEntries: 5,
@@ -151,7 +150,7 @@ async function begin(world: {
     DIR,
     {
       // The scripts that fail each file call in turn have the seed 1, and need many commits.
-      config: { ...CONFIG, defersCommits: seed % 4 !== 1 },
+      config: CONFIG,
       logger: LOGGER,
       onRevision: (changes) => {
         if (changes.revision !== revision + 1) {
