@@ -74,9 +74,8 @@ export class SpaceGauge {
     return this.fileBytes > (1 - SHORT_SHARE.usual) * this.quotaBytes;
   }
 
-  /** Whether the file is near the quota, or would be with `moreBytes`. */
-  isNearQuota(moreBytes = 0): boolean {
-    return this.fileBytes + moreBytes >= (1 - NEAR_SHARE) * this.quotaBytes;
+  isNearQuota(): boolean {
+    return this.fileBytes >= (1 - NEAR_SHARE) * this.quotaBytes;
   }
 
   get isShort(): boolean {

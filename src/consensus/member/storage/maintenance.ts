@@ -11,21 +11,13 @@ import type { StorageLogger } from "./storage-logger.ts";
 const WORTH_WAITING_SHARE = 1 / 32;
 /** How often it looks whether that snapshot has ended. */
 const PINNED_POLL_MS = 20;
-/** The longest wait for current sizes. A member must report its status even if its disk hangs. */
-const SIZES_WAIT_MS = 100;
 
 export interface MaintenanceOptions {
   readonly state: State;
   readonly db: Db;
   readonly pages: Pick<
     PageCommitter,
-    | "compactionOperations"
-    | "durable"
-    | "isCutDue"
-    | "isDeferring"
-    | "requestCommit"
-    | "requestCut"
-    | "written"
+    "compactionOperations" | "durable" | "isCutDue" | "requestCommit" | "requestCut" | "written"
   >;
   readonly compactor: Pick<Compactor, "finished">;
   readonly applier: Pick<Applier, "wake">;
@@ -38,8 +30,6 @@ export interface MaintenanceOptions {
 /** Work on the page file that a client or another part of the member waits for. */
 export class Maintenance {
   readonly #options: MaintenanceOptions;
-  /** All callers of `updateSizes` share one wait. */
-  #updating: Promise<void> | undefined;
 
   constructor(options: MaintenanceOptions) {
     this.#options = options;
@@ -54,20 +44,6 @@ export class Maintenance {
     const index = state.appliedIndex;
     pages.requestCommit();
     await this.#commitUntil(() => pages.durable.index >= index);
-  }
-
-  /**
-   * Begins a commit that was deferred, and resolves when the sizes of the database include it. That
-   * is before it is written. Returns undefined if no commit was deferred. All callers wait at most
-   * until `SIZES_WAIT_MS` after the first, so that a slow disk holds none of them.
-   */
-  updateSizes(): Promise<void> | undefined {
-    const { pages, time } = this.#options;
-    if (!pages.isDeferring) return undefined;
-    const until = time.now() + SIZES_WAIT_MS;
-    const isOver = (): boolean => !pages.isDeferring || time.now() >= until;
-    this.#updating ??= this.#commitUntil(isOver).finally(() => (this.#updating = undefined));
-    return this.#updating;
   }
 
   /** Commits without waiting for the interval, until the condition holds or the member stops. */
