@@ -104,12 +104,7 @@ export class WatchCall implements WatchSink {
       case "create":
         return this.#create(request.create);
       case "cancel":
-        if (this.#stream.cancel(request.watchId)) {
-          this.#account.remove();
-          this.#endSpan(request.watchId);
-          this.#reply({ watchId: request.watchId, canceled: true });
-        }
-        return;
+        return this.#cancel(request.watchId);
       case "progress":
         return this.#stream.requestProgress();
       case "none":
@@ -125,7 +120,17 @@ export class WatchCall implements WatchSink {
     this.#account.add(request.key.length + request.rangeEnd.length);
     const { span } = this.#call.hooks;
     if (span !== undefined) (this.#spans ??= new Map()).set(made.id, watchSpan(span, request));
-    this.#reply({ watchId: made.id, created: true });
+    // As in etcd, this header has the store's revision even if older events follow. Clients learn
+    // from it how far they must catch up, and whether the cluster has gone back.
+    this.#reply(this.#hub.revision, { watchId: made.id, created: true });
+  }
+
+  #cancel(watchId: bigint): void {
+    const reached = this.#stream.reachedBy(watchId);
+    if (!this.#stream.cancel(watchId)) return;
+    this.#account.remove();
+    this.#endSpan(watchId);
+    this.#reply(reached, { watchId, canceled: true });
   }
 
   #endSpan(watchId: bigint): void {
@@ -144,15 +149,16 @@ export class WatchCall implements WatchSink {
 
   #replyRefused(reason: string): void {
     const cancelReason = textToBytes(reason);
-    this.#reply({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+    const refusal = { watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason };
+    this.#reply(this.#hub.revision, refusal);
   }
 
   /**
    * Replies to a request even if the send buffer is full, since only the client's own requests
    * cause such replies. Above `UNREAD_BYTES_MAX` unread bytes, it ends the call.
    */
-  #reply(control: WatchControl): void {
-    const reply = this.#service.control(this.#hub.revision, control);
+  #reply(revision: number, control: WatchControl): void {
+    const reply = this.#service.control(revision, control);
     this.#call.send(reply);
     this.#unreadBytes = Math.min(this.#unreadBytes + reply.length, this.#call.bufferedBytes);
     if (this.#unreadBytes > UNREAD_BYTES_MAX) this.#call.end(fail("tooManyRequests"));
@@ -168,7 +174,10 @@ export class WatchCall implements WatchSink {
     return this.#service.send(this.#call, parts, byteLength);
   }
 
-  /** Fills each fragment up to the limit, but puts at least one event into it. */
+  /**
+   * Fills each fragment up to the limit, but puts at least one event into it. All have the header
+   * of the whole response, because clientv3 joins them under the header of the first.
+   */
   #sendFragments(header: Uint8Array, watcher: Watcher, fields: readonly Uint8Array[]): boolean {
     const head = [header, encodeWatchIdField(watcher.id), FRAGMENT_FIELD];
     const headBytes = head.reduce((sum, part) => sum + part.length, 0);

@@ -226,6 +226,15 @@ test("a cancel is confirmed when there is such a watch; other requests get no an
   assert.deepEqual(client.lines(), ["@1 id=0 created", "@1 id=0 canceled"]);
 });
 
+test("the reply to a cancel does not pass events that were never sent", () => {
+  const server = new Server();
+  const client = server.connect();
+  for (const key of ["a", "a", "a"]) server.put(key);
+  client.create({ key: "a", startRevision: 3 });
+  client.request({ cancelRequest: { watchId: 0 } });
+  assert.deepEqual(client.lines(), ["@4 id=0 created", "@2 id=0 canceled"]);
+});
+
 test("progress is answered with id -1 and no events, once all watches are up to date", () => {
   const server = new Server();
   const client = server.connect();
@@ -274,7 +283,8 @@ function checkFragments(
   sizes: readonly number[],
   fragmentBytes: number,
 ): void {
-  fragments.forEach(({ events, fragment }, i) => {
+  fragments.forEach(({ header, events, fragment }, i) => {
+    assert.deepEqual(header, fragments.at(-1)!.header, "clientv3 keeps only the first header");
     const isLast = i === fragments.length - 1;
     assert.equal(fragment, !isLast);
     assert.ok(events.length === 1 || (events.length > 1 && sizes[i]! < fragmentBytes));

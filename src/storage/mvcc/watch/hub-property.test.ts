@@ -31,7 +31,7 @@ interface Account {
   readonly from: number;
   /** The position in the history: everything before it was sent. */
   position: number;
-  /** The last revision that was sent. */
+  /** The revision in the last header. */
   last: number;
   ended: boolean;
 }
@@ -42,7 +42,6 @@ class Auditor implements WatchSink {
   readonly accounts = new Map<Watcher, Account>();
   stream!: WatchStream;
   readonly #sentSinceDrain = new Set<Watcher>();
-  #lastRevision = 0;
 
   constructor(world: World) {
     this.#world = world;
@@ -65,16 +64,16 @@ class Auditor implements WatchSink {
     const account = this.#accountOf(watcher);
     const events = eventsOf(batch);
     assert.ok(events.length > 0);
-    account.last = events.at(-1)!.kv!.modRevision;
-    assert.ok(revision >= account.last && revision <= this.#world.hub.revision);
-    const due = this.#takeDue(account, account.last);
+    assert.ok(revision > account.last && revision <= this.#world.hub.revision);
+    account.last = revision;
+    const due = this.#takeDue(account, revision);
     assert.deepEqual(
       events.map((event) => describe({ ...event, prevKv: undefined })),
       due.map(rowText),
-      "ordered, without gap or duplicate, and whole up to the last revision",
+      "ordered, without gap or duplicate, and whole up to the header's revision",
     );
     due.forEach((row, i) => this.#checkPrevious(account.spec, events[i]!, row));
-    return this.#capacity(revision);
+    return this.#capacity();
   }
 
   compacted(watcher: Watcher, compactedRevision: number): boolean {
@@ -83,7 +82,7 @@ class Auditor implements WatchSink {
     account.ended = true;
     assert.equal(compactedRevision, this.#world.store.compactedRevision);
     assert.ok(account.last + 1 < compactedRevision);
-    return this.#capacity(0);
+    return this.#capacity();
   }
 
   progress(watcher: Watcher | undefined, revision: number): boolean {
@@ -91,10 +90,10 @@ class Auditor implements WatchSink {
     const accounts = watcher === undefined ? this.accounts.values() : [this.#accountOf(watcher)];
     for (const account of accounts) {
       if (account.ended) continue;
-      assert.ok(account.spec.startRevision <= revision);
+      assert.ok(Math.max(account.spec.startRevision, account.last) <= revision);
       this.checkComplete(account, revision);
     }
-    return this.#capacity(revision);
+    return this.#capacity();
   }
 
   checkComplete(account: Account, revision: number): void {
@@ -127,9 +126,7 @@ class Auditor implements WatchSink {
     }
   }
 
-  #capacity(revision: number): boolean {
-    assert.ok(revision === 0 || revision >= this.#lastRevision, "header revisions never go back");
-    this.#lastRevision = Math.max(this.#lastRevision, revision);
+  #capacity(): boolean {
     return this.#world.prng.below(4) > 0;
   }
 }
@@ -286,9 +283,14 @@ class World {
   #cancel(): void {
     const auditor = this.#pick();
     const id = BigInt(this.prng.below(4));
-    if (auditor === undefined || !auditor.stream.cancel(id)) return;
+    if (auditor === undefined) return;
+    const reached = auditor.stream.reachedBy(id);
+    if (!auditor.stream.cancel(id)) return;
     for (const account of auditor.accounts.values()) {
-      if (account.watcher.id === id) account.ended = true;
+      if (account.watcher.id !== id || account.ended) continue;
+      assert.ok(reached >= account.last);
+      auditor.checkComplete(account, reached);
+      account.ended = true;
     }
   }
 

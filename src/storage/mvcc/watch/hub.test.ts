@@ -103,17 +103,31 @@ test("a cancelled watch hears nothing more, synced or behind", () => {
   assert.deepEqual({ watchers, slowWatchers }, { watchers: 0, slowWatchers: 0 });
 });
 
-test("a watch from the past catches up in batches of 1000 revisions, headed by the current one", () => {
+test("a watch from the past catches up in batches, and only the last has the current revision", () => {
   const fixture = new Fixture();
   for (let i = 0; i < 2300; i++) fixture.apply({ put: "a" });
+  fixture.apply({ put: "other" });
   fixture.watch({ key: "a", start: 1 });
-  const sizes = fixture.settle().map((line) => {
-    assert.ok(line.startsWith("0 @2301: "));
-    return line.split(", ").length;
-  });
-  assert.deepEqual(sizes, [1000, 1000, 300]);
+  assert.deepEqual(
+    fixture.settle().map((line) => line.replace(/ put .*,/, " to")),
+    ["0 @1025: 2 to 1025 put a=", "0 @2049: 1026 to 2049 put a=", "0 @2302: 2050 to 2301 put a="],
+  );
   fixture.apply({ put: "a", value: "now" });
-  assert.deepEqual(fixture.sink.take(), ["0 @2302: 2302 put a=now"]);
+  assert.deepEqual(fixture.sink.take(), ["0 @2303: 2303 put a=now"]);
+});
+
+test("a watcher that resumes after each header, as APISIX does, misses no long value", () => {
+  const fixture = new Fixture();
+  for (let i = 0; i < 100; i++) fixture.apply({ put: "a", value: "v".repeat(10_000) });
+  let events = 0;
+  for (let start = 2; start <= fixture.hub.revision; ) {
+    const { id } = fixture.watch({ key: "a", start });
+    const first = fixture.settle()[0]!;
+    fixture.stream.cancel(id);
+    events += first.split(", ").length;
+    start = Number(/@(\d+)/.exec(first)![1]) + 1;
+  }
+  assert.equal(events, 100);
 });
 
 test("events that happen while a watcher catches up come after the old ones, once", () => {
@@ -384,6 +398,15 @@ test("where very many watch the same, they are served in slices, and then get ev
   assert.equal(fixture.settle().length, 599);
   assert.equal(fixture.hub.counters.events, 2 * 599);
   assert.equal(fixture.hub.pendingEvents, 0);
+});
+
+test("a write between two slices does not show in the headers of the earlier events", () => {
+  const fixture = new Fixture();
+  for (let i = 1; i <= 1200; i++) fixture.watch({ key: "a", id: BigInt(i) });
+  fixture.apply({ put: "a" });
+  for (const _ of fixture.hub.catchUp()) if (fixture.hub.revision < 3) fixture.apply({ put: "a" });
+  const last = fixture.sink.take().filter((line) => line.startsWith("1200 "));
+  assert.deepEqual(last, ["1200 @2: 2 put a=", "1200 @3: 3 put a="]);
 });
 
 test("a client that asks for progress first gets the pending events", () => {

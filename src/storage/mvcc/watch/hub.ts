@@ -42,6 +42,16 @@ export interface WatchCounters {
  * A watcher that is behind keeps only its position, so a client that never reads costs no more than
  * the buffer of its own stream. When very many clients watch the same keys, their events are kept
  * once for all of them, in a backlog that is sent in slices.
+ *
+ * Invariant: with a response of events or progress, a watcher has been sent all its events up to
+ * the header's revision, and none beyond. APISIX and npm's etcd3 resume after that revision, and
+ * etcd's grpc-proxy merges watches by it. It holds because:
+ *
+ * 1. A watcher gets whole revisions in order, from one source at a time: `publish` if its group has
+ *    no backlog, the backlogs in turn, or passes over the history while it is behind.
+ * 2. The header is the last revision that this source has covered. The published revision will not
+ *    do: a pass can end early, and writes go on between two slices.
+ * 3. Progress goes only to synced watchers, after their backlogs, and never from within `publish`.
  */
 export class WatchHub {
   #history: History;
@@ -186,6 +196,12 @@ export class WatchHub {
     }
   }
 
+  /** The published revision up to which a watcher has been sent all its events. */
+  reachedBy(watcher: Watcher): number {
+    const unsentFrom = watcher.state === "synced" ? this.#synced.groupOf(watcher).unsentFrom : 0;
+    return Math.min(this.#revision, Math.max(watcher.next, unsentFrom ?? Infinity) - 1);
+  }
+
   /** Called by a stream to add a watcher. */
   addWatcher(watcher: Watcher): void {
     this.counters.watchers++;
@@ -279,7 +295,7 @@ export class WatchHub {
     watcher.next = backlog.end;
     if (batch === null) return WATCHER_COST;
     this.counters.events += batch.fields.length;
-    watcher.stream.deliver(watcher, this.#revision, batch);
+    watcher.stream.deliver(watcher, backlog.end - 1, batch);
     return WATCHER_COST + batch.byteLength * BYTE_COST;
   }
 
@@ -336,7 +352,7 @@ export class WatchHub {
     if (watcher.next > this.#revision) this.#becomeSynced(watcher);
     if (batch !== null) {
       this.counters.events += batch.fields.length;
-      watcher.stream.deliver(watcher, this.#revision, batch);
+      watcher.stream.deliver(watcher, buffer.end - 1, batch);
     }
     if (watcher.state === "behind") this.#requeue(watcher);
     else stream.caughtUp();

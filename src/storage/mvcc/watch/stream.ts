@@ -10,7 +10,8 @@ import { Watcher, type WatchRequestOptions } from "./watcher.ts";
  */
 export interface WatchSink {
   /**
-   * Sends events in order; `revision` is for the header. The batch is shared and must not be kept.
+   * Sends events in order. With them, the watcher has everything up to `revision`, which is for the
+   * header. The batch is shared and must not be kept.
    */
   events(watcher: Watcher, revision: number, batch: EventBatch): boolean;
   /** The watcher's next revision is compacted, and the watcher is cancelled. */
@@ -78,6 +79,12 @@ export class WatchStream {
     this.#watchers.delete(id);
     this.#hub.removeWatcher(watcher);
     return true;
+  }
+
+  /** The revision up to which a watch has all its events; the published one if it has ended. */
+  reachedBy(id: bigint): number {
+    const watcher = this.#watchers.get(id);
+    return watcher === undefined ? this.#hub.revision : this.#hub.reachedBy(watcher);
   }
 
   #isTaken(id: bigint): boolean {
