@@ -16,7 +16,7 @@ const CALLS: Readonly<Record<Place, RegExp>> = {
   snap: /^(write|sync|rename|unlink|create) .*(\.snap|snap\/tmp)/,
 };
 
-/** Half of the crashes in a commit wait for this. Other faults seldom hit a deferred commit. */
+/** Half of the crashes in a commit wait for this. */
 const DB_SYNC = /^sync .*db\b/;
 
 const HUNG_CALLS = { ...CALLS, all: /^(write|sync|rename|truncate|unlink|create) /, reads: /^/ };

@@ -67,7 +67,6 @@ export interface Plan {
     readonly snapshotCatchUpEntries: number;
     readonly compactionBatch: number;
     readonly batchIntervalMs: number;
-    readonly defersCommits: boolean;
     readonly batchOperations: number;
     readonly pageCacheBytes: number;
     /** Time between two comparisons of the members' stores. */
@@ -144,7 +143,6 @@ export function drawPlan(
       snapshotCatchUpEntries: [1, 10, 50][random.below(3)]!,
       compactionBatch: [5, 20, 1000][random.below(3)]!,
       batchIntervalMs: [20, 60, 100][random.below(3)]!,
-      defersCommits: seed % 4 !== 2,
       batchOperations: [20, 100, 1000][random.below(3)]!,
       pageCacheBytes: [16, 64][random.below(2)]! * 1024,
       corruptCheckMs: [0, 2000][random.below(2)]!,

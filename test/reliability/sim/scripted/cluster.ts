@@ -110,15 +110,6 @@ export class Cluster {
     }
   };
 
-  /** Writes steadily for a second. The members then defer small commits for three seconds. */
-  readonly deferCommits = async (): Promise<void> => {
-    for (let step = 0; step < 8; step++) {
-      await Promise.all([this.leader.put("steady"), this.sleep(125)]);
-      if (step < 6) await Promise.all(this.servers.map(({ member }) => member.committed()));
-    }
-    assert.ok(this.leader.member.db.pendingOperations > 0, "a commit is deferred");
-  };
-
   /** Adds a learner, and starts it. */
   readonly join = async (role?: "replica"): Promise<Server> => {
     const { leader } = this;

@@ -3,7 +3,6 @@ import { bytesToText, Prng, textToBytes } from "../../../../src/common/base/inde
 import { Logger } from "../../../../src/common/observe/index.ts";
 import type { Caller, Span } from "../../../../src/wire/grpc/index.ts";
 import { type Init, type Message, prefixRange, RPC } from "../../../../src/wire/proto/index.ts";
-import { readWal } from "../../../../src/storage/disk/index.ts";
 import type { MemberRole } from "../../../../src/state/cluster/index.ts";
 import type { Member, PeerInbox, TimePort } from "../../../../src/consensus/member/index.ts";
 import type { ApiServer } from "../../../../src/server/api/index.ts";
@@ -94,11 +93,6 @@ export class Server implements Peer {
   /** The lines of the log that have this message. */
   logged(message: string): Line[] {
     return this.#log.map((line): Line => JSON.parse(line)).filter(({ msg }) => msg === message);
-  }
-
-  /** The commit index that the log's files would have after a kill. */
-  async loggedCommit(): Promise<number | undefined> {
-    return (await readWal(this.files, DIR.wal)).hardState?.commit;
   }
 
   /** Begins a call, and sends its first request if there is one. */
