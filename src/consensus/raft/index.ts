@@ -28,6 +28,7 @@ export {
   decodeConfChange,
   ENTRY_TYPE,
   type Entry,
+  type EntryId,
   type HardState,
   isLocalTarget,
   type Logger,

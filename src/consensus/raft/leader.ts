@@ -286,10 +286,12 @@ function admitTransfer(raft: Raft, to: bigint, progress: Progress): boolean {
   return true;
 }
 
+/**
+ * Unlike in etcd's raft, a lone voter waits for its first commit too: after a crash, its stored
+ * commit index may lie below writes that it has acknowledged.
+ */
 function handleReadIndex(raft: Raft, m: Message): void {
-  if (raft.tracker.isSingleton) {
-    answerRead(raft, m, raft.log.committed);
-  } else if (committedInTerm(raft)) {
+  if (committedInTerm(raft)) {
     startRead(raft, m);
   } else if (raft.waitingReads.length < WAITING_READS_MAX) {
     raft.waitingReads.push(m);
@@ -312,7 +314,7 @@ function releaseWaitingReads(raft: Raft): void {
 }
 
 function startRead(raft: Raft, m: Message): void {
-  if (raft.config.readOnly === "leaseBased") {
+  if (raft.tracker.isSingleton || raft.config.readOnly === "leaseBased") {
     answerRead(raft, m, raft.log.committed);
     return;
   }

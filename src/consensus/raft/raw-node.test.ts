@@ -299,6 +299,15 @@ test("a single voter answers reads at once, with the context they came with", ()
   assert.deepEqual(readStates, [{ index: 2, context: bytes("r1") }]);
 });
 
+test("a single voter answers no read before it has committed in its term (thesis §6.4)", () => {
+  const it = member([1n]);
+  it.node.campaign();
+  turn(it);
+  it.node.readIndex(bytes("early"));
+  assert.deepEqual(turn(it).readStates, []);
+  assert.deepEqual(turn(it).readStates, [{ index: 2, context: bytes("early") }]);
+});
+
 test("a leader of several answers reads when a quorum has answered its heartbeat", () => {
   const it = leader([1n, 2n, 3n]);
   it.node.readIndex(bytes("early"));

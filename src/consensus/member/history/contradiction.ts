@@ -43,7 +43,7 @@ export function contradictionInSnapshot(own: OwnLog, m: Message): string | undef
  * committed that entry too: see `HistoryGuard.needsConfirmation`.
  */
 export function contradictionInRead(own: OwnLog, m: Message, asked: Mark): string | undefined {
-  // The only voter answers before it has committed in its term, so its index may lag behind
+  // A lone voter of etcd answers before it has committed in its term, so its index may lag behind
   // the entries of earlier terms. It cannot lag behind those that it has committed itself.
   if (m.term > asked.term || (m.term === asked.term && m.index >= asked.index)) {
     return contradictionInMark(own, m);

@@ -17,8 +17,12 @@ function world() {
   const soon: (() => void)[] = [];
   const options = {
     memberId: 1n,
-    state: { appliedIndex: 5 },
-    node: { readIndex: (context: Uint8Array) => asked.push(context), takeReadStates: () => [] },
+    state: { appliedIndex: 5, appliedTerm: 1 },
+    node: {
+      readIndex: (context: Uint8Array) => asked.push(context),
+      takeReadStates: () => [],
+      status: () => ({ term: 1 }),
+    },
     leadership: { isEstablished: true, isOwn: true },
     diskMonitor: {},
     time: { now: () => is.now, soon: (work: () => void) => soon.push(work) },

@@ -41,6 +41,16 @@ export interface LinearizableReadsOptions {
  * index, confirmed by a quorum of members that still follow the leader. The read waits until this
  * index is applied here. It then sees every write that was acknowledged before it began. All reads
  * of a turn share one request to raft.
+ *
+ * Replicas read too, which etcd's learners cannot. Their leader may be a lone voter of etcd, or of
+ * quord up to 1.1.0, which answers before it has committed in its term T. So a read also waits
+ * until an entry of term T or later is applied here. That is enough, on these premises:
+ *
+ * 1. The read index covers all that the leader has committed in T.
+ * 2. All that was committed in earlier terms precedes the first entry of T (paper §5.4.3).
+ * 3. This member is in T or a later term once raft has taken the answer.
+ *
+ * Every other leader's read index is of term T already, so this adds no wait.
  */
 export class LinearizableReads {
   readonly #options: LinearizableReadsOptions;
@@ -154,8 +164,10 @@ export class LinearizableReads {
   /** Raft has answered requests for a read index. */
   confirm(states: readonly ReadState[]): void {
     if (states.length === 0) return;
+    const { term } = this.#options.node.status();
     for (const { context, index } of states) {
-      if (!this.#reads.confirm(contextOf(context), index)) this.#ignored(contextOf(context));
+      const id = contextOf(context);
+      if (!this.#reads.confirm(id, { index, term })) this.#ignored(id);
     }
     this.release();
     this.#options.flush();
@@ -175,7 +187,8 @@ export class LinearizableReads {
 
   /** Releases the reads whose index is applied. */
   release(): void {
-    this.#reads.release(this.#options.state.appliedIndex);
+    const { appliedIndex: index, appliedTerm: term } = this.#options.state;
+    this.#reads.release({ index, term });
   }
 
   tick(): void {

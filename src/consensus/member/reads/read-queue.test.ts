@@ -6,18 +6,20 @@ import { ReadQueue } from "./read-queue.ts";
 
 const TIMEOUT_MS = 7000;
 
+const at = (index: number) => ({ index, term: 1 });
+
 test("a reader waits until the index of its batch is applied", () => {
   const reads = new ReadQueue();
   const reader = recorder();
   reads.add(reader);
   reads.begin(1n, 0);
-  reads.release(100);
+  reads.release(at(100));
   assert.deepEqual(reader.told, []);
-  assert.ok(reads.confirm(1n, 101));
-  reads.release(100);
+  assert.ok(reads.confirm(1n, at(101)));
+  reads.release(at(100));
   assert.deepEqual(reader.told, []);
-  reads.release(101);
-  reads.release(101);
+  reads.release(at(101));
+  reads.release(at(101));
   assert.deepEqual(reader.told, ["ready"]);
 });
 
@@ -28,13 +30,13 @@ test("raft is asked for one batch at a time, and later reads share the next one"
   reads.begin(1n, 0);
   reads.add(late);
   assert.ok(!reads.mayBegin);
-  reads.confirm(1n, 5);
+  reads.confirm(1n, at(5));
   assert.ok(reads.mayBegin);
   reads.begin(2n, 0);
-  reads.confirm(2n, 6);
-  reads.release(5);
+  reads.confirm(2n, at(6));
+  reads.release(at(5));
   assert.deepEqual([early.told, late.told], [["ready"], []]);
-  reads.release(6);
+  reads.release(at(6));
   assert.deepEqual(late.told, ["ready"]);
 });
 
@@ -44,11 +46,11 @@ test("a question that raft dropped is repeated, and either answer counts", () =>
   reads.add(reader);
   reads.begin(1n, 0);
   reads.askAgain(2n);
-  assert.ok(!reads.confirm(3n, 1), "an answer from another life");
-  assert.ok(reads.confirm(1n, 1));
+  assert.ok(!reads.confirm(3n, at(1)), "an answer from another life");
+  assert.ok(reads.confirm(1n, at(1)));
   assert.ok(!reads.isAsking);
-  assert.ok(!reads.confirm(2n, 1));
-  reads.release(1);
+  assert.ok(!reads.confirm(2n, at(1)));
+  reads.release(at(1));
   assert.deepEqual(reader.told, ["ready"]);
 });
 
@@ -82,7 +84,7 @@ test("other members share the batch of the leader, and get the index when it is 
   // Too late for the unanswered batch, whose index may be too low for this read.
   reads.addOther((index) => heard.push(-index));
   assert.ok(!reads.mayBegin);
-  assert.ok(reads.confirm(1n, 7));
+  assert.ok(reads.confirm(1n, at(7)));
   assert.deepEqual(heard, [7]);
   assert.ok(reads.mayBegin);
   reads.begin(2n, 0);
@@ -97,6 +99,6 @@ test("a batch takes 100,000 reads, and 1,000 requests of other members", () => {
   const refusals = Array.from({ length: 100_001 }, () => queue.add(waiter));
   for (let i = 0; i <= 1000; i++) queue.addOther(() => answered++);
   queue.begin(1n, 0);
-  queue.confirm(1n, 5);
+  queue.confirm(1n, at(5));
   assert.deepEqual([refusals.indexOf(fail("tooManyRequests")), answered], [100_000, 1000]);
 });

@@ -1,4 +1,5 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
+import type { EntryId } from "../../raft/index.ts";
 
 /** Waits until everything acknowledged before its read has been applied here. */
 export interface ReadWaiter {
@@ -15,8 +16,8 @@ interface Batch {
   readonly since: number;
   readonly waiters: ReadWaiter[];
   readonly others: IndexWaiter[];
-  /** The read index; undefined until raft has answered. */
-  index: number | undefined;
+  /** The index and the term that must be applied first; undefined until raft has answered. */
+  awaited: EntryId | undefined;
 }
 
 /** Reads that may wait. Further ones are refused (too many requests). */
@@ -46,7 +47,7 @@ export class ReadQueue {
   /** The batch for which raft has not answered. */
   get #asking(): Batch | undefined {
     const last = this.#batches.at(-1);
-    return last?.index === undefined ? last : undefined;
+    return last?.awaited === undefined ? last : undefined;
   }
 
   get isAsking(): boolean {
@@ -70,7 +71,7 @@ export class ReadQueue {
     const others = this.#others;
     this.#arriving = [];
     this.#others = [];
-    this.#batches.push({ contexts: [context], since: now, waiters, others, index: undefined });
+    this.#batches.push({ contexts: [context], since: now, waiters, others, awaited: undefined });
   }
 
   /** Raft is asked again for the unanswered batch, with this context. */
@@ -79,19 +80,20 @@ export class ReadQueue {
   }
 
   /** Raft has answered. False: no batch waits for this answer. */
-  confirm(context: bigint, index: number): boolean {
+  confirm(context: bigint, awaited: EntryId): boolean {
     const batch = this.#asking;
     if (batch === undefined || !batch.contexts.includes(context)) return false;
-    batch.index = index;
-    for (const waiter of batch.others) waiter(index);
+    batch.awaited = awaited;
+    for (const waiter of batch.others) waiter(awaited.index);
     return true;
   }
 
-  /** Releases the reads whose index is applied. */
-  release(appliedIndex: number): void {
+  /** Releases the reads whose index and term the last applied entry has reached. */
+  release(applied: EntryId): void {
     for (;;) {
       const batch = this.#batches[0];
-      if (batch?.index === undefined || batch.index > appliedIndex) return;
+      if (batch?.awaited === undefined) return;
+      if (batch.awaited.index > applied.index || batch.awaited.term > applied.term) return;
       this.#batches.shift();
       for (const waiter of batch.waiters) waiter.ready();
     }

@@ -106,3 +106,35 @@ serverTest("a new replica that has keys, but not yet the users, never serves", a
   assert.ok(replica.member.isReplica);
   assert.ok(!(await Promise.race([joining, sleep(20_000)])));
 });
+
+serverTest(
+  "a replica does not trust a read index from before its leader's term",
+  async (cluster) => {
+    const { leader, join, sleep, until } = cluster;
+    const replica = await join("replica");
+    await replica.put("k", "old");
+    const index = leader.member.committedIndex + 1;
+    // The replica gets one more entry while it reads, but not the acknowledged write after that.
+    let lastDelivered = index - 1;
+    replica.drops = (m) => {
+      if (m.type === MESSAGE_TYPE.app) {
+        Object.assign(m, { entries: m.entries.filter((entry) => entry.index <= lastDelivered) });
+        return lastDelivered < index;
+      }
+      // After a crash, a lone voter of etcd answers with the commit index that it has stored.
+      if (m.type === MESSAGE_TYPE.readIndexResp) Object.assign(m, { index });
+      return false;
+    };
+    await leader.put("other");
+    await leader.put("k", "new");
+    await leader.stop();
+    await leader.start();
+    await until(() => replica.member.raftStatus().term === leader.member.raftStatus().term);
+    const read = replica.list("k");
+    await sleep(50);
+    lastDelivered = index;
+    await until(() => replica.member.state.appliedIndex === index);
+    replica.drops = () => false;
+    assert.deepEqual(await read, ["k=new"]);
+  },
+);

@@ -64,8 +64,8 @@ const RAFT_PLANTS: readonly Plant[] = [
     "read-without-quorum",
     "a leader answers a read without asking a quorum (etcd #20418)",
     "consensus/raft/leader.ts",
-    '  if (raft.config.readOnly === "leaseBased") {\n    answerRead',
-    "  if (raft.term > 0) {\n    answerRead",
+    "raft.tracker.isSingleton ||",
+    "true ||",
   ),
   plant(
     "commit-past-match",
@@ -99,8 +99,8 @@ const RAFT_PLANTS: readonly Plant[] = [
     "read-before-own-term",
     "a new leader answers reads before it knows what is committed (thesis §6.4)",
     "consensus/raft/leader.ts",
-    "  } else if (committedInTerm(raft)) {\n    startRead",
-    "  } else if (raft.term > 0) {\n    startRead",
+    "  if (committedInTerm(raft)) {\n    startRead",
+    "  if (raft.term > 0) {\n    startRead",
   ),
   plant(
     "snapshot-without-conf-state",
