@@ -76,8 +76,8 @@ function newWorld({ wants = true, storedIndex = INDEX } = {}) {
   return { snapshots, done, metrics };
 }
 
-async function receive(snapshots: ReceivedSnapshots): Promise<void> {
-  const m = message({ type: MESSAGE_TYPE.snap, to: 1n, from: 2n, term: 3, snapshot: SNAPSHOT });
+async function receive(snapshots: ReceivedSnapshots, term = 3): Promise<void> {
+  const m = message({ type: MESSAGE_TYPE.snap, to: 1n, from: 2n, term, snapshot: SNAPSHOT });
   const sink = snapshots.receive(m);
   assert.ok("finish" in sink);
   await sink.write(Uint8Array.of(1));
@@ -131,4 +131,10 @@ test("while one is on its way into the state no other is taken", async () => {
   const m = message({ type: MESSAGE_TYPE.snap, to: 1n, from: 2n, term: 3, snapshot: SNAPSHOT });
   const refusal = snapshots.receive(m);
   assert.ok("message" in refusal && refusal.message === "etcdserver: too many requests");
+});
+
+test("a snapshot of a later term than its message is refused and discarded", async () => {
+  const { snapshots, done } = newWorld();
+  await assert.rejects(receive(snapshots, 2), /of term 3, but its sender led term 2/);
+  assert.deepEqual(done.slice(-2), ["closed", "discarded"]);
 });

@@ -133,6 +133,7 @@ export class ReceivedSnapshots {
     let restored: ReceivedState | undefined;
     try {
       restored = await received.open(message.snapshot!);
+      checkTerm(message);
       await this.#checkHistory(message, restored.state);
       this.#check(restored.state, index);
       // This must be set before `step`: the next Ready may contain the snapshot.
@@ -239,6 +240,17 @@ export class ReceivedSnapshots {
     await this.#accepted?.restored.close();
     this.#accepted = undefined;
   }
+}
+
+/**
+ * Throws if the sender was deposed before it read its page file. This member would have committed
+ * entries of a later term than its own, and would take the late appends of its term for another
+ * history.
+ */
+function checkTerm({ term: led, snapshot }: Message): void {
+  const { term } = snapshot!.meta;
+  if (term > led)
+    throw new Error(`the snapshot is of term ${term}, but its sender led term ${led}`);
 }
 
 interface ArrivalOwner {

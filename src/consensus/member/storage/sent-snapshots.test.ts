@@ -107,6 +107,13 @@ test("a snapshot says which entry and which members its page file holds", async 
   assert.deepEqual([...snapshot!.data], [3, 5]);
 });
 
+test("a deposed leader sends no entries of a later term under its own", async () => {
+  const { sent, send, failed, world } = sending();
+  world.position = { ...world.position, term: 10 };
+  await send(OTHER);
+  assert.deepEqual([sent.length, failed], [0, [OTHER]]);
+});
+
 test("after three snapshots were cancelled for space, only the next one is spared", async () => {
   const { snapshots, world, send } = sending();
   const spared: number[] = [];

@@ -131,8 +131,9 @@ export class SentSnapshots {
     const isForReplica = roleOf(to) === "replica";
     if (isForReplica && db.isDefragmenting) return this.#withhold(to, sending);
     const { index, term, members, version, removedIds } = this.#options.durable();
-    // A member that is not in the configuration of the snapshot would refuse it.
-    if (!members.some(({ id }) => id === to)) {
+    // A member that is not in the configuration of the snapshot would refuse it. And if this member
+    // was deposed meanwhile, its entries of a later term must not travel under the earlier one.
+    if (!members.some(({ id }) => id === to) || term > message.term) {
       this.#release(to, sending);
       failed(to);
       return;
