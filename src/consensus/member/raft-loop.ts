@@ -261,7 +261,9 @@ export class RaftLoop {
     if (!leadership.isKnown) elections.electAlone();
     if (!this.#canPropose()) return;
     const position = this.#position();
-    this.#changes.offer(position.term, (change) => this.#node.proposeConfChange(change));
+    if (!this.#node.isSettlingConfChange) {
+      this.#changes.offer(position.term, (change) => this.#node.proposeConfChange(change));
+    }
     // Under load the log may never be idle, so requests wait for one further write at most.
     if (!this.#proposals.hasGathered || (this.#log.isWriting && !this.#mayOvertake)) return;
     this.#offers++;

@@ -155,6 +155,15 @@ export class RawNode {
     return this.#propose([{ term: 0, index: 0, type, data }]);
   }
 
+  /**
+   * Whether this leader would ignore a configuration change only because committed entries are not
+   * applied yet. The change before it may have been acknowledged, so the owner should hold it back.
+   */
+  get isSettlingConfChange(): boolean {
+    const { pendingConfIndex, log } = this.#raft;
+    return log.applied < pendingConfIndex && pendingConfIndex <= log.committed;
+  }
+
   #propose(entries: readonly Entry[]): Refusal | undefined {
     const from = this.#raft.id;
     return step(this.#raft, message({ type: MESSAGE_TYPE.prop, to: NONE, from, entries }));

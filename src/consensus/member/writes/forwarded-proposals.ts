@@ -63,14 +63,17 @@ export class ForwardedProposals {
 
   /**
    * Gives a proposal to raft, or drops it if it is outdated. The proposal waits if no leader can
-   * take it, or if this member leads and its disk blocks.
+   * take it, if this member leads and its disk blocks, or if it is a change of the members that
+   * comes too early. `until` is the end of its wait, if it has waited before.
    */
-  propose(m: Message): void {
+  propose(m: Message, until?: number): void {
     if (this.#isOutdated(m)) return;
-    if (this.#isBlocked) return this.#wait(m);
+    const isEarly =
+      this.#node.isSettlingConfChange && m.entries.some(({ type }) => type !== ENTRY_TYPE.normal);
+    if (this.#isBlocked || isEarly) return this.#wait(m, until);
     const before = this.#node.lastIndex;
     const refusal = this.#node.step(this.#stamped(m));
-    if (refusal !== undefined) this.#wait(m);
+    if (refusal !== undefined) this.#wait(m, until);
     else if (this.#node.lastIndex > before) {
       const from = this.#uncommitted.get(m.from)?.from ?? before + 1;
       this.#uncommitted.set(m.from, { from, to: this.#node.lastIndex });
@@ -114,7 +117,7 @@ export class ForwardedProposals {
     return { ...m, entries };
   }
 
-  #wait(m: Message): void {
+  #wait(m: Message, until: number | undefined): void {
     const now = this.#time.now();
     while (this.#waiting.length > 0 && this.#waiting[0]!.until < now) {
       this.#waitingBytes -= sizeOf(this.#waiting.shift()!.message);
@@ -122,13 +125,13 @@ export class ForwardedProposals {
     const bytes = sizeOf(m);
     const isFull = this.#waiting.length >= WAITING_MAX;
     if (isFull || this.#waitingBytes + bytes > WAITING_BYTES_MAX) return;
-    this.#waiting.push({ message: m, until: now + this.#waitMs });
+    this.#waiting.push({ message: m, until: until ?? now + this.#waitMs });
     this.#waitingBytes += bytes;
   }
 
   /**
    * Gives raft the waiting proposals, if it can take them. To be called when there is a new leader,
-   * and with each tick: a transfer of the lead may have failed, or the disk may have returned.
+   * and with each tick: a transfer of the lead may have failed, or any other wait may be over.
    */
   retry(): void {
     const now = this.#time.now();
@@ -139,7 +142,7 @@ export class ForwardedProposals {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;
-    for (const { message, until } of waiting) if (until >= now) this.propose(message);
+    for (const { message, until } of waiting) if (until >= now) this.propose(message, until);
   }
 
   /**
