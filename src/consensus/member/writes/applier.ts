@@ -1,6 +1,12 @@
 import { type Deferred, deferred, type Slices } from "../../../common/base/index.ts";
-import { type ConfChange, ENTRY_TYPE, type Entry } from "../../../wire/proto/index.ts";
+import {
+  type ConfChange,
+  type ConfState,
+  ENTRY_TYPE,
+  type Entry,
+} from "../../../wire/proto/index.ts";
 import type { Applied, MemberChange, State } from "../../../state/apply/index.ts";
+import { confStateOf } from "../../../state/cluster/index.ts";
 import type { RawNode } from "../../raft/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { TimePort } from "../ports.ts";
@@ -227,8 +233,7 @@ export class Applier {
     if (entry.type !== ENTRY_TYPE.normal) {
       const { softState, term } = node.status();
       const led = softState.role === "leader" ? { entry, term } : undefined;
-      const toRaft = (change: ConfChange) => node.applyConfChange(change);
-      const changed = this.#state.applyConfChange(entry, toRaft);
+      const changed = this.#state.applyConfChange(entry, (change) => this.#toRaft(change));
       if ("next" in changed) {
         return slicer.run(changed).then((change) => events.membersChanged(change, led));
       }
@@ -240,6 +245,23 @@ export class Applier {
     if ("next" in applied) return this.#applySlices(applied);
     this.#reply(applied);
     return undefined;
+  }
+
+  /**
+   * Gives raft a change of the members, and returns the configuration after that change. Raft's
+   * configuration must be that of the last applied entry, or of the snapshot that it restores:
+   *
+   * 1. Raft takes a snapshot's configuration as soon as it accepts the snapshot.
+   * 2. Entries that still wait here were committed before, so the snapshot contains their changes.
+   * 3. The snapshot is installed after those entries, and until then raft hands out no others.
+   *
+   * So raft must get no change during a restore. A follower of etcd instead holds back its messages
+   * until the change is applied.
+   */
+  #toRaft(change: ConfChange): ConfState {
+    const { node } = this.#options;
+    if (node.restoringIndex > 0) return confStateOf(this.#state.members.allKnown());
+    return node.applyConfChange(change);
   }
 
   /**
