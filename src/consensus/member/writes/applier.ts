@@ -15,7 +15,6 @@ import type { RequestLog } from "../checks/request-log.ts";
 import type { StateHistory } from "../checks/state-history.ts";
 import { Overtime, type OvertimeOptions } from "../work/overtime.ts";
 import type { Slicer } from "../work/slices.ts";
-import type { LedEntry } from "../membership/own-removal.ts";
 
 /**
  * More than new requests get, because each member applies the writes of all. If entries queued for
@@ -34,8 +33,7 @@ interface Batch {
 export interface ApplierEvents {
   /** This member is the leader, and is about to apply the first entry of its term. */
   termBegins(): Promise<void>;
-  /** `led` is the entry of the change, if this member was the leader. */
-  membersChanged(change: MemberChange, led?: LedEntry): void;
+  membersChanged(change: MemberChange): void;
   /** A batch was applied. */
   applied(): void;
   /** Runs other work that changes the state or the page file. No entry is applied during it. */
@@ -229,15 +227,13 @@ export class Applier {
   }
 
   #applyEntry(entry: Entry): Promise<void> | undefined {
-    const { node, proposals, slicer, events } = this.#options;
+    const { proposals, slicer, events } = this.#options;
     if (entry.type !== ENTRY_TYPE.normal) {
-      const { softState, term } = node.status();
-      const led = softState.role === "leader" ? { entry, term } : undefined;
       const changed = this.#state.applyConfChange(entry, (change) => this.#toRaft(change));
       if ("next" in changed) {
-        return slicer.run(changed).then((change) => events.membersChanged(change, led));
+        return slicer.run(changed).then((change) => events.membersChanged(change));
       }
-      events.membersChanged(changed, led);
+      events.membersChanged(changed);
       return undefined;
     }
     if (entry.data.length === 0 && this.#beginsOwnTerm(entry)) return this.#beginTerm(entry);
