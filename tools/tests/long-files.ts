@@ -36,6 +36,7 @@ const WITH_PROGRAMS: readonly string[] = [
   "src/server/http-api/certificates.test.ts",
   "src/server/process/notify.test.ts",
   "src/server/process/signals.test.ts",
+  "src/server/serve/leaks.test.ts",
   "src/server/serve/listed.test.ts",
   "src/server/serve/web-pages.test.ts",
   "src/wire/sockets/listener.test.ts",

@@ -113,7 +113,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     config: { kind: "edge", imports: "base observe command-line sockets tls", types: "tracing" },
     process: {
       kind: "edge",
-      imports: "base timers observe command-line wal disk config",
+      imports: "base timers observe command-line sockets wal disk config",
       types: "member api",
     },
     "http-api": {

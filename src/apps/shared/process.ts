@@ -8,7 +8,7 @@ import {
   openTerminalLogger,
   readableLine,
 } from "../../common/observe/index.ts";
-import { type HostPort, Port, systemLookUp } from "../../wire/sockets/index.ts";
+import { type HostPort, Port, type PortOptions, systemLookUp } from "../../wire/sockets/index.ts";
 import { notifySystemd, stopOnSignals } from "../../server/process/index.ts";
 
 /** The addresses of a host, where "" is every address; none if the host is unknown. */
@@ -36,9 +36,9 @@ export function openLog(usual: LogLevel, chosen?: LogLevel): Logger {
 }
 
 /** Opens a TCP port. Rejects with etcd's message if the address is not available. */
-export function openPort(place: HostPort, logger: Logger): Promise<Port> {
+export function openPort(place: HostPort, logger: Logger, options?: PortOptions): Promise<Port> {
   const onError = (error: Error): void => logger.warn("accepting a connection failed", { error });
-  return Port.open({ kind: "tcp", secure: false, ...place }, { onError });
+  return Port.open({ kind: "tcp", secure: false, ...place }, { ...options, onError });
 }
 
 /** Notifies systemd that the program is ready, and makes SIGTERM and SIGINT call `stop`. */

@@ -74,7 +74,8 @@ async function start(
   if (targets.length === 0) refuse("no endpoints found");
   const retryMs = flags["retry-delay"] > 0 ? flags["retry-delay"] : RETRY_MS_UNSET;
   const gateway = new TcpGateway({ targets, listening, retryMs, logger });
-  const listener = await openPort(own, logger);
+  // Each client also needs a connection to its member.
+  const listener = await openPort(own, logger, { descriptorsEach: 2 });
   listener.serve((socket) => void gateway.serve(socket));
   runUntilSignal(logger, async () => listener.close());
   settleEngine();

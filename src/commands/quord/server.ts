@@ -105,7 +105,7 @@ async function main(argv: readonly string[]): Promise<void> {
   }
   const config = await configure(argv);
   if (config === undefined) return;
-  await checkMachine(config);
+  checkMachine(config);
   const warning = await purgeWarning(config);
   if (warning !== undefined) logger.warn("the data is in a folder of etcd's package", { warning });
   const dir = dataDirPaths(config);

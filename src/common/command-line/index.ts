@@ -61,7 +61,7 @@ export {
   keepBlocking,
   userEnvironment,
 } from "./launched.ts";
-export { cgroupFolders, kernelText } from "./limits/cgroups.ts";
+export { cgroupFolders, kernelText, polledKernelText } from "./limits/cgroups.ts";
 export { Page } from "./page.ts";
 export {
   type Advice,

@@ -8,6 +8,7 @@ import { until } from "../../../test/lib/until.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
+import { descriptors } from "../../wire/sockets/index.ts";
 import type { SnapshotSink } from "../member/index.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH } from "./lease-batch.ts";
 import type { Guard, TransportOptions } from "./local.ts";
@@ -680,4 +681,19 @@ test("a question that nobody answers is reported as unanswered", async () => {
   const { kept } = a.transport.local.logger as RecordingLogger;
   assert.ok(kept.includes(`failed to reach the peer URL ${JSON.stringify(line)}`));
   assert.equal((await a.transport.version(0xddn)).kind, "unreached");
+});
+
+test("requests of clients are not forwarded with reserved descriptors, but the member's own are", async (t) => {
+  const [a, b] = await pair();
+  t.mock.method(descriptors, "take", () => false);
+  const replies = await Promise.all([
+    a.transport.renewLease(b.id, 1n, 60_000),
+    a.transport.timeToLive(b.id, { lease: 1n, keys: false }, 60_000),
+    a.transport.promote(b.id, 1n),
+    a.transport.version(b.id),
+  ]);
+  assert.deepEqual(
+    replies.map(({ kind }) => kind),
+    ["unreached", "unreached", "unreached", "value"],
+  );
 });

@@ -43,6 +43,8 @@ export class Transport implements NetworkPort {
   readonly #storedUrls = new Map<bigint, readonly string[]>();
   #routes: ReadonlyMap<bigint, string> = new Map();
   readonly #agent: Agent;
+  /** For the requests of which each client call makes one. */
+  readonly #forwardAgent: Agent = newAgent({ keepsThem: true, isForClients: true });
   #isStopped = false;
 
   constructor(options: TransportOptions, inbox: PeerInbox) {
@@ -194,11 +196,11 @@ export class Transport implements NetworkPort {
   }
 
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {
-    return calls.promote(this.#route(peer), learner, token);
+    return calls.promote(this.#route(peer, this.#forwardAgent), learner, token);
   }
 
   renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>> {
-    return calls.renewLease({ ...this.#route(peer), timeoutMs }, lease);
+    return calls.renewLease({ ...this.#route(peer, this.#forwardAgent), timeoutMs }, lease);
   }
 
   async renewLeases(
@@ -218,7 +220,7 @@ export class Transport implements NetworkPort {
     query: { readonly lease: bigint; readonly keys: boolean },
     timeoutMs: number,
   ): Promise<PeerReply<PeerLease>> {
-    return calls.timeToLive({ ...this.#route(peer), timeoutMs }, query);
+    return calls.timeToLive({ ...this.#route(peer, this.#forwardAgent), timeoutMs }, query);
   }
 
   version(peer: bigint): Promise<PeerReply<PeerVersion>> {
@@ -236,14 +238,15 @@ export class Transport implements NetworkPort {
     this.#peers.clear();
     if (peers.length > 0) await sleep(STOP_MS);
     this.#agent.destroy();
+    this.#forwardAgent.destroy();
   }
 
-  #route(id: bigint) {
+  #route(id: bigint, agent: Agent = this.#agent) {
     const { dialTimeoutMs, requestTimeoutMs, clusterId, identity } = this.local;
     return {
       identity,
       urls: this.#peers.get(id)?.urls ?? [],
-      agent: this.#agent,
+      agent,
       clusterId,
       dialTimeoutMs,
       timeoutMs: requestTimeoutMs,

@@ -1,13 +1,14 @@
 import { idToHex } from "../../state/cluster/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
-import { fileLimit, memoryUsage } from "../process/index.ts";
+import { fileLimit } from "../../wire/sockets/index.ts";
+import { memoryUsage } from "../process/index.ts";
 import type { Page } from "../grpc-and-json/index.ts";
 
 /** `/debug/vars` in the format of Go's `expvar`: sorted keys, each on its own line. */
 export async function debugVars(member: Member): Promise<Page> {
   const vars: Record<string, unknown> = {
     cmdline: process.argv,
-    file_descriptor_limit: await fileLimit(),
+    file_descriptor_limit: fileLimit(),
     memstats: memory(),
     "raft.status": raftStatus(member),
   };

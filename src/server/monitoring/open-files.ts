@@ -1,6 +1,7 @@
 import type { Logger } from "../../common/observe/index.ts";
 import { every } from "../../common/timers/index.ts";
-import { fileLimit, openFiles } from "../process/index.ts";
+import { fileLimit } from "../../wire/sockets/index.ts";
+import { openFiles } from "../process/index.ts";
 
 const EVERY_MS = 600_000;
 const SHARE_MAX = 0.8;
@@ -11,7 +12,7 @@ const SHARE_MAX = 0.8;
  */
 export function watchOpenFiles(logger: Logger): () => void {
   const look = async () => {
-    const [used = 0, limit = Infinity] = await Promise.all([openFiles(), fileLimit()]);
+    const [used = 0, limit = Infinity] = [await openFiles(), fileLimit()];
     if (used >= SHARE_MAX * limit) logger.warn("80% of file descriptors are used", { used, limit });
   };
   void look();

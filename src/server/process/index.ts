@@ -12,6 +12,6 @@ export { checkMachine, connectionLimit } from "./machine-checks.ts";
 export { cgroupLimitBytes, MemoryGauge } from "./memory.ts";
 export { NO_NETWORK } from "./no-network.ts";
 export { extendSystemdStart, notifySystemd } from "./notify.ts";
-export { fileLimit, memoryUsage, openFiles } from "./process-usage.ts";
+export { memoryUsage, openFiles } from "./process-usage.ts";
 export { stopInTime, stopOnSignals } from "./signals.ts";
 export { loopTime } from "./time.ts";

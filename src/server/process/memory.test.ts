@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import fs, { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
@@ -307,4 +308,17 @@ test("the kernel's memory for sockets counts towards a hard limit, but not towar
     return tick({ held: 70 }).admits(1);
   };
   assert.deepEqual([admits({ hard: 100 }), admits({ setting: 100 })], [false, true]);
+});
+
+test("a limit stays in effect while no descriptor is free to read it", (t) => {
+  const root = rootWith({ "proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "4096\n" });
+  const before = cgroupLimitBytes(root);
+  const { mock } = t.mock.method(fs, "readFileSync", () => {
+    throw Object.assign(new Error("too many open files"), { code: "EMFILE" });
+  });
+  syncBuiltinESMExports();
+  const during = cgroupLimitBytes(root);
+  mock.restore();
+  syncBuiltinESMExports();
+  assert.deepEqual([before, during], [4096, 4096]);
 });

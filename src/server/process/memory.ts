@@ -1,8 +1,9 @@
 import { existsSync } from "node:fs";
-import { cgroupFolders, kernelText } from "../../common/command-line/index.ts";
+import { cgroupFolders, polledKernelText } from "../../common/command-line/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { MemoryBudget, MemoryLevel, MemoryPort } from "../api/index.ts";
 import type { HeapLimit } from "./heap.ts";
+import { memoryUsage } from "./process-usage.ts";
 
 /** Requests that need more than this are the heavy ones: they are the first to be refused. */
 const LIGHT_BYTES = 64 * 1024;
@@ -346,12 +347,12 @@ function budgetOf(limitBytes: number): MemoryBudget {
  * program is the largest): the system drops them when memory is short and reads them again.
  */
 export function heldBytes(): number {
-  const status = kernelText("/proc/self/status");
+  const status = polledKernelText("/proc/self/status");
   let bytes = 0;
   for (const [, kib] of status.matchAll(/^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm)) {
     bytes += Number(kib) * 1024;
   }
-  return bytes || process.memoryUsage.rss();
+  return bytes || (memoryUsage()?.rss ?? 0);
 }
 
 /** In version 1 of control groups, a limit above this means that there is none. */
@@ -366,6 +367,6 @@ export function cgroupLimitBytes(root = "/"): number {
     .flatMap((folder) => [`${folder}/memory.max`, `${folder}/memory.limit_in_bytes`])
     // This runs each second, and the error for a missing file costs more than all the rest.
     .filter((file) => existsSync(file))
-    .map((file) => Number.parseInt(kernelText(file), 10));
+    .map((file) => Number.parseInt(polledKernelText(file), 10));
   return Math.min(...limits.filter((bytes) => bytes < LIMIT_BYTES_MAX));
 }

@@ -1,11 +1,4 @@
-import { readdir, readFile } from "node:fs/promises";
-
-/** How many files this process may open; undefined without /proc. */
-export async function fileLimit(): Promise<number | undefined> {
-  const limits = await readFile("/proc/self/limits", "latin1").catch(() => "");
-  const found = /^Max open files\s+(\d+)/m.exec(limits);
-  return found === null ? undefined : Number(found[1]);
-}
+import { readdir } from "node:fs/promises";
 
 /** How many files this process has open; undefined without /proc. */
 export async function openFiles(): Promise<number | undefined> {

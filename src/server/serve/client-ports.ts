@@ -9,6 +9,7 @@ import {
   parseAddress,
   placeOf,
   Port,
+  type ConnectionKind,
   type Secure,
   type Takeover,
 } from "../../wire/sockets/index.ts";
@@ -75,16 +76,21 @@ export async function openClientPorts(
   if (lent !== undefined) return lent;
   const openPorts = new Map<string, Port>();
   for (const url of distinct([...listenClientUrls, ...listenClientHttpUrls])) {
-    openPorts.set(addressIn(url), await openPort(url, config, logger));
+    openPorts.set(addressIn(url), await openPort(url, "clients", config, logger));
   }
   return openPorts;
 }
 
 /** Throws FlagError. */
-export async function openPort(url: string, { sockets }: Config, logger: Logger): Promise<Port> {
+export async function openPort(
+  url: string,
+  kind: ConnectionKind,
+  { sockets }: Config,
+  logger: Logger,
+): Promise<Port> {
   const onError = (error: Error): void => logger.warn("accepting a connection failed", { error });
   try {
-    return await Port.open(parseAddress(url), { onError, reusePort: sockets.reusePort });
+    return await Port.open(parseAddress(url), { kind, onError, reusePort: sockets.reusePort });
   } catch (error) {
     throw startError((error as Error).message);
   }
@@ -116,7 +122,7 @@ export class ClientPorts {
     const { metricsWeb, tls, logger } = this.#options;
     const offer: Offer = { traffic: "http", site: this.#newSite(metricsWeb), secure: tls.metrics };
     for (const url of distinct(urls)) {
-      const port = lent?.get(addressIn(url)) ?? (await openPort(url, config, logger));
+      const port = lent?.get(addressIn(url)) ?? (await openPort(url, "pages", config, logger));
       this.#serve(port, urls.filter(isAt(url)), offer);
       logger.info("serving metrics", { address: url });
     }

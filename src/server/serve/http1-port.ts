@@ -30,6 +30,7 @@ export function newHttp1Listener(
   const http1 = new Http1Server({ ...options, intake });
   const listener = new Listener({
     ...options,
+    kind: "pages",
     onHttp1: (socket, head, ready) => http1.accept(socket, head, ready),
     onHttp2: (socket) => socket.destroy(),
   });

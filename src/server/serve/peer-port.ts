@@ -73,6 +73,7 @@ export class PeerPort {
       const address = parseAddress(url);
       const secure = address.secure ? this.#secure(url) : undefined;
       const listener = new Listener({
+        kind: "peers",
         onHttp2: (socket) => socket.end(NO_HTTP2),
         onHttp1: this.#serveHttp1,
         headTimeoutMs: this.#readTimeoutMs,

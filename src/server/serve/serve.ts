@@ -212,7 +212,6 @@ async function openServer(
   const { logger, memory } = options;
   const { dataDir, walDir } = config;
   const dir = await prepareDataDir({ dataDir, walDir, warn: (text) => logger.warn(text) });
-  const connectionsMax = await connectionLimit();
   spareMemory.bytesMax = memory.spareBytes;
   const fitting = { ...config, ...memory.fit(config) };
   await guard.read(dir.wal);
@@ -223,7 +222,7 @@ async function openServer(
   memory.watch((ms, work) => timers.push(every(ms, work).unref()));
   const opening = KvServer.open(dir, { ...options, config: fitting, directoryId }, host);
   const server = await opening.finally(() => timers.forEach((timer) => timer.stop()));
-  server.api.connections.limit = connectionsMax;
+  server.api.connections.limit = connectionLimit();
   memory.sockets = () => server.api.connections.size;
   await guard.begin(server.member.ids.memberId, server.member.raftStatus().term);
   return server;

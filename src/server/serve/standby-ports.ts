@@ -53,7 +53,8 @@ export class StandbyPorts {
 
   async #openOne(urls: readonly string[], config: Config, secure: Secure): Promise<Acceptor> {
     const { logger, onError, signal } = this.#options;
-    const port = await openPort(urls[0]!, config, logger);
+    const kind = this.#kind === "metrics" ? "pages" : "clients";
+    const port = await openPort(urls[0]!, kind, config, logger);
     const access = new Access(config);
     const pages = standbyPages(this.#options);
     const web = new Web({

@@ -18,6 +18,12 @@ export {
 } from "./addresses.ts";
 export { DeadlineWatch } from "./deadline-watch.ts";
 export { defaultHost, withDefaultHost } from "./default-host.ts";
+export {
+  descriptors,
+  fileLimit,
+  type ConnectionKind,
+  RESERVED_DESCRIPTORS,
+} from "./descriptors.ts";
 export { ownInterfaces } from "./interfaces.ts";
 export { dial, type Place } from "./dial.ts";
 export { dialInProcess, listenInProcess } from "./in-process.ts";
@@ -41,7 +47,7 @@ export {
 } from "./names/look-up.ts";
 export { type ClientRecord, lookUpClientRecords, lookUpSrv, type SrvRecord } from "./names/srv.ts";
 export { toNodeServer } from "./node-server.ts";
-export { type Acceptor, Port } from "./port.ts";
+export { type Acceptor, Port, type PortOptions } from "./port.ts";
 export { type Proxy, proxyFor, proxyHeaders } from "./proxy.ts";
 export { carriedBy, resetConnection } from "./reset.ts";
 export { pairUrls, whyUrlsDiffer } from "./same-urls.ts";

@@ -16,7 +16,7 @@ export async function checkDirectory(
   config: Config,
   found: Inspection | undefined,
 ): Promise<Finding[]> {
-  await checkMachine(config);
+  checkMachine(config);
   const findings = await checkContents(config, found);
   const warning = await purgeWarning(config);
   return warning === undefined ? findings : [...findings, note(warning)];

@@ -7,7 +7,7 @@ import { join } from "node:path";
  * a path of the host, of which it sees only the root. See cgroups(7).
  */
 export function cgroupFolders(controller: "memory" | "pids", root: string): string[] {
-  const lines = kernelText(join(root, "proc/self/cgroup")).split("\n");
+  const lines = polledKernelText(join(root, "proc/self/cgroup")).split("\n");
   return lines.flatMap((line) => {
     const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
     if (path === undefined) return [];
@@ -26,4 +26,21 @@ export function kernelText(path: string): string {
   } catch {
     return "";
   }
+}
+
+/** The last text of each polled file. A process polls a few fixed paths. */
+const polled = new Map<string, string>();
+
+/**
+ * As `kernelText`, for a file that is read again and again. While no descriptor is free, it returns
+ * the previous text, because an empty one would mean that a limit was lifted.
+ */
+export function polledKernelText(path: string): string {
+  try {
+    polled.set(path, readFileSync(path, "utf8"));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== "EMFILE" && code !== "ENFILE") polled.delete(path);
+  }
+  return polled.get(path) ?? "";
 }

@@ -1,7 +1,7 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { after } from "../../../common/timers/index.ts";
-import { keepAlive } from "../../../wire/sockets/index.ts";
+import { descriptors, keepAlive } from "../../../wire/sockets/index.ts";
 import { type Identity, open, type OpenOptions, type Target, targetOf } from "../dial.ts";
 
 export interface Call {
@@ -36,12 +36,20 @@ interface DialOptions extends OpenOptions {
   readonly target: Target;
 }
 
-/** Opens connections to peers. They are reused if `keepsThem`. */
-export function newAgent({ keepsThem }: { readonly keepsThem: boolean }): Agent {
+interface AgentOptions {
+  /** Reuses connections. */
+  readonly keepsThem: boolean;
+  /** Set if clients decide how many requests there are. A request then fails at the reserve. */
+  readonly isForClients?: boolean;
+}
+
+/** Opens connections to peers. */
+export function newAgent({ keepsThem, isForClients = false }: AgentOptions): Agent {
+  const connect = isForClients ? openWithinBudget : open;
   const { Agent } = process.getBuiltinModule("node:http");
   return Object.assign(new Agent({ keepAlive: keepsThem }), {
     createConnection: ({ dialOptions }: { dialOptions: DialOptions }, created: Created): void => {
-      open(dialOptions.target, dialOptions).then((socket) => created(null, socket), created);
+      connect(dialOptions.target, dialOptions).then((socket) => created(null, socket), created);
     },
     keepSocketAlive(this: Agent, socket: Socket): void {
       const isKept = Agent.prototype.keepSocketAlive.call(this, socket);
@@ -53,6 +61,17 @@ export function newAgent({ keepsThem }: { readonly keepsThem: boolean }): Agent 
 }
 
 type Created = (error: Error | null, socket?: Socket) => void;
+
+async function openWithinBudget(target: Target, options: OpenOptions): Promise<Socket> {
+  if (!descriptors.take("forwards", 1)) throw new Error("too many open files");
+  const give = (): void => descriptors.give("forwards", 1);
+  try {
+    return (await open(target, options)).once("close", give);
+  } catch (error) {
+    give();
+    throw error;
+  }
+}
 
 /**
  * Sends a request over HTTP/1.1. Rejects if there is no answer in time. If the peer resets a reused

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import type { Family } from "../../../common/observe/index.ts";
-import { fileLimit, memoryUsage, openFiles } from "../../process/index.ts";
+import { fileLimit } from "../../../wire/sockets/index.ts";
+import { memoryUsage, openFiles } from "../../process/index.ts";
 
 /** What the system reports about this process; a value that it does not report is undefined. */
 export interface Process {
@@ -13,8 +14,7 @@ export interface Process {
 }
 
 export async function readProcess(): Promise<Process> {
-  const [filesMax, files, status, network] = await Promise.all([
-    fileLimit(),
+  const [files, status, network] = await Promise.all([
     openFiles(),
     readFile("/proc/self/status", "latin1").catch(() => ""),
     readFile("/proc/self/net/netstat", "latin1").catch(() => ""),
@@ -22,7 +22,7 @@ export async function readProcess(): Promise<Process> {
   const virtual = /^VmSize:\s+(\d+) kB/m.exec(status);
   const threads = /^Threads:\s+(\d+)/m.exec(status);
   return {
-    filesMax,
+    filesMax: fileLimit(),
     files,
     virtualBytes: virtual === null ? undefined : Number(virtual[1]) * 1024,
     threads: threads === null ? undefined : Number(threads[1]),
