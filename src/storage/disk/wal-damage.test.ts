@@ -143,20 +143,13 @@ function soundEnd(bytes: Uint8Array): number {
   })!;
 }
 
-test("every flipped bit is refused, but in the last record, which may be dropped", async () => {
-  const lastStart = log.ends.at(-2)!;
-  let dropped = 0;
+test("every flipped bit is refused", async () => {
   for (let bit = (log.bytes.length - LAST_BYTES) * 8; bit < log.bytes.length * 8; bit += STEP) {
     const bytes = log.bytes.slice();
     bytes[bit >>> 3]! ^= 1 << (bit & 7);
     const opened = await open(log, bytes);
-    if (opened instanceof WalError) continue;
-    assert.ok(bit >>> 3 >= lastStart, `bit ${bit & 7} of byte ${bit >>> 3} went unnoticed`);
-    assert.equal(await historyOf(opened), history.get(lastStart));
-    dropped++;
-    await opened.wal.close();
+    assert.ok(opened instanceof WalError, `bit ${bit & 7} of byte ${bit >>> 3} went unnoticed`);
   }
-  assert.ok(dropped > 0);
 });
 
 test("the last record is dropped or refused whatever its kind", async () => {
@@ -215,16 +208,17 @@ test("bytes changed anywhere are refused or dropped, and nothing else goes wrong
 async function withWrite(
   log: Log,
   entryBytes: number,
+  commit = lastIndex,
 ): Promise<{ bytes: Uint8Array; start: number }> {
   const files = withSegment(log, log.bytes.slice());
-  const { wal, lastIndex, hardState } = await openWal(options(files));
+  const { wal, lastIndex: after, hardState } = await openWal(options(files));
   const entries = [1, 2, 3, 4].map((i) => {
-    return { term: 9, index: lastIndex + i, type: 0, data: new Uint8Array(entryBytes).fill(i) };
+    return { term: 9, index: after + i, type: 0, data: new Uint8Array(entryBytes).fill(i) };
   });
-  const state = { ...hardState!, term: 9 };
+  const state = { ...hardState!, term: 9, commit };
   const first = wal.append({ entries: [], hardState: state, mustSync: true });
   const second = wal.append({ entries, hardState: state, mustSync: true });
-  const third = wal.saveSnapshot({ index: lastIndex, term: 3, confState });
+  const third = wal.saveSnapshot({ index: after, term: 3, confState });
   await Promise.all([first, second, third]);
   await wal.close();
   const whole = files.contents(`${DIRECTORY}/${log.last}`);
@@ -261,10 +255,18 @@ test("a last write of several records may lack any of its sectors, and is cut at
 
 test("a sector that is missing before a later write is refused", async () => {
   const first = await withWrite(log, 400);
-  const { bytes } = await withWrite({ ...log, bytes: first.bytes }, 90);
-  for (let sector = 1; first.start + sector * 512 < first.bytes.length; sector++) {
-    const opened = await open(log, withoutSectors(bytes, first.start, 1 << sector));
-    assert.ok(opened instanceof WalError, `without sector ${sector}`);
+  const lastSector = ((first.bytes.length - 1) >>> 9) - (first.start >>> 9);
+  // The last sector has the hard state that ends the write. Without it, only a commit index can
+  // show that there were two writes.
+  for (const [commit, sectors] of [
+    [lastIndex, lastSector - 1],
+    [lastIndex + 4, lastSector],
+  ] as const) {
+    const { bytes } = await withWrite({ ...log, bytes: first.bytes }, 90, commit);
+    for (let sector = 1; sector <= sectors; sector++) {
+      const opened = await open(log, withoutSectors(bytes, first.start, 1 << sector));
+      assert.ok(opened instanceof WalError, `without sector ${sector}`);
+    }
   }
 });
 

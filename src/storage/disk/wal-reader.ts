@@ -268,11 +268,13 @@ async function replaySegment(
   }
   const rest = await file.readRange(offset);
   const intact = findIntactRecord(rest, 8);
-  const { commit } = replay;
+  const { commit, crc } = replay;
   // After a leader's snapshot, the next entry follows that, and not the last one of the log.
   const index = Math.max(replay.nextIndex, commit + 1);
   const isTorn =
-    intact < 0 ? lacksPart(rest, offset) : isOneTornWrite(rest, { offset, intact, index, commit });
+    intact < 0
+      ? lacksPart(rest, { offset, crc })
+      : isOneTornWrite(rest, { offset, intact, index, commit });
   if (intact >= 0 && !isTorn) {
     const reason = `damaged record, but an intact one follows at offset ${offset + intact}`;
     throw new WalError(reason, { file: segment.file, offset });

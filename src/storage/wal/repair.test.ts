@@ -39,6 +39,8 @@ test("zeros, junk and what is left of a record are not intact records", () => {
   }
 });
 
+const PLACE = { offset: 40, crc: 5 };
+
 /** One record, followed by prepared space. */
 function lastRecord(dataBytes: number): { bytes: Uint8Array; end: number } {
   const encoder = new RecordEncoder(5);
@@ -51,9 +53,9 @@ function lastRecord(dataBytes: number): { bytes: Uint8Array; end: number } {
 test("a record that is cut lacks a part, whether zeros or nothing follow", () => {
   const { bytes, end } = lastRecord(1500);
   for (let cut = 1; cut < end; cut++) {
-    assert.ok(lacksPart(bytes.subarray(0, cut), 40), `cut at ${cut}`);
+    assert.ok(lacksPart(bytes.subarray(0, cut), PLACE), `cut at ${cut}`);
     const zeroed = bytes.slice();
-    assert.ok(lacksPart(zeroed.fill(0, cut), 40), `zeros from ${cut}`);
+    assert.ok(lacksPart(zeroed.fill(0, cut), PLACE), `zeros from ${cut}`);
   }
 });
 
@@ -65,7 +67,7 @@ test("a record without one of its sectors lacks a part", () => {
     [984, 1496],
     [1496, 4096],
   ] as const) {
-    assert.ok(lacksPart(bytes.slice().fill(0, from, to), 40), `sector at ${from}`);
+    assert.ok(lacksPart(bytes.slice().fill(0, from, to), PLACE), `sector at ${from}`);
   }
 });
 
@@ -73,26 +75,48 @@ test("a flipped bit after the length field leaves the record complete", () => {
   const { bytes, end } = lastRecord(100);
   for (let bit = 64; bit < end * 8; bit++) {
     bytes[bit >>> 3]! ^= 1 << (bit & 7);
-    assert.ok(!lacksPart(bytes, 40), `bit ${bit}`);
+    assert.ok(!lacksPart(bytes, PLACE), `bit ${bit}`);
     bytes[bit >>> 3]! ^= 1 << (bit & 7);
+  }
+});
+
+test("no flipped bit makes an entry look torn that ends in zero, as stamped ones do", () => {
+  for (let dataBytes = 41; dataBytes < 49; dataBytes++) {
+    const encoder = new RecordEncoder(PLACE.crc);
+    encoder.entry({ term: 1, index: 1, type: 0, data: new Uint8Array(dataBytes).fill(9, 0, -1) });
+    const bytes = Buffer.concat([encoder.view()], 1024);
+    // At one of these offsets, the zero is alone in its sector. At 504 the length would be, and a
+    // length that has lost its only bit then has the very bytes of a torn write.
+    for (let offset = 408; offset < 504; offset += 8) {
+      for (let bit = 0; bit < encoder.length * 8; bit++) {
+        bytes[bit >>> 3]! ^= 1 << (bit & 7);
+        assert.ok(
+          !lacksPart(bytes, { ...PLACE, offset }),
+          `bit ${bit} of ${dataBytes} at ${offset}`,
+        );
+        bytes[bit >>> 3]! ^= 1 << (bit & 7);
+      }
+    }
   }
 });
 
 test("a record whose length became zero is complete", () => {
   const { bytes } = lastRecord(100);
-  assert.ok(!lacksPart(bytes.fill(0, 0, 8), 40));
+  assert.ok(!lacksPart(bytes.fill(0, 0, 8), PLACE));
 });
 
 test("a write is torn whichever of its sectors are missing, wherever their borders fall", () => {
   const encoder = new RecordEncoder(0);
   const state = { term: 3, vote: 2n ** 63n, commit: 200 };
-  const starts = [0];
+  const [starts, crcs] = [[0], [0]];
   encoder.state(state);
   for (const index of [201, 202]) {
     starts.push(encoder.length);
+    crcs.push(encoder.crc);
     encoder.entry({ term: 3, index, type: 0, data: Buffer.alloc(600, 7) });
   }
   starts.push(encoder.length);
+  crcs.push(encoder.crc);
   encoder.state(state);
   for (let begin = 0; begin < 512; begin += 8) {
     const whole = Buffer.concat([Buffer.alloc(begin), encoder.view()], 4 * 512);
@@ -103,7 +127,9 @@ test("a write is torn whichever of its sectors are missing, wherever their borde
       const offset = begin + starts.findLast((start) => begin + start <= changed)!;
       const rest = file.subarray(offset);
       const place = { offset, intact: findIntactRecord(rest, 8), index: 201, commit: 199 };
-      const isTorn = place.intact < 0 ? lacksPart(rest, offset) : isOneTornWrite(rest, place);
+      const crc = crcs[starts.indexOf(offset - begin)]!;
+      const isTorn =
+        place.intact < 0 ? lacksPart(rest, { offset, crc }) : isOneTornWrite(rest, place);
       assert.ok(isTorn, `from ${begin} on, without the sectors ${lost.toString(2)}`);
     }
   }

@@ -1,3 +1,4 @@
+import { copyBytes } from "../../common/base/index.ts";
 import { Reader, readHardState } from "../../wire/proto/index.ts";
 import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 
@@ -18,9 +19,10 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 //      synced before it gets its name;
 //   3. no intact record of a later write follows it, wherever one could begin: at every multiple of
 //      8. The length field of the damaged record is not used, because the damage may be in it;
-//   4. a part of it is missing: the file ends before it does, or its end or a whole sector
-//      of it is zeros. Space is prepared with zeros, so that is what a torn write leaves. A flipped
-//      bit leaves the record complete: then it may hold a vote or an entry that was acknowledged.
+//   4. a part of it is missing: the file ends before it does, or its end or a whole sector of it
+//      is zeros, and other bytes in that place could make it valid. Space is prepared with zeros,
+//      so that is what a torn write leaves. Zeros alone prove nothing, since every stamped entry
+//      ends in one. A complete record may hold a vote or an entry that was acknowledged.
 //
 // Sectors of one write reach the disk in any order, so intact records of the same write may follow
 // the damaged one: entries, then one hard state, with snapshot positions anywhere among them. There
@@ -32,6 +34,8 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 // The format does not mark where a write ends. So if the last write has no readable hard state, and
 // the one before it does not end with one, they have the bytes of a single write. A sector that
 // the disk loses from the earlier one then passes as torn, as one from the last write always does.
+// Nor does anything in the log show that all of its last sectors have become zeros. Only the page
+// file reveals these losses: see `consensus/member/storage/page-committer.ts`.
 //
 // The checksum does not cover the type of a record, so one flipped bit can turn an entry into a
 // hard state with the right checksum. That is never a torn write, and `Replay` refuses the log. It
@@ -42,6 +46,9 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 
 /** A disk writes a sector completely or not at all. */
 const SECTOR_BYTES = 512;
+/** No frame of less than 256 MiB has a longer head before its data. */
+const HEAD_BYTES_MAX = 21;
+const CRC = { bytes: 4, polynomial: 0x82f63b78 };
 
 /**
  * Returns where the first intact record begins in `bytes`, at a multiple of 8 from `start` on; -1
@@ -103,17 +110,55 @@ function commitOf(state: Uint8Array): number {
 
 /**
  * Whether a part of the damaged record at the start of `bytes` is missing (rule 4). `bytes` must
- * reach to the end of the file. `offset` is the position in the file.
+ * reach to the end of the file. `offset` is the position in the file, and `crc` the running
+ * checksum there.
  */
-export function lacksPart(bytes: Uint8Array, offset: number): boolean {
+export function lacksPart(
+  bytes: Uint8Array,
+  { offset, crc }: { offset: number; crc: number },
+): boolean {
   const frame = new Frame();
   const status = frame.parse(bytes, 0, bytes.length);
-  if (status === "short") return true;
+  if (status === "short") return !isWholeIfShorter(bytes, crc);
   if (status === "end") return !lengthIsFlipped(bytes, offset);
   const lengthIsKnown = frame.bytesNeeded > 8;
   if (!lengthIsKnown) return isZero(bytes, 8, bytes.length);
-  const end = frame.bytesNeeded - frame.padding;
-  return bytes[end - 1] === 0 || hasZeroSector(bytes.subarray(0, end), offset);
+  if (status === "malformed") return lacksEndOfHead(bytes, offset);
+  const record = bytes.subarray(0, frame.end - frame.padding);
+  const zerosFrom = record.findLastIndex((byte) => byte !== 0) + 1;
+  if (hasZeroSector(record.subarray(0, zerosFrom), offset)) return true;
+  return lastBytesExplain(frame.crc ^ frame.checksum(crc, bytes), record.length - zerosFrom);
+}
+
+/** Whether the record runs past the end of the file only because of one bit in its length. */
+function isWholeIfShorter(bytes: Uint8Array, crc: number): boolean {
+  const [frame, copy] = [new Frame(), copyBytes(bytes)];
+  for (let bit = 0; bit < 32; bit++) {
+    copy[bit >>> 3]! ^= 1 << (bit & 7);
+    const isRecord = frame.parse(copy, 0, copy.length) === "record";
+    if (isRecord && frame.checksum(crc, copy) === frame.crc) return true;
+    copy[bit >>> 3]! ^= 1 << (bit & 7);
+  }
+  return false;
+}
+
+/** Missing data leave a frame well-formed, so a malformed one is torn only within its head. */
+function lacksEndOfHead(bytes: Uint8Array, offset: number): boolean {
+  const last = HEAD_BYTES_MAX - 1;
+  const sectorEnd = last + SECTOR_BYTES - ((offset + last) % SECTOR_BYTES);
+  return isZero(bytes, last, Math.min(bytes.length, sectorEnd));
+}
+
+/**
+ * Whether other values of the last `count` bytes could change a checksum by `difference`, an
+ * exclusive or. A CRC is linear, so running it backwards gives the change that this would take.
+ */
+function lastBytesExplain(difference: number, count: number): boolean {
+  if (count >= CRC.bytes) return true;
+  let change = difference;
+  for (let bit = 0; bit < 8 * count; bit++)
+    change = change < 0 ? ((change ^ CRC.polynomial) << 1) | 1 : change << 1;
+  return change !== 0 && change >>> (8 * count) === 0;
 }
 
 /**
