@@ -106,7 +106,8 @@ test("a hard state that nobody waits for leaves with the next write, or at the e
   const directory = newDirectory();
   let writes = 0;
   const wal = await createWal({ directory, wrote: () => writes++ }, metadata);
-  await save(wal, entry(1), entry(2));
+  const hardState = { term: 1, vote: 7n, commit: 0 };
+  await wal.append({ entries: [entry(1), entry(2)], hardState, mustSync: true });
   await wal.append({
     entries: [],
     hardState: { term: 1, vote: 7n, commit: 1 },

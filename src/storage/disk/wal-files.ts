@@ -10,6 +10,8 @@ import {
   type SnapshotMeta,
 } from "../../wire/proto/index.ts";
 import {
+  commitsPreviousChange,
+  isChange,
   RecordEncoder,
   SEGMENT_BYTES,
   type SegmentName,
@@ -130,21 +132,23 @@ export async function createWal(options: WalOptions, metadata: LogMetadata): Pro
     segments: [name],
     snapshotIndex: 0,
     lastIndex: 0,
+    changeIndex: 0,
     hardState: undefined,
   });
 }
 
 /**
- * Opens a log for appending, and cuts off a torn write at its end. `found`: the result of
- * `readWal`, if the caller has it. Throws WalError for any other damage, and DiskError when a file
- * operation fails.
+ * Opens a log for appending, cuts off a torn write at its end, and commits what `wal/changes.ts`
+ * requires. `found`: the result of `readWal`, if the caller has it. Throws WalError for any other
+ * damage, and DiskError when a file operation fails.
  */
 export async function openWal(options: WalOptions, found?: WalContent): Promise<OpenedWal> {
   const { directory } = options;
   const port = segmentPort(options);
   const { io } = port;
   const content = found ?? (await readWal(io, directory));
-  const { tail, segments, lastIndex, hardState } = content;
+  const { tail, segments, lastIndex, lastChange } = content;
+  let { hardState } = content;
   const path = join(directory, segments.at(-1)!.file);
   const repaired = tail.torn ? await cutTornWrite(port, path, content) : undefined;
   const file = await openTail(options, path, content);
@@ -156,8 +160,13 @@ export async function openWal(options: WalOptions, found?: WalContent): Promise<
     segments,
     snapshotIndex: content.snapshot.index,
     lastIndex,
+    changeIndex: lastChange?.index ?? 0,
     hardState,
   });
+  if (hardState !== undefined && lastChange && lastChange.provenCommit > hardState.commit) {
+    hardState = { ...hardState, commit: lastChange.provenCommit };
+    await wal.append({ ...SYNC_ONLY, hardState });
+  }
   return {
     wal,
     metadata: content.metadata,
@@ -218,6 +227,8 @@ export class WalFiles {
   #releasedIndex: number;
   /** The highest index in the log, of an entry or a snapshot position. */
   #lastIndex: number;
+  /** The index of the latest change of the members; 0 if there is none, or it was replaced. */
+  #changeIndex: number;
   #hardState: HardState | undefined;
   /** Whether the current hard state has yet to be written to the log. */
   #isStateDue = false;
@@ -241,6 +252,7 @@ export class WalFiles {
       segments: readonly SegmentName[];
       snapshotIndex: number;
       lastIndex: number;
+      changeIndex: number;
       hardState: HardState | undefined;
     },
   ) {
@@ -252,6 +264,7 @@ export class WalFiles {
     this.#segments = [...state.segments];
     this.#tail = state.tail;
     this.#lastIndex = state.lastIndex;
+    this.#changeIndex = state.changeIndex;
     this.#hardState = state.hardState;
     this.#writtenCommit = state.hardState?.commit ?? 0;
     this.#releasedIndex = state.snapshotIndex;
@@ -265,8 +278,8 @@ export class WalFiles {
    */
   append(batch: LogBatch): Promise<void> {
     const isBusy = this.#running !== undefined || this.#failure !== undefined;
-    if (batch.mustSync || isBusy) return this.#submit(batch, undefined);
-    this.#encode({ batch, snapshot: undefined });
+    if (batch.mustSync || batch.entries.length > 0 || isBusy) return this.#submit(batch, undefined);
+    this.#setState(batch.hardState);
     return Promise.resolve();
   }
 
@@ -276,12 +289,12 @@ export class WalFiles {
   }
 
   /**
-   * Appends the position of a snapshot that the leader sent, and commits it. Rejects with
-   * DiskError.
+   * Appends the position of a snapshot that the leader sent, and commits it. A higher commit index
+   * is for entries that the log lacks yet, so it must come again with them. Rejects with DiskError.
    */
   installSnapshot(meta: SnapshotMeta, hardState: HardState): Promise<void> {
     assert(hardState.commit >= meta.index, "the hard state commits the snapshot");
-    return this.#submit({ ...SYNC_ONLY, hardState }, meta);
+    return this.#submit({ ...SYNC_ONLY, hardState: { ...hardState, commit: meta.index } }, meta);
   }
 
   /**
@@ -385,11 +398,21 @@ export class WalFiles {
 
   async #save(jobs: readonly Job[]): Promise<void> {
     let mustSync = false;
-    for (const job of jobs) {
-      const { batch, snapshot } = job;
+    for (const { batch, snapshot } of jobs) {
+      const { entries, hardState } = batch;
       mustSync ||= batch.mustSync;
-      if (snapshot !== undefined && batch.hardState !== undefined) await this.#install(job);
-      else this.#encode(job);
+      if (snapshot !== undefined) {
+        if (hardState === undefined) this.#encodeSnapshot(snapshot);
+        else await this.#install(snapshot, hardState);
+        continue;
+      }
+      for (const entry of entries) {
+        if (entry.index <= this.#changeIndex) this.#changeIndex = 0;
+        if (this.#changeIndex > this.#writtenCommit && commitsPreviousChange(entry))
+          await this.#commitChange(hardState ?? this.#hardState);
+        this.#encodeEntry(entry);
+      }
+      this.#setState(hardState);
     }
     if (mustSync) {
       await this.#writeTail();
@@ -403,14 +426,27 @@ export class WalFiles {
    * write had both and lost only the position, it would look like damage. Later entries leave a gap
    * in the log, which is valid only if the snapshot is committed before.
    */
-  async #install({ batch, snapshot }: Job): Promise<void> {
+  async #install(snapshot: SnapshotMeta, hardState: HardState): Promise<void> {
     // The position is the last record of its write, so that a start can cut it off after a crash.
     this.#encodeState();
-    this.#encode({ batch: SYNC_ONLY, snapshot });
+    this.#encodeSnapshot(snapshot);
     await this.#write(this.#tail);
-    this.#encode({ batch, snapshot: undefined });
+    this.#setState(hardState);
     await this.#writeTail();
-    assert(this.#writtenCommit >= snapshot!.index, "the snapshot is committed");
+    assert(this.#writtenCommit >= snapshot.index, "the snapshot is committed");
+  }
+
+  /**
+   * Begins a write with a hard state that commits the latest change of the members, as
+   * `wal/changes.ts` requires before the next one. In the middle of a write, `wal/repair.ts` would
+   * take that record as proof that the ones before it were durable.
+   */
+  async #commitChange(state: HardState | undefined): Promise<void> {
+    assert(state !== undefined, "entries of a leader come with its term");
+    const commit = this.#hardState?.commit ?? 0;
+    this.#setState({ ...state, commit: Math.max(commit, this.#changeIndex) });
+    if (this.#encoder.length > 0) await this.#writeTail();
+    this.#encodeState();
   }
 
   /**
@@ -426,23 +462,28 @@ export class WalFiles {
     if (this.#bookmarks.length > BOOKMARKS.kept) this.#bookmarks.shift();
   }
 
-  #encode({ batch, snapshot }: Omit<Job, "done">): void {
-    const { entries, hardState } = batch;
-    const encoder = this.#encoder;
-    if (snapshot !== undefined) {
-      encoder.snapshot(snapshot);
-      this.#lastIndex = Math.max(this.#lastIndex, snapshot.index);
-    }
-    for (const entry of entries) encoder.entry(entry);
-    this.#firstIndex = Math.min(this.#firstIndex, entries[0]?.index ?? Infinity);
-    this.#lastIndex = entries.at(-1)?.index ?? this.#lastIndex;
-    if (hardState === undefined) return;
+  #encodeSnapshot(snapshot: SnapshotMeta): void {
+    this.#encoder.snapshot(snapshot);
+    this.#lastIndex = Math.max(this.#lastIndex, snapshot.index);
+  }
+
+  #encodeEntry(entry: Entry): void {
+    this.#encoder.entry(entry);
+    this.#firstIndex = Math.min(this.#firstIndex, entry.index);
+    this.#lastIndex = entry.index;
+    if (isChange(entry)) this.#changeIndex = entry.index;
+  }
+
+  #setState(state: HardState | undefined): void {
+    if (state === undefined) return;
+    // After `#commitChange`, the log can know of a higher commit index than raft.
+    const hardState = { ...state, commit: Math.max(state.commit, this.#writtenCommit) };
     this.#hardState = hardState;
     this.#isStateDue = true;
   }
 
   /**
-   * Encodes the hard state at the end of a write, if the log does not have it yet. Its commit index
+   * Encodes the hard state, first or last in a write, if the log lacks it. Its commit index
    * is lowered so that it commits no entry of the same write, and the next write records the full
    * index. By this rule `wal/repair.ts` distinguishes a torn write from other damage. The exception
    * is a log that has committed nothing yet: a new member's first commit index is written as it is.

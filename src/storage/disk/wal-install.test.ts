@@ -69,3 +69,12 @@ test("later entries do not commit a snapshot whose installation a crash has ende
   const { snapshot, lastIndex } = await readWal(io, "/wal");
   assert.deepEqual([snapshot.index, lastIndex], [0, 5]);
 });
+
+test("the hard state of a snapshot commits no entry that has yet to be written", async () => {
+  const io = new MemoryFiles();
+  const wal = await createWal({ io, directory: "/wal" }, { nodeId: 7n, clusterId: 8n });
+  const hardState = { term: 1, vote: 7n, commit: 92 };
+  await wal.installSnapshot({ index: 90, term: 1, confState: EMPTY_CONF_STATE }, hardState);
+  await wal.close();
+  assert.deepEqual((await readWal(io, "/wal")).hardState, { ...hardState, commit: 90 });
+});

@@ -2,6 +2,7 @@
  * The format of the write-ahead log: frames and their checksums, names of segments, the state that
  * a log contains, and when damage at its end may be cut off. It does not access files.
  */
+export { commitsPreviousChange, isChange } from "./changes.ts";
 export { CommittedEntries } from "./committed.ts";
 export { WalError } from "./errors.ts";
 export { Frame, type FrameStatus, RECORD, RecordEncoder } from "./record.ts";

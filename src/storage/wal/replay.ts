@@ -13,6 +13,7 @@ import {
   readWalSnapshot,
   type SnapshotMeta,
 } from "../../wire/proto/index.ts";
+import { commitsPreviousChange, isChange } from "./changes.ts";
 import { WalError } from "./errors.ts";
 import { type Frame, RECORD } from "./record.ts";
 import type { SegmentName } from "./segment.ts";
@@ -36,8 +37,16 @@ export interface Recovered {
   readonly hardState: HardState | undefined;
   /** The index of the last entry, or of the snapshot if no entry follows it. */
   readonly lastIndex: number;
+  readonly lastChange: LoggedChange | undefined;
   /** Returns the place of an entry after the snapshot; `undefined` after the last one. */
   readonly placeOf: (index: number) => Place | undefined;
+}
+
+/** An entry that changes the members. */
+export interface LoggedChange {
+  readonly index: number;
+  /** The index that it proves to be committed, whatever the hard state says; 0 for none. */
+  readonly provenCommit: number;
 }
 
 const NO_INDEX = -1;
@@ -69,6 +78,7 @@ export class Replay {
   #firstIndex = 1;
   /** The indices at which the term changes, in ascending order. */
   readonly #terms: { readonly index: number; readonly term: number }[] = [];
+  readonly #changes: LoggedChange[] = [];
   /**
    * Entries up to this index were replaced by a leader's snapshot, and never appear in the log
    * again.
@@ -158,6 +168,7 @@ export class Replay {
       snapshot,
       hardState: this.#hardState,
       lastIndex,
+      lastChange: this.#changes.at(-1),
       placeOf: (index) => this.#placeOf(index),
     };
   }
@@ -226,12 +237,16 @@ export class Replay {
     }
     this.#places.push(place);
     if (this.#terms.at(-1)?.term !== term) this.#terms.push({ index, term });
+    if (!isChange(entry)) return;
+    const previous = commitsPreviousChange(entry) ? this.#changes.at(-1) : undefined;
+    this.#changes.push({ index, provenCommit: previous?.index ?? 0 });
   }
 
   /** Removes the entries from an index on. The index must not be before the first entry. */
   #truncate(index: number): void {
     this.#places.length = Math.max(0, Math.min(this.#places.length, index - this.#firstIndex));
     while ((this.#terms.at(-1)?.index ?? -1) >= index) this.#terms.pop();
+    while ((this.#changes.at(-1)?.index ?? -1) >= index) this.#changes.pop();
   }
 
   /**

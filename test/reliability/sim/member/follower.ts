@@ -28,7 +28,7 @@ import { SimTime } from "./time.ts";
 import { randomReads, withBlockingReads } from "../random-reads.ts";
 
 const LEADER = 99n;
-const LEADER_TERM = 50;
+export const LEADER_TERM = 50;
 const PIECE_BYTES = 3000;
 
 /** A page file and the last entry in it. */

@@ -5,7 +5,14 @@ import { drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import type { Fault } from "../disk-calls.ts";
 import { checkPages } from "./examine.ts";
-import { contentOf, type Follower, follow, type Image, type Promises } from "./follower.ts";
+import {
+  contentOf,
+  type Follower,
+  follow,
+  type Image,
+  LEADER_TERM,
+  type Promises,
+} from "./follower.ts";
 import { grant, put } from "./requests.ts";
 
 // A member gets a snapshot from a leader, and entries after it. The process ends at the n-th file
@@ -38,8 +45,10 @@ async function script(member: Follower): Promise<void> {
   const asked = Array.from({ length: OWN_PUTS }, (_, i) => member.ask(put(`f${i}`, "own")));
   await Promise.all(asked.slice(0, 10));
   await member.sendSnapshot(image);
+  // These reach raft before its next Ready, which so has the snapshot, entries and their commit.
+  member.append(image, LATER / 2);
   await member.applied(image.index);
-  member.append(image, LATER);
+  member.append({ index: image.index + LATER / 2, term: LEADER_TERM }, LATER / 2);
   await member.applied(image.index + LATER);
   await member.time.sleep(150);
 }
