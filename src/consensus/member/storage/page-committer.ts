@@ -133,8 +133,6 @@ export class PageCommitter {
     return this.#due;
   }
 
-  readonly isDeferring = false;
-
   get #hasChanges(): boolean {
     const { hasUnstoredIndex, times } = this.#state;
     return this.#db.pendingOperations > 0 || hasUnstoredIndex || times.ages.isChanged;
