@@ -3,6 +3,9 @@
 
 module.exports = function start(name) {
   process.env.QUORD_CALLED = name;
+  // The `.cmd` file has set this for its own search of Node.js, and not for the user's programs.
+  if (process.env.NoDefaultCurrentDirectoryInExePath === "quord")
+    delete process.env.NoDefaultCurrentDirectoryInExePath;
   // Of the variables that the launcher hides, this one has not taken effect yet.
   hide("NODE_TLS_REJECT_UNAUTHORIZED");
   if (process.versions.pnp) startAgain(name);

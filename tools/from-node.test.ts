@@ -19,6 +19,17 @@ test("the variable that turns off TLS checks is only kept for the user's program
   assert.equal(seen.QUORD_KEPT_NODE_TLS_REJECT_UNAUTHORIZED, "0");
 });
 
+test("the user's programs are searched as the user has set it on Windows", () => {
+  writeFileSync(
+    join(cwd, "tool.cjs"),
+    "console.log(process.env.NoDefaultCurrentDirectoryInExePath)",
+  );
+  for (const [given, seen] of Object.entries({ quord: "undefined\n", 1: "1\n" })) {
+    const env = { NoDefaultCurrentDirectoryInExePath: given };
+    assert.equal(String(execFileSync(process.execPath, ["-e", START], { cwd, env })), seen);
+  }
+});
+
 for (const signal of ["SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"] as const) {
   test(`under Plug'n'Play, ${signal} reaches the command and opens no debugger`, async (t) => {
     writeFileSync(join(cwd, "tool"), "ulimit -c 0; exec cat");

@@ -17,6 +17,10 @@ import { LAUNCHER } from "./launcher.ts";
 
 /** `BINPRM_BUF_SIZE` of Linux. macOS needs the end of the line within 512 bytes. */
 const SHEBANG_BYTES_MAX = 256;
+/** cmd.exe would prefer a `node` in the working folder. from-node.cjs removes the variable again. */
+const ONLY_THE_PATH =
+  "@setlocal\r\n@if not defined NoDefaultCurrentDirectoryInExePath " +
+  "set NoDefaultCurrentDirectoryInExePath=quord\r\n";
 
 export function writePackageCommands(dist: string): void {
   assert(!LAUNCHER.includes("*/"), "bin/quord must fit into a comment of JavaScript");
@@ -26,7 +30,7 @@ export function writePackageCommands(dist: string): void {
     writeFileSync(join(dist, name), `${shebang}#\r${forNode} /*\n${LAUNCHER}# */\n`, {
       mode: 0o755,
     });
-    writeFileSync(join(dist, `${name}.cmd`), `@node "%~dp0${name}" %*\r\n`);
+    writeFileSync(join(dist, `${name}.cmd`), `${ONLY_THE_PATH}@node "%~dp0${name}" %*\r\n`);
   }
   copyFileSync(join(import.meta.dirname, "from-node.cjs"), join(dist, "from-node.cjs"));
   // Node.js would take a file without an extension for an ES module.

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   copyFileSync,
+  lchownSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -200,17 +201,49 @@ test("QUORD_NODE_OPTIONS has options of Node.js for the commands themselves", ()
   assert.equal(stdout, `--inspect-port=ff00::1:0,${options.replace(" ", ",")}`);
 });
 
-test("an installed command runs on the Node.js beside it, also with cron's short PATH", () => {
-  const prefix = join(root, "prefix");
-  const installed = join(prefix, "lib/node_modules/quord");
-  for (const folder of [join(prefix, "bin"), join(installed, "bin"), join(installed, "dist")]) {
-    mkdirSync(folder, { recursive: true });
+/** Installs the launcher in `folder` of a new prefix, which has a Node.js, as the PATH has. */
+function install(folder: string) {
+  const prefix = mkdtempSync(join(root, "a prefix"));
+  const installed = `${folder}/node_modules/quord`;
+  for (const made of ["bin", "path", `${installed}/bin`, `${installed}/dist`])
+    mkdirSync(join(prefix, made), { recursive: true });
+  const file = join(prefix, installed, "bin/quordctl");
+  copyFileSync(launcher, file);
+  writeFileSync(join(prefix, installed, "dist/quordctl.cjs"), "");
+  for (const place of ["bin", "path"])
+    writeFileSync(join(prefix, place, "node"), `#!/bin/sh\nprintf ${place}\n`, { mode: 0o755 });
+  const link = join(prefix, "bin/quordctl");
+  symlinkSync(`../${installed}/bin/quordctl`, link);
+  const PATH = `${prefix}/path:${prefix}/bin:${process.env["PATH"]}`;
+  const nodeOf = (command: string, ...args: string[]): string =>
+    spawnSync(command, args, { cwd: prefix, env: { PATH }, encoding: "utf8" }).stdout;
+  return { prefix, file, link, nodeOf };
+}
+
+test("a global command runs on the Node.js of its prefix, whatever the PATH has", () => {
+  const { file, link, nodeOf } = install("lib");
+  assert.deepEqual([nodeOf(link), nodeOf(file), nodeOf("bash", "quordctl")], ["bin", "bin", "bin"]);
+});
+
+test("a project's command runs on the Node.js of the PATH, also in a project named lib", () => {
+  for (const folder of ["app", "lib"]) {
+    const { file, link, nodeOf } = install(folder);
+    if (folder === "lib") rmSync(link);
+    assert.equal(nodeOf(file), "path");
   }
-  copyFileSync(launcher, join(installed, "bin/quordctl"));
-  writeFileSync(join(installed, "dist/quordctl.cjs"), "");
-  writeFileSync(join(prefix, "bin/node"), "#!/bin/sh\necho beside\n", { mode: 0o755 });
-  const command = join(prefix, "bin/quordctl");
-  symlinkSync("../lib/node_modules/quord/bin/quordctl", command);
-  const { stdout } = spawnSync(command, { env: { PATH: process.env["PATH"] }, encoding: "utf8" });
-  assert.equal(stdout, "beside\n");
+});
+
+const asRoot = { skip: process.getuid?.() !== 0 && "needs root" };
+
+test("a prefix's Node.js is used only if its owner could change the package, too", asRoot, () => {
+  for (const [owned, expected] of [
+    [["bin"], "path"],
+    [["bin/node"], "path"],
+    [["bin", "bin/node", "lib"], "bin"],
+    [["lib/node_modules"], "bin"],
+  ] as const) {
+    const { prefix, file, nodeOf } = install("lib");
+    for (const path of owned) lchownSync(join(prefix, path), 41_002, 41_002);
+    assert.equal(nodeOf(file), expected, owned.join());
+  }
 });
