@@ -111,6 +111,15 @@ test("a restore of the file alone says what it lacks, if anything", async () => 
   assert.doesNotMatch((await restore(target)).err, /Warning/);
 });
 
+test("a copy of the file gets a warning, whatever its place and name", async () => {
+  for (const name of ["db", "backup.db", "member/snap/db.copy"]) {
+    const path = join(copyWith(), name);
+    fs.copyFileSync(databasePath(killed), path);
+    const argv = ["snapshot", "restore", path, "--skip-hash-check", `--data-dir=${path}.new`];
+    assert.match((await runUtl(argv)).err, /Warning: .* may lack .*--replay-wal/);
+  }
+});
+
 test("a missing log and that of another cluster are refused", async () => {
   const directory = freshDir();
   await (await createWal({ directory, segmentBytes: 4096 }, { nodeId: 9n, clusterId: 1n })).close();

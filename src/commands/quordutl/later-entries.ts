@@ -69,13 +69,13 @@ function reportOf({ entries, seenIndex, damage }: Salvage, { index, revision }: 
   return `${kept}Warning: ${lost}: the log ${reason}\n`;
 }
 
-/** Warns if `path` is in a data directory whose log goes on after `stored`, or cannot be read. */
+/** Warns that a database file lacks later writes, unless the log beside it shows that it does not. */
 export async function warnOfLaterEntries(utl: Utl, path: string, stored: Position): Promise<void> {
-  if (!resolve(path).endsWith("/snap/db")) return;
+  const isInPlace = resolve(path) === resolve(path, "../../snap/db");
   const wal = resolve(path, "../../wal");
-  const hasLog = await walExists(io, wal).catch(() => false);
+  const hasLog = isInPlace && (await walExists(io, wal).catch(() => false));
   const log = hasLog ? await salvageLog(wal, stored).catch(() => undefined) : undefined;
-  if (log === undefined) {
+  if (log === undefined || (log.damage !== undefined && log.seenIndex <= stored.index)) {
     utl.err(
       "Warning: unless its member stopped cleanly, this file may lack the last seconds of writes. " +
         "To keep them, restore with --replay-wal=WAL-DIR\n",

@@ -87,6 +87,8 @@ const OWN_LINES = [
   /^\S+\twarn\twal\/wal\.go:\d+\tretrying WAL snapshot scan.*\n/gm,
   /^[\w./@*()-]+\n\t\S+:\d+\n/gm,
 ];
+/** A listed difference: only quordutl warns of a database file without its log. */
+const LAG_WARNING = /^Warning: unless its member stopped cleanly, .*\n/m;
 const SIZES = /("current-db-size[a-z-]*": |"totalSize":|"Size" : )("[^"]*"|-?\d+)|\d+ [kM]?B\b/g;
 
 const named = (text: string, dir: string) =>
@@ -94,6 +96,7 @@ const named = (text: string, dir: string) =>
 
 function tidy(text: string): string {
   return OWN_LINES.reduce((rest, lines) => rest.replaceAll(lines, ""), text)
+    .replace(LAG_WARNING, "")
     .replaceAll(/^\d{4}-\d\d-\d\dT[\d:]+(Z|[+-][\d:]+)/gm, "DATE")
     .replaceAll(/"took": "[^"]*"/g, '"took": "TIME"');
 }
