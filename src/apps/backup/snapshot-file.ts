@@ -8,7 +8,7 @@ import { type Identity, StoreError } from "../../storage/archive/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import { nodeFileIo, PageFile, withPages } from "../../storage/disk/index.ts";
 import { readMain, readSub, revisionKey, storedRevisionOf } from "../../storage/mvcc/index.ts";
-import { storedIndexOf } from "../../state/apply/index.ts";
+import { checkStoredRevision, storedIndexOf } from "../../state/apply/index.ts";
 import { oldestTimeOf } from "../../state/times/index.ts";
 import type { SnapshotFile } from "./steps/events.ts";
 
@@ -103,6 +103,7 @@ async function factsOf(
   const pages = await PageFile.open(path, { io, cacheBytes: CACHE_BYTES });
   try {
     const db = await pages.openDb();
+    await withPages(pages, () => checkStoredRevision(db));
     const read = () => ({ index: storedIndexOf(db), revision: storedRevisionOf(db) });
     const position = await withPages(pages, read);
     const changes = await sampleChanges(pages, db);

@@ -18,6 +18,7 @@ import {
 } from "../../storage/disk/index.ts";
 import { RevisionError, StoreError } from "../../storage/mvcc/index.ts";
 import { WalError } from "../../storage/wal/index.ts";
+import { Unsupported } from "../../state/apply/index.ts";
 import type { Utl } from "./utl.ts";
 
 const LOCK_RETRY_MS = 100;
@@ -25,8 +26,16 @@ const LOCK_RETRY_MS = 100;
 export const CACHE_BYTES = 32 * 1024 * 1024;
 /** The exit status if a database cannot be opened, as in etcdutl. */
 const CANNOT_OPEN = 2;
-/** The errors that damaged files and failing disks cause. */
-const FILE_ERRORS = [BoltError, DiskError, ProtoError, RevisionError, StoreError, WalError];
+/** The errors that damaged or unsupported files and failing disks cause. */
+const FILE_ERRORS = [
+  BoltError,
+  DiskError,
+  ProtoError,
+  RevisionError,
+  StoreError,
+  Unsupported,
+  WalError,
+];
 
 export interface OpenDatabase {
   readonly file: PageFile;

@@ -23,6 +23,7 @@ import {
 } from "../../server/restore/index.ts";
 import { changeDatabase, type OpenDatabase, syncPath } from "./database.ts";
 import { applyLaterEntries, warnOfLaterEntries } from "./later-entries.ts";
+import { checkBump } from "./new-database.ts";
 import { Refusal, type Targets } from "./targets.ts";
 import type { Utl } from "./utl.ts";
 
@@ -145,6 +146,7 @@ export async function restoreSnapshot(
   const isReplayed = options.oldWalDir !== "";
   if (isReplayed) warnOfAlarms(utl, await applyLaterEntries(utl, join(snapDir, "db"), options));
   const rewrite = async (opened: OpenDatabase): Promise<void> => {
+    await withPages(opened.file, () => checkBump(opened.db, options.revisionBump));
     const metas = await opened.file.readMetas();
     if (metas.some((meta) => typeof meta === "string")) utl.err(LOST_META);
     if (!isReplayed && !hasDigest) {

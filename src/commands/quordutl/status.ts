@@ -3,6 +3,7 @@ import { bytesToText, crc32c, quoteBytes, textToBytes } from "../../common/base/
 import { EXIT, Exit, type Progress } from "../../common/command-line/index.ts";
 import { runSlices, withPages } from "../../storage/disk/index.ts";
 import { isTombstone, KeyValueReader, readMain, StoreError } from "../../storage/mvcc/index.ts";
+import { checkStoredRevision } from "../../state/apply/index.ts";
 import { type OpenDatabase, readDatabase } from "./database.ts";
 import { KeyCount } from "./key-count.ts";
 import type { Utl } from "./utl.ts";
@@ -65,6 +66,7 @@ function describe({ db, bytesRead }: OpenDatabase, progress: Progress): Snapshot
       progress.update(bytesRead());
     }
   }
+  if (keys.revision > Number.MAX_SAFE_INTEGER) checkStoredRevision(db);
   const version = db.bucket("meta").get(textToBytes("storageVersion"));
   return {
     hash,

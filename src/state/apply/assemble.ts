@@ -5,6 +5,7 @@ import { Store } from "../../storage/mvcc/index.ts";
 import { AuthStore } from "../auth/index.ts";
 import { Members } from "../cluster/index.ts";
 import { Lessor, type LessorOptions } from "../lease/index.ts";
+import { checkStoredRevision } from "./exact-revisions.ts";
 import { State, type StateOptions } from "./state.ts";
 
 export interface StateSettings
@@ -52,10 +53,11 @@ export function assembleState(db: Db, settings: StateSettings): State {
 
 /** Fills `state`, as `assembleState` has made it, with all that the page file `db` holds. */
 export function readState(state: State, db: Db): Slices<void> {
-  return db.recoverFreePages(readBuckets(state));
+  return db.recoverFreePages(readBuckets(state, db));
 }
 
-function* readBuckets(state: State): Slices<void> {
+function* readBuckets(state: State, db: Db): Slices<void> {
+  yield* retry(() => checkStoredRevision(db));
   yield* retry(() => state.members.restore());
   yield* state.auth.restore();
   yield* state.lessor.restore();

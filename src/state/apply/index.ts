@@ -9,6 +9,7 @@ export type { Applied } from "./applied.ts";
 export { assembleState, readState } from "./assemble.ts";
 export { Audit, isOfOlderRelease } from "./audit.ts";
 export { checkDeleteRange, checkPut, checkRange, checkTxn } from "./checks.ts";
+export { BUMPED_REVISION_MAX, checkStoredRevision } from "./exact-revisions.ts";
 export {
   costOfPut,
   costOfTxn,

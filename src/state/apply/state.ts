@@ -30,6 +30,7 @@ import { Alarms } from "./alarms.ts";
 import { type Applied, NO_SPACE, NOTHING, outOfSpace, outOfSpaceLater, refuse } from "./applied.ts";
 import { AuthRequests } from "./auth-requests.ts";
 import { applyClusterRequest } from "./cluster-requests.ts";
+import { checkExact } from "./exact-revisions.ts";
 import { changeMembers, type MemberChange } from "./member-change.ts";
 import type { Correction } from "./audit.ts";
 import { originOf } from "./origin.ts";
@@ -407,6 +408,7 @@ export class State {
   }
 
   #end(txn: WriteTxn): void {
+    checkExact(txn.revision);
     const { changes } = txn.end();
     if (changes.length > 0) {
       const origin = originOf(this.request);

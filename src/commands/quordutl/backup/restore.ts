@@ -17,9 +17,7 @@ import { atMoment, MOMENT_FLAGS, type Moment, type MomentQuery, momentQueryOf } 
 import { BUMP_DEFAULT, type NewRevision, newRevisionOf } from "./new-revision.ts";
 import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 
-/**
- * Revisions are exact only up to 2^53, and the new cluster needs some of that range for its writes.
- */
+/** The new revision is rounded up to a multiple of the bump, and later restores need room, too. */
 const BUMP_MAX = 10 ** 15;
 
 interface RestoreRequest extends MomentQuery, Staged {
@@ -75,7 +73,6 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
     const bump = flags["bump-revision"];
     if (bump > BUMP_MAX) badArgs(`--bump-revision is at most ${BUMP_MAX}`);
     const fixedRevision = flags["new-revision"];
-    if (fixedRevision > BUMP_MAX) badArgs(`--new-revision is at most ${BUMP_MAX}`);
     if (fixedRevision > 0 && bump === 0) badArgs("--bump-revision=0 allows no --new-revision");
     if (isGiven(argv, "mark-compacted") && flags["mark-compacted"] !== bump > 0) {
       badArgs("the history is compacted by a bump, and only then; --bump-revision=0 keeps it");

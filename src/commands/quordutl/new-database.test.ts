@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { before, test } from "node:test";
+import { BUMPED_REVISION_MAX } from "../../state/apply/index.ts";
+import { freshDir, startMember } from "../../../test/lib/processes.ts";
+import { databasePath } from "./database.ts";
+import { runUtl } from "./testkit.ts";
+
+const REFUSAL = /Error: a new cluster cannot begin above revision/;
+const empty = freshDir();
+before(async () => (await startMember("quord", { dir: empty })).stop());
+
+async function restore(from: string, bump: number | bigint) {
+  const dir = join(freshDir(), "new");
+  const flags = ["--skip-hash-check", `--bump-revision=${bump}`, "--mark-compacted"];
+  const argv = ["snapshot", "restore", databasePath(from), `--data-dir=${dir}`, ...flags];
+  return { ...(await runUtl(argv)), dir };
+}
+
+test("a bump near or beyond 2^53 is refused, and leaves no member", async () => {
+  for (const bump of [BUMPED_REVISION_MAX + 1, 2n ** 53n, 2n ** 64n - 1n]) {
+    const { err, dir } = await restore(empty, bump);
+    assert.match(err, REFUSAL);
+    assert.equal(existsSync(join(dir, "member")), false);
+  }
+});
+
+test("bumps of restores and takeovers add up to the limit, at which a member serves", async (t) => {
+  const { dir } = await restore(empty, BUMPED_REVISION_MAX);
+  assert.match((await restore(dir, 1)).err, REFUSAL);
+  assert.match((await runUtl(["takeover", dir, "--force"])).err, REFUSAL);
+  const member = await startMember("quord", { dir });
+  t.after(() => member.kill());
+  const init = { method: "POST", body: JSON.stringify({ key: btoa("k") }) };
+  const reply = await fetch(`http://${member.endpoint}/v3/kv/put`, init);
+  assert.match(await reply.text(), /"revision":"9006000000000001"/);
+});
