@@ -7,6 +7,7 @@ import { put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
 const FLAG = "--compact-on-low-space";
 const COMPACTED = "space is short; compacted the oldest revisions";
 const IN_VAIN = "space is short, and compacting would not help; delete keys or raise the quota";
+const STAYS = "space is short on another member; defragment it or raise its quota, then disarm";
 
 const spaceTest = testWith({ flags: [QUOTA_FLAG, FLAG] });
 const isAlarmed = ({ leader }: Cluster): boolean => leader.member.state.alarms.hasNoSpace;
@@ -87,3 +88,42 @@ testWith({ size: 3, flags: [QUOTA_FLAG, FLAG] })(
     assert.equal(isAlarmed(cluster), false);
   },
 );
+
+const roomyTest = testWith({ size: 3, flags: [FLAG] });
+
+/** Gives one follower a small quota, and fills it with `keys` keys and then with history. */
+async function fillFollower(cluster: Cluster, keys: number, flags: string[] = []): Promise<void> {
+  const { follower } = cluster;
+  await follower.stop();
+  follower.flags = [QUOTA_FLAG, ...flags];
+  await follower.start();
+  for (let i = 0; (await put(follower, `key ${Math.min(i, keys)}`)) === "ok"; i++)
+    await cluster.sleep(200);
+}
+
+for (const keys of [0, 80]) {
+  roomyTest(
+    `a leader with room compacts for a full follower with ${keys} keys`,
+    async (cluster) => {
+      await fillFollower(cluster, keys);
+      await cluster.sleep(10_000);
+      assert.equal(await put(cluster.follower, "more"), "ok");
+      assert.equal(cluster.leader.logged(STAYS).length, 0);
+    },
+  );
+}
+
+roomyTest("an alarm that its member never clears costs one compaction", async (cluster) => {
+  await fillFollower(cluster, 0, [`${FLAG}=false`]);
+  await cluster.sleep(20_000);
+  const counts = [COMPACTED, STAYS].map((message) => cluster.leader.logged(message).length);
+  assert.deepEqual(counts, [1, 1]);
+});
+
+roomyTest("keys that fill a follower cost no history, and get a warning", async (cluster) => {
+  await write(cluster, 3);
+  await fillFollower(cluster, 200);
+  await cluster.sleep(10_000);
+  const counts = [COMPACTED, STAYS].map((message) => cluster.leader.logged(message).length);
+  assert.deepEqual(counts, [0, 1]);
+});

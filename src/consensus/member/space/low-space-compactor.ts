@@ -1,6 +1,7 @@
 import type { Slices } from "../../../common/base/index.ts";
 import type { Failure } from "../../../wire/proto/index.ts";
 import type { Store } from "../../../storage/mvcc/index.ts";
+import { idToHex } from "../../../state/cluster/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { BasicLogger } from "../ports.ts";
 import { BACK_SHARE } from "../storage/quota-alarm.ts";
@@ -14,6 +15,8 @@ const GAIN_SHARE_MIN = 0.01;
 const ALARMED_SHARE = 0.85;
 /** The pause after a compaction that could not be proposed. */
 const RETRY_MS = 1000;
+/** Another member has this many checks, or five seconds, to clear its alarm before a warning. */
+const PEER_CHECKS_MAX = 5000 / SAMPLE_MS;
 
 type Space = Pick<SpaceGauge, "quotaBytes" | "inUseBytes" | "roomBytes" | "isShort" | "isAlarmed">;
 
@@ -37,12 +40,23 @@ function bytesToCompact(space: Space, historyBytes: number, addedBytes: number):
   return roomBytes < historyBytes && !space.isAlarmed ? part : 0;
 }
 
+/**
+ * How many bytes of history to remove for another member's alarm. Its quota and its file are
+ * unknown, but it has the same records. So `fullBytes`, which this member had in use when the alarm
+ * began, stands for its quota. That also bounds the cost of an alarm that nobody clears.
+ */
+function bytesForPeer({ inUseBytes }: Space, historyBytes: number, fullBytes: number): number {
+  const peer = { quotaBytes: fullBytes, inUseBytes, roomBytes: 0, isShort: true, isAlarmed: true };
+  const bytes = bytesToCompact(peer, historyBytes, 0);
+  return bytes === "inVain" ? 0 : bytes;
+}
+
 function keysFill({ inUseBytes, quotaBytes }: Space, historyBytes: number): boolean {
   return inUseBytes - historyBytes >= BACK_SHARE * quotaBytes;
 }
 
 export interface LowSpaceCompactorOptions {
-  readonly space: Space & Pick<SpaceGauge, "fileBytes">;
+  readonly space: Space & Pick<SpaceGauge, "fileBytes" | "fullPeers">;
   readonly store: Pick<
     Store,
     | "currentRevision"
@@ -66,9 +80,11 @@ export interface LowSpaceCompactorOptions {
 }
 
 /**
- * Compacts the oldest revisions when the leader's space is short, whatever their retention
- * (`--compact-on-low-space`). Its compactions are ordinary entries of the log, so all members, and
- * the replay of a backup, apply them alike. Under the alarm, each member also defragments.
+ * Compacts the oldest revisions, whatever their retention, when the leader's space is short or
+ * another member is full (`--compact-on-low-space`). Under the alarm, each member also defragments.
+ *
+ * Invariant: local sizes decide only what is proposed. The compactions are ordinary entries of the
+ * log, so all members, and the replay of a backup, apply them alike.
  */
 export class LowSpaceCompactor {
   readonly #options: LowSpaceCompactorOptions;
@@ -80,6 +96,8 @@ export class LowSpaceCompactor {
   #exhaustedRevision = 0;
   /** What is left of the history from before the keys filled the store; all of it if they do not. */
   #olderBytes = 0;
+  /** Set while another member is full. Followers keep it too, so an election costs no history. */
+  #peerAlarm: { readonly fullBytes: number; checks: number } | undefined;
 
   constructor(options: LowSpaceCompactorOptions) {
     this.#options = options;
@@ -105,10 +123,31 @@ export class LowSpaceCompactor {
     const isFilled = keysFill(space, historyBytes);
     this.#olderBytes = isFilled ? Math.min(this.#olderBytes, historyBytes) : historyBytes;
     const addedBytes = historyBytes - this.#olderBytes;
-    const bytes = state() === "leading" ? bytesToCompact(space, historyBytes, addedBytes) : 0;
-    const isExhausted = store.currentRevision === this.#exhaustedRevision;
-    if (bytes === "inVain" || (bytes > 0 && isExhausted)) this.#warn();
-    else if (bytes > 0) await this.#compact(bytes);
+    if (space.fullPeers.length === 0) this.#peerAlarm = undefined;
+    else this.#peerAlarm ??= { fullBytes: space.inUseBytes, checks: 0 };
+    if (state() !== "leading") return;
+    const bytes = bytesToCompact(space, historyBytes, addedBytes);
+    if (bytes === 0) await this.#checkPeers();
+    else if (bytes === "inVain" || this.#isExhausted) this.#warn();
+    else await this.#compact(bytes);
+  }
+
+  get #isExhausted(): boolean {
+    return this.#options.store.currentRevision === this.#exhaustedRevision;
+  }
+
+  /** A member of etcd neither shrinks its file nor clears its alarm, so a person has to be told. */
+  async #checkPeers(): Promise<void> {
+    const { space, store, logger } = this.#options;
+    const alarm = this.#peerAlarm;
+    if (alarm === undefined) return;
+    const bytes = bytesForPeer(space, store.historyBytes, alarm.fullBytes);
+    if (bytes > 0 && !this.#isExhausted) return this.#compact(bytes);
+    if (++alarm.checks !== PEER_CHECKS_MAX) return;
+    logger.warn("space is short on another member; defragment it or raise its quota, then disarm", {
+      "member-ids": space.fullPeers.map(idToHex),
+      ...this.#sizes(),
+    });
   }
 
   /** The alarm goes by the size of the file, which does not shrink by itself for a small gain. */

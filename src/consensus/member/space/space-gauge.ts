@@ -1,3 +1,4 @@
+import { api } from "../../../wire/proto/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 
@@ -15,7 +16,8 @@ const NEAR_SHARE = SHORT_SHARE.compacting;
 
 export interface SpaceGaugeOptions {
   readonly db: Pick<Db, "sizeInPages" | "freePages" | "waitingPages" | "inUseBytes" | "pageSize">;
-  readonly state: Pick<State, "quota" | "alarms">;
+  readonly state: Pick<State, "quota" | "alarms" | "members">;
+  readonly memberId: bigint;
   readonly compactsOnLowSpace: boolean;
 }
 
@@ -67,6 +69,13 @@ export class SpaceGauge {
   /** Whether any member has raised the alarm NOSPACE. */
   get isAlarmed(): boolean {
     return this.#options.state.alarms.hasNoSpace;
+  }
+
+  /** The ids of the other members that have raised it, and are still in the cluster. */
+  get fullPeers(): bigint[] {
+    const { state, memberId } = this.#options;
+    const ids = state.alarms.list(api.ALARM_TYPE.NOSPACE).map(({ memberID }) => memberID);
+    return ids.filter((id) => id !== memberId && state.members.get(id) !== undefined);
   }
 
   /** Writes are refused by the size of the file, however much of it a compaction has freed. */

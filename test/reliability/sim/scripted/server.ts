@@ -40,6 +40,8 @@ export class Server implements Peer {
   inbox!: PeerInbox;
   memory!: ScriptedMemory;
   files!: DiskCalls;
+  /** Flags for the next start of this server alone. They override those of the setup. */
+  flags: readonly string[] = [];
   isAlive = false;
   isRemoved = false;
   bornAt = 0;
@@ -171,6 +173,7 @@ export class Server implements Peer {
       `--initial-advertise-peer-urls=${peerUrlOf(this)}`,
       `--initial-cluster=${servers.map((one) => `${one.name}=${peerUrlOf(one)}`).join()}`,
       ...(setup.flags ?? []),
+      ...this.flags,
     ];
     const config = makeConfig(parseFlags(flags, {}));
     this.memory = new ScriptedMemory(config);
