@@ -1,4 +1,5 @@
 import type { Db } from "../../../storage/bolt/index.ts";
+import type { State } from "../../../state/apply/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { BasicLogger, PageFilePort, SnapshotImage } from "../ports.ts";
 import { PinnedImage } from "../storage/image.ts";
@@ -15,12 +16,17 @@ const FILLING = { left: 0.05, kept: 0.01 };
  * to be left, or this share of a small quota.
  */
 const LEFT_MIN = { bytes: 8 * 1024 * 1024, share: 1 / 8 };
+/** Until the store is full, writes must first use this part of what was left at an image's start. */
+const USED_PART_MIN = 1 / 4;
+/** With less than this share of the quota left, the next write may be refused. */
+const FULL_SHARE = 0.01;
 /** With this share of the quota to gain, the file shrinks by itself once no image is open. */
 const SHRINKING_SHARE = 1 / 8;
 
 export interface OpenImagesOptions {
   readonly db: Pick<Db, "pin" | "isDefragmenting">;
   readonly pageFile: Pick<PageFilePort, "open">;
+  readonly state: Pick<State, "store">;
   readonly space: SpaceGauge;
   readonly logger: BasicLogger;
   readonly metrics: MemberMetrics;
@@ -31,8 +37,10 @@ interface Opened {
   readonly isSpared: boolean;
   readonly isForReplica: boolean;
   readonly onCancel: () => void;
-  /** The size of the file when the image was opened. */
+  /** The revision, the size of the file and what was left of the quota when the image was opened. */
+  readonly revision: number;
   readonly fileBytes: number;
+  readonly leftBytes: number;
   /** The most content that the file has had since the image was opened. */
   peakBytes: number;
 }
@@ -41,6 +49,9 @@ interface Opened {
  * The images of the page file that clients and other members are receiving. Each keeps the pages of
  * its commit from being reused, and those count against the quota. A receiver may be as slow as it
  * likes, until that would make the member refuse writes.
+ *
+ * Invariant: a receiver gets the whole commit, or an error. `PinnedImage` rejects every read of the
+ * file that ends after the cancel, so no reused page is sent.
  */
 export class OpenImages {
   readonly #options: OpenImagesOptions;
@@ -59,10 +70,12 @@ export class OpenImages {
    * is also cancelled for any defragmentation, since a replica must not delay the voters.
    */
   open({ isSpared = false, isForReplica = false, onCancel = (): void => {} } = {}): SnapshotImage {
-    const { db, pageFile, space } = this.#options;
+    const { db, pageFile, state, space } = this.#options;
     const image = new PinnedImage(db.pin(), pageFile.open());
     const { fileBytes, contentBytes: peakBytes } = space;
-    this.#images.push({ image, isSpared, isForReplica, onCancel, fileBytes, peakBytes });
+    const leftBytes = space.quotaBytes - peakBytes - space.waitingBytes;
+    const start = { revision: state.store.currentRevision, fileBytes, leftBytes, peakBytes };
+    this.#images.push({ image, isSpared, isForReplica, onCancel, ...start });
     return image.hold();
   }
 
@@ -97,19 +110,29 @@ export class OpenImages {
     return this.#isNearlyFull(oldest) && keptBytes >= FILLING.kept * quotaBytes;
   }
 
+  get #isFull(): boolean {
+    const { quotaBytes, fileBytes, isAlarmed } = this.#options.space;
+    return isAlarmed || quotaBytes - fileBytes < FULL_SHARE * quotaBytes;
+  }
+
   #isNearlyFull(oldest: Opened): boolean {
     const { quotaBytes, fileBytes, contentBytes, waitingBytes, growthBytes } = this.#options.space;
     // If the file grows in spite of free pages, those are too scattered for the values.
     const takenBytes = fileBytes > oldest.fileBytes ? fileBytes : contentBytes + waitingBytes;
+    const leftBytes = quotaBytes - takenBytes;
+    // The margins below are for writes to come. A store with few writes or none needs no margin.
+    const isWritten = this.#options.state.store.currentRevision > oldest.revision;
+    const isFilling = isWritten && leftBytes < (1 - USED_PART_MIN) * oldest.leftBytes;
+    if (!isFilling && !this.#isFull) return false;
     const leftMin = Math.min(LEFT_MIN.bytes, LEFT_MIN.share * quotaBytes);
     // Half a second is time for a few commits, and for the next check.
-    return quotaBytes - takenBytes - growthBytes / 2 < Math.max(FILLING.left * quotaBytes, leftMin);
+    return leftBytes - growthBytes / 2 < Math.max(FILLING.left * quotaBytes, leftMin);
   }
 
   /** While an image is open, no leaf is repacked, and the file is not cut below the image's pages. */
   #isShrinkingDue(oldest: Opened): boolean {
     const { space, db } = this.#options;
-    if (db.isDefragmenting) return true;
+    if (db.isDefragmenting && this.#isFull) return true;
     // Free pages can be too scattered to be used. Later images are then not to blame.
     if (this.#hasTriedShrinking || !(space.isAlarmed || this.#isNearlyFull(oldest))) return false;
     return space.fileBytes - space.inUseBytes >= SHRINKING_SHARE * space.quotaBytes;

@@ -128,6 +128,43 @@ spaceTest(
   },
 );
 
+for (const [puts, history] of [
+  [91, 5],
+  [95, 20],
+] as const) {
+  spaceTest(
+    `without writes, a snapshot at ${puts} % outlives the removal of ${history} %`,
+    async (cluster) => {
+      const { leader, sleep } = cluster;
+      await write(cluster, puts, (i) => `key ${Math.max(i, history)}`);
+      await sleep(3000);
+      const { finish } = await stall(cluster, Snapshot, {});
+      await compact(leader, true);
+      const defragmenting = leader.call(Defragment, {});
+      await sleep(10_000);
+      assert.equal(await finish(), "ok");
+      await defragmenting;
+      assert.ok(leader.member.state.quota.usedBytes < 0.9 * QUOTA_BYTES);
+    },
+  );
+}
+
+spaceTest("a defragmentation cancels no snapshot while writes still fit", async (cluster, t) => {
+  const { leader, sleep } = cluster;
+  await write(cluster, 93, (i) => `key ${Math.max(i, 5)}`);
+  const { mock } = t.mock.method(leader.member.db, "shrink", function* () {});
+  await leader.put("small");
+  await compact(leader, true);
+  const { finish } = await stall(cluster, Snapshot, {});
+  mock.restore();
+  const defragmenting = leader.call(Defragment, {});
+  await leader.put("small");
+  await sleep(5000);
+  assert.ok(leader.member.db.isDefragmenting);
+  assert.equal(await finish(), "ok");
+  await defragmenting;
+});
+
 spaceTest("a full store can be saved, however slowly", async (cluster) => {
   await write(cluster, 200);
   const { finish } = await stall(cluster, Snapshot, {});
