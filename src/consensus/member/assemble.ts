@@ -16,6 +16,7 @@ import { Inbox } from "./membership/inbox.ts";
 import { Elections } from "./leader/elections.ts";
 import { LeaderTransfer } from "./leader/leader-transfer.ts";
 import { Leadership } from "./leader/leadership.ts";
+import { PreVoteOrder } from "./leader/pre-vote-order.ts";
 import { LeaseExpiry } from "./leases/lease-expiry.ts";
 import { LeaseTime } from "./leases/lease-time.ts";
 import { LogSnapshotter } from "./storage/log-snapshotter.ts";
@@ -149,6 +150,7 @@ export interface Parts extends WriteParts, StorageParts, ClusterParts, LeasePart
   readonly network: NetworkPort;
   readonly leadership: Leadership;
   readonly elections: Elections;
+  readonly preVoteOrder: PreVoteOrder;
   readonly diskMonitor: DiskMonitor;
   readonly health: HealthMonitor;
   readonly leaderTransfer: LeaderTransfer;
@@ -193,6 +195,7 @@ export function assemble(options: MemberOptions): Parts {
     network,
     leadership,
     elections,
+    preVoteOrder: new PreVoteOrder({ ...context, deliver: (m) => writes.loop.receive(m) }),
     diskMonitor,
     health,
     leaderTransfer,

@@ -34,6 +34,7 @@ export class Events implements LoopEvents, ApplierEvents {
     node.logLeader(leadership.leader);
     const isNew = leadership.change(soft);
     if (soft.role !== "leader" && state.lessor.isPrimary) state.lessor.demote();
+    if (soft.role === "preCandidate") this.#parts().preVoteOrder.asked();
     if (!isNew) return;
     elections.cancel();
     metrics.leaderChanges++;

@@ -49,6 +49,10 @@ export interface ElectionsOptions extends VoterOptions {
  * as it was configured. An early candidate first asks whether the others would vote for it
  * (PreVote). Members that still hear from the leader refuse, and nothing changes. Without PreVote a
  * campaign would force a new term on a healthy leader, so there are no early elections.
+ *
+ * Invariant: an early election changes only when a member campaigns and when it forgets its leader.
+ * Votes follow raft's rules, and no read relies on a leader's lease. Renewals of leases do rely on
+ * time: see `LeaseTime.hasHeardQuorum`.
  */
 export class Elections {
   readonly #options: ElectionsOptions;
@@ -198,6 +202,7 @@ export class Elections {
   /**
    * How many voters campaign before this one, not counting the lost `leader`; -1 if this member has
    * no vote. Voters take turns, because candidates that began together would split the vote.
+   * Between distant members the turns overlap, and `PreVoteOrder` decides.
    */
   #rank(leader = NONE): number {
     const { node, memberId } = this.#options;

@@ -26,9 +26,9 @@ export class Inbox implements PeerInbox {
   receive(message: Message): void {
     // Snapshots arrive by `receiveSnapshot`, together with a page file.
     if (message.type === MESSAGE_TYPE.snap) return;
-    const { diskMonitor, loop } = this.#parts();
+    const { diskMonitor, preVoteOrder } = this.#parts();
     if (message.type === MESSAGE_TYPE.app) diskMonitor.leaderCommitted(message.commit);
-    loop.receive(message);
+    preVoteOrder.receive(message);
   }
 
   isRemoved(id: bigint): boolean {
