@@ -90,11 +90,12 @@ export class Events implements LoopEvents, ApplierEvents {
    */
   async termBegins(): Promise<void> {
     const { context, leadership, versions, reads } = this.#parts();
-    const { state, time, electionMs, ownSlicer } = context;
+    const { state, node, time, electionMs, ownSlicer } = context;
+    const { term } = node.status();
     const { lessor } = state;
     if (!lessor.isPrimary) await ownSlicer.run(lessor.promote(time.now(), electionMs));
-    if (leadership.role !== "leader") {
-      // Another member was elected during the wait.
+    if (leadership.role !== "leader" || node.status().term !== term) {
+      // There was an election during the wait. If this member has won it, that term begins later.
       lessor.demote();
       return;
     }
