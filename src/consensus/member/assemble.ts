@@ -373,8 +373,9 @@ function newLeaseParts(base: Base, { loop }: WriteParts): LeaseParts {
     // A revoke must not be forwarded to another leader, at which the lease may have been renewed.
     propose: (field, request, waiter) => loop.proposeAsLeader(field, request, waiter),
   });
-  const renewals = new LeaseRenewals({ ...base, leaseExpiry });
-  return { leaseExpiry, leaseTime: new LeaseTime(base), renewals };
+  const leaseTime = new LeaseTime(base);
+  const renewals = new LeaseRenewals({ ...base, leaseExpiry, leaseTime });
+  return { leaseExpiry, leaseTime, renewals };
 }
 
 function newCheckParts(base: Base): CheckParts {

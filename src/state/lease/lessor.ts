@@ -275,11 +275,12 @@ export class Lessor {
 
   /**
    * The whole seconds until the lease expires, as TimeToLive returns them. A member that is not the
-   * leader knows no expiry, and returns the full TTL.
+   * leader knows no expiry, and returns the full TTL. An expired lease has 0, since clients take -1
+   * to mean that it is gone, and a new leader would revive it until it is revoked.
    */
   remainingSeconds(lease: Lease, now: number): number {
     if (lease.expiresAt === FOREVER) return lease.ttlSeconds;
-    return Math.trunc((lease.expiresAt - this.clock.at(now)) / 1000);
+    return Math.max(0, Math.trunc((lease.expiresAt - this.clock.at(now)) / 1000));
   }
 
   /** Ids in ascending order of the remaining time. */

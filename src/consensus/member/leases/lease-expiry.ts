@@ -1,6 +1,6 @@
 import { deferred } from "../../../common/base/index.ts";
 import { api, encodeMessage, type Failure, REQUEST } from "../../../wire/proto/index.ts";
-import type { Lease, Lessor } from "../../../state/lease/index.ts";
+import type { Checkpoint, Lease, Lessor } from "../../../state/lease/index.ts";
 import type { BasicLogger, TimePort } from "../ports.ts";
 import type { ProposalWaiter } from "../writes/proposals.ts";
 
@@ -24,12 +24,19 @@ export interface LeaseExpiryOptions {
   readonly requestTimeoutMs: number;
 }
 
-/** On the leader: revokes expired leases, and replicates the remaining time of long ones. */
+/**
+ * On the leader: revokes expired leases, and replicates the remaining time of long ones.
+ *
+ * Invariant: a revoke enters the log only in the term whose leader saw the lease expire, and that
+ * leader renews no expired lease. So the pace of revokes decides only how late a lease ends.
+ */
 export class LeaseExpiry {
   readonly #options: LeaseExpiryOptions;
   readonly #lessor: Lessor;
   #revokes = 0;
   #isCheckpointing = false;
+  /** For each lease, the latest checkpoint that was proposed and has not been cleared since. */
+  readonly #proposed = new WeakMap<Lease, Checkpoint>();
   #waiting: { lease: Lease; until: number; done: (gone: boolean) => void }[] = [];
   /** Number of expired leases that were revoked. */
   expired = 0;
@@ -68,13 +75,25 @@ export class LeaseExpiry {
   }
 
   /**
-   * Proposes an entry that clears the lease's checkpoint, the remaining time that all members have
-   * stored for it. Resolves when the entry is applied or has failed.
+   * Whether a new leader might go by a checkpoint of this lease, and so ignore a renewal. One that
+   * was only proposed counts too, since it may yet be committed.
    */
-  clearCheckpoint(lease: Lease): Promise<void> {
-    const { promise, resolve } = deferred<void>();
+  hasCheckpoint(lease: Lease): boolean {
+    return lease.remainingSeconds > 0 || this.#proposed.has(lease);
+  }
+
+  /**
+   * Proposes an entry that clears the lease's checkpoint, the remaining time that all members have
+   * stored for it. Resolves to undefined when the entry is applied, or else to its failure.
+   */
+  async clearCheckpoint(lease: Lease): Promise<Failure | undefined> {
+    const { promise, resolve } = deferred<Failure | undefined>();
+    const cleared = this.#proposed.get(lease);
     this.#checkpoint([{ ID: lease.id, remainingTTL: 0 }], resolve);
-    return promise;
+    const failure = await promise;
+    if (failure === undefined && this.#proposed.get(lease) === cleared)
+      this.#proposed.delete(lease);
+    return failure;
   }
 
   #revokeExpired(): void {
@@ -118,14 +137,21 @@ export class LeaseExpiry {
     const checkpoints = this.#lessor.takeCheckpoints(this.#options.time.now(), CHECKPOINTS_MAX);
     if (checkpoints.length === 0) return;
     this.#isCheckpointing = true;
+    for (const one of checkpoints) this.#proposed.set(this.#lessor.get(one.ID)!, one);
     this.#checkpoint(checkpoints, () => {
       this.#isCheckpointing = false;
       if (checkpoints.length === CHECKPOINTS_MAX) this.check();
     });
   }
 
-  #checkpoint(checkpoints: api.LeaseCheckpoint[], done: () => void): void {
+  #checkpoint(
+    checkpoints: api.LeaseCheckpoint[],
+    done: (failure: Failure | undefined) => void,
+  ): void {
     const request = encodeMessage(api.LeaseCheckpointRequest, { checkpoints });
-    this.#options.propose(REQUEST.leaseCheckpoint, request, { settle: done, fail: done });
+    this.#options.propose(REQUEST.leaseCheckpoint, request, {
+      settle: () => done(undefined),
+      fail: done,
+    });
   }
 }

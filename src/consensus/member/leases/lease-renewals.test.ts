@@ -5,6 +5,10 @@ import { LeaseRenewals, type LeaseRenewalsOptions } from "./lease-renewals.ts";
 
 const LEASE = 7n;
 const LEASED = { id: LEASE, remainingSeconds: 0 };
+const FIXED_PARTS = {
+  leaseExpiry: { hasCheckpoint: ({ remainingSeconds }: typeof LEASED) => remainingSeconds > 0 },
+  leaseTime: { hasHeardQuorum: true },
+};
 
 /** A lease of 60 s with a member that leads, unless something is otherwise. */
 function renewed(otherwise: {
@@ -19,6 +23,7 @@ function renewed(otherwise: {
   const { isExpired = false, isUnknown = false, remainingSeconds = 0 } = otherwise;
   const lease = { id: LEASE, remainingSeconds };
   const parts = {
+    ...FIXED_PARTS,
     state: {
       lessor: {
         isPrimary,
@@ -57,6 +62,7 @@ test("a renewal that asked a quorum says that this member leads, as of when it a
     renew: () => 60,
   };
   const parts = {
+    ...FIXED_PARTS,
     state: { lessor },
     leadership,
     time: { now: () => 0 },
@@ -91,6 +97,7 @@ function leader() {
     renew: ({ id }: typeof LEASED) => seen.renewed.push(id) && Number(id),
   };
   const parts = {
+    ...FIXED_PARTS,
     state: { lessor },
     leadership: {
       isOwn: true,

@@ -3,6 +3,7 @@ import { type Failure, fail } from "../../../wire/proto/index.ts";
 import type { Lease } from "../../../state/lease/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { LeaseExpiry } from "./lease-expiry.ts";
+import type { LeaseTime } from "./lease-time.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { NetworkPort, PeerLease, PeerReply, PeerTtls, TimePort } from "../ports.ts";
 import { RenewalBatches } from "./renewal-batches.ts";
@@ -10,6 +11,7 @@ import { RenewalBatches } from "./renewal-batches.ts";
 export interface LeaseRenewalsOptions {
   readonly state: State;
   readonly leaseExpiry: LeaseExpiry;
+  readonly leaseTime: Pick<LeaseTime, "hasHeardQuorum">;
   readonly leadership: Leadership;
   readonly network: NetworkPort;
   readonly time: TimePort;
@@ -23,6 +25,10 @@ export interface LeaseRenewalsOptions {
 /**
  * Renewals and remaining times of leases. Only the leader knows them, because renewals do not go
  * through the log. Other members ask the leader.
+ *
+ * Invariant: after a renewal is answered with a TTL, no leader lets the lease expire before that
+ * TTL has passed since the request. So the lease has no checkpoint then, and a quorum has either
+ * confirmed this leader since the request or batch arrived, or `LeaseTime.hasHeardQuorum` holds.
  */
 export class LeaseRenewals {
   readonly #options: LeaseRenewalsOptions;
@@ -39,12 +45,12 @@ export class LeaseRenewals {
    * Otherwise returns undefined, and the caller must use `renew`.
    */
   renewAtOnce(id: bigint): number | undefined {
-    const { state, leadership, renewsFast = true } = this.#options;
+    const { state, leadership, leaseTime, renewsFast = true } = this.#options;
     const { lessor } = state;
     const lease = lessor.get(id);
     if (!renewsFast || lease === undefined || !lessor.isPrimary || !leadership.isCertain)
       return undefined;
-    return this.#renewWithoutLog(lease);
+    return leaseTime.hasHeardQuorum ? this.#renewWithoutLog(lease) : undefined;
   }
 
   /**
@@ -52,13 +58,13 @@ export class LeaseRenewals {
    * lease has expired or has a checkpoint: then an entry of the log must come first.
    */
   #renewWithoutLog(lease: Lease): number | undefined {
-    const { state, time } = this.#options;
+    const { state, leaseExpiry, time } = this.#options;
     const { lessor } = state;
     const now = time.now();
     if (lessor.isExpired(lease, now)) return undefined;
     // A checkpoint has told the other members how little time the lease has left. A new leader
     // would go by that time, so a log entry has to clear the checkpoint first.
-    if (lease.remainingSeconds > 0) return undefined;
+    if (leaseExpiry.hasCheckpoint(lease)) return undefined;
     return lessor.renew(lease, now);
   }
 
@@ -199,10 +205,10 @@ export class LeaseRenewals {
     if (lessor.isExpired(lease, time.now())) {
       return (await leaseExpiry.revoked(lease)) ? 0 : fail("timeout");
     }
-    if (lease.remainingSeconds > 0) await leaseExpiry.clearCheckpoint(lease);
-    if (!lessor.isPrimary) return fail("notPrimaryLessor");
-    const now = time.now();
-    return lessor.get(id) === lease && !lessor.isExpired(lease, now) ? lessor.renew(lease, now) : 0;
+    if (!leaseExpiry.hasCheckpoint(lease)) return lessor.renew(lease, time.now());
+    const failure = await leaseExpiry.clearCheckpoint(lease);
+    if (!lessor.isPrimary || failure === fail("notLeader")) return fail("notPrimaryLessor");
+    return failure ?? this.#renewAfterLog(id);
   }
 
   async #timeToLiveHere(id: bigint, keys: boolean): Promise<PeerLease | Failure> {
@@ -213,7 +219,7 @@ export class LeaseRenewals {
     if (!lessor.isPrimary) return fail("notPrimaryLessor");
     const lease = lessor.get(id);
     const now = time.now();
-    if (lease === undefined || lessor.isExpired(lease, now)) return GONE;
+    if (lease === undefined) return GONE;
     return {
       ttlSeconds: lessor.remainingSeconds(lease, now),
       grantedSeconds: lease.ttlSeconds,

@@ -1,5 +1,5 @@
 import type { DiskMonitor } from "../health/disk-monitor.ts";
-import { hasQuorumOf, type VoterOptions } from "../leader/voters.ts";
+import { hasQuorumOf, otherVoters, type VoterOptions } from "../leader/voters.ts";
 import type { TimePort } from "../ports.ts";
 import { leaseAllowanceMs } from "../timeouts.ts";
 
@@ -7,28 +7,55 @@ export interface LeaseTimeOptions extends VoterOptions {
   readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isApplyingStuck">;
   readonly time: Pick<TimePort, "now">;
   readonly tickMs: number;
+  readonly electionMs: number;
 }
 
 /**
  * Lets the `LeaseClock` run while this leader can take renewals. A renewal through another member
  * needs a quorum to answer a heartbeat, and then waits until all committed entries are applied.
+ *
+ * Invariant: that clock never runs faster than the machine's, so it can only make an expiry later.
  */
 export class LeaseTime {
   readonly #options: LeaseTimeOptions;
   /** The members that have answered a heartbeat since the clock was last allowed to run on. */
   readonly #answered = new Set<bigint>();
+  /** When each member last answered a heartbeat. */
+  readonly #answeredAt = new Map<bigint, number>();
+  /** As of the last tick, a quorum had answered at this time or later. */
+  #heardAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeaseTimeOptions) {
     this.#options = options;
   }
 
+  /**
+   * Whether a renewal that this leader takes now, without asking anybody, lasts its whole TTL even
+   * if there is another leader already. That can be at once, if the others take this one for dead.
+   *
+   * 1. A quorum has answered a heartbeat within half an election timeout. An answer is taken to
+   *    travel for less than the other half.
+   * 2. A later leader needs the vote of one of them, which that member gives after its answer.
+   * 3. A new leader gives each lease its TTL and one election timeout, as etcd does too.
+   */
+  get hasHeardQuorum(): boolean {
+    const { time, electionMs } = this.#options;
+    return time.now() - this.#heardAt < electionMs / 2;
+  }
+
   heartbeatAnswered(by: bigint): void {
-    if (this.#options.state.members.get(by) !== undefined) this.#answered.add(by);
+    const { state, time } = this.#options;
+    if (state.members.get(by) === undefined) return;
+    this.#answered.add(by);
+    this.#answeredAt.set(by, time.now());
   }
 
   /** To be called with each tick of raft's clock, after the disk monitor. */
   ticked(): void {
     const { diskMonitor, state, time, tickMs } = this.#options;
+    const others = otherVoters(this.#options).map((id) => this.#answeredAt.get(id) ?? -Infinity);
+    const latestFirst = [time.now(), ...others].sort((a, b) => b - a);
+    this.#heardAt = latestFirst[Math.floor(latestFirst.length / 2)]!;
     if (diskMonitor.refusal !== undefined || diskMonitor.isApplyingStuck) return;
     if (!hasQuorumOf((id) => this.#answered.has(id), this.#options)) return;
     this.#answered.clear();

@@ -56,7 +56,8 @@ for (const role of ["leader", "follower"] as const) {
       await renew(server, [1n]);
       await sleep(4900);
       assert.deepEqual(await look(true), [0, 5, "a"]);
-      await sleep(101);
+      // The leader looks for expired leases twice a second.
+      await sleep(100 + 500);
       assert.deepEqual(await look(true), [-1, 0]);
       assert.deepEqual(await renew(server, [1n]), ["1:0", "ok"]);
       assert.deepEqual([await look(true), await server.list()], [[-1, 0], []]);

@@ -60,7 +60,7 @@ export function timeToLive(context: HandlerContext, bytes: Uint8Array, call: Una
     const { lessor } = context.state;
     const now = member.now();
     const lease = lessor.get(ID);
-    const gone = lease === undefined || lessor.isExpired(lease, now);
+    const gone = lease === undefined;
     replyTimeToLive(context, call, ID, {
       ttlSeconds: gone ? -1 : lessor.remainingSeconds(lease, now),
       grantedSeconds: gone ? 0 : lease.ttlSeconds,

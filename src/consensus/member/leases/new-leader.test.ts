@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import { clusterTest, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { deferred } from "../../../common/base/index.ts";
+import { MESSAGE_TYPE, RPC } from "../../../wire/proto/index.ts";
+
+const { LeaseGrant, LeaseTimeToLive } = RPC.Lease;
+const ID = 1n;
+
+const secondsLeft = async (server: Server): Promise<number> =>
+  (await server.call(LeaseTimeToLive, { ID })).TTL;
+
+const hasLease = ({ member }: Server): boolean => member.state.lessor.get(ID) !== undefined;
+
+// Raft checks its quorum once in each election timeout, so the moment of the fault matters.
+for (const ms of [1000, 1300, 1600]) {
+  clusterTest(
+    `a renewal by a leader that was taken for dead at ${ms} ms holds`,
+    async (cluster) => {
+      const { leader, followers, follower, clock, sleep } = cluster;
+      await leader.call(LeaseGrant, { ID, TTL: 5 });
+      await sleep(ms);
+      // A firewall refuses the followers' connections, and tells the leader nothing.
+      leader.drops = () => true;
+      for (const one of followers) one.drops = ({ from }) => from === leader.id;
+      for (const { inbox } of followers) inbox.reportGone(leader.id);
+      let renewedAt = 0;
+      for (; hasLease(follower); await sleep(10)) {
+        if (leader.member.renewals.renewAtOnce(ID) !== undefined) renewedAt = clock.now;
+      }
+      assert.ok(renewedAt > 0 && clock.now >= renewedAt + 5000, `${clock.now - renewedAt} ms`);
+    },
+  );
+}
+
+clusterTest(
+  "a lease is not reported as gone while a new leader could revive it",
+  async (cluster) => {
+    const { leader, followers, follower, sleep } = cluster;
+    await leader.call(LeaseGrant, { ID, TTL: 2 });
+    await sleep(100);
+    for (const one of followers) one.drops = ({ type }) => type === MESSAGE_TYPE.app;
+    await sleep(4000);
+    assert.deepEqual([await secondsLeft(leader), await secondsLeft(follower)], [0, 0]);
+  },
+);
+
+testWith({ size: 3, hasShortSlices: true })(
+  "a leader that is elected again while it counts its leases begins anew",
+  async ({ leader, follower, sleep }) => {
+    await leader.call(LeaseGrant, { ID, TTL: 2 });
+    await sleep(100);
+    const turn = deferred<void>();
+    const { nextTurn } = follower.time;
+    const lease = follower.member.state.lessor.get(ID)!;
+    follower.time.nextTurn = () =>
+      Number.isFinite(lease.expiresAt) ? turn.promise.then(nextTurn) : nextTurn();
+    const lastTerm = leader.member.raftStatus().term + 3;
+    follower.drops = ({ type, term }) => type === MESSAGE_TYPE.appResp && term === lastTerm;
+    for (const to of [follower, leader, follower]) {
+      assert.equal(await leader.member.moveLeader(to.id), undefined);
+      await sleep(50);
+    }
+    turn.resolve();
+    await sleep(50);
+    assert.ok(!follower.member.leadership.isEstablished, "nothing is committed in this term");
+    follower.drops = () => false;
+    await sleep(5000);
+    assert.ok(!hasLease(follower));
+  },
+);
+
+/** The first checkpoint of a lease is due after 300 s. Rare ticks make that wait cheap. */
+const checkpointTest = testWith({
+  size: 3,
+  flags: [
+    "--feature-gates=LeaseCheckpoint=true",
+    "--heartbeat-interval=1000",
+    "--election-timeout=5000",
+  ],
+});
+
+checkpointTest("a checkpoint that is under way does not undo a renewal", async (cluster) => {
+  const { leader, follower, followers, sleep, until } = cluster;
+  await leader.call(LeaseGrant, { ID, TTL: 400 });
+  await sleep(299_000);
+  for (const one of followers) one.diskMs = () => 100;
+  await until(() => leader.member.pendingProposals > 0);
+  const { renewals } = leader.member;
+  assert.equal(renewals.renewAtOnce(ID) ?? (await renewals.renew(ID)), 400);
+  await leader.member.moveLeader(follower.id);
+  assert.ok((await secondsLeft(follower)) >= 399);
+});
+
+checkpointTest("a renewal fails if its checkpoint cannot be cleared", async (cluster) => {
+  const { leader, followers, sleep } = cluster;
+  await leader.call(LeaseGrant, { ID, TTL: 400 });
+  await sleep(302_000);
+  for (const one of followers) one.diskMs = () => 60_000;
+  assert.notEqual(await leader.member.renewals.renew(ID), 400);
+});
+
+checkpointTest("a checkpoint outlasts any number of leaders (etcd #17132)", async (cluster) => {
+  await cluster.leader.call(LeaseGrant, { ID, TTL: 400 });
+  await cluster.sleep(302_000);
+  for (let count = 0; count < 4; count++) {
+    const { leader } = cluster;
+    await leader.stop();
+    await leader.start();
+    assert.ok((await secondsLeft(leader)) <= 105);
+  }
+});
