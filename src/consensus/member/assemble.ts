@@ -159,7 +159,7 @@ export interface Parts extends WriteParts, StorageParts, ClusterParts, LeasePart
 
 /** The context and the parts that are made first. */
 type Base = Context &
-  Pick<Parts, "network" | "leadership" | "elections" | "diskMonitor" | "health">;
+  Pick<Parts, "network" | "leadership" | "elections" | "diskMonitor" | "health" | "leaderTransfer">;
 
 /**
  * Creates the parts of a member and connects them. Some parts need each other. A part that is
@@ -185,7 +185,7 @@ export function assemble(options: MemberOptions): Parts {
     leaderTransfer,
     receivesSnapshot: (since) => later().receivedSnapshots.isActiveSince(since),
   });
-  const base = { ...context, network, leadership, elections, diskMonitor, health };
+  const base = { ...context, network, leadership, elections, diskMonitor, health, leaderTransfer };
   const writes = newWriteParts(base);
   const checks = newCheckParts(base);
   const storage = newStorageParts(base, writes, checks);

@@ -9,7 +9,6 @@ import type { MemberChange } from "../../state/apply/index.ts";
 import type { ReadState, SoftState } from "../raft/index.ts";
 import type { ApplierEvents } from "./writes/applier.ts";
 import type { Parts } from "./assemble.ts";
-import { type LedEntry, repeatCommitOfRemoval } from "./membership/own-removal.ts";
 import type { LoopEvents } from "./raft-loop.ts";
 
 /**
@@ -104,7 +103,7 @@ export class Events implements LoopEvents, ApplierEvents {
     time.soon(() => reads.termBegan());
   }
 
-  membersChanged(change: MemberChange, led?: LedEntry): void {
+  membersChanged(change: MemberChange): void {
     const { context, clusterLogger, changes, peers, elections, logSnapshotter } = this.#parts();
     const { id, error, set, removed } = change;
     clusterLogger.changed(change);
@@ -120,8 +119,6 @@ export class Events implements LoopEvents, ApplierEvents {
     if (set !== undefined) peers.set(set);
     if (removed === undefined) return;
     if (removed.id === context.memberId) {
-      const { network } = this.#parts();
-      if (led !== undefined) void repeatCommitOfRemoval({ ...context, network }, led);
       void context.time.sleep(REMOVED_MS).then(() => context.onRemoved?.());
       return;
     }

@@ -141,7 +141,10 @@ export class MemoryLinks implements NetworkPort {
     if (peer === undefined || peer.#options.time.gate.size >= WAITING_MAX) {
       return this.#inbox.reportUnreachable(message.to);
     }
-    if (peer.#inbox.isRemoved(this.#inbox.ids.memberId)) return this.#options.onRemoved();
+    if (peer.#inbox.isRemoved(this.#inbox.ids.memberId)) {
+      this.#inbox.reportRemoved?.();
+      return this.#options.onRemoved();
+    }
     peer.#options.time.gate.pass(() => peer.#inbox.receive(message));
   }
 

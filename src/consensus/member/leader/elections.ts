@@ -101,10 +101,15 @@ export class Elections {
     this.#leaderLost(id, "the leader's process is gone", 0);
   }
 
-  /** A member was removed from the cluster. If it was the leader, an early election begins. */
+  /**
+   * A member was removed from the cluster. If it was the leader, an early election begins, unless
+   * only one voter is left. A removed leader of etcd runs on for up to a second, and with one voter
+   * in its configuration it answers linearizable reads without asking anybody.
+   */
   removed(id: bigint): void {
-    if (id !== this.#options.leadership.leader) return;
-    this.#options.leadership.left();
+    const { leadership, node } = this.#options;
+    if (id !== leadership.leader || node.status().configuration.voters.incoming.length < 2) return;
+    leadership.left();
     this.#leaderLost(id, "the leader was removed", 0);
   }
 

@@ -8,6 +8,12 @@ import { connected, otherVoters, type VoterOptions } from "./voters.ts";
 /** Election timeouts for which a member that stops waits for the next leader (etcd: 7 s). */
 const STOP_TIMEOUTS = 2;
 
+/**
+ * How long a removal waits for one successor, and for all. These do not grow with the election
+ * timeout, because the caller's deadline does not either: etcdctl waits for 5 s.
+ */
+const REMOVAL_WAIT_MS = { each: 1500, all: 3000 };
+
 export interface LeaderTransferOptions extends VoterOptions {
   readonly leadership: Leadership;
   readonly node: RawNode;
@@ -22,7 +28,7 @@ export interface LeaderTransferOptions extends VoterOptions {
   readonly wake: () => void;
 }
 
-/** Hands the lead of this member to another voter. */
+/** Moves the lead to another voter. */
 export class LeaderTransfer {
   readonly #options: LeaderTransferOptions;
   /** Whether `resign` is under way. */
@@ -98,6 +104,33 @@ export class LeaderTransfer {
   }
 
   /**
+   * Before the member `id` is removed: if it leads, or wins the election that is under way, tries
+   * to move the lead to a voter that stays. Raft forwards a follower's request to the leader, which
+   * may be etcd. Resolves to whether a transfer was asked for, whatever has come of it.
+   */
+  async beforeRemoval(id: bigint): Promise<boolean> {
+    const { leadership, state, node, time, tickMs, isStopped, wake } = this.#options;
+    const until = time.now() + REMOVAL_WAIT_MS.all;
+    const staying = state.members.list().filter((one) => !one.isLearner && one.id !== id);
+    const untried = new Set(staying.map((one) => one.id));
+    while (time.now() < until && !isStopped()) {
+      if (!leadership.isKnown) {
+        await time.sleep(tickMs / 10);
+        continue;
+      }
+      const [successor] = this.#successors([...untried], node.status().commit);
+      if (leadership.leader !== id || successor === undefined) break;
+      untried.delete(successor);
+      await this.moveTo(successor, Math.min(REMOVAL_WAIT_MS.each, until - time.now()));
+      if (leadership.leader !== id) continue;
+      // A transfer to the leader itself cancels the one under way, which blocks all proposals.
+      node.transferLeader(id);
+      wake();
+    }
+    return untried.size < staying.length;
+  }
+
+  /**
    * Offers the lead to one of these voters after the other, while this member leads. It makes one
    * round, so the caller must call again if that round fails.
    */
@@ -114,14 +147,16 @@ export class LeaderTransfer {
 
   /**
    * The connected ones of these voters. Those without the role "follower" come first, if they have
-   * the log up to `index`. Otherwise those with most of the log do.
+   * the log up to `index`. Otherwise those with most of the log do. A follower knows no log but its
+   * own, so it takes the others to have just that much, and prefers itself.
    */
   #successors(voters: readonly bigint[], index = 0): bigint[] {
-    const { node, roleOf } = this.#options;
+    const { node, roleOf, memberId } = this.#options;
     const { progress } = node.status();
-    const match = (id: bigint) => progress.get(id)?.match ?? 0;
+    const match = (id: bigint): number => progress.get(id)?.match ?? index;
     const rank = (id: bigint): number => Number(roleOf(id) === undefined && match(id) >= index);
-    return connected(voters, this.#options).sort(
+    const own = voters.filter((id) => id === memberId);
+    return [...own, ...connected(voters, this.#options)].sort(
       (a, b) => rank(b) - rank(a) || match(b) - match(a),
     );
   }

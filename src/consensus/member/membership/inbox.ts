@@ -46,6 +46,10 @@ export class Inbox implements PeerInbox {
     this.#parts().elections.gone(id);
   }
 
+  reportRemoved(): void {
+    this.#parts().membership.removedByPeer();
+  }
+
   reportSnapshot(id: bigint, isOk: boolean): void {
     const { context, sentSnapshots, loop } = this.#parts();
     sentSnapshots.sent(id, isOk);

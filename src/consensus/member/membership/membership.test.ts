@@ -61,6 +61,7 @@ function world({ checksReconfiguration = true, isStarted = true } = {}): World {
     clusterId: 0xc1n,
     state: { appliedIndex: 5, members: { list: () => members }, settings: { learnersMax: 1 } },
     roleOf: () => undefined,
+    leaderTransfer: { beforeRemoval: async () => false },
     node: {
       status: () => ({
         commit: made.commit,

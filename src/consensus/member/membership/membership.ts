@@ -27,6 +27,7 @@ import {
   writeChange,
 } from "../../../state/cluster/index.ts";
 import { confChangeName, type RawNode } from "../../raft/index.ts";
+import type { LeaderTransfer } from "../leader/leader-transfer.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { ChangeWaiter } from "../writes/member-changes.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
@@ -39,10 +40,14 @@ import { type LearnerLimitOptions, limitBesideReplicas, refusalToRaise } from ".
  */
 const APPLY_MS_MAX = 1000;
 
+/** After a transfer of the lead, a removal without a result is proposed again at this interval. */
+const REMOVE_AGAIN_MS = 500;
+
 export interface MembershipOptions extends LearnerLimitOptions {
   readonly clusterId: bigint;
   readonly node: RawNode;
   readonly leadership: Leadership;
+  readonly leaderTransfer: Pick<LeaderTransfer, "beforeRemoval">;
   readonly network: NetworkPort;
   readonly time: TimePort;
   readonly logger: ErrorLogger;
@@ -62,6 +67,8 @@ export const isRefused = (outcome: ChangeOutcome): outcome is Failure => "code" 
 /** Changes of the members that clients ask for (etcd: `server.go`, AddMember and others). */
 export class Membership {
   readonly #options: MembershipOptions;
+  /** Functions that answer the pending proposals to remove this member. */
+  readonly #ownRemovals = new Set<(outcome: ChangeOutcome) => void>();
 
   constructor(options: MembershipOptions) {
     this.#options = options;
@@ -88,19 +95,50 @@ export class Membership {
     return isRefused(members) ? members : { member, members };
   }
 
+  /**
+   * Removes a member. A leader first hands over, if it can. One that commits its own removal steps
+   * down, and a voter that misses its last message would go on counting on its vote.
+   */
   async remove(id: bigint): Promise<ChangeOutcome> {
-    const { checksReconfiguration } = this.#options;
-    const view = this.#clusterView();
-    const refusal = checksReconfiguration ? refusalToRemove(view, id) : undefined;
-    if (refusal !== undefined) {
-      const fields =
-        refusal === "unhealthy"
-          ? { "requested-member-remove": idToHex(id), "active-peers": countConnected(view) }
-          : { "requested-member-remove-id": idToHex(id) };
-      const outlook = votersAfter(view, { remove: id });
-      return this.#refuse("remove", refusal, { outlook, fields });
+    const { leaderTransfer, time } = this.#options;
+    const early = this.#refusalToRemove(id);
+    if (early !== undefined) return early;
+    const mayBeNewLeader = await leaderTransfer.beforeRemoval(id);
+    // Members may have failed, or been removed, during that wait.
+    const late = this.#refusalToRemove(id);
+    if (late !== undefined) return late;
+    const proposals = [this.propose({ kind: "remove", id })];
+    if (!mayBeNewLeader) return proposals[0]!;
+    // A new leader of etcd silently ignores changes until it has applied its log. Of several
+    // removals only the first has an effect, and its result comes first. The oldest one's timeout
+    // ends the loop.
+    for (;;) {
+      const outcome = await Promise.race([...proposals, time.sleep(REMOVE_AGAIN_MS)]);
+      if (outcome !== undefined) return outcome;
+      if (this.#refusalToRemove(id) !== undefined) return Promise.race(proposals);
+      proposals.push(this.propose({ kind: "remove", id }));
     }
-    return this.propose({ kind: "remove", id });
+  }
+
+  #refusalToRemove(id: bigint): Failure | undefined {
+    const view = this.#clusterView();
+    const refusal = this.#options.checksReconfiguration ? refusalToRemove(view, id) : undefined;
+    if (refusal === undefined) return undefined;
+    const fields =
+      refusal === "unhealthy"
+        ? { "requested-member-remove": idToHex(id), "active-peers": countConnected(view) }
+        : { "requested-member-remove-id": idToHex(id) };
+    return this.#refuse("remove", refusal, { outlook: votersAfter(view, { remove: id }), fields });
+  }
+
+  /**
+   * A peer says that this member was removed. The leader sends nothing more to such a member, so
+   * the entry may never be applied here. Those who have asked for it get their answer now.
+   */
+  removedByPeer(): void {
+    const { state, memberId } = this.#options;
+    const members = state.members.list().filter(({ id }) => id !== memberId);
+    for (const answer of this.#ownRemovals) answer(members);
   }
 
   /**
@@ -271,7 +309,8 @@ export class Membership {
       },
       fail: resolve,
     });
-    return promise;
+    if (wanted.kind === "remove" && wanted.id === memberId) this.#ownRemovals.add(resolve);
+    return promise.finally(() => this.#ownRemovals.delete(resolve));
   }
 }
 

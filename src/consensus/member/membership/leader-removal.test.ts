@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
+import type { Server } from "../../../../test/reliability/sim/scripted/server.ts";
+import { RPC } from "../../../wire/proto/index.ts";
+import { MESSAGE_TYPE } from "../../raft/index.ts";
+
+/** A removal is refused until the members have been connected for five seconds. */
+const CONNECTED_MS = 6000;
+const ETCDCTL_TIMEOUT_MS = 5000;
+const SLOW_TICKS = ["--heartbeat-interval=2000", "--election-timeout=10000"];
+
+/**
+ * Removes the leader through `asked`, and checks the answer and that the `voters` go on. Resolves
+ * to whether a new term had begun by the time of the answer.
+ */
+async function removeLeader(
+  cluster: Cluster,
+  asked: Server,
+  voters = cluster.followers,
+): Promise<boolean> {
+  const { leader, followers, clock } = cluster;
+  const { term } = leader.member.raftStatus();
+  const begun = clock.now;
+  const { members } = await asked.call(RPC.Cluster.MemberRemove, { ID: leader.id });
+  const hasHandedOver = asked.member.state.appliedTerm > term;
+  assert.ok(clock.now - begun < ETCDCTL_TIMEOUT_MS);
+  assert.deepEqual(new Set(members.map(({ ID }) => ID)), new Set(followers.map(({ id }) => id)));
+  for (const voter of voters) {
+    await cluster.until(() => voter.member.state.members.isRemoved(leader.id));
+    await voter.put("afterwards");
+  }
+  return hasHandedOver;
+}
+
+for (const asked of ["leader", "follower"] as const) {
+  for (const size of [2, 3, 5]) {
+    for (const oneWayMs of [1, 150]) {
+      const claim = `a leader of ${size} hands over before a ${asked} removes it, ${oneWayMs} ms away`;
+      testWith({ size })(claim, async (cluster) => {
+        const { network, sleep } = cluster;
+        await sleep(CONNECTED_MS);
+        network.conditions = {
+          ...network.conditions,
+          delayMs: [oneWayMs, oneWayMs],
+          lateOneIn: 1e9,
+        };
+        const writing = cluster.leader.put("meanwhile");
+        assert.ok(await removeLeader(cluster, cluster[asked]));
+        await writing;
+      });
+    }
+  }
+
+  for (const flags of [[], SLOW_TICKS]) {
+    const claim = `a ${asked} removes a leader that nobody takes over from ${flags.join(" ")}`;
+    testWith({ size: 3, flags })(claim.trim(), async (cluster) => {
+      await cluster.sleep(CONNECTED_MS);
+      for (const one of cluster.followers) one.drops = (m) => m.type === MESSAGE_TYPE.timeoutNow;
+      assert.ok(!(await removeLeader(cluster, cluster[asked])));
+    });
+  }
+
+  testWith({ size: 3 })(`a ${asked} tries a second successor`, async (cluster) => {
+    await cluster.sleep(CONNECTED_MS);
+    let unwilling: bigint | undefined;
+    for (const one of cluster.followers) {
+      one.drops = ({ type, to }) => type === MESSAGE_TYPE.timeoutNow && to === (unwilling ??= to);
+    }
+    assert.ok(await removeLeader(cluster, cluster[asked]));
+  });
+}
+
+for (const size of [2, 4]) {
+  testWith({ size })(
+    `half of ${size} voters need no last word of a removed leader`,
+    async (cluster) => {
+      const { leader, followers } = cluster;
+      const voters = followers.slice(0, size / 2);
+      followers.slice(size / 2).forEach(cluster.isolate);
+      await cluster.sleep(CONNECTED_MS);
+      const { lastIndex } = leader.member.raftStatus();
+      for (const one of voters) one.drops = (m) => m.from === leader.id && m.commit > lastIndex;
+      assert.ok(await removeLeader(cluster, leader, voters));
+    },
+  );
+}
+
+testWith({ size: 3 })("a removal that the new leader ignores is repeated", async (cluster) => {
+  await cluster.sleep(CONNECTED_MS);
+  let count = 0;
+  for (const one of cluster.followers) {
+    one.drops = ({ type }) => type === MESSAGE_TYPE.prop && ++count === 1;
+  }
+  assert.ok(await removeLeader(cluster, cluster.leader));
+});
+
+testWith({ size: 3 })("a member that misses its own removal still answers", async (cluster) => {
+  const { leader, follower, sleep, until } = cluster;
+  await sleep(CONNECTED_MS);
+  leader.drops = ({ type }) => type === MESSAGE_TYPE.app;
+  const removing = removeLeader(cluster, leader);
+  await until(() => follower.inbox.isRemoved(leader.id));
+  leader.inbox.reportRemoved!();
+  await removing;
+});
+
+testWith({ size: 2 })(
+  "the last voter lets a leader end that did not hand over",
+  async (cluster) => {
+    const { leader, follower, sleep } = cluster;
+    await leader.member.membership.propose({ kind: "remove", id: leader.id });
+    await sleep(850);
+    assert.ok(!follower.member.leadership.isOwn);
+    await sleep(300);
+    await follower.put("afterwards");
+  },
+);
