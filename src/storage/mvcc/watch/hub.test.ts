@@ -483,6 +483,44 @@ test("a request for progress waits for a previous pair that is being loaded", (t
   assert.match(rest[0]!, /progress/);
 });
 
+test("a request for progress waits for a large revision, even of other keys", () => {
+  const fixture = new Fixture();
+  fixture.watch({ key: "a" });
+  fixture.apply(...Array.from({ length: 5000 }, (_, i) => ({ put: `k${i}` })));
+  fixture.stream.requestProgress();
+  assert.deepEqual(fixture.settle(), ["all progress 2"]);
+});
+
+test("requests for progress on a full stream get one answer, after the events", () => {
+  for (const puts of [1, 2]) {
+    const fixture = new Fixture();
+    fixture.watch({ key: "a" });
+    fixture.sink.capacity = 1;
+    for (let i = 0; i < puts; i++) fixture.apply({ put: "a" });
+    fixture.stream.requestProgress();
+    fixture.stream.requestProgress();
+    const lines = [1, 2, 3].flatMap(() => {
+      fixture.sink.capacity = 1;
+      fixture.stream.drained();
+      return fixture.settle();
+    });
+    assert.deepEqual(lines.slice(puts), [`all progress ${puts + 1}`]);
+  }
+});
+
+test("a request for progress outlives the watcher for which it has waited", () => {
+  const fixture = new Fixture();
+  fixture.watch({ key: "a" });
+  fixture.watch({ key: "b" });
+  fixture.sink.capacity = 1;
+  for (let i = 0; i < 3; i++) fixture.apply({ put: "a" });
+  fixture.stream.requestProgress();
+  fixture.store.compact(4);
+  fixture.sink.capacity = 9;
+  fixture.stream.drained();
+  assert.deepEqual(fixture.settle(), ["0 @2: 2 put a=", "0 compacted 4", "all progress 4"]);
+});
+
 test("long previous pairs of deletes do not make a response larger than its bound", () => {
   const fixture = new Fixture();
   const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);

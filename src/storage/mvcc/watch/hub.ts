@@ -66,6 +66,8 @@ export class WatchHub {
   readonly #replayQueue = this.#newQueue((history) => history.compactedRevision);
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
+  /** Streams whose request for progress is to be tried again. */
+  readonly #asking = new Set<WatchStream>();
   readonly pendingWatchers = new PendingWatchers((watcher) => this.queue(watcher));
   #isAwake = false;
   #revision: number;
@@ -164,9 +166,10 @@ export class WatchHub {
    */
   *catchUp(): Slices<void> {
     try {
-      while (this.#waiting.size > 0 || this.#delayedQueue.hasWork || this.#replayQueue.hasWork) {
+      while (this.#hasWork) {
         // New events first: a pass can take long.
         if (this.#waiting.size > 0) yield* this.#sendBacklogs();
+        if (this.#asking.size > 0) yield* this.#retryProgress();
         yield* this.#delayedQueue.step();
         yield* this.#replayQueue.step();
       }
@@ -231,6 +234,15 @@ export class WatchHub {
     this.#wakeUp();
   }
 
+  /**
+   * Has `catchUp` retry a stream's request for progress. A notice from within a send or a
+   * cancellation could overtake the responses that are still to follow.
+   */
+  queueProgress(stream: WatchStream): void {
+    this.#asking.add(stream);
+    this.#wakeUp();
+  }
+
   /** Called by a stream when it closes. */
   streamClosed(stream: WatchStream): void {
     this.#streams.delete(stream);
@@ -245,7 +257,6 @@ export class WatchHub {
       const batch = batches.of(watcher.filter);
       if (batch === null) continue;
       if (!watcher.stream.hasCapacity || (missed && watcher.wantsPrevious)) {
-        if (missed) watcher.stream.missedPrevious();
         this.#fallBehind(watcher, revision);
         continue;
       }
@@ -258,6 +269,18 @@ export class WatchHub {
     if (this.#isAwake) return;
     this.#isAwake = true;
     this.#wake();
+  }
+
+  get #hasWork(): boolean {
+    const hasPass = this.#delayedQueue.hasWork || this.#replayQueue.hasWork;
+    return hasPass || this.#waiting.size > 0 || this.#asking.size > 0;
+  }
+
+  *#retryProgress(): Slices<void> {
+    const [stream] = this.#asking;
+    this.#asking.delete(stream!);
+    stream!.retryProgress();
+    yield;
   }
 
   *#sendBacklogs(): Slices<void> {
@@ -287,7 +310,6 @@ export class WatchHub {
     if (watcher.next >= backlog.end) return 0;
     const isAway = !backlog.isWhole || (backlog.missed && watcher.wantsPrevious);
     if (isAway || !watcher.stream.hasCapacity) {
-      if (backlog.missed) watcher.stream.missedPrevious();
       this.#fallBehind(watcher, Math.max(watcher.next, backlog.first));
       return WATCHER_COST;
     }
@@ -355,7 +377,7 @@ export class WatchHub {
       watcher.stream.deliver(watcher, buffer.end - 1, batch);
     }
     if (watcher.state === "behind") this.#requeue(watcher);
-    else stream.caughtUp();
+    else stream.retryProgress();
     return WATCHER_COST + (batch?.byteLength ?? 0) * BYTE_COST;
   }
 
@@ -363,6 +385,7 @@ export class WatchHub {
     this.#synced.remove(watcher);
     watcher.state = "behind";
     watcher.next = next;
+    watcher.stream.fellBehind();
     this.#delayed.add(watcher);
     this.#startBehind(watcher);
     this.queue(watcher);
@@ -381,7 +404,7 @@ export class WatchHub {
 
   #endBehind(watcher: Watcher): void {
     this.counters.slowWatchers--;
-    watcher.stream.behind--;
+    if (--watcher.stream.behind === 0) watcher.stream.caughtUp();
     this.#delayed.delete(watcher);
     this.#delayedQueue.forget(watcher);
     this.#replayQueue.forget(watcher);

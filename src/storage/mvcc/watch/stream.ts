@@ -38,8 +38,9 @@ export class WatchStream {
    */
   readonly #ended = new Set<bigint>();
   #nextId = 0n;
-  /** Set while watchers are behind after one has missed a previous pair. */
-  #loading: { owesProgress: boolean } | undefined;
+  /** Set from when a synced watcher falls behind until no watcher is behind. */
+  #isDelayed = false;
+  #owesProgress = false;
   /** Whether the sink takes more. */
   hasCapacity = true;
   /** How often the sink has regained its capacity. */
@@ -93,13 +94,20 @@ export class WatchStream {
 
   /**
    * Sends one progress notice for the whole stream, if every watcher has all events up to the
-   * published revision. Sends none if the stream is full or has no watcher, or if a watcher is
-   * behind or starts at a future revision. If a previous pair is being loaded, the request waits
-   * for it, since that watcher would not be behind in etcd.
+   * published revision. As in etcd, the request is dropped if the stream has no watcher, or one
+   * that starts at a future revision or has yet to catch up from its start. But it waits for a full
+   * stream, and for watchers that have fallen behind, since in etcd those would mostly be synced.
+   * All requests that wait get one answer.
    */
   requestProgress(): void {
+    this.#owesProgress = false;
     if (this.#sendBacklogs()) this.hasCapacity = this.#sink.progress(undefined, this.#hub.revision);
-    else if (this.#loading !== undefined) this.#loading.owesProgress = true;
+    else this.#owesProgress = this.#isDelayed || !this.hasCapacity;
+  }
+
+  /** Called by the hub to try a request for progress again, if one waits. */
+  retryProgress(): void {
+    if (this.#owesProgress) this.requestProgress();
   }
 
   /** Returns whether a progress notice may follow. */
@@ -112,17 +120,15 @@ export class WatchStream {
     return this.hasCapacity && this.behind === 0;
   }
 
-  /** Called by the hub when a watcher falls behind because a previous pair is not in memory. */
-  missedPrevious(): void {
-    this.#loading ??= { owesProgress: false };
+  /** Called by the hub when a synced watcher falls behind. */
+  fellBehind(): void {
+    this.#isDelayed = true;
   }
 
-  /** Called by the hub when a watcher that was behind has got all its events. */
+  /** Called by the hub when the last watcher that was behind is synced or cancelled. */
   caughtUp(): void {
-    if (this.behind > 0) return;
-    const owesProgress = this.#loading?.owesProgress === true;
-    this.#loading = undefined;
-    if (owesProgress) this.requestProgress();
+    this.#isDelayed = false;
+    if (this.#owesProgress) this.#hub.queueProgress(this);
   }
 
   /**
@@ -148,6 +154,7 @@ export class WatchStream {
     const waiting = [...this.parked];
     this.parked.clear();
     for (const watcher of waiting) this.#hub.queue(watcher);
+    if (this.#owesProgress) this.#hub.queueProgress(this);
   }
 
   /** Ends all watches. */
