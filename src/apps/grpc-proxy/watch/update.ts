@@ -17,9 +17,13 @@ export class Update {
     this.revision = response.events.at(-1)?.kv.modRevision ?? response.header?.revision ?? 0;
   }
 
-  /** The responses with the events from a revision on, each without its `watch_id`. */
+  /**
+   * The responses with the events from a revision on, each without its `watch_id`. Their header
+   * ends at the last event: the member's may be ahead of events that are still to come, as etcd's
+   * is beyond 1,000 revisions, and a client that resumed after it would skip them.
+   */
   messages(request: WatchCreateRequest, revision: number): readonly Uint8Array[] {
-    const { header, events } = this.response;
+    const { events } = this.response;
     const first = events.findIndex(({ kv }) => kv.modRevision >= revision);
     if (first < 0) return [];
     const { noPut, noDelete, prevKv, fragment } = request;
@@ -30,6 +34,7 @@ export class Update {
       .slice(first)
       .filter(({ type }) => !(type === api.EVENT_TYPE.PUT ? noPut : noDelete))
       .map((event) => (prevKv ? event : { type: event.type, kv: event.kv, prevKv: undefined }));
+    const header = { ...this.response.header, revision: this.revision };
     const messages = split(wanted, fragment ? FRAGMENT_BYTES : Infinity).map((part, i, all) =>
       encodeMessage(api.WatchResponse, { header, events: part, fragment: i < all.length - 1 }),
     );

@@ -83,8 +83,9 @@ export class WatchCall implements Sink {
    * Tells the client that a member has canceled the watch. As at a member, the watch's id stays
    * taken until the client cancels it, too.
    */
-  canceled({ idField }: Watcher, response: api.WatchResponse): void {
-    this.#reply(idField, { ...response, watchId: 0, created: false });
+  canceled(watcher: Watcher, response: api.WatchResponse): void {
+    const header = response.header && reachedBy(watcher, response.header);
+    this.#reply(watcher.idField, { ...response, header, watchId: 0, created: false });
   }
 
   resumed(): void {
@@ -143,7 +144,9 @@ export class WatchCall implements Sink {
     const idField = encodeWatchIdField(id);
     const watcher = { ...subject, id, idField, sink: this, nextRevision, broadcast: undefined };
     this.#watchers.set(id, watcher);
-    this.#groups.join(watcher, revision);
+    // A member sends no periodic notices to a watch that starts after its latest revision.
+    const needsNotices = request.progressNotify && request.startRevision === 0;
+    this.#groups.join(watcher, needsNotices ? revision - 1 : revision);
     const reached = Math.min(revision, nextRevision - 1);
     this.#reply(idField, { header: { ...verdict, revision }, created: true }, reached);
   }
@@ -163,10 +166,13 @@ export class WatchCall implements Sink {
     this.#watchers.delete(id);
     this.#parked.delete(watcher);
     this.#groups.leave(watcher);
-    this.#reply(watcher.idField, { header: this.#header, canceled: true });
+    this.#reply(watcher.idField, { header: reachedBy(watcher, this.#header), canceled: true });
   }
 
-  /** Answers a request for progress, if all watchers are up to date. */
+  /**
+   * Answers a request for progress once all broadcasts are up to date, unless a watcher is parked.
+   * A broadcast can be behind, or without a member, while its watchers take themselves for current.
+   */
   async #sync(): Promise<void> {
     const isRunning = this.#progress !== "idle";
     this.#progress = "asked again";
@@ -175,7 +181,8 @@ export class WatchCall implements Sink {
       this.#progress = "syncing";
       const broadcasts = new Set(Array.from(this.#watchers.values(), (each) => each.broadcast));
       const synced = await Promise.all(Array.from(broadcasts, async (each) => each?.sync()));
-      if (!synced.includes(false) && this.#parked.size === 0) this.#sendAllProgress();
+      if (synced.includes(false)) this.#progress = "asked again";
+      else if (this.#parked.size === 0) this.#sendAllProgress();
     }
     this.#progress = "idle";
   }
@@ -245,4 +252,9 @@ export class WatchCall implements Sink {
     this.#watchers.clear();
     this.#parked.clear();
   }
+}
+
+/** The header, with no later revision than the one up to which the watcher has its events. */
+function reachedBy({ nextRevision }: Watcher, header: api.ResponseHeader): api.ResponseHeader {
+  return { ...header, revision: Math.min(header.revision, nextRevision - 1) };
 }

@@ -96,8 +96,8 @@ export class WatchGroups implements BroadcastEvents {
   }
 
   /**
-   * Adds a watcher to a broadcast. `revision` must exist in the store. A new broadcast starts no
-   * later than the revision after it, so that other watchers can join.
+   * Adds a watcher to a broadcast. The store must have reached `revision`. A new broadcast starts
+   * no later than the revision after it, so that other watchers can join.
    */
   join(watcher: Watcher, revision: number): void {
     const name = groupOf(watcher);
