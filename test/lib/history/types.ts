@@ -89,11 +89,11 @@ export interface Watched extends Span {
   readonly messages: readonly WatchMessage[];
 }
 
-/** One message of a watch: all changes of one or more whole revisions, or a bookmark. */
+/** One message of a watch: all changes of one or more whole revisions, a bookmark, or both. */
 export interface WatchMessage {
   readonly at: number;
   readonly changes: readonly Change[];
-  /** Only in a message without changes: all events up to this revision have been sent. */
+  /** With this message, all events up to this revision have been sent. */
   readonly bookmark?: number;
 }
 

@@ -20,7 +20,11 @@ export interface WatcherOptions extends Span {
   readonly isSlow: boolean;
 }
 
-/** A watch that resumes on another member after each break, and records all that it receives. */
+/**
+ * A watch that resumes on another member after each break, and records all that it receives. Like
+ * APISIX, it resumes after the revision in the last header. Each header is recorded as a bookmark,
+ * so the history's check finds one that is ahead of the events.
+ */
 export class Watcher {
   /** A new record begins after each compaction that cancelled the watch. */
   readonly watched: (Watched & { messages: WatchMessage[] })[] = [];
@@ -96,16 +100,11 @@ export class Watcher {
     this.#heardAt = clock.now;
     if (answer.canceled) return this.#canceled(answer);
     if (answer.created) return this.#created(revisionOf(answer));
-    const at = clock.now;
-    if (answer.events.length === 0) {
-      this.#tell({ at, changes: [], bookmark: revisionOf(answer) });
-      return;
-    }
     this.#fragments.push(...answer.events.map(changeOf));
     if (answer.fragment) return;
     const changes = this.#fragments;
     this.#fragments = [];
-    this.#tell({ at, changes });
+    this.#tell({ at: clock.now, changes, bookmark: revisionOf(answer) });
   }
 
   /** A watch without a start revision begins after the revision of its confirmation. */
@@ -115,9 +114,9 @@ export class Watcher {
     this.#begin(this.#next);
   }
 
-  #tell(told: WatchMessage): void {
-    const revision = told.bookmark ?? told.changes.at(-1)!.revision;
-    const what = told.bookmark === undefined ? `${told.changes.length} changes` : "nothing";
+  #tell(told: Required<WatchMessage>): void {
+    const revision = told.bookmark;
+    const what = told.changes.length > 0 ? `${told.changes.length} changes` : "nothing";
     this.#options.world.say(this.#dialer.name, `is told ${what} up to ${revision}`);
     this.watched.at(-1)!.messages.push(told);
     this.reached = Math.max(this.reached, revision);
