@@ -4,6 +4,7 @@ import type { Entry } from "../../../../src/wire/proto/index.ts";
 import type { Change, WatchMessage, Watched } from "../../../lib/history/index.ts";
 import { EntryHistory } from "../entry-history.ts";
 import * as model from "../model.ts";
+import { Quorums } from "./quorums.ts";
 import { Stamps } from "./stamps.ts";
 
 type Say = (violation: string) => void;
@@ -14,10 +15,9 @@ type Say = (violation: string) => void;
  */
 export class Agreement {
   readonly stamps: Stamps;
+  readonly quorums: Quorums;
   readonly #say: Say;
   readonly #now: () => number;
-  /** The entries with which the cluster was founded. All members know them from the start. */
-  readonly #founders: number;
   readonly #entries = new EntryHistory();
   readonly #states: string[] = [];
   readonly #leaders = new Map<number, string>();
@@ -28,7 +28,7 @@ export class Agreement {
     this.#now = options.now;
     this.#say = options.say;
     this.stamps = new Stamps(options.say);
-    this.#founders = options.founders;
+    this.quorums = new Quorums({ ...options, entries: this.#entries });
   }
 
   /** Index of the last entry that any member has applied. */
@@ -47,6 +47,7 @@ export class Agreement {
 
   /** Checks each entry that a member applies, and the state after it. */
   observe(name: string, member: Member): void {
+    this.quorums.observe(name, member);
     const { state } = member;
     const apply = state.apply.bind(state);
     const applyConfChange = state.applyConfChange.bind(state);
@@ -64,10 +65,7 @@ export class Agreement {
     };
     state.applyConfChange = (entry, toRaft) => {
       see(entry);
-      const changed = applyConfChange(entry, toRaft);
-      const isNew = entry.index > Math.max(from, this.#founders);
-      if (isNew && !("next" in changed)) this.#compareVoters(name, member);
-      return changed;
+      return applyConfChange(entry, toRaft);
     };
   }
 
@@ -89,20 +87,6 @@ export class Agreement {
     const known = this.#states[index];
     if (known === undefined) this.#states[index] = state;
     else if (known !== state) this.#say(`after entry ${index} ${name} has ${state}, not ${known}`);
-  }
-
-  /** Checks that raft and the state have the same voters and learners. */
-  #compareVoters(name: string, member: Member): void {
-    const { voters, learners } = member.raftStatus().configuration;
-    const ids = (isLearner: boolean) =>
-      member.state.members
-        .allKnown()
-        .flatMap((one) => (one.isLearner === isLearner ? [one.id] : []));
-    const [inState, inRaft] = [
-      `voters ${ids(false)}, learners ${ids(true)}`,
-      `voters ${voters.incoming}, learners ${learners}`,
-    ];
-    if (inState !== inRaft) this.#say(`${name} has ${inState}, and raft ${inRaft}`);
   }
 
   #applied(name: string, entry: Entry): void {

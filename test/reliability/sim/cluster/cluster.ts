@@ -117,6 +117,7 @@ export class Cluster {
         sent: (message) => {
           if (life.isHalted) this.violate(`${life.name} sends a message after it has found damage`);
           promises?.sent(message);
+          if (life.member) this.agreement.quorums.sent(life.name, life.member, message);
         },
         removed: () => void life.stop("removed"),
       },
@@ -139,7 +140,7 @@ export class Cluster {
     const urlOf = (machine: string) => `http://${machine}:2380`;
     const founders = this.machines.slice(0, this.plan.machines);
     const cluster = founders.map((machine) => `${machine.name}=${urlOf(machine.name)}`);
-    const { settings } = this.plan;
+    const { settings, spares, hasRoles, hasChurn } = this.plan;
     const flags = {
       name,
       "data-dir": "/data",
@@ -148,7 +149,7 @@ export class Cluster {
       "heartbeat-interval": `${TICK_MS}`,
       "election-timeout": `${ELECTION_MS}`,
       "max-snapshots": "2",
-      "max-learners": `${this.plan.hasRoles ? 1 + Math.max(1, this.plan.spares) : 1}`,
+      "max-learners": `${(hasRoles ? 1 + Math.max(1, spares) : 1) + (hasChurn ? 1 : 0)}`,
       "max-wals": "2",
       "watch-progress-notify-interval": "1s",
       ...(this.plan.hasAutoCompaction && { "auto-compaction-retention": `${RETENTION_MS}ms` }),

@@ -100,6 +100,8 @@ export class Faults {
       case "slowDisks":
       case "slowLog":
         return this.#delayDisks(fault);
+      case "longEntries":
+        return this.#prolongEntries(this.#find(fault.who), ms);
       case "lostEntries":
         return this.#loseEntries(fault);
       case "hungLinks":
@@ -229,6 +231,11 @@ export class Faults {
           : { of, leastMs: 0, until: fault.at + fault.ms };
       this.#until(fault.ms, () => (time.diskDelay = undefined));
     }
+  }
+
+  #prolongEntries(machine: Machine, ms: number): void {
+    machine.hasLongEntries = true;
+    this.#until(ms, () => (machine.hasLongEntries = false));
   }
 
   #loseEntries({ who, ms }: Fault & { kind: "lostEntries" }): void {

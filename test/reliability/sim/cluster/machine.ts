@@ -5,6 +5,7 @@ import { DIR, drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk, SimFile } from "../disk.ts";
 import { STORE_BYTES } from "../features/full-share.ts";
 import { MEMORY_LIMIT_BYTES } from "../features/shares.ts";
+import { prolongEntries } from "../long-entries.ts";
 import { boundUpkeep } from "../progress/waits.ts";
 import type { Cluster } from "./cluster.ts";
 import { type End, Life } from "./life.ts";
@@ -35,6 +36,8 @@ export class Machine {
   /** Whether the disk has the record of a wrong state, with which no member may open again. */
   #isOutvoted = false;
   wallOffset = 0;
+  /** While true, its member finishes no request in the log. */
+  hasLongEntries = false;
   /** What the memory gauge of its process measures. */
   heldBytes = 0;
   /** Whether this machine is free for a new member. */
@@ -190,6 +193,7 @@ export class Machine {
     if (forgotten !== undefined) this.#cluster.violate(`${this.name} had promised ${forgotten}`);
     this.#revision = member.state.store.currentRevision;
     this.#cluster.agreement.observe(this.name, member);
+    prolongEntries(member.state, () => this.hasLongEntries);
     boundUpkeep(member.state, (what) => this.#cluster.violate(`${this.name} ${what}`));
   }
 

@@ -9,12 +9,14 @@
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --damage                 only seeds in which members are damaged
  *   npm run suite -- sim --progress --damage      only seeds with both
+ *   npm run suite -- sim --churn                  only seeds in which the members change all the time
  *   npm run suite -- sim --copies                 members go back to earlier copies of their disks
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { drawPlan, type Fault, PLAN_MS, type Plan } from "./plan.ts";
+import { drawChurnPlan } from "../churn/plan.ts";
 import { drawCopiesPlan } from "../copies/plan.ts";
 import { runCopies } from "../copies/run.ts";
 import { drawDamagePlan, isDamage } from "../damage/plan.ts";
@@ -45,6 +47,8 @@ const { values, positionals } = parseArgs({
     progress: { type: "boolean", default: false },
     /** Damages members with each seed. Without `--kinds`, another fifth of the seeds does anyway. */
     damage: { type: "boolean", default: false },
+    /** Changes the members all the time. Without `--kinds`, each tenth seed does anyway. */
+    churn: { type: "boolean", default: false },
     /** Puts disks back with each seed, and causes no other faults. */
     copies: { type: "boolean", default: false },
     /** Names of `features/plan.ts`. Without them and without `--kinds`, each seed draws its own. */
@@ -59,6 +63,7 @@ const { values, positionals } = parseArgs({
 const OF_PLAN = [
   "progress",
   "damage",
+  "churn",
   "copies",
   "features",
   "kinds",
@@ -80,9 +85,11 @@ function planOf(seed: number): Plan {
 }
 
 function drawerOf(seed: number, kinds: readonly string[] | undefined): typeof drawDamagePlan {
+  if (values.churn) return drawChurnPlan;
   if (values.progress) return values.damage ? drawTimedDamagePlan : drawProgressPlan;
   if (values.damage || kinds?.some(isDamage)) return drawDamagePlan;
   if (kinds !== undefined) return drawPlan;
+  if (seed % 10 === 7) return drawChurnPlan;
   if (seed % 15 === 10) return drawTimedDamagePlan;
   return seed % 5 === 0 ? drawProgressPlan : seed % 5 === 3 ? drawDamagePlan : drawPlan;
 }

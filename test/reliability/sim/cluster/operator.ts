@@ -20,6 +20,9 @@ const CANCEL = 2;
 const TRY_MS = 12_000;
 /** The longest time until the operator sees to a damaged member, which may restart meanwhile. */
 const NOTICE_MS = 4000;
+/** How the URLs of learners that never start begin, and the longest pause between their changes. */
+const ABSENT = "http://absent-";
+const CHURN_MS = 400;
 
 /**
  * Changes the membership as an operator would: adds learners and promotes them, removes members,
@@ -69,6 +72,13 @@ export class Operator {
       this.#replacing = this.#replacing.then(() => this.#replace(machine)).then(done);
       this.#spawn(this.#replacing);
     });
+  }
+
+  /** Adds and removes a learner again and again. Some of these changes overlap. */
+  churn(): void {
+    if (this.#isOver) return;
+    this.#spawn(this.#toggleLearner());
+    this.#cluster.clock.after(this.#random.below(CHURN_MS), () => this.churn());
   }
 
   downgrade(): void {
@@ -165,6 +175,15 @@ export class Operator {
       else if (self.isLearner) await this.#promote(self.id);
       else return this.#cluster.say("op", `has replaced ${machine.name}`);
     }
+  }
+
+  async #toggleLearner(): Promise<void> {
+    const members = await this.#list();
+    if (members === undefined) return;
+    const learner = members.find(({ peerUrls }) => peerUrls[0]!.startsWith(ABSENT));
+    const request = { peerURLs: [`${ABSENT}${++this.#generation}:2380`], isLearner: true };
+    if (learner === undefined) await this.#ask("Cluster/MemberAdd", api.MemberAddRequest, request);
+    else await this.#remove(learner.id);
   }
 
   /** Starts a downgrade, and cancels it some time later. */

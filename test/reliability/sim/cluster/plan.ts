@@ -36,6 +36,8 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "lostEntries"; readonly who: Who }
   /** The links to the other members stay open, and deliver late or only after the fault. */
   | { readonly kind: "hungLinks" | "slowLinks"; readonly who: Who }
+  /** The member finishes no request in the log, while raft goes on. */
+  | { readonly kind: "longEntries"; readonly who: Who }
   | { readonly kind: "diskError"; readonly who: Who; readonly of: "wal" | "db" }
   | { readonly kind: "wallJump"; readonly who: Who; readonly by: number }
   | { readonly kind: "drift"; readonly who: Who; readonly rate: number }
@@ -83,6 +85,8 @@ export interface Plan {
   readonly checksProgress?: boolean;
   /** Whether there are a replica and a follower, see `withRoles`. */
   readonly hasRoles?: boolean;
+  /** Whether the members change all the time, see `drawChurnPlan`. */
+  readonly hasChurn?: boolean;
   /** Whether some keys have a limit, see `Policy`. */
   readonly hasPolicy?: boolean;
   /** Whether members have `--fair-shares` and little memory, see `pressMemory`. */

@@ -3,6 +3,7 @@
  * of them; `npm run suite -- sim --planted` shows that it does.
  */
 
+import { CHURN_PLANTS } from "./churn-plants.ts";
 import { COPIES_PLANTS } from "./copies-plants.ts";
 import { FEATURE_PLANTS } from "./feature-plants.ts";
 import { DAMAGE_FOCUS, DAMAGE_PLANTS } from "./damage-plants.ts";
@@ -94,6 +95,13 @@ const RAFT_PLANTS: readonly Plant[] = [
     "consensus/raft/raw-node.ts",
     "entries.length > 0 || this.#changesVote(hardState)",
     "entries.length > 0",
+  ),
+  plant(
+    "early-read-index-trusted",
+    "a replica trusts the read index of a lone voter of etcd that has not committed in its term",
+    "consensus/member/reads/read-queue.ts",
+    " || batch.awaited.term > applied.term",
+    "",
   ),
   plant(
     "read-before-own-term",
@@ -512,6 +520,7 @@ export const PLANTS: readonly Plant[] = [
   ...ROLLBACK_PLANTS,
   ...PROGRESS_PLANTS,
   ...DAMAGE_PLANTS,
+  ...CHURN_PLANTS,
   ...COPIES_PLANTS,
   ...FEATURE_PLANTS,
 ];
@@ -572,6 +581,7 @@ export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
   "old-term-counted": "src/consensus/raft/paper.test.ts",
   "commit-past-match": "src/consensus/raft/log.test.ts",
   "read-before-own-term": "src/consensus/raft/raw-node.test.ts",
+  "early-read-index-trusted": "src/consensus/member/replicas/serving.test.ts",
   "revision-goes-back": "src/storage/mvcc/store-facts.test.ts",
   "compaction-races-range": "src/storage/mvcc/store-large.test.ts",
   "lease-not-extended": "src/state/lease/lessor.test.ts",

@@ -10,6 +10,7 @@ export const JOINED_MS = HEALTH_MS + 1500;
  * like any other. The faults begin when it has joined, and a third of them hit it.
  */
 export function withRoles(plan: Plan): Plan {
+  if (plan.hasRoles) return plan;
   const random = new Prng(plan.seed ^ 0x401e);
   const replica = plan.machines + plan.spares;
   const aim = (fault: Fault): Fault => {
