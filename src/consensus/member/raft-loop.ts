@@ -19,6 +19,7 @@ import type { HistoryGuard } from "./history/history-guard.ts";
 import { type ForwardedProposals, withTerm } from "./writes/forwarded-proposals.ts";
 import type { Elections } from "./leader/elections.ts";
 import type { Leadership } from "./leader/leadership.ts";
+import { withOrder } from "./leader/pre-vote-order.ts";
 import type { LogWriter } from "./writes/log-writer.ts";
 import type { ChangeWaiter, MemberChanges } from "./writes/member-changes.ts";
 import type { Outbox } from "./writes/outbox.ts";
@@ -318,6 +319,7 @@ export class RaftLoop {
     const { health, historyGuard, memberId, summaries } = this.#options;
     if (m.type === MESSAGE_TYPE.heartbeat) return summaries.addTo(historyGuard.marked(m));
     if (m.type === MESSAGE_TYPE.heartbeatResp) return summaries.addTo(health.reported(m));
+    if (m.type === MESSAGE_TYPE.preVote) return withOrder(m);
     const isOwnProposal = m.type === MESSAGE_TYPE.prop && m.from === memberId && m.logTerm === 0;
     return isOwnProposal ? withTerm(m, this.#position().term) : historyGuard.marked(m);
   }
