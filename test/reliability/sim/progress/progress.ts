@@ -14,8 +14,6 @@ import type { Incident } from "./health.ts";
 const FAULT_COSTS_MS = 3 * ELECTION_MS;
 /** Only after this time can a member tell a disk or a link that hangs from a slow one. */
 const OVERDUE_MS = requestTimeoutMs(ELECTION_MS);
-/** The longest time by which the manual lets a commit of the database file be deferred. */
-const FILE_LAG_MS = 5000;
 /** The founders have elected their first leader by then. */
 const BEGIN_MS = 2000;
 const PAUSE_MS = 150;
@@ -120,7 +118,7 @@ export class Progress {
     if (isHealthy) this.#checkTime(machine, `a ${request.kind}`, calledAt);
     else if (isDiskHung) {
       // Once its disk is overdue, a member must refuse its calls within the bound.
-      const overdueAt = Math.max(...incidents.map((one) => hungSince(one, machine))) + OVERDUE_MS;
+      const overdueAt = Math.max(...incidents.map(({ from }) => from)) + OVERDUE_MS;
       this.#checkTime(machine, `a ${request.kind}`, Math.max(calledAt, overdueAt));
     }
     const mayFail = request.kind === "put" || request.kind === "grant";
@@ -282,16 +280,6 @@ function costMs(incidents: readonly Incident[], { plan }: Cluster): number {
   // A leader counts this timeout in ticks, and has none while its machine stands still.
   const runningShare = plan.hasSlowProcessor ? 1 - THROTTLE.pauseMsMax / 2 / THROTTLE.periodMs : 1;
   return incidents.length * FAULT_COSTS_MS + (late.length * OVERDUE_MS) / runningShare;
-}
-
-/**
- * A disk is stalled once a call has exceeded the timeout (docs/reference/hangs.md). The log gets
- * calls all the time, but the database file may get none until a deferred commit begins.
- */
-function hungSince({ fault, machine, from }: Incident, { name, life }: Machine): number {
-  if (fault.kind !== "hungDisk" || fault.of !== "db" || machine !== name) return from;
-  const firstCallAt = Math.max(from, life?.time.firstDelayed?.at ?? from);
-  return Math.min(firstCallAt, from + FILE_LAG_MS);
 }
 
 const PREFIX = "p/";
