@@ -59,7 +59,12 @@ export type Verdict =
   /** A transfer by a leader that does its job, but has the role "follower". */
   | { readonly kind: "yield"; readonly reason: string; readonly to: readonly bigint[] };
 
-/** Decides whether a leader keeps its lead. A failure at its job comes before its role. */
+/**
+ * Decides whether a leader keeps its lead. A failure at its job comes before its role.
+ *
+ * Invariant: each verdict is a step that raft allows a leader at any time, so a wrong one costs an
+ * election and no data. A failing leader leaves only if the other voters are a quorum without it.
+ */
 export function judgeLeader(facts: LeaderFacts, timeouts: Timeouts): Verdict {
   const verdict = judgeWork(facts, timeouts);
   if (verdict.kind !== "stay" || !facts.wantsToFollow) return verdict;

@@ -4,6 +4,9 @@
  *
  *     my-lock/694d7f2a1b3c0a01   created at revision 7: holds the lock
  *     my-lock/694d7f2a1b3c0a09   created at revision 9: waits until the key above is deleted
+ *
+ * Beyond etcd, a call that is refused or abandoned cleans up after itself. Invariant: that removes
+ * only a key or lease which this very call has created, and only if its caller gets no success.
  */
 import { concatBytes, endOfPrefix, textToBytes } from "../../../common/base/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
