@@ -4,11 +4,20 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Logger } from "../../common/observe/index.ts";
-import { prepareDataDir } from "../../storage/disk/index.ts";
+import { createWal, MemoryFiles, openWal, prepareDataDir } from "../../storage/disk/index.ts";
+import {
+  CONF_CHANGE_TYPE,
+  decodeConfChange,
+  encodeConfChange,
+  ENTRY_TYPE,
+  type Entry,
+} from "../../wire/proto/index.ts";
+import { MemoryStorage } from "../../consensus/raft/index.ts";
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
 import { machine } from "../process/host.ts";
 import { bootIn } from "./boot.ts";
+import { forceNewCluster } from "./force-new-cluster.ts";
 
 const NAMES = ["a", "b", "c"].map((name, i) => `${name}=http://127.0.0.1:${i + 1}`).join(",");
 const FLAGS = ["--name=a", `--initial-cluster=${NAMES}`];
@@ -56,4 +65,45 @@ test("--force-new-cluster makes a member that lost the others a cluster of one, 
     clearInterval(hold);
     rmSync(parent, { recursive: true });
   }
+});
+
+const PUT = { term: 2, type: ENTRY_TYPE.normal, data: Uint8Array.of(1) };
+const OWN_REMOVAL = {
+  term: 2,
+  type: ENTRY_TYPE.confChange,
+  data: encodeConfChange({
+    id: 0n,
+    type: CONF_CHANGE_TYPE.removeNode,
+    nodeId: 1n,
+    context: PUT.data,
+  }),
+};
+
+/** Forces member 1 of two, with a hard state of term 2. Returns its log after a kill, as text. */
+async function forcedLog(logged: readonly Omit<Entry, "index">[], commit: number): Promise<string> {
+  const options = { io: new MemoryFiles(), directory: "/wal", segmentBytes: 4096 };
+  const wal = await createWal(options, { nodeId: 1n, clusterId: 9n });
+  const entries = logged.map((entry, at) => ({ ...entry, index: at + 1 }));
+  await wal.append({ entries, hardState: { term: 2, vote: 0n, commit }, mustSync: true });
+  const state = { storedIndex: 1, members: { allKnown: () => [{ id: 1n }, { id: 2n }] } };
+  const logger = new Logger({ level: "fatal" });
+  await forceNewCluster(await openWal(options), new MemoryStorage(), { state, logger });
+  const texts: string[] = [];
+  for await (const part of (await openWal(options)).entries()) {
+    for (const { term, type, data } of part)
+      texts.push(`${type === PUT.type ? "put" : `-${decodeConfChange(data).nodeId}`}@${term}`);
+  }
+  return texts.join(" ");
+}
+
+test("uncommitted entries are kept, and the terms of the log do not fall", async () => {
+  assert.equal(await forcedLog([PUT, { ...PUT, term: 3 }], 1), "put@2 put@3 -2@3");
+});
+
+test("an uncommitted removal of the member itself is dropped", async () => {
+  assert.equal(await forcedLog([PUT, PUT, OWN_REMOVAL, PUT], 1), "put@2 put@2 -2@2");
+});
+
+test("a member whose removal is committed is refused (etcd #13848)", async () => {
+  await assert.rejects(forcedLog([PUT, OWN_REMOVAL], 2), /was removed.*takeover/);
 });

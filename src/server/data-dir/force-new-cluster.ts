@@ -8,10 +8,10 @@ import {
   type HardState,
 } from "../../wire/proto/index.ts";
 import type { OpenedWal } from "../../storage/disk/index.ts";
-import type { State } from "../../state/apply/index.ts";
 import { idToHex, memberToJson } from "../../state/cluster/index.ts";
 import type { BasicLogger } from "../../consensus/member/index.ts";
 import type { MemoryStorage } from "../../consensus/raft/index.ts";
+import { BootError } from "./refusals.ts";
 
 /** etcd assumes this URL for a member that its own log does not name. */
 const PEER_URLS = ["http://localhost:2380"];
@@ -20,7 +20,17 @@ const REVISIONS_WARNING =
   "this member may use revisions again that the removed members have used, so watches may miss " +
   'writes; restart the clients, or use "quordutl takeover" as docs/guides/recovery.md shows';
 
+const REMOVED =
+  "this member was removed from its cluster, so it cannot become the only one. Remove the flag, " +
+  'and run "quordutl takeover" on its directory; see docs/guides/recovery.md';
+
 const NO_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
+
+/** What the page file has. */
+interface StoredState {
+  readonly storedIndex: number;
+  readonly members: { allKnown(): readonly { readonly id: bigint }[] };
+}
 
 /**
  * Makes a member the only one of its cluster (`--force-new-cluster`): appends entries that remove
@@ -30,22 +40,32 @@ const NO_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
  *
  * etcd drops entries beyond the commit index in the log. But the log often records a commit only
  * with the next write, so acknowledged writes would be lost. quord keeps all entries of the log: no
- * other member is left that could have a different one.
+ * other member is left that could have a different one. Only this member's own removal must never
+ * be applied, since no voter would be left. The log ends before that entry, as in etcd. Rejects
+ * with BootError if it is committed.
  */
 export async function forceNewCluster(
   opened: OpenedWal,
   storage: MemoryStorage,
-  { state, logger }: { readonly state: State; readonly logger: BasicLogger },
+  { state, logger }: { readonly state: StoredState; readonly logger: BasicLogger },
 ): Promise<void> {
   const { metadata, hardState: before = NO_STATE, wal } = opened;
   const members = new Set(state.members.allKnown().map(({ id }) => id));
   for await (const entries of opened.entries()) {
-    storage.append(entries);
-    for (const entry of entries) if (entry.index > state.storedIndex) follow(members, entry);
+    const end = entries.findIndex(
+      (one) => one.index > state.storedIndex && removes(one, metadata.nodeId),
+    );
+    if (end >= 0 && entries[end]!.index <= before.commit) throw new BootError(REMOVED);
+    const kept = end < 0 ? entries : entries.slice(0, end);
+    storage.append(kept);
+    for (const entry of kept) if (entry.index > state.storedIndex) follow(members, entry);
+    if (end >= 0) break;
   }
   const after = storage.lastIndex;
-  const forced = removals(members, metadata.nodeId, { term: before.term, after });
-  const hardState = { ...before, commit: after + forced.length };
+  // A torn write can leave the entries of a new term without their hard state.
+  const term = Math.max(before.term, storage.term(after)!);
+  const forced = removals(members, metadata.nodeId, { term, after });
+  const hardState = { ...before, term, commit: after + forced.length };
   await wal.append({ hardState, entries: forced, mustSync: true });
   storage.append(forced);
   storage.setHardState(hardState);
@@ -56,6 +76,12 @@ export async function forceNewCluster(
     "commit-index": hardState.commit,
   });
   if (forced.length > 0) logger.warn(REVISIONS_WARNING);
+}
+
+function removes({ type, data }: Entry, id: bigint): boolean {
+  if (type !== ENTRY_TYPE.confChange) return false;
+  const change = decodeConfChange(data);
+  return change.type === CONF_CHANGE_TYPE.removeNode && change.nodeId === id;
 }
 
 /** Updates the set of member ids if the entry changes the members; ignores other entries. */
