@@ -1,6 +1,6 @@
 /**
  * The loops and decisions of `--members-file` (`server/members-file`, `state/member-list`) over the
- * real raft and the real rules for changes of the members. `process.ts` has the ports of the loops,
+ * real raft, WAL and rules for changes of the members. `process.ts` has the ports of the loops,
  * `faults.ts` has the faults, and `judge.ts` the invariants. A seed is 40 simulated seconds of faults
  * under writes. Then the faults end, and the members have to become the list, under a plain voter.
  * One of the faults is a takeover, after which old members return: see `progress.ts`.

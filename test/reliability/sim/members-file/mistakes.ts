@@ -2,7 +2,6 @@
  * Mistakes by which a person makes a second copy or a second history. Each begins on a healed
  * cluster of three or more, checks who serves, and ends with the person's correction.
  */
-import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
 import { type Line, lineOf } from "../../../../src/state/member-list/index.ts";
 import { Violation } from "../backup/world.ts";
 import { copyOf } from "./log.ts";
@@ -54,7 +53,6 @@ function restoreAlone(
   const members = [{ id, name, peerUrls: [url], clientUrls: [], isLearner: false }];
   const log = {
     ...ids,
-    storage: new MemoryStorage(),
     roster: { members, removedIds: [] },
     isStray: true,
   };
@@ -139,7 +137,7 @@ export const MISTAKES = {
     const isCutOff = site.world.random.oneIn(2);
     restoreAlone(pod, site.judge.drawId());
     await start(site, [pod], { isCutOff });
-    if (!isCutOff && pod.disk.log!.storage.lastIndex > 0)
+    if (!isCutOff && pod.disk.log!.files !== undefined)
       throw new Violation(`${pod.name} has started beside the majority`);
     await expectStandby(pod);
     pod.disk = {};

@@ -16,7 +16,7 @@ export interface Site {
   list: MemberList;
   /** The flags of processes that start from now on. */
   witness: Witness;
-  /** Set while a process may crash right before or after it stores something. */
+  /** Set while a process may crash before, while or after it stores something. */
   crashesAtWrites: boolean;
   /** Set while a URL that two pods have leads to either at random, and not to the newer one. */
   namesFlap: boolean;

@@ -1,5 +1,4 @@
 /** A process on a pod: the loops of `server/members-file`, with simulated ports. */
-import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
 import type { StoredClaim } from "../../../../src/server/members-file/claim-file.ts";
 import { followList } from "../../../../src/server/members-file/index.ts";
 import { ANSWER_MS, Observer } from "../../../../src/server/members-file/observer.ts";
@@ -13,7 +12,7 @@ import type {
 import { idToHex } from "../../../../src/state/cluster/index.ts";
 import type { Answer, MemberList, Witness } from "../../../../src/state/member-list/index.ts";
 import { allSettled } from "../event-queue.ts";
-import { force } from "./log.ts";
+import { OpenLog } from "./log.ts";
 import { memberPort } from "./member-port.ts";
 import type { Pod } from "./pod.ts";
 import { Server } from "./server.ts";
@@ -238,13 +237,13 @@ export class Process {
       if (roster.removedIds.includes(id)) return { kind: "removed", ids: pod.disk.log };
       const conflict = await this.#listening(() => check({ id, clusterId, ...roster }));
       if (conflict !== undefined) return conflict;
-      if (isForced) force(pod.disk.log);
     }
-    const log = pod.disk.log ?? { ...start!.ids, storage: new MemoryStorage() };
+    const log = pod.disk.log ?? { ...start!.ids };
     if (pod.disk.log === undefined) await this.#store({ ...pod.disk, log });
     await opened();
-    const isEmpty = (log.storage.initialState().hardState?.commit ?? 0) === 0;
-    const server = new Server(pod, log, isEmpty ? start : undefined);
+    const wal = await OpenLog.open(log, { isForced });
+    const isEmpty = (wal.storage.initialState().hardState?.commit ?? 0) === 0;
+    const server = new Server(pod, log, wal, isEmpty ? start : undefined);
     pod.server = server;
     pod.site.judge.starts(server);
     server.run();

@@ -1,5 +1,4 @@
 /** One seed: a start, a time of faults under writes, and the wait for the voters to be the list. */
-import { MemoryStorage } from "../../../../src/consensus/raft/index.ts";
 import { type ClusterMember, idToHex } from "../../../../src/state/cluster/index.ts";
 import { type Line, lineOf, votingLines } from "../../../../src/state/member-list/index.ts";
 import { Violation, World } from "../backup/world.ts";
@@ -91,7 +90,7 @@ function begin(site: Site, { isAdopting }: { readonly isAdopting: boolean }): vo
     const ids = { memberId: members[at]!.id, clusterId: 1n };
     const start = { ids, members, isFounder: true, hasServed: false };
     const claim = { id: ids.memberId, founders: [], start, isUsed: true };
-    pod.disk = { claim, log: { ...ids, storage: new MemoryStorage() } };
+    pod.disk = { claim, log: { ...ids } };
     pod.getsFile = false;
   }
   const hasWitness = world.random.oneIn(3);
@@ -256,7 +255,7 @@ function inherentLimit(site: Site): string | undefined {
 
 /** Whether a majority of those whom a member takes for the voters could elect it. */
 function canWin(candidate: Server, all: readonly Server[]): boolean {
-  const rank = ({ log: { storage } }: Server): number =>
+  const rank = ({ wal: { storage } }: Server): number =>
     storage.term(storage.lastIndex)! * 1e6 + storage.lastIndex;
   const voters = votersOf(candidate.members.allKnown());
   const votes = all.filter((one) => voters.includes(one.id) && rank(one) <= rank(candidate));

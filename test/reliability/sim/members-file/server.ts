@@ -8,6 +8,7 @@ import {
   type Entry,
   type Message,
   RawNode,
+  type Ready,
 } from "../../../../src/consensus/raft/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/index.ts";
 import { changeMembers } from "../../../../src/state/apply/member-change.ts";
@@ -15,7 +16,8 @@ import { type ClusterMember, Members, memberToJson } from "../../../../src/state
 import { newDb } from "../../../../src/state/cluster/testkit.ts";
 import { roleIn, type Routes } from "../../../../src/state/member-list/index.ts";
 import { MESSAGE_TYPE } from "../../../../src/wire/proto/index.ts";
-import type { Log } from "./log.ts";
+import { allSettled } from "../event-queue.ts";
+import type { Log, OpenLog } from "./log.ts";
 import type { Pod } from "./pod.ts";
 
 /** Coarser than in production, because heartbeats take most of a run's time. */
@@ -33,6 +35,7 @@ interface Stream {
 export class Server {
   readonly pod: Pod;
   readonly log: Log;
+  readonly wal: OpenLog;
   readonly id: bigint;
   readonly node: RawNode;
   readonly members = new Members({ db: newDb() });
@@ -62,11 +65,11 @@ export class Server {
   #reads = 0;
 
   /** `start` is set if the log has no committed entry. */
-  constructor(pod: Pod, log: Log, start: Bootstrap | undefined) {
-    [this.pod, this.log, this.id] = [pod, log, log.memberId];
+  constructor(pod: Pod, log: Log, wal: OpenLog, start: Bootstrap | undefined) {
+    [this.pod, this.log, this.wal, this.id] = [pod, log, wal, log.memberId];
     this.node = new RawNode({
       id: this.id,
-      storage: log.storage,
+      storage: wal.storage,
       electionTicks: ELECTION_TICKS,
       heartbeatTicks: 1,
       random: (bound) => pod.site.world.random.below(bound),
@@ -82,7 +85,7 @@ export class Server {
     if (log.replacedId !== undefined) this.members.remove(log.replacedId);
     this.members.expect(start?.members ?? []);
     this.listed = this.members.list();
-    if (start?.isFounder !== true || log.storage.lastIndex > 0) return;
+    if (start?.isFounder !== true || wal.storage.lastIndex > 0) return;
     const contextOf = (member: ClusterMember) => textToBytes(memberToJson(member));
     this.node.bootstrap(start.members.map((one) => ({ id: one.id, context: contextOf(one) })));
   }
@@ -135,6 +138,8 @@ export class Server {
     this.#health.ticked();
     if (!this.isPublished && this.leader !== 0n) this.write(`publish ${this.id} ${this.pod.name}`);
     this.work();
+    if (this.appliedIndex > (this.log.storedIndex ?? 0))
+      [this.log.storedIndex, this.log.roster] = [this.appliedIndex, this.members.roster()];
     for (const [holds, notify] of this.#awaited) {
       if (!holds()) continue;
       this.#awaited.delete(holds);
@@ -163,11 +168,10 @@ export class Server {
 
   /** Does what raft asks for. The disk takes no time. */
   work(): void {
-    const { node, log } = this;
-    while (node.hasReady) {
+    const { node } = this;
+    while (node.hasReady && this.end === undefined) {
       const ready = node.ready();
-      log.storage.append(ready.entries);
-      if (ready.hardState !== undefined) log.storage.setHardState(ready.hardState);
+      if (!this.#store(ready)) return;
       for (const m of ready.messages) this.#send(m);
       for (const m of ready.messagesAfterAppend) this.#send(m);
       for (const entry of ready.committed) this.#apply(entry);
@@ -177,6 +181,26 @@ export class Server {
       if (ready.softState?.role === "leader") this.pod.site.judge.leads(this);
       node.advance();
     }
+  }
+
+  /** Returns false if the power fails instead, which is likelier in a change of the members. */
+  #store(ready: Ready): boolean {
+    const { pod, wal } = this;
+    const { world, crashesAtWrites } = pod.site;
+    if (ready.entries.length === 0 && ready.hardState === undefined) return true;
+    const hasChange = ready.entries.some(({ type }) => type !== ENTRY_TYPE.normal);
+    if (!crashesAtWrites || !ready.mustSync || !world.random.oneIn(hasChange ? 8 : 100)) {
+      const writing = wal.write(ready);
+      world.after(0, () => writing.then(allSettled));
+      return true;
+    }
+    this.end = "silent";
+    world.after(0, () => {
+      pod.kill("silent");
+      pod.startIn(world.between(1, 3000));
+      return wal.losePowerIn(ready, world.random).then(allSettled);
+    });
+    return false;
   }
 
   #apply(entry: Entry): void {
@@ -203,7 +227,6 @@ export class Server {
       if (action === "on") this.alarms.add(BigInt(id!));
       else this.alarms.delete(BigInt(id!));
     }
-    this.log.roster = members.roster();
     this.pod.site.judge.applies(this, entry);
   }
 
