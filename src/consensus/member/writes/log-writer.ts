@@ -20,6 +20,12 @@ export interface LogWriterOptions {
 
 /**
  * Writes the log in the order of the Readys. The next write can start before this one has ended.
+ *
+ * Raft's storage gets the entries before the disk has them. That is safe because:
+ *
+ * 1. Raft counts an entry or a vote, this member's too, only by the responses that `written` sends.
+ * 2. The log makes writes durable in their order, and a failed one ends the process.
+ * 3. Entries that follow a snapshot wait for its installation, which commits only the snapshot.
  */
 export class LogWriter {
   readonly #options: LogWriterOptions;
