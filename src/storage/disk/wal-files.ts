@@ -418,7 +418,7 @@ export class WalFiles {
       await this.#writeTail();
       this.#maybeBookmark();
     }
-    if (this.#tail.position >= this.#segmentBytes / 2) this.#next ??= this.#prepareNext();
+    if (this.#tail.position >= this.#segmentBytes / 2) this.#next ??= prepareNext(this.#options);
   }
 
   /**
@@ -522,7 +522,7 @@ export class WalFiles {
     // Unsynced batches belong to this segment: the next one begins with the checksum up to here.
     await this.#writeTail();
     await this.#tail.truncate();
-    this.#next ??= this.#prepareNext();
+    this.#next ??= prepareNext(this.#options);
     const next = (await this.#next) ?? (await openTemporary(this.#options));
     this.#next = undefined;
     const encoder = this.#encoder;
@@ -541,17 +541,6 @@ export class WalFiles {
     await this.#tail.close();
     this.#tail = next;
     this.#tail.prepare(AHEAD_BYTES);
-  }
-
-  async #prepareNext(): Promise<SegmentFile | undefined> {
-    try {
-      const next = await openTemporary(this.#options);
-      next.prepare(this.#segmentBytes);
-      return next;
-    } catch (error) {
-      this.#warn(`cannot prepare the next log segment: ${systemErrorText(error as Error)}`);
-      return undefined;
-    }
   }
 
   #fail(error: Error, jobs: readonly Job[]): void {
@@ -593,6 +582,17 @@ function openTemporary(options: WalOptions): Promise<SegmentFile> {
   const { directory, segmentBytes = SEGMENT_BYTES } = options;
   const at = { path: join(directory, TEMPORARY), position: 0, create: true, segmentBytes };
   return SegmentFile.open(segmentPort(options), at);
+}
+
+async function prepareNext(options: WalOptions): Promise<SegmentFile | undefined> {
+  try {
+    const next = await openTemporary(options);
+    next.prepare(options.segmentBytes ?? SEGMENT_BYTES);
+    return next;
+  } catch (error) {
+    options.warn?.(`cannot prepare the next log segment: ${systemErrorText(error as Error)}`);
+    return undefined;
+  }
 }
 
 /** Gives a temporary segment its name, and makes that durable. */
