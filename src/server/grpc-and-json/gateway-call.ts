@@ -19,10 +19,15 @@ import { RPC } from "../../wire/proto/index.ts";
 import type { Route } from "./gateway-routes.ts";
 import { jsonParts } from "./json-parts.ts";
 import { errorLine, type JsonReply } from "./json-reply.ts";
-import { PartWriter } from "./part-writer.ts";
+import { type Parts, PartWriter } from "./part-writer.ts";
 
 /** Longer messages are converted to JSON in slices. */
 const AT_ONCE_BYTES = 64 * 1024;
+/**
+ * A longer line of a stream is split into several HTTP chunks, to bound memory and the time for the
+ * copy. The largest event of a default member, with its previous value, takes 4 MiB.
+ */
+const CHUNK_BYTES_MAX = 6 * 1024 * 1024;
 
 /**
  * How long a client that has closed its sending side may wait for a reply. Such a client may in
@@ -127,7 +132,7 @@ export class GatewayCall implements ServerCall {
     const { response } = this.#route;
     if (this.#writer.isIdle && message instanceof Uint8Array && message.length <= AT_ONCE_BYTES) {
       this.#reply.exchange.write(`{"result":${whole(jsonParts(response, message))}}\n`);
-    } else this.#writer.write(line(this.#laterParts(message, ownership)));
+    } else this.#writer.write(asOneChunk(line(this.#laterParts(message, ownership))));
     return this.#writer.hasCapacity;
   }
 
@@ -190,6 +195,26 @@ function* line(parts: Generator<string, void>): Generator<string, void> {
   yield '{"result":';
   yield* parts;
   yield "}\n";
+}
+
+/**
+ * Joins the parts of a line, with a pause after each. etcd writes each message as one HTTP chunk,
+ * and OpenStack's etcd3gw and older versions of lua-resty-etcd parse each chunk as a whole message.
+ */
+function* asOneChunk(parts: Iterable<string>): Parts {
+  const gathered: Uint8Array[] = [];
+  let bytes = 0;
+  for (const part of parts) {
+    if (bytes >= CHUNK_BYTES_MAX) {
+      yield Buffer.concat(gathered.splice(0));
+      bytes = 0;
+    }
+    const encoded = Buffer.from(part);
+    gathered.push(encoded);
+    bytes += encoded.length;
+    yield "";
+  }
+  yield Buffer.concat(gathered.splice(0));
 }
 
 /** Yields the parts, and then gives the buffers of their message to `spareMemory`. */

@@ -5,7 +5,7 @@ export const BUFFERED_BYTES_MAX = 1024 * 1024;
 /** Time in one turn of the event loop for making parts. */
 const TURN_MS = 1;
 
-/** Parts of a response. Each is made when it is needed. */
+/** Parts of a response. Each is made when it is needed. An empty one only allows a pause. */
 export type Parts = Iterator<string | Uint8Array, void>;
 
 /**
@@ -62,7 +62,7 @@ export class PartWriter {
       if (this.#exchange.bufferedBytes >= BUFFERED_BYTES_MAX) return;
       const step = this.#waiting[0]!.next();
       if (step.done === true) this.#waiting.shift();
-      else this.#exchange.write(step.value);
+      else if (step.value.length > 0) this.#exchange.write(step.value);
       if (performance.now() - began >= TURN_MS && this.#waiting.length > 0) return this.#runLater();
     }
     if (this.#isGone) return;
