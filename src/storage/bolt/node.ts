@@ -28,7 +28,7 @@ export class Node {
    * changed.
    */
   readonly children: (Node | undefined)[] = [];
-  /** Whether rows were removed, so that the node may be too small. */
+  /** Whether the node may be too small: rows were removed, or its page had too few. */
   thinned = false;
   /** The first page of the run that is reserved for this node; 0 if there is no reservation. */
   home = 0;
@@ -96,6 +96,7 @@ export function openPage(pager: Pager, page: Uint8Array): Node {
     node.rows.push(source, keyStart(page, i), length, last);
   }
   if (!isLeaf) node.children.length = count;
+  node.thinned = count < (isLeaf ? 1 : 2);
   // An inline bucket is stored in another page and has number 0: there is no page to free.
   if (pageId(page) !== 0) pager.free(pageId(page), 1 + pageOverflow(page));
   return node;

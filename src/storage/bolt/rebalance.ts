@@ -8,6 +8,13 @@ import { type Tree } from "./tree.ts";
 /**
  * Merges pages that deletes left too small, drops empty ones, and lowers a root with a single
  * child. Readers may read between its slices: each merge leaves the tree valid.
+ *
+ * Afterwards no open branch has only one child, as bbolt needs (`flaws.ts`):
+ *
+ * 1. Such a branch is `thinned`, and stays so until it has a neighbour, with which it is merged.
+ * 2. If it has none, its parent has only one child, too. The highest of these is merged, or is the
+ *    root and goes.
+ * 3. The result of each merge is visited again, with all below it. So the others follow in turn.
  */
 export function* rebalance(tree: Tree, fillPercent: number, budget: SliceBudget): Slices<void> {
   if (!(tree.root instanceof Node)) return;
@@ -28,14 +35,16 @@ function* mergeBelow(
     yield* mergeBelow(tree, child, smallBytes, budget);
     if (!child.thinned) continue;
     const cost = PAGE_COST + child.rows.count * ROW_COST;
-    yield* retry(() => {
+    const isMerged = yield* retry(() => {
       try {
-        mergeChild(tree, branch, i, smallBytes);
+        return mergeChild(tree, branch, i, smallBytes);
       } catch (error) {
         const following = nextNeighbours(branch, i, smallBytes);
         throw lookAhead(error, following, (index) => childOf(tree.pager, branch, index));
       }
     });
+    // The first child takes in its right neighbour, so the result has the same index.
+    if (isMerged && i === 0) i++;
     budget.spend(cost);
     // Readers cannot pass through an emptied branch: its parent must remove it in the same slice.
     if (branch.rows.count > 0 && budget.isSpent()) yield;
@@ -55,27 +64,27 @@ function isSmall(node: Node, smallBytes: number): boolean {
   return node.rows.count <= rowsMin || node.bytes <= smallBytes;
 }
 
-function mergeChild(tree: Tree, branch: Node, index: number, smallBytes: number): void {
+/** Drops an empty child, or merges a small one with a neighbour. Returns whether it has merged. */
+function mergeChild(tree: Tree, branch: Node, index: number, smallBytes: number): boolean {
   const child = branch.children[index]!;
   if (child.rows.count === 0) {
     branch.remove(index);
     tree.reshaped();
-    return;
+    return false;
   }
-  if (branch.rows.count === 1 || !isSmall(child, smallBytes)) {
-    child.thinned = false;
-    return;
-  }
+  child.thinned = isSmall(child, smallBytes);
+  if (!child.thinned || branch.rows.count === 1) return false;
   const leftIndex = index === 0 ? 0 : index - 1;
   const left = openChild(tree.pager, branch, leftIndex, child);
   const right = openChild(tree.pager, branch, leftIndex + 1, child);
-  // The first key of a branch page is never compared and may be too high. Between other rows it
-  // must be the true lower bound, which is the key in the parent.
-  if (!right.isLeaf) right.rows.setKey(0, branch.rows, leftIndex + 1);
+  // An open first child may have got keys below its own. Between other rows it needs a true lower
+  // bound, until `Spill` gives it an exact key. Any other child must keep the exact key that it has.
+  if (right.children[0] !== undefined) right.rows.setKey(0, branch.rows, leftIndex + 1);
   left.append(right);
   left.thinned = true;
   branch.remove(leftIndex + 1);
   tree.reshaped();
+  return true;
 }
 
 function openChild(pager: Pager, branch: Node, index: number, beside: Node): Node {
