@@ -120,6 +120,11 @@ const FAULTS: [string, (root: Uint8Array, child: Uint8Array) => void, RegExp][] 
   ["an empty key", (root) => view(root).setUint32(20, 0, true), /key 0 is empty/],
   ["keys in disorder", (root) => swapElements(root), /key 1 is not above the one before/],
   ["a key below its branch", (_, child) => firstKey(child).fill(0), /below its branch's/],
+  [
+    "a leaf among branches",
+    (root, child) => view(root).setUint32(24, childPage(child, 0), true),
+    /a leaf at depth 2, not 1/,
+  ],
   ["a key above its branch", (_, child) => firstKey(child).fill(255), /not below the next one/],
 ];
 

@@ -1,6 +1,7 @@
 import { PageMiss, retry, SliceBudget, type Slices } from "../../common/base/index.ts";
 import { WRONG_TOTAL } from "./checksums.ts";
 import { BoltError } from "./errors.ts";
+import { type Flaw } from "./flaws.ts";
 import { bitOf } from "./freelist.ts";
 import { type Meta, NO_FREELIST } from "./meta.ts";
 import {
@@ -25,12 +26,11 @@ const PROBLEMS_MAX = 1000;
 const COUNT_IN_BODY = 0xffff;
 
 /**
- * Verifies the last committed state of a file as `bbolt check` does: every page is used once or
- * free, has the right type, and holds its keys in order and within the bounds that its branch
- * gives. If all that holds, the checksum of the file is compared, too.
+ * Verifies the last committed state of a file by the rules of `flaws.ts`, which include those of
+ * `bbolt check`. If that finds no damage, the checksum of the file is compared, too.
  */
 export class Check {
-  /** A sentence for each problem. Empty after `run`: the file is sound. */
+  /** A sentence for each problem. Empty after `run`: the file is not damaged. */
   readonly problems: string[] = [];
   readonly #pager: Pager;
   readonly #meta: Meta;
@@ -44,6 +44,11 @@ export class Check {
       checksKeys: true,
       report: (problem) => this.#add(problem.message),
     });
+  }
+
+  /** The pages that are intact, but that etcd must not write to. */
+  get flaws(): readonly Flaw[] {
+    return this.#walk.flaws;
   }
 
   get pagesRead(): number {

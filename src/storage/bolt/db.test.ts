@@ -14,7 +14,13 @@ import {
 } from "../../common/base/index.ts";
 import { withSliceOf } from "../../common/base/testkit.ts";
 import { type Commit, Db, isLeafPage, MemoryFile, type PageSource, readMeta } from "./index.ts";
-import { FlakySource, finish, pagesInUse, retryingMisses } from "./testkit.ts";
+import {
+  commitChecked as committed,
+  FlakySource,
+  finish,
+  pagesInUse,
+  retryingMisses,
+} from "./testkit.ts";
 
 const PAGE_BYTES = 1024;
 const BUCKETS = ["key", "lease", "meta"] as const;
@@ -138,7 +144,7 @@ class Pair {
     this.#committed = this.#copyOfContent();
     const check = this.#db.check();
     finish(this.#source, check.run());
-    assert.deepEqual(check.problems, []);
+    assert.deepEqual([...check.problems, ...check.flaws], []);
   }
 
   #checkPages(commit: Commit): void {
@@ -225,14 +231,6 @@ for (const misses of [false, true]) {
       { numRuns: 60 },
     );
   });
-}
-
-function committed(file: MemoryFile, db: Db): Commit | undefined {
-  const commit = finish(file, db.commit());
-  if (commit === undefined) return undefined;
-  file.write(commit);
-  db.committed(commit.txid);
-  return commit;
 }
 
 test("a new file's first commit is written even when empty, and gives two valid metas", () => {

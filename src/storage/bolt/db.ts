@@ -11,8 +11,10 @@ import {
 import { Bucket, EMPTY_BUCKET, FILL_PERCENT } from "./bucket.ts";
 import { Check } from "./check.ts";
 import type { PagesCheck } from "./checksums.ts";
+import { PAGE_COST } from "./costs.ts";
 import { Cursor } from "./cursor.ts";
 import { BoltError } from "./errors.ts";
+import { type Flaw, mendFlaw } from "./flaws.ts";
 import { findFreePages } from "./free-pages.ts";
 import { Freelist } from "./freelist.ts";
 import { bothMetas, type Meta, META_PAGES, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
@@ -25,6 +27,11 @@ import { type Layout, type PageWrite, Spill } from "./spill.ts";
 import { Tree } from "./tree.ts";
 
 const BUCKETS_LAYOUT: Layout = { fillPercent: FILL_PERCENT, packing: "split" };
+/**
+ * How many pages `mend` opens for one commit: half of the free ones, within these bounds. The next
+ * commit reuses those that this one frees, so a file without free pages grows by only a few.
+ */
+const MENDED_PAGES = { min: 4, max: 256 };
 
 /**
  * The pages of a transaction. To make it durable: write the pages, sync, write the meta page, sync.
@@ -70,6 +77,8 @@ export class Db {
   #inFlight: { meta: Meta; page: Uint8Array } | undefined;
   /** The sizes of pinned commits, in pages. */
   #pinnedSizes: number[] = [];
+  /** The flaws that the file had when it was opened, and that `mend` has yet to take. */
+  #flaws: Flaw[] = [];
 
   private constructor(options: { source: PageSource; pageSize: number; meta: Meta | undefined }) {
     const { source, pageSize, meta } = options;
@@ -119,7 +128,28 @@ export class Db {
       yield* reading;
       return;
     }
-    this.#begin(new Freelist(yield* findFreePages(this.#pager, this.#meta!, reading)));
+    const { free, flaws } = yield* findFreePages(this.#pager, this.#meta!, reading);
+    this.#flaws = flaws;
+    this.#begin(new Freelist(free));
+  }
+
+  /** How many pages are left for `mend`, of those that `recoverFreePages` has found flawed. */
+  get flawCount(): number {
+    return this.#flaws.length;
+  }
+
+  /** Prepares the next commit to end some flaws. Keys and values stay as they are. */
+  *mend(): Slices<void> {
+    const pages = Math.min(Math.max(MENDED_PAGES.min, this.freePages / 2), MENDED_PAGES.max);
+    const bytesMax = this.pendingBytes + pages * this.pageSize;
+    const budget = new SliceBudget();
+    while (this.#flaws.length > 0 && this.pendingBytes <= bytesMax) {
+      const { bucket, key } = this.#flaws.pop()!;
+      const tree = (): Tree => (bucket === undefined ? this.#buckets : this.bucket(bucket).tree);
+      yield* retry(() => mendFlaw(tree(), key));
+      budget.spend(16 * PAGE_COST);
+      if (budget.isSpent()) yield;
+    }
   }
 
   /** Whether the newest commit has stored a checksum of its pages. */
@@ -139,6 +169,7 @@ export class Db {
   replaceWith(other: Db): void {
     assert(this.#inFlight === undefined, "no commit is on its way");
     assert(!this.#pager.isCommitting, "no commit is being made");
+    this.#flaws = other.#flaws;
     this.#pager = other.#pager;
     this.#buckets = other.#buckets;
     this.#handles = other.#handles;
@@ -287,8 +318,9 @@ export class Db {
     yield* this.#prepare(changed, budget);
     const roots: (number | Uint8Array)[] = [];
     for (const bucket of changed) roots.push(yield* bucket.spill(spill, this.#buckets));
-    assert(this.#buckets.root instanceof Node, "the tree of buckets has changed");
-    const root = yield* spill.tree(this.#buckets.root, BUCKETS_LAYOUT);
+    const top = this.#buckets.root;
+    const root = top instanceof Node ? yield* spill.tree(top, BUCKETS_LAYOUT) : top;
+    assert(typeof root === "number", "the tree of buckets is never inline");
     changed.forEach((bucket, i) => bucket.tree.committed(roots[i]!));
     this.#buckets.committed(root);
     return this.#finish(spill, root, freelist);
@@ -296,6 +328,8 @@ export class Db {
 
   /** The part of a commit that reads pages. After it, no page can be missing. */
   *#prepare(changed: readonly Bucket[], budget: SliceBudget): Slices<void> {
+    // No bucket is ever deleted, but repacking merges the leaves of this tree, too.
+    yield* rebalance(this.#buckets, FILL_PERCENT, budget);
     for (const bucket of changed) {
       yield* rebalance(bucket.tree, bucket.fillPercent, budget);
       yield* retry(() => this.#buckets.open(bucket.name));

@@ -2,6 +2,7 @@
 import { DamageError, type PageMiss, retry, type Slices } from "../../common/base/index.ts";
 import { readFreelist } from "./check.ts";
 import { BoltError } from "./errors.ts";
+import { type Flaw } from "./flaws.ts";
 import { FreePages } from "./freelist.ts";
 import { type Meta, NO_FREELIST } from "./meta.ts";
 import { pageOverflow } from "./page.ts";
@@ -9,14 +10,14 @@ import { type Pager } from "./pager.ts";
 import { Walk } from "./walk.ts";
 
 /**
- * Finds the pages that a commit does not use, and notes the checksums and the runs of the others.
- * See `Db.recoverFreePages` for `reading`.
+ * Finds the pages that a commit does not use, and the flaws of the others, whose checksums and runs
+ * it notes. See `Db.recoverFreePages` for `reading`.
  */
 export function* findFreePages(
   pager: Pager,
   meta: Meta,
   reading: Iterable<PageMiss | undefined>,
-): Slices<FreePages> {
+): Slices<{ readonly free: FreePages; readonly flaws: Flaw[] }> {
   const walk = new Walk(pager, {
     root: meta.root,
     checksKeys: false,
@@ -41,7 +42,7 @@ export function* findFreePages(
     pager.onBriefRead = undefined;
   }
   yield* finishWalk(pager, walk, meta);
-  return new FreePages(unused(walk.used, meta.sizeInPages));
+  return { free: new FreePages(unused(walk.used, meta.sizeInPages)), flaws: walk.flaws };
 }
 
 function* finishWalk(pager: Pager, walk: Walk, meta: Meta): Slices<void> {

@@ -5,7 +5,7 @@ import { equalBytes } from "../../common/base/index.ts";
 import { Lookup } from "./lookup.ts";
 import { MemoryFile } from "./memory-file.ts";
 import type { PageSource } from "./pager.ts";
-import { finish, FlakySource, retryingMisses } from "./testkit.ts";
+import { commitChecked, FlakySource, retryingMisses } from "./testkit.ts";
 
 const PAGE_BYTES = 1024;
 
@@ -54,10 +54,7 @@ test("a lookup finds what a get finds, between changes and beside other lookups"
       const lookups = [new Lookup(bucket.tree), new Lookup(bucket.tree)];
       for (const step of steps) {
         if (step === "commit") {
-          const commit = finish(source, db.commit());
-          if (commit === undefined) continue;
-          file.write(commit);
-          db.committed(commit.txid);
+          commitChecked(file, db, source);
         } else if ("put" in step) {
           retryingMisses(source, () =>
             bucket.put(step.put, new Uint8Array(step.bytes).fill(step.bytes)),

@@ -1,6 +1,7 @@
 import { assert, PageMiss, retry, type Slices } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
-import { Db } from "./db.ts";
+import { type Check } from "./check.ts";
+import { type Commit, Db } from "./db.ts";
 import { type BoltError } from "./errors.ts";
 import { bitOf } from "./freelist.ts";
 import { MemoryFile } from "./memory-file.ts";
@@ -48,6 +49,34 @@ export function finish<T>(
   });
 }
 
+/** Checks the newest commit of a file. */
+export function checkOf(file: { open(): Db }): Check {
+  const check = file.open().check();
+  toEnd(check.run());
+  return check;
+}
+
+/** Throws unless the newest commit of a file keeps all rules of `flaws.ts`. */
+export function assertSound(file: { open(): Db }): void {
+  const { problems, flaws } = checkOf(file);
+  const [fault] = [...problems, ...flaws.map(({ page, what }) => `page ${page}: ${what}`)];
+  assert(fault === undefined, `bbolt can write to each commit, but: ${fault}`);
+}
+
+/** Makes a commit, writes it and checks the file. `source` is the one that `db` reads. */
+export function commitChecked(
+  file: MemoryFile,
+  db: Db,
+  source: PageSource = file,
+): Commit | undefined {
+  const commit = finish(source, db.commit());
+  if (commit === undefined) return undefined;
+  file.write(commit);
+  db.committed(commit.txid);
+  assertSound(file);
+  return commit;
+}
+
 /** A file as one piece of bytes, to be damaged at will. */
 export class ImageSource implements PageSource {
   readonly image: Uint8Array;
@@ -68,9 +97,19 @@ export class ImageSource implements PageSource {
     return this.image.subarray(id * this.#pageSize, (id + 1) * this.#pageSize);
   }
 
-  open(): Db {
+  open(source: PageSource = this): Db {
     const [meta0, meta1] = [this.page(0), this.page(1)];
-    return Db.open({ source: this, meta0, meta1, fileSizeBytes: this.image.length });
+    return Db.open({ source, meta0, meta1, fileSizeBytes: this.image.length });
+  }
+
+  /** Makes a commit and writes it, without a check. The image must be long enough. */
+  commit(db: Db, source: PageSource = this): void {
+    const commit = finish(source, db.commit());
+    if (commit === undefined) return;
+    for (const { page, bytes } of [...commit.pages, commit.meta]) {
+      this.image.set(bytes, page * this.#pageSize);
+    }
+    db.committed(commit.txid);
   }
 }
 
@@ -78,12 +117,7 @@ export class ImageSource implements PageSource {
 export function imageOf(pageSize: number, fill: (db: Db) => Iterable<void>): ImageSource {
   const file = new MemoryFile(pageSize);
   const db = file.open();
-  for (const _ of fill(db)) {
-    const commit = finish(file, db.commit());
-    if (commit === undefined) continue;
-    file.write(commit);
-    db.committed(commit.txid);
-  }
+  for (const _ of fill(db)) commitChecked(file, db);
   const image = new Uint8Array(db.sizeInPages * pageSize);
   for (let page = 0; page < db.sizeInPages; page++) {
     const bytes = file.read(page);

@@ -1,12 +1,15 @@
 import {
   bytesToText,
-  compareBytes,
+  compareRegions,
+  crc32c,
+  EMPTY_BYTES,
   inSlices,
   SliceBudget,
   type Slices,
 } from "../../common/base/index.ts";
 import { bucketRoot } from "./bucket.ts";
 import { BoltError } from "./errors.ts";
+import { type Flaw, flawOf, type PagePosition } from "./flaws.ts";
 import { bitOf, wordsFor } from "./freelist.ts";
 import { keyOf, valueOf } from "./node.ts";
 import {
@@ -15,19 +18,21 @@ import {
   damaged,
   elementFlags,
   isLeafPage,
+  keyBytes,
+  keyStart,
   pageCount,
   pageId,
   pageOverflow,
+  valueBytes,
 } from "./page.ts";
 import { type Pager } from "./pager.ts";
 import { PAGE_COST, ROW_COST } from "./costs.ts";
 
-/** A page to be visited, its bucket, and the bounds of its keys. */
-interface Visit {
-  readonly page: number;
-  /** The name of the bucket; undefined in the tree of buckets. */
-  readonly bucket: string | undefined;
-  readonly low?: Uint8Array | undefined;
+/** A page to be visited. */
+interface Visit extends PagePosition {
+  /** 0 for a root. */
+  readonly depth: number;
+  /** All keys of the page must be below this one. */
   readonly high?: Uint8Array | undefined;
 }
 
@@ -49,19 +54,26 @@ export class Walk {
   readonly used: Uint32Array;
   /** The number of set bits. */
   usedPages = 0;
+  /** At most one for each page. */
+  readonly flaws: Flaw[] = [];
   readonly #pager: Pager;
   readonly #todo: Visit[];
   readonly #checksKeys: boolean;
   readonly #report: (problem: BoltError) => void;
   readonly #onPage: WalkOptions["onPage"];
   readonly #budget = new SliceBudget();
-  /** The lengths in pages of the leaves that `noteLeaf` has seen, by their numbers; 0 for others. */
-  #leafPages: Uint32Array | undefined;
+  /**
+   * The leaves that `noteLeaf` has seen, by their numbers: the length in pages, which is 0 for all
+   * others, and the CRC32C of the first key. The keys themselves would take too much memory.
+   */
+  #noted: { readonly pages: Uint32Array; readonly keyCrcs: Uint32Array } | undefined;
+  /** The depth of the first leaf of each tree. */
+  readonly #leafDepths = new Map<Visit["bucket"], number>();
 
   constructor(pager: Pager, options: WalkOptions) {
     this.#pager = pager;
     this.used = new Uint32Array(wordsFor(pager.limit));
-    this.#todo = [{ page: options.root, bucket: undefined }];
+    this.#todo = [{ page: options.root, bucket: undefined, depth: 0 }];
     this.#checksKeys = options.checksKeys;
     this.#report = options.report;
     this.#onPage = options.onPage;
@@ -70,11 +82,20 @@ export class Walk {
 
   /** Notes a page that was read for another purpose. If it is a leaf, the walk need not read it. */
   noteLeaf(page: Uint8Array): void {
-    if (!isLeafPage(page)) return;
+    if (!isLeafPage(page) || pageCount(page) === 0) return;
     for (let i = 0; i < pageCount(page); i++) if (elementFlags(page, i) === BUCKET_ELEMENT) return;
-    this.#leafPages ??= new Uint32Array(this.#pager.limit);
-    this.#leafPages[pageId(page)] = 1 + pageOverflow(page);
+    const { limit } = this.#pager;
+    this.#noted ??= { pages: new Uint32Array(limit), keyCrcs: new Uint32Array(limit) };
+    this.#noted.keyCrcs[pageId(page)] = crc32c(0, keyOf(this.#pager, page, 0));
+    this.#noted.pages[pageId(page)] = 1 + pageOverflow(page);
     this.#onPage?.(page);
+  }
+
+  /** The length of a noted leaf that begins with the key in its branch; 0 if it must be read. */
+  #notedPages({ page, bucket, low }: Visit): number {
+    if (bucket === undefined || this.#noted === undefined) return 0;
+    if (low !== undefined && this.#noted.keyCrcs[page] !== crc32c(0, low)) return 0;
+    return this.#noted.pages[page] ?? 0;
   }
 
   run(): Slices<void> {
@@ -88,7 +109,7 @@ export class Walk {
       if (visit === undefined) return true;
       let below: Visit[] = [];
       let cost = PAGE_COST;
-      const notedPages = visit.bucket === undefined ? 0 : (this.#leafPages?.[visit.page] ?? 0);
+      const notedPages = this.#notedPages(visit);
       try {
         if (notedPages > 0) this.mark(visit.page, notedPages);
         else {
@@ -137,7 +158,7 @@ export class Walk {
 
   #visit(visit: Visit, page: Uint8Array): Visit[] {
     this.#onPage?.(page);
-    if (this.#checksKeys) this.#checkKeys(page, visit);
+    this.#check(page, visit);
     return isLeafPage(page) ? this.#visitLeaf(visit, page) : this.#visitBranch(visit, page);
   }
 
@@ -145,27 +166,21 @@ export class Walk {
     const count = pageCount(page);
     if (count === 0) throw damaged(page, "a branch without children");
     const below: Visit[] = [];
-    for (let i = 0; i < count; i++) {
-      const child = { page: childPage(page, i), bucket: visit.bucket };
-      below.push(this.#checksKeys ? { ...child, ...this.#boundsOf(visit, page, i) } : child);
-    }
+    const { bucket, depth } = visit;
     // The last page in the list is visited first: lower pages come before higher ones.
-    return below.toReversed();
-  }
-
-  #boundsOf(visit: Visit, page: Uint8Array, i: number): Pick<Visit, "low" | "high"> {
-    const high = i + 1 < pageCount(page) ? keyOf(this.#pager, page, i + 1) : visit.high;
-    return { low: keyOf(this.#pager, page, i), high };
+    for (let i = count - 1; i >= 0; i--) {
+      const low = keyOf(this.#pager, page, i);
+      const high = below.at(-1)?.low ?? visit.high;
+      below.push({ page: childPage(page, i), bucket, depth: depth + 1, low, high });
+    }
+    return below;
   }
 
   #visitLeaf(visit: Visit, page: Uint8Array): Visit[] {
     const below: Visit[] = [];
     for (let i = 0; i < pageCount(page); i++) {
       const isBucket = elementFlags(page, i) === BUCKET_ELEMENT;
-      if (isBucket && visit.bucket !== undefined) {
-        const where = JSON.stringify(visit.bucket);
-        throw damaged(page, `a bucket within bucket ${where}: only one level is supported`);
-      }
+      if (isBucket && visit.bucket !== undefined) throw nestedBucket(page, visit.bucket);
       if (!isBucket && visit.bucket === undefined) {
         throw damaged(page, `element ${i} in the tree of buckets is not a bucket`);
       }
@@ -178,24 +193,49 @@ export class Walk {
     const name = keyOf(this.#pager, page, index);
     const root = bucketRoot(name, valueOf(this.#pager, page, index));
     const bucket = bytesToText(name);
-    if (typeof root === "number") below.push({ page: root, bucket });
-    else if (this.#checksKeys) this.#checkKeys(root, { page: 0, bucket });
+    if (typeof root === "number") below.push({ page: root, bucket, depth: 0 });
+    else this.#check(root, { page: 0, bucket, depth: 0 });
+  }
+
+  #check(page: Uint8Array, visit: Visit): void {
+    const flaw = flawOf(this.#pager, page, visit);
+    if (flaw !== undefined) this.flaws.push(flaw);
+    if (!this.#checksKeys) return;
+    this.#checkKeys(page, visit);
+    if (isLeafPage(page) && pageCount(page) > 0) this.#checkLeaf(page, visit);
+  }
+
+  #checkLeaf(page: Uint8Array, { bucket, depth }: Visit): void {
+    const first = this.#leafDepths.get(bucket) ?? depth;
+    this.#leafDepths.set(bucket, first);
+    if (depth !== first) this.#report(damaged(page, `a leaf at depth ${depth}, not ${first}`));
+    for (let i = 0; bucket !== undefined && i < pageCount(page); i++) {
+      if ((elementFlags(page, i) & BUCKET_ELEMENT) !== 0) throw nestedBucket(page, bucket);
+    }
   }
 
   /** Checks that the keys ascend and lie within the bounds that the branch gives. */
-  #checkKeys(page: Uint8Array, visit: Visit): void {
-    let before = visit.low;
+  #checkKeys(page: Uint8Array, { low = EMPTY_BYTES, high }: Visit): void {
+    let [before, from, to] = [low, 0, low.length];
     for (let i = 0; i < pageCount(page); i++) {
-      const key = keyOf(this.#pager, page, i);
-      if (isLeafPage(page)) valueOf(this.#pager, page, i);
-      const order = before === undefined ? 1 : compareBytes(key, before);
-      if (key.length === 0) this.#report(damaged(page, `key ${i} is empty`));
+      const start = keyStart(page, i);
+      const end = start + keyBytes(page, i);
+      if (isLeafPage(page)) valueBytes(page, i);
+      const order = compareRegions(page, start, end, before, from, to);
+      if (end === start) this.#report(damaged(page, `key ${i} is empty`));
       if (order < 0 && i === 0) this.#report(damaged(page, "its first key is below its branch's"));
       if (order <= 0 && i > 0) this.#report(damaged(page, `key ${i} is not above the one before`));
-      if (visit.high !== undefined && compareBytes(key, visit.high) >= 0) {
+      if (high !== undefined && compareRegions(page, start, end, high, 0, high.length) >= 0) {
         this.#report(damaged(page, `key ${i} is not below the next one of its branch`));
       }
-      before = key;
+      before = page;
+      from = start;
+      to = end;
     }
   }
+}
+
+function nestedBucket(page: Uint8Array, bucket: string): BoltError {
+  const where = JSON.stringify(bucket);
+  return damaged(page, `a bucket within bucket ${where}: only one level is supported`);
 }

@@ -87,7 +87,7 @@ class Writer {
     sameContent(await contentOf(this.file, this.db), this.content);
     const check = this.db.check();
     await runSlices(this.file, check.run());
-    assert.deepEqual(check.problems, []);
+    assert.deepEqual([...check.problems, ...check.flaws], []);
   }
 }
 

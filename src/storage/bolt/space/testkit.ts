@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { Prng } from "../../../common/base/index.ts";
+import { flawOf } from "../flaws.ts";
 import { type Commit, type Db, MemoryFile, type PageSource, type Space } from "../index.ts";
-import { FlakySource, finish, retryingMisses } from "../testkit.ts";
+import { keyOf as keyAt } from "../node.ts";
+import { childPage, isLeafPage, pageCount } from "../page.ts";
+import { Pager } from "../pager.ts";
+import { assertSound, FlakySource, finish, retryingMisses } from "../testkit.ts";
 
 export const PAGES_MAX = 64;
 
@@ -51,7 +55,22 @@ export class Store {
     this.file.write(commit);
     this.db.committed(commit.txid);
     this.peakPages = Math.max(this.peakPages, commit.sizeInPages);
+    this.#checkBranches(commit);
     return commit;
+  }
+
+  /** Looks for flaws in and below the new branches. Only `verify` takes the time for all pages. */
+  #checkBranches({ pages, sizeInPages: limit }: Commit): void {
+    const pager = new Pager({ source: this.file, pageSize: 4096, limit });
+    const check = (page: number, low?: Uint8Array): void =>
+      assert.equal(flawOf(pager, pager.read(page), { page, bucket: "key", low }), undefined);
+    for (const { page } of pages) {
+      const branch = pager.read(page);
+      if (isLeafPage(branch)) continue;
+      check(page);
+      for (let i = 0; i < pageCount(branch); i++)
+        check(childPage(branch, i), keyAt(pager, branch, i));
+    }
   }
 
   /** Commits as long as there is something to gain. Returns the pages that each commit wrote. */
@@ -106,9 +125,7 @@ export class Store {
       found = cursor.next();
     }
     assert.equal(found, false);
-    const check = this.db.check();
-    finish(this.source, check.run());
-    assert.deepEqual(check.problems, []);
+    assertSound(this.file);
   }
 }
 
