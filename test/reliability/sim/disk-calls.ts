@@ -2,6 +2,7 @@ import { constants } from "node:fs";
 import { crc32c, Prng } from "../../../src/common/base/index.ts";
 import type { FileIo } from "../../../src/storage/disk/index.ts";
 import { systemError } from "../../../src/storage/disk/memory-files.ts";
+import { checkCommit } from "./commit-check.ts";
 import { type Disk, SimFile } from "./disk.ts";
 
 /** The clock that file calls need. */
@@ -11,6 +12,8 @@ export interface DiskTime {
   pass(ms: number): void;
   /** Duration of the call that has this line in the trace. */
   callMs(line: string): number;
+  /** Takes an error that no caller must see. Without it, the error is an unhandled rejection. */
+  onUncaught?(error: unknown): void;
 }
 
 /**
@@ -201,6 +204,13 @@ export class DiskCalls implements FileIo {
     const begin = (part: Uint8Array): Begun<number> => {
       const unsynced = file.write(part, position);
       const value = part.length;
+      try {
+        checkCommit(file, path, position, part.length);
+      } catch (error) {
+        // The member would take it for a failure of the disk, which is no violation.
+        if (this.#time.onUncaught === undefined) void Promise.reject(error);
+        else this.#time.onUncaught(error);
+      }
       return isSynced ? { value, opened, end: () => file.sync(unsynced) } : { value };
     };
     const half = bytes.subarray(0, bytes.length >>> 1);

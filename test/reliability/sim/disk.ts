@@ -71,6 +71,8 @@ export class SimFile {
   readonly #dirty = new Set<Cell<number> | Cell<Uint8Array>>();
   #stamp = 0;
   failedSyncs = 0;
+  /** Whether the content was damaged on purpose. */
+  isDamaged = false;
   /** After this many writes, one goes to another offset or nowhere. It and its sync still succeed. */
   misplaced: { after: number; readonly to: number | "nowhere" } | undefined;
 
@@ -147,6 +149,7 @@ export class SimFile {
 
   afterPowerLoss(survives: Survives): SimFile {
     const file = new SimFile(this.#sizeAfterPowerLoss(survives));
+    file.isDamaged = this.isDamaged;
     for (const [sector, cell] of this.#sectors) {
       const bytes = cell.afterPowerLoss(survives);
       const kept = file.size - sector * SECTOR_BYTES;

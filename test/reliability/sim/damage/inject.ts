@@ -6,10 +6,10 @@ import {
   textToBytes,
 } from "../../../../src/common/base/index.ts";
 import { toEnd } from "../../../../src/common/base/testkit.ts";
-import { Db, pageOverflow } from "../../../../src/storage/bolt/index.ts";
 import { decodeKeyValue, encodeKeyValue } from "../../../../src/storage/mvcc/records/key-value.ts";
 import { isTombstone } from "../../../../src/storage/mvcc/records/revision.ts";
 import type { Applied, State } from "../../../../src/state/apply/index.ts";
+import { openDb } from "../commit-check.ts";
 import { SECTOR_BYTES, type SimFile } from "../disk.ts";
 import type { FileDamage } from "./plan.ts";
 
@@ -21,6 +21,7 @@ const WRITES_MAX = 6;
 export function damageFile(file: SimFile, kind: FileDamage, random: Prng): string {
   const drawOffset = (unit: number): number => unit * random.below(Math.ceil(file.size / unit));
   file.misplaced = undefined;
+  file.isDamaged = true;
   switch (kind) {
     case "flippedBit": {
       // Headers are a small part of a page, but decide how all of it is read.
@@ -49,6 +50,7 @@ export function damageFile(file: SimFile, kind: FileDamage, random: Prng): strin
  */
 export function alterValue(file: SimFile, random: Prng): boolean {
   const db = openDb(file);
+  toEnd(db.recoverFreePages());
   const records = db.bucket("key");
   const newest = new Map<string, Uint8Array>();
   const cursor = records.cursor();
@@ -80,15 +82,6 @@ export function addStrayRole(state: State, added: () => void): void {
   }
   // The applier expects no slices from the empty entry of a new leader.
   state.apply = (entry, waiting) => (entry.data.length > 0 ? applyWrongly : apply)(entry, waiting);
-}
-
-function openDb(file: SimFile): Db {
-  const pages = (first: number, count = 1): Uint8Array =>
-    read(file, first * PAGE_BYTES, count * PAGE_BYTES);
-  const source = { read: (page: number) => pages(page, 1 + pageOverflow(pages(page))) };
-  const db = Db.open({ source, meta0: pages(0), meta1: pages(1), fileSizeBytes: file.size });
-  toEnd(db.recoverFreePages());
-  return db;
 }
 
 function read(file: SimFile, at: number, length: number): Uint8Array {
