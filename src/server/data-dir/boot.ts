@@ -42,6 +42,7 @@ import { removeRecord } from "./damage-record.ts";
 import { type Examined, type ExamineOptions, examine } from "./examine.ts";
 import { newNode, restoreLog } from "./raft-node.ts";
 import { LeaderSnapshots } from "./leader-snapshots.ts";
+import { mendPageFile } from "./page-file.ts";
 import { maybeDefragment } from "./state.ts";
 
 export interface BootOptions
@@ -132,6 +133,7 @@ async function boot(
   const walOptions = { ...walOptionsFor(dir, options, host, metrics), mayBlock };
   const { wal, opened } = await openLog(found, walOptions);
   await settlePageFile(found, snapshots);
+  await mendPageFile(pageFile, db, logger);
   await maybeDefragment(pageFile, db, parts);
   logStore(logger, db, state.store);
   const restored = await restoreLog(state, opened, options);

@@ -5,7 +5,7 @@ import type { ReceivedFile, ReceivedPort, ReceivedState } from "../../consensus/
 import type { Host } from "../process/index.ts";
 import { readingPages } from "./damage.ts";
 import { correctMembers } from "./older-release.ts";
-import { openPageFile } from "./page-file.ts";
+import { mendPageFile, openPageFile } from "./page-file.ts";
 import { openState, type StateParts } from "./state.ts";
 
 const LEADERS_FAULT =
@@ -44,6 +44,7 @@ export class LeaderSnapshots implements ReceivedPort {
         () => openState(file, parts),
         LEADERS_FAULT,
       );
+      await mendPageFile(file, db, logger);
       // A page file that ends before its snapshot is not corrected, since the caller refuses it.
       if (state.storedIndex >= index && isOfOlderRelease(state.members)) {
         await correctMembers(new Audit(state, snapshot, config), { state, pageFile: file, logger });

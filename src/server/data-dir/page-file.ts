@@ -1,4 +1,6 @@
-import { PageFile } from "../../storage/disk/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import type { Db } from "../../storage/bolt/index.ts";
+import { mend, PageFile } from "../../storage/disk/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 
@@ -28,4 +30,14 @@ export function openPageFile(
       return locked;
     },
   });
+}
+
+/**
+ * Mends a file of an earlier release. A member does so before it uses a file, so that neither its
+ * directory nor any of its snapshots can give etcd a flawed one.
+ */
+export async function mendPageFile(file: PageFile, db: Db, logger: Logger): Promise<void> {
+  const pages = await mend(file, db);
+  if (pages === 0) return;
+  logger.info("mended the database file, so that etcd can write to it", { path: file.path, pages });
 }

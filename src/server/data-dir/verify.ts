@@ -32,6 +32,8 @@ export interface Verified {
     readonly storedIndex: number;
     /** If false, only the structure of the file could be checked. */
     readonly hasChecksum: boolean;
+    /** If false, etcd could destroy the file by writing to it. A start of quord mends that. */
+    readonly isSafeForEtcd: boolean;
   };
   readonly log: { readonly path: string; readonly lastIndex: number; readonly isTorn: boolean };
 }
@@ -100,6 +102,7 @@ async function verifyDatabase(path: string, options: VerifyOptions): Promise<Ver
         bytes: db.sizeInPages * db.pageSize,
         ...position,
         hasChecksum: db.hasChecksum,
+        isSafeForEtcd: check.flaws.length === 0,
       };
     });
   } finally {

@@ -12,6 +12,7 @@ import {
   commitTo,
   createWal,
   type FileIo,
+  mend,
   type PageFile,
   SnapshotFiles,
   withPages,
@@ -27,7 +28,8 @@ const FIRST_TERM = 1;
 
 /**
  * Replaces the members in the database by those of the new cluster, raises the revision by
- * `revisionBump`, sets the applied index for the new log, and commits.
+ * `revisionBump`, sets the applied index for the new log, and commits. Every kind of restore ends
+ * here, so this also mends a file of an earlier release.
  */
 export async function rewriteDatabase(
   logger: RestoreLog,
@@ -46,6 +48,7 @@ export async function rewriteDatabase(
     storePosition(db.bucket("meta"), founding.members.length);
   });
   await commitTo(file, db);
+  await mend(file, db);
 }
 
 /** The revision of the last record in the bucket `key`; 0 if the bucket is empty. */

@@ -27,6 +27,7 @@ export {
 export { LockError, lockFile, openLocked } from "./lock.ts";
 export { makeDirectories } from "../../common/files/index.ts";
 export { MemoryFiles } from "./memory-files.ts";
+export { mend } from "./mend.ts";
 export { PageFiles } from "./page-files.ts";
 export { ReadThreads, type ReadThreadsOptions } from "./slow-reads/read-threads.ts";
 export { SnapshotFiles, type SnapshotFilesOptions } from "./snapshot-files.ts";

@@ -9,7 +9,7 @@ import {
   stringFlag,
 } from "../../../common/command-line/index.ts";
 import type { Db } from "../../../storage/bolt/index.ts";
-import { commitTo, withPages } from "../../../storage/disk/index.ts";
+import { commitTo, mend, withPages } from "../../../storage/disk/index.ts";
 import { changeDatabase, databasePath, type OpenDatabase } from "../database.ts";
 import { define } from "../define.ts";
 import {
@@ -91,6 +91,8 @@ async function migrateDatabase(
     await withPages(file, () => force(utl, db, target));
   }
   await commitTo(file, db);
+  // A migration prepares a directory for etcd.
+  await mend(file, db);
 }
 
 function currentVersion(utl: Utl, db: Db): SchemaVersion {

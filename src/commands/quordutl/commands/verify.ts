@@ -22,7 +22,8 @@ export const verify = define({
   long: `
 Reads the database file and the log of a member that is stopped, and compares
 them with their checksums. It changes nothing. The exit status is 1 if they are
-damaged, and 2 if they cannot be checked.`,
+damaged, and 2 if they cannot be checked. It also reports a database file that
+etcd must not open yet. That is no damage, so the status is 0.`,
   example: "quordutl verify default.etcd",
   flags: { "wal-dir": offering("directories", stringFlag("the log, if it has another place")) },
   run: async ({ args, context: utl }, flags) => {
@@ -39,7 +40,7 @@ damaged, and 2 if they cannot be checked.`,
       );
     }
     const found = await verified(utl, dir);
-    utl.out(utl.flags["write-out"] === "json" ? `${JSON.stringify(found)}\n` : textOf(found));
+    utl.out(utl.flags["write-out"] === "json" ? `${JSON.stringify(found)}\n` : textOf(found, dir));
   },
 });
 
@@ -57,12 +58,18 @@ async function verified(utl: Utl, dir: DataDir): Promise<Verified> {
   }
 }
 
-function textOf({ database, log }: Verified): string {
+function textOf({ database, log }: Verified, dir: DataDir): string {
   const content = `${formatBytes(database.bytes)}, revision ${database.revision}`;
   const verdict = database.hasChecksum
     ? `is intact (${content})`
     : `is well-formed (${content}), but a changed value would not show: ` +
       "etcd or an earlier quord wrote to it last, so it has no checksum";
   const torn = log.isTorn ? "; a start will cut off its last write, which is incomplete" : "";
-  return `${database.path} ${verdict}\n${log.path} is intact up to entry ${log.lastIndex}${torn}\n`;
+  const text = `${database.path} ${verdict}\n${log.path} is intact up to entry ${log.lastIndex}${torn}\n`;
+  if (database.isSafeForEtcd) return text;
+  return (
+    `${text}etcd could destroy this database file by writing to it, as with many files of quord 1.1.0 ` +
+    "and earlier. Before etcd opens it, start this version of quord on it once, or run " +
+    `"quordutl defrag --data-dir=${dir.path}".\n`
+  );
 }
