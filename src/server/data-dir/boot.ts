@@ -133,7 +133,6 @@ async function boot(
   const walOptions = { ...walOptionsFor(dir, options, host, metrics), mayBlock };
   const { wal, opened } = await openLog(found, walOptions);
   await settlePageFile(found, snapshots);
-  await mendPageFile(pageFile, db, logger);
   await maybeDefragment(pageFile, db, parts);
   logStore(logger, db, state.store);
   const restored = await restoreLog(state, opened, options);
@@ -195,10 +194,10 @@ async function openLog(
 
 /**
  * If the page file that was opened is a leader's snapshot, moves it into the place of the member's
- * outdated one. In any case syncs the page file.
+ * outdated one. In any case syncs the page file, and mends it.
  */
 async function settlePageFile(
-  { pageFile, outdated, log }: Examined,
+  { pageFile, db, outdated, log, parts }: Examined,
   snapshots: SnapshotFiles,
 ): Promise<void> {
   const index = log?.snapshot.index ?? 0;
@@ -207,6 +206,7 @@ async function settlePageFile(
     await outdated?.close();
   }
   await pageFile.secure();
+  await mendPageFile(pageFile, db, parts.logger);
 }
 
 function portsOf(

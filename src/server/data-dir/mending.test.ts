@@ -9,7 +9,7 @@ import { serverTest, testWith } from "../../../test/reliability/sim/scripted/clu
 import type { Server } from "../../../test/reliability/sim/scripted/server.ts";
 import { concatBytes, Prng } from "../../common/base/index.ts";
 import { RPC } from "../../wire/proto/index.ts";
-import { flawedCopy, hashOf } from "../../storage/bolt/flaws-testkit.ts";
+import { flawedCopy, hashOf } from "../../storage/bolt/check/testkit.ts";
 import { assertSound, ImageSource, imageOf } from "../../storage/bolt/testkit.ts";
 import { mend, PageFile, runSlices } from "../../storage/disk/index.ts";
 

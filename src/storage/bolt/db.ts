@@ -9,12 +9,12 @@ import {
   textToBytes,
 } from "../../common/base/index.ts";
 import { Bucket, EMPTY_BUCKET, FILL_PERCENT } from "./bucket.ts";
-import { Check } from "./check.ts";
+import { Check } from "./check/check.ts";
 import type { PagesCheck } from "./checksums.ts";
 import { PAGE_COST } from "./costs.ts";
 import { Cursor } from "./cursor.ts";
 import { BoltError } from "./errors.ts";
-import { type Flaw, mendFlaw } from "./flaws.ts";
+import { type Flaw, mendFlaw } from "./check/flaws.ts";
 import { findFreePages } from "./free-pages.ts";
 import { Freelist } from "./freelist.ts";
 import { bothMetas, type Meta, META_PAGES, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";

@@ -1,13 +1,13 @@
 /** What opening a file learns by walking its trees. */
 import { DamageError, type PageMiss, retry, type Slices } from "../../common/base/index.ts";
-import { readFreelist } from "./check.ts";
+import { readFreelist } from "./check/check.ts";
 import { BoltError } from "./errors.ts";
-import { type Flaw } from "./flaws.ts";
+import { type Flaw } from "./check/flaws.ts";
 import { FreePages } from "./freelist.ts";
 import { type Meta, NO_FREELIST } from "./meta.ts";
 import { pageOverflow } from "./page.ts";
 import { type Pager } from "./pager.ts";
-import { Walk } from "./walk.ts";
+import { Walk } from "./check/walk.ts";
 
 /**
  * Finds the pages that a commit does not use, and the flaws of the others, whose checksums and runs

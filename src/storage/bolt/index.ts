@@ -2,8 +2,8 @@
  * bolt: the file format of bbolt, as a state machine without I/O. A file is a tree of pages that
  * are never changed in place: a commit writes new pages beside the old ones, then one meta page
  * that refers to them, and a crash in between leaves the old tree whole. `Db` is the place to
- * begin, then `page.ts` for the bytes, `spill.ts` for a commit, `flaws.ts` for the rules that it
- * must keep, and `space/reclaimer.ts` for how the file gets smaller.
+ * begin, then `page.ts` for the bytes, `spill.ts` for a commit, `check/flaws.ts` for the rules
+ * that it must keep, and `space/reclaimer.ts` for how the file gets smaller.
  */
 export { Bucket } from "./bucket.ts";
 export { PageChecksums } from "./checksums.ts";

@@ -9,7 +9,7 @@ import { type Tree } from "./tree.ts";
  * Merges pages that deletes left too small, drops empty ones, and lowers a root with a single
  * child. Readers may read between its slices: each merge leaves the tree valid.
  *
- * Afterwards no open branch has only one child, as bbolt needs (`flaws.ts`):
+ * Afterwards no open branch has only one child, as bbolt needs (`check/flaws.ts`):
  *
  * 1. Such a branch is `thinned`, and stays so until it has a neighbour, with which it is merged.
  * 2. If it has none, its parent has only one child, too. The highest of these is merged, or is the

@@ -1,6 +1,6 @@
 import { assert, PageMiss, retry, type Slices } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
-import { type Check } from "./check.ts";
+import { type Check } from "./check/check.ts";
 import { type Commit, Db } from "./db.ts";
 import { type BoltError } from "./errors.ts";
 import { bitOf } from "./freelist.ts";
@@ -8,7 +8,7 @@ import { MemoryFile } from "./memory-file.ts";
 import { readMeta } from "./meta.ts";
 import { pageOverflow } from "./page.ts";
 import { Pager, type PageSource } from "./pager.ts";
-import { Walk } from "./walk.ts";
+import { Walk } from "./check/walk.ts";
 
 /** For tests: keeps only a few pages in memory. Every other page must be loaded first. */
 export class FlakySource implements PageSource {
@@ -56,7 +56,7 @@ export function checkOf(file: { open(): Db }): Check {
   return check;
 }
 
-/** Throws unless the newest commit of a file keeps all rules of `flaws.ts`. */
+/** Throws unless the newest commit of a file keeps all rules of `check/flaws.ts`. */
 export function assertSound(file: { open(): Db }): void {
   const { problems, flaws } = checkOf(file);
   const [fault] = [...problems, ...flaws.map(({ page, what }) => `page ${page}: ${what}`)];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Prng } from "../../../common/base/index.ts";
-import { flawOf } from "../flaws.ts";
+import { flawOf } from "../check/flaws.ts";
 import { type Commit, type Db, MemoryFile, type PageSource, type Space } from "../index.ts";
 import { keyOf as keyAt } from "../node.ts";
 import { childPage, isLeafPage, pageCount } from "../page.ts";

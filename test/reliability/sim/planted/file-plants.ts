@@ -36,5 +36,5 @@ export const FILE_PLANTS: readonly Plant[] = [
 
 /** The trees of the simulation are too shallow for them. This test changes deep ones at random. */
 export const FILE_PLANT_TESTS: Readonly<Record<string, string>> = Object.fromEntries(
-  FILE_PLANTS.map(({ name }) => [name, "src/storage/bolt/flaws.test.ts"]),
+  FILE_PLANTS.map(({ name }) => [name, "src/storage/bolt/check/flaws.test.ts"]),
 );

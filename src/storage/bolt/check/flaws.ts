@@ -20,19 +20,19 @@
  *
  * 7. The key for a page in its branch equals the page's first key. bbolt finds the element by that
  *    key. Otherwise it adds a second one, and the first refers to a free page (`node.spill`).
- * 8. A branch has at least two children, or bbolt panics for lack of a neighbour (`node.rebalance`).
+ * 8. A branch has at least two children, or bbolt panics when it merges one (`node.rebalance`).
  * 9. Only a root is empty, since an empty leaf has no key to be found by (`node.read`).
  * 10. An inline page has the number 0, or bbolt frees the page of that number (`node.spill`).
  *
  * bbolt assumes nothing of how full or how long a page is, or of where it lies. It splits a long
  * leaf before it writes it, and accepts a leaf with one key and a small bucket that is not inline.
  */
-import { compareBytes, copyBytes, EMPTY_BYTES } from "../../common/base/index.ts";
-import { childId, isLeaf, keyOf, openedChild } from "./node.ts";
-import { isLeafPage, pageCount, pageId } from "./page.ts";
-import { type Pager } from "./pager.ts";
-import { openLeaf, openPath, pathTo } from "./space/pass.ts";
-import { type Tree } from "./tree.ts";
+import { compareBytes, copyBytes, EMPTY_BYTES } from "../../../common/base/index.ts";
+import { childId, isLeaf, keyOf, openedChild } from "../node.ts";
+import { isLeafPage, pageCount, pageId } from "../page.ts";
+import { type Pager } from "../pager.ts";
+import { openLeaf, openPath, pathTo } from "../space/pass.ts";
+import { type Tree } from "../tree.ts";
 
 /** Where a page is in its tree. */
 export interface PagePosition {
@@ -72,8 +72,8 @@ function brokenRule(
 
 /**
  * Has the next commit end the flaw with this key. It is enough to open the page: `rebalance` merges
- * an open page with too few rows, and `Spill` gives it an exact key. A leaf may be long, so it stays
- * where it is, and only its key in the branch is set. Throws PageMiss.
+ * an open page with too few rows, and `Spill` gives it an exact key. A leaf may be long, so it
+ * stays where it is, and only its key in the branch is set. Throws PageMiss.
  */
 export function mendFlaw(tree: Tree, key: Uint8Array): void {
   const { pager } = tree;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { concatBytes, retry, type Slices } from "../../common/base/index.ts";
-import { BoltError, type Db, type Meta, NO_FREELIST, readMeta, writeMeta } from "./index.ts";
+import { concatBytes, retry, type Slices } from "../../../common/base/index.ts";
+import { BoltError, type Db, type Meta, NO_FREELIST, readMeta, writeMeta } from "../index.ts";
 import {
   BRANCH_PAGE,
   childPage,
@@ -12,8 +12,8 @@ import {
   pageCount,
   pageFlags,
   u32,
-} from "./page.ts";
-import { finish, ImageSource, imageOf, pagesInUse } from "./testkit.ts";
+} from "../page.ts";
+import { finish, ImageSource, imageOf, pagesInUse } from "../testkit.ts";
 
 const PAGE_BYTES = 1024;
 const RUNS = 100;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concatBytes, Prng, retry } from "../../common/base/index.ts";
-import { withSliceOf } from "../../common/base/testkit.ts";
-import { flawedCopy, hashOf } from "./flaws-testkit.ts";
-import { MemoryFile } from "./index.ts";
-import { checkOf, commitChecked, FlakySource, finish, ImageSource, imageOf } from "./testkit.ts";
+import { concatBytes, Prng, retry } from "../../../common/base/index.ts";
+import { withSliceOf } from "../../../common/base/testkit.ts";
+import { flawedCopy, hashOf } from "./testkit.ts";
+import { MemoryFile } from "../index.ts";
+import { checkOf, commitChecked, FlakySource, finish, ImageSource, imageOf } from "../testkit.ts";
 
 const PAGE_BYTES = 1024;
 const SEEDS = 40;

@@ -6,12 +6,12 @@ import {
   inSlices,
   SliceBudget,
   type Slices,
-} from "../../common/base/index.ts";
-import { bucketRoot } from "./bucket.ts";
-import { BoltError } from "./errors.ts";
+} from "../../../common/base/index.ts";
+import { bucketRoot } from "../bucket.ts";
+import { BoltError } from "../errors.ts";
 import { type Flaw, flawOf, type PagePosition } from "./flaws.ts";
-import { bitOf, wordsFor } from "./freelist.ts";
-import { keyOf, valueOf } from "./node.ts";
+import { bitOf, wordsFor } from "../freelist.ts";
+import { keyOf, valueOf } from "../node.ts";
 import {
   BUCKET_ELEMENT,
   childPage,
@@ -24,9 +24,9 @@ import {
   pageId,
   pageOverflow,
   valueBytes,
-} from "./page.ts";
-import { type Pager } from "./pager.ts";
-import { PAGE_COST, ROW_COST } from "./costs.ts";
+} from "../page.ts";
+import { type Pager } from "../pager.ts";
+import { PAGE_COST, ROW_COST } from "../costs.ts";
 
 /** A page to be visited. */
 interface Visit extends PagePosition {

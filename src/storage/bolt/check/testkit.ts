@@ -4,13 +4,13 @@ import {
   EMPTY_BYTES,
   type Prng,
   textToBytes,
-} from "../../common/base/index.ts";
-import { BUCKET_HEADER_BYTES } from "./bucket.ts";
-import { type Db } from "./db.ts";
-import { bothMetas, META_PAGES, NO_FREELIST } from "./meta.ts";
-import { nodeBytes } from "./node.ts";
-import { BUCKET_BIT, Rows } from "./rows.ts";
-import { fillPage } from "./spill.ts";
+} from "../../../common/base/index.ts";
+import { BUCKET_HEADER_BYTES } from "../bucket.ts";
+import { type Db } from "../db.ts";
+import { bothMetas, META_PAGES, NO_FREELIST } from "../meta.ts";
+import { nodeBytes } from "../node.ts";
+import { BUCKET_BIT, Rows } from "../rows.ts";
+import { fillPage } from "../spill.ts";
 
 /** An element of a page. `last` is the fourth number of its row (`Rows`). */
 interface Element {

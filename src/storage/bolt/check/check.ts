@@ -1,9 +1,9 @@
-import { PageMiss, retry, SliceBudget, type Slices } from "../../common/base/index.ts";
-import { WRONG_TOTAL } from "./checksums.ts";
-import { BoltError } from "./errors.ts";
+import { PageMiss, retry, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { WRONG_TOTAL } from "../checksums.ts";
+import { BoltError } from "../errors.ts";
 import { type Flaw } from "./flaws.ts";
-import { bitOf } from "./freelist.ts";
-import { type Meta, NO_FREELIST } from "./meta.ts";
+import { bitOf } from "../freelist.ts";
+import { type Meta, NO_FREELIST } from "../meta.ts";
 import {
   damaged,
   FREELIST_PAGE,
@@ -12,9 +12,9 @@ import {
   pageFlags,
   pageOverflow,
   u64,
-} from "./page.ts";
-import { type Pager } from "./pager.ts";
-import { ROW_COST } from "./costs.ts";
+} from "../page.ts";
+import { type Pager } from "../pager.ts";
+import { ROW_COST } from "../costs.ts";
 import { Walk } from "./walk.ts";
 
 /** The most problems that a check reports. Further ones are dropped. */
