@@ -61,3 +61,15 @@ test("peers may be silent for 600 hours, also between two requests", async (t) =
   for (const _ of [1, 2]) await (await fetch(url)).text();
   assert.deepEqual(warnings, []);
 });
+
+test("a peer whose host is not allowed gets no 403, which would tell it that it was removed", async (t) => {
+  const server = createPeerServer(Promise.resolve(undefined), { admits: () => false });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/raft`;
+  assert.equal(
+    (await fetch(url, { method: "POST", headers: { "X-Server-From": "a" } })).status,
+    421,
+  );
+  assert.equal((await fetch(url, { method: "POST" })).status, 403);
+});

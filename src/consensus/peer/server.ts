@@ -53,7 +53,7 @@ export interface PeerServerOptions {
    */
   readonly bootstrapping?: Promise<void>;
   readonly readTimeoutMs?: number;
-  /** A request that this function refuses gets 403. */
+  /** A request that this function refuses gets 403, or 421 if it is from a member. */
   readonly admits?: (request: IncomingMessage) => boolean;
   /** Set with a members file. Gives the report of this process, or undefined while it starts. */
   readonly report?: (() => string | undefined) | undefined;
@@ -76,7 +76,7 @@ export function createPeerServer(
   const { createServer } = process.getBuiltinModule("node:http");
   const options = { maxHeaderSize: HEAD_BYTES_MAX, noDelay: true };
   const server = createServer(options, (request, response) => {
-    if (!admits(request)) return refuse(response, 403, NO_PAGES, { Connection: "close" });
+    if (!admits(request)) return refuseForeign(request, response);
     if (request.url === REPORT_PATH && report !== undefined) return sendReport(response, report());
     const first = request.url === "/members" ? Promise.race([transport, bootstrapping]) : transport;
     void first.then((ready) => {
@@ -90,6 +90,11 @@ export function createPeerServer(
   server.keepAliveTimeout = Math.min(readTimeoutMs, IDLE_MS_MAX);
   server.requestTimeout = REQUEST_TIMEOUT_MS;
   return server;
+}
+
+/** A member takes 403 to mean that it was removed from the cluster, and stops. So it gets 421. */
+function refuseForeign({ headers }: IncomingMessage, response: ServerResponse): void {
+  refuse(response, "x-server-from" in headers ? 421 : 403, NO_PAGES, { Connection: "close" });
 }
 
 function sendReport(response: ServerResponse, report: string | undefined): void {
