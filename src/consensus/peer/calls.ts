@@ -41,7 +41,7 @@ async function ask<T>(route: PeerRoute, question: Question, read: Read<T>): Prom
   for (const url of route.urls) {
     try {
       const timeoutMs = Math.max(1, until - performance.now());
-      const reply = await call({ ...route, ...question, url, timeoutMs }).catch(
+      const reply = await call({ ...route, ...question, url, timeoutMs, isIdempotent: true }).catch(
         (error: unknown) => {
           throw notReached(route, question, { url, error });
         },

@@ -14,7 +14,7 @@ export const PIPELINE_BYTES_MAX = 16 * 1024 * 1024;
 /** Limit of a request. etcd waits until TCP reports an error. */
 const POST_TIMEOUT_MS = 10_000;
 
-/** Sends each message in a POST while there is no stream to the peer. */
+/** Sends each message in a POST while there is no stream to the peer, and at most once. */
 export class Pipeline {
   readonly #local: Local;
   readonly #remote: Remote;
@@ -88,6 +88,8 @@ export class Pipeline {
         identity: this.#local.identity,
         dialTimeoutMs: this.#local.dialTimeoutMs,
         timeoutMs: POST_TIMEOUT_MS,
+        // The leader would append a forwarded proposal twice, and both entries would be applied.
+        isIdempotent: false,
         signal: this.#stop.signal,
       });
       failure = checkPosted(this.#local, this.#remote, reply);

@@ -105,6 +105,7 @@ export class Prober {
       identity: this.#local.identity,
       dialTimeoutMs: this.#local.dialTimeoutMs,
       timeoutMs: INTERVAL_MS,
+      isIdempotent: true,
       bytesMax: PROBE_BYTES_MAX,
       signal: this.#stop.signal,
     });

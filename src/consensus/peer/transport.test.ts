@@ -697,3 +697,24 @@ test("requests of clients are not forwarded with reserved descriptors, but the m
     ["unreached", "unreached", "unreached", "value"],
   );
 });
+
+test("a proposal is not posted again if its connection breaks before the answer", async () => {
+  const [a, b] = [await start(0xan), await start(0xbn)];
+  a.transport.meet(b.id, [b.url]);
+  const served = new Set<Socket>();
+  b.server.prependListener("request", ({ socket }: IncomingMessage, response: ServerResponse) => {
+    if (served.has(socket)) Object.assign(response, { end: () => socket.destroy() });
+    served.add(socket);
+  });
+  let sent = 0;
+  while (![...served].some(({ destroyed }) => destroyed)) {
+    const answered = [...a.transport.metrics.sentBytes].join();
+    a.transport.send([messageOf({ type: MESSAGE_TYPE.prop, from: a.id, to: b.id })]);
+    sent++;
+    await until(
+      () =>
+        a.inbox.unreachable.length > 0 || [...a.transport.metrics.sentBytes].join() !== answered,
+    );
+  }
+  assert.equal(b.inbox.received.length, sent);
+});

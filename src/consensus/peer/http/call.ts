@@ -17,6 +17,8 @@ export interface Call {
   readonly dialTimeoutMs: number;
   /** The limit for the whole request. */
   readonly timeoutMs: number;
+  /** Whether the request may arrive twice. A reset does not show that it has not arrived. */
+  readonly isIdempotent: boolean;
   /** Longest answer. A longer one is an error. */
   readonly bytesMax?: number;
   readonly signal?: AbortSignal | undefined;
@@ -75,7 +77,7 @@ async function openWithinBudget(target: Target, options: OpenOptions): Promise<S
 
 /**
  * Sends a request over HTTP/1.1. Rejects if there is no answer in time. If the peer resets a reused
- * connection, the request is repeated once on a new one; all requests here are safe to repeat.
+ * connection, an idempotent request is repeated once on a new one.
  */
 export async function call(options: Call): Promise<Reply> {
   try {
@@ -101,7 +103,7 @@ function attempt(options: Call): Promise<Reply> {
   request.on("error", (error) => {
     timer.stop();
     const isStale = request.reusedSocket && (error as NodeJS.ErrnoException).code === "ECONNRESET";
-    reject(isStale ? new StaleConnection() : error);
+    reject(isStale && options.isIdempotent ? new StaleConnection() : error);
   });
   request.on("response", (response) => {
     readReply(response, options.bytesMax ?? REPLY_BYTES_MAX, (reply) => {
@@ -115,7 +117,7 @@ function attempt(options: Call): Promise<Reply> {
 }
 
 /** Begins a request. The caller writes the body and handles errors. */
-export function begin(options: Omit<Call, "timeoutMs">): ClientRequest {
+export function begin(options: Omit<Call, "timeoutMs" | "isIdempotent">): ClientRequest {
   const { request: openRequest } = process.getBuiltinModule("node:http");
   const target = targetOf(options.url);
   const { place } = target;
