@@ -12,7 +12,7 @@ const STALL_MS = 2000;
 export const TOO_MANY_BODIES = "too many long request bodies are under way";
 
 /** The long bodies of the whole process. */
-const uploads = new Uploads();
+export const uploads: Uploads = new Uploads();
 
 /** The connection or stream that brings a body. Bytes may still arrive after `pause`. */
 export type BodySource = Pick<Upload, "pause" | "resume">;

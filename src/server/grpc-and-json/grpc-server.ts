@@ -47,6 +47,8 @@ export interface GrpcServerOptions {
   readonly onCall: CallHandler;
   /** Longest request message. etcd's is `--max-request-bytes` + 512 KiB. */
   readonly messageBytesMax?: number;
+  /** See `GrpcServiceOptions.isMemoryScarce`. */
+  readonly isMemoryScarce?: () => boolean;
   /** Open calls of one connection. */
   readonly streamsMax?: number;
   readonly keepalive?: KeepaliveOptions;
@@ -93,6 +95,7 @@ export class GrpcServer {
       stats: options.stats,
       onCall: options.onCall,
       messageBytesMax: options.messageBytesMax ?? DEFAULTS.messageBytesMax,
+      isMemoryScarce: options.isMemoryScarce,
       gzip,
       nowMs: performance.now(),
     });

@@ -1,6 +1,6 @@
 /** Takes the requests of clients off their connections: gRPC, JSON, WebSockets and plain pages. */
 export { Access, apiCorsFields, hasKnownHost, isFromPage } from "./access.ts";
-export { TOO_MANY_BODIES } from "./body.ts";
+export { TOO_MANY_BODIES, uploads } from "./body.ts";
 export {
   type Exchange,
   type Fields,

@@ -98,3 +98,20 @@ test("slow uploads that take turns all arrive", async (t) => {
   }
   assert.equal(open.size, 0);
 });
+
+for (const isMemoryShort of [false, true]) {
+  const outcome = isMemoryShort ? "get no more memory while that is short" : "all arrive in 3 s";
+  test(`uploads behind a proxy that stops at the first paused one ${outcome}`, async (t) => {
+    const time = new MockTimers(t);
+    const uploads = new Uploads();
+    uploads.isMemoryShort = () => isMemoryShort;
+    const clients = start(uploads, 100, MIB / 16);
+    const parts = Array.from({ length: 31 }, () => clients).flat();
+    for (let round = 0; round < 12; round++) {
+      while (parts[0]?.state === "sending") parts.shift()!.send(MIB / 16);
+      await time.pass(250);
+    }
+    assert.equal(countOf(clients, "dropped"), 0);
+    assert.ok(isMemoryShort ? parts.length > 2000 : parts.length === 0, `${parts.length} are left`);
+  });
+}

@@ -16,6 +16,8 @@ const LENDING_BYTES = 64 * MIB;
 const HELD_BYTES_MAX = 128 * MIB;
 /** Memory for uploads that wait. Over HTTP/2, each connection sends a window before it stops. */
 const PAUSED_BYTES_MAX = 256 * MIB;
+/** How far `#resumeAll` may raise the bounds. HAProxy allows 100 streams, whose bodies have 2 MiB. */
+const EXTRA_BYTES_MAX = 200 * MIB;
 
 /** A long request body, as `Uploads` sees it. */
 export interface Upload {
@@ -51,6 +53,8 @@ class Group {
  * the others wait. At the bounds, the uploads that have been silent longest are dropped.
  */
 export class Uploads {
+  /** While this is true, the bounds are not raised. */
+  isMemoryShort = (): boolean => false;
   readonly #arriving = new Group();
   readonly #paused = new Group();
   readonly #taken = new Group();
@@ -58,19 +62,28 @@ export class Uploads {
   readonly #queue = new Set<Upload>();
   /** The uploads that have a slot, each with the timer that checks its progress. */
   readonly #slots = new Map<Upload, Timer>();
+  /** How often an upload was completed, or has passed two checks of its slot in a row. */
+  #advances = 0;
+  /** Added to the bounds until the uploads fit into `FREE_BYTES` again. */
+  #extraBytes = 0;
 
   /** Call this when bytes have arrived. It may pause this upload, and drop any. */
   grew(upload: Upload): void {
     const isPaused = this.#paused.lengths.has(upload);
     (isPaused ? this.#paused : this.#arriving).count(upload);
-    const bytes = this.#arriving.bytes + this.#paused.bytes + this.#taken.bytes;
-    if (bytes > FREE_BYTES && !isPaused && !this.#slots.has(upload)) this.#pause(upload);
-    this.#shed(this.#paused, Math.max(PAUSED_BYTES_MAX, upload.bytesMax));
-    this.#shed(this.#arriving, Math.max(HELD_BYTES_MAX - this.#taken.bytes, upload.bytesMax));
+    const extra = this.#extraBytes;
+    if (this.#bytes > FREE_BYTES + extra && !isPaused && !this.#slots.has(upload))
+      this.#pause(upload);
+    this.#shed(this.#paused, Math.max(PAUSED_BYTES_MAX + extra, upload.bytesMax));
+    this.#shed(
+      this.#arriving,
+      Math.max(HELD_BYTES_MAX + extra - this.#taken.bytes, upload.bytesMax),
+    );
   }
 
   /** A handler has the complete body, so it cannot be dropped any more. */
   taken(upload: Upload): void {
+    this.#advances++;
     if (this.#arriving.delete(upload)) this.#taken.count(upload);
     this.#freeSlot(upload);
   }
@@ -78,7 +91,22 @@ export class Uploads {
   remove(upload: Upload): void {
     for (const group of [this.#arriving, this.#paused, this.#taken]) group.delete(upload);
     this.#queue.delete(upload);
+    if (this.#bytes <= FREE_BYTES) this.#extraBytes = 0;
     this.#freeSlot(upload);
+  }
+
+  get #bytes(): number {
+    return this.#arriving.bytes + this.#paused.bytes + this.#taken.bytes;
+  }
+
+  /**
+   * Lets `FREE_BYTES` more arrive, because no upload advances. Behind a proxy, one that is paused
+   * can block all others of its client. At the limit they advance slowly, as the slots rotate.
+   */
+  #resumeAll(): void {
+    if (this.#paused.bytes === 0 || this.#bytes > EXTRA_BYTES_MAX || this.isMemoryShort()) return;
+    this.#extraBytes = Math.max(this.#extraBytes, this.#bytes);
+    for (const upload of Array.from(this.#paused.lengths.keys())) this.#resume(upload);
   }
 
   #pause(upload: Upload): void {
@@ -128,12 +156,18 @@ export class Uploads {
     upload.resume();
   }
 
-  #giveSlot(upload: Upload): void {
+  #giveSlot(upload: Upload, checksPassed = 0): void {
     const dueBytes = upload.length + PROGRESS_BYTES;
+    const advances = this.#advances;
     const check = (): void => {
-      // The next uploads may have stalled as well, so the slot goes to the newest.
-      if (upload.length < dueBytes) return this.#freeSlot(upload, [...this.#queue].toReversed());
-      this.#giveSlot(upload);
+      if (upload.length < dueBytes) {
+        if (this.#advances === advances) this.#resumeAll();
+        // The next uploads may have stalled as well, so the slot goes to the newest.
+        return this.#freeSlot(upload, [...this.#queue].toReversed());
+      }
+      // The first check can be passed with what a blocked proxy had in its buffers.
+      if (checksPassed > 0) this.#advances++;
+      this.#giveSlot(upload, checksPassed + 1);
       this.#lendSpareSlot();
     };
     this.#slots.set(upload, after(PROGRESS_MS, check).unref());

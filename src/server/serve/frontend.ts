@@ -44,6 +44,7 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
     ...grpcOptions(config, member),
     stats,
     onCall: onGrpcCall,
+    isMemoryScarce: () => memory.hasReached("scarce"),
     pauseMsOf: (address) => api.pauseMsOf(address),
     onError,
   });

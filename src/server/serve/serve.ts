@@ -9,6 +9,7 @@ import type { Member } from "../../consensus/member/index.ts";
 import { askVersions, type Bootstrap, bootstrap, checkVersions } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
 import type { Damage } from "../data-dir/index.ts";
+import { uploads } from "../grpc-and-json/index.ts";
 import type { LinksPort, Situation } from "../members-file/index.ts";
 import {
   nameFields,
@@ -213,6 +214,7 @@ async function openServer(
   const { dataDir, walDir } = config;
   const dir = await prepareDataDir({ dataDir, walDir, warn: (text) => logger.warn(text) });
   spareMemory.bytesMax = memory.spareBytes;
+  uploads.isMemoryShort = () => memory.hasReached("short");
   const fitting = { ...config, ...memory.fit(config) };
   await guard.read(dir.wal);
   const directoryId = (): string | undefined => guard.directoryId;

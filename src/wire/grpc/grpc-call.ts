@@ -248,10 +248,19 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     }
     this.#reader ??= new MessageReader();
     const { largeRequests } = this.#connection;
-    if (this.#large !== undefined) largeRequests.advanced(this.#large);
+    if (this.#large !== undefined && largeRequests.mustRefuse(this.#large)) {
+      return this.end(fail("tooManyRequests"));
+    }
     this.#reader.feed(bytes, start, end, this);
-    if (this.#takesInput) this.#account(this.#reader.bufferedBytes);
-    if (this.#connection.partialBytes > PARTIAL_BYTES_MAX + largeRequests.reservedBytes) {
+    if (this.#takesInput) {
+      const { bufferedBytes } = this.#reader;
+      this.#account(bufferedBytes);
+      if (this.#large !== undefined) largeRequests.advanced(this.#large, bufferedBytes);
+    }
+    const isOverfull =
+      this.#connection.partialBytes > PARTIAL_BYTES_MAX + largeRequests.coveredBytes;
+    // A call that holds nothing may have been served already.
+    if (isOverfull && this.#partialBytes > 0) {
       this.end({ code: Code.resourceExhausted, message: "grpc: too many unfinished messages" });
     }
   }

@@ -23,7 +23,10 @@ class Server {
   /** The lengths of the puts that the handler has got. */
   readonly served: number[] = [];
   onCall: (call: ServerCall) => void = ignore;
+  isMemoryScarce = false;
+  #nowMs = 0;
   readonly service = new GrpcService({
+    isMemoryScarce: (): boolean => this.isMemoryScarce,
     methods: new Set([PUT, ECHO]),
     writeMethods: new Set([PUT]),
     onCall: (call) => {
@@ -48,6 +51,11 @@ class Server {
 
   run(): void {
     for (const link of this.links) link.run();
+  }
+
+  /** Ends the pause between two pings. */
+  wait(): void {
+    this.service.expire((this.#nowMs += 50));
   }
 
   answerAll(): void {
@@ -87,12 +95,12 @@ class Link {
     return calls;
   }
 
-  /** Begins a put of 1 MiB, and sends only `bytes` of it. */
-  stall(bytes: number): Stream<GrpcClientCall> {
+  /** Begins a put of `length`, and sends only `bytes` of it. */
+  stall(bytes: number, length = MIB): Stream<GrpcClientCall> {
     const call = new GrpcClientCall(this.client, PUT, {}, this.#events);
     const stream = this.client.http.open(this.client.requestFields(call), false);
     stream.owner = call;
-    this.client.http.sendData(stream, messagePrefix(0, MIB), BYTES.subarray(0, bytes), "owned");
+    this.client.http.sendData(stream, messagePrefix(0, length), BYTES.subarray(0, bytes), "owned");
     return stream;
   }
 
@@ -203,7 +211,7 @@ test("deferred puts delay no other put, and are served once they are admitted", 
   assert.deepEqual([server.served.length, server.service.largeWrites.long.heldBytes], [40, 0]);
 });
 
-test("stalled puts delay no other connection, and their own only for some ticks", () => {
+test("stalled puts delay no other connection, and their own only for some pings", () => {
   const server = new Server();
   const link = server.connect();
   for (let i = 0; i < 30; i++) link.stall(MIB - 1);
@@ -212,7 +220,7 @@ test("stalled puts delay no other connection, and their own only for some ticks"
   server.run();
   assert.deepEqual(server.served, [MIB]);
   for (let i = 0; i < 6; i++) {
-    link.server.tick(0);
+    server.wait();
     link.run();
   }
   assert.deepEqual(server.served, [MIB, 200_000]);
@@ -309,4 +317,68 @@ test("a connection that a grant closes, for its unread output, keeps no share of
   server.unanswered[0]!.end(CANCELED);
   assert.equal(link.server.closeReason?.text, "output is not read");
   assert.deepEqual([server.service.largeWrites.long.heldBytes, link.server.canStep], [0, false]);
+});
+
+/** Interleaves the parts of puts, and sends nothing while one is held, as HAProxy 2.6 does. */
+function putThroughProxy(server: Server, puts: { count: number; bytes: number }): Link {
+  const link = server.connect();
+  const streams = Array.from({ length: puts.count }, () => link.stall(0, puts.bytes));
+  let waits = 0;
+  for (const stream of Array.from({ length: 4 }, () => streams).flat()) {
+    link.client.http.sendData(stream, NOTHING, BYTES.subarray(0, puts.bytes / 4), "owned");
+    for (server.answerAll(); !stream.closed && stream.queuedBytes > 0; server.answerAll()) {
+      assert.ok(++waits < 20, "the puts hang");
+      server.wait();
+    }
+  }
+  return link;
+}
+
+for (const [count, bytes] of [
+  [80, 600_000],
+  [100, 1_500_000],
+  [1000, 100_000],
+  [3, 30 * MIB],
+] as const) {
+  test(`${count} puts of ${bytes} bytes pass a proxy that blocks at a held stream`, () => {
+    const server = new Server();
+    assert.deepEqual(putThroughProxy(server, { count, bytes }).ends, Array(count).fill(""));
+    assert.equal(server.service.largeWrites.arrivedBytes, 0);
+  });
+}
+
+test("without room for all puts of such a proxy, some are refused and none hangs", () => {
+  const [scarce, full] = [new Server(), new Server()];
+  scarce.isMemoryScarce = true;
+  full.service.largeWrites.arrivedBytes = 1024 * MIB;
+  for (const server of [scarce, full]) {
+    const { ends, peakBytes } = putThroughProxy(server, { count: 80, bytes: MIB });
+    assert.deepEqual(
+      [ends.length, new Set(ends)],
+      [80, new Set(["", "etcdserver: too many requests"])],
+    );
+    assert.ok(peakBytes < 9 * MIB, `${peakBytes} bytes`);
+  }
+});
+
+test("a client that is paused or distant gets no larger reservation", () => {
+  const server = new Server();
+  const link = server.connect();
+  for (let i = 0; i < 30; i++) link.stall(0);
+  link.run();
+  for (let i = 0; i < 30; i++) server.wait();
+  assert.equal(link.server.largeRequests.reservedBytes, 8 * MIB);
+});
+
+test("shorter puts that advance do not hide a stall of long ones", () => {
+  const server = new Server();
+  const link = server.connect();
+  for (let i = 0; i < 8; i++) link.stall(0);
+  link.put(MIB);
+  for (let i = 0; i < 4; i++) {
+    link.put(100_000);
+    server.wait();
+    server.answerAll();
+  }
+  assert.ok(server.served.includes(MIB));
 });

@@ -116,6 +116,9 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
   get largeRequests(): LargeRequests {
     return (this.#largeRequests ??= new LargeRequests({
       server: this.#service.largeWrites,
+      isMemoryScarce: this.#service.options.isMemoryScarce,
+      deadlines: this.#service.deadlines,
+      ping: (answered) => this.#http.streamWindows.confirmGrants(() => answered(this.#nowMs)),
       windows: this.#http.streamWindows,
       wantsTurn: this.#wantsTurn,
     }));

@@ -1,6 +1,6 @@
 import type { CallHandler } from "./call.ts";
 import { Deadlines } from "./deadlines.ts";
-import { serverSemaphores, type SizeClasses } from "./large-requests.ts";
+import { type LargeWrites, newLargeWrites } from "./large-requests.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { MethodStats } from "./method-stats.ts";
 import { Code, type GrpcStatus, quote } from "./status.ts";
@@ -31,6 +31,8 @@ export interface GrpcServiceOptions {
   readonly onCall: CallHandler;
   /** Longest request message, before and after decompression. */
   readonly messageBytesMax: number;
+  /** While this is true, no connection gets more than its usual memory for large messages. */
+  readonly isMemoryScarce?: (() => boolean) | undefined;
   readonly gzip: Gzip;
   readonly nowMs: number;
 }
@@ -39,7 +41,7 @@ export interface GrpcServiceOptions {
 export class GrpcService {
   readonly options: GrpcServiceOptions;
   readonly deadlines: Deadlines;
-  readonly largeWrites: SizeClasses = serverSemaphores();
+  readonly largeWrites: LargeWrites = newLargeWrites();
   readonly #services = new Set<string>();
 
   constructor(options: GrpcServiceOptions) {

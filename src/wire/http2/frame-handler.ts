@@ -168,11 +168,12 @@ export class FrameHandler<Owner> implements FrameSink {
   }
 
   #ping(flags: number, id: number, bytes: Uint8Array, start: number, end: number): void {
-    const { role, pings, shutdown, streams, control } = this.#parts;
+    const { role, pings, shutdown, streams, streamWindows, control } = this.#parts;
     if (id !== 0) violation("PING on a stream");
     requireLength(end - start, 8);
     if ((flags & Flag.ack) !== 0) {
       if (shutdown.isAnswered(bytes, start)) this.#connection.nameLastStream();
+      else streamWindows.pingAnswered(bytes.subarray(start, end));
       return;
     }
     if (pings?.permits(this.#connection.nowMs, streams.size) === false) {

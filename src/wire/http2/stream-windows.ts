@@ -1,3 +1,4 @@
+import { equalBytes, textToBytes } from "../../common/base/index.ts";
 import type { ControlFrames } from "./control-frames.ts";
 import { Setting } from "./frames.ts";
 import { SMALL_STREAM_WINDOW_BYTES, STREAM_WINDOW_BYTES } from "./limits.ts";
@@ -9,6 +10,8 @@ import type { StreamTable } from "./stream-table.ts";
  * client of quord 0.2.0 takes 1,000 grants in a row for a flood.
  */
 const UNUSED_GRANTS_MAX = 256;
+/** The payload of the ping of `confirmGrants`. */
+const GRANTS_PING = textToBytes("granted?");
 
 /**
  * Decides how much the peer may send on each stream.
@@ -27,6 +30,8 @@ export class StreamWindows<Owner> {
   /** Streams that have used up their window and wait for a grant, oldest first. */
   readonly #exhausted = new Set<Stream<Owner>>();
   readonly #unusedGrants = new Set<Stream<Owner>>();
+  /** One callback for each unanswered ping, oldest first. */
+  readonly #unconfirmed: (() => void)[] = [];
   #initialBytes = STREAM_WINDOW_BYTES;
 
   constructor(streams: StreamTable<Owner>, control: ControlFrames, flushSoon: () => void) {
@@ -56,6 +61,17 @@ export class StreamWindows<Owner> {
 
   release(stream: Stream<Owner>): void {
     if (this.#held.delete(stream)) this.#refillInTurn(stream);
+  }
+
+  /** Calls `confirmed` once the peer has seen all grants so far. Each caller has one call at a time. */
+  confirmGrants(confirmed: () => void): void {
+    this.#unconfirmed.push(confirmed);
+    this.#control.ping(GRANTS_PING, 0);
+    this.#flushSoon();
+  }
+
+  pingAnswered(payload: Uint8Array): void {
+    if (equalBytes(payload, GRANTS_PING)) this.#unconfirmed.shift()?.();
   }
 
   /** Call this after each DATA frame. */
