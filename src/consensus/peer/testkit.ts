@@ -102,6 +102,8 @@ export class FakeInbox implements PeerInbox {
     this.#changed();
   }
 
+  reportRemoved(): void {}
+
   reportGone(id: bigint): void {
     this.gone.push(id);
     this.#changed();

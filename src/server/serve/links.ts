@@ -94,7 +94,10 @@ export class Links {
       identity: { client: () => this.#identity.client(), localAddress },
       guard: this.guard,
       logger: this.#logger,
-      onRemoved: this.remove,
+      onRemoved: (): void => {
+        inbox.reportRemoved?.();
+        this.remove();
+      },
       // With a members file, a member that takes itself for removed gives up its data.
       ignoresForbidden: this.#config.membersFile !== undefined,
     };
