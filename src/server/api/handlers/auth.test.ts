@@ -44,3 +44,14 @@ serverTest("the name of a user has a limit", async ({ leader }) => {
     ["ok", "nameTooLong"],
   );
 });
+
+serverTest("a name that etcd cannot store stays out of the log", async ({ leader, sleep }) => {
+  await sleep(1000);
+  const { appliedIndex } = leader.member.state;
+  for (const name of ["n".repeat(NAME_BYTES_MAX + 1), "é".repeat(NAME_BYTES_MAX / 2 + 1)]) {
+    assert.equal(await leader.outcome(Auth.RoleAdd, { name }), "nameTooLong");
+    for (const options of [{ noPassword: false }, { noPassword: true }])
+      assert.equal(await leader.outcome(Auth.UserAdd, { name, options }), "nameTooLong");
+  }
+  assert.equal(leader.member.state.appliedIndex, appliedIndex);
+});

@@ -1,3 +1,4 @@
+import { textToBytes } from "../../../common/base/index.ts";
 import {
   api,
   decodeMessage,
@@ -38,7 +39,6 @@ export const disable = change(REQUEST.authDisable, api.AuthDisableRequest);
 export const userDelete = change(REQUEST.authUserDelete, api.AuthUserDeleteRequest);
 export const grantRole = change(REQUEST.authUserGrantRole, api.AuthUserGrantRoleRequest);
 export const revokeRole = change(REQUEST.authUserRevokeRole, api.AuthUserRevokeRoleRequest);
-export const roleAdd = change(REQUEST.authRoleAdd, api.AuthRoleAddRequest);
 export const roleDelete = change(REQUEST.authRoleDelete, api.AuthRoleDeleteRequest);
 export const grantPermission = change(
   REQUEST.authRoleGrantPermission,
@@ -50,6 +50,20 @@ export const revokePermission = change(
 );
 
 /**
+ * Invariant: no entry of this member adds a name that is too long for a key of the page file. quord
+ * would refuse it when it is applied, but each member of etcd would exit.
+ */
+function isTooLong(name: string): boolean {
+  return name.length > NAME_BYTES_MAX || textToBytes(name).length > NAME_BYTES_MAX;
+}
+
+export function roleAdd(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { name } = decodeMessage(api.AuthRoleAddRequest, bytes);
+  if (isTooLong(name)) call.fail(fail("nameTooLong"));
+  else context.proposeAs(call.caller, REQUEST.authRoleAdd, bytes, call);
+}
+
+/**
  * Adds a user. As in etcd, `password` is hashed even if it is empty (unless `noPassword` is set),
  * and the client's `hashedPassword` is ignored.
  */
@@ -59,7 +73,8 @@ export function userAdd(context: HandlerContext, bytes: Uint8Array, call: UnaryC
     const request = encodeMessage(api.AuthUserAddRequest, { name, options, hashedPassword });
     context.proposeAs(call.caller, REQUEST.authUserAdd, request, call);
   };
-  if (options?.noPassword) propose("");
+  if (isTooLong(name)) call.fail(fail("nameTooLong"));
+  else if (options?.noPassword) propose("");
   else withHash(context, call, { name, password }, propose);
 }
 
