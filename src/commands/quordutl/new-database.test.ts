@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
+import { PageFile, runSlices } from "../../storage/disk/index.ts";
 import { BUMPED_REVISION_MAX } from "../../state/apply/index.ts";
+import { foundCluster, rewriteDatabase, SILENT_LOG } from "../../server/restore/index.ts";
+import { ROOT } from "../../../test/lib/binaries.ts";
 import { freshDir, startMember } from "../../../test/lib/processes.ts";
 import { databasePath } from "./database.ts";
 import { runUtl } from "./testkit.ts";
@@ -35,4 +39,22 @@ test("bumps of restores and takeovers add up to the limit, at which a member ser
   const init = { method: "POST", body: JSON.stringify({ key: btoa("k") }) };
   const reply = await fetch(`http://${member.endpoint}/v3/kv/put`, init);
   assert.match(await reply.text(), /"revision":"9006000000000001"/);
+});
+
+test("a directory that etcdutl has bumped too far is refused with the reason", async () => {
+  const { dir } = await restore(empty, 1);
+  const url = "http://localhost:2380";
+  const flags = { name: "a", initialCluster: `a=${url}`, advertisedPeerUrls: [url] };
+  const founding = await foundCluster(SILENT_LOG, { ...flags, token: "etcd-cluster" });
+  const file = await PageFile.open(databasePath(dir), {});
+  const db = await file.openDb();
+  await runSlices(file, db.recoverFreePages());
+  await rewriteDatabase(SILENT_LOG, { file, db }, founding, 1.8e18);
+  await file.close();
+  for (const said of [
+    (await restore(dir, 1)).err,
+    (await runUtl(["takeover", dir, "--force"])).err,
+    String(spawnSync(join(ROOT, "bin/quord"), ["preflight", `--data-dir=${dir}`]).stdout),
+  ])
+    assert.match(said, /the highest that quord supports/);
 });

@@ -14,7 +14,7 @@ import {
   walExists,
   withPages,
 } from "../../storage/disk/index.ts";
-import { type State, storedIndexOf } from "../../state/apply/index.ts";
+import { checkStoredRevision, type State, storedIndexOf } from "../../state/apply/index.ts";
 import type { ClusterMember } from "../../state/cluster/index.ts";
 import type { Config } from "../config/index.ts";
 import { machine } from "../process/index.ts";
@@ -135,7 +135,9 @@ async function readPageFile(path: string, config: Config): Promise<State> {
     const logger = new Logger({ level: "fatal" });
     const parts = { config, logger, ids: NO_IDS, time: machine().time, onRevision: () => {} };
     return await readingPages(path, async () => {
-      const state = newState(await file.openDb(), parts);
+      const db = await file.openDb();
+      const state = newState(db, parts);
+      await withPages(file, () => checkStoredRevision(db));
       await withPages(file, () => state.members.restore());
       await runSlices(file, state.auth.restore());
       await withPages(file, () => state.restore());
