@@ -193,6 +193,11 @@ function withoutRole(user: api.User, role: string): api.User {
  * The permissions of a role after `perm` is granted. If the first permission with the same start
  * key also has the same range end, `perm` replaces it. Otherwise `perm` is added, so the same range
  * may occur twice, as in etcd.
+ *
+ * This sort is stable, and Go's is not above twelve items. It must stay so, because the logs and
+ * backups of earlier releases are replayed with it. Invariant: a role has the same set of
+ * permissions as on etcd, unless a range is granted again, with another type, while a second range
+ * has its start key. Only then does the order decide between replacing and adding.
  */
 function granted(permissions: readonly api.Permission[], perm: api.Permission): api.Permission[] {
   const first = permissions.findIndex(({ key }) => equalBytes(key, perm.key));

@@ -73,6 +73,33 @@ const LAGGING_FLAGS = [
 ];
 const lagging = testWith({ size: 3, flags: LAGGING_FLAGS });
 
+lagging("a backup and a defragmentation outlive a snapshot from the leader", async (cluster) => {
+  const { leader, follower, until, sleep } = cluster;
+  await write(cluster, 20);
+  const { member } = follower;
+  const [early, late] = await Promise.all([member.openSnapshot(), member.openSnapshot()]);
+  const { pageSize, freePages, waitingPages } = member.db;
+  const before = await early.read(early.sizeBytes).finally(() => early.close());
+  await compact(follower, true);
+  const defragmenting = follower.outcome(Maintenance.Defragment, {});
+  await until(() => member.db.isDefragmenting);
+  cluster.isolate(follower);
+  await write(cluster, 30);
+  await compact(leader, false);
+  cluster.network.mendAll();
+  assert.equal(await defragmenting, "ok");
+  await write(cluster, 5);
+  await sleep(1000);
+  const after = await late.read(late.sizeBytes).finally(() => late.close());
+  const changed = new Set<number>();
+  for (let at = 0; at < before.length; at++)
+    if (before[at] !== after[at]) changed.add(Math.floor(at / pageSize));
+  assert.ok(changed.size <= freePages + waitingPages, "only unused pages may be written anew");
+  const hashOf = async (server: Server) => (await server.call(Maintenance.HashKV, {})).hash;
+  assert.equal(await hashOf(follower), await hashOf(leader));
+  assert.equal(member.db.pins, 0);
+});
+
 /** Makes `server` need a snapshot, and receive it so slowly that updates fill the store meanwhile. */
 async function lagOnSlowLink(cluster: Cluster, server: Server, t: TestContext): Promise<void> {
   cluster.isolate(server);

@@ -35,6 +35,9 @@ function pauseAfterSlice(sliceMs: number, { mayTakeLong }: { mayTakeLong: boolea
 /**
  * Decides when the work of the store's compactions is done: a batch of records, a pause, the next
  * batch. The applier calls each step between entries. `Compactions` in `mvcc` does the work.
+ *
+ * Invariant: the pace changes no key and no hash. The entry alone decides which revisions are
+ * refused, and after a crash or a snapshot the stored mark makes the removal run again.
  */
 export class Compactor {
   readonly #store: Store;

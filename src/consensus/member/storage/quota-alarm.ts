@@ -20,7 +20,10 @@ export interface QuotaAlarmOptions {
   readonly autoDisarmNoSpace: boolean;
 }
 
-/** The NOSPACE alarm of this member: raised when its page file reaches the quota. */
+/**
+ * The NOSPACE alarm of this member: raised when its page file reaches the quota. Invariant: it is
+ * raised and cleared only by etcd's entries, so all members refuse the same writes.
+ */
 export class QuotaAlarm {
   readonly #options: QuotaAlarmOptions;
   #raising: Promise<void> | undefined;
