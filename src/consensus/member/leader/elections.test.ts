@@ -42,11 +42,11 @@ async function campaignsInNewTerm(vote: bigint): Promise<number[]> {
 }
 
 test("a member that has just voted skips one campaign, which could depose the winner", async () => {
-  assert.deepEqual(await campaignsInNewTerm(2n), [250, 450, 650, 850]);
+  assert.deepEqual(await campaignsInNewTerm(2n), [250, 450, 650, 850, 1050]);
 });
 
 test("a member that has only learned of a newer term skips no campaign", async () => {
-  assert.deepEqual(await campaignsInNewTerm(0n), [50, 250, 450, 650, 850]);
+  assert.deepEqual(await campaignsInNewTerm(0n), [50, 250, 450, 650, 850, 1050]);
 });
 
 /** When a member first campaigns that is connected to another one 400 ms after its start. */

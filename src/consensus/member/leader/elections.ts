@@ -8,8 +8,11 @@ import { connected, type VoterOptions } from "./voters.ts";
 const PEERS_LOOK_MS = 5000;
 const PEERS_LOOK_EVERY_MS = 50;
 
-/** How many times a member campaigns early, before it falls back to the election timeout. */
-const EARLY_CAMPAIGNS = 5;
+/**
+ * How many times a member campaigns early, before it falls back to the election timeout. The last
+ * time is one timeout after the first, when members of etcd no longer ignore it.
+ */
+const EARLY_CAMPAIGNS = 6;
 /** The early campaigns of one member begin an election timeout divided by this number apart. */
 const CAMPAIGN_PARTS = 5;
 /**

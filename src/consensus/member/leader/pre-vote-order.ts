@@ -29,8 +29,8 @@ export interface PreVoteOrderOptions {
  * the lower id, or if it would not wait in turn (etcd, and quord up to 1.1.0).
  *
  * 1. Raft is safe whatever messages are delayed or lost, and this does nothing else to them.
- * 2. The first grant of each voter for a coming term arrives within half an election timeout, so a
- *    rival that cannot win blocks nobody.
+ * 2. The first grant of each voter for a coming term waits at most half an election timeout for
+ *    each rival, so one that cannot win blocks nobody.
  * 3. The delay is in proportion to the time that the grant took, so nearby members barely wait.
  */
 export class PreVoteOrder {
@@ -38,6 +38,8 @@ export class PreVoteOrder {
   #askedAt = 0;
   /** When a rival that goes first last asked for a PreVote. */
   #rivalAt = Number.NEGATIVE_INFINITY;
+  /** The voters that are such rivals. A pause of an election timeout empties the set. */
+  readonly #rivals = new Set<bigint>();
   /** The voters whose grant is delayed. Further grants of theirs add nothing, and are dropped. */
   readonly #delayed = new Set<bigint>();
 
@@ -53,13 +55,18 @@ export class PreVoteOrder {
   /** Takes each message of another member, and delivers it at once unless it is such a grant. */
   receive(m: Message): void {
     if (m.type === MESSAGE_TYPE.preVoteResp && !m.reject) return void this.#granted(m);
-    const { time, deliver } = this.#options;
-    if (m.type === MESSAGE_TYPE.preVote && this.#goesFirst(m)) this.#rivalAt = time.now();
+    const { time, electionMs, deliver } = this.#options;
+    if (m.type === MESSAGE_TYPE.preVote && this.#goesFirst(m)) {
+      if (time.now() - this.#rivalAt > electionMs) this.#rivals.clear();
+      this.#rivals.add(m.from);
+      this.#rivalAt = time.now();
+    }
     deliver(m);
   }
 
   #goesFirst({ from, term, logTerm, index, rejectHint }: Message): boolean {
     const { node, memberId } = this.#options;
+    if (!node.status().configuration.voters.incoming.includes(from)) return false;
     const { lastIndex } = node.log;
     const ahead = logTerm - node.log.term(lastIndex)! || index - lastIndex;
     if (term <= node.status().term || ahead < 0) return false;
@@ -70,7 +77,9 @@ export class PreVoteOrder {
     const { node, time, electionMs, deliver } = this.#options;
     if (this.#delayed.has(m.from)) return;
     const roundTripMs = time.now() - this.#askedAt;
-    const until = this.#rivalAt + Math.min(RIVAL_ROUND_TRIPS * roundTripMs, electionMs / 2);
+    const waitMs = Math.min(RIVAL_ROUND_TRIPS * roundTripMs, electionMs / 2);
+    // If the first rival fails, those that have waited for it must not go on together.
+    const until = this.#rivalAt + this.#rivals.size * waitMs;
     if (time.now() < until) {
       this.#delayed.add(m.from);
       await time.sleep(until - time.now());
