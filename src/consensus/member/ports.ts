@@ -273,7 +273,7 @@ export interface PeerInbox {
   /** The process of the peer has ended: its connections broke, and new ones are refused. */
   reportGone(id: bigint): void;
   /** A peer has refused this member as a removed one. */
-  reportRemoved?(): void;
+  reportRemoved(): void;
   reportSnapshot(id: bigint, isOk: boolean): void;
   /** A snapshot begins to arrive. Returns a failure to refuse it. */
   receiveSnapshot(message: Message): SnapshotSink | Failure;

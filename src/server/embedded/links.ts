@@ -142,7 +142,7 @@ export class MemoryLinks implements NetworkPort {
       return this.#inbox.reportUnreachable(message.to);
     }
     if (peer.#inbox.isRemoved(this.#inbox.ids.memberId)) {
-      this.#inbox.reportRemoved?.();
+      this.#inbox.reportRemoved();
       return this.#options.onRemoved();
     }
     peer.#options.time.gate.pass(() => peer.#inbox.receive(message));

@@ -100,7 +100,7 @@ testWith({ size: 3 })("a member that misses its own removal still answers", asyn
   leader.drops = ({ type }) => type === MESSAGE_TYPE.app;
   const removing = removeLeader(cluster, leader);
   await until(() => follower.inbox.isRemoved(leader.id));
-  leader.inbox.reportRemoved!();
+  leader.inbox.reportRemoved();
   await removing;
 });
 
