@@ -12,6 +12,10 @@ const FILES = {
     "db: {port: 5432, host: db.test}\nversion: 1.10\nhosts: [a, 007]\nempty:\nword: no\n",
   "shop.json": '{"db": {"port": 6432}, "id": 12345678901234567890, "motto": "grüß \\"dich\\""}',
   "app.env": "export PORT=80 # web\nPASSWORD='pa$$ word'\nTEXT=\"a\\nb\"\nTF_VAR_region=eu\n",
+  "shop.properties": "# shop\ndb.port = 5432\nmotto: gr\\u00fc\\\n  n\n",
+  "shop.toml": 'hosts = ["a", "b"]\n[db]\nport = 5432\n',
+  "shop.ini": "; shop\n[db]\nport = 5432\n",
+  "consul.json": '[{"key": "shop/port", "flags": 0, "value": "ODA="}]',
   "access.yaml": "roles: {shop: {readWrite: [shop/], read: [{key: motd}]}}\n",
   "policy.yaml":
     "prefix: team/\nmaxKeys: 1\nmaxBytes: 1MiB\nschema: {additionalProperties: {type: integer}}\n",
@@ -126,6 +130,14 @@ const LINES: ByRelease<string> = {
     "echo '{a: ~, b: Null, c: \"~\"}' | quordctl import - --prefix nulls/ --format yaml && quordctl get nulls/ --prefix",
     "quordctl put shop/db/port 1 && quordctl rollback shop/ --prefix --to 12 --in-parts --yes > /dev/null && quordctl export shop/ --format json",
     `${OTHER_CLUSTER} & trap 'kill %1' EXIT; ${UNTIL_OTHER_SERVES}; ${statusOf("quordctl doctor --endpoints 127.0.0.1:2379,127.0.0.2:2379")}`,
+  ],
+  d201de1a: [
+    ...["properties", "toml", "ini"].map(
+      (format) =>
+        `quordctl import shop.${format} --prefix ${format}/ && quordctl get ${format}/ --prefix`,
+    ),
+    "quordctl import consul.json --strip-prefix shop/ --prefix consul/ && quordctl get consul/ --prefix",
+    "quordctl get shop/ --prefix -w json > dump.json && quordctl import dump.json --strip-prefix shop/ --prefix dumped/ && quordctl get dumped/ --prefix",
   ],
 };
 

@@ -31,6 +31,7 @@ const STARTS: ByRelease<string> = {
   "645cba7c": ["ETCD_ENABLE_V2=true quord --name listed --members-file members --audit-log audit"],
   "7d46c9a0": ["quord --name checked --verify-interval 1h"],
   "7d836e23": ["ETCD_FAIR_SHARES=true quord --name shared"],
+  d201de1a: ["quord --name compacting --compact-on-low-space"],
 };
 
 /** Fields of the start's log line that describe the program, and not its settings. */

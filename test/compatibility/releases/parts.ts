@@ -17,7 +17,7 @@ import {
   LAST_LISTS,
   REGISTRATIONS,
 } from "./stored/of-clients.ts";
-import { DATA_DIR, LISTED_CLUSTER, REPLICAS, SNAPSHOT } from "./stored/of-members.ts";
+import { DATA_DIR, LISTED_CLUSTER, REPLAYED_WAL, REPLICAS, SNAPSHOT } from "./stored/of-members.ts";
 import {
   CHECKSUMS,
   DAMAGE,
@@ -40,6 +40,7 @@ export const PARTS: readonly Part[] = [
   CAPACITY,
   // What was stored opens whole.
   DATA_DIR,
+  REPLAYED_WAL,
   SNAPSHOT,
   LISTED_CLUSTER,
   REPLICAS,

@@ -9,19 +9,35 @@ export const DATA_DIR: Part = storedPart({
   name: "data-dir",
   since: "a6b5825",
   accepted: [],
-  async write(fixture) {
-    const first = await fixture.serve("quord --bcrypt-cost 4 --snapshot-count 10");
-    await writeContents(fixture);
-    await first.stop();
-    // The member is killed before its next commit, so only the log has the last write.
-    await fixture.serve("quord --backend-batch-interval 1h");
-    await fixture.run(`${rootCtl(fixture.build)} put k/last 1`);
-  },
+  write: writeAndKill,
   async read(fixture, writer) {
     await fixture.serve();
     await showContents(fixture, writer);
   },
 });
+
+export const REPLAYED_WAL: Part = storedPart({
+  name: "replayed-wal",
+  since: "d201de1a",
+  accepted: [],
+  write: writeAndKill,
+  async read(fixture, writer) {
+    await fixture.run(
+      "quordutl snapshot restore default.etcd/member/snap/db --skip-hash-check --replay-wal default.etcd/member/wal --data-dir restored",
+    );
+    await fixture.serve("quord --data-dir restored");
+    await showContents(fixture, writer);
+  },
+});
+
+async function writeAndKill(fixture: Fixture): Promise<void> {
+  const first = await fixture.serve("quord --bcrypt-cost 4 --snapshot-count 10");
+  await writeContents(fixture);
+  await first.stop();
+  // The member is killed before its next commit, so only the log has the last write.
+  await fixture.serve("quord --backend-batch-interval 1h");
+  await fixture.run(`${rootCtl(fixture.build)} put k/last 1`);
+}
 
 export const SNAPSHOT: Part = storedPart({
   name: "snapshot",
