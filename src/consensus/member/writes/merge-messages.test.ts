@@ -4,7 +4,7 @@ import { type Entry, MESSAGE_TYPE, type Message } from "../../../wire/proto/inde
 import { message } from "../../raft/index.ts";
 import { AckFilter, mergeMessages } from "./merge-messages.ts";
 
-const { app, appResp, heartbeat, heartbeatResp, prop, voteResp } = MESSAGE_TYPE;
+const { app, appResp, heartbeat, prop, voteResp } = MESSAGE_TYPE;
 
 function entries(from: number, count: number, bytes = 10): Entry[] {
   const data = new Uint8Array(bytes);
@@ -75,19 +75,10 @@ test("of the acknowledgements of one pass the highest is enough; refusals are al
   }
 });
 
-test("a heartbeat is left out only where the later one confirms as many reads", () => {
-  for (const type of [heartbeat, heartbeatResp]) {
-    const plain = message({ type, to: 2n, term: 1 });
-    const one = message({ type, to: 2n, term: 1, context: Uint8Array.of(1) });
-    const two = message({ type, to: 2n, term: 1, context: Uint8Array.of(2) });
-    assert.deepEqual(mergeMessages([one, two]), [two]);
-    assert.deepEqual(mergeMessages([plain, two]), [two]);
-    assert.deepEqual(mergeMessages([one, plain]), [one, plain]);
-  }
-});
-
 test("everything else is sent, in order", () => {
   const all = [
+    message({ type: heartbeat, to: 2n, term: 1 }),
+    message({ type: heartbeat, to: 2n, term: 1 }),
     message({ type: prop, to: 2n, entries: entries(0, 1) }),
     message({ type: prop, to: 2n, entries: entries(0, 1) }),
     message({ type: voteResp, to: 2n, term: 1 }),

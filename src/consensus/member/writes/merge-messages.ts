@@ -10,6 +10,9 @@ const JOINED_BYTES_MAX = 256 * 1024;
  * Removes messages that a later one to the same member replaces, and joins appends that follow one
  * another. In a pass of the loop, raft answers each message that arrived, but the other member
  * needs only the last acknowledgement. (etcd does the same with acknowledgements.)
+ *
+ * Raft is safe whatever is lost or delayed, and a joined append is one that the leader could have
+ * sent: consecutive entries of its log in one term, with a commit index that it has reached.
  */
 export function mergeMessages(messages: readonly Message[]): readonly Message[] {
   if (messages.length < 2) return messages;
@@ -40,10 +43,6 @@ function covers(later: Message, m: Message): boolean {
       return m.entries.length === 0 && later.index === m.index;
     case MESSAGE_TYPE.appResp:
       return !m.reject && !later.reject && later.index >= m.index;
-    case MESSAGE_TYPE.heartbeat:
-    case MESSAGE_TYPE.heartbeatResp:
-      // A heartbeat with a context also confirms the reads of earlier heartbeats.
-      return later.context.length > 0 || m.context.length === 0;
     default:
       return false;
   }
