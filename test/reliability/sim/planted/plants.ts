@@ -6,6 +6,7 @@
 import { CHURN_PLANTS } from "./churn-plants.ts";
 import { COPIES_PLANTS } from "./copies-plants.ts";
 import { FEATURE_PLANTS } from "./feature-plants.ts";
+import { FILE_PLANT_TESTS, FILE_PLANTS } from "./file-plants.ts";
 import { DAMAGE_FOCUS, DAMAGE_PLANTS } from "./damage-plants.ts";
 import { type Plant, plant } from "./plant.ts";
 import { PROGRESS_PLANTS } from "./progress-plants.ts";
@@ -285,7 +286,7 @@ const STATE_PLANTS: readonly Plant[] = [
     "a torn write looks like damage, because it has hard states in its middle",
     "storage/disk/wal-files.ts",
     "    this.#hardState = hardState;\n    this.#isStateDue = true;\n",
-    "    this.#hardState = hardState;\n    encoder.state(hardState);\n",
+    "    this.#hardState = hardState;\n    this.#encoder.state(hardState);\n",
   ),
   plant(
     "log-released-early",
@@ -347,6 +348,13 @@ const SNAPSHOT_PLANTS: readonly Plant[] = [
     "consensus/member/storage/received-snapshots.ts",
     "    await log.installSnapshot(snapshot, hardState);\n    await restored.adopt();",
     "    await restored.adopt();\n    await log.installSnapshot(snapshot, hardState);",
+  ),
+  plant(
+    "snapshot-commits-ahead",
+    "the hard state of a snapshot commits later entries before they are written",
+    "storage/disk/wal-files.ts",
+    "commit: meta.index }",
+    "}",
   ),
   plant(
     "installed-while-written",
@@ -523,6 +531,7 @@ export const PLANTS: readonly Plant[] = [
   ...CHURN_PLANTS,
   ...COPIES_PLANTS,
   ...FEATURE_PLANTS,
+  ...FILE_PLANTS,
 ];
 
 /** The faults that expose each bug in the simulation, and further options. The default is kills. */
@@ -567,6 +576,7 @@ export const FOCUS: Readonly<Record<string, string>> = {
  * crash between two calls, or an old leader's entry on a majority.
  */
 export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
+  ...FILE_PLANT_TESTS,
   "needs-ignored": "test/security/users/methods.test.ts",
   "nested-txn-unchecked": "test/security/users/advisories.test.ts",
   "prev-kv-unchecked": "test/security/users/advisories.test.ts",
@@ -592,6 +602,7 @@ export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
   "snapshot-index-forgotten": "src/state/apply/replace.test.ts",
   "leases-behind-snapshot": "src/state/apply/replace.test.ts",
   "snapshot-not-synced": "test/reliability/sim/member/install.test.ts",
+  "snapshot-commits-ahead": "test/reliability/sim/member/install.test.ts",
   "database-before-record": "test/reliability/sim/member/install.test.ts",
   "installed-while-written": "src/consensus/member/storage/received-snapshots.test.ts",
 };
