@@ -1,36 +1,44 @@
 import { Prng } from "../../../../src/common/base/index.ts";
-import { drawFault, drawPlan, type Fault, type Plan } from "../cluster/plan.ts";
-import { JOINED_MS, withRoles } from "../roles/plan.ts";
+import { drawFault, drawPlan, type Fault, PLAN_MS, type Plan } from "../cluster/plan.ts";
+import { withRoles } from "../roles/plan.ts";
 
+/** The cluster serves by then. */
+const FIRST_MS = 1500;
 /** The time from one group of faults to the next, and from one crash of a lone voter to the next. */
 const GROUP_MS = 4000;
-const CRASH_MS = 1200;
+const CRASH_MS = 1500;
 
-const OTHERS = ["join", "join", "leave", "move", "kill", "power", "slowLog", "pause"] as const;
+const OTHERS = ["join", "join", "move", "kill", "power", "slowLog", "pause"] as const;
 
 /**
  * A plan in which the members change all the time, so that entries which wait, appends and snapshots
  * all have several changes. A third of the seeds have a lone voter with a replica.
+ * `--strict-reconfig-check` is off, since it refuses additions while a member is away.
  */
-export function drawChurnPlan(seed: number, ms: number): Plan {
+export function drawChurnPlan(seed: number, ms = PLAN_MS): Plan {
   const random = new Prng(seed ^ 0xc4a2);
   const machines = [1, 3, 3, 1, 3, 5][seed % 6]!;
-  const plan = { ...drawPlan(seed, ms, OTHERS, machines), hasChurn: true };
+  const drawn = drawPlan(seed, ms, OTHERS, machines);
+  // With even seeds, members catch up from the log, and not from a snapshot.
+  const settings = { ...drawn.settings, ...(seed % 2 === 0 && { snapshotCatchUpEntries: 500 }) };
+  const plan = { ...drawn, settings, hasChurn: true };
   const faults: Fault[] = [];
   if (machines === 1) {
-    for (let at = 0; at < ms; at += CRASH_MS / 2 + random.below(CRASH_MS)) {
-      faults.push({ kind: random.oneIn(2) ? "kill" : "power", who: 0, at, ms: 100 });
-    }
+    for (let at = 0; at < ms; at += CRASH_MS) faults.push(...drawRestart(random, at));
     return withRoles({ ...plan, faults });
   }
-  for (let at = JOINED_MS; at < JOINED_MS + ms; at += GROUP_MS) {
+  for (let at = FIRST_MS; at < ms; at += GROUP_MS) {
     const other = OTHERS[random.below(OTHERS.length)]!;
     faults.push(
       ...drawAbsence(random, random.below(machines), at),
       drawFault(random, other, machines + plan.spares, at + random.below(GROUP_MS)),
     );
   }
-  return { ...plan, ms: JOINED_MS + ms, faults: faults.toSorted((a, b) => a.at - b.at) };
+  // Nothing refuses the removal of the last voter, so at least two stay.
+  for (let voters = machines; voters > 2; voters--) {
+    faults.push(drawFault(random, "leave", machines, ms / 2 + random.below(ms / 2)));
+  }
+  return { ...plan, faults: faults.toSorted((a, b) => a.at - b.at) };
 }
 
 /** A member misses some entries. When it catches up, it crashes or is still busy with older ones. */
@@ -41,6 +49,15 @@ function drawAbsence(random: Prng, who: number, at: number): Fault[] {
     { ...absence, kind: "isolate", who, ways: "both" },
     random.oneIn(2)
       ? { kind: "longEntries", who, at, ms: back - at + random.below(1000) }
-      : { kind: "crashAt", who, of: "wal", isKill: random.oneIn(2), at: back, ms: 100 },
+      : { kind: "powerAtAck", who, at: back, ms: 100 },
+  ];
+}
+
+/** The lone voter crashes. Its log is slow afterwards, so messages arrive before its first commit. */
+function drawRestart(random: Prng, at: number): Fault[] {
+  const ms = 100 + random.below(CRASH_MS / 2);
+  return [
+    { kind: random.oneIn(2) ? "kill" : "power", who: 0, at, ms },
+    { kind: "slowLog", who: 0, at: at + ms + 1, ms: 400, callMs: 15 },
   ];
 }

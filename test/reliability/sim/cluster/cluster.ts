@@ -117,6 +117,7 @@ export class Cluster {
         sent: (message) => {
           if (life.isHalted) this.violate(`${life.name} sends a message after it has found damage`);
           promises?.sent(message);
+          life.onSent(message);
           if (life.member) this.agreement.quorums.sent(life.name, life.member, message);
         },
         removed: () => void life.stop("removed"),
@@ -159,6 +160,7 @@ export class Cluster {
     return {
       ...config,
       ...settings,
+      checksReconfiguration: !hasChurn,
       hasFairShares: this.plan.hasShares === true || this.plan.hasFullShare === true,
       features: {
         ...config.features,

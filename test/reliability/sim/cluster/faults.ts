@@ -1,3 +1,4 @@
+import { MESSAGE_TYPE } from "../../../../src/wire/proto/index.ts";
 import type { Damages } from "../damage/damages.ts";
 import { isDamage } from "../damage/plan.ts";
 import { endOf } from "../progress/plan.ts";
@@ -83,6 +84,8 @@ export class Faults {
           fault.isKill ? "killed" : "power lost",
           fault.ms,
         );
+      case "powerAtAck":
+        return this.#cutPowerAtAck(this.#find(fault.who), ms);
       case "powerOfAll":
         for (const machine of this.#cluster.machines) machine.crash("power lost", ms);
         return;
@@ -231,6 +234,16 @@ export class Faults {
           : { of, leastMs: 0, until: fault.at + fault.ms };
       this.#until(fault.ms, () => (time.diskDelay = undefined));
     }
+  }
+
+  #cutPowerAtAck(machine: Machine, ms: number): void {
+    const { life } = machine;
+    if (life?.member === undefined) return;
+    const { lastIndex } = life.member.raftLog;
+    life.onSent = ({ type, reject, index }) => {
+      if (type !== MESSAGE_TYPE.appResp || reject || index <= lastIndex || this.#isOver) return;
+      life.time.after(0, () => machine.crash("power lost", ms));
+    };
   }
 
   #prolongEntries(machine: Machine, ms: number): void {

@@ -3,7 +3,7 @@ import type { ServerCall } from "../../../../src/wire/grpc/index.ts";
 import type { Member, PeerInbox } from "../../../../src/consensus/member/index.ts";
 import type { ChangeList } from "../../../../src/storage/mvcc/index.ts";
 import { Logger, type LogLevel } from "../../../../src/common/observe/index.ts";
-import { fail } from "../../../../src/wire/proto/index.ts";
+import { fail, type Message } from "../../../../src/wire/proto/index.ts";
 import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { BootError, type Damage, DamagedError } from "../../../../src/server/data-dir/refusals.ts";
 import type { Config } from "../../../../src/server/config/config.ts";
@@ -73,6 +73,8 @@ export class Life implements Host, Peer {
   isHalted = false;
   /** Called at the file call at which the power is to fail. */
   onCut = (): void => {};
+  /** Called for each message to another member. */
+  onSent: (message: Message) => void = () => {};
   links: PeerLinks | undefined;
   readonly #options: LifeOptions;
   #inbox: PeerInbox | undefined;

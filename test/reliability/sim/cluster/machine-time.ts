@@ -115,8 +115,6 @@ export class LifeTime implements TimePort, DiskTime {
   readMs = 0;
   /** File calls that match take `leastMs` or more, and do not end before the simulated time `until`. */
   diskDelay: { readonly of: RegExp; readonly leastMs: number; readonly until: number } | undefined;
-  /** The latest `diskDelay` that a call has met, and the simulated time of the first such call. */
-  firstDelayed: { readonly delay: LifeTime["diskDelay"]; readonly at: number } | undefined;
 
   constructor(machine: MachineClock, seed: number) {
     this.#machine = machine;
@@ -168,8 +166,6 @@ export class LifeTime implements TimePort, DiskTime {
     const usualMs = readMs + (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
     const delay = this.diskDelay;
     if (delay?.of.test(line) !== true) return usualMs;
-    if (this.firstDelayed?.delay !== delay)
-      this.firstDelayed = { delay, at: this.#machine.present };
     return usualMs + Math.max(delay.leastMs, delay.until - this.#machine.present);
   }
 

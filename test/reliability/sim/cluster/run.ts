@@ -14,7 +14,6 @@ import { Schema } from "../features/schema.ts";
 import { pressMemory } from "../features/shares.ts";
 import { expectPromptWrites } from "../progress/waits.ts";
 import { Progress } from "../progress/progress.ts";
-import { JOINED_MS } from "../roles/plan.ts";
 import { Dialer } from "./dialer.ts";
 import { Client, Load } from "./client.ts";
 import { Cluster } from "./cluster.ts";
@@ -121,7 +120,7 @@ class Run {
     cluster.boot();
     const operator = new Operator(cluster, random.next());
     if (cluster.replica !== undefined) operator.keep(cluster.replica);
-    if (this.#plan.hasChurn) clock.after(JOINED_MS, () => operator.churn());
+    if (this.#plan.hasChurn) operator.churn();
     const damages = new Damages(cluster, operator, this.#plan.seed ^ 0xda3a);
     const faults = new Faults(cluster, load, operator, damages);
     this.#watchLeaders();

@@ -1,7 +1,9 @@
 /** Bugs that break a premise of `cluster/quorums.ts`. The seeds of `--churn` find them. */
+import { COMMIT_INDEX_PLANT } from "../members-file/plants.ts";
 import { type Plant, plant } from "./plant.ts";
 
 export const CHURN_PLANTS: readonly Plant[] = [
+  COMMIT_INDEX_PLANT,
   plant(
     "change-over-snapshot",
     "a change that waited in the applier alters the voters of a later snapshot",
