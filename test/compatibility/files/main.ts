@@ -7,6 +7,7 @@
 import { parseArgs } from "node:util";
 import { peer } from "../../lib/binaries.ts";
 import { freshDir } from "../../lib/processes.ts";
+import { etcdGoesOnAfter, etcdGoesOnAfterToday, REMEDIES } from "./compacted.ts";
 import { handedBackAndForth } from "./handover.ts";
 import { keepsOthersOut } from "./lock.ts";
 import { etcdOpensShrunkFile } from "./shrunk.ts";
@@ -33,6 +34,16 @@ const CHECKS: readonly Check[] = [
     needsEtcd: true,
     run: etcdOpensShrunkFile,
   },
+  {
+    name: "etcd writes to a file that quord compacted",
+    needsEtcd: true,
+    run: etcdGoesOnAfterToday,
+  },
+  ...Object.entries(REMEDIES).map(([name, remedy]) => ({
+    name: `etcd writes to a file of 1.1.0 after ${name}`,
+    needsEtcd: true,
+    run: (dir: string) => etcdGoesOnAfter(remedy, dir),
+  })),
   { name: "quord's snapshot restored by etcdutl", needsEtcd: true, run: snapshotToEtcd },
   { name: "etcd's snapshot restored by quordutl", needsEtcd: true, run: snapshotToQuord },
   { name: "etcd opens what quordutl migrated", needsEtcd: true, run: etcdOpensMigrated },
