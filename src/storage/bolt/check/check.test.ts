@@ -14,6 +14,7 @@ import {
   u32,
 } from "../page.ts";
 import { finish, ImageSource, imageOf, pagesInUse } from "../testkit.ts";
+import { hashOf } from "./testkit.ts";
 
 const PAGE_BYTES = 1024;
 const RUNS = 100;
@@ -163,6 +164,14 @@ test("a bucket within a bucket is refused, not overwritten", () => {
     () => finish(source, db.recoverFreePages()),
     /a bucket within bucket "key": only one level is supported/,
   );
+});
+
+test("a file with a broken key in a branch still opens, and gives all its keys in order", () => {
+  const source = copyOfSound();
+  view(source.page(rootOfKey(source))).setUint32(16, 5000, true);
+  const db = source.open();
+  finish(source, db.recoverFreePages());
+  assert.equal(hashOf(db), hashOf(SOUND.open()));
 });
 
 function readingKeys(db: Db, look: (key: Uint8Array) => void): Slices<void> {

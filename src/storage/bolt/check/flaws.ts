@@ -28,6 +28,7 @@
  * leaf before it writes it, and accepts a leaf with one key and a small bucket that is not inline.
  */
 import { compareBytes, copyBytes, EMPTY_BYTES } from "../../../common/base/index.ts";
+import { BoltError } from "../errors.ts";
 import { childId, isLeaf, keyOf, openedChild } from "../node.ts";
 import { isLeafPage, pageCount, pageId } from "../page.ts";
 import { type Pager } from "../pager.ts";
@@ -52,7 +53,7 @@ export interface Flaw extends Pick<PagePosition, "page" | "bucket"> {
 
 /** Tests a leaf or a branch for the rules 7 to 10. */
 export function flawOf(pager: Pager, page: Uint8Array, at: PagePosition): Flaw | undefined {
-  const first = pageCount(page) > 0 ? keyOf(pager, page, 0) : undefined;
+  const first = pageCount(page) > 0 ? readableKey(pager, page, 0) : undefined;
   const what = brokenRule(page, first, at);
   if (what === undefined) return undefined;
   return { page: at.page, bucket: at.bucket, what, key: copyBytes(first ?? at.low ?? EMPTY_BYTES) };
@@ -66,8 +67,22 @@ function brokenRule(
   if (at.page === 0 && pageId(page) !== 0) return "an inline page with a number";
   if (!isLeafPage(page) && pageCount(page) === 1) return "a branch with one child";
   if (at.low === undefined) return undefined;
-  if (first === undefined) return "an empty leaf";
-  return compareBytes(first, at.low) > 0 ? "a first key above that in its branch" : undefined;
+  if (pageCount(page) === 0) return "an empty leaf";
+  const isAbove = first !== undefined && compareBytes(first, at.low) > 0;
+  return isAbove ? "a first key above that in its branch" : undefined;
+}
+
+/**
+ * A key, or undefined if it reaches beyond its page. The search for flaws must not refuse such a
+ * file: an offline defragmentation needs no key of a branch, and so can still save all data.
+ */
+export function readableKey(pager: Pager, page: Uint8Array, index: number): Uint8Array | undefined {
+  try {
+    return keyOf(pager, page, index);
+  } catch (error) {
+    if (error instanceof BoltError) return undefined;
+    throw error;
+  }
 }
 
 /**

@@ -9,7 +9,7 @@ import {
 } from "../../../common/base/index.ts";
 import { bucketRoot } from "../bucket.ts";
 import { BoltError } from "../errors.ts";
-import { type Flaw, flawOf, type PagePosition } from "./flaws.ts";
+import { type Flaw, flawOf, type PagePosition, readableKey } from "./flaws.ts";
 import { bitOf, wordsFor } from "../freelist.ts";
 import { keyOf, valueOf } from "../node.ts";
 import {
@@ -169,7 +169,7 @@ export class Walk {
     const { bucket, depth } = visit;
     // The last page in the list is visited first: lower pages come before higher ones.
     for (let i = count - 1; i >= 0; i--) {
-      const low = keyOf(this.#pager, page, i);
+      const low = readableKey(this.#pager, page, i);
       const high = below.at(-1)?.low ?? visit.high;
       below.push({ page: childPage(page, i), bucket, depth: depth + 1, low, high });
     }
