@@ -83,11 +83,10 @@ export class Watcher {
       },
     });
     this.#call = call;
-    const { hasFragments: fragment } = this.#options;
-    const startRevision = this.#next;
-    this.#ask({
-      createRequest: { ...spanOf(this.#options), startRevision, progressNotify: true, fragment },
-    });
+    // While a pass waits for previous pairs, writes take the store beyond its events.
+    const { hasFragments: fragment, isSlow: prevKv } = this.#options;
+    const options = { startRevision: this.#next, progressNotify: true, fragment, prevKv };
+    this.#ask({ createRequest: { ...spanOf(this.#options), ...options } });
   }
 
   #ask(request: Init<api.WatchRequest>): void {
