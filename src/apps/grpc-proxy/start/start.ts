@@ -104,7 +104,10 @@ async function openMetrics(url: string, secure: Secure | undefined): Promise<Sec
   if (place.secure && secure === undefined) {
     throw new Error(`cannot listen on TLS for ${url}: KeyFile and CertFile are not presented`);
   }
-  return { port: await Port.open(place), secure: place.secure ? secure : undefined };
+  return {
+    port: await Port.open(place, { kind: "pages" }),
+    secure: place.secure ? secure : undefined,
+  };
 }
 
 interface Members {
