@@ -35,8 +35,8 @@ export function avoidFaultsOfProxy(request: Message): void {
 }
 
 /**
- * A proxy confirms a cancellation with the last header that it has seen. etcd's proxy also leaves
- * the header of other replies, and the reason of a refusal, partly empty.
+ * A proxy confirms a cancellation with the revision that the watcher has reached. etcd's proxy
+ * leaves the header of other replies, and the reason of a refusal, partly empty.
  */
 export function comparedReply(reply: WatchResponse, proxied: Proxied | undefined): object {
   if (proxied === "both") return { ...reply, header: null, cancelReason: "" };
