@@ -7,6 +7,7 @@ import { gatherEvents } from "./gather-events.ts";
 import type { Changes, History } from "./history.ts";
 import { PassQueue } from "./pass-queue.ts";
 import { PendingWatchers } from "./pending-watchers.ts";
+import { ProgressQueue } from "./progress-queue.ts";
 import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 import { type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher } from "./watcher.ts";
@@ -66,8 +67,7 @@ export class WatchHub {
   readonly #replayQueue = this.#newQueue((history) => history.compactedRevision);
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
-  /** Streams whose request for progress is to be tried again. */
-  readonly #asking = new Set<WatchStream>();
+  readonly progressQueue = new ProgressQueue(() => this.#wakeUp());
   readonly pendingWatchers = new PendingWatchers((watcher) => this.queue(watcher));
   #isAwake = false;
   #revision: number;
@@ -165,13 +165,12 @@ export class WatchHub {
    * be sent.
    */
   *catchUp(): Slices<void> {
+    const queues = [this.progressQueue, this.#delayedQueue, this.#replayQueue];
     try {
-      while (this.#hasWork) {
+      while (this.#waiting.size > 0 || queues.some((queue) => queue.hasWork)) {
         // New events first: a pass can take long.
         if (this.#waiting.size > 0) yield* this.#sendBacklogs();
-        if (this.#asking.size > 0) yield* this.#retryProgress();
-        yield* this.#delayedQueue.step();
-        yield* this.#replayQueue.step();
+        for (const queue of queues) yield* queue.step();
       }
     } finally {
       this.#isAwake = false;
@@ -234,15 +233,6 @@ export class WatchHub {
     this.#wakeUp();
   }
 
-  /**
-   * Has `catchUp` retry a stream's request for progress. A notice from within a send or a
-   * cancellation could overtake the responses that are still to follow.
-   */
-  queueProgress(stream: WatchStream): void {
-    this.#asking.add(stream);
-    this.#wakeUp();
-  }
-
   /** Called by a stream when it closes. */
   streamClosed(stream: WatchStream): void {
     this.#streams.delete(stream);
@@ -269,18 +259,6 @@ export class WatchHub {
     if (this.#isAwake) return;
     this.#isAwake = true;
     this.#wake();
-  }
-
-  get #hasWork(): boolean {
-    const hasPass = this.#delayedQueue.hasWork || this.#replayQueue.hasWork;
-    return hasPass || this.#waiting.size > 0 || this.#asking.size > 0;
-  }
-
-  *#retryProgress(): Slices<void> {
-    const [stream] = this.#asking;
-    this.#asking.delete(stream!);
-    stream!.retryProgress();
-    yield;
   }
 
   *#sendBacklogs(): Slices<void> {

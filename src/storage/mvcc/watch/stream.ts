@@ -128,7 +128,7 @@ export class WatchStream {
   /** Called by the hub when the last watcher that was behind is synced or cancelled. */
   caughtUp(): void {
     this.#isDelayed = false;
-    if (this.#owesProgress) this.#hub.queueProgress(this);
+    if (this.#owesProgress) this.#hub.progressQueue.add(this);
   }
 
   /**
@@ -154,7 +154,7 @@ export class WatchStream {
     const waiting = [...this.parked];
     this.parked.clear();
     for (const watcher of waiting) this.#hub.queue(watcher);
-    if (this.#owesProgress) this.#hub.queueProgress(this);
+    if (this.#owesProgress) this.#hub.progressQueue.add(this);
   }
 
   /** Ends all watches. */
