@@ -23,13 +23,17 @@ export interface SnapshotStatus {
   readonly version: string;
 }
 
+const FLAWED =
+  "Warning: etcd could destroy this database by writing to it, as with many of quord 1.1.0 and " +
+  'earlier. Restore it with quordutl, or run "etcdutl defrag" after etcdutl has restored it.\n';
+
 /** Checks all pages of a snapshot, and describes it. Throws `Exit`. */
 export function snapshotStatus(utl: Utl, path: string): Promise<SnapshotStatus> {
   return readDatabase(path, async (opened) => {
     // The total is twice the size, because the integrity check and the count each read the file.
     const progress = utl.progress("reading", 2 * opened.file.sizeBytes);
     try {
-      await checkIntegrity(opened, progress);
+      await checkIntegrity(utl, opened, progress);
       return await withPages(opened.file, () => describe(opened, progress));
     } finally {
       progress.clear();
@@ -37,12 +41,16 @@ export function snapshotStatus(utl: Utl, path: string): Promise<SnapshotStatus> 
   });
 }
 
-async function checkIntegrity(opened: OpenDatabase, progress: Progress): Promise<void> {
+async function checkIntegrity(utl: Utl, opened: OpenDatabase, progress: Progress): Promise<void> {
   const metas = await opened.file.readMetas();
   const check = opened.db.check();
   const showProgress = () => progress.update(opened.bytesRead());
   await runSlices(opened.file, check.run(), showProgress);
-  const { problems } = check;
+  const { problems, flaws } = check;
+  if (problems.length === 0 && flaws.length > 0) {
+    progress.clear();
+    utl.err(FLAWED);
+  }
   if (problems.length === 0) return;
   if (!isDeepStrictEqual(metas, await opened.file.readMetas())) {
     throw new Exit(EXIT.error, 'a member is writing to the file; use "quordctl snapshot save"');
