@@ -111,3 +111,14 @@ for (const [kinds, stored, raised] of [
     await wal.close();
   });
 }
+
+test("the commit of a change does not wait for the next write", async () => {
+  const disk = diskWith();
+  const wal = await createWal(disk, IDS);
+  const batches: Batch[] = [FOUNDING, [entriesOf(4, "c"), 3], [[], 4], [entriesOf(5, "c"), 5]];
+  for (const [entries, commit] of batches) {
+    await wal.append({ entries, hardState: stateOf(commit), mustSync: entries.length > 0 });
+    assert.equal((await readWal(disk.io, "/wal")).hardState?.commit, commit);
+  }
+  await wal.close();
+});

@@ -280,7 +280,13 @@ export class WalFiles {
     const isBusy = this.#running !== undefined || this.#failure !== undefined;
     if (batch.mustSync || batch.entries.length > 0 || isBusy) return this.#submit(batch, undefined);
     this.#setState(batch.hardState);
-    return Promise.resolve();
+    return this.#lacksCommitOfChange ? this.#submit(SYNC_ONLY, undefined) : Promise.resolve();
+  }
+
+  /** A voter that forgot the commit of a removal could need the vote of a member that has left. */
+  get #lacksCommitOfChange(): boolean {
+    const commit = this.#hardState?.commit ?? 0;
+    return this.#writtenCommit < this.#changeIndex && this.#changeIndex <= commit;
   }
 
   /** Appends a snapshot position, synced. Rejects with DiskError. */
@@ -418,6 +424,7 @@ export class WalFiles {
       await this.#writeTail();
       this.#maybeBookmark();
     }
+    if (this.#lacksCommitOfChange) await this.#writeTail();
     if (this.#tail.position >= this.#segmentBytes / 2) this.#next ??= prepareNext(this.#options);
   }
 

@@ -20,13 +20,14 @@ const RECONCILER = "server/members-file/reconciler.ts";
 const under = (faults: MembersFilePlant["faults"], ...plants: Plant[]): MembersFilePlant[] =>
   plants.map(({ name, what, edits }) => ({ name, what, edits, faults }));
 
-export const COMMIT_INDEX_PLANT: Plant = plant(
-  "commit-index-two-changes-behind",
-  "a member starts two changes of the members behind its log, and counts an outdated quorum",
-  "storage/wal/changes.ts",
-  "isChange(entry) && entry.term > FOUNDING_TERM",
-  "false",
-);
+export const COMMIT_INDEX_PLANT: Plant = {
+  name: "commit-index-two-changes-behind",
+  what: "a member starts two changes of the members behind its log, and counts an outdated quorum",
+  edits: [
+    { file: "storage/wal/changes.ts", find: "entry.term > FOUNDING_TERM", replace: "false" },
+    { file: "storage/disk/wal-files.ts", find: "this.#changeIndex <= commit", replace: "false" },
+  ],
+};
 
 export const MEMBERS_FILE_PLANTS: readonly MembersFilePlant[] = [
   ...under(["resize", "crash", "crash-at-writes"], COMMIT_INDEX_PLANT),
