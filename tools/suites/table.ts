@@ -39,7 +39,7 @@ export const SUITES: Groups = {
     ["tls", "tls/main.ts", 2, "etcd, openssl, curl", "certificates and ciphers"],
     ["chains", "tls/chains.ts", 1, "etcd", "verdicts on chains, beside Go's"],
     ["traces", "traces/main.ts", 1, "etcd", "spans that a collector receives"],
-    ["bounds", "bounds/main.ts", 10, "etcd", "the largest bursts of an ordinary client"],
+    ["bounds", "bounds/main.ts", 10, "etcd, haproxy", "the largest bursts of an ordinary client"],
     ["stories", "story/main.ts", 1, "etcd", "the stories of raft, in etcd's library"],
     ["files", "files/main.ts", 1, "etcd", "directories and snapshots, both ways"],
     ["space", "files/space.ts", 3, "etcd", "file sizes after the same random histories"],

@@ -13,6 +13,7 @@ import { memoryMib } from "../../lib/memory.ts";
 import { Pki } from "../../lib/pki.ts";
 import { dropDir, freePort } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
+import { haproxyTo } from "./haproxy.ts";
 import { slowLineTo } from "./slow-line.ts";
 import { type Trial, TRIALS } from "./trials.ts";
 
@@ -66,6 +67,7 @@ async function start(
   });
   const leader = await cluster.leader();
   const { pid, clientPort, endpoint } = cluster.nodes.find((node) => node !== leader) ?? leader;
+  if (via === "haproxy") return { pid, port: await haproxyTo(clientPort, stops) };
   if (via !== "proxy") return { pid, port: via === "tls" ? securePort : clientPort };
   const proxy = await startProxy("grpc-proxy", [endpoint], { kind });
   stops.defer(async () => void (await proxy.kill()));

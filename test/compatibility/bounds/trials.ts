@@ -10,7 +10,7 @@ export interface Trial {
   /** Bytes of a value. */
   readonly size?: number;
   /** Where the client connects. The default is the only member, without TLS. */
-  readonly via?: "tls" | "follower" | "proxy";
+  readonly via?: "tls" | "follower" | "proxy" | "haproxy";
   /** The line of the client, or of the follower, is slow, so all calls are under way together. */
   readonly isSlow?: true;
   readonly hasUsers?: true;
@@ -38,6 +38,7 @@ export const TRIALS: readonly Trial[] = [
     via: "follower",
     isSlow: true,
   },
+  { name: "large puts, HAProxy", ...PUTS, via: "haproxy" },
   { name: "large puts, proxy", ...PUTS, via: "proxy" },
   {
     name: "large puts, proxy, 300 connections",
