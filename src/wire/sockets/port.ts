@@ -84,7 +84,8 @@ export class Port {
     if (performance.now() - this.#reportedAtMs < REPORT_MS) return;
     this.#reportedAtMs = performance.now();
     const text = `too many connections for the limit of ${fileLimit()} open files (ulimit -n)`;
-    this.#options.onError?.(new Error(text));
+    // This is no bug, so the log needs no stack.
+    this.#options.onError?.(Object.assign(new Error(text), { stack: text }));
   }
 
   readonly #wait = (socket: Socket): void => {
