@@ -95,7 +95,7 @@ export class Links {
       guard: this.guard,
       logger: this.#logger,
       onRemoved: (): void => {
-        inbox.reportRemoved?.();
+        inbox.reportRemoved();
         this.remove();
       },
       // With a members file, a member that takes itself for removed gives up its data.
