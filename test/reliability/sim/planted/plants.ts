@@ -296,6 +296,13 @@ const STATE_PLANTS: readonly Plant[] = [
     "",
   ),
   plant(
+    "watch-header-ahead",
+    "a watcher that catches up is told the store's revision before it has the events",
+    "storage/mvcc/watch/hub.ts",
+    "deliver(watcher, buffer.end - 1, batch)",
+    "deliver(watcher, this.#revision, batch)",
+  ),
+  plant(
     "progress-overtakes",
     "a notice of progress overtakes events that wait (etcd #15220)",
     "storage/mvcc/watch/stream.ts",
@@ -559,6 +566,7 @@ export const FOCUS: Readonly<Record<string, string>> = {
   "proposals-held-twice": "move",
   "states-within-write": "crashAt",
   "log-released-early": "kill,power",
+  "watch-header-ahead": "kill --features slowReads",
   "watch-behind-snapshot": "isolate",
   "restore-not-published": "isolate",
   "read-without-index": "isolate",
