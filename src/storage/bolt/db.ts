@@ -28,10 +28,11 @@ import { Tree } from "./tree.ts";
 
 const BUCKETS_LAYOUT: Layout = { fillPercent: FILL_PERCENT, packing: "split" };
 /**
- * How many pages `mend` opens for one commit: half of the free ones, within these bounds. The next
- * commit reuses those that this one frees, so a file without free pages grows by only a few.
+ * How many pages `mend` opens for one commit: half of the free ones, within these bounds, but at
+ * least those of one flaw. Each commit reuses what the one before it has freed, so mending needs
+ * hardly more of the disk or the quota than a put does.
  */
-const MENDED_PAGES = { min: 4, max: 256 };
+const MENDED_PAGES = { shareMin: 1 / 4096, max: 256 };
 
 /**
  * The pages of a transaction. To make it durable: write the pages, sync, write the meta page, sync.
@@ -140,8 +141,8 @@ export class Db {
 
   /** Prepares the next commit to end some flaws. Keys and values stay as they are. */
   *mend(): Slices<void> {
-    const pages = Math.min(Math.max(MENDED_PAGES.min, this.freePages / 2), MENDED_PAGES.max);
-    const bytesMax = this.pendingBytes + pages * this.pageSize;
+    const pages = Math.max(MENDED_PAGES.shareMin * this.sizeInPages, this.freePages / 2);
+    const bytesMax = this.pendingBytes + Math.min(pages, MENDED_PAGES.max) * this.pageSize;
     const budget = new SliceBudget();
     while (this.#flaws.length > 0 && this.pendingBytes <= bytesMax) {
       const { bucket, key } = this.#flaws.pop()!;
@@ -237,7 +238,13 @@ export class Db {
 
   /**
    * How many pages of the file may still be read: the largest size among the newest commit, the
-   * newest durable one and the pinned ones. The file may be cut to this length.
+   * newest durable one and the pinned ones. The file may be cut to this length, which bbolt never
+   * does. That is safe:
+   *
+   * 1. A commit lowers the size only over free pages, so all its own pages lie below its size.
+   * 2. A crash leaves the newest durable commit or the newest one. A snapshot reads a pinned one.
+   * 3. The older meta page may reach beyond the file. It counts only if the newer one is damaged,
+   *    and `open` then refuses the file.
    */
   get readInPages(): number {
     return Math.max(this.#pager.limit, this.#durable?.meta.sizeInPages ?? 0, ...this.#pinnedSizes);

@@ -2,7 +2,7 @@ import type { Db } from "../bolt/index.ts";
 import { commitTo, type PageFile, runSlices } from "./page-file.ts";
 
 /**
- * Makes a file of an earlier release safe for etcd to write to: see `bolt/check/flaws.ts`. Resolves to
+ * Makes a file of an earlier release safe for etcd to write to (`bolt/check/flaws.ts`). Resolves to
  * the number of flaws when the file is durable without them. If there are any, pending changes are
  * committed, too; otherwise nothing is read or written.
  *
