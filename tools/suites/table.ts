@@ -54,7 +54,7 @@ export const SUITES: Groups = {
     ["rollback", "mixed/rollback.ts", 1, "etcd", "the largest rollbacks in a mixed cluster"],
     ["users", "mixed/users.ts", 1, "etcd", "users in mixed clusters and files"],
     ["old", "files/old.ts", 3, "etcd, apt", "Debian's etcd 3.3 to 3.5"],
-    ["move", "moving/main.ts", 3, "etcd, apt, micromamba", "a move under Kubernetes"],
+    ["move", "moving/main.ts", 6, "etcd, git, apt, micromamba", "a move under Kubernetes"],
     ["common", "etcd-suites/common.ts", 30, "etcd", "etcd's own suite `common`"],
     ["e2e", "etcd-suites/e2e.ts", 60, "etcd", "etcd's own suite `e2e`"],
   ]),

@@ -21,6 +21,10 @@ export interface Member {
 const MACHINES = 4;
 const SNAPSHOT_COUNT = 10_000;
 
+/** The flags of kubeadm's manifest that etcd 3.7 no longer takes. */
+export const FLAGS_OF_3_5 =
+  "--experimental-initial-corrupt-check=true --experimental-watch-progress-notify-interval=5s";
+
 const url = (port: number): string => `https://127.0.0.1:${port}`;
 
 /** The store of a Kubernetes control plane, and an operator's steps on it. */
@@ -33,7 +37,7 @@ export class Cluster {
   #named = 0;
 
   /** All members get `flags` beside those of kubeadm. */
-  constructor(shell: Shell, flags = "") {
+  constructor(shell: Shell, flags = FLAGS_OF_3_5) {
     this.#flags = flags;
     this.#shell = shell;
   }
@@ -43,8 +47,8 @@ export class Cluster {
     return this.#machines.map(({ client }) => url(client));
   }
 
-  /** Grows as with kubeadm: one member of etcd begins, and two join as learners. */
-  async found(): Promise<void> {
+  /** Grows as with kubeadm: one member begins, and two join as learners. All run `command`. */
+  async found(command: string = IN_PLACE.etcd): Promise<void> {
     while (this.#machines.length < MACHINES) {
       this.#machines.push({
         client: await freePort(),
@@ -54,10 +58,10 @@ export class Cluster {
     }
     const [name, machine] = this.#next();
     this.#start(name, machine, {
-      command: IN_PLACE.etcd,
+      command,
       more: `--initial-cluster=${name}=${url(machine.peer)}`,
     });
-    while (this.members.length < 3) await this.add(BY_NEW_MEMBERS.etcd);
+    while (this.members.length < 3) await this.add(command);
   }
 
   /** Writes until the members cut their logs, so that a new member needs a snapshot. */
@@ -184,10 +188,9 @@ const headerOf = async (member: Member): Promise<Header> =>
 const idOf = async (member: Member): Promise<string> => hex((await headerOf(member)).member_id);
 const hex = (decimal: string): string => BigInt(decimal).toString(16);
 
-/** The flags of kubeadm's manifest for etcd 3.5. */
+/** The flags of kubeadm's manifest that every etcd takes. */
 const kubeadmFlags = (name: string, { client, peer, metrics }: Machine): string => `
   --name=${name} --data-dir=${name}.etcd --snapshot-count=${SNAPSHOT_COUNT}
-  --experimental-initial-corrupt-check=true --experimental-watch-progress-notify-interval=5s
   --listen-client-urls=${url(client)} --advertise-client-urls=${url(client)}
   --listen-peer-urls=${url(peer)} --initial-advertise-peer-urls=${url(peer)}
   --listen-metrics-urls=http://127.0.0.1:${metrics}

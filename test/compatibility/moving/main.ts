@@ -15,6 +15,7 @@ import { Cluster, type Member } from "./cluster.ts";
 import { BY_NEW_MEMBERS, FINISH, IN_PLACE, PREPARE } from "./guide.ts";
 import { Kubernetes } from "./kubernetes.ts";
 import { moveNearlyFull } from "./nearly-full.ts";
+import { moveInRoundTrips } from "./round-trips.ts";
 import { Shell } from "./shell.ts";
 
 /** `check` judges the cluster after a step. */
@@ -86,3 +87,4 @@ for (const [name, way] of Object.entries({ "in place": inPlace, "by new members"
   if (new RegExp(values.only).test(name)) await walk(name, way);
 }
 if (new RegExp(values.only).test("nearly full")) await moveNearlyFull();
+if (new RegExp(values.only).test("round trips")) await moveInRoundTrips();

@@ -4,7 +4,7 @@ import { rmSync } from "node:fs";
 import { freePort } from "../../lib/processes.ts";
 import { eventually } from "../../lib/until.ts";
 import { makeCertificates } from "./certificates.ts";
-import { Cluster } from "./cluster.ts";
+import { Cluster, FLAGS_OF_3_5 } from "./cluster.ts";
 import { FINISH, IN_PLACE } from "./guide.ts";
 import { Kubernetes, type Write } from "./kubernetes.ts";
 import { Shell } from "./shell.ts";
@@ -32,7 +32,7 @@ export async function moveNearlyFull(): Promise<void> {
   const shell = new Shell();
   console.log(`nearly full, in ${shell.dir}`);
   await makeCertificates(shell);
-  const cluster = new Cluster(shell, `--quota-backend-bytes=${QUOTA_BYTES}`);
+  const cluster = new Cluster(shell, `${FLAGS_OF_3_5} --quota-backend-bytes=${QUOTA_BYTES}`);
   await cluster.found();
   await cluster.run(ADD_USERS, cluster.members[0]!);
   const kubernetes = new Kubernetes(shell, await freePort(), cluster.endpoints);
