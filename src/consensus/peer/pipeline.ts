@@ -14,13 +14,19 @@ export const PIPELINE_BYTES_MAX = 16 * 1024 * 1024;
 /** Limit of a request. etcd waits until TCP reports an error. */
 const POST_TIMEOUT_MS = 10_000;
 
+interface Encoded {
+  readonly body: Uint8Array;
+  /** Another member's id, if this one only passes the message on. */
+  readonly from: bigint;
+}
+
 /** Sends each message in a POST while there is no stream to the peer, and at most once. */
 export class Pipeline {
   readonly #local: Local;
   readonly #remote: Remote;
   readonly #agent: () => Agent;
   readonly #stop = new AbortController();
-  readonly #waiting: Uint8Array[] = [];
+  readonly #waiting: Encoded[] = [];
   #waitingBytes = 0;
   #requests = 0;
 
@@ -38,7 +44,7 @@ export class Pipeline {
     if (isFull || this.#stop.signal.aborted) return false;
     const w = new Writer(256);
     writeRaftMessage(w, m);
-    this.#waiting.push(w.copy());
+    this.#waiting.push({ body: w.copy(), from: m.from });
     this.#waitingBytes += w.length;
     if (this.#requests < REQUESTS_MAX) void this.#work();
     return true;
@@ -53,27 +59,27 @@ export class Pipeline {
 
   async #work(): Promise<void> {
     this.#requests++;
-    for (let body = this.#waiting.shift(); body !== undefined; body = this.#waiting.shift()) {
-      this.#waitingBytes -= body.length;
-      await this.#deliver(body);
+    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
+      this.#waitingBytes -= next.body.length;
+      await this.#deliver(next);
     }
     this.#requests--;
   }
 
-  async #deliver(body: Uint8Array): Promise<void> {
+  async #deliver(message: Encoded): Promise<void> {
     const { id } = this.#remote;
     const { metrics, inbox } = this.#local;
-    const failure = await this.#post(body);
+    const failure = await this.#post(message);
     if (this.#stop.signal.aborted) return;
     if (failure === undefined) {
-      metrics.sentBytes.add(id, body.length);
+      metrics.sentBytes.add(id, message.body.length);
       return;
     }
     inbox.reportUnreachable(id);
     metrics.sendFailures.add(id);
   }
 
-  async #post(body: Uint8Array): Promise<string | undefined> {
+  async #post({ body, from }: Encoded): Promise<string | undefined> {
     const { urls } = this.#remote;
     const url = urls.pick();
     let failure: string | undefined;
@@ -92,6 +98,8 @@ export class Pipeline {
         isIdempotent: false,
         signal: this.#stop.signal,
       });
+      // A 403 says that `from` was removed.
+      if (reply.status === 403 && from !== this.#local.memberId) return "the sender was removed";
       failure = checkPosted(this.#local, this.#remote, reply);
     } catch (error) {
       failure = reasonOf(error);
