@@ -21,6 +21,7 @@ export interface PeerRoute {
   /** The URLs, which are tried in order. */
   readonly urls: readonly string[];
   readonly agent?: Agent | undefined;
+  readonly signal?: AbortSignal;
   readonly identity?: Identity | undefined;
   /** The limit for all URLs together. */
   readonly timeoutMs: number;
@@ -29,7 +30,8 @@ export interface PeerRoute {
   readonly failed?: (address: string, error: string) => void;
 }
 
-type Question = Pick<Call, "method" | "path" | "fields" | "body" | "bytesMax">;
+type Question = Pick<Call, "method" | "path" | "fields" | "body" | "bytesMax"> &
+  Partial<Pick<Call, "isIdempotent">>;
 
 /** Parses an answer. Throws, or returns undefined, if the answer is not valid. */
 type Read<T> = (reply: Reply) => PeerReply<T> | undefined;
@@ -41,7 +43,7 @@ async function ask<T>(route: PeerRoute, question: Question, read: Read<T>): Prom
   for (const url of route.urls) {
     try {
       const timeoutMs = Math.max(1, until - performance.now());
-      const reply = await call({ ...route, ...question, url, timeoutMs, isIdempotent: true }).catch(
+      const reply = await call({ isIdempotent: true, ...route, ...question, url, timeoutMs }).catch(
         (error: unknown) => {
           throw notReached(route, question, { url, error });
         },
@@ -137,6 +139,8 @@ export function promote(
     path: `/members/promote/${learner}`,
     fields: token === undefined ? {} : { Authorization: token },
     body: new Uint8Array(0),
+    // A repetition would be refused, because the member is no longer a learner.
+    isIdempotent: false,
   };
   return ask(route, question, ({ status, body }) => {
     const text = bytesToText(body);

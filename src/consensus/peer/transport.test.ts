@@ -8,7 +8,7 @@ import { until } from "../../../test/lib/until.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { useVirtualTime } from "../../common/timers/testkit.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
-import { descriptors } from "../../wire/sockets/index.ts";
+import { DescriptorBudget, descriptors } from "../../wire/sockets/index.ts";
 import type { SnapshotSink } from "../member/index.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH } from "./lease-batch.ts";
 import type { Guard, TransportOptions } from "./local.ts";
@@ -717,4 +717,62 @@ test("a proposal is not posted again if its connection breaks before the answer"
     );
   }
   assert.equal(b.inbox.received.length, sent);
+});
+
+/** Takes all descriptors that clients may have under a limit of 300. Forwarded requests keep 9. */
+function leakConnections(t: TestContext): void {
+  const budget = new DescriptorBudget(() => 300);
+  while (budget.take("clients", 1));
+  t.mock.method(descriptors, "take", budget.take.bind(budget));
+  t.mock.method(descriptors, "give", budget.give.bind(budget));
+}
+
+test("beside leaked connections, forwarded requests take turns on the reserved ones", async (t) => {
+  const [a, b] = await pair();
+  leakConnections(t);
+  const sockets = new Set<Socket>();
+  b.server.on("request", ({ url, socket }) => url === "/leases" && sockets.add(socket));
+  b.inbox.ttl = { kind: "value", value: 5 };
+  const replies = Array.from({ length: 100 }, () => a.transport.renewLease(b.id, 1n, 60_000));
+  assert.deepEqual(await Promise.all(replies), Array(100).fill(b.inbox.ttl));
+  assert.equal(sockets.size, 9);
+  await a.transport.stop();
+});
+
+test("beside leaked connections, requests to a hung leader delay none to its successor", async (t) => {
+  const [[a, b], c] = [await pair(), await start(0xcn)];
+  a.transport.setPeer(c.id, [c.url]);
+  leakConnections(t);
+  const asked = t.mock.method(b.inbox, "renewLease", () => new Promise(() => {})).mock;
+  const old = Array.from({ length: 20 }, () => a.transport.renewLease(b.id, 1n, 600_000));
+  await until(() => asked.callCount() === 9);
+  assert.equal((await a.transport.renewLease(b.id, 1n, 1)).kind, "unreached");
+  c.inbox.ttl = { kind: "value", value: 5 };
+  assert.deepEqual(await a.transport.renewLease(c.id, 1n, 60_000), c.inbox.ttl);
+  for (const { kind } of await Promise.all(old)) assert.equal(kind, "unreached");
+  await a.transport.stop();
+});
+
+test("a promotion is not posted again if its connection breaks before the answer", async (t) => {
+  const [a, b] = await pair();
+  b.inbox.promoted = { kind: "value", value: "[]" };
+  await a.transport.promote(b.id, 1n);
+  const asked = t.mock.method(b.inbox, "promote").mock;
+  b.server.prependListener("request", ({ socket }: IncomingMessage, response: ServerResponse) => {
+    Object.assign(response, { end: () => socket.destroy() });
+  });
+  await a.transport.promote(b.id, 2n);
+  assert.equal(asked.callCount(), 1);
+});
+
+test("a 403 for a message of another member does not mean that this one was removed", async () => {
+  const [a, b] = [await start(0xan), await start(0xbn)];
+  a.transport.meet(b.id, [b.url]);
+  b.server.removeAllListeners("request");
+  b.server.on("request", (_, response) => response.writeHead(403).end());
+  for (const [removals, from] of [0xcn, a.id].entries()) {
+    a.transport.send([messageOf({ type: MESSAGE_TYPE.prop, from, to: b.id })]);
+    await until(() => a.inbox.unreachable.length > removals);
+    assert.equal(a.removals.length, removals);
+  }
 });

@@ -13,6 +13,7 @@ import type {
   SnapshotImage,
   StateSummary,
 } from "../member/index.ts";
+import { type Forwarded, Forwarder } from "./forwarder.ts";
 import { newAgent } from "./http/call.ts";
 import * as calls from "./calls.ts";
 import { targetOf } from "./dial.ts";
@@ -43,8 +44,7 @@ export class Transport implements NetworkPort {
   readonly #storedUrls = new Map<bigint, readonly string[]>();
   #routes: ReadonlyMap<bigint, string> = new Map();
   readonly #agent: Agent;
-  /** For the requests of which each client call makes one. */
-  readonly #forwardAgent: Agent = newAgent({ keepsThem: true, isForClients: true });
+  #forwarder: Forwarder | undefined;
   #isStopped = false;
 
   constructor(options: TransportOptions, inbox: PeerInbox) {
@@ -196,11 +196,13 @@ export class Transport implements NetworkPort {
   }
 
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {
-    return calls.promote(this.#route(peer, this.#forwardAgent), learner, token);
+    return this.#forward(peer, this.local.requestTimeoutMs, (route) =>
+      calls.promote(route, learner, token),
+    );
   }
 
   renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>> {
-    return calls.renewLease({ ...this.#route(peer, this.#forwardAgent), timeoutMs }, lease);
+    return this.#forward(peer, timeoutMs, (route) => calls.renewLease(route, lease));
   }
 
   async renewLeases(
@@ -220,7 +222,7 @@ export class Transport implements NetworkPort {
     query: { readonly lease: bigint; readonly keys: boolean },
     timeoutMs: number,
   ): Promise<PeerReply<PeerLease>> {
-    return calls.timeToLive({ ...this.#route(peer, this.#forwardAgent), timeoutMs }, query);
+    return this.#forward(peer, timeoutMs, (route) => calls.timeToLive(route, query));
   }
 
   version(peer: bigint): Promise<PeerReply<PeerVersion>> {
@@ -238,15 +240,24 @@ export class Transport implements NetworkPort {
     this.#peers.clear();
     if (peers.length > 0) await sleep(STOP_MS);
     this.#agent.destroy();
-    this.#forwardAgent.destroy();
+    this.#forwarder?.close();
   }
 
-  #route(id: bigint, agent: Agent = this.#agent) {
+  #forward<T>(leader: bigint, timeoutMs: number, ask: Forwarded<T>): Promise<PeerReply<T>> {
+    if (this.#forwarder?.leader !== leader) {
+      // Nobody waits for the former leader any more, and its connections may hold all descriptors.
+      this.#forwarder?.close();
+      this.#forwarder = new Forwarder(leader);
+    }
+    return this.#forwarder.send({ ...this.#route(leader), timeoutMs }, ask);
+  }
+
+  #route(id: bigint) {
     const { dialTimeoutMs, requestTimeoutMs, clusterId, identity } = this.local;
     return {
       identity,
       urls: this.#peers.get(id)?.urls ?? [],
-      agent,
+      agent: this.#agent,
       clusterId,
       dialTimeoutMs,
       timeoutMs: requestTimeoutMs,

@@ -19,6 +19,7 @@ export {
 export { DeadlineWatch } from "./deadline-watch.ts";
 export { defaultHost, withDefaultHost } from "./default-host.ts";
 export {
+  DescriptorBudget,
   descriptors,
   fileLimit,
   type ConnectionKind,

@@ -1,7 +1,7 @@
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { after } from "../../../common/timers/index.ts";
-import { descriptors, keepAlive } from "../../../wire/sockets/index.ts";
+import { keepAlive } from "../../../wire/sockets/index.ts";
 import { type Identity, open, type OpenOptions, type Target, targetOf } from "../dial.ts";
 
 export interface Call {
@@ -38,20 +38,12 @@ interface DialOptions extends OpenOptions {
   readonly target: Target;
 }
 
-interface AgentOptions {
-  /** Reuses connections. */
-  readonly keepsThem: boolean;
-  /** Set if clients decide how many requests there are. A request then fails at the reserve. */
-  readonly isForClients?: boolean;
-}
-
-/** Opens connections to peers. */
-export function newAgent({ keepsThem, isForClients = false }: AgentOptions): Agent {
-  const connect = isForClients ? openWithinBudget : open;
+/** Opens connections to peers. They are reused if `keepsThem`. */
+export function newAgent({ keepsThem }: { readonly keepsThem: boolean }): Agent {
   const { Agent } = process.getBuiltinModule("node:http");
   return Object.assign(new Agent({ keepAlive: keepsThem }), {
     createConnection: ({ dialOptions }: { dialOptions: DialOptions }, created: Created): void => {
-      connect(dialOptions.target, dialOptions).then((socket) => created(null, socket), created);
+      open(dialOptions.target, dialOptions).then((socket) => created(null, socket), created);
     },
     keepSocketAlive(this: Agent, socket: Socket): void {
       const isKept = Agent.prototype.keepSocketAlive.call(this, socket);
@@ -63,17 +55,6 @@ export function newAgent({ keepsThem, isForClients = false }: AgentOptions): Age
 }
 
 type Created = (error: Error | null, socket?: Socket) => void;
-
-async function openWithinBudget(target: Target, options: OpenOptions): Promise<Socket> {
-  if (!descriptors.take("forwards", 1)) throw new Error("too many open files");
-  const give = (): void => descriptors.give("forwards", 1);
-  try {
-    return (await open(target, options)).once("close", give);
-  } catch (error) {
-    give();
-    throw error;
-  }
-}
 
 /**
  * Sends a request over HTTP/1.1. Rejects if there is no answer in time. If the peer resets a reused
@@ -121,8 +102,8 @@ export function begin(options: Omit<Call, "timeoutMs" | "isIdempotent">): Client
   const { request: openRequest } = process.getBuiltinModule("node:http");
   const target = targetOf(options.url);
   const { place } = target;
-  const { identity, dialTimeoutMs: timeoutMs } = options;
-  const dialOptions: DialOptions = { target, identity, timeoutMs };
+  const { identity, signal, dialTimeoutMs: timeoutMs } = options;
+  const dialOptions: DialOptions = { target, identity, timeoutMs, signal };
   const request = {
     // The agent compares these to find connections to the same address.
     ...("path" in place ? { socketPath: place.path } : { host: place.host, port: place.port }),
@@ -131,7 +112,7 @@ export function begin(options: Omit<Call, "timeoutMs" | "isIdempotent">): Client
     method: options.method,
     path: options.path,
     headers: { Host: target.host, ...lengthField(options.body), ...options.fields },
-    ...(options.signal === undefined ? {} : { signal: options.signal }),
+    ...(signal === undefined ? {} : { signal }),
   };
   return openRequest(request);
 }
