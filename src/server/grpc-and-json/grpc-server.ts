@@ -49,6 +49,8 @@ export interface GrpcServerOptions {
   readonly messageBytesMax?: number;
   /** See `GrpcServiceOptions.isMemoryScarce`. */
   readonly isMemoryScarce?: () => boolean;
+  /** See `GrpcServiceOptions.spareBytes`. */
+  readonly spareBytes?: () => number;
   /** Open calls of one connection. */
   readonly streamsMax?: number;
   readonly keepalive?: KeepaliveOptions;
@@ -96,6 +98,7 @@ export class GrpcServer {
       onCall: options.onCall,
       messageBytesMax: options.messageBytesMax ?? DEFAULTS.messageBytesMax,
       isMemoryScarce: options.isMemoryScarce,
+      spareBytes: options.spareBytes,
       gzip,
       nowMs: performance.now(),
     });

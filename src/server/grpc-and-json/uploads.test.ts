@@ -115,3 +115,17 @@ for (const isMemoryShort of [false, true]) {
     assert.ok(isMemoryShort ? parts.length > 2000 : parts.length === 0, `${parts.length} are left`);
   });
 }
+
+test("while memory is short, stalled uploads keep at most a quarter of its limit", async (t) => {
+  const time = new MockTimers(t);
+  const uploads = new Uploads();
+  uploads.memoryLimitBytes = () => 400 * MIB;
+  const clients = start(uploads, 100, MIB);
+  await time.pass(1000);
+  clients.push(...start(uploads, 150, MIB));
+  assert.equal(countOf(clients, "dropped"), 0);
+  uploads.isMemoryShort = () => true;
+  clients.push(...start(uploads, 1, MIB));
+  assert.equal(clients.length - countOf(clients, "dropped"), 100);
+  assert.notEqual(clients.at(-1)!.state, "dropped");
+});

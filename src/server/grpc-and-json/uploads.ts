@@ -18,6 +18,8 @@ const HELD_BYTES_MAX = 128 * MIB;
 const PAUSED_BYTES_MAX = 256 * MIB;
 /** How far `#resumeAll` may raise the bounds. HAProxy allows 100 streams, whose bodies have 2 MiB. */
 const EXTRA_BYTES_MAX = 200 * MIB;
+/** While memory is short, the share of its limit for uploads that arrive, and for those that wait. */
+const SHORT_SHARE = 1 / 8;
 
 /** A long request body, as `Uploads` sees it. */
 export interface Upload {
@@ -53,8 +55,9 @@ class Group {
  * the others wait. At the bounds, the uploads that have been silent longest are dropped.
  */
 export class Uploads {
-  /** While this is true, the bounds are not raised. */
+  /** While this is true, the bounds are not raised, and `SHORT_SHARE` applies. */
   isMemoryShort = (): boolean => false;
+  memoryLimitBytes = (): number => Infinity;
   readonly #arriving = new Group();
   readonly #paused = new Group();
   readonly #taken = new Group();
@@ -71,14 +74,10 @@ export class Uploads {
   grew(upload: Upload): void {
     const isPaused = this.#paused.lengths.has(upload);
     (isPaused ? this.#paused : this.#arriving).count(upload);
-    const extra = this.#extraBytes;
-    if (this.#bytes > FREE_BYTES + extra && !isPaused && !this.#slots.has(upload))
+    if (this.#bytes > FREE_BYTES + this.#extraBytes && !isPaused && !this.#slots.has(upload))
       this.#pause(upload);
-    this.#shed(this.#paused, Math.max(PAUSED_BYTES_MAX + extra, upload.bytesMax));
-    this.#shed(
-      this.#arriving,
-      Math.max(HELD_BYTES_MAX + extra - this.#taken.bytes, upload.bytesMax),
-    );
+    this.#shed(this.#paused, this.#bound(PAUSED_BYTES_MAX, upload));
+    this.#shed(this.#arriving, this.#bound(HELD_BYTES_MAX - this.#taken.bytes, upload));
   }
 
   /** A handler has the complete body, so it cannot be dropped any more. */
@@ -116,6 +115,13 @@ export class Uploads {
       if (this.#paused.lengths.has(upload)) this.#queue.add(upload);
       this.#fillSlots(this.#queue);
     });
+  }
+
+  /** The bound of a group, which always has room for one body. */
+  #bound(usualBytes: number, { bytesMax }: Upload): number {
+    const share = Math.max(FREE_BYTES, SHORT_SHARE * this.memoryLimitBytes());
+    const affordable = this.#bytes > share && this.isMemoryShort() ? share : Infinity;
+    return Math.max(Math.min(usualBytes + this.#extraBytes, affordable), bytesMax);
   }
 
   #shed(group: Group, bytesMax: number): void {

@@ -45,6 +45,7 @@ export function newFrontend({ member, api }: KvServer, options: FrontendOptions)
     stats,
     onCall: onGrpcCall,
     isMemoryScarce: () => memory.hasReached("scarce"),
+    spareBytes: () => (memory.hasReached("short") ? 0 : memory.budget.mainBytes),
     pauseMsOf: (address) => api.pauseMsOf(address),
     onError,
   });

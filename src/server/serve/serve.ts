@@ -215,6 +215,7 @@ async function openServer(
   const dir = await prepareDataDir({ dataDir, walDir, warn: (text) => logger.warn(text) });
   spareMemory.bytesMax = memory.spareBytes;
   uploads.isMemoryShort = () => memory.hasReached("short");
+  uploads.memoryLimitBytes = () => memory.limitBytes;
   const fitting = { ...config, ...memory.fit(config) };
   await guard.read(dir.wal);
   const directoryId = (): string | undefined => guard.directoryId;

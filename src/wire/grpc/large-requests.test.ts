@@ -24,9 +24,11 @@ class Server {
   readonly served: number[] = [];
   onCall: (call: ServerCall) => void = ignore;
   isMemoryScarce = false;
+  spareBytes = Infinity;
   #nowMs = 0;
   readonly service = new GrpcService({
     isMemoryScarce: (): boolean => this.isMemoryScarce,
+    spareBytes: (): number => this.spareBytes,
     methods: new Set([PUT, ECHO]),
     writeMethods: new Set([PUT]),
     onCall: (call) => {
@@ -382,3 +384,22 @@ test("shorter puts that advance do not hide a stall of long ones", () => {
   }
   assert.ok(server.served.includes(MIB));
 });
+
+for (const [spareMib, heldMib] of [
+  [0, 40],
+  [64, 64],
+] as const) {
+  test(`with ${spareMib} MiB to spare, a stalled client that answers pings holds ${heldMib} MiB`, () => {
+    const server = new Server();
+    server.spareBytes = spareMib * MIB;
+    const link = server.connect();
+    for (let i = 0; i < 100; i++) link.stall(MIB - 1);
+    for (let i = 0; i < 20; i++) {
+      server.wait();
+      link.run();
+    }
+    assert.equal(Math.round(link.peakBytes / MIB), heldMib);
+    const { ends } = putThroughProxy(server, { count: 39, bytes: MIB });
+    assert.deepEqual(ends, Array(39).fill(""));
+  });
+}

@@ -20,6 +20,8 @@ const MEDIUM_MESSAGE_BYTES = 128 * 1024;
 const SERVER_BYTES = 24 * 1024 * 1024;
 /** Bytes of large messages that the server may have, before enlarged reservations are refused. */
 const ARRIVED_BYTES_MAX = 1024 * 1024 * 1024;
+/** Bytes that a connection may have without spare memory, which a stalled client may have taken. */
+const ASSURED_BYTES = 40 * 1024 * 1024;
 
 type SizeClass = "medium" | "long";
 
@@ -41,6 +43,7 @@ export function newLargeWrites(): LargeWrites {
 export interface LargeRequestsOptions extends ReservationsOptions {
   readonly server: LargeWrites;
   readonly isMemoryScarce: (() => boolean) | undefined;
+  readonly spareBytes: (() => number) | undefined;
   readonly windows: Record<"hold" | "release", (stream: Stream<StreamHandler>) => void>;
   /** Called when `step` has to be called in a later turn. */
   readonly wantsTurn: (() => void) | undefined;
@@ -89,8 +92,9 @@ export class LargeRequests {
    */
   mustRefuse({ sizeClass }: LargeRequest): boolean {
     if (!this.#own[sizeClass].isEnlarged || this.#arrivedBytes <= RESERVED_BYTES) return false;
-    const { server, isMemoryScarce } = this.#options;
-    return server.arrivedBytes > ARRIVED_BYTES_MAX || isMemoryScarce?.() === true;
+    const { server, isMemoryScarce, spareBytes } = this.#options;
+    if (server.arrivedBytes > ARRIVED_BYTES_MAX || isMemoryScarce?.() === true) return true;
+    return this.#arrivedBytes > ASSURED_BYTES && server.arrivedBytes > (spareBytes?.() ?? Infinity);
   }
 
   /** The prefix of a message has arrived. A deferred one is held until the caller calls `reserve`. */

@@ -117,6 +117,7 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
     return (this.#largeRequests ??= new LargeRequests({
       server: this.#service.largeWrites,
       isMemoryScarce: this.#service.options.isMemoryScarce,
+      spareBytes: this.#service.options.spareBytes,
       deadlines: this.#service.deadlines,
       ping: (answered) => this.#http.streamWindows.confirmGrants(() => answered(this.#nowMs)),
       windows: this.#http.streamWindows,

@@ -33,6 +33,11 @@ export interface GrpcServiceOptions {
   readonly messageBytesMax: number;
   /** While this is true, no connection gets more than its usual memory for large messages. */
   readonly isMemoryScarce?: (() => boolean) | undefined;
+  /**
+   * What the large messages of all connections may take when they stall. It must keep memory from
+   * becoming scarce, or one client could make the server refuse the requests of all others.
+   */
+  readonly spareBytes?: (() => number) | undefined;
   readonly gzip: Gzip;
   readonly nowMs: number;
 }
