@@ -102,6 +102,15 @@ export interface RaftLoopOptions {
  *    `apply/state.ts` changes the state. This member need not be in that majority, so its own slow
  *    disk delays nobody, unless its log falls far behind.
  * 6. Reply: the client gets the result. The replies of a batch of entries are sent together.
+ *
+ * etcd writes one Ready before it takes the next. Going on is safe on these premises:
+ *
+ * 1. A vote or an acknowledgement, also this member's own, counts only when its write and all
+ *    earlier ones are durable. So whatever is applied is on the disks of a majority.
+ * 2. The page file never gets ahead of the durable log (`storage/page-committer.ts`). So a member
+ *    that crashes before its own write starts as a follower that lags.
+ * 3. Raft neither campaigns nor takes another change of the members while a committed one waits to
+ *    be applied, and a snapshot overrides such a change (`writes/applier.ts`).
  */
 export class RaftLoop {
   readonly #options: RaftLoopOptions;

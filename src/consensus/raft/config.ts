@@ -53,6 +53,7 @@ export interface RaftConfig {
   /**
    * If true, a follower acknowledges no entry beyond those that the leader's message has named.
    * etcd's raft answers with its commit index, which ends a leader whose log has become shorter.
+   * The lower index is as true, and the leader goes on from there.
    */
   readonly acknowledgesOnlySent?: boolean;
 }
