@@ -11,7 +11,7 @@ const CRASH_MS = 1500;
 const OTHERS = ["join", "join", "move", "kill", "power", "slowLog", "pause"] as const;
 
 /**
- * A plan in which the members change all the time, so that entries which wait, appends and snapshots
+ * A plan in which the members change all the time, so that queued entries, appends and snapshots
  * all have several changes. A third of the seeds have a lone voter with a replica.
  * `--strict-reconfig-check` is off, since it refuses additions while a member is away.
  */

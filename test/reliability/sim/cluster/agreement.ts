@@ -4,7 +4,7 @@ import type { Entry } from "../../../../src/wire/proto/index.ts";
 import type { Change, WatchMessage, Watched } from "../../../lib/history/index.ts";
 import { EntryHistory } from "../entry-history.ts";
 import * as model from "../model.ts";
-import { Quorums } from "./quorums.ts";
+import { Quorums } from "../quorums.ts";
 import { Stamps } from "./stamps.ts";
 
 type Say = (violation: string) => void;

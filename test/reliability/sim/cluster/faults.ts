@@ -79,11 +79,7 @@ export class Faults {
       case "power":
         return this.#find(fault.who).crash("power lost", ms);
       case "crashAt":
-        return this.#find(fault.who).crashAt(
-          fault.of === "db" && fault.at % 2 === 0 ? DB_SYNC : CALLS[fault.of],
-          fault.isKill ? "killed" : "power lost",
-          fault.ms,
-        );
+        return this.#crashAt(fault);
       case "powerAtAck":
         return this.#cutPowerAtAck(this.#find(fault.who), ms);
       case "powerOfAll":
@@ -234,6 +230,11 @@ export class Faults {
           : { of, leastMs: 0, until: fault.at + fault.ms };
       this.#until(fault.ms, () => (time.diskDelay = undefined));
     }
+  }
+
+  #crashAt({ who, of, at, isKill, ms }: Fault & { kind: "crashAt" }): void {
+    const call = of === "db" && at % 2 === 0 ? DB_SYNC : CALLS[of];
+    this.#find(who).crashAt(call, isKill ? "killed" : "power lost", ms);
   }
 
   #cutPowerAtAck(machine: Machine, ms: number): void {

@@ -9,7 +9,7 @@
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --damage                 only seeds in which members are damaged
  *   npm run suite -- sim --progress --damage      only seeds with both
- *   npm run suite -- sim --churn                  only seeds in which the members change all the time
+ *   npm run suite -- sim --churn                  only seeds in which the members keep changing
  *   npm run suite -- sim --copies                 members go back to earlier copies of their disks
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */

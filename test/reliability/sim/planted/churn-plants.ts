@@ -1,4 +1,4 @@
-/** Bugs that break a premise of `cluster/quorums.ts`. The seeds of `--churn` find them. */
+/** Bugs that break a premise of `sim/quorums.ts`. The seeds of `--churn` find them. */
 import { COMMIT_INDEX_PLANT } from "../members-file/plants.ts";
 import { type Plant, plant } from "./plant.ts";
 

@@ -1,8 +1,8 @@
-import { bytesToHex } from "../../../../src/common/base/index.ts";
-import type { Member } from "../../../../src/consensus/member/index.ts";
-import { confStateOf } from "../../../../src/state/cluster/index.ts";
-import { ENTRY_TYPE, MESSAGE_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
-import type { EntryHistory } from "../entry-history.ts";
+import { bytesToHex } from "../../../src/common/base/index.ts";
+import type { Member } from "../../../src/consensus/member/index.ts";
+import { confStateOf } from "../../../src/state/cluster/index.ts";
+import { ENTRY_TYPE, MESSAGE_TYPE, type Message } from "../../../src/wire/proto/index.ts";
+import type { EntryHistory } from "./entry-history.ts";
 
 export interface QuorumsOptions {
   /** All entries that any member has applied, and so may have acknowledged. */
