@@ -31,6 +31,8 @@ export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
    * its old revision.
    */
   readonly endsAfterRestore?: boolean;
+  /** The cluster is known to have reached the start revision, so going below it is a restore. */
+  readonly isStartReached?: boolean;
   /** Ends the iterator, without an error, where the watch would resume on another stream. */
   readonly endsWithStream?: boolean;
 }
@@ -75,6 +77,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     this.#request = request;
     this.#options = options;
     this.nextRevision = request.startRevision ?? 0;
+    if (options.isStartReached) this.#highestRevision = this.nextRevision;
   }
 
   /** Asks for a response without events. A member ignores that while the watch is behind. */

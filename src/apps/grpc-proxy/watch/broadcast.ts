@@ -35,7 +35,12 @@ export class Broadcast {
   #isAhead = false;
   #onProgress: (() => void) | undefined;
 
-  constructor(client: Client, group: string, { request, token }: Watcher, startRevision: number) {
+  /** `first` is its first watcher. The store must have reached `revision`. */
+  constructor(client: Client, group: string, first: Watcher, revision: number) {
+    const { request, token, nextRevision } = first;
+    // A member sends no periodic notices to a watch that starts after its latest revision.
+    const needsNotices = request.progressNotify && request.startRevision === 0;
+    const startRevision = Math.min(nextRevision, needsNotices ? revision : revision + 1);
     this.group = group;
     this.from = this.nextRevision = startRevision;
     const { key, rangeEnd } = request;
@@ -43,6 +48,7 @@ export class Broadcast {
     this.#watch = new Watch(client, everything, {
       metadata: metadataOf(token),
       endsAfterRestore: true,
+      isStartReached: startRevision <= revision,
     });
   }
 

@@ -19,9 +19,12 @@ const put = (modRevision: number) => ({ kv: { key, modRevision } });
 
 /** One watch through the proxy. The test plays a member whose headers all have revision 9. */
 async function watching(t: TestContext, request: Init<api.WatchCreateRequest>) {
-  const opened = Promise.withResolvers<FakeStream>();
+  let opened = Promise.withResolvers<FakeStream>();
+  /** The next stream that the proxy opens to the member. */
+  const nextStream = (): Promise<FakeStream> => (opened = Promise.withResolvers()).promise;
+  const store = { ...header };
   const client = fakeClient({
-    unary: () => encodeMessage(api.TxnResponse, { header, succeeded: true }),
+    unary: () => encodeMessage(api.TxnResponse, { header: store, succeeded: true }),
     stream: (_path, stream) => (stream.onSend = () => opened.resolve(stream)),
   });
   const groups = new WatchGroups(client);
@@ -43,7 +46,7 @@ async function watching(t: TestContext, request: Init<api.WatchCreateRequest>) {
     return decodeMessage(api.WatchResponse, call.sent.shift()!).header!.revision;
   };
   assert.equal(await nextRevision(), 9);
-  return { member, ask, answer, nextRevision };
+  return { member, store, ask, answer, nextRevision, nextStream };
 }
 
 test("a header never passes the events that were sent, although etcd's does", async (t) => {
@@ -76,3 +79,29 @@ test("a watch from now gets periodic notices from an idle store, and no old even
   for (const events of [[put(9)], [], [put(10)]]) answer({ events });
   assert.deepEqual([await nextRevision(), await nextRevision()], [9, 10]);
 });
+
+test("a request for progress is repeated only for the watch that has not answered", async (t) => {
+  const { member, ask, answer, nextRevision, nextStream } = await watching(t, {});
+  ask({ createRequest: { key: textToBytes("other"), startRevision: 9 } });
+  const lagging = await nextStream();
+  lagging.answer(watchAnswer({ header, created: true }));
+  await nextRevision();
+  member.onSend = () => answer({ watchId: -1 });
+  let requests = 0;
+  lagging.onSend = () => ++requests === 2 && lagging.answer(watchAnswer({ header, watchId: -1 }));
+  ask({ progressRequest: {} });
+  assert.equal(await nextRevision(), 9);
+  assert.equal(member.sent.filter((sent) => watchRequest(sent).progressRequest).length, 1);
+});
+
+for (const request of [{}, { progressNotify: true }, { startRevision: 9 }]) {
+  test(`a restore ends a watch that has had no response: ${JSON.stringify(request)}`, async (t) => {
+    const { member, store, nextRevision, nextStream } = await watching(t, request);
+    store.revision = 8;
+    member.finish("ok");
+    const restored = await nextStream();
+    restored.answer(watchAnswer({ header: store, created: true }));
+    restored.answer(watchAnswer({ header: { revision: 10 }, events: [put(10)] }));
+    assert.equal(await nextRevision(), 8);
+  });
+}

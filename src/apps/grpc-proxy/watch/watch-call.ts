@@ -144,9 +144,7 @@ export class WatchCall implements Sink {
     const idField = encodeWatchIdField(id);
     const watcher = { ...subject, id, idField, sink: this, nextRevision, broadcast: undefined };
     this.#watchers.set(id, watcher);
-    // A member sends no periodic notices to a watch that starts after its latest revision.
-    const needsNotices = request.progressNotify && request.startRevision === 0;
-    this.#groups.join(watcher, needsNotices ? revision - 1 : revision);
+    this.#groups.join(watcher, revision);
     const reached = Math.min(revision, nextRevision - 1);
     this.#reply(idField, { header: { ...verdict, revision }, created: true }, reached);
   }
@@ -179,10 +177,9 @@ export class WatchCall implements Sink {
     if (isRunning) return;
     while (this.#progress === "asked again") {
       this.#progress = "syncing";
-      const broadcasts = new Set(Array.from(this.#watchers.values(), (each) => each.broadcast));
-      const synced = await Promise.all(Array.from(broadcasts, async (each) => each?.sync()));
-      if (synced.includes(false)) this.#progress = "asked again";
-      else if (this.#parked.size === 0) this.#sendAllProgress();
+      let lagging = [...this.#watchers.values()];
+      while (lagging.length > 0) lagging = await syncOnce(lagging);
+      if (this.#parked.size === 0) this.#sendAllProgress();
     }
     this.#progress = "idle";
   }
@@ -252,6 +249,18 @@ export class WatchCall implements Sink {
     this.#watchers.clear();
     this.#parked.clear();
   }
+}
+
+/**
+ * Asks each of the watchers' broadcasts for progress, and resolves to the watchers that got none.
+ * Only those are to be asked again: among thousands, some answer might be late in every round.
+ */
+async function syncOnce(watchers: readonly Watcher[]): Promise<Watcher[]> {
+  const byBroadcast = Map.groupBy(watchers, ({ broadcast }) => broadcast);
+  const lagging = Array.from(byBroadcast, async ([broadcast, own]) =>
+    broadcast === undefined || (await broadcast.sync()) ? [] : own,
+  );
+  return (await Promise.all(lagging)).flat();
 }
 
 /** The header, with no later revision than the one up to which the watcher has its events. */

@@ -108,7 +108,7 @@ export class WatchGroups implements BroadcastEvents {
       if (each.from <= nextRevision && each.from > (nearest?.from ?? 0)) nearest = each;
     }
     if (nearest === undefined) {
-      nearest = new Broadcast(this.#client, name, watcher, Math.min(nextRevision, revision + 1));
+      nearest = new Broadcast(this.#client, name, watcher, revision);
       if (group.size === 0) this.#groupsByToken.add(tokenIn(name), 1);
       this.#groups.set(name, group.add(nearest));
       void nearest.run(this);
