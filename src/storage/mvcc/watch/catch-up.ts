@@ -14,9 +14,10 @@ import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 import type { Watcher } from "./watcher.ts";
 
 /**
- * The most revisions in one response. etcd's limit is 1,000, and it heads even a partial response
- * with the store's revision. Its `TestV3WatchProgressWaitsForSync` expects that header for 1,001
- * revisions, so here they must fit into one response.
+ * The most revisions in one response. It exceeds etcd's 1,000 only to pass one test of etcd:
+ * `TestV3WatchProgressWaitsForSync` replays 1,001 revisions, and expects the store's revision in
+ * every header. quord gives a partial response an earlier one on purpose (see `WatchHub`), so that
+ * test would fail with a longer history.
  */
 const BATCH_REVISIONS_MAX = 1024;
 /**

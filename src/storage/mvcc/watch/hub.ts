@@ -354,6 +354,7 @@ export class WatchHub {
       this.counters.events += batch.fields.length;
       watcher.stream.deliver(watcher, buffer.end - 1, batch);
     }
+    // Progress does not wait for `progressQueue` here: by then, the watcher may be behind again.
     if (watcher.state === "behind") this.#requeue(watcher);
     else stream.retryProgress();
     return WATCHER_COST + (batch?.byteLength ?? 0) * BYTE_COST;
