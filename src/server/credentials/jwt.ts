@@ -48,6 +48,7 @@ export class JwtTokens implements SignedTokenPort {
       if (wallMs() < (timeIn(payload, "nbf") ?? 0)) throw new Error("token is not valid yet");
       return {
         identity: identityIn(payload),
+        // Keys are reloaded. Invariant: a token counts only while the key that verified it is used.
         isValid: () => wallMs() < expiresAt && keys().verifying === verifying,
       };
     } catch (error) {

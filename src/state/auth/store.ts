@@ -53,7 +53,8 @@ export class AuthStore {
   /** Replaces users and roles by those of `other`, which must not be used afterwards. */
   replaceWith(other: AuthStore): void {
     // A snapshot skips entries, which may have deleted a user, changed a password or turned
-    // authentication off. The tokens that those entries would have revoked are revoked here.
+    // authentication off. Invariant: a token stays only if its user can still sign in with the same
+    // hash. So it does outlive a change that those entries have also undone, as it does in etcd.
     this.tokens.revoke((user) => !other.signsIn(user, this.users.get(user)!.password));
     this.#bucket = other.#bucket;
     this.isEnabled = other.isEnabled;

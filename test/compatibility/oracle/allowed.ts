@@ -21,7 +21,7 @@ import { bytesText, differences, plain } from "./plain.ts";
 /** What is forgiven, where, and why. */
 export const ALLOWED: Readonly<Record<string, string>> = {
   "StatusResponse.dbSize, dbSizeInUse": "how full pages are is the writer's own affair",
-  "StatusResponse.raftIndex, raftAppliedIndex": "a server may log entries of its own",
+  "StatusResponse.raftIndex, raftAppliedIndex": "a server may log more entries, or fewer",
   "StatusResponse.errors":
     "order: etcd walks a hash map; spaces: Go chooses one or two for each build",
   "AlarmResponse.alarms": "order: etcd walks a hash map",

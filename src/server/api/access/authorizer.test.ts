@@ -149,3 +149,44 @@ serverTest("a refused call has no effect", async ({ leader, enableAuth, sleep })
   await sleep(100);
   assert.equal(leader.member.committedIndex, index);
 });
+
+clusterTest("a token from beyond the log is refused, and not awaited", async (cluster) => {
+  await cluster.enableAuth();
+  for (const server of [cluster.leader, cluster.follower]) {
+    const outcome = await server.outcome(KV.Range, { key }, { token: "unknown.99999999" });
+    assert.equal(outcome, "invalidAuthToken");
+  }
+});
+
+serverTest("rights are checked before a request is validated", async ({ leader, enableAuth }) => {
+  await enableAuth();
+  const add = (who: Who): Promise<string> =>
+    leader.outcome(RPC.Cluster.MemberAdd, { peerURLs: ["no URL"] }, who);
+  assert.deepEqual([await add(GUEST), await add(ROOT)], ["permissionDenied", "memberBadUrls"]);
+});
+
+const SHORT_LOG = ["--snapshot-count=5", "--snapshot-catchup-entries=1"];
+
+for (const [via, flags] of Object.entries({ entries: [], "a snapshot": SHORT_LOG })) {
+  testWith({ size: 3, flags })(
+    `a read that waits for ${via} is judged by the roles and passwords that come with that`,
+    async ({ leader, follower, enableAuth, isolate, network, sleep }) => {
+      await enableAuth();
+      const callers: Who[] = [];
+      for (const name of ["root", "reader", "owner"]) callers.push(await logIn(leader, name));
+      await sleep(100);
+      isolate(follower);
+      await leader.call(Auth.RoleDelete, { role: "reader" }, ROOT);
+      await leader.call(Auth.UserChangePassword, { name: "owner", password: "new" }, ROOT);
+      for (let i = 0; i < 16; i++)
+        await Promise.all([leader.call(KV.Put, { key }, ROOT), sleep(20)]);
+      const ranges = callers.map((who) => follower.outcome(KV.Range, { key }, who));
+      const success = [{ requestRange: { key } }];
+      const txns = callers.map((who) => follower.outcome(KV.Txn, { success }, who));
+      network.mendAll();
+      for (const reads of [ranges, txns])
+        assert.deepEqual(await Promise.all(reads), ["ok", "permissionDenied", "invalidAuthToken"]);
+      assert.equal(follower.logged("applied snapshot").length, flags === SHORT_LOG ? 1 : 0);
+    },
+  );
+}

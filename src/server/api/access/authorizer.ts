@@ -94,7 +94,8 @@ export class Authorizer {
 
   /**
    * Why the caller does not meet the need; undefined if it does. The need "keys" always passes
-   * here, because handlers and `apply` check it.
+   * here, because handlers and `apply` check it. etcd validates some requests first. Invariant: the
+   * order decides only which error a call gets, since it has an effect only after both checks.
    */
   refusal(caller: Caller, need: Need): ErrorName | undefined {
     if (!this.#auth.isEnabled || need === "nothing" || need === "keys") return undefined;
@@ -116,6 +117,11 @@ export class Authorizer {
     return isAhead || this.#refusalOf(identity, need) !== undefined;
   }
 
+  /**
+   * etcd waits for the index that a simple token claims, however high. Invariant: a token is not
+   * refused merely because this member lags. Its entry was committed before its client got it, so
+   * waiting for the committed entries is enough.
+   */
   async #learnToken(call: Requester, need: Need): Promise<Failure | undefined> {
     const token = call.caller.token!;
     let failure: Failure | undefined;

@@ -93,6 +93,11 @@ class RangeRead {
     member.spawn(result.then((late) => this.#done(late)));
   }
 
+  /**
+   * etcd fails a read during which users or roles have changed. Invariant: a caller sees only what
+   * was stored while it had the right. The check and the choice of the revision are one step, which
+   * a read repeats if it starts over.
+   */
   *begin(): Slices<RangeResult | ErrorName> {
     const { authorizer, state } = this.#context;
     const denial = authorizer.refusalToRead(this.#call.caller, this.#request);
