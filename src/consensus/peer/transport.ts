@@ -13,8 +13,8 @@ import type {
   SnapshotImage,
   StateSummary,
 } from "../member/index.ts";
-import { type Forwarded, Forwarder } from "./forwarder.ts";
 import { newAgent } from "./http/call.ts";
+import { type Forwarded, Forwarder } from "./http/forwarder.ts";
 import * as calls from "./calls.ts";
 import { targetOf } from "./dial.ts";
 import type { StreamKind } from "./encoders.ts";

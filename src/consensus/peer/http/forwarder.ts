@@ -1,9 +1,9 @@
 import type { Agent } from "node:http";
-import { after, type Timer } from "../../common/timers/index.ts";
-import { descriptors } from "../../wire/sockets/index.ts";
-import type { PeerReply } from "../member/index.ts";
-import type { PeerRoute } from "./calls.ts";
-import { newAgent } from "./http/call.ts";
+import { after, type Timer } from "../../../common/timers/index.ts";
+import { descriptors } from "../../../wire/sockets/index.ts";
+import type { PeerReply } from "../../member/index.ts";
+import type { PeerRoute } from "../calls.ts";
+import { newAgent } from "./call.ts";
 
 /** An idle connection gives its descriptor back after this time. */
 const IDLE_MS = 5000;
