@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { cp, mkdtemp, open, rm } from "node:fs/promises";
+import { cp, mkdtemp, open, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, beforeEach, test } from "node:test";
 import fc from "fast-check";
+import { Prng } from "../../common/base/index.ts";
 import { BYTES, ENTRY_TYPE, Writer } from "../../wire/proto/index.ts";
+import { flawedCopy } from "../../storage/bolt/check/testkit.ts";
+import { ImageSource } from "../../storage/bolt/testkit.ts";
 import {
   commitTo,
   lockFile,
@@ -61,6 +64,19 @@ test("a migration logs each step, and does nothing if the version is there alrea
   assert.deepEqual(steps, ["3.6.0", "3.5.0"]);
   assert.match((await migrate("3.5")).err, /\tstorage version up-to-date\t.*"3.5"}\n$/);
 });
+
+for (const target of ["3.6", "3.7"]) {
+  test(`a migration from 3.7 to ${target} mends a file of which snapshot status warns`, async () => {
+    const status = () => runUtl(["snapshot", "status", database()]);
+    const sound = new ImageSource(await readFile(database()), 4096).open();
+    await writeFile(database(), flawedCopy(sound, new Prng(1)));
+    const flawed = await status();
+    assert.equal(flawed.status, 0);
+    assert.match(flawed.err, /^Warning: etcd could destroy/);
+    assert.equal((await migrate(target)).status, 0);
+    assert.equal((await status()).err, "");
+  });
+}
 
 // The texts are etcdutl's.
 test("an unknown version is refused, unless it is forced", async () => {

@@ -41,9 +41,11 @@ The member must be stopped. To go back to an older version of etcd, use
   run: async ({ context: utl }, flags) => {
     const target = targetOf(flags["target-version"]);
     const dataDir = flags["data-dir"];
-    await changeDatabase(utl, databasePath(dataDir), (opened) =>
-      migrateDatabase(utl, opened, { dataDir, target, isForced: flags.force }),
-    );
+    await changeDatabase(utl, databasePath(dataDir), async (opened) => {
+      await migrateDatabase(utl, opened, { dataDir, target, isForced: flags.force });
+      // A migration prepares a directory for etcd, even if the version is right already.
+      await mend(opened.file, opened.db);
+    });
   },
 });
 
@@ -91,8 +93,6 @@ async function migrateDatabase(
     await withPages(file, () => force(utl, db, target));
   }
   await commitTo(file, db);
-  // A migration prepares a directory for etcd.
-  await mend(file, db);
 }
 
 function currentVersion(utl: Utl, db: Db): SchemaVersion {
