@@ -28,11 +28,11 @@ import { Tree } from "./tree.ts";
 
 const BUCKETS_LAYOUT: Layout = { fillPercent: FILL_PERCENT, packing: "split" };
 /**
- * How many pages `mend` opens for one commit: half of the free ones, within these bounds, but at
- * least those of one flaw. Each commit reuses what the one before it has freed, so mending needs
- * hardly more of the disk or the quota than a put does.
+ * For one commit, `mend` opens half as many pages as are free, up to this number, but at least
+ * those of one flaw. Each commit reuses what the one before it has freed. So the pages that the
+ * last put has freed are usually enough, and a member on a full disk still starts.
  */
-const MENDED_PAGES = { shareMin: 1 / 4096, max: 256 };
+const MENDED_PAGES_MAX = 256;
 
 /**
  * The pages of a transaction. To make it durable: write the pages, sync, write the meta page, sync.
@@ -141,8 +141,8 @@ export class Db {
 
   /** Prepares the next commit to end some flaws. Keys and values stay as they are. */
   *mend(): Slices<void> {
-    const pages = Math.max(MENDED_PAGES.shareMin * this.sizeInPages, this.freePages / 2);
-    const bytesMax = this.pendingBytes + Math.min(pages, MENDED_PAGES.max) * this.pageSize;
+    const pages = Math.min(this.freePages / 2, MENDED_PAGES_MAX);
+    const bytesMax = this.pendingBytes + pages * this.pageSize;
     const budget = new SliceBudget();
     while (this.#flaws.length > 0 && this.pendingBytes <= bytesMax) {
       const { bucket, key } = this.#flaws.pop()!;

@@ -112,6 +112,18 @@ test("mending ends all flaws, keeps the content and takes few pages, also after 
   }
 });
 
+test("a large file without free pages is mended one flaw at a time, for its disk may be full", () => {
+  const sound = new MemoryFile(PAGE_BYTES).open();
+  sound.bucket("large").put(keyOf(0), new Uint8Array(32 * 1024 * 1024));
+  for (let i = 0; i < 100; i++) sound.bucket("small").put(keyOf(i), keyOf(i));
+  const file = new ImageSource(flawedCopy(sound, new Prng(1)), PAGE_BYTES);
+  const db = file.open();
+  finish(file, db.recoverFreePages());
+  const { flawCount } = db;
+  finish(file, db.mend());
+  assert.equal(db.flawCount, flawCount - 1);
+});
+
 test("flaws are still mended after other commits, as after the replay of a backup", () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = new Prng(seed);
