@@ -23,7 +23,7 @@ interface Stored {
 }
 
 /**
- * Long-lived ConfigMaps of 20 B to 20 KB. They change in random order, so that a compaction deletes
+ * Long-lived ConfigMaps of 20 B to 20 KB. Random ones change, so that a compaction deletes
  * from pages all over the database file. Every write must succeed, so the state is known exactly.
  */
 export class ConfigMaps {

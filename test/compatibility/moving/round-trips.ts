@@ -2,6 +2,7 @@
  * The store of a kube-apiserver begins on quord 1.1.0, whose files etcd could not write safely, and
  * upgrades. It then goes to etcd 3.7 and back, and each program deletes from the other's pages.
  */
+import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { needPeer } from "../../lib/binaries.ts";
 import { earlierQuord } from "../../lib/earlier-quord.ts";
@@ -36,7 +37,7 @@ export async function moveInRoundTrips(): Promise<void> {
   const compactAndCheck = async (program: string): Promise<void> => {
     for (let i = 0; i < COMPACTIONS; i++) {
       const revision = await objects.change(CHANGED_SHARE);
-      await call(cluster.members[0]!, "kv/compaction", { revision, physical: true });
+      await call(cluster.members[i % 3]!, "kv/compaction", { revision, physical: true });
     }
     await objects.assertNothingLost(cluster.members);
     await kubernetes.assertNothingLost(cluster.members);
@@ -52,12 +53,19 @@ export async function moveInRoundTrips(): Promise<void> {
 
   await compactAndCheck("quord 1.1.0");
   await moveTo("quord");
+  assert.ok(hasMended(cluster), "1.1.0 has left no file that needed mending");
   for (let i = 0; i < ROUND_TRIPS; i++) {
     await moveTo("etcd");
     await moveTo("quord");
+    assert.ok(!hasMended(cluster), "a file has needed mending again");
   }
   await kubernetes.stop();
   await Promise.all(cluster.members.map(({ service }) => service.stop("SIGKILL")));
   rmSync(shell.dir, { recursive: true });
   console.log("round trips: all members served, no object or event was lost, and equal hashes");
+}
+
+/** Whether a member has mended its file at its latest start. */
+function hasMended({ members }: Cluster): boolean {
+  return members.some(({ service }) => service.log().includes("mended the database file"));
 }
