@@ -31,7 +31,8 @@ export interface PreVoteOrderOptions {
  * 1. Raft is safe whatever messages are delayed or lost, and this does nothing else to them.
  * 2. The first grant of each voter for a coming term waits at most half an election timeout for
  *    each rival, so one that cannot win blocks nobody.
- * 3. The delay is in proportion to the time that the grant took, so nearby members barely wait.
+ * 3. The delay is in proportion to the time since this member became a pre-candidate. In its first
+ *    campaign that is a round trip, so nearby members barely wait.
  */
 export class PreVoteOrder {
   readonly #options: PreVoteOrderOptions;
