@@ -178,7 +178,7 @@ export function assemble(options: MemberOptions): Parts {
     ...context,
     oldestWrite: () => later().logWriter.oldestWrite,
   });
-  const leaderTransfer = new LeaderTransfer({ ...context, network, leadership });
+  const leaderTransfer = new LeaderTransfer({ ...context, network, leadership, diskMonitor });
   const health = new HealthMonitor({
     ...context,
     diskMonitor,

@@ -105,15 +105,15 @@ export class Elections {
   }
 
   /**
-   * A member was removed from the cluster. If it was the leader, an early election begins, unless
-   * only one voter is left. A removed leader of etcd runs on for up to a second, and with one voter
-   * in its configuration it answers linearizable reads without asking anybody.
+   * A member was removed from the cluster. If it was the leader, an early election begins. The last
+   * voter first waits for an election timeout, and so do its requests. A removed leader of etcd runs
+   * on for up to a second, and with one voter left it answers linearizable reads without asking it.
    */
   removed(id: bigint): void {
-    const { leadership, node } = this.#options;
-    if (id !== leadership.leader || node.status().configuration.voters.incoming.length < 2) return;
+    const { leadership, electionMs } = this.#options;
+    if (id !== leadership.leader) return;
     leadership.left();
-    this.#leaderLost(id, "the leader was removed", 0);
+    this.#leaderLost(id, "the leader was removed", this.#hasOneVoter ? electionMs : 0);
   }
 
   /** Ends early campaigns: there is a leader, or this member has just handed its lead over. */
@@ -121,12 +121,14 @@ export class Elections {
     this.#run++;
   }
 
-  /** A member alone in its cluster elects itself as soon as it has applied its whole log. */
+  /**
+   * A member alone in its cluster elects itself as soon as it has applied its whole log, unless its
+   * leader has just been `removed`.
+   */
   electAlone(): void {
-    const { node, state } = this.#options;
-    const { applied, commit, softState, configuration } = node.status();
-    const isAlone = configuration.voters.incoming.length === 1;
-    if (!isAlone || state.members.list().length !== 1) return;
+    const { node, state, leadership } = this.#options;
+    if (!this.#hasOneVoter || state.members.list().length !== 1 || leadership.isExpected) return;
+    const { applied, commit, softState } = node.status();
     if (applied === commit && softState.role === "follower") node.campaign();
   }
 
@@ -182,6 +184,10 @@ export class Elections {
   get #isStoringVote(): boolean {
     const { node, isWritingLog } = this.#options;
     return node.status().term > (this.#ledTerm ?? Infinity) && isWritingLog();
+  }
+
+  get #hasOneVoter(): boolean {
+    return this.#options.node.status().configuration.voters.incoming.length === 1;
   }
 
   get #isReplica(): boolean {

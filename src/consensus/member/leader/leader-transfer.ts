@@ -1,9 +1,10 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import { idToHex, type MemberRole } from "../../../state/cluster/index.ts";
 import type { RawNode } from "../../raft/index.ts";
+import type { DiskMonitor } from "../health/disk-monitor.ts";
 import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { Leadership } from "./leadership.ts";
-import { connected, otherVoters, type VoterOptions } from "./voters.ts";
+import { connected, hasQuorum, otherVoters, type VoterOptions } from "./voters.ts";
 
 /** Election timeouts for which a member that stops waits for the next leader (etcd: 7 s). */
 const STOP_TIMEOUTS = 2;
@@ -17,6 +18,7 @@ const REMOVAL_WAIT_MS = { each: 1500, all: 3000 };
 export interface LeaderTransferOptions extends VoterOptions {
   readonly leadership: Leadership;
   readonly node: RawNode;
+  readonly diskMonitor: Pick<DiskMonitor, "refusal">;
   readonly time: TimePort;
   readonly logger: BasicLogger;
   readonly text: TextPort;
@@ -109,12 +111,14 @@ export class LeaderTransfer {
    * may be etcd. Resolves to whether a transfer was asked for, whatever has come of it.
    */
   async beforeRemoval(id: bigint): Promise<boolean> {
-    const { leadership, state, node, time, tickMs, isStopped, wake } = this.#options;
+    const { leadership, state, node, diskMonitor, time, tickMs, isStopped, wake } = this.#options;
+    // This member will refuse the removal, and a refused request must have no effect.
+    if (diskMonitor.refusal !== undefined) return false;
     const until = time.now() + REMOVAL_WAIT_MS.all;
     const staying = state.members.list().filter((one) => !one.isLearner && one.id !== id);
     const untried = new Set(staying.map((one) => one.id));
     while (time.now() < until && !isStopped()) {
-      if (!leadership.isKnown) {
+      if (!leadership.isKnown && hasQuorum(this.#options)) {
         await time.sleep(tickMs / 10);
         continue;
       }

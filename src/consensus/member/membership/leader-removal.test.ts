@@ -109,9 +109,40 @@ testWith({ size: 2 })(
   async (cluster) => {
     const { leader, follower, sleep } = cluster;
     await leader.member.membership.propose({ kind: "remove", id: leader.id });
-    await sleep(850);
+    await sleep(20);
+    const writing = follower.put("meanwhile");
+    await sleep(830);
     assert.ok(!follower.member.leadership.isOwn);
     await sleep(300);
-    await follower.put("afterwards");
+    assert.ok(follower.member.leadership.isOwn);
+    await writing;
   },
 );
+
+testWith({ size: 3 })("a slow removal does not displace the next change", async (cluster) => {
+  const { leader, follower, network, sleep } = cluster;
+  await sleep(CONNECTED_MS);
+  // The third member takes over, so the removal needs two round trips.
+  follower.role = "follower";
+  network.conditions = { ...network.conditions, delayMs: [150, 150], lateOneIn: 1e9 };
+  await follower.call(RPC.Cluster.MemberRemove, { ID: leader.id });
+  await follower.call(RPC.Cluster.MemberAdd, { peerURLs: ["http://new:2380"], isLearner: true });
+});
+
+testWith({ size: 3 })("a removal that a stalled disk refuses moves no lead", async (cluster) => {
+  const { leader, follower, sleep } = cluster;
+  follower.diskMs = () => 60_000;
+  await leader.put("stalls");
+  await sleep(9000);
+  assert.equal(await follower.outcome(RPC.Cluster.MemberRemove, { ID: leader.id }), "diskStalled");
+  assert.ok(leader.member.leadership.isOwn);
+});
+
+testWith({ size: 3 })("without a quorum, a removal times out as any request", async (cluster) => {
+  const { leader, follower, clock, sleep } = cluster;
+  cluster.isolate(follower);
+  await sleep(9000);
+  const begun = clock.now;
+  assert.notEqual(await follower.outcome(RPC.Cluster.MemberRemove, { ID: leader.id }), "ok");
+  assert.ok(clock.now - begun < 7200);
+});

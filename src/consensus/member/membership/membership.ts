@@ -26,7 +26,7 @@ import {
   textOfVoid,
   writeChange,
 } from "../../../state/cluster/index.ts";
-import { confChangeName, type RawNode } from "../../raft/index.ts";
+import { confChangeName, ENTRY_TYPE, type RawNode } from "../../raft/index.ts";
 import type { LeaderTransfer } from "../leader/leader-transfer.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { ChangeWaiter } from "../writes/member-changes.ts";
@@ -116,8 +116,19 @@ export class Membership {
       const outcome = await Promise.race([...proposals, time.sleep(REMOVE_AGAIN_MS)]);
       if (outcome !== undefined) return outcome;
       if (this.#refusalToRemove(id) !== undefined) return Promise.race(proposals);
-      proposals.push(this.propose({ kind: "remove", id }));
+      // A needless copy would make the leader ignore the caller's next change.
+      if (!this.#hasChangeInLog()) proposals.push(this.propose({ kind: "remove", id }));
     }
+  }
+
+  /** Whether the log has a change of the members that is not applied yet, committed or not. */
+  #hasChangeInLog(): boolean {
+    const { node, state } = this.#options;
+    const { log } = node;
+    for (let at = Math.max(state.appliedIndex + 1, log.firstIndex); at <= log.lastIndex; at++) {
+      if (log.entry(at)!.type !== ENTRY_TYPE.normal) return true;
+    }
+    return false;
   }
 
   #refusalToRemove(id: bigint): Failure | undefined {
