@@ -106,8 +106,8 @@ export class Elections {
 
   /**
    * A member was removed from the cluster. If it was the leader, an early election begins. The last
-   * voter first waits for an election timeout, and so do its requests. A removed leader of etcd runs
-   * on for up to a second, and with one voter left it answers linearizable reads without asking it.
+   * voter first waits for an election timeout, and so do its requests. A removed leader of etcd
+   * runs on for up to a second, and with one voter left it answers linearizable reads on its own.
    */
   removed(id: bigint): void {
     const { leadership, electionMs } = this.#options;
