@@ -107,6 +107,24 @@ test("messages reach a peer before there are streams, and over streams after", a
   assert.deepEqual(a.inbox.unreachable, []);
 });
 
+test("peers are dialled directly, also if Node.js is told to use a proxy", async (t) => {
+  let proxied = 0;
+  const proxy = createServer((socket) => {
+    proxied++;
+    socket.destroy();
+  }).listen(0, "127.0.0.1");
+  await once(proxy, "listening");
+  t.after(() => proxy.close());
+  const HTTP_PROXY = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  t.after(process.getBuiltinModule("node:http").setGlobalProxyFromEnv({ HTTP_PROXY }));
+
+  const [a, b] = await pair();
+  assert.equal((await a.transport.version(b.id)).kind, "value");
+  a.transport.send([app(a, b, 1)]);
+  await b.inbox.has(1);
+  assert.equal(proxied, 0);
+});
+
 /** Resolves when both streams to the peer are open. */
 async function linked(from: Node, to: Node): Promise<void> {
   await until(() => from.logger.kept.filter((line) => OPENED.test(line)).length >= 2);
