@@ -27,6 +27,7 @@ const SAMPLE: Readonly<Record<string, readonly string[]>> = {
   client: ["delete-prefix-with-bound"],
   console: ["seconds-since-1970"],
   damage: ["flipped-bit-is-served"],
+  guarantees: ["etcd-breaks-after-moving-back"],
   harm: ["half-the-quota-is-refused"],
   limits: ["deleted-keys-free-no-space"],
   machines: ["yaml-null-becomes-a-tilde"],
