@@ -101,18 +101,18 @@ test("slow uploads that take turns all arrive", async (t) => {
 
 for (const isMemoryShort of [false, true]) {
   const outcome = isMemoryShort ? "get no more memory while that is short" : "all arrive in 3 s";
-  test(`uploads behind a proxy that stops at the first paused one ${outcome}`, async (t) => {
+  test(`90 MiB behind a proxy that stops at the first paused upload ${outcome}`, async (t) => {
     const time = new MockTimers(t);
     const uploads = new Uploads();
     uploads.isMemoryShort = () => isMemoryShort;
-    const clients = start(uploads, 100, MIB / 16);
-    const parts = Array.from({ length: 31 }, () => clients).flat();
+    const clients = start(uploads, 90, MIB / 16);
+    const parts = Array.from({ length: 15 }, () => clients).flat();
     for (let round = 0; round < 12; round++) {
       while (parts[0]?.state === "sending") parts.shift()!.send(MIB / 16);
       await time.pass(250);
     }
     assert.equal(countOf(clients, "dropped"), 0);
-    assert.ok(isMemoryShort ? parts.length > 2000 : parts.length === 0, `${parts.length} are left`);
+    assert.ok(isMemoryShort ? parts.length > 700 : parts.length === 0, `${parts.length} are left`);
   });
 }
 
@@ -120,9 +120,9 @@ test("while memory is short, stalled uploads keep at most a quarter of its limit
   const time = new MockTimers(t);
   const uploads = new Uploads();
   uploads.memoryLimitBytes = () => 400 * MIB;
-  const clients = start(uploads, 100, MIB);
+  const clients = start(uploads, 75, MIB);
   await time.pass(1000);
-  clients.push(...start(uploads, 150, MIB));
+  clients.push(...start(uploads, 175, MIB));
   assert.equal(countOf(clients, "dropped"), 0);
   uploads.isMemoryShort = () => true;
   clients.push(...start(uploads, 1, MIB));

@@ -16,8 +16,8 @@ const LENDING_BYTES = 64 * MIB;
 const HELD_BYTES_MAX = 128 * MIB;
 /** Memory for uploads that wait. Over HTTP/2, each connection sends a window before it stops. */
 const PAUSED_BYTES_MAX = 256 * MIB;
-/** How far `#resumeAll` may raise the bounds. HAProxy allows 100 streams, whose bodies have 2 MiB. */
-const EXTRA_BYTES_MAX = 200 * MIB;
+/** The most that is added to `FREE_BYTES`. The rest of `HELD_BYTES_MAX` is left for the slots. */
+const EXTRA_BYTES_MAX = 80 * MIB;
 /** While memory is short, the share of its limit for uploads that arrive, and for those that wait. */
 const SHORT_SHARE = 1 / 8;
 
@@ -55,7 +55,7 @@ class Group {
  * the others wait. At the bounds, the uploads that have been silent longest are dropped.
  */
 export class Uploads {
-  /** While this is true, the bounds are not raised, and `SHORT_SHARE` applies. */
+  /** While this is true, nothing is added to `FREE_BYTES`, and `SHORT_SHARE` applies. */
   isMemoryShort = (): boolean => false;
   memoryLimitBytes = (): number => Infinity;
   readonly #arriving = new Group();
@@ -67,7 +67,7 @@ export class Uploads {
   readonly #slots = new Map<Upload, Timer>();
   /** How often an upload was completed, or has passed two checks of its slot in a row. */
   #advances = 0;
-  /** Added to the bounds until the uploads fit into `FREE_BYTES` again. */
+  /** Added to `FREE_BYTES` until the uploads fit into that again. */
   #extraBytes = 0;
 
   /** Call this when bytes have arrived. It may pause this upload, and drop any. */
@@ -121,7 +121,7 @@ export class Uploads {
   #bound(usualBytes: number, { bytesMax }: Upload): number {
     const share = Math.max(FREE_BYTES, SHORT_SHARE * this.memoryLimitBytes());
     const affordable = this.#bytes > share && this.isMemoryShort() ? share : Infinity;
-    return Math.max(Math.min(usualBytes + this.#extraBytes, affordable), bytesMax);
+    return Math.max(Math.min(usualBytes, affordable), bytesMax);
   }
 
   #shed(group: Group, bytesMax: number): void {
