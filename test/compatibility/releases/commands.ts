@@ -142,7 +142,7 @@ const LINES: ByRelease<string> = {
 };
 
 /** Sizes of files, durations, ids of leases, and what depends on them or on the start's timing. */
-const VARYING = /\.(dbSize\w*|totalSize|hash|took|raft\w*Index|lease|ttl)$/;
+const VARYING = /\.(dbSize\w*|file \.\w*bytes|totalSize|hash|took|raft\w*Index|lease|ttl)$/;
 
 export const COMMANDS: Part = {
   name: "commands",
