@@ -23,7 +23,7 @@ interface Stored {
 }
 
 /**
- * Long-lived ConfigMaps of 20 B to 20 KB. Random ones change, so that a compaction deletes
+ * Long-lived ConfigMaps of 2 to 6 KB. Random ones change, so that a compaction deletes
  * from pages all over the database file. Every write must succeed, so the state is known exactly.
  */
 export class ConfigMaps {
@@ -93,7 +93,7 @@ export class ConfigMaps {
       this.#expectedEvents.push(`DELETED ${name}`);
       return;
     }
-    const text = `${name} after ${old?.revision}`.padEnd(20 * 1000 ** Math.random(), ".");
+    const text = `${name} after ${old?.revision}`.padEnd(randomInt(2000, 6000), ".");
     const object = { metadata: { name, resourceVersion: old?.revision }, data: { text } };
     const [method, path, type] =
       old === undefined ? ["POST", PATH, "ADDED"] : ["PUT", `${PATH}/${name}`, "MODIFIED"];

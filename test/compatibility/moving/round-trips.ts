@@ -15,10 +15,12 @@ import { Kubernetes } from "./kubernetes.ts";
 import { Shell } from "./shell.ts";
 
 const ROUND_TRIPS = 3;
-const COMPACTIONS = 10;
-const OBJECTS = 1500;
-/** The share of the objects that change between two compactions. */
-const CHANGED_SHARE = 0.1;
+const OBJECTS = 4000;
+/**
+ * The share of the objects that change before each of a program's ten compactions. The last two
+ * merge branch pages, which is where 1.1.0 left flaws, and the next program finds these pages fresh.
+ */
+const CHANGED_SHARES: readonly number[] = [...Array(8).fill(0.01), 0.35, 0.45];
 
 export async function moveInRoundTrips(): Promise<void> {
   const shell = new Shell();
@@ -35,8 +37,8 @@ export async function moveInRoundTrips(): Promise<void> {
   await objects.change(1);
 
   const compactAndCheck = async (program: string): Promise<void> => {
-    for (let i = 0; i < COMPACTIONS; i++) {
-      const revision = await objects.change(CHANGED_SHARE);
+    for (const [i, share] of CHANGED_SHARES.entries()) {
+      const revision = await objects.change(share);
       await call(cluster.members[i % 3]!, "kv/compaction", { revision, physical: true });
     }
     await objects.assertNothingLost(cluster.members);
