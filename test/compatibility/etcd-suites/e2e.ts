@@ -10,18 +10,11 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { type Kind, needPeer } from "../../lib/binaries.ts";
 import { freshDir } from "../../lib/processes.ts";
+import { EXCLUSIONS } from "./exclusions.ts";
 import { folderOf, runSuite } from "./run.ts";
 
 const TEST_MS_MAX = 180_000;
 const SHOWN_CHARACTERS = 200_000;
-
-/** Tests that are never run, and why. */
-const LEFT_OUT: Readonly<Record<string, string>> = {
-  TestNoMetricsMissing: "demands the metrics of Go's runtime",
-  TestEtcdPeerLocalAddr: "dials a public address",
-  TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
-  TestV2DeprecationNotYet: "waits for the refusal of an old default, which quord accepts",
-};
 
 /**
  * This test of the server makes its load by starting the tool 1,000 times within 30 s, which two
@@ -57,7 +50,8 @@ function serverWithEtcdctl(): string {
 }
 
 async function runTest(name: string): Promise<Result> {
-  if (name in LEFT_OUT) return { outcome: "skipped", reason: `left out of e2e: ${LEFT_OUT[name]}` };
+  const reason = EXCLUSIONS.e2e[name];
+  if (reason !== undefined) return { outcome: "skipped", reason: `left out of e2e: ${reason}` };
   const programs = name === NEEDS_ETCDCTL ? serverWithEtcdctl() : commands;
   const run = { suite, programs, lastRelease, only: `^${name}$`, timeoutMs: TEST_MS_MAX };
   const { output } = await runSuite(run);

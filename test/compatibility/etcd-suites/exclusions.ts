@@ -1,0 +1,58 @@
+/** The tests of etcd's suites that do not run on quord, and why. */
+
+/** By the name of a test. In `integration`, `Test/Part` names the subtests that begin so. */
+type Reasons = Readonly<Record<string, string>>;
+
+const FAILPOINT = "needs a failpoint in the test's own process";
+const DISABLED = "etcd has disabled it";
+const EMBEDS = "embeds etcd without the framework";
+const HASH_CHECK = "calls the hash check inside the server";
+const TEN_MIB = "wants ten revisions of 1 MiB in one response; quord ends one after 512 KiB";
+
+export const EXCLUSIONS: Readonly<Record<"e2e" | "integration" | "robustness", Reasons>> = {
+  e2e: {
+  TestNoMetricsMissing: "demands the metrics of Go's runtime",
+  TestEtcdPeerLocalAddr: "dials a public address",
+  TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
+  TestV2DeprecationNotYet: "waits for the refusal of an old default, which quord accepts",
+  },
+  integration: {
+    // etcd passes these, and quord differs on purpose. docs/internals/integration.md says why.
+    TestWatchFragmentDisable: TEN_MIB,
+    TestWatchFragmentEnable: TEN_MIB,
+    TestWatchFragmentEnableWithGRPCLimit: TEN_MIB,
+    TestWatchFragmentDisableWithGRPCLimit: "wants a watch to fail on that response of 10 MiB",
+
+    // A process of etcd cannot pass these either.
+    TestCompactHashCheck: HASH_CHECK,
+    TestCompactHashCheckDetectCorruption: HASH_CHECK,
+    TestCompactHashCheckDetectMultipleCorruption: HASH_CHECK,
+    TestPeriodicCheck: HASH_CHECK,
+    TestPeriodicCheckDetectsCorruption: HASH_CHECK,
+    TestFirstCommitNotification: "waits on a channel inside the server",
+    TestRemoveMember: "reads the open database inside the server",
+    TestMaintenanceSnapshotFromServerClient: "uses the client inside the server",
+    TestV3AdditionalGRPCOptions: "gives the server options of grpc-go",
+    "TestV3LeaseCheckpoint/Checkpointing_enabled": "sets an interval that has no flag",
+
+    // These skip themselves, or would pass without the program under test.
+    TestConcurrentMoveLeader: FAILPOINT,
+    TestConcurrentRemoveMember: FAILPOINT,
+    TestMaxLearnerInCluster: FAILPOINT,
+    TestMemberPromoteMemberNotLearner: FAILPOINT,
+    "TestV3LeaseKeepAliveForwardingCatchError/client_cancels_while_forwarding": FAILPOINT,
+    "TestV3LeaseKeepAliveForwardingCatchError/forwarding_times_out": FAILPOINT,
+    TestV3LeaseTimeToLiveWithLeaderChanged: FAILPOINT,
+    TestV3NoEventsLostOnCompact: FAILPOINT,
+    TestV3RangeStreamWriteBetweenChunks: FAILPOINT,
+    TestLeaseKeepAliveHandleFailure: DISABLED,
+    TestTxnReadRetry: DISABLED,
+    TestEtcdVersionFromWAL: EMBEDS,
+    TestTracing: EMBEDS,
+    TestBeforeTestWithoutLeakDetection: "starts no server",
+  },
+  robustness: {
+    TestRobustnessExploratory: "draws one fault at random; the scenarios here inject each in turn",
+    LazyFS: "needs a file system that no registry has; the suite `power` drops unsynced writes",
+  },
+};
