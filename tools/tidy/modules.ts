@@ -41,7 +41,8 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     x509: { kind: "edge", imports: "base" },
     tls: { kind: "edge", imports: "base timers system files sockets x509" },
     "key-files": { kind: "pure", imports: "base" },
-    "settings-files": { kind: "pure", imports: "base key-files" },
+    properties: { kind: "pure", imports: "base", types: "key-files" },
+    "settings-files": { kind: "pure", imports: "base key-files properties" },
     policy: { kind: "pure", imports: "base proto" },
   },
   client: {
@@ -119,7 +120,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     "http-api": {
       kind: "edge",
       imports:
-        "base timers points proto http1 grpc policy core recipes history directory policies grpc-and-json process",
+        "base timers points proto http1 grpc properties policy core recipes history directory policies grpc-and-json process",
       folders: "backends calls handlers",
     },
     bootstrap: { kind: "edge", imports: "*" },
@@ -173,7 +174,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers system files command-line points proto sockets x509 tls key-files settings-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
+        "base timers system files command-line points proto sockets x509 tls key-files properties settings-files policy core recipes history transfer directory permissions doctor policies archive console-loader keys changes quordutl",
       folders: "printers people top replace program rollback apply mirror commands",
     },
   },

@@ -44,30 +44,40 @@ export interface Member {
  * Scalars stay as typed, but `~`, `Null` and `NULL` become `null`. Throws `KeyFileError`.
  */
 export function flatten(source: Source, root: Tree | undefined, warn?: Warn): Map<string, string> {
-  const texts = new Map<string, string>();
-  if (root === undefined) return texts;
-  if (root.kind !== "map") source.fail(root.at, "expected a map of names to values");
-  const claim = source.uniqueNames();
+  if (root === undefined) return new Map();
   const read = plainReader(source, warn);
   const nullOf: ReadPlain = (plain, at) => (isYamlNull(plain) ? read(plain, at) : undefined);
-  const { counted, jsonOf } = writersFor(source, nullOf);
+  return flattener(source, nullOf)(root);
+}
 
-  const add = (members: readonly Member[], folder: string, depth: number): void => {
-    for (const { name, at, value } of members) {
-      if (depth > DEPTH_MAX) source.fail(at, TOO_DEEP);
-      const key = counted(folder + name, at);
-      if (value.kind === "map" && value.members.length > 0) {
-        add(value.members, `${key}/`, depth + 1);
-        continue;
+/**
+ * Returns a function like `flatten` for each document of a file, with one limit on the growth of
+ * all. `typed` reads the plain scalars.
+ */
+export function flattener(source: Source, typed: ReadPlain): (root: Tree) => Map<string, string> {
+  const { counted, jsonOf } = writersFor(source, typed);
+  return (root) => {
+    if (root.kind !== "map") return source.fail(root.at, "expected a map of names to values");
+    const texts = new Map<string, string>();
+    const claim = source.uniqueNames();
+
+    const add = (members: readonly Member[], folder: string, depth: number): void => {
+      for (const { name, at, value } of members) {
+        if (depth > DEPTH_MAX) source.fail(at, TOO_DEEP);
+        const key = counted(folder + name, at);
+        if (value.kind === "map" && value.members.length > 0) {
+          add(value.members, `${key}/`, depth + 1);
+          continue;
+        }
+        claim(key, at);
+        const literal = value.kind === "plain" ? typed(value.text, value.at) : undefined;
+        texts.set(key, "text" in value ? counted(literal ?? value.text, at) : jsonOf(value, depth));
       }
-      claim(key, at);
-      const literal = value.kind === "plain" ? nullOf(value.text, value.at) : undefined;
-      texts.set(key, "text" in value ? counted(literal ?? value.text, at) : jsonOf(value, depth));
-    }
-  };
+    };
 
-  add(root.members, "", 1);
-  return texts;
+    add(root.members, "", 1);
+    return texts;
+  };
 }
 
 /** The value of a tree, as `parseExactJson` would return it. Throws `KeyFileError`. */

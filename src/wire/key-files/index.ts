@@ -11,7 +11,7 @@
 export { quoteForDotenv } from "./dotenv.ts";
 export { DUMP_COMMANDS, type Dump, likenessToDump, readDump } from "./dumps.ts";
 export { type Entry, KeyFileError, sortedEntries } from "./entry.ts";
-export { flatten, type Member, type Tree } from "./flatten.ts";
+export { flatten, flattener, type Member, type Tree } from "./flatten.ts";
 export {
   foreignFormatProblem,
   formatOfName,
@@ -24,6 +24,7 @@ export {
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
 export { isYamlNull } from "./plain-scalars.ts";
+export { readYamlDocuments } from "./read-yaml.ts";
 export { Source, type Warn } from "./source.ts";
-export { type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
+export { isAllowed, type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
 export { isExactScalar, writeValueFile } from "./write-tree.ts";

@@ -1,6 +1,6 @@
 /** YAML 1.2 with merge keys. The failsafe schema leaves `1.10`, `007` and `no` as they are typed. */
 import { isAlias, isMap, isScalar, type ParsedNode, parseAllDocuments } from "yaml";
-import type { Scalar, YAMLMap } from "yaml";
+import type { Document, Scalar, YAMLMap } from "yaml";
 import { base64ToBytes, bytesToAnyText, quoteText } from "../../common/base/index.ts";
 import { JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
 import { pastedSpaceInYaml } from "./pasted-space.ts";
@@ -18,8 +18,25 @@ const STANDARD_TAG = /^tag:yaml\.org,2002:(str|binary|int|float|bool|null|timest
 export function readYaml(
   source: Source,
   document: number,
-  advice = "choose one with --document",
+  advice = "choose one with --document, or Spring's profiles with --profile",
 ): Tree | undefined {
+  const filled = filledDocuments(source);
+  if (document === 0 && filled.length > 1)
+    source.fail(filled[1]!.range[0], `a second document begins: ${advice}`);
+  if (document > filled.length)
+    source.fail(source.text.length, `the file ends before document ${document}`);
+  const chosen = filled[Math.max(0, document - 1)];
+  return chosen && new YamlReader(source).tree(chosen.contents!);
+}
+
+/** Parses all documents that have content. Throws `KeyFileError`. */
+export function readYamlDocuments(source: Source): Tree[] {
+  // One reader counts the aliases of the whole file.
+  const reader = new YamlReader(source);
+  return filledDocuments(source).map(({ contents }) => reader.tree(contents!));
+}
+
+function filledDocuments(source: Source): Document.Parsed[] {
   const pasted = pastedSpaceInYaml(source.text);
   if (pasted !== undefined) source.refusePastedSpace(pasted);
   const documents = parseAllDocuments(source.text, {
@@ -35,13 +52,7 @@ export function readYaml(
   if (error?.code === "RESOURCE_EXHAUSTION") source.fail(error.pos[0], TOO_DEEP);
   // Cut the message short: some quote the file, which may hold secrets or terminal escapes.
   if (error !== undefined) source.fail(error.pos[0], error.message.split(/: |[^ -~]/)[0]!);
-  const filled = documents.filter(({ contents }) => !isNothing(contents));
-  if (document === 0 && filled.length > 1)
-    source.fail(filled[1]!.range[0], `a second document begins: ${advice}`);
-  if (document > filled.length)
-    source.fail(source.text.length, `the file ends before document ${document}`);
-  const chosen = filled[Math.max(0, document - 1)];
-  return chosen && new YamlReader(source).tree(chosen.contents!);
+  return documents.filter(({ contents }) => !isNothing(contents));
 }
 
 function isNothing(node: ParsedNode | null): boolean {

@@ -37,6 +37,9 @@ const DANGEROUS_ON_WINDOWS = [
   "USERPROFILE HOMEDRIVE HOMEPATH APPDATA LOCALAPPDATA TEMP TMP COR_* COMPLUS_*",
 ].flatMap((line) => line.split(" "));
 
+const ADVICE_FOR_PROPERTIES =
+  "for such names, use run --for spring, run --for quarkus, or export --format properties";
+
 /** Which keys become variables, and under which names. */
 export interface Naming {
   /**
@@ -46,6 +49,8 @@ export interface Naming {
   readonly allowed?: readonly string[];
   /** Keeps the case of the key. Without this, all letters become capitals. */
   readonly keepsCase?: boolean;
+  /** Makes `_` of each character that a variable cannot have, and not only of `/`, `-` and `.`. */
+  readonly replacesAll?: boolean;
   /** Also refuses the names that are dangerous only on Windows. */
   readonly isForWindows?: boolean;
 }
@@ -58,8 +63,10 @@ export interface Variable {
 }
 
 /** `db/max-size` becomes `DB_MAX_SIZE`. As for `watchConfig`, empty parts of a key do not count. */
-export function variableName(key: string, { keepsCase = false }: Naming = {}): string {
-  const name = key.split("/").filter(Boolean).join("_").replaceAll(/[.-]/g, "_");
+export function variableName(key: string, { keepsCase, replacesAll }: Naming = {}): string {
+  const name = replacesAll
+    ? key.replaceAll(/\W/g, "_")
+    : key.split("/").filter(Boolean).join("_").replaceAll(/[.-]/g, "_");
   return keepsCase ? name : name.replaceAll(/[a-z]+/g, (letters) => letters.toUpperCase());
 }
 
@@ -69,7 +76,6 @@ export function variableName(key: string, { keepsCase = false }: Naming = {}): s
  * value is not valid for a variable. An empty key that may be a folder marker is left out instead.
  */
 export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Variable[] {
-  const { allowed = ["*"] } = naming;
   const variables = new Map<string, Variable>();
   // The slash stands for the prefix, whose own key has the empty name.
   const keyOf = ({ name }: Entry): string => `/${bytesToAnyText(name)}`;
@@ -78,7 +84,7 @@ export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Var
   const taken = new Set(Array.from(settings, nameOf));
   for (const entry of entries) {
     const name = nameOf(entry);
-    if (!matches(allowed, name)) continue;
+    if (!isAllowed(name, naming)) continue;
     const problem = nameProblem(name, naming);
     if (!settings.has(entry) && (problem || taken.has(name) || variables.has(name))) continue;
     if (problem) refuseKey(entry, problem);
@@ -93,9 +99,15 @@ export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Var
   return [...variables.values()];
 }
 
+export function isAllowed(name: string, { allowed = ["*"] }: Naming): boolean {
+  return matches(allowed, name);
+}
+
 function nameProblem(name: string, { allowed = [], isForWindows }: Naming): string | undefined {
-  if (!/^[A-Za-z_]\w*$/.test(name))
-    return "makes no variable: it may have letters, _ - . / and, not first, digits";
+  if (!/^[A-Za-z_]\w*$/.test(name)) {
+    const advice = /[["%*$]/.test(name) ? `; ${ADVICE_FOR_PROPERTIES}` : "";
+    return `makes no variable: it may have letters, _ - . / and, not first, digits${advice}`;
+  }
   const dangerous = isForWindows ? [...DANGEROUS, ...DANGEROUS_ON_WINDOWS] : DANGEROUS;
   if (matches(dangerous, name.toUpperCase()) && !allowed.includes(name))
     return `would set ${name}, which can take over a program and is not allowed`;

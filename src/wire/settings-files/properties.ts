@@ -1,5 +1,5 @@
-/** `.properties`, as `java.util.Properties.load` reads them. */
-import { Pair, parseLines } from "dot-properties";
+/** `.properties`, as `java.util.Properties.load` reads them, with the documents of Spring Boot. */
+import { Comment, Pair, parseLines } from "dot-properties";
 import {
   bytesToAnyText,
   bytesToKey,
@@ -8,18 +8,119 @@ import {
   textToBytes,
 } from "../../common/base/index.ts";
 import { Source, type Warn } from "../key-files/index.ts";
+import { isStructured, propertyName } from "../properties/index.ts";
+import {
+  activeTexts,
+  type Document,
+  isConditional,
+  SLASH_IN_NAME,
+  type Tell,
+  TEXT_AS_JSON,
+} from "./spring-documents.ts";
+
+const ADVICE = "name the active profiles with --profile, or choose one with --document";
+const NO_SEPARATOR =
+  "this line separates no documents: Spring needs exactly #--- with no comment above or below";
+
+/** A control character, or two Chinese characters in GBK: no Latin word has such a run. */
+const NOT_LATIN_1 = /[\x80-\x9f]|([\xb0-\xff])(?!\1)[\xa1-\xff]{3}/;
+
+export interface PropertiesChoice {
+  /** One of several documents, from 1 on. */
+  readonly document?: number;
+  /** Spring's active profiles; see `activeTexts`. */
+  readonly profiles?: readonly string[];
+}
 
 /**
- * Returns the values by their names. A file that is not in UTF-8 is read as Latin-1, as Java's
- * resource bundles are. Throws `KeyFileError`.
+ * Returns the values by their names. Without a choice, documents are joined as Spring does if one of
+ * them has a condition, and otherwise as Java does. A file that is not in UTF-8 is read as Latin-1,
+ * as Java's resource bundles are. Throws `KeyFileError`.
  */
-export function readProperties(bytes: Uint8Array, warn?: Warn): Map<string, string> {
+export function readProperties(
+  bytes: Uint8Array,
+  warn?: Warn,
+  { document = 0, profiles = [] }: PropertiesChoice = {},
+): Map<string, string> {
   const isLatin1 = isInLatin1(bytes);
   const source = new Source(isLatin1 ? textToBytes(bytesToKey(bytes)) : bytes);
-  const say = source.warner(warn);
-  const texts = new Map<string, string>();
-  for (const line of parseLines(source.text, true)) {
+  // Many warnings of single lines must not hide those of documents, so each kind has its limit.
+  const [sayOfLine, say] = [source.warner(warn), source.warner(warn)];
+  const reading = { source, say: sayOfLine, isLatin1, isForSpring: profiles.length > 0 };
+  const documents = sectionsOf(source).map(({ pairs, nearMiss }) => {
+    const one = { at: pairs[0]!.range[0], texts: textsOf(pairs, reading) };
+    if (nearMiss !== undefined && isConditional(one)) say(nearMiss, NO_SEPARATOR);
+    return one;
+  });
+  if (profiles.length > 0)
+    return activeTexts(documents, profiles, { say, doubt: (at, why) => source.fail(at, why) });
+  if (documents.length <= 1) return documents[0]?.texts ?? new Map();
+  if (document === 0) return joinedWithoutChoice(documents, say);
+  const missing = `the file ends before document ${document}`;
+  return documents[document - 1]?.texts ?? source.fail(source.text.length, missing);
+}
+
+function joinedWithoutChoice(documents: readonly Document[], say: Tell): Map<string, string> {
+  const conditional = documents.find(isConditional);
+  if (conditional !== undefined) {
+    say(conditional.at, `documents that the file does not activate are left out: ${ADVICE}`);
+    return activeTexts(documents, [], { say, doubt: say });
+  }
+  const pairs = documents.flatMap(({ texts }) => [...texts]);
+  if (activeTexts(documents, [], { say, doubt: say }).size < pairs.length)
+    say(documents[1]!.at, `names are set again in later documents, which are merged: ${ADVICE}`);
+  return new Map(pairs);
+}
+
+/** The lines of one document. */
+interface Section {
+  readonly pairs: Pair[];
+  /** The index of a comment between its pairs that resembles a separator. */
+  nearMiss?: number | undefined;
+}
+
+/**
+ * Splits a file at `#---` and `!---`. For Spring, such a line is a comment if it is indented, if it
+ * directly follows a comment with the same mark, or if a comment comes before the next pair.
+ */
+function sectionsOf({ text }: Source): Section[] {
+  const sections: Section[] = [];
+  let isSeparated = false;
+  let nearMiss: number | undefined;
+  let markAbove: string | undefined;
+  for (const line of parseLines(text, true)) {
+    if (line instanceof Comment) {
+      const [at] = line.range;
+      const isAtStart = at === 0 || text[at - 1] === "\n";
+      isSeparated = isAtStart && text[at] !== markAbove && /^[#!]---[ \t\f]*$/.test(line.comment);
+      if (!isSeparated) markAbove = text[at];
+      if (/^[#!] ?---{1,2}\s*$/.test(line.comment)) nearMiss = at;
+      continue;
+    }
+    markAbove = undefined;
     if (!(line instanceof Pair)) continue;
+    const last = sections.at(-1);
+    if (isSeparated || last === undefined) sections.push({ pairs: [line] });
+    else {
+      last.pairs.push(line);
+      last.nearMiss ??= nearMiss;
+    }
+    [isSeparated, nearMiss] = [false, undefined];
+  }
+  return sections;
+}
+
+interface Reading {
+  readonly source: Source;
+  readonly say: Tell;
+  readonly isLatin1: boolean;
+  readonly isForSpring: boolean;
+}
+
+function textsOf(pairs: readonly Pair[], reading: Reading): Map<string, string> {
+  const { source, say, isLatin1, isForSpring } = reading;
+  const texts = new Map<string, string>();
+  for (const line of pairs) {
     const [at, keyEnd, , end] = line.range;
     const typed = source.text.slice(at, end);
     for (const edge of [at, keyEnd - 1]) source.refusePastedSpace(edge);
@@ -31,10 +132,18 @@ export function readProperties(bytes: Uint8Array, warn?: Warn): Map<string, stri
     const { key, value } = parseLines(joined, true)[0] as Pair;
     if (!key.isWellFormed() || !value.isWellFormed())
       source.fail(at, "an escape is half a surrogate pair");
-    if (isLatin1 && /[\x80-\x9f]/.test(typed))
-      source.fail(at, "the file is neither in UTF-8 nor in Latin-1: save it as UTF-8");
+    if (isLatin1 && NOT_LATIN_1.test(typed))
+      source.fail(
+        at,
+        "the file is neither in UTF-8 nor in Latin-1: name its encoding, as in --encoding=gbk",
+      );
     if (isLatin1 && /[\xa0-\xff]/.test(typed))
-      say(at, "the file is not in UTF-8, so this line is read as Latin-1");
+      say(
+        at,
+        "the file is not in UTF-8, so this line is read as Latin-1: name its encoding, as in --encoding=gbk",
+      );
+    if (isForSpring && propertyName(key) !== key) say(at, SLASH_IN_NAME);
+    if (isForSpring && isStructured(key, value)) say(at, TEXT_AS_JSON);
     if (texts.has(key)) say(at, `${quoteText(key)} is set again, and the last value counts`);
     texts.set(key, value);
   }

@@ -1,0 +1,52 @@
+/** The names of properties, as Spring Boot spells and compares them. */
+
+/** `cors/[/api]/max-age` becomes `cors[/api].max-age`. */
+export function propertyName(key: string): string {
+  return segmentsOf(key).reduce(childName, "");
+}
+
+/** The name of a member of `parent`, which is empty at the top. */
+export function childName(parent: string, member: string): string {
+  return parent === "" || member.startsWith("[") ? parent + member : `${parent}.${member}`;
+}
+
+/**
+ * Splits a key at its slashes, and drops empty segments. A slash in Spring's brackets or in
+ * Quarkus's quotes is part of a name.
+ */
+export function segmentsOf(key: string): string[] {
+  const segments = [""];
+  for (const [part] of key.matchAll(/\[[^[\]]*\]|"[^"]*"|[^["/]+|./g)) {
+    if (part === "/") segments.push("");
+    else segments[segments.length - 1] += part;
+  }
+  return segments.filter(Boolean);
+}
+
+/** One spelling for `maxSize`, `max-size` and `max_size`. Text in brackets stays as it is. */
+export function relaxedName(name: string): string {
+  return name.replaceAll(/\[[^[\]]*\]|[^[]+/g, (part) =>
+    part.startsWith("[") ? part : part.toLowerCase().replaceAll(/[-_]/g, ""),
+  );
+}
+
+/**
+ * Joins layers of settings as Spring's binder does. A later layer wins for each name in any
+ * spelling, and its list replaces all items of an earlier one. A list is known by its item 0, since
+ * `codes[404]` is a member of a map. `spell` gives equal names one spelling.
+ */
+export function overlay<T extends { readonly name: string }>(
+  layers: readonly (readonly T[])[],
+  spell: (name: string) => string = relaxedName,
+): T[] {
+  const replaced = new Set<string>();
+  const kept = layers.toReversed().map((layer) => {
+    const own = layer.filter(({ name }) => {
+      const spelled = spell(name);
+      return !replaced.has(spelled) && !replaced.has(spelled.split(/\[\d*\]/, 1)[0]!);
+    });
+    for (const { name } of layer) replaced.add(spell(name).split(/\[0?\]/, 1)[0]!);
+    return own;
+  });
+  return kept.toReversed().flat();
+}

@@ -1,0 +1,66 @@
+/** YAML as Spring Boot reads it: with profiles, and with the words and integers of YAML 1.1. */
+import {
+  flattener,
+  isYamlNull,
+  readYamlDocuments,
+  Source,
+  type Tree,
+  type Warn,
+} from "../key-files/index.ts";
+import { isStructured, propertyName } from "../properties/index.ts";
+import { activeTexts, SLASH_IN_NAME, type Tell, TEXT_AS_JSON } from "./spring-documents.ts";
+
+const TRUE = /^(?:[Tt]rue|TRUE|[Yy]es|YES|[Oo]n|ON)$/;
+const FALSE = /^(?:[Ff]alse|FALSE|[Nn]o|NO|[Oo]ff|OFF)$/;
+const INTEGER = /^(?:\+|(-))?(0b[01]{1,256}|0x[\dA-Fa-f]{1,256}|0[0-7]{1,256}|[1-9]\d{0,256})$/;
+
+/** The values of the documents that `profiles` activate, by their keys. Throws `KeyFileError`. */
+export function readSpringYaml(
+  bytes: Uint8Array,
+  profiles: readonly string[],
+  warn?: Warn,
+): Map<string, string> {
+  const source = new Source(bytes);
+  const say = source.warner(warn);
+  const flattened = flattener(source, scalarReader(say));
+  const documents = readYamlDocuments(source).map((tree) => {
+    const texts = flattened(tree);
+    dropTopJson(tree, texts);
+    warnOfChanges(tree, "", say);
+    return { at: tree.at, texts };
+  });
+  return activeTexts(documents, profiles, { say, doubt: (at, why) => source.fail(at, why) });
+}
+
+/** Returns a function that gives the JSON of a scalar without quotes; undefined if it is text. */
+function scalarReader(say: Tell): (plain: string, at: number) => string | undefined {
+  return (plain, at) => {
+    if (isYamlNull(plain)) return "null";
+    if (TRUE.test(plain)) return "true";
+    if (FALSE.test(plain)) return "false";
+    const [, sign = "", digits] = INTEGER.exec(plain.replaceAll(/(?<=\w)_/g, "")) ?? [];
+    if (digits === undefined) return undefined;
+    if (!/^0\d/.test(digits)) return sign + BigInt(digits);
+    say(at, "Spring reads this number as octal: put it in quotes to keep its digits");
+    return sign + BigInt(`0o${digits}`);
+  };
+}
+
+/** Below a key such as `db.password`, `null` and `{}` would count as text: see `isStructured`. */
+function dropTopJson(tree: Tree, texts: Map<string, string>): void {
+  if (tree.kind !== "map") return;
+  for (const { name, value } of tree.members) {
+    if (value.kind === "map") texts.delete(name);
+    else if (value.kind !== "text" && texts.get(name) === "null") texts.set(name, "");
+  }
+}
+
+/** Warns of what will not come back from the keys as the same property. Lists hold anything. */
+function warnOfChanges(tree: Tree, folder: string, say: Tell): void {
+  if (tree.kind !== "map") return;
+  for (const { name, at, value } of tree.members) {
+    if (propertyName(name) !== name) say(at, SLASH_IN_NAME);
+    if (value.kind === "text" && isStructured(folder + name, value.text)) say(at, TEXT_AS_JSON);
+    warnOfChanges(value, `${folder}${name}/`, say);
+  }
+}

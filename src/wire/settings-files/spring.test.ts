@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type PropertiesChoice, readProperties } from "./properties.ts";
+import { matchesProfiles } from "./profile-expression.ts";
+import { readSpringYaml } from "./spring-yaml.ts";
+
+const ON = "spring.config.activate.on-profile";
+
+/** The keys as `NAME=VALUE` with spaces between, and then a line for each warning. */
+function told(read: (warn: (warning: string) => void) => Map<string, string>): string {
+  const warnings: string[] = [];
+  const pairs = [...read((one) => warnings.push(one))].map((pair) => pair.join("="));
+  return [pairs.toSorted().join(" "), ...warnings].join("\n");
+}
+
+const properties = (file: string, choice?: PropertiesChoice): string =>
+  told((warn) => readProperties(Buffer.from(file), warn, choice));
+const yaml = (file: string, ...profiles: string[]): string =>
+  told((warn) => readSpringYaml(Buffer.from(file), profiles, warn));
+
+test("an inactive profile of .properties is left out, and a warning names the flag", () => {
+  for (const separator of ["#---", "!---", "#--- \r", "! x\n#---", "# x\n\n#---"]) {
+    for (const name of [ON, `${ON}[0]`, "spring.config.activate.onProfile", "spring.profiles"]) {
+      const file = `a=live\n${separator}\n${name}=test\na=memory\nb=drop\n#---\nc=1`;
+      assert.match(properties(file), /^a=live c=1\nline \d.*--profile.*--document$/);
+      assert.equal(properties(file, { profiles: ["default"] }), "a=live c=1");
+      assert.equal(properties(file, { profiles: ["test"] }), "a=memory b=drop c=1");
+      assert.equal(properties(file, { document: 3 }), "c=1");
+    }
+  }
+});
+
+test("a separator that Spring takes for a comment does not merge a profile in silence", () => {
+  for (const separator of [" #---", "#----", "# x\n#---", "#---\n# x"]) {
+    const file = `a=1\n${separator}\n${ON}=test`;
+    assert.match(properties(file), /\nline \d.* separates no documents/);
+    assert.match(properties(file, { profiles: ["test"] }), /separates no documents/);
+  }
+});
+
+test("a file without profiles is read as Java reads it, whatever its comments", () => {
+  assert.equal(properties("#---\na=1\n#---\nb=\\\n#---\n#-----"), "a=1 b=#---");
+  assert.equal(properties("a=1", { document: 2 }), "a=1");
+  const lists = "a[0]=1\na[1]=2\n#---\na[0]=3";
+  assert.match(properties(lists), /^a\[0]=3 a\[1]=2\nline 4.*--profile/);
+  assert.equal(properties(lists, { profiles: ["default"] }), "a[0]=3");
+});
+
+test("the file's active, default, included and grouped profiles count", () => {
+  const rest = `\n---\n${ON}: [x, y]\na: 1`;
+  for (const own of ["active: x", "default: x", "include: [y]", "group: {default: z, z: 'w, x'}"])
+    assert.match(yaml(`spring.profiles.${own}${rest}`, "default"), /^a=1 /);
+  assert.match(
+    yaml(`spring: {profiles: {active: [x]}}${rest}`, "z"),
+    /^spring\/profiles\/active=z\n.* no document names the profile "z"$/,
+  );
+});
+
+test("what a file cannot decide is refused with --profile, and a warning without it", () => {
+  for (const [file, cause] of [
+    [`spring.profiles.active=\${MODE:x}\n#---\n${ON}=x\na=1`, /is a placeholder/],
+    [`b=1\n#---\n${ON}=x & y | z\na=1`, /not an expression/],
+  ] as const) {
+    assert.throws(() => properties(file, { profiles: ["default"] }), cause);
+    assert.match(properties(file), cause);
+  }
+  const cloud = "a: 1\n---\nspring.config.activate.on-cloud-platform: kubernetes\na: 2";
+  assert.match(yaml(cloud, "default"), /^a=1\n.* cloud platform/);
+});
+
+test("GBK is not taken for Latin-1", () => {
+  assert.throws(() => readProperties(Buffer.from("613dc4e3bac3", "hex")), /--encoding=gbk/);
+  assert.equal(readProperties(Buffer.from("a=Größe", "latin1")).get("a"), "Größe");
+});
+
+test("expressions of profiles have Spring's grammar", () => {
+  for (const [expected, ...expressions] of [
+    [true, "a", "!c", "a & b", "c | d | a", "a & !(c | d)", "!!a"],
+    [false, "c", "!a", "a & b & c", "(a | b) & c"],
+    [undefined, "", "a &", "(a", "a)", "a & b | c", "& a", "(".repeat(20_000)],
+  ] as const) {
+    for (const one of expressions) assert.equal(matchesProfiles(one, new Set("ab")), expected, one);
+  }
+});
+
+test("with a profile, YAML has Spring's words and integers", () => {
+  const file = "a: on\nb: [No, 'no', 1_000]\nc: -0x10\nd: 1.10\ne: 089\nf.g: ~\nh.i: {}";
+  assert.equal(yaml(file, "x"), 'a=true b=[false,"no",1000] c=-16 d=1.10 e=089 f.g=');
+  assert.match(yaml("a: 010", "x"), /^a=8\n.* octal/);
+});
+
+test("with a profile, a setting that will not come back as it was gets a warning", () => {
+  assert.match(yaml("a: {text/html: 1}", "x"), /put the name in brackets/);
+  assert.match(yaml("a: '[1]'", "x"), /read as JSON/);
+  assert.match(properties("a.b/c=1\nd.e=[1]", { profiles: ["x"] }), /brackets.*\n.* read as JSON/);
+});
