@@ -50,6 +50,41 @@ async function fill(rpc: Client, keys: readonly string[], value = "v"): Promise<
 const numbered = (count: number, name: (n: string) => string): string[] =>
   Array.from({ length: count }, (_, n) => name(String(n).padStart(4, "0")));
 
+function propertiesContract(target: () => Target): void {
+  claim(target, "a prefix is a .properties file, unless a key has that name", async ({ api }) => {
+    const file = async (query = "") => (await api.get(`keys/boot/.properties${query}`)).text;
+    assert.equal(await statusOf(api.get("keys/boot/.properties")), 404);
+    await api.put("keys/booty", "other");
+    const { revision } = (await api.put("keys/boot/db/hosts", '["a","é\\n"]')).json;
+    await api.put("keys/boot/port", "80");
+    const hosts = "db.hosts[0]=a\ndb.hosts[1]=\\u00e9\\n\n";
+    assert.equal(await file(), `${hosts}port=80\n`);
+    assert.equal(await file(`?rev=${revision}`), hosts);
+    assert.equal(await statusOf(api.get("keys/boot/-prod.properties")), 404);
+    await api.put("keys/boot/.properties", "stored");
+    assert.equal(await file(), "stored");
+  });
+
+  claim(target, "a .properties file comes whole or not at all", async ({ api, rpc }) => {
+    await fill(
+      rpc,
+      numbered(50, (n) => `whole/a/${n}`),
+    );
+    assert.equal((await api.get("keys/whole/.properties")).text.split("\n").length, 51);
+    for (const [key, value, cause] of [
+      ["a.0049", "other", /both set/],
+      ["z", "x".repeat(140_000), /over 128 KiB/],
+      ["z".repeat(900), `[${"1,".repeat(2000)}1]`, /over 1 MiB/],
+    ] as const) {
+      await api.put(`keys/whole/${key}`, value);
+      const { status, text } = await api.get("keys/whole/.properties");
+      assert.equal(status, 409);
+      assert.match(text, cause);
+      await api.delete(`keys/whole/${key}`);
+    }
+  });
+}
+
 function keysContract(target: () => Target): void {
   claim(
     target,
@@ -415,6 +450,7 @@ export function sizesContract(target: () => Target): void {
 
 export const CONTRACTS = [
   keysContract,
+  propertiesContract,
   listingContract,
   ttlContract,
   watchContract,

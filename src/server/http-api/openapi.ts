@@ -228,7 +228,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   401: "Credentials are missing or wrong",
   403: "The user lacks a permission, or a foreign web page has sent the request",
   404: "The key, the instance or the policy does not exist",
-  409: "A policy forbids the delete, or keys have changed since the preview of a rollback",
+  409: "A policy forbids the delete, keys changed after a rollback's preview, or cannot be properties",
   410: "The revision was compacted, or the time is before the history",
   412: "A condition fails; ETag has the key's present tag",
   413: "The body or the rollback is too large",
@@ -283,11 +283,14 @@ const KEYS = {
     parameters: [inPath("key", TEXT, "Any bytes, with percent escapes; it may have slashes")],
     get: {
       operationId: "getKey",
-      summary: "Read a value",
+      summary: "Read a value, or a prefix as .properties",
+      description:
+        "If a key PREFIX/.properties does not exist, the answer has all keys below PREFIX/ as " +
+        "properties, for spring.config.import. That answer has no ETag, and ignores conditions.",
       parameters: [REV, AT, ...CONDITIONS],
       responses: answers(
         { 200: { description: "The value", headers: ETAG, content: RAW }, 304: NOT_MODIFIED },
-        [404, 410, 412, 422],
+        [404, 409, 410, 412, 422],
       ),
     },
     put: {

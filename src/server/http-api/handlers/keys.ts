@@ -8,6 +8,7 @@ import { Problem, shown } from "../calls/problem.ts";
 import type { Session } from "../calls/session.ts";
 import { Conditions, etagOf } from "./conditions.ts";
 import { revisionToRead } from "./points.ts";
+import { prefixOfFile, propertiesFile } from "./properties.ts";
 import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 
 const TEXT = "text/plain; charset=utf-8";
@@ -29,9 +30,14 @@ interface Stored {
 export async function getKey(request: ApiRequest): Promise<void> {
   const { session, key, conditions } = targetOf(request);
   const revision = await revisionToRead(request);
-  const { kvs } = await session.call(kv.range, { key, revision });
+  const { header, kvs } = await session.call(kv.range, { key, revision });
   const [pair] = kvs;
-  if (pair === undefined) throw missing(key);
+  if (pair === undefined) {
+    const prefix = prefixOfFile(key);
+    if (prefix === undefined) throw missing(key);
+    const file = await propertiesFile(request, prefix, revision ?? header.revision);
+    return request.reply.send(200, { "Content-Type": TEXT }, file);
+  }
   const { value, modRevision } = pair;
   const failing = conditions.failing(modRevision);
   if (failing === "If-Match") throw conditions.refusal(modRevision);
