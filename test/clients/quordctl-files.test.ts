@@ -323,6 +323,24 @@ async function checkNames(): Promise<void> {
   assert.match(await sh(kept), /^3 .*would set http_proxy, which can take over/);
 }
 
+async function checkFrameworks(): Promise<void> {
+  await out("import - --prefix=java/", "spring: {hosts: [a, b]}\nlog: {org.Cart: debug}");
+  await out("import - --prefix=eu/ --format=properties", "spring.hosts[0]=c\n%dev.port=1");
+  const file = "log.org.Cart=debug\nspring.hosts[0]=a\nspring.hosts[1]=b\n";
+  assert.equal(await out("export java --format=properties"), file);
+  assert.match(await sh("run --env java -- true"), /^0 .*SPRING_HOSTS is a list.*--for spring/s);
+  assert.match(await sh("run --env eu -- true"), /^3 .*makes no variable.*--for quarkus/);
+  assert.equal(
+    await sh("run --for spring --env java,eu --allow 'L*,S*' -- printenv SPRING_APPLICATION_JSON"),
+    '0 {"log.org.Cart":"debug","spring.hosts[0]":"c"}',
+  );
+  const shown = "$_DEV_PORT,$LOG__ORG_CART_,$SPRING_HOSTS_0_,$SPRING_HOSTS_1_";
+  const quarkus = `run --for quarkus --env java,eu -- sh -c 'echo ${shown}'`;
+  assert.equal(await sh(quarkus), "0 1,debug,c,");
+  await out("put eu/ld%preload x");
+  assert.match(await sh(quarkus), /^3 .*would set LD_PRELOAD/);
+}
+
 async function checkInheritance(t: TestContext): Promise<void> {
   if (process.platform !== "linux") return t.skip("reads /proc");
   const state = "grep -h -e SigIgn -e SigBlk -e flags /proc/self/status /proc/self/fdinfo/[012]";
@@ -415,6 +433,7 @@ for (const kind of ["quord", "etcd"] as const) {
     test("run sets the keys on top of the caller's variables, or refuses", checkVariables);
     if (kind === "quord")
       test("names keep their case on request, or are said to change", checkNames);
+    if (kind === "quord") test("Spring and Quarkus get lists and any names", checkFrameworks);
     if (kind === "quord") test("run becomes the program, in the caller's state", checkInheritance);
     test("run --restart ends the whole group for a good change, and only then", checkRestarts);
     test("a user needs only the prefix, and no password reaches a file or a program", checkUsers);

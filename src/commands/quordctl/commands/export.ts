@@ -8,6 +8,7 @@ import {
   uintFlag,
 } from "../../../common/command-line/index.ts";
 import { KEY_FILE_FORMATS, variablesOf, writeKeyFile } from "../../../wire/key-files/index.ts";
+import { writeProperties } from "../../../wire/properties/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
@@ -17,7 +18,6 @@ import {
   allowFlag,
   below,
   folderOf,
-  formatOf,
   keepCaseFlag,
   orInvalid,
   printLines,
@@ -25,6 +25,9 @@ import {
   warnOfNewNames,
 } from "./folders.ts";
 import { reader } from "./stored-keys.ts";
+
+const FORMATS = [...KEY_FILE_FORMATS, "properties"] as const;
+const FORMAT_NAMES = "json, yaml, env or properties";
 
 export const exportKeys = define({
   use: "export [options] <prefix>",
@@ -34,20 +37,24 @@ turns into the same keys and bytes. Slashes nest: below shop/, the key
 shop/db/port is {"db": {"port": ...}} in JSON, and DB_PORT in .env.
 
 YAML holds any keys. If another format cannot hold one, the command names it
-and prints nothing.`,
+and prints nothing.
+
+The format properties is for Spring and other Java programs. It has names such
+as db.port and hosts[0], which "import" keeps as they are.`,
   example: `
 quordctl put shop/db/port 5432
 quordctl export shop/ > shop.json
 quordctl export shop/ --format env`,
   flags: {
-    format: offering(KEY_FILE_FORMATS, stringFlag("json, yaml or env", "json")),
+    format: offering(FORMATS, stringFlag(FORMAT_NAMES, "json")),
     rev: uintFlag("the revision to read; 0 is the latest"),
     allow: allowFlag,
     "keep-case": keepCaseFlag,
   },
   run: async ({ args, context: ctl }, flags) => {
     if (args.length !== 1) badArgs("export command needs one prefix; '' means all keys");
-    const format = formatOf(flags.format);
+    const format =
+      FORMATS.find((one) => one === flags.format) ?? badArgs(`--format must be ${FORMAT_NAMES}`);
     if (format !== "env" && flags.allow !== allowFlag.fallback)
       badArgs("--allow is only for --format=env");
     if (format !== "env" && flags["keep-case"]) badArgs("--keep-case is only for --format=env");
@@ -59,10 +66,9 @@ quordctl export shop/ --format env`,
     const { revision, pairs } = await list(read, prefixRange(folder), flags.rev);
     await refuseKeyOutside(read, { key: argBytes(args[0]!), folder, revision });
     const entries = entriesOf(folder, pairs);
-    await printLines(
-      ctl,
-      orInvalid(below(folder), () => writeKeyFile(entries, format, naming)),
-    );
+    const write = (): string[] =>
+      format === "properties" ? writeProperties(entries) : writeKeyFile(entries, format, naming);
+    await printLines(ctl, orInvalid(below(folder), write));
     if (format === "env")
       warnOfNewNames(ctl, respelledKeys(variablesOf(entries, naming), naming), naming);
     if (pairs.length === 0) ctl.err(`No key begins with ${quoteBytes(folder)}.\n`);

@@ -2,10 +2,10 @@
 import { folderPrefix } from "../../../client/core/index.ts";
 import { bytesToAnyText, quoteBytes } from "../../../common/base/index.ts";
 import { argBytes, boolFlag, EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
-import { KEY_FILE_FORMATS, KeyFileError, variableName } from "../../../wire/key-files/index.ts";
-import type { KeyFileFormat, Naming, Variable } from "../../../wire/key-files/index.ts";
+import { KeyFileError, variableName } from "../../../wire/key-files/index.ts";
+import type { Naming, Variable } from "../../../wire/key-files/index.ts";
+import { PropertyError } from "../../../wire/properties/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { badArgs } from "../define.ts";
 
 export const allowFlag = stringsFlag(
   "variables to set, such as PORT,DB_*; PATH, LD_PRELOAD and the like count only in full",
@@ -52,18 +52,12 @@ export function folderOf(prefix: string): Uint8Array {
 /** The beginning of an error message about one of the folder's keys. */
 export const below = (folder: Uint8Array): string => `below ${quoteBytes(folder)},`;
 
-/** Reads `--format`. Throws `Exit`. */
-export function formatOf(flag: string): KeyFileFormat {
-  const format = KEY_FILE_FORMATS.find((one) => one === flag);
-  return format ?? badArgs("--format must be json, yaml or env");
-}
-
-/** Turns a `KeyFileError` into an `Exit` whose message begins with `where`, and ends with `advice`. */
+/** Turns an error of a file or a key into an `Exit`, with `where` before it and `advice` after. */
 export function orInvalid<T>(where: string, work: () => T, advice = ""): T {
   try {
     return work();
   } catch (error) {
-    if (!(error instanceof KeyFileError)) throw error;
+    if (!(error instanceof KeyFileError || error instanceof PropertyError)) throw error;
     throw new Exit(EXIT.invalidInput, `${where} ${error.message}${advice}`);
   }
 }

@@ -5,15 +5,20 @@ import {
   EXIT,
   Exit,
   keepBlocking,
+  offering,
   required,
+  stringFlag,
   stringsFlag,
 } from "../../../common/command-line/index.ts";
 import { system } from "../../../common/system/index.ts";
 import { type Naming, type Variable, variablesOf } from "../../../wire/key-files/index.ts";
+import { isStructured, type Property } from "../../../wire/properties/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
+import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
+import { FRAMEWORKS, type Framework } from "../program/frameworks.ts";
 import { become, launchOf, warnOfMistakes } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 import {
@@ -35,6 +40,9 @@ below shop/, the key shop/db/port is DB_PORT, or with --keep-case db_port. Keys
 win over the variables of the caller, and a later prefix wins over an earlier
 one.
 
+--for spring and --for quarkus pass lists, and names such as routes[0].id, in
+the way that these frameworks read.
+
 Whoever may write the keys can steer the program. Names such as PATH and
 LD_PRELOAD are refused; with --allow, only the names that you list are set.`,
   example: `
@@ -43,6 +51,7 @@ quordctl run --env shop/ -- printenv DB_PORT
 quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
   flags: {
     env: required(stringsFlag("prefixes of the keys, with commas between", [])),
+    for: offering([...FRAMEWORKS.keys()], stringFlag("the program's framework: spring or quarkus")),
     allow: allowFlag,
     "keep-case": keepCaseFlag,
     restart: boolFlag("stay, and start the program again when its variables change"),
@@ -59,6 +68,9 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     if (flags.env.length === 0 || flags.env.includes("")) badArgs("--env has an empty prefix");
     if (flags.restart && !system.hasJobControl)
       badArgs("--restart stops the program by its process group, and Windows has no such groups");
+    const framework = FRAMEWORKS.get(flags.for);
+    if (flags.for !== "" && !framework) badArgs("--for must be spring or quarkus");
+    if (framework && flags["keep-case"]) badArgs("--keep-case does not go with --for");
     warnOfMistakes(ctl, argv, args);
     ctl.isOutputData = true;
     const client = await ctl.connect(undefined, { isQuiet: true });
@@ -71,7 +83,7 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     };
     let warned = new Set<string>();
     const read = async () => {
-      const found = await readVariables(reader(ctl, client), folders, naming);
+      const found = await readVariables(reader(ctl, client), folders, naming, framework);
       warnOfNewNames(
         ctl,
         found.respelled.filter((key) => !warned.has(key)),
@@ -83,6 +95,7 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     const prepare = async () => launchOf(args, (await read()).variables);
     const { variables, unused } = await read();
     if (unused.length > 0) ctl.err(`quordctl: ${noVariables(unused)}\n`);
+    if (!framework) warnOfSpringLists(ctl, variables);
     const launch = launchOf(args, variables);
     if (flags.restart) {
       const { runWithRestarts } = await import("./run-restarts.ts");
@@ -105,23 +118,38 @@ async function readVariables(
   read: Read,
   folders: readonly Uint8Array[],
   naming: Naming,
+  framework: Framework | undefined,
 ): Promise<{ variables: Map<string, string>; unused: Uint8Array[]; respelled: string[] }> {
-  const variables = new Map<string, string>();
-  const unused: Uint8Array[] = [];
+  const layers: Property[][] = [];
   const respelled: string[] = [];
   let revision = 0;
   for (const folder of folders) {
     const listing = await list(read, prefixRange(folder), revision);
     revision = listing.revision;
     const entries = entriesOf(folder, listing.pairs);
+    if (framework) {
+      layers.push(orInvalid(below(folder), () => framework.settingsOf(entries, naming)));
+      continue;
+    }
     const found = orInvalid(below(folder), () => variablesOf(entries, naming)).filter(isSetting);
-    if (found.length === 0) unused.push(folder);
     for (const key of respelledKeys(found, naming)) respelled.push(key);
-    for (const { name, value } of found) variables.set(name, value);
+    layers.push(found);
   }
+  const unused = folders.filter((_, at) => layers[at]!.length === 0);
   // A typing mistake, or a store that was wiped, must not start a program without its settings.
-  if (variables.size === 0) throw new Exit(EXIT.error, noVariables(folders));
+  if (unused.length === folders.length) throw new Exit(EXIT.error, noVariables(folders));
+  const variables =
+    framework?.environmentOf(layers) ??
+    new Map(layers.flat().map(({ name, value }) => [name, value]));
   return { variables, unused, respelled };
+}
+
+/** Spring splits a variable at its commas, so the first item of `["a","b"]` would be `["a"`. */
+function warnOfSpringLists(ctl: Ctl, variables: ReadonlyMap<string, string>): void {
+  const pairs = [...variables];
+  if (!pairs.some(([name]) => name.startsWith("SPRING_"))) return;
+  const list = pairs.find(([name, value]) => value.startsWith("[") && isStructured(name, value));
+  if (list) ctl.err(`quordctl: ${list[0]} is a list, which Spring reads only with --for spring\n`);
 }
 
 /** An empty key `user/` only marks a folder, and must not empty the caller's `USER`. */
