@@ -8,9 +8,9 @@ import { createHash } from "node:crypto";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build, type BuildOptions, type Metafile, type Plugin } from "esbuild";
+import { BUILT_FROM_COMMIT, BUNDLE } from "./bundle-options.ts";
 import { BUNDLED_FILE, bundledPackages } from "./bundled.ts";
 import { callers } from "./callers.ts";
-import { commitOf } from "./commit.ts";
 import { buildConsolePage } from "./console/build.ts";
 import { digestOfSources, giveBuildToOwner, recordBuild } from "./last-build.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
@@ -28,31 +28,6 @@ const COMMANDS = {
 };
 
 const root = fileURLToPath(new URL("..", import.meta.url));
-
-/** `src/common/command-line/version.ts` reads this name. */
-const BUILT_FROM_COMMIT = JSON.stringify(commitOf(root));
-
-const BUNDLE: BuildOptions = {
-  absWorkingDir: root,
-  bundle: true,
-  platform: "node",
-  // CommonJS starts faster: when an ECMAScript module imports one of Node's built-in modules, Node
-  // reads every export of that module.
-  format: "cjs",
-  supported: { "dynamic-import": false },
-  ...FOR_PROGRAMS,
-  sourcemap: "linked",
-  sourcesContent: false,
-  define: {
-    "import.meta.filename": "__filename",
-    "import.meta.dirname": "__dirname",
-    BUILT_FROM_COMMIT,
-  },
-  minifyWhitespace: true,
-  minifySyntax: true,
-  legalComments: "linked",
-  logLevel: "warning",
-};
 
 /**
  * V8 keeps the text of a bundle in memory, with two bytes for each character if one of them needs
