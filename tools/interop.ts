@@ -1,25 +1,30 @@
 /**
  * `npm run interop`: builds the real programs that tests compare quord with, from the Go modules in
  * `tools/interop/`, into a folder of the user's cache. Needs Go and its module proxy.
+ * `npm run interop -- NAME...` builds only the programs whose names begin so.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { EXIT_SKIPPED, interopBin, peer, ROOT } from "../test/lib/binaries.ts";
+import { type Adaptation, adaptTests, SUITE } from "./interop/adapted-tests.ts";
 
 const BUILD = ["build", "-buildvcs=false"];
 const BUILD_TESTS = ["test", "-c", "-buildvcs=false"];
-const SUITE = "go.etcd.io/etcd/tests/v3";
+const ROBUSTNESS: Adaptation = { added: "robustness", edits: [] };
 
-/** Each program, the folder of its Go module, and the arguments of `go` that build it. */
-const PROGRAMS: readonly (readonly [program: string, module: string, args: readonly string[]])[] = [
+/** A program, the folder of its Go module, and the arguments of `go` that build it. */
+type Program = readonly [name: string, module: string, args: readonly string[], tests?: Adaptation];
+
+const PROGRAMS: readonly Program[] = [
   ["etcd", "etcd", [...BUILD, "go.etcd.io/etcd/server/v3"]],
   ["etcdctl", "etcd", [...BUILD, "go.etcd.io/etcd/etcdctl/v3"]],
   ["etcdutl", "etcd", [...BUILD, "go.etcd.io/etcd/etcdutl/v3"]],
   ["bbolt", "etcd", [...BUILD, "go.etcd.io/bbolt/cmd/bbolt"]],
   ["common.test", "etcd", [...BUILD_TESTS, "-tags", "e2e", `${SUITE}/common`]],
   ["e2e.test", "etcd", [...BUILD_TESTS, `${SUITE}/e2e`]],
+  ["robustness.test", "etcd", [...BUILD_TESTS, "-vet=off", `${SUITE}/robustness`], ROBUSTNESS],
   ["raft-stories", "etcd", [...BUILD_TESTS, "./stories"]],
   ["objects", "etcd", [...BUILD, "./objects"]],
   ["resolver", "etcd", [...BUILD, "./resolver"]],
@@ -39,9 +44,9 @@ const FOLDERS = [
   ["raft", "go.etcd.io/raft/v3", ""],
 ] as const;
 
-function buildAll(): void {
+function buildAll(programs: readonly Program[]): void {
   mkdirSync(interopBin(), { recursive: true });
-  for (const [program, module, args] of PROGRAMS) buildOnce(program, folderOf(module), args);
+  for (const program of programs) buildOnce(program);
   for (const [name, module, folder] of FOLDERS) {
     const list = ["list", "-m", "-f", `{{.Dir}}${folder}`, module];
     const path = execFileSync("go", list, { cwd: folderOf("etcd") });
@@ -53,29 +58,44 @@ function folderOf(module: string): string {
   return join(ROOT, "tools", "interop", module);
 }
 
-/** Builds a program, unless the files of its Go module are unchanged since its last build. */
-function buildOnce(name: string, folder: string, [command, ...args]: readonly string[]): void {
-  const hash = createHash("sha256").update(args.join(" "));
-  const files = globSync("**/*.{mod,sum,go}", { cwd: folder }).toSorted();
-  for (const file of files) hash.update(readFileSync(join(folder, file)));
-  const digest = hash.digest("hex");
+/** A digest of all that this repository contributes to a program. */
+function digestOf([, module, args, tests]: Program): string {
+  const hash = createHash("sha256").update(args.slice(1).join(" "));
+  for (const cwd of (tests === undefined ? [module] : [module, tests.added]).map(folderOf)) {
+    const files = globSync("**/*.{mod,sum,go}", { cwd }).toSorted();
+    for (const file of files) hash.update(readFileSync(join(cwd, file)));
+  }
+  for (const { file, find, replace } of tests?.edits ?? [])
+    hash.update(`${file} ${find} ${replace}`);
+  return hash.digest("hex");
+}
+
+/** Builds a program, unless its digest is that of its last build. */
+function buildOnce(row: Program): void {
+  const [name, module, [command, ...args], tests] = row;
+  const digest = digestOf(row);
   const program = join(interopBin(), name);
   const note = `${program}.built-from`;
   if (existsSync(program) && existsSync(note) && readFileSync(note, "utf8") === digest) return;
   process.stdout.write(`interop: building ${name}\n`);
   const fresh = `${program}.new`;
-  execFileSync("go", [command!, "-o", fresh, ...args], { cwd: folder, stdio: "inherit" });
+  const cwd = folderOf(module);
+  if (tests !== undefined) args.unshift(adaptTests(cwd, tests));
+  execFileSync("go", [command!, "-o", fresh, ...args], { cwd, stdio: "inherit" });
   // A rename is safe while tests are running the old program.
   renameSync(fresh, program);
   writeFileSync(note, digest);
 }
 
+const prefixes = process.argv.length > 2 ? process.argv.slice(2) : [""];
+const chosen = PROGRAMS.filter(([name]) => prefixes.some((prefix) => name.startsWith(prefix)));
+if (chosen.length === 0) throw new Error(`there is no program called ${prefixes.join(" or ")}`);
 try {
-  buildAll();
+  buildAll(chosen);
 } catch (error) {
   process.stdout.write(`interop: ${(error as Error).message}\n`);
 }
-const missing = PROGRAMS.map(([program]) => program).filter((name) => peer(name) === undefined);
+const missing = chosen.map(([program]) => program).filter((name) => peer(name) === undefined);
 if (missing.length > 0) {
   process.stdout.write(`interop: skipped ${missing.join(", ")}: needs Go and its module proxy\n`);
   process.exit(EXIT_SKIPPED);
