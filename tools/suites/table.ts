@@ -66,6 +66,7 @@ export const SUITES: Groups = {
     ["sim-member", "sim/member/main.ts", 3, "", "a simulated member on a failing disk"],
     ["sim-backup", "sim/backup/main.ts", 7, "", "a simulated backup in a failing store"],
     ["sim-members", "sim/members-file/main.ts", 2, "", "simulated clusters that follow a list"],
+    ["robustness", "robustness/main.ts", 18, "etcd, curl", "etcd's own tests, with failpoints"],
     ["crash", "crash/main.ts", 10, "", "kill -9 under load"],
     ["power", "power/main.ts", 20, "root", "1,000 power cuts on ext4, xfs and btrfs"],
     ["faults", "faults/main.ts", 2, "strace", "system calls fail under load"],

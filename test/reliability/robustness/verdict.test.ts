@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { verdictOf } from "./verdict.ts";
+
+const REACHED = "failpoint reached: raftBeforeSave=panic";
+const SLOW = "    traffic.go:1: Requiring minimal 100 qps";
+const PASSED = `fault: raftBeforeSave=panic
+${REACHED}
+Linearization success
+Watch validation success
+Serializable validation success
+PASS`;
+
+const outcomeWith = (find: string, replace: string): string =>
+  verdictOf(PASSED.replace(find, replace)).outcome;
+
+test("a run passes only if it has reached its own failpoint", () => {
+  assert.equal(verdictOf(PASSED).outcome, "passed");
+  assert.equal(outcomeWith("=panic", "=sleep"), "inconclusive");
+});
+
+test("a member that ends before its failpoint fails the run", () => {
+  assert.equal(outcomeWith(REACHED, ""), "failed");
+});
+
+test("a blackhole until a snapshot needs a snapshot after it", () => {
+  const withLog = (log: string): string =>
+    outcomeWith("raftBeforeSave=panic", `blackholeUntilSnapshot\n${log}`);
+  assert.equal(withLog('Traffic restored\n"applied snapshot"'), "passed");
+  assert.equal(withLog('"applied snapshot"\nTraffic restored'), "inconclusive");
+});
+
+test("a low rate is no pass, and hides no other error", () => {
+  assert.equal(outcomeWith("PASS", `${SLOW}\nFAIL`), "inconclusive");
+  assert.equal(outcomeWith("PASS", `${SLOW}\n    main_test.go:1: hash mismatch\nFAIL`), "failed");
+  assert.equal(outcomeWith("PASS", "FAIL"), "failed");
+});
+
+test("a run fails if the suite has left out a validation or a member's WAL", () => {
+  assert.equal(outcomeWith("Watch validation success", ""), "failed");
+  assert.equal(outcomeWith("PASS", "Failed to read WAL\nPASS"), "failed");
+});
