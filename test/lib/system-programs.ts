@@ -16,6 +16,7 @@ export const SYSTEM_PROGRAMS = {
   ip: "iproute2",
   javac: "default-jdk-headless",
   jq: "jq",
+  mvn: "maven",
   nft: "nftables",
   nginx: "nginx-light",
   prometheus: "prometheus",
