@@ -32,6 +32,7 @@ export const SAMPLES: readonly string[] = [
   "restore",
   "default-route",
   "guide",
+  "applications --only guide",
   "traces",
   "h2spec",
   "stories",

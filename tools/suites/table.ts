@@ -123,6 +123,7 @@ export const SUITES: Groups = {
       "etcd, chromium, nginx, openssl",
       "the console's views in Chromium",
     ],
+    ["applications", "applications/main.ts", 12, "etcd, Debian, root", "Java, Go, Python, nginx"],
     ["agent", "discovery/agent/main.ts", 7, "etcd, dig, prometheus", "kills, reloads, an outage"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [
