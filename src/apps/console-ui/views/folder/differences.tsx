@@ -137,8 +137,8 @@ function Row(props: RowProps): VNode {
   return (
     <>
       <tr>
-        <td class="truncate" title={visibleText(name)}>
-          <label>
+        <td title={visibleText(name)}>
+          <label class="key-name">
             <Choice
               {...props}
               items={[difference]}

@@ -41,8 +41,8 @@ export function Row(props: Props): VNode {
   };
   return (
     <tr class={kind && `tone-${CHANGE_TONES[kind]}`} data-edit={kind} onKeyDown={onKeyDown}>
-      <td class="truncate" title={label}>
-        <a href={useRoute().with({ key })}>
+      <td title={label}>
+        <a class="key-name" href={useRoute().with({ key })}>
           <Name bytes={key.subarray(from)} />
         </a>
       </td>

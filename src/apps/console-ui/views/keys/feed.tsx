@@ -159,7 +159,7 @@ function FeedLine({ line: { type, key, revision, version, time, author } }: { li
     <li>
       <a href={type === "delete" ? href("/history", { key }) : route.with({ key })}>
         <span class={`feed-word toned tone-${tone}`}>{word}</span>
-        <span class="grow truncate mono">
+        <span class="key-name grow mono">
           <Text value={key} charactersMax={200} />
         </span>
         {author && (

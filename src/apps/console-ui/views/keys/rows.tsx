@@ -201,7 +201,7 @@ function Name({ bytes }: { bytes: Uint8Array }) {
   if (bytes.length === 0) return <span class="truncate grow muted">(the folder's own key)</span>;
   return (
     <span
-      class="truncate grow mono"
+      class="key-name grow mono"
       title={visibleText(bytes.subarray(0, 4 * NAME_CHARACTERS_MAX))}
     >
       <Text value={bytes} charactersMax={NAME_CHARACTERS_MAX} />
