@@ -25,6 +25,14 @@ export class TxnOverLimit extends StatusError {
     super(CODE.invalidArgument, message);
     this.limit = limit;
   }
+
+  /** `isOwn` says that the client's limit is too low, and not only that of the servers. */
+  static ofBytes(bytes: number, { isOwn }: { isOwn: boolean }): TxnOverLimit {
+    const size = formatBytes(bytes);
+    const whose = isOwn ? "this command, and of the servers" : "the servers";
+    const advice = `raise --max-request-bytes of ${whose}`;
+    return new TxnOverLimit("bytes", `one transaction of ${size} is too large: ${advice}`);
+  }
 }
 
 /**
@@ -67,10 +75,8 @@ export function isTooLarge(error: StatusError): boolean {
 
 function overSize(error: StatusError, request: Init<api.TxnRequest>): TxnOverLimit | undefined {
   if (!isTooLarge(error)) return undefined;
-  const size = formatBytes(encodeMessage(api.TxnRequest, request).length);
   const isOwn = /trying to send/.test(error.message);
-  const advice = `raise --max-request-bytes of ${isOwn ? "this command, and of " : ""}the servers`;
-  return new TxnOverLimit("bytes", `one transaction of ${size} is too large: ${advice}`);
+  return TxnOverLimit.ofBytes(encodeMessage(api.TxnRequest, request).length, { isOwn });
 }
 
 interface Shape {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assert } from "../../common/base/index.ts";
 import { api, decodeMessage, encodeMessage, type Init, Writer } from "../../wire/proto/index.ts";
+import type { KeyChange } from "../history/index.ts";
 
 /** A page ends with the change that brings it to this many bytes. */
 const PAGE_BYTES = 256 * 1024;
@@ -41,6 +42,13 @@ export class ChangeFile {
   /** The changes in the order in which they were added. The last page may be empty. */
   async *pages(): AsyncGenerator<api.Change[], void> {
     for (const at of this.#offsets.keys()) yield await this.#page(at);
+  }
+
+  /** The same changes, one by one. */
+  async *writes(): AsyncGenerator<KeyChange, void> {
+    for await (const page of this.pages()) {
+      yield* page.map((change) => ({ before: change.prevKv, after: change.kv }));
+    }
   }
 
   async *backwards(): AsyncGenerator<api.Change, void> {

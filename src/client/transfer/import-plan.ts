@@ -81,7 +81,9 @@ export async function planImport(
   };
 }
 
-export function countsOf(plan: Plan): Record<ReturnType<typeof kindOf> | "unchanged", number> {
+export type ImportCounts = Record<ReturnType<typeof kindOf> | "unchanged", number>;
+
+export function countsOf(plan: Plan): ImportCounts {
   const counts = { added: 0, changed: 0, deleted: 0, unchanged: plan.unchanged.length };
   for (const change of plan.changes) counts[kindOf(change)]++;
   return counts;
@@ -114,6 +116,7 @@ function operationOf({ before, after }: KeyChange): Init<api.RequestOp> {
   return { requestPut: { key: after.key, value: after.value, ignoreLease: before !== undefined } };
 }
 
-function spanOf(pairs: readonly Pair[]): KeyRange | undefined {
+/** The range from the first to the last of pairs in key order; undefined if there are none. */
+export function spanOf(pairs: readonly Pair[]): KeyRange | undefined {
   return pairs[0] && { key: pairs[0].key, rangeEnd: keyAfter(pairs.at(-1)!.key) };
 }

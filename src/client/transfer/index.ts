@@ -4,18 +4,21 @@
  * makes those changes in one transaction. The module `key-files` has the formats.
  * `folder-diff.ts` compares two prefixes.
  * `rollback-plan.ts` compares a range with a state from elsewhere, and keeps the differences in a
- * `change-file.ts`; `rollback-parts.ts` writes more of them than one transaction takes.
+ * `change-file.ts`; `import-parts.ts` does so for a large file. `parts.ts` writes more differences
+ * than one transaction takes.
  */
 export { ChangeFile } from "./change-file.ts";
 export { compareFolders, type Folder, type FolderDifference, readFolders } from "./folder-diff.ts";
+export { type ImportQuery, PartsPlan } from "./import-parts.ts";
 export {
   commitImport,
   countsOf,
   haveSameChanges,
+  type ImportCounts,
   type Plan,
   pairsBelow,
   planImport,
 } from "./import-plan.ts";
 export { entriesOf, list } from "./listing.ts";
-export { checkRights, commitInParts, deletesTooMany, previewInParts } from "./rollback-parts.ts";
+export { checkRights, commitInParts, deletesTooMany, previewInParts } from "./parts.ts";
 export { commitAtOnce, mayBeAtomic, planRollback, type RollbackPlan } from "./rollback-plan.ts";

@@ -61,12 +61,7 @@ export async function planRollback(
     }
     if (await tally.admits(change)) await file.add({ prevKv: before, kv: after });
   }
-  async function* writes(): AsyncGenerator<KeyChange, void> {
-    for await (const page of file.pages()) {
-      yield* page.map((change) => ({ before: change.prevKv, after: change.kv }));
-    }
-  }
-  return { range, header: header, tally, present, writes };
+  return { range, header: header, tally, present, writes: () => file.writes() };
 }
 
 /**
@@ -93,7 +88,7 @@ export async function commitAtOnce(
  * Yields all pairs of a range. For each page etcd counts all remaining keys, so the keys are listed
  * in long pages without values, and the values are read in small ranges.
  */
-async function* pairsOf(read: Read, range: KeyRange): AsyncGenerator<api.KeyValue, void> {
+export async function* pairsOf(read: Read, range: KeyRange): AsyncGenerator<api.KeyValue, void> {
   const pages = pagesOf(range, { pageSize: PAGE_KEYS }, (rest) =>
     read({ ...rest, keysOnly: true }),
   );
@@ -107,7 +102,7 @@ async function* pairsOf(read: Read, range: KeyRange): AsyncGenerator<api.KeyValu
 }
 
 /** Merges two lists that are in key order. Yields each key with its pair from each list. */
-async function* merged(
+export async function* merged(
   befores: AsyncIterator<api.KeyValue, void>,
   afters: AsyncIterator<api.KeyValue, void>,
 ): AsyncGenerator<KeyChange, void> {

@@ -1,7 +1,7 @@
 /**
- * Writes a rollback in many transactions. Each key has a guard of its own, so that a key that
- * changes all the time cannot hold up the others. No progress is stored. A new plan does not
- * contain the writes that were already made, so it continues where a killed process has stopped.
+ * Writes a rollback or an import in many transactions. Each key has a guard of its own, so that a
+ * key that changes all the time cannot hold up the others. No progress is stored. A new plan lacks
+ * the writes that were already made, so it continues where a killed process has stopped.
  */
 import { copyBytes, quoteBytes } from "../../common/base/index.ts";
 import { ruleOfRefusal } from "../../wire/policy/index.ts";
@@ -16,11 +16,15 @@ import {
   type Source,
 } from "../history/index.ts";
 import { isTooLarge } from "../recipes/index.ts";
-import type { RollbackPlan } from "./rollback-plan.ts";
 
 /** A part ends at one of these bounds. The default limits of etcd are 128 operations and 1.5 MiB. */
 const PART_KEYS = 100;
 const PART_BYTES = 512 * 1024;
+
+/** A plan whose writes can be read several times. */
+interface Writes {
+  writes(): AsyncIterable<KeyChange>;
+}
 
 /** What became of a write. */
 export interface Outcome {
@@ -36,7 +40,7 @@ export interface Outcome {
  * failure branch of a transaction without comparisons: a server checks the permissions for that
  * branch, but never runs it. The values are left out, until a policy's schema refuses an empty one.
  */
-export function checkRights(source: Source, plan: RollbackPlan): Promise<void> {
+export function checkRights(source: Source, plan: Writes): Promise<void> {
   let operation = withoutValue;
   const check = (part: readonly KeyChange[]): Promise<unknown> =>
     source.call(kv.txn, { failure: part.map(operation) }).catch((error: Error) => {
@@ -54,16 +58,13 @@ function withoutValue({ before, after }: KeyChange): Init<api.RequestOp> {
 }
 
 /** The error that would stop `commitInParts`. Rejects as `dryRun` does. */
-export function previewInParts(
-  source: Source,
-  plan: RollbackPlan,
-): Promise<StatusError | undefined> {
+export function previewInParts(source: Source, plan: Writes): Promise<StatusError | undefined> {
   return dryRun(source, (send) => eachPart(plan, (part) => send({ success: part.map(guarded) })));
 }
 
 /** Sends each part, and the halves of one that is too large. */
 async function eachPart(
-  plan: RollbackPlan,
+  plan: Writes,
   send: (part: readonly KeyChange[]) => Promise<unknown>,
 ): Promise<void> {
   const sendOrSplit = async (part: readonly KeyChange[]): Promise<void> => {
@@ -77,10 +78,10 @@ async function eachPart(
 }
 
 /**
- * Makes the writes of the plan in many transactions, and yields the outcome of each write, in key
- * order. Rejects with `StatusError`.
+ * Makes the writes of the plan in many transactions, and yields the outcome of each write, in
+ * their order. Rejects with `StatusError`.
  */
-export async function* commitInParts(source: Source, plan: RollbackPlan): AsyncIterable<Outcome> {
+export async function* commitInParts(source: Source, plan: Writes): AsyncIterable<Outcome> {
   for await (const part of partsOf(plan)) yield* commitPart(source, part);
 }
 
@@ -121,7 +122,7 @@ function guarded(change: KeyChange): Init<api.RequestOp> {
   return { requestTxn: { compare, success: [operationOf(change)] } };
 }
 
-async function* partsOf(plan: RollbackPlan): AsyncIterable<KeyChange[]> {
+async function* partsOf(plan: Writes): AsyncIterable<KeyChange[]> {
   let part: KeyChange[] = [];
   let bytes = 0;
   for await (const change of plan.writes()) {
