@@ -132,6 +132,21 @@ async function checkLimits(): Promise<void> {
   }
 }
 
+async function checkParts(): Promise<void> {
+  for (const key of ["parts/k1", "parts/lock"]) await out(`put ${key} 1 ${await lease()}`);
+  await out("put parts/k1-old 1");
+  const stored = await pairs("parts/");
+  const [line, file] = ["import - --prefix=parts/", numbered(120, "x".repeat(4000))];
+  assert.match(await refusal(line, file), /needs --in-parts/);
+  assert.match(await out(`${line} --in-parts --prune --dry-run`, "k1: 2"), /1 changed, 1 deleted/);
+  assert.deepEqual(await pairs("parts/"), stored);
+  assert.match(await out(`${line} --in-parts`, file), /not atomic.*119 added, 1 changed, 0 del/s);
+  assert.match(await out(`${line} --in-parts --prune`, file), /1 deleted, 120 unchanged, 1 kept/);
+  assert.match(await out(`${line} --prune`, file), /^Nothing to do/);
+  const { kvs } = JSON.parse(await out("get parts/k1 -w json")) as { kvs: Pair[] };
+  assert.equal(kvs[0]!.lease, stored[0]!.lease);
+}
+
 async function checkConcurrentWrites(): Promise<void> {
   const flags = new FlagSet(globalFlags);
   flags.parse(access);
@@ -167,15 +182,18 @@ async function checkConcurrentWrites(): Promise<void> {
 
 async function checkRefusals(): Promise<void> {
   const documents = "a: 1\n---\na: 2";
+  const [txt, hcl] = [join(freshDir(), "a.txt"), join(freshDir(), "a.hcl")];
+  for (const file of [txt, hcl]) writeFileSync(file, "a=1");
   for (const [line, input, error] of [
     ["import - --prefix=shop/ --prune", "", /^128 Error: the file has no keys, so --prune/],
     ["import - --prefix= --prune", "a: 1", /^128 Error: with the prefix "", --prune/],
     ["import - --prefix=/ --prune", "a: 1", /^128 Error: with the prefix "\/", --prune/],
     ["import - --prefix=", '"": 1', /^3 Error: the name "" needs a prefix/],
     ["import -", "a: 1", /^1 Error: required flag\(s\) "prefix" not set/],
-    ["import a.txt --prefix=a/", "", /^128 Error: the name a.txt shows no format/],
-    ["import a.hcl --prefix=a/", "", /^128 Error: .hcl files are not supported/],
-    ["import - --prefix=a/", "[db]\nport=1", /^3 .* add --format toml or --format ini$/],
+    [`import ${txt} --prefix=a/`, "", /^128 Error: the name a.txt shows no format/],
+    [`import ${hcl} --prefix=a/`, "", /^128 Error: .hcl files are not supported/],
+    ["import - --prefix=a/", "[db]\nport=1", /^3 .* add --format=toml, or --format=ini /],
+    ["import - --prefix=a/ --repeated=all", "", /^128 .* must be refuse, list or last$/],
     ["import /no/a.json --prefix=a/", "", /^1 Error: open \/no\/a.json: no such file/],
     ["import - --prefix=a/", documents, /^3 Error: standard input, line 2, column 1: a second/],
     ["import - --prefix=a/ --document=3", documents, /the file ends before document 3$/],
@@ -413,9 +431,11 @@ test("an import that no nesting fits into --max-txn-ops is refused with what it 
   access = [`--endpoints=${strict.endpoint}`, "--command-timeout=1m"];
   assert.equal(
     await refusal("import - --prefix=a/", numbered(9, "v")),
-    "1 Error: nothing was imported: one transaction of 9 keys needs --max-txn-ops=6 or more on the servers",
+    "1 Error: nothing was imported: the file needs --in-parts, which is not atomic, or a higher limit; " +
+      "one transaction of 9 keys needs --max-txn-ops=6 or more on the servers",
   );
   await out("import - --prefix=a/", numbered(6, "v"));
+  assert.match(await out("import - --prefix=b/ --in-parts", numbered(9, "v")), /9 added/);
   await strict.stop();
 });
 
@@ -426,6 +446,7 @@ for (const kind of ["quord", "etcd"] as const) {
     test("export and import give back any keys, or name the one that does not fit", checkRoundTrip);
     test("import writes only what differs, in one revision, and keeps leases", checkChanges);
     test("import nests its operations, and names the limit of bytes", checkLimits);
+    test("import --in-parts takes more than one transaction does, and keeps leases", checkParts);
     test("import changes nothing behind another's write, and tries again", checkConcurrentWrites);
     test("import prunes nothing by accident, and says what is wrong", checkRefusals);
     test("import brings back the keys of a dump, and harms none by surprise", checkDumps);

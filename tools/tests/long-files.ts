@@ -18,6 +18,7 @@ const WITH_PROGRAMS: readonly string[] = [
   "src/commands/quord/preflight/preflight.test.ts",
   "src/commands/quord/terminal/terminal.test.ts",
   "src/commands/quordctl/commands/apply.test.ts",
+  "src/commands/quordctl/commands/import-parts.test.ts",
   "src/commands/quordctl/commands/make-mirror.test.ts",
   "src/commands/quordctl/rollback/from-backup.test.ts",
   "src/commands/quordutl/backup/backup.test.ts",

@@ -29,7 +29,7 @@ import type { Narrator } from "./people/narrator.ts";
 import { AnswerLines } from "./printers/fields.ts";
 import type { AnswerView } from "./printers/view.ts";
 
-const SEND_BYTES_MAX = 2 * 1024 * 1024;
+export const SEND_BYTES_MAX = 2 * 1024 * 1024;
 const RECEIVE_BYTES_MAX = 2 ** 31 - 1;
 
 export interface ConnectOptions {

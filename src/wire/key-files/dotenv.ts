@@ -4,6 +4,7 @@
  */
 import { bytesToText } from "../../common/base/index.ts";
 import { refuseKey } from "./entry.ts";
+import type { Repeated } from "./import-options.ts";
 import type { Source } from "./source.ts";
 import { type Variable, variableName } from "./variables.ts";
 
@@ -24,9 +25,14 @@ const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
  * Returns the values of a `.env` file by their keys. A key is the variable's name, unless a
  * `quord-key` comment gives another. Adds the variables' names to `names`. Throws `KeyFileError`.
  */
-export function readDotenv(source: Source, names: string[] = []): Map<string, string> {
-  const texts = new Map<string, string>();
-  const claim = source.uniqueNames();
+export function readDotenv(
+  source: Source,
+  names: string[] = [],
+  repeated: Repeated = "refuse",
+): Map<string, string> {
+  const assigned = new Map<string, string[]>();
+  const keysOfNames = new Map<string, string>();
+  const claim = source.uniqueNames(": add --repeated=last to keep the last value, as sh does");
   let key: string | undefined;
   for (let at = 0; at < source.text.length; at++) {
     at += source.match(BLANKS, at)!.length;
@@ -39,12 +45,18 @@ export function readDotenv(source: Source, names: string[] = []): Map<string, st
     const { name, value, end } = assignmentAt(source, at);
     if (key !== undefined && variableName(key) !== variableName(name))
       source.fail(at, `the quord-key comment above belongs to another variable than ${name}`);
-    for (const each of new Set([name, key ?? name])) claim(each, at);
-    texts.set(key ?? name, value);
+    key ??= keysOfNames.get(name) ?? name;
+    keysOfNames.set(name, key);
+    if (repeated === "refuse") for (const each of new Set([name, key])) claim(each, at);
+    if (repeated === "list" && assigned.has(key)) assigned.get(key)!.push(value);
+    else assigned.set(key, [value]);
     names.push(name);
     key = undefined;
     at = end;
   }
+  const texts = new Map<string, string>();
+  for (const [name, values] of assigned)
+    texts.set(name, values.length === 1 ? values[0]! : JSON.stringify(values));
   return texts;
 }
 

@@ -4,6 +4,7 @@
  *   etcd    {"header": {…}, "kvs": [{"key": BASE64, "value": BASE64, …}], "more": true, "count": 9}
  *   Consul  [{"key": TEXT, "flags": 0, "value": BASE64}]
  *
+ * Consul's `/v1/kv/` answers with the same list, but with "Key", "Flags", "Value" and more fields.
  * etcd leaves out each field that is empty, zero or false, and its gateway puts numbers in quotes.
  */
 import {
@@ -14,10 +15,10 @@ import {
   quoteText,
   textToBytes,
 } from "../../common/base/index.ts";
-import { type Entry, KeyFileError } from "./entry.ts";
+import { type Entry, unlessInvalid } from "./entry.ts";
 import type { Member, Tree } from "./flatten.ts";
 import { readJson } from "./read-json.ts";
-import { Source } from "./source.ts";
+import { Source, type Warn } from "./source.ts";
 
 export type DumpFormat = "etcd" | "consul";
 
@@ -28,8 +29,11 @@ const HEADER_FIELDS = ["cluster_id", "member_id", "revision"];
 const RESPONSE_FIELDS = ["header", "kvs", "more", "count"];
 const PAIR_FIELDS = {
   etcd: ["key", "value", "lease", "create_revision", "mod_revision", "version"],
-  consul: ["key", "value", "flags", "namespace", "partition"],
+  consul: ["key", "value", "flags", "namespace", "partition", "session"],
 };
+const CONSUL_INDEXES = new Set(["CreateIndex", "ModifyIndex", "LockIndex"]);
+/** This many pairs at the start of a file decide whether it looks like a dump. */
+const SAMPLE_PAIRS = 1000;
 
 export interface Dump {
   /** In byte order. Each name is a whole key. */
@@ -38,7 +42,7 @@ export interface Dump {
   readonly lacksKeys: boolean;
   /** No key has a value. etcd prints the same for `--keys-only` as for empty values. */
   readonly lacksValues: boolean;
-  /** The number of keys that had a lease in etcd. */
+  /** The number of keys that had a lease in etcd, or a session in Consul. */
   readonly leased: number;
   /** The number of keys that had flags in Consul. */
   readonly flagged: number;
@@ -52,17 +56,15 @@ export interface DumpLikeness {
 
 /** Which dump a file looks like; undefined if none, or if it is not valid JSON. */
 export function likenessToDump(bytes: Uint8Array): DumpLikeness | undefined {
-  let root: Tree | undefined;
-  try {
-    root = readJson(new Source(bytes));
-  } catch (error) {
-    if (!(error instanceof KeyFileError)) throw error;
-  }
+  let seen = 0;
+  const isSample = (_: Tree, list = "kvs"): boolean => list === "kvs" && seen++ < SAMPLE_PAIRS;
+  const root = unlessInvalid(() => readJson(new Source(bytes), isSample));
   if (root?.kind !== "list") return root && likenessToEtcd(root);
-  if (!root.items.every((pair) => field(pair, "key"))) return undefined;
+  const pairs = root.items.map(asExported);
+  if (!pairs.every((pair) => field(pair, "key"))) return undefined;
   // `jq .kvs` makes a list of an etcd dump, whose keys Consul's format would leave in base64.
-  if (root.items.some((pair) => field(pair, "mod_revision"))) return undefined;
-  return { format: "consul", isCertain: root.items.every((pair) => field(pair, "flags")) };
+  if (pairs.some((pair) => field(pair, "mod_revision"))) return undefined;
+  return { format: "consul", isCertain: pairs.every((pair) => field(pair, "flags")) };
 }
 
 function likenessToEtcd(root: Tree): DumpLikeness | undefined {
@@ -87,33 +89,60 @@ function isEmpty(value: Tree | undefined): boolean {
   return value === undefined || (value.kind === "literal" && value.text === "null");
 }
 
-/** Reads a dump. Throws `KeyFileError` with a line and a column. */
-export function readDump(bytes: Uint8Array, format: DumpFormat): Dump {
+/**
+ * Reads a dump, and warns of what an import of it loses. Throws `KeyFileError` with a line and a
+ * column.
+ */
+export function readDump(bytes: Uint8Array, format: DumpFormat, warn?: Warn): Dump {
   const source: Source = new Source(bytes);
-  const root = readJson(source);
-  const pairs = root && pairsOf(root, format);
-  if (pairs === undefined) source.fail(0, `expected what "${DUMP_COMMANDS[format]}" prints`);
   const claim = source.uniqueNames();
-  const entries = pairs.map((pair) => {
+  const entries: Entry[] = [];
+  const counts = { valued: 0, leased: 0, flagged: 0, fromApi: 0 };
+  const root = readJson(source, (item, list) => {
+    if (list !== (format === "etcd" ? "kvs" : undefined)) return false;
+    const pair = format === "consul" ? asExported(item) : item;
     const entry = entryOf(source, pair, format);
     claim(bytesToAnyText(entry.name), pair.at);
-    return entry;
+    entries.push(entry);
+    if (field(pair, "value")) counts.valued++;
+    if (isSet(pair, "lease") || isSet(pair, "session")) counts.leased++;
+    if (isSet(pair, "flags")) counts.flagged++;
+    if (pair !== item) counts.fromApi++;
+    return false;
   });
-  const countWith = (name: string): number =>
-    pairs.filter((pair) => (scalar(pair, name) ?? "0") !== "0").length;
+  if (root === undefined || !isDump(root, format))
+    source.fail(0, `expected what "${DUMP_COMMANDS[format]}" prints`);
+  const { valued, leased, flagged, fromApi } = counts;
+  if (fromApi > 0)
+    warn?.(`Consul's /v1/kv/ lists a whole folder, as "consul kv export" does, only with ?recurse`);
+  if (leased > 0) warn?.(`keys that are imported without their lease: ${leased}`);
+  if (flagged > 0) warn?.(`keys that are imported without Consul's flags: ${flagged}`);
   return {
     entries: entries.toSorted((a, b) => compareBytes(a.name, b.name)),
-    lacksKeys: scalar(root, "more") === "true" || Number(scalar(root, "count")) > pairs.length,
-    lacksValues: pairs.length > 0 && !pairs.some((pair) => field(pair, "value")),
-    leased: countWith("lease"),
-    flagged: countWith("flags"),
+    lacksKeys: scalar(root, "more") === "true" || Number(scalar(root, "count")) > entries.length,
+    lacksValues: entries.length > 0 && valued === 0,
+    leased,
+    flagged,
   };
 }
 
-function pairsOf(root: Tree, format: DumpFormat): readonly Tree[] | undefined {
+function isDump(root: Tree, format: DumpFormat): boolean {
   const list = format === "consul" ? root : field(root, "kvs");
-  if (list !== undefined) return list.kind === "list" ? list.items : undefined;
-  return field(root, "header") && !unknownField(root, RESPONSE_FIELDS) ? [] : undefined;
+  if (list !== undefined) return list.kind === "list";
+  return field(root, "header") !== undefined && !unknownField(root, RESPONSE_FIELDS);
+}
+
+/** Gives a pair of Consul's `/v1/kv/` the fields of an export. Returns any other tree as it is. */
+function asExported(pair: Tree): Tree {
+  if (pair.kind !== "map" || !field(pair, "Key")) return pair;
+  const members = pair.members
+    .filter(({ name }) => !CONSUL_INDEXES.has(name))
+    .map((member) => ({ ...member, name: member.name.toLowerCase() }));
+  return { ...pair, members };
+}
+
+function isSet(pair: Tree, name: string): boolean {
+  return (scalar(pair, name) || "0") !== "0";
 }
 
 function entryOf(source: Source, pair: Tree, format: DumpFormat): Entry {

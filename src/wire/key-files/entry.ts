@@ -25,3 +25,13 @@ export class KeyFileError extends Error {}
 export function refuseKey({ name }: Entry, problem: string): never {
   throw new KeyFileError(`the key ${quoteBytes(name)} ${problem}`);
 }
+
+/** What `read` returns; undefined if it throws `KeyFileError`. */
+export function unlessInvalid<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof KeyFileError) return undefined;
+    throw error;
+  }
+}

@@ -8,23 +8,30 @@
  * writes. `pasted-space.ts` finds no-break spaces, also for the agent's file. `dumps.ts`
  * recognizes and reads the dumps of etcd and Consul.
  */
-export { quoteForDotenv } from "./dotenv.ts";
+export { quoteForDotenv, readDotenv } from "./dotenv.ts";
 export { DUMP_COMMANDS, type Dump, likenessToDump, readDump } from "./dumps.ts";
-export { type Entry, KeyFileError, sortedEntries } from "./entry.ts";
+export { type Entry, KeyFileError, sortedEntries, unlessInvalid } from "./entry.ts";
 export { flatten, flattener, type Member, type Tree } from "./flatten.ts";
 export {
-  foreignFormatProblem,
+  CONTINUATION_CHOICES,
+  IMPORT_FORMAT_NAMES,
+  IMPORT_FORMATS,
+  type ImportFormat,
+  type ImportOptions,
+  REPEATED_CHOICES,
+} from "./import-options.ts";
+export {
   formatOfName,
+  formatOfText,
   KEY_FILE_FORMATS,
   type KeyFileFormat,
   readKeyFile,
   readValueFile,
-  variableNamesIn,
   writeKeyFile,
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
 export { isYamlNull } from "./plain-scalars.ts";
 export { readYamlDocuments } from "./read-yaml.ts";
-export { Source, type Warn } from "./source.ts";
+export { EncodingError, Source, type Warn } from "./source.ts";
 export { isAllowed, type Naming, type Variable, variableName, variablesOf } from "./variables.ts";
 export { isExactScalar, writeValueFile } from "./write-tree.ts";

@@ -18,15 +18,6 @@ export function formatOfName(name: string): KeyFileFormat | undefined {
 }
 
 /**
- * Why a file with this name must be converted; undefined if the name shows no such format. The
- * reader of `.env` would accept many of these files, and store wrong values.
- */
-export function foreignFormatProblem(name: string): string | undefined {
-  const ending = /\.(?:properties|toml|ini|hcl|tfvars|xml)$/i.exec(name)?.[0];
-  return ending && `${ending} files are not supported: convert the file to JSON or YAML`;
-}
-
-/**
  * The keys of a file, in byte order. Without a format, the first line that is neither blank nor a
  * comment decides. `document` selects one of the non-empty documents of a YAML file, counting from
  * 1. With 0, the file must not have more than one. `warn` is told of the first few nulls that are
@@ -54,13 +45,6 @@ export function readValueFile(bytes: Uint8Array, format?: KeyFileFormat, warn?: 
   return tree && valueOf(source, tree, warn);
 }
 
-/** The names of the variables if the file is `.env`; otherwise none. Throws as `readKeyFile` does. */
-export function variableNamesIn(bytes: Uint8Array, format?: KeyFileFormat): string[] {
-  const [source, names] = [new Source(bytes), [] as string[]];
-  if ((format ?? formatOfText(source.text)) === "env") readDotenv(source, names);
-  return names;
-}
-
 /**
  * Returns the file's lines without line endings. In `.env`, one item may contain line feeds within
  * a value. `naming` says which keys become which variables, and applies only to `.env`. Throws
@@ -85,7 +69,8 @@ function textsOf(
   return flatten(source, format === "json" ? readJson(source) : readYaml(source, document), warn);
 }
 
-function formatOfText(text: string): KeyFileFormat {
+/** Guesses by the first line that is neither blank nor a comment. */
+export function formatOfText(text: string): KeyFileFormat {
   const lines = text.split("\n").map((line) => line.trim());
   const first = lines.find((line) => line !== "" && !line.startsWith("#")) ?? "";
   if (first.startsWith("{")) return "json";

@@ -4,18 +4,28 @@ import { DEPTH_MAX, JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./fla
 import type { Source } from "./source.ts";
 
 const BLANKS = /[ \t\n]*/y;
+const UNESCAPED = /[ !#-[\]-\uffff]+/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y;
 
+/**
+ * Sees each item of the outer lists, and says whether the tree keeps it. `list` is the list's name
+ * in the outermost map, or undefined if the whole file is the list. A tree takes ten times the
+ * memory of its text, so the reader of a large file handles the items one by one.
+ */
+type Keeps = (item: Tree, list: string | undefined) => boolean;
+
 /** Parses a JSON file. Returns undefined if it has only white space. Throws `KeyFileError`. */
-export function readJson(source: Source): Tree | undefined {
-  return new JsonReader(source).file();
+export function readJson(source: Source, keeps?: Keeps): Tree | undefined {
+  return new JsonReader(source, keeps).file();
 }
 
 class JsonReader {
   readonly #source: Source;
+  readonly #keeps: Keeps | undefined;
   #at = 0;
 
-  constructor(source: Source) {
+  constructor(source: Source, keeps: Keeps | undefined) {
+    this.#keeps = keeps;
     this.#source = source;
   }
 
@@ -25,14 +35,13 @@ class JsonReader {
     return this.#peek() === undefined ? tree : this.#expected("the end of the file");
   }
 
-  #value(depth: number): Tree {
+  #value(depth: number, name?: string): Tree {
     const first = this.#peek();
     const at = this.#at;
     if (depth > DEPTH_MAX) this.#source.fail(at, TOO_DEEP);
     if (first === '"') return { kind: "text", at, text: this.#string() };
     if (this.#take("{")) return { kind: "map", at, members: this.#members(depth + 1) };
-    if (this.#take("["))
-      return { kind: "list", at, items: this.#until("]", () => this.#value(depth + 1)) };
+    if (this.#take("[")) return { kind: "list", at, items: this.#items(depth, name) };
     const text = this.#source.match(JSON_LITERAL, at) ?? this.#expected("a value");
     this.#at += text.length;
     if (/\d/.test(this.#source.text[this.#at] ?? ""))
@@ -40,29 +49,41 @@ class JsonReader {
     return { kind: "literal", at, text };
   }
 
+  #items(depth: number, name: string | undefined): Tree[] {
+    const isOuter = depth === 0 || (depth === 1 && name !== undefined);
+    const keeps = isOuter ? this.#keeps : undefined;
+    const items: Tree[] = [];
+    this.#until("]", () => {
+      const item = this.#value(depth + 1);
+      if (keeps?.(item, name) ?? true) items.push(item);
+    });
+    return items;
+  }
+
   #members(depth: number): Member[] {
+    const members: Member[] = [];
     const claim = this.#source.uniqueNames();
-    return this.#until("}", () => {
+    this.#until("}", () => {
       if (this.#peek() !== '"') this.#expected("a name in double quotes");
       const at = this.#at;
       const name = this.#string();
       claim(name, at);
       if (!this.#take(":")) this.#expected("a colon");
-      return { name, at, value: this.#value(depth) };
+      members.push({ name, at, value: this.#value(depth, name) });
     });
+    return members;
   }
 
   /** Reads items that are separated by commas, and the closing bracket. */
-  #until<T>(bracket: string, item: () => T): T[] {
-    const items: T[] = [];
-    if (this.#take(bracket)) return items;
-    items.push(item());
+  #until(bracket: string, readItem: () => void): void {
+    if (this.#take(bracket)) return;
+    readItem();
     while (this.#take(",")) {
       const comma = this.#at - 1;
       if (this.#peek() === bracket) this.#source.fail(comma, TRAILING_COMMA);
-      items.push(item());
+      readItem();
     }
-    return this.#take(bracket) ? items : this.#expected(`a comma or ${bracket}`);
+    if (!this.#take(bracket)) this.#expected(`a comma or ${bracket}`);
   }
 
   #string(): string {
@@ -71,7 +92,7 @@ class JsonReader {
     for (let next; (next = source.text[this.#at] ?? "\n") !== '"'; ) {
       if (next === "\n") source.fail(start, "the quote is not closed in its line");
       if (next < " ") source.fail(this.#at, "a tab or a control character needs an escape");
-      const piece = next === "\\" ? source.match(ESCAPE, this.#at) : next;
+      const piece = source.match(next === "\\" ? ESCAPE : UNESCAPED, this.#at);
       if (piece === undefined) source.fail(this.#at, "unknown escape: write \\\\ for a backslash");
       this.#at += piece.length;
     }

@@ -1,11 +1,22 @@
-import { bytesToAnyText, encodingOf, quoteText } from "../../common/base/index.ts";
+import { bytesToAnyText, bytesToKey, encodingOf, quoteText } from "../../common/base/index.ts";
 import { KeyFileError } from "./entry.ts";
 import { pastedSpaceProblem } from "./pasted-space.ts";
 
 const WARNINGS_MAX = 10;
 
-/** Gets a warning that begins with a line and a column. */
+/** Gets a warning. One about a place in the file begins with its line and column. */
 export type Warn = (warning: string) => void;
+
+/** A file is in another encoding than the readers expect. */
+export class EncodingError extends KeyFileError {
+  /** An encoding that the file may have. */
+  readonly example: string;
+
+  constructor(message: string, example: string) {
+    super(message);
+    this.example = example;
+  }
+}
 
 /** The text of a file, and errors that name a place in it. */
 export class Source {
@@ -18,9 +29,17 @@ export class Source {
       .replace(/^\uFEFF/, "")
       .replaceAll(/\r\n?/g, "\n");
     const nul = this.text.indexOf("\0");
-    if (nul >= 0) this.fail(nul, "a NUL byte, as in UTF-16 without a byte order mark");
+    if (nul >= 0) {
+      const problem = "a NUL byte, as in UTF-16 without a byte order mark";
+      const example = bytes.indexOf(0) % 2 === 0 ? "utf-16be" : "utf-16le";
+      throw new EncodingError(`${this.#placeOf(nul)}: ${problem}`, example);
+    }
     const stray = this.text.search(/\p{Surrogate}/u);
-    if (stray >= 0) this.fail(stray, "the file is not in UTF-8");
+    if (stray >= 0) {
+      // Two Chinese characters are four bytes above ASCII, which Latin text rarely has in a row.
+      const example = /[\x80-\xff]{4}/.test(bytesToKey(bytes)) ? "gbk" : "windows-1252";
+      throw new EncodingError(`${this.#placeOf(stray)}: the file is not in UTF-8`, example);
+    }
   }
 
   /** What a sticky expression matches at an index of the text. */
@@ -61,14 +80,18 @@ export class Source {
     return this.text.slice(0, at).split("\n");
   }
 
-  /** Returns a function that records where a name occurs, and fails if the name occurs again. */
-  uniqueNames(): (name: string, at: number) => void {
+  /**
+   * Returns a function that records where a name occurs, and fails if the name occurs again.
+   * `advice` ends that error.
+   */
+  uniqueNames(advice = ""): (name: string, at: number) => void {
     const places = new Map<string, number>();
     return (name, at) => {
       const first = places.get(name);
       places.set(name, at);
       if (first === undefined) return;
-      this.fail(at, `${quoteText(name)} is set in line ${this.#linesBefore(first).length} already`);
+      const line = this.#linesBefore(first).length;
+      this.fail(at, `${quoteText(name)} is set in line ${line} already${advice}`);
     };
   }
 }

@@ -1,8 +1,12 @@
 /**
- * The files of other programs that only `quordctl import` reads: `.properties`, TOML and INI. They
- * stand apart from `key-files`, so that the server and the console do not carry their libraries.
+ * Reads any file that `quordctl import` and the console take. This module stands apart from
+ * `key-files`, so that the server does not carry the libraries for `.properties` and TOML.
  * docs/reference/quordctl.md describes the formats.
  *
- * `settings-file.ts` chooses among `properties.ts`, `toml.ts` and `ini.ts`.
+ * `settings-file.ts` has the steps: `encoding.ts` refuses archives and converts text to UTF-8,
+ * `detect.ts` finds the format, and `properties.ts`, `spring-yaml.ts`, `toml.ts`, `ini.ts` or a
+ * reader of `key-files` parses the file.
  */
-export { readSettingsFile, type SettingsFormat } from "./settings-file.ts";
+export { OptionError } from "./option-error.ts";
+export { refuseBinary } from "./encoding.ts";
+export { readSettingsFile, type SettingsFile } from "./settings-file.ts";

@@ -1,22 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesToText } from "../../common/base/index.ts";
-import { KeyFileError } from "../key-files/index.ts";
-import { readSettingsFile, type SettingsFormat } from "./index.ts";
+import { type ImportFormat, KeyFileError } from "../key-files/index.ts";
+import { read } from "./testkit.ts";
 
-type File = string | Uint8Array;
-
-/** Each key as `NAME=VALUE`, and then each warning. */
-function read(format: SettingsFormat, file: File): string[] {
-  const warnings: string[] = [];
-  const entries = readSettingsFile(Buffer.from(file), format, (one) => warnings.push(one));
-  return [
-    ...entries.map(({ name, value }) => `${bytesToText(name)}=${bytesToText(value)}`),
-    ...warnings,
-  ];
-}
-
-const READINGS: readonly (readonly [SettingsFormat, string, ...string[]])[] = [
+const READINGS: readonly (readonly [ImportFormat, string, ...string[]])[] = [
   ["properties", "! x\n# y\ndb.host:a\nb  1.10 \nc", "b=1.10 ", "c=", "db.host=a"],
   ["properties", 'a = "x" # y;z\n__proto__=1', "__proto__=1", 'a="x" # y;z'],
   ["properties", "a\\ b=1,\\\n  2\nc=\\u00e9é\\ud83d\\ude00\\\\u", "a b=1,2", "c=éé😀\\u"],
@@ -40,7 +27,7 @@ test("values keep their meaning, also with the line ends and encodings of Window
   for (const [format, text, ...expected] of READINGS) {
     const windows = `\uFEFF${text.replaceAll("\n", "\r\n")}`;
     for (const file of [text, windows, Buffer.from(windows, "utf16le")])
-      assert.deepEqual(read(format, file), expected);
+      assert.deepEqual(read({ format }, file), expected);
   }
 });
 
@@ -48,7 +35,7 @@ test("what other programs read differently gets a warning with its line", () => 
   for (const [format, file, expected] of [
     ["properties", Buffer.from("#é\na=é", "latin1"), /^a=é,line 2, .* Latin-1: .*gbk$/],
     ["properties", "a=1\na=2", /^a=2,line 2, .* set again/],
-    ["ini", "a=1 ; x", /^a=1 ; x,line 1, .* a comment needs/],
+    ["ini", "a=1 ; x", /^a=1 ; x,line 1, .* --inline-comments/],
     ["ini", "a=1\n b=2", /^a=1\nb=2,line 2, .* indented/],
     ["ini", 'a="x\\" ; y"', /^a="x\\" ; y",line 1, .* quotes/],
     ["ini", 'a="x\nb=y"', /^a="x,b=y",line 1, .* quotes/],
@@ -59,7 +46,7 @@ test("what other programs read differently gets a warning with its line", () => 
     ["ini", "a:YQ==", /^a:YQ==,line 1, .* colon/],
     ["properties", "a=1\n".repeat(30), /counts,line 12, column 1: more warnings[^:]*$/],
   ] as const)
-    assert.match(read(format, file).join(), expected);
+    assert.match(read({ format }, file).join(), expected);
 });
 
 test("a wrong file is refused with the cause", () => {
@@ -76,12 +63,61 @@ test("a wrong file is refused with the cause", () => {
     ["ini", "a=1\na[]=2", /"a" is set in line 1/],
     ["ini", "[s\na=1", /expected \[SECTION]/],
     ["ini", `[${"s".repeat(1001)}]`, /section may have 1000/],
-    ["ini", "!include other.ini", /expected NAME = VALUE/],
+    ["ini", "two words", /expected NAME = VALUE/],
+    ["toml", "host = db1", /text needs quotes/],
+    ["toml", "host = 10.0.0.1", /text needs quotes/],
+    ["toml", "wait = 30s", /text needs quotes/],
+    ["toml", "dir = /var/lib", /text needs quotes/],
+    ["toml", 'hosts = ["a", b]', /text needs quotes/],
+    ["toml", 'a = "\\q"', /escape sequence$/],
     ["ini", Buffer.from("a=é", "latin1"), /not in UTF-8/],
   ] as const) {
     assert.throws(
-      () => read(format, file),
+      () => read({ format }, file),
       (error) => error instanceof KeyFileError && cause.test(error.message),
     );
   }
+});
+
+test("a file that programs read differently is refused with the flag that lets it in", () => {
+  for (const [format, file, flag, options, ...expected] of [
+    ["ini", "a=x\nb=1\na=\na=y", /=list/, { repeated: "list" }, 'a=["x","","y"]', "b=1"],
+    ["ini", "[s]\na=1\n[s]\na=2\nb[]=3", /=last/, { repeated: "last" }, "s/a=2", 's/b=["3"]'],
+    ["env", "# quord-key: a\nA=1\nA=2", /--repeated=last/, { repeated: "last" }, "a=2"],
+    ["env", "A=1\nA=2\nB=3", /--repeated/, { repeated: "list" }, 'A=["1","2"]', "B=3"],
+    ["ini", "a=1\n!includedir C:/d", /--skip-directives/, { skipsDirectives: true }, "a=1"],
+    ["ini", "%include a\n.include = b", /--skip-dir/, { skipsDirectives: true }, ".include=b"],
+    ["ini", "a=x \\\n-y z", /=backslash/, { continuation: "backslash" }, "a=x -y z"],
+    ["ini", "quick # x", /--inline-comments/, { hasInlineComments: true }, "quick="],
+    ["yaml", "a: 1\n---\na: 2", /--document/, { document: 2 }, "a=2"],
+    ["yaml", "a: 1\n---\na: 2", /--profile/, { profiles: ["default"] }, "a=2"],
+  ] as const) {
+    assert.throws(() => read({ format }, file), flag);
+    assert.deepEqual(read({ format, ...options }, file), expected);
+  }
+});
+
+test("an inline comment begins after a blank, and outside quotes", () => {
+  const file = `a=x;y ; z\nb=sh -c "x ; y" 'x # y' # z\nc=it's ; isn't\nd= ; z`;
+  assert.deepEqual(read({ format: "ini", hasInlineComments: true }, file), [
+    "a=x;y",
+    `b=sh -c "x ; y" 'x # y'`,
+    "c=it's",
+    "d=",
+  ]);
+});
+
+test("where backslashes continue values, indentation means nothing", () => {
+  const file = "a=x\\\n# z\n  --y=1\n  b=x\\\\\nc=x \\\n\nd=x \\";
+  assert.deepEqual(read({ format: "ini", continuation: "backslash" }, file), [
+    "a=x --y=1",
+    "b=x\\\\",
+    "c=x",
+    "d=x",
+  ]);
+});
+
+test("profiles are refused where they would have no effect", () => {
+  assert.throws(() => read({ profiles: ["a"] }, "a=1"), /--profile is for .* --format=properties/);
+  assert.throws(() => read({ profiles: ["a"], document: 1 }, "a: 1"), /give one of them/);
 });

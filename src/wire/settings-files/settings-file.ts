@@ -1,18 +1,134 @@
-import { type Entry, flatten, Source, sortedEntries, type Warn } from "../key-files/index.ts";
+import { equalBytes, quoteBytes } from "../../common/base/index.ts";
+import {
+  type Dump,
+  EncodingError,
+  type Entry,
+  flatten,
+  type ImportFormat,
+  type ImportOptions,
+  KeyFileError,
+  readDotenv,
+  readDump,
+  readKeyFile,
+  Source,
+  sortedEntries,
+  unlessInvalid,
+  type Warn,
+} from "../key-files/index.ts";
+import {
+  adviceAfterGuess,
+  formatOfDump,
+  formatOfFileName,
+  guessFormat,
+  mayBeProperties,
+} from "./detect.ts";
+import { refuseBinary, transcode } from "./encoding.ts";
 import { readIni } from "./ini.ts";
+import { OptionError } from "./option-error.ts";
 import { readProperties } from "./properties.ts";
+import { readSpringYaml } from "./spring-yaml.ts";
 import { readToml } from "./toml.ts";
 
-export type SettingsFormat = "properties" | "toml" | "ini";
+export interface SettingsFile {
+  /** In byte order. */
+  readonly entries: readonly Entry[];
+  /** Set if the file is a dump. Its names are whole keys. */
+  readonly dump?: Dump;
+  /** Set if the file is `.env`: the names of its variables. */
+  readonly variables?: readonly string[];
+}
 
 /**
- * The keys of a file, in byte order. `warn` is told of the first few places that other programs
- * read differently. Throws `KeyFileError`.
+ * Reads a file of any format. `warn` is told of a doubtful guess of the format, and of the first
+ * few places that other programs read differently. Throws `KeyFileError`, whose message names the
+ * flag that would let the file in, if there is one.
  */
-export function readSettingsFile(bytes: Uint8Array, format: SettingsFormat, warn?: Warn): Entry[] {
-  if (format === "properties") return sortedEntries(readProperties(bytes, warn));
+export function readSettingsFile(
+  file: Uint8Array,
+  options: ImportOptions,
+  warn: Warn,
+): SettingsFile {
+  refuseBinary(file);
+  const bytes = options.encoding ? transcode(file, options.encoding, warn) : file;
+  try {
+    const format =
+      options.format ?? formatOfDump(bytes) ?? formatOfFileName(options.name ?? "", bytes);
+    return format ? readAs(format, bytes, options, warn) : readByGuess(bytes, options, warn);
+  } catch (error) {
+    if (error instanceof EncodingError)
+      error.message += `: name its encoding, as in --encoding=${error.example}`;
+    throw error;
+  }
+}
+
+function readAs(
+  format: ImportFormat,
+  bytes: Uint8Array,
+  options: ImportOptions,
+  warn?: Warn,
+): SettingsFile {
+  const { document = 0, profiles = [] } = options;
+  if (profiles.length > 0 && document > 0)
+    throw new OptionError("--profile and --document both choose documents: give one of them");
+  if (profiles.length > 0 && format !== "yaml" && format !== "properties")
+    throw new OptionError(`--profile is for YAML and .properties, and this is read as ${format}`);
+  switch (format) {
+    case "etcd":
+    case "consul": {
+      const dump = readDump(bytes, format, warn);
+      return { entries: dump.entries, dump };
+    }
+    case "env": {
+      const variables: string[] = [];
+      const texts = readDotenv(new Source(bytes), variables, options.repeated);
+      return { entries: sortedEntries(texts), variables };
+    }
+    case "properties":
+      return { entries: sortedEntries(readProperties(bytes, warn, { document, profiles })) };
+    case "toml":
+    case "ini": {
+      const source = new Source(bytes);
+      const tree = format === "toml" ? readToml(source) : readIni(source, options, warn);
+      return { entries: sortedEntries(flatten(source, tree)) };
+    }
+    default:
+      return profiles.length > 0
+        ? { entries: sortedEntries(readSpringYaml(bytes, profiles, warn)) }
+        : { entries: readKeyFile(bytes, format, document, warn) };
+  }
+}
+
+function readByGuess(bytes: Uint8Array, options: ImportOptions, warn: Warn): SettingsFile {
   const source = new Source(bytes);
-  return sortedEntries(
-    flatten(source, format === "toml" ? readToml(source) : readIni(source, warn)),
-  );
+  const guess = guessFormat(source);
+  let file: SettingsFile;
+  try {
+    file = readAs(guess, bytes, options, warn);
+  } catch (error) {
+    if (!(error instanceof KeyFileError)) throw error;
+    const advice = adviceAfterGuess(source, guess);
+    if (advice !== undefined) error.message += `; ${advice}`;
+    throw error;
+  }
+  if (guess === "properties") {
+    warn("the file has escapes of Java, so it is read with --format=properties, and not as .env");
+  } else if (mayBeProperties(source, guess)) {
+    const java = unlessInvalid(() => readAs("properties", bytes, options));
+    const name = java && firstDifference(file.entries, java.entries);
+    if (name !== undefined)
+      warn(
+        `the format is guessed as ${guess}, and Java would read ${quoteBytes(name)} differently: ` +
+          `add --format=properties or --format=${guess}`,
+      );
+  }
+  return file;
+}
+
+/** The name of the first entry in which two readings differ. */
+function firstDifference(ours: readonly Entry[], theirs: readonly Entry[]): Uint8Array | undefined {
+  const differing = ours.find(({ name, value }, at) => {
+    const other = theirs[at];
+    return other === undefined || !equalBytes(name, other.name) || !equalBytes(value, other.value);
+  });
+  return (differing ?? theirs[ours.length])?.name;
 }

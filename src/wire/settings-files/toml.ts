@@ -23,8 +23,18 @@ export function readToml(source: Source): Tree {
       throw new KeyFileError("a string has over 100,000 characters, or values nest too deep");
     if (!(error instanceof ParseError)) throw error;
     source.refusePastedSpace(error.index);
-    return source.fail(error.index, error.message.replaceAll(/[^ -~]/g, "?"));
+    const advice = isInUnquotedValue(source, error.index)
+      ? '; in TOML, text needs quotes, as in name = "text"; if the file is INI, add --format=ini'
+      : "";
+    return source.fail(error.index, error.message.replaceAll(/[^ -~]/g, "?") + advice);
   }
+}
+
+/** Whether an index is in a value, or in an item of an array, that does not begin with a quote. */
+function isInUnquotedValue({ text }: Source, at: number): boolean {
+  const line = text.slice(text.lastIndexOf("\n", at - 1) + 1, at + 1);
+  const withoutStrings = line.replaceAll(/"[^"]*"|'[^']*'/g, "");
+  return withoutStrings.includes("=") && !/["']/.test(withoutStrings);
 }
 
 function tableOf({ body, range }: AST.TOMLTopLevelTable | AST.TOMLInlineTable): Tree {

@@ -81,12 +81,37 @@ test("a repeated import names no revision, also if it only deletes", async () =>
   }
 });
 
-test("a dump is refused, and a file that resembles one needs its format", async () => {
+test("a dump is not read as JSON, and a file that resembles one needs its format", async () => {
   const dump = '{"header":{"cluster_id":1,"member_id":2,"revision":3}}';
   const similar = '{"kvs":[{"key":"name"}]}';
-  await assert.rejects(previewImport(ask("prefix=d/&format=json", dump)), /use quordctl import$/);
-  await assert.rejects(previewImport(ask("prefix=d/&name=a.json", similar)), /or choose JSON/);
+  await assert.rejects(previewImport(ask("prefix=d/&format=json", dump)), /choose that format$/);
+  await assert.rejects(previewImport(ask("prefix=d/&name=a.json", similar)), /--format json/);
   assert.equal((await previewImport(ask("prefix=d/&format=json", similar))).counts.added, 1);
+});
+
+test("the keys of a dump keep their names, and must be in the folder", async () => {
+  const dump = '[{"key": "d/a", "flags": 1, "value": "MQ=="}]';
+  for (const prefix of ["", "d/"]) {
+    const { changes, warnings } = await previewImport(ask(`prefix=${prefix}`, dump));
+    assert.deepEqual([changes[0]!.key, changes[0]!.after!.value], ["d/a", "1"]);
+    assert.match(warnings.join(), /without Consul's flags/);
+  }
+  await assert.rejects(previewImport(ask("prefix=e/", dump)), /outside this folder/);
+  const part = '{"kvs": [{"key": "ZC9h", "value": "MQ=="}], "more": true}';
+  await assert.rejects(previewImport(ask("prefix=d/&format=etcd", part)), /--incomplete/);
+});
+
+test("an import that is too large for one transaction is sent to quordctl", async () => {
+  const { refusal } = await previewImport(ask("prefix=d/", `A=${"x".repeat(1_700_000)}`));
+  assert.match(refusal!, /use quordctl import --in-parts/);
+});
+
+test("an export as .properties has the names that Spring reads", async () => {
+  await sdk.put("java/db/hosts", '["a"]');
+  assert.match(
+    (await exportPrefix(ask("prefix=java/&format=properties"))).text,
+    /^db\.hosts\[0]=a$/m,
+  );
 });
 
 test("the leases of a rollback take one call, however many keys it has", async () => {

@@ -25,7 +25,7 @@ import {
   rollbackHasLease,
   sourceOf,
 } from "../../../client/history/index.ts";
-import { commitGuarded } from "../../../client/recipes/index.ts";
+import { commitGuarded, TxnOverLimit } from "../../../client/recipes/index.ts";
 import {
   commitImport,
   countsOf,
@@ -45,18 +45,10 @@ import {
   rangeOf,
   shown,
 } from "../../../server/http-api/index.ts";
-import {
-  DUMP_COMMANDS,
-  foreignFormatProblem,
-  formatOfName,
-  KEY_FILE_FORMATS,
-  KeyFileError,
-  type KeyFileFormat,
-  likenessToDump,
-  readKeyFile,
-  writeKeyFile,
-} from "../../../wire/key-files/index.ts";
+import { KeyFileError, type Warn, writeKeyFile } from "../../../wire/key-files/index.ts";
+import { PropertyError, writeProperties } from "../../../wire/properties/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
+import { entriesIn } from "./import-file.ts";
 import { previewOf, senderOf } from "./preview.ts";
 import type { ApiRequest } from "./request.ts";
 import type {
@@ -135,10 +127,13 @@ export async function renamePrefix(
 export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
   const { query } = request;
   const folder = folderIn(query);
-  const format = query.choice("format", ["json", "yaml", "env"]);
+  const format = query.choice("format", ["json", "yaml", "env", "properties"]);
   const read = boundedReader(request, "export");
   const { revision, pairs } = await list(read, prefixRange(folder), query.number("rev"));
-  const lines = orInvalid(() => writeKeyFile(entriesOf(folder, pairs), format));
+  const entries = entriesOf(folder, pairs);
+  const lines = orInvalid(() =>
+    format === "properties" ? writeProperties(entries) : writeKeyFile(entries, format),
+  );
   return {
     folder: keyJson(folder),
     revision,
@@ -149,7 +144,8 @@ export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
 }
 
 export async function previewImport(request: ApiRequest): Promise<ImportPreview> {
-  const plan = await plannerOf(request)();
+  const warnings: string[] = [];
+  const plan = await plannerOf(request, (warning) => warnings.push(warning))();
   let bytesLeft = PREVIEW_MAX.bytes;
   const changeJson = (change: KeyChange): ImportChange => {
     const { before, after } = change;
@@ -160,13 +156,14 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
     const [from, to] = [before, after].map((pair) => pair && (pairJson(pair) as PairJson));
     return { ...named, before: from, after: to };
   };
-  const preview = previewOf((_, send) => commitImport(send, plan));
+  const preview = previewOf((_, send) => commitImport(send, plan).catch(adviseParts));
   return {
     ...(plan.changes.length > 0 && (await preview(request))),
     folder: keyJson(folderIn(request.query)),
     seen: plan.revision,
     counts: countsOf(plan),
     leased: plan.leased,
+    warnings,
     changes: plan.changes.slice(0, PREVIEW_MAX.changes).map(changeJson),
   };
 }
@@ -197,7 +194,14 @@ async function commit({ client, context }: ApiRequest, plan: Plan): Promise<Writ
   let answer: api.TxnResponse | undefined;
   const send = async (txn: Init<api.TxnRequest>) =>
     (answer = await client.call(kv.txn, txn, context));
-  return (await commitImport(send, plan)) === undefined ? undefined : writtenBy(answer!);
+  const revision = await commitImport(send, plan).catch(adviseParts);
+  return revision === undefined ? undefined : writtenBy(answer!);
+}
+
+/** The console writes only what one Undo takes back, so it leaves imports in parts to quordctl. */
+function adviseParts(error: unknown): never {
+  if (!(error instanceof TxnOverLimit)) throw error;
+  throw new TxnOverLimit(error.limit, `${error.message}, or use quordctl import --in-parts`);
 }
 
 /**
@@ -215,11 +219,13 @@ export async function findRollbackLeases(request: ApiRequest): Promise<RollbackL
 }
 
 /** Parses the file. The returned function plans its import at a revision, by default the latest. */
-function plannerOf(request: ApiRequest): (revision?: number) => Promise<Plan> {
-  const { query, bytes } = request;
+function plannerOf(
+  request: ApiRequest,
+  warn: Warn = () => {},
+): (revision?: number) => Promise<Plan> {
+  const { query } = request;
   const folder = folderIn(query);
-  refuseDump(request);
-  const entries = orInvalid(() => readKeyFile(bytes, formatIn(query)));
+  const entries = orInvalid(() => entriesIn(request, folder, warn));
   if (entries.length === 0) throw new Problem(400, "the file has no keys");
   const pairs = pairsBelow(folder, entries);
   if (pairs[0]!.key.length === 0) throw new Problem(400, 'the name "" needs a prefix');
@@ -228,32 +234,6 @@ function plannerOf(request: ApiRequest): (revision?: number) => Promise<Plan> {
     throw new Problem(400, "this would delete other keys in the whole store: name a prefix");
   const pruned = prunes ? folder : undefined;
   return (revision) => planImport(boundedReader(request, "import"), pairs, pruned, revision);
-}
-
-/** Read as JSON, a dump would become keys named `header/…` and `kvs`. */
-function refuseDump({ query, bytes }: ApiRequest): void {
-  const likeness = likenessToDump(bytes);
-  if (likeness === undefined) return;
-  const { format, isCertain } = likeness;
-  const problem = `the file resembles the output of "${DUMP_COMMANDS[format]}": use quordctl import`;
-  if (isCertain || format === "consul") throw new Problem(400, problem);
-  if (query.choice("format", ["auto", ...KEY_FILE_FORMATS]) === "auto")
-    throw new Problem(400, `${problem}, or choose JSON to store its fields as settings`);
-}
-
-/** The file's format. Undefined means that it is detected from the file's first line. */
-function formatIn(query: Query): KeyFileFormat | undefined {
-  const chosen = query.choice("format", ["auto", ...KEY_FILE_FORMATS]);
-  if (chosen !== "auto") return chosen;
-  const name = bytesToAnyText(query.bytes("name") ?? EMPTY_BYTES);
-  const format = formatOfName(name);
-  // An unknown extension is refused: TOML or Java properties would be misread as .env.
-  if (format !== undefined || !name.includes(".", 1)) return format;
-  throw new Problem(
-    400,
-    foreignFormatProblem(name) ??
-      `the name ${shown(name)} shows no format: choose JSON, YAML or .env`,
-  );
 }
 
 /** Whether one of two prefixes contains the other. */
@@ -319,6 +299,7 @@ function orInvalid<T>(work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw error instanceof KeyFileError ? new Problem(400, error.message) : error;
+    const isInvalid = error instanceof KeyFileError || error instanceof PropertyError;
+    throw isInvalid ? new Problem(400, error.message) : error;
   }
 }

@@ -37,9 +37,10 @@ import {
   showRole,
   showUser,
 } from "./users.ts";
+import { FILE_PARAMETERS } from "./import-file.ts";
 import { getValue } from "./value.ts";
 
-const IMPORT = ["prefix", "name", "format", "prune"];
+const IMPORT = ["prefix", "prune", ...FILE_PARAMETERS];
 
 /**
  * The routes that only the console needs, by method and path. `/v1/` has the rest, and `site.ts`

@@ -68,7 +68,7 @@ export interface ExportAnswer {
 }
 
 /**
- * `POST /api/import/preview?prefix=&name=&format=&prune=` with a file as the body.
+ * `POST /api/import/preview?prefix=&prune=` with a file as the body, and its `FILE_PARAMETERS`.
  * `POST /api/import` with the same and `seen` makes these changes, or answers 409.
  */
 export interface ImportPreview extends Admission {
@@ -77,6 +77,8 @@ export interface ImportPreview extends Admission {
   readonly counts: Readonly<Record<"added" | "changed" | "deleted" | "unchanged", number>>;
   /** The number of keys that pruning would delete, but keeps because they have a lease. */
   readonly leased: number;
+  /** What `quordctl import` would warn of. */
+  readonly warnings: readonly string[];
   /** The first changes. Those whose values would make the answer too large come without values. */
   readonly changes: readonly ImportChange[];
 }

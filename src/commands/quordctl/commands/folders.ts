@@ -52,13 +52,13 @@ export function folderOf(prefix: string): Uint8Array {
 /** The beginning of an error message about one of the folder's keys. */
 export const below = (folder: Uint8Array): string => `below ${quoteBytes(folder)},`;
 
-/** Turns an error of a file or a key into an `Exit`, with `where` before it and `advice` after. */
-export function orInvalid<T>(where: string, work: () => T, advice = ""): T {
+/** Turns an error of a file or a key into an `Exit`, with `where` before it. */
+export function orInvalid<T>(where: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
     if (!(error instanceof KeyFileError || error instanceof PropertyError)) throw error;
-    throw new Exit(EXIT.invalidInput, `${where} ${error.message}${advice}`);
+    throw new Exit(EXIT.invalidInput, `${where} ${error.message}`);
   }
 }
 

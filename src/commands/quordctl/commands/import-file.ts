@@ -1,133 +1,116 @@
 /** Reads the file of `import`, and refuses what would change other keys than the user expects. */
-import { readFileSync } from "node:fs";
-import { basename, extname } from "node:path";
+import { createReadStream } from "node:fs";
+import { basename } from "node:path";
 import {
-  bytesToText,
   concatBytes,
   equalBytes,
+  formatBytes,
   quoteBytes,
   readableText,
 } from "../../../common/base/index.ts";
-import { EXIT, Exit, readAll, shellWord } from "../../../common/command-line/index.ts";
+import { EXIT, Exit, shellWord } from "../../../common/command-line/index.ts";
 import {
-  DUMP_COMMANDS,
   type Dump,
   type Entry,
-  foreignFormatProblem,
-  formatOfName,
-  KEY_FILE_FORMATS,
+  KeyFileError,
   likenessToDump,
-  readDump,
-  readKeyFile,
-  variableNamesIn,
   type Warn,
 } from "../../../wire/key-files/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs } from "../define.ts";
-import { folderOf, orInvalid, warnOfNewNames } from "./folders.ts";
+import { folderOf, warnOfNewNames } from "./folders.ts";
+import { type ImportFlags, optionsOf } from "./import-flags.ts";
 
-const SETTINGS_FORMATS = ["properties", "toml", "ini"] as const;
-export const IMPORT_FORMATS = [...KEY_FILE_FORMATS, ...SETTINGS_FORMATS, "etcd", "consul"] as const;
-export const FORMAT_NAMES = "json, yaml, env, properties, toml, ini, etcd or consul";
-type Format = (typeof IMPORT_FORMATS)[number];
-
-export interface FileFlags {
-  readonly prefix: string;
-  readonly "strip-prefix": string;
-  readonly format: string;
-  readonly document: number;
-  readonly prune: boolean;
-  readonly force: boolean;
-  readonly incomplete: boolean;
-}
+/** With `--in-parts`, a larger file is refused. A dump of this size fits into 1 GiB of memory. */
+const PARTS_FILE_BYTES_MAX = 64_000_000;
+/** Any larger file is refused, because its text would not fit into a string of V8. */
+const FILE_BYTES_MAX = 2 ** 29 - 24;
 
 /**
  * The entries to store below the prefix, in byte order; the file `-` is standard input. Throws
  * `Exit`, or the error of a file that cannot be read.
  */
-export async function readEntries(ctl: Ctl, file: string, flags: FileFlags): Promise<Entry[]> {
+export async function readEntries(
+  ctl: Ctl,
+  file: string,
+  flags: ImportFlags,
+): Promise<readonly Entry[]> {
   const stripped = folderOf(flags["strip-prefix"]);
-  return (await entriesIn(ctl, file, flags)).flatMap(({ name, value }) => {
+  const entries = await entriesIn(ctl, file, flags);
+  if (stripped.length === 0) return entries;
+  return entries.flatMap(({ name, value }) => {
     if (!isBelow(stripped, name))
       refuse(
         `the key ${quoteBytes(name)} does not begin with --strip-prefix ${quoteBytes(stripped)}`,
       );
     // Consul's dump has an empty key for the folder itself, which would be left without a name.
-    const isFolder = name.length > 0 && name.length === stripped.length && value.length === 0;
+    const isFolder = name.length === stripped.length && value.length === 0;
     if (isFolder && flags.prefix === "") return [];
     return { name: name.subarray(stripped.length), value };
   });
 }
 
-async function entriesIn(ctl: Ctl, file: string, flags: FileFlags): Promise<readonly Entry[]> {
+async function entriesIn(ctl: Ctl, file: string, flags: ImportFlags): Promise<readonly Entry[]> {
+  const settings = await import("../../../wire/settings-files/index.ts");
+  const options = { ...optionsOf(flags), name: basename(file) };
   const name = file === "-" ? "standard input" : readableText(file);
-  const named = namedFormat(file, flags.format);
-  const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
   const warn = (warning: string): void => ctl.err(`Warning: ${name}, ${warning}\n`);
-  const format = flags.format === "" ? (detectDump(name, bytes) ?? named) : named;
-  if (flags.format === "json" || flags.format === "yaml") checkDumpAsSettings(bytes, flags, warn);
-  switch (format) {
-    case "etcd":
-    case "consul": {
-      const dump = orInvalid(`${name},`, () => readDump(bytes, format));
-      if (dump.entries.length === 0 && !dump.lacksKeys) warn("the dump has no keys");
-      refuseIncomplete(dump, flags);
-      if (!ctl.given("strip-prefix")) refuseUnclearPrefix(dump, flags);
-      else if (flags["strip-prefix"] === "") refusePruningOriginals(dump, flags);
-      if (dump.leased > 0) warn(`keys that are imported without their lease: ${dump.leased}`);
-      if (dump.flagged > 0) warn(`keys that are imported without Consul's flags: ${dump.flagged}`);
-      return dump.entries;
-    }
-    case "properties":
-    case "toml":
-    case "ini": {
-      const { readSettingsFile } = await import("../../../wire/settings-files/index.ts");
-      return orInvalid(`${name},`, () => readSettingsFile(bytes, format, warn));
-    }
-    default: {
-      const hasSections = format === undefined && /^\[+[A-Za-z]/m.test(bytesToText(bytes));
-      const advice = hasSections ? "; for TOML or INI, add --format toml or --format ini" : "";
-      const read = () => readKeyFile(bytes, format, flags.document, warn);
-      const entries = orInvalid(`${name},`, read, advice);
-      warnOfNewNames(ctl, variableNamesIn(bytes, format));
-      return entries;
-    }
+  try {
+    const input = file === "-" ? ctl.io.stdin : createReadStream(file);
+    const bytes = await readBounded(input, flags, settings.refuseBinary);
+    // Such a file still fits into one transaction if few of its keys differ.
+    if (bytes.length > PARTS_FILE_BYTES_MAX)
+      warn(`for an import in parts, ${overLimit(PARTS_FILE_BYTES_MAX)}`);
+    if (flags.format === "json" || flags.format === "yaml") checkDumpAsSettings(bytes, flags, warn);
+    const { entries, dump, variables = [] } = settings.readSettingsFile(bytes, options, warn);
+    warnOfNewNames(ctl, variables);
+    if (dump) checkDump(ctl, dump, flags, warn);
+    return entries;
+  } catch (error) {
+    if (error instanceof settings.OptionError) badArgs(error.message);
+    if (error instanceof KeyFileError) refuse(`${name}, ${error.message}`);
+    throw error;
   }
 }
 
-/** The format that the flag or the file's name gives; undefined if the content has to decide. */
-function namedFormat(file: string, flag: string): Format | undefined {
-  if (flag !== "")
-    return (
-      IMPORT_FORMATS.find((one) => one === flag) ?? badArgs(`--format must be ${FORMAT_NAMES}`)
-    );
-  const extension = extname(file).toLowerCase();
-  // `prod.env.ini` has always been read as .env.
-  const format =
-    formatOfName(basename(file)) ?? SETTINGS_FORMATS.find((one) => extension === `.${one}`);
-  if (format !== undefined || extension === "") return format;
-  // An unknown extension is refused, since many formats would be misread as .env.
-  return badArgs(
-    foreignFormatProblem(file) ??
-      `the name ${readableText(file)} shows no format: add --format with ${FORMAT_NAMES}`,
+/**
+ * Stops reading with `KeyFileError` at the limit of a file's size. `checkStart` sees the first
+ * chunk, so that a large snapshot is refused for what it is, and not for its size.
+ */
+async function readBounded(
+  input: NodeJS.ReadableStream,
+  flags: ImportFlags,
+  checkStart: (chunk: Uint8Array) => void,
+): Promise<Uint8Array> {
+  const bytesMax = flags["in-parts"] ? PARTS_FILE_BYTES_MAX : FILE_BYTES_MAX;
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const piece of input) {
+    const chunk = typeof piece === "string" ? Buffer.from(piece) : piece;
+    if (bytes === 0) checkStart(chunk);
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes > bytesMax) throw new KeyFileError(overLimit(bytesMax));
+  }
+  return concatBytes(chunks);
+}
+
+function overLimit(bytesMax: number): string {
+  return (
+    `the file is over the limit of ${formatBytes(bytesMax)}: dump and import one prefix ` +
+    'at a time, or copy from etcd with "quordctl make-mirror"'
   );
 }
 
-/** The format of a dump; undefined if the file holds settings. Throws `Exit` if that is unclear. */
-function detectDump(name: string, bytes: Uint8Array): Format | undefined {
-  const likeness = likenessToDump(bytes);
-  if (likeness === undefined) return undefined;
-  const { format, isCertain } = likeness;
-  if (isCertain) return format;
-  const otherwise = format === "etcd" ? ", or --format json to store its fields as settings" : "";
-  return refuse(
-    `${name} resembles the output of "${DUMP_COMMANDS[format]}": ` +
-      `add --format ${format} to store the keys that it encodes${otherwise}`,
-  );
+function checkDump(ctl: Ctl, dump: Dump, flags: ImportFlags, warn: Warn): void {
+  if (dump.entries.length === 0 && !dump.lacksKeys) warn("the dump has no keys");
+  refuseIncomplete(dump, flags);
+  if (!ctl.given("strip-prefix")) refuseUnclearPrefix(dump, flags);
+  else if (flags["strip-prefix"] === "") refusePruningOriginals(dump, flags);
 }
 
 /** The flag decides, but `--format json` is an easy mistake to make after `get -w json`. */
-function checkDumpAsSettings(bytes: Uint8Array, { format, prune }: FileFlags, warn: Warn): void {
+function checkDumpAsSettings(bytes: Uint8Array, { format, prune }: ImportFlags, warn: Warn): void {
   const likeness = likenessToDump(bytes);
   if (!likeness?.isCertain) return;
   const problem = `--format ${format} does not decode this dump`;
@@ -136,7 +119,7 @@ function checkDumpAsSettings(bytes: Uint8Array, { format, prune }: FileFlags, wa
   warn(`${problem}: ${advice}`);
 }
 
-function refuseIncomplete({ lacksKeys, lacksValues }: Dump, flags: FileFlags): void {
+function refuseIncomplete({ lacksKeys, lacksValues }: Dump, flags: ImportFlags): void {
   const lacking = "the dump lacks some keys of its range, as after --limit";
   if (lacksKeys && flags.prune) refuse(`${lacking}, so --prune would delete those`);
   if (flags.incomplete) return;
@@ -149,7 +132,7 @@ function refuseIncomplete({ lacksKeys, lacksValues }: Dump, flags: FileFlags): v
  * Unlike an export, a dump of `shop/` has that prefix in its keys. `--prefix shop/` would store
  * them below `shop/shop/`, and `--prune` would then delete the real ones.
  */
-function refuseUnclearPrefix({ entries }: Dump, { prefix, prune }: FileFlags): void {
+function refuseUnclearPrefix({ entries }: Dump, { prefix, prune }: ImportFlags): void {
   if (prefix === "") return;
   const folder = folderOf(prefix);
   const doubled = entries.find(({ name }) => isBelow(folder, name));
@@ -164,7 +147,7 @@ function refuseUnclearPrefix({ entries }: Dump, { prefix, prune }: FileFlags): v
 }
 
 /** An empty `--strip-prefix` may come from an unset shell variable. */
-function refusePruningOriginals({ entries }: Dump, { prefix, prune, force }: FileFlags): void {
+function refusePruningOriginals({ entries }: Dump, { prefix, prune, force }: ImportFlags): void {
   if (prefix === "" || !prune || force) return;
   const folder = folderOf(prefix);
   const doubled = entries.find(({ name }) => isBelow(folder, name));

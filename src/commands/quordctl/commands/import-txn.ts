@@ -8,10 +8,10 @@ import {
   StatusError,
   wasRejected,
 } from "../../../client/core/index.ts";
-import { TxnOverLimit } from "../../../client/recipes/index.ts";
+import { type SendTxn, TxnOverLimit } from "../../../client/recipes/index.ts";
 import { dryRun } from "../../../client/history/index.ts";
 import { commitImport, deletesTooMany, type Plan } from "../../../client/transfer/index.ts";
-import type { Ctl } from "../ctl.ts";
+import { type Ctl, SEND_BYTES_MAX } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
 import { historyOf } from "../points.ts";
 import { failDryRun } from "../rollback/dry-run.ts";
@@ -23,9 +23,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
   CODE.unauthenticated,
 ]);
 
-const PRUNE_IN_PARTS =
-  "import without --prune, and del each key that --prune --dry-run then lists; " +
-  "to undo an import, use rollback with --in-parts";
+const IN_PARTS = "--in-parts, which is not atomic";
 
 /**
  * Applies the plan in one transaction, and returns the new revision, or undefined if the keys have
@@ -37,7 +35,7 @@ export async function commit(ctl: Ctl, client: Client, plan: Plan): Promise<numb
   const send = async (request: Init<api.TxnRequest>) =>
     client.call(kv.txn, request, { deadline: (deadline = await commandDeadline(ctl)) });
   try {
-    return await commitImport(send, plan);
+    return await sendPlan(ctl, send, plan);
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     throw new Exit(EXIT.error, explain(error, describeError(error, deadline)));
@@ -47,14 +45,32 @@ export async function commit(ctl: Ctl, client: Client, plan: Plan): Promise<numb
 /** Writes nothing, and throws `Exit` if `commit` would be refused, or if no member answers. */
 export async function preview(ctl: Ctl, client: Client, plan: Plan): Promise<void> {
   if (plan.changes.length === 0) return;
-  const asked = dryRun(historyOf(ctl, client), (send) => commitImport(send, plan));
+  const asked = dryRun(historyOf(ctl, client), (send) => sendPlan(ctl, send, plan));
+  await judgeDryRun(ctl, asked, withAdvice);
+}
+
+/** Throws `Exit` if a dry run has met a refusal, or has got no answer. */
+export async function judgeDryRun(
+  ctl: Ctl,
+  asked: Promise<StatusError | undefined>,
+  describe: (refusal: StatusError) => string,
+): Promise<void> {
   const refusal = await asked.catch((error: unknown) => {
     throw new Exit(
       EXIT.error,
       `cannot tell whether the import would pass: ${describeError(error)}`,
     );
   });
-  if (refusal) failDryRun(ctl, refusal, `the import would be refused: ${withAdvice(refusal)}`);
+  if (refusal) failDryRun(ctl, refusal, `the import would be refused: ${describe(refusal)}`);
+}
+
+/** Refuses what cannot be sent before it is encoded, which takes many times its size in memory. */
+async function sendPlan(ctl: Ctl, send: SendTxn, plan: Plan): Promise<number | undefined> {
+  let bytes = 0;
+  for (const { after } of plan.changes) bytes += after ? after.key.length + after.value.length : 0;
+  if (bytes > (ctl.flags["max-request-bytes"] || SEND_BYTES_MAX))
+    throw TxnOverLimit.ofBytes(bytes, { isOwn: true });
+  return commitImport(send, plan);
 }
 
 function explain(error: StatusError, reason: string): string {
@@ -64,9 +80,8 @@ function explain(error: StatusError, reason: string): string {
   return `all or nothing was imported, and it is safe to repeat the command: ${reason}`;
 }
 
-/** With `--prune`, each part of a split file would delete the keys of the others. */
 function withAdvice(error: StatusError): string {
-  if (deletesTooMany(error)) return `${error.message}; ${PRUNE_IN_PARTS}`;
-  const isTooLarge = error instanceof TxnOverLimit && error.limit === "bytes";
-  return error.message + (isTooLarge ? ", or split the file and import it without --prune" : "");
+  if (deletesTooMany(error)) return `${error.message}; add ${IN_PARTS}`;
+  if (!(error instanceof TxnOverLimit)) return error.message;
+  return `the file needs ${IN_PARTS}, or a higher limit; ${error.message}`;
 }

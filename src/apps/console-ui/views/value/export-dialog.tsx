@@ -12,10 +12,11 @@ import { keyOf } from "../../shell/bytes.ts";
 import { useRoute } from "../../shell/router.ts";
 import { Lines } from "./viewer.tsx";
 
-export const FORMATS = [
+const FORMATS = [
   { id: "json", title: "JSON" },
   { id: "yaml", title: "YAML" },
   { id: "env", title: ".env" },
+  { id: "properties", title: ".properties" },
 ] as const;
 
 /** The file of `quordctl export`, of the revision that the tree shows. */
@@ -54,7 +55,12 @@ export function ExportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
         </div>
         <div key={format} class="value-content" role="tabpanel" aria-label="File" tabIndex={0}>
           <Loaded load={load} needs="the permission to read all of these keys">
-            {({ text }) => <Lines text={text} language={format === "env" ? "text" : format} />}
+            {({ text }) => (
+              <Lines
+                text={text}
+                language={format === "json" || format === "yaml" ? format : "text"}
+              />
+            )}
           </Loaded>
         </div>
       </div>

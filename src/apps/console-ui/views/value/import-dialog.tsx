@@ -1,4 +1,5 @@
 import { useMemo, useState } from "preact/hooks";
+import type { ImportFormat } from "../../../../wire/key-files/index.ts";
 import type { ImportChange, ImportPreview, Written } from "../../../console/api/value-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
@@ -7,14 +8,26 @@ import { Dialog } from "../../parts/dialog.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Field } from "../../parts/field.tsx";
 import { RefusalNotice } from "../../parts/refusal.tsx";
-import { Loading, ProblemNotice } from "../../parts/states.tsx";
+import { Loading, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Problem, send, useLoad } from "../../shell/api.ts";
 import { keyOf, valueOf } from "../../shell/bytes.ts";
-import { Below, FORMATS } from "./export-dialog.tsx";
+import { Below } from "./export-dialog.tsx";
+import { type Choices, ImportOptions } from "./import-options.tsx";
 import { usePreviewedWrite } from "./previewed-write.tsx";
 import { toastWithUndo } from "./undo.ts";
 
+const FORMATS: Readonly<Record<ImportFormat | "auto", string>> = {
+  auto: "By the file's name",
+  json: "JSON",
+  yaml: "YAML",
+  env: ".env",
+  properties: ".properties",
+  toml: "TOML",
+  ini: "INI",
+  etcd: "Dump of etcd",
+  consul: "Dump of Consul",
+};
 const TONES = {
   added: "success",
   changed: "warning",
@@ -31,19 +44,20 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
   const [file, setFile] = useState<File | undefined>(undefined);
   const [format, setFormat] = useState("auto");
   const [prune, setPrune] = useState(false);
-  const params = { prefix, name: file?.name, format, prune };
+  const [choices, setChoices] = useState<Choices>({});
+  const params = { ...choices, prefix, name: file?.name, format, prune };
   const load = useLoad(
     async (signal) => {
       if (file === undefined) return undefined;
       if (file.size > FILE_BYTES_MAX)
-        throw new Problem(413, "The file is too large: use quordctl import.");
+        throw new Problem(413, "The file is too large: use quordctl import --in-parts.");
       const body = new Uint8Array(await file.arrayBuffer());
       return {
         body,
         ...(await send<ImportPreview>("POST", "/api/import/preview", { params, body, signal })),
       };
     },
-    [file, format, prune],
+    [file, format, prune, choices],
   );
   const { data } = load;
   const total = data ? data.counts.added + data.counts.changed + data.counts.deleted : 0;
@@ -91,17 +105,13 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
             onChange={(event) => setFile(event.currentTarget.files?.[0])}
           />
         </Field>
-        <Field label="Format">
-          <select value={format} onChange={(event) => setFormat(event.currentTarget.value)}>
-            <option value="auto">By the file's name</option>
-            {FORMATS.map(({ id, title }) => (
-              <option key={id} value={id}>
-                {title}
-              </option>
-            ))}
-          </select>
-        </Field>
+        <FormatField format={format} onChange={setFormat} />
       </div>
+      <ImportOptions
+        choices={choices}
+        messages={load.problem?.message ?? data?.warnings.join() ?? ""}
+        onChange={setChoices}
+      />
       <label class="value-check">
         <input
           type="checkbox"
@@ -118,8 +128,22 @@ export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose:
   );
 }
 
+function FormatField({ format, onChange }: { format: string; onChange: (id: string) => void }) {
+  return (
+    <Field label="Format" hint={<span class="mono">--format</span>}>
+      <select value={format} onChange={(event) => onChange(event.currentTarget.value)}>
+        {Object.entries(FORMATS).map(([id, title]) => (
+          <option key={id} value={id}>
+            {title}
+          </option>
+        ))}
+      </select>
+    </Field>
+  );
+}
+
 function Preview({
-  preview: { counts, leased, changes },
+  preview: { counts, leased, changes, warnings },
   total,
 }: {
   preview: ImportPreview;
@@ -128,6 +152,11 @@ function Preview({
   const kinds = Object.keys(TONES) as (keyof typeof TONES)[];
   return (
     <>
+      {warnings.length > 0 && (
+        <Notice tone="warning">
+          <Text isMultiline value={warnings.join("\n")} />
+        </Notice>
+      )}
       <div class="row" role="status">
         {total === 0 && <b>The keys have these values already.</b>}
         {kinds.map(

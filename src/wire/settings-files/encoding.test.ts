@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { gzipSync } from "node:zlib";
+import { read } from "./testkit.ts";
+
+const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
+/** 上海乗 in GBK. Its last byte is also a backslash. */
+const GBK = "\xc9\xcf\xba\xa3\x81\x5c";
+
+test("a file in GBK is told its flag, and is then read in each format", () => {
+  for (const [name, text] of [
+    ["a.json", `{"a": "${GBK}"}`],
+    ["a.yaml", `a: ${GBK}`],
+    ["a.toml", `a="${GBK}"`],
+    ...["a.env", "a.ini", "a.properties", ""].map((other) => [other, `a=${GBK}\n`] as const),
+  ] as const) {
+    assert.throws(() => read({ name }, bytesOf(text)), /--encoding=gbk$/);
+    assert.deepEqual(read({ name, encoding: "gbk" }, bytesOf(text)), ["a=上海乗"]);
+  }
+});
+
+test("the encoding that a refusal suggests fits the file", () => {
+  for (const [encoding, file] of [
+    ["windows-1252", bytesOf("A=Gr\xf6\xdfe \x80")],
+    ["utf-16le", Buffer.from("A=Größe €", "utf16le")],
+    ["utf-16be", Buffer.from("A=Größe €", "utf16le").swap16()],
+  ] as const) {
+    assert.throws(() => read({}, file), new RegExp(`--encoding=${encoding}$`));
+    assert.deepEqual(read({ encoding }, file), ["A=Größe €"]);
+  }
+});
+
+test("a wrong encoding is noticed where the bytes show it", () => {
+  assert.throws(() => read({ encoding: "ansi" }, "A=1"), /"ansi" is unknown/);
+  assert.throws(() => read({ encoding: "gbk" }, bytesOf("A=\xc9")), /not in "gbk"/);
+  assert.match(read({ encoding: "gbk" }, "A=上海").join(), /also valid UTF-8/);
+  assert.deepEqual(read({ encoding: "gbk" }, "\uFEFFA=上海"), ["A=上海"]);
+});
+
+test("an archive is refused for what it is, whatever its name or format", () => {
+  for (const options of [{}, { name: "a.zip" }, { format: "properties" }] as const) {
+    assert.throws(() => read(options, "PK\x03\x04\x14\0"), /zip archive: unpack/);
+    assert.throws(() => read(options, gzipSync("A=1")), /gzip: unpack .* "consul kv export"/);
+  }
+});

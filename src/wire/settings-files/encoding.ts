@@ -1,0 +1,70 @@
+/** What is decided from the bytes of a file, before any format reads them. */
+import {
+  bytesToAnyText,
+  bytesToKey,
+  encodingOf,
+  quoteText,
+  textToBytes,
+} from "../../common/base/index.ts";
+import { KeyFileError, type Warn } from "../key-files/index.ts";
+import { OptionError } from "./option-error.ts";
+
+const UNPACK = "unpack it, and import each of its files";
+
+/** Each signature has a byte that no text file has at that offset. */
+const BINARIES: readonly (readonly [offset: number, signature: string, problem: string])[] = [
+  [0, "PK\x03\x04", `a zip archive: ${UNPACK}`],
+  [0, "PK\x05\x06", "an empty zip archive"],
+  [257, "ustar\0", `a tar archive: ${UNPACK}`],
+  [257, "ustar  \0", `a tar archive: ${UNPACK}`],
+  [0, "\xfd7zXZ", "compressed with xz: unpack it first"],
+  [0, "\x28\xb5\x2f\xfd", "compressed with zstd: unpack it first"],
+  [
+    0,
+    "\x1f\x8b",
+    "compressed with gzip: unpack it first; " +
+      'in place of a snapshot of Consul, import the output of "consul kv export"',
+  ],
+  [0, "ZKSN\0", "a snapshot of ZooKeeper: export its nodes as JSON or YAML, and import that"],
+  [
+    16,
+    "\xed\xda\x0c\xed",
+    'a snapshot or database of etcd or quord: "quordutl snapshot restore" makes a cluster of it, ' +
+      'where "quordctl get PREFIX --prefix -w json" prints a file to import',
+  ],
+];
+
+/** Throws `KeyFileError` for an archive or a snapshot. The first 512 bytes are enough to tell. */
+export function refuseBinary(bytes: Uint8Array): void {
+  for (const [offset, signature, problem] of BINARIES) {
+    if (bytesToKey(bytes.subarray(offset, offset + signature.length)) === signature)
+      throw new KeyFileError(`the file is ${problem}`);
+  }
+}
+
+/** Converts a file to UTF-8, unless it has a byte order mark. Throws `KeyFileError`. */
+export function transcode(bytes: Uint8Array, encoding: string, warn: Warn): Uint8Array {
+  const decode = decoderOf(encoding);
+  const asUtf8 = bytesToAnyText(bytes);
+  if (encodingOf(bytes) !== "utf-8" || asUtf8.startsWith("\uFEFF")) return bytes;
+  let text: string;
+  try {
+    text = decode(bytes);
+  } catch {
+    throw new KeyFileError(`the file is not in ${quoteText(encoding)}: name another --encoding`);
+  }
+  if (text !== asUtf8 && asUtf8.isWellFormed() && !asUtf8.includes("\0"))
+    warn("the file is also valid UTF-8: if the values look wrong, leave out --encoding");
+  return textToBytes(text);
+}
+
+function decoderOf(encoding: string): (bytes: Uint8Array) => string {
+  try {
+    const decoder = new TextDecoder(encoding, { fatal: true });
+    // Without `stream`, some versions of Node.js read windows-1252 as Latin-1, and lose its €.
+    return (bytes) => decoder.decode(bytes, { stream: true }) + decoder.decode();
+  } catch {
+    const known = "gbk, gb18030, big5, shift_jis, euc-kr, windows-1252 or utf-16le";
+    throw new OptionError(`--encoding ${quoteText(encoding)} is unknown: try ${known}`);
+  }
+}

@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import type { Scenarios } from "../scenario.ts";
+
+const LONG_NAMES = ["github.client-id", "github.client-name", "gitlab.client-id"].map(
+  (end) => `spring.security.oauth2.client.registration.${end}`,
+);
+
+/** The long names of which a part lies outside their cell or row. */
+const CLIPPED = `[...document.querySelectorAll(".text")].filter((name) => {
+  const row = name.closest("td, [role=treeitem], li");
+  if (!row || !name.textContent.includes("oauth2")) return false;
+  const [inner, outer] = [name, row].map((one) => one.getBoundingClientRect());
+  return inner.right > outer.right || inner.bottom > outer.bottom;
+}).map((name) => name.textContent)`;
+
+export const browserScenarios: Scenarios = {
+  "an INI file in GBK gets in by the options that its refusals name": async (scenario) => {
+    const { page, goto, client, screenshot, expectAccessible } = scenario;
+    const text = "[a]\ntown=\xc9\xcf\xba\xa3\nb=1\nb=2\nport=80 ; http\n!include other.cnf";
+    const file = { name: "my.cnf", mimeType: "text/plain", buffer: Buffer.from(text, "latin1") };
+    const dialog = page.getByRole("dialog");
+    await goto("/keys?prefix=ini/");
+    await page
+      .getByRole("button", { name: /^Import/ })
+      .first()
+      .click();
+    await dialog.getByLabel("File", { exact: true }).setInputFiles(file);
+    await dialog.getByText("--encoding=gbk").waitFor();
+    await dialog.getByLabel("Encoding").fill("gbk");
+    await dialog.getByText("add --skip-directives").waitFor();
+    await dialog.getByLabel("INI directives").selectOption("Skip");
+    await dialog.getByText("add --repeated=list").waitFor();
+    await dialog.getByLabel("Repeated names").selectOption("Store a list");
+    await dialog.getByText("add --inline-comments").waitFor();
+    await expectAccessible();
+    await screenshot("import-options");
+    await dialog.getByLabel("INI comments").selectOption("Also after values");
+    await dialog.getByText("add --inline-comments").waitFor({ state: "detached" });
+    await dialog.getByRole("button", { name: "Import 3 changes" }).click();
+    await dialog.waitFor({ state: "detached" });
+    const entries = await Promise.all(
+      ["town", "b", "port"].map((name) => client.get(`ini/a/${name}`)),
+    );
+    assert.deepEqual(
+      entries.map((entry) => entry && Buffer.from(entry.bytes).toString()),
+      ["上海", '["1","2"]', "80"],
+    );
+    await client.delete({ prefix: "ini/" });
+  },
+
+  "long names are shown whole in the tree, the table and a comparison": async (scenario) => {
+    const { page, goto, client, screenshot } = scenario;
+    const expectWhole = async (view: string): Promise<void> => {
+      await page.getByRole("table").getByText(LONG_NAMES[2]!).waitFor();
+      await screenshot(`long-names-${view}`);
+      assert.deepEqual(await page.evaluate(CLIPPED), []);
+    };
+    await client.put("names/server.port", "80");
+    await goto("/keys?prefix=names/");
+    await page.getByRole("treeitem").waitFor();
+    for (const name of LONG_NAMES) await client.put(`names/${name}`, "shop");
+    await page.getByRole("tree").getByText(LONG_NAMES[2]!).waitFor();
+    await expectWhole("folder");
+    await goto("/compare?from=names/&to=no-names/");
+    await expectWhole("comparison");
+    await client.delete({ prefix: "names/" });
+  },
+};
