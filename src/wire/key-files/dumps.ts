@@ -137,7 +137,7 @@ function asExported(pair: Tree): Tree {
   if (pair.kind !== "map" || !field(pair, "Key")) return pair;
   const members = pair.members
     .filter(({ name }) => !CONSUL_INDEXES.has(name))
-    .map((member) => ({ ...member, name: member.name.toLowerCase() }));
+    .map(({ name, at, value }) => ({ name: name.toLowerCase(), at, value }));
   return { ...pair, members };
 }
 
