@@ -9,6 +9,7 @@ import { existsSync, globSync, mkdirSync, readFileSync, renameSync, writeFileSyn
 import { join } from "node:path";
 import { EXIT_SKIPPED, interopBin, peer, ROOT } from "../test/lib/binaries.ts";
 import { type Adaptation, adaptTests, SUITE } from "./interop/adapted-tests.ts";
+import { INTEGRATION, INTEGRATION_PACKAGES } from "./interop/integration/adaptation.ts";
 
 const BUILD = ["build", "-buildvcs=false"];
 const BUILD_TESTS = ["test", "-c", "-buildvcs=false"];
@@ -25,6 +26,14 @@ const PROGRAMS: readonly Program[] = [
   ["common.test", "etcd", [...BUILD_TESTS, "-tags", "e2e", `${SUITE}/common`]],
   ["e2e.test", "etcd", [...BUILD_TESTS, `${SUITE}/e2e`]],
   ["robustness.test", "etcd", [...BUILD_TESTS, "-vet=off", `${SUITE}/robustness`], ROBUSTNESS],
+  ...Object.entries(INTEGRATION_PACKAGES).map(([name, path]): Program => {
+    return [
+      name,
+      "etcd",
+      [...BUILD_TESTS, "-vet=off", "-ldflags=-w", `${SUITE}/${path}`],
+      INTEGRATION,
+    ];
+  }),
   ["raft-stories", "etcd", [...BUILD_TESTS, "./stories"]],
   ["objects", "etcd", [...BUILD, "./objects"]],
   ["resolver", "etcd", [...BUILD, "./resolver"]],

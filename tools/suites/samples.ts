@@ -23,6 +23,7 @@ export const SAMPLES: readonly string[] = [
   "robustness --only ^quord/Issue(14370|18089|19179)$",
   "crash --rounds 12 --seed 1",
   "managers --only pnpm-node20",
+  "integration --quick",
   "readme",
   "sim --copies --seeds 30",
   "sim-members --seeds 150",

@@ -7,21 +7,25 @@ const FAILPOINT = "needs a failpoint in the test's own process";
 const DISABLED = "etcd has disabled it";
 const EMBEDS = "embeds etcd without the framework";
 const HASH_CHECK = "calls the hash check inside the server";
+const WRONG_DATA = "wants wrong data from a damaged member; quord halts that member";
 const TEN_MIB = "wants ten revisions of 1 MiB in one response; quord ends one after 512 KiB";
 
 export const EXCLUSIONS: Readonly<Record<"e2e" | "integration" | "robustness", Reasons>> = {
   e2e: {
-  TestNoMetricsMissing: "demands the metrics of Go's runtime",
-  TestEtcdPeerLocalAddr: "dials a public address",
-  TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
-  TestV2DeprecationNotYet: "waits for the refusal of an old default, which quord accepts",
+    TestNoMetricsMissing: "demands the metrics of Go's runtime",
+    TestEtcdPeerLocalAddr: "dials a public address",
+    TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
+    TestV2DeprecationNotYet: "waits for the refusal of an old default, which quord accepts",
   },
   integration: {
-    // etcd passes these, and quord differs on purpose. docs/internals/integration.md says why.
+    // quord differs on purpose; see docs/reference/divergence.md.
     TestWatchFragmentDisable: TEN_MIB,
     TestWatchFragmentEnable: TEN_MIB,
     TestWatchFragmentEnableWithGRPCLimit: TEN_MIB,
     TestWatchFragmentDisableWithGRPCLimit: "wants a watch to fail on that response of 10 MiB",
+    TestRestartRemoved: "wants a removed member to start and then exit; quord refuses the start",
+    TestV3CorruptAlarm: WRONG_DATA,
+    TestV3CorruptAlarmWithLeaseCorrupted: WRONG_DATA,
 
     // A process of etcd cannot pass these either.
     TestCompactHashCheck: HASH_CHECK,

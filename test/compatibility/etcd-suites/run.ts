@@ -19,6 +19,12 @@ export interface SuiteRun {
   readonly timeoutMs: number;
 }
 
+interface Finished {
+  readonly code: number;
+  /** Standard output and standard error together. */
+  readonly output: string;
+}
+
 /** A folder that holds a program and its tools under etcd's names. */
 export function folderOf(kind: Kind): string {
   if (kind === "etcd") return interopBin();
@@ -28,25 +34,39 @@ export function folderOf(kind: Kind): string {
   return dir;
 }
 
-/**
- * Runs tests in namespaces of their own, because their ports are fixed and a test that fails may
- * leave servers behind. Resolves with the exit status and the output of `go test -v`.
- */
-export async function runSuite(run: SuiteRun): Promise<{ code: number; output: string }> {
+/** Runs tests of a suite that starts commands. Resolves with the output of `go test -v`. */
+export function runSuite(run: SuiteRun): Promise<Finished> {
   const fixtures = moduleFolder("fixtures")!;
-  // The suites look for two files of etcd's checkout by relative paths.
+  const argv = [
+    [run.suite],
+    ["-bin-dir", run.programs, "-bin-last-release", run.lastRelease, "-cert-dir", fixtures],
+    ["-test.v", "-test.timeout", `${run.timeoutMs}ms`, "-test.run", run.only],
+  ].flat();
+  return runIsolated(argv);
+}
+
+/**
+ * Runs a compiled suite in namespaces of its own, because its ports are fixed and a test that fails
+ * may leave servers behind. `variables` are added to its environment.
+ */
+export async function runIsolated(
+  argv: readonly string[],
+  variables: Readonly<Record<string, string>> = {},
+): Promise<Finished> {
+  const fixtures = moduleFolder("fixtures")!;
+  // The suites look for these files of etcd's checkout by relative paths.
   const checkout = freshDir();
   const cwd = join(checkout, "tests", "suite");
   mkdirSync(cwd, { recursive: true });
   symlinkSync(fixtures, join(cwd, "../fixtures"));
+  symlinkSync(join(fixtures, "../integration/fixtures-expired"), join(cwd, "fixtures-expired"));
   writeFileSync(join(checkout, "etcd.conf.yml.sample"), "name: default\n");
   const args = [
     ["--map-root-user", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"],
-    ["sh", "-c", 'ip link set lo up && "$@" 2>&1', "sh", run.suite],
-    ["-bin-dir", run.programs, "-bin-last-release", run.lastRelease, "-cert-dir", fixtures],
-    ["-test.v", "-test.timeout", `${run.timeoutMs}ms`, "-test.run", run.only],
+    ["sh", "-c", 'ip link set lo up && "$@" 2>&1', "sh", ...argv],
   ].flat();
-  const child = spawn("unshare", args, { cwd, stdio: ["ignore", "pipe", "inherit"] });
+  const env = { ...process.env, ...variables };
+  const child = spawn("unshare", args, { cwd, env, stdio: ["ignore", "pipe", "inherit"] });
   endWithUs(child);
   const [output, [code]] = await Promise.all([text(child.stdout), once(child, "close")]);
   dropDir(checkout);

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
+import { INTEGRATION_PLANTS } from "../../../compatibility/etcd-suites/integration/plants.ts";
 import { POWER_PLANTS } from "../../power/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
 import { MEMBERS_FILE_PLANTS } from "../members-file/plants.ts";
@@ -17,6 +18,7 @@ test("each planted bug has one place in the sources, as these are today", () => 
     ...BACKUP_PLANTS,
     ...MEMBERS_FILE_PLANTS,
     ...POWER_PLANTS,
+    ...INTEGRATION_PLANTS,
   ];
   for (const { name, edits } of all) {
     for (const { file, find, replace } of edits) {

@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FAILED_ASSERTION, verdictOf } from "./verdict.ts";
+
+const STARTED = "started a server process: quord\n";
+const PASSED = "--- PASS: TestA (1.00s)\n";
+const FAILED = "--- FAIL: TestA (1.00s)\n";
+
+test("a test of etcd passes only if all of it has run, on the program, and ended well", () => {
+  assert.equal(verdictOf(0, STARTED + PASSED).outcome, "passed");
+  assert.equal(verdictOf(0, PASSED).outcome, "failed");
+  assert.equal(verdictOf(1, STARTED + PASSED).outcome, "failed");
+  assert.equal(verdictOf(0, `${STARTED}${PASSED}    --- SKIP: TestA/b\n`).outcome, "skipped");
+});
+
+test("a panic is not taken for a failed assertion", () => {
+  assert.equal(verdictOf(1, STARTED + FAILED).reason, FAILED_ASSERTION);
+  assert.equal(verdictOf(2, `${STARTED}${FAILED}panic: nil\n`).reason, "panic: nil");
+});

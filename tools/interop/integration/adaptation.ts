@@ -1,0 +1,34 @@
+/** How etcd's integration tests are built. No edit changes what a test does or asserts. */
+import type { Adaptation } from "../adapted-tests.ts";
+
+/** Each program, and the package of etcd's module whose tests it has. */
+export const INTEGRATION_PACKAGES: Readonly<Record<string, string>> = {
+  "integration.test": "integration",
+  "integration-client.test": "integration/clientv3",
+  "integration-concurrency.test": "integration/clientv3/concurrency",
+  "integration-connectivity.test": "integration/clientv3/connectivity",
+  "integration-lease.test": "integration/clientv3/lease",
+  "integration-naming.test": "integration/clientv3/naming",
+  "integration-recipes.test": "integration/clientv3/experimental/recipes",
+  "integration-watch.test": "integration/clientv3/watch",
+};
+
+const CLUSTER = "framework/integration/cluster.go";
+
+export const INTEGRATION: Adaptation = {
+  added: "integration",
+  edits: [
+    // process.go has the member's new server and its new Launch.
+    { file: CLUSTER, find: "*etcdserver.EtcdServer", replace: "*Process" },
+    { file: CLUSTER, find: "*Member) Launch(", replace: "embeddedMember) Launch(" },
+    { file: CLUSTER, find: "NewClientV3(m)", replace: "NewClientV3(m.Member)" },
+    // An election timeout of 100 ms is too short for processes that share two cores.
+    {
+      file: "framework/config/cluster.go",
+      find: "TickDuration = 10",
+      replace: "TickDuration = 50",
+    },
+    // This file is not built. It needs etcd's module `cache`, which not every Go proxy serves.
+    { file: "integration/cache_test.go", find: /^/, replace: "//go:build ignore\n\n" },
+  ],
+};
