@@ -141,7 +141,7 @@ export const EDITS: readonly Edit[] = [
     find: "await pageFile.write(commit, logged());",
     replace: "const held = gofail.held(); $& held.forEach(gofail.reach);",
   },
-  // The scenarios that wait for a snapshot need etcd's smaller window.
+  // The scenarios that wait for a snapshot need a smaller window.
   {
     file: "server/data-dir/raft-node.ts",
     find: "const INFLIGHT_MESSAGES_MAX =",

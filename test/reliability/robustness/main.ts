@@ -6,7 +6,7 @@
  *                               [--program quord|etcd]
  *   npm run suite -- robustness --list | --planted
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -64,8 +64,13 @@ async function runTest(programs: string, test: string, seed: number): Promise<Ru
   return { output, folder };
 }
 
-function buildServer(bugs: readonly Edit[] = []): Promise<string> {
-  return buildEditedServer([...EDITS, ...bugs], [join(import.meta.dirname, "gofail.ts")]);
+async function buildServer(bugs: readonly Edit[] = []): Promise<string> {
+  const gofail = join(import.meta.dirname, "gofail.ts");
+  const programs = await buildEditedServer([...EDITS, ...bugs], [gofail]);
+  // The suite starts the tool four times to find the leader, and etcd's starts faster.
+  rmSync(join(programs, "etcdctl"));
+  symlinkSync(needPeer("etcdctl"), join(programs, "etcdctl"));
+  return programs;
 }
 
 async function chosenScenarios(): Promise<string[]> {

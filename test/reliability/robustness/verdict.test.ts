@@ -40,3 +40,10 @@ test("a run fails if the suite has left out a validation or a member's WAL", () 
   assert.equal(outcomeWith("Watch validation success", ""), "failed");
   assert.equal(outcomeWith("PASS", "Failed to read WAL\nPASS"), "failed");
 });
+
+test("only a snapshot file may vanish while the suite copies a member's directory", () => {
+  const without = (file: string): string =>
+    outcomeWith("PASS", `    main_test.go:1: open member/snap/${file}: no such file\nFAIL`);
+  assert.equal(without("tmp-1"), "inconclusive");
+  assert.equal(without("db"), "failed");
+});

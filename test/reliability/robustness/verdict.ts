@@ -1,7 +1,7 @@
 /** Reads the verdict of one scenario from the output of `go test -v`, with the members' logs. */
 
 export interface Verdict {
-  /** A run is inconclusive if every check held, but it had too little traffic or no fault. */
+  /** A run is inconclusive if every check held, but it cannot count as a pass. */
   readonly outcome: "passed" | "failed" | "inconclusive";
   readonly detail: string;
 }
@@ -11,24 +11,27 @@ const VALIDATIONS = ["Linearization", "Watch validation", "Serializable validati
 
 /** Messages of the test itself. Those of its logger and its helpers come from other files. */
 const ERROR = /^ +(?:main_test|quord_test|traffic)\.go:\d+: (.*)|^(panic: .*)|Error: +\t(.*)/gm;
-const LOW_RATE = /^Requiring minimal/;
+/**
+ * Errors that say nothing against the server: the traffic was too slow, or a running member renamed
+ * or removed a snapshot file while the suite copied its directory for the report.
+ */
+const DISTURBANCE = /^Requiring minimal|\bopen member\/snap\/(tmp-\d+|\S+\.snap): no such file/;
 const RATE = /traffic before failure injection.*"qps": (\d+)/;
 
 export function verdictOf(output: string): Verdict {
   const errors = [...output.matchAll(ERROR)].map((found) => found.slice(1).join(""));
-  const isSlow = errors.some((error) => LOW_RATE.test(error));
-  const failure = errors.find((error) => error !== "" && !LOW_RATE.test(error)) ?? gapIn(output);
+  const failure = errors.find((error) => error !== "" && !DISTURBANCE.test(error)) ?? gapIn(output);
   if (failure !== undefined) return { outcome: "failed", detail: failure };
   const fault = /^fault: (.*)/m.exec(output)![1]!;
   const isReached = wasReached(fault, output);
   if (!isReached && fault.endsWith("=panic"))
     return { outcome: "failed", detail: "the member ended, but not at its failpoint" };
-  const rate = `${RATE.exec(output)?.[1]} calls/s`;
-  if (!isSlow && !/^PASS$/m.test(output))
+  const disturbance = errors.find((error) => DISTURBANCE.test(error));
+  if (disturbance === undefined && !/^PASS$/m.test(output))
     return { outcome: "failed", detail: "the test did not pass" };
   if (!isReached) return { outcome: "inconclusive", detail: "the fault was not reached" };
-  if (isSlow) return { outcome: "inconclusive", detail: `${rate} are too few` };
-  return { outcome: "passed", detail: rate };
+  if (disturbance !== undefined) return { outcome: "inconclusive", detail: disturbance };
+  return { outcome: "passed", detail: `${RATE.exec(output)?.[1]} calls/s` };
 }
 
 /** Names what the suite has left unchecked without failing. */

@@ -25,7 +25,6 @@ import (
 	"go.etcd.io/etcd/tests/v3/robustness/identity"
 	"go.etcd.io/etcd/tests/v3/robustness/report"
 	"go.etcd.io/etcd/tests/v3/robustness/scenarios"
-	"go.etcd.io/etcd/tests/v3/robustness/traffic"
 )
 
 // The members of a mixed cluster. The suite takes the member after the leader as "a follower".
@@ -83,9 +82,9 @@ func allScenarios(t *testing.T, random *rand.Rand) []scenarios.TestScenario {
 // scenarioOf gives a fault one of the suite's kinds of traffic, and three members on which it can happen.
 func scenarioOf(t *testing.T, fault failpoint.Failpoint, random *rand.Rand) scenarios.TestScenario {
 	traits := failpoint.TraitsOf(fault)
-	// With little traffic, a member takes long to fall behind by a snapshot.
+	// With few writes, a member takes long to fall behind by a snapshot.
 	choices := slices.DeleteFunc(scenarios.Exploratory(t), func(s scenarios.TestScenario) bool {
-		return traits.NeedsSnapshot && s.Profile.KeyValue != &traffic.KeyValueHigh
+		return traits.NeedsSnapshot && !strings.HasPrefix(s.Name, "EtcdHighTraffic")
 	})
 	s := choices[random.Intn(len(choices))]
 	s.Name, s.Failpoint = nameOf(fault), fault
@@ -128,8 +127,8 @@ func run(t *testing.T, s scenarios.TestScenario, etcdMembers []int) {
 	traits := failpoint.TraitsOf(s.Failpoint)
 	if traits.NeedsSnapshot {
 		// The blackhole blocks only the connections to a member. With its own settings, quord keeps up
-		// over the others, and needs no snapshot. These are as in etcd; see docs/internals/robustness.md.
-		s.Cluster.EnvVars = map[string]string{"ETCD_RAFT_READ_TIMEOUT": "2m", "QUORD_INFLIGHT_MESSAGES": "512"}
+		// over the others, and needs no snapshot. See docs/internals/robustness.md.
+		s.Cluster.EnvVars = map[string]string{"ETCD_RAFT_READ_TIMEOUT": "2m", "QUORD_INFLIGHT_MESSAGES": "64"}
 	}
 	cluster, err := e2e.InitEtcdProcessCluster(t, &s.Cluster)
 	require.NoError(t, err)
