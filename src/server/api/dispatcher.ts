@@ -102,7 +102,10 @@ export class Dispatcher {
   }
 
   #route(method: Method, call: ServerCall): void {
-    if (method.needs !== "nothing") this.#context.connections.noteCall(call.caller);
+    if (method.needs !== "nothing") {
+      if (method.kind === "stream") this.#context.authorizer.keepToken(call);
+      this.#context.connections.noteCall(call.caller);
+    }
     switch (method.kind) {
       case "unary":
         call.context = method;

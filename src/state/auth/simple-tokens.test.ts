@@ -50,3 +50,31 @@ test("one call frees at most 2000 expired tokens, and the others can still be re
   tokens.revoke(() => true);
   assert.equal(tokens.use("a.2000"), undefined);
 });
+
+test("a token's time to live begins when its last holder releases it", () => {
+  let now = 0;
+  const tokens = new SimpleTokens({ tokenTtlMs: 5000, clock: () => now });
+  const token = tokens.assign("u", "a", 1);
+  for (const release of [tokens.hold(token)!, tokens.hold(token)!]) {
+    now += 60_000;
+    tokens.expire();
+    release();
+  }
+  now += 5000;
+  assert.equal(tokens.use(token), "u");
+  now += 5001;
+  assert.deepEqual([tokens.hold(token), tokens.use(token)], [undefined, undefined]);
+});
+
+test("a held token outlasts endless log-ins of its user, but not its revocation", () => {
+  const tokens = new SimpleTokens({ tokenTtlMs: 5000, clock: () => 0 });
+  const token = tokens.assign("u", "a", 1);
+  const release = tokens.hold(token)!;
+  for (let i = 0; i <= TOKENS_PER_USER_MAX; i++) tokens.assign("u", "b", i);
+  tokens.revoke((user) => user === "other");
+  assert.equal(tokens.use(token), "u");
+  tokens.revoke((user) => user === "u");
+  assert.equal(tokens.use(token), undefined);
+  release();
+  assert.equal(tokens.use(token), undefined);
+});

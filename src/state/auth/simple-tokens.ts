@@ -1,6 +1,6 @@
 /**
- * The most tokens that one user can have. At this bound, a further log-in revokes that user's least
- * recently used token.
+ * The most tokens that one user can have, beside those of open streams. At this bound, a further
+ * log-in revokes that user's least recently used token.
  */
 export const TOKENS_PER_USER_MAX = 50_000;
 
@@ -34,6 +34,8 @@ export class SimpleTokens {
   readonly #byText = new Map<string, Token>();
   /** Each set begins with the token that was unused for the longest. */
   readonly #byUser = new Map<string, Set<Token>>();
+  /** The number of holders of each held token. These tokens are not in `#byUser`. */
+  readonly #held = new Map<Token, number>();
 
   constructor(options: TokenOptions) {
     this.#options = options;
@@ -49,12 +51,9 @@ export class SimpleTokens {
 
   /** Makes the token of the log entry with this index, and returns its text. */
   assign(user: string, letters: string, index: number): string {
-    const now = this.#options.clock();
-    const token = { text: `${letters}.${index - 1}`, user, usedAt: now, movedAt: now };
-    const tokens = this.#byUser.get(user) ?? new Set();
-    this.#byUser.set(user, tokens.add(token));
+    const token = { text: `${letters}.${index - 1}`, user, usedAt: 0, movedAt: 0 };
     this.#byText.set(token.text, token);
-    if (tokens.size > TOKENS_PER_USER_MAX) this.#remove(tokens.values().next().value!);
+    this.#list(token);
     return token.text;
   }
 
@@ -64,8 +63,9 @@ export class SimpleTokens {
    */
   use(text: string): string | undefined {
     const token = this.#byText.get(text);
+    if (token === undefined || this.#held.has(token)) return token?.user;
     const now = this.#options.clock();
-    if (token === undefined || this.#isExpired(token, now)) return undefined;
+    if (this.#isExpired(token, now)) return undefined;
     token.usedAt = now;
     if (now - token.movedAt >= REORDER_MS) {
       const tokens = this.#byUser.get(token.user)!;
@@ -76,12 +76,31 @@ export class SimpleTokens {
     return token.user;
   }
 
+  /**
+   * Keeps a token from expiring until the returned function is called, which must happen once.
+   * Undefined if the token is not valid. etcd has no such thing. Invariant: a hold gives nothing
+   * that regular calls of `use` would not, so it neither revives a token nor outlasts `revoke`.
+   */
+  hold(text: string): (() => void) | undefined {
+    if (this.use(text) === undefined) return undefined;
+    const token = this.#byText.get(text)!;
+    const holders = this.#held.get(token) ?? 0;
+    if (holders === 0) this.#unlist(token);
+    this.#held.set(token, holders + 1);
+    return () => this.#release(token);
+  }
+
   /** Ends all tokens of the users for whom `isMeant` returns true. */
   revoke(isMeant: (user: string) => boolean): void {
     for (const [user, tokens] of this.#byUser) {
       if (!isMeant(user)) continue;
       for (const { text } of tokens) this.#byText.delete(text);
       this.#byUser.delete(user);
+    }
+    for (const token of this.#held.keys()) {
+      if (!isMeant(token.user)) continue;
+      this.#byText.delete(token.text);
+      this.#held.delete(token);
     }
   }
 
@@ -102,10 +121,28 @@ export class SimpleTokens {
     return now - usedAt > this.#options.tokenTtlMs;
   }
 
-  #remove(token: Token): void {
+  #release(token: Token): void {
+    const holders = this.#held.get(token) ?? 0;
+    if (holders > 1) this.#held.set(token, holders - 1);
+    else if (this.#held.delete(token)) this.#list(token);
+  }
+
+  /** Starts the token's time to live, as its user's most recently used token. */
+  #list(token: Token): void {
+    token.usedAt = token.movedAt = this.#options.clock();
+    const tokens = this.#byUser.get(token.user) ?? new Set();
+    this.#byUser.set(token.user, tokens.add(token));
+    if (tokens.size > TOKENS_PER_USER_MAX) this.#remove(tokens.values().next().value!);
+  }
+
+  #unlist(token: Token): void {
     const tokens = this.#byUser.get(token.user)!;
     tokens.delete(token);
     if (tokens.size === 0) this.#byUser.delete(token.user);
+  }
+
+  #remove(token: Token): void {
+    this.#unlist(token);
     this.#byText.delete(token.text);
   }
 }

@@ -50,6 +50,48 @@ testWith({ flags: ["--auth-token-ttl=3"] })(
   },
 );
 
+testWith({ size: 3, flags: ["--auth-token-ttl=3"] })(
+  "an open stream keeps its simple token, at its own member only",
+  async ({ leader, follower, enableAuth, sleep }) => {
+    await enableAuth();
+    const [watcher, renewer] = [await logIn(leader, "owner"), await logIn(leader, "owner")];
+    const { ID } = await leader.call(RPC.Lease.LeaseGrant, { TTL: 60 }, renewer);
+    const watch = follower.open(RPC.Watch.Watch, { createRequest: { key } }, watcher);
+    const renewals = follower.open(RPC.Lease.LeaseKeepAlive, { ID }, renewer);
+    await sleep(10_000);
+    watch.write({ createRequest: { key } });
+    renewals.write({ ID });
+    await sleep(100);
+    assert.deepEqual([watch.answers[1]!.canceled, renewals.answers[1]!.TTL], [false, 60]);
+    assert.equal(await leader.outcome(KV.Range, { key }, watcher), "invalidAuthToken");
+    watch.cancel();
+    await sleep(5000);
+    assert.equal(await follower.outcome(KV.Range, { key }, watcher), "invalidAuthToken");
+  },
+);
+
+const LOSSES: Readonly<Record<string, (server: Server) => Promise<unknown>>> = {
+  password: (it) => it.call(Auth.UserChangePassword, { name: "owner", password: "new" }, ROOT),
+  user: (it) => it.call(Auth.UserDelete, { name: "owner" }, ROOT),
+  role: (it) => it.call(Auth.UserRevokeRole, { name: "owner", role: "owner" }, ROOT),
+};
+
+for (const [what, takeAway] of Object.entries(LOSSES)) {
+  serverTest(`an open stream gets no new watch once its ${what} is gone`, async (cluster) => {
+    const { leader, enableAuth, sleep } = cluster;
+    await enableAuth();
+    const owner = await logIn(leader, "owner");
+    const watch = leader.open(RPC.Watch.Watch, { createRequest: { key } }, owner);
+    await takeAway(leader);
+    watch.write({ createRequest: { key } });
+    await sleep(100);
+    assert.deepEqual(
+      watch.answers.map(({ canceled }) => canceled),
+      [false, true],
+    );
+  });
+}
+
 serverTest(
   "rights are checked when the request arrives, not its headers",
   async ({ leader, enableAuth }) => {

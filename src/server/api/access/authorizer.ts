@@ -1,4 +1,4 @@
-import type { Caller } from "../../../wire/grpc/index.ts";
+import type { Caller, ServerCall } from "../../../wire/grpc/index.ts";
 import type { ErrorName, Failure, Identity, RangeRequest } from "../../../wire/proto/index.ts";
 import { type AuthStore, NOBODY, Rights } from "../../../state/auth/index.ts";
 import type { BasicLogger, Member } from "../../../consensus/member/index.ts";
@@ -63,6 +63,15 @@ export class Authorizer {
     if (this.#signed !== undefined) return this.#signed.identityOf(token);
     const user = tokens.use(token);
     return user === undefined ? undefined : { user, authRevision };
+  }
+
+  /**
+   * Counts an open stream as use of its simple token. A stream carries a token only in its headers,
+   * so its client cannot send a newer one with a later watch or renewal.
+   */
+  keepToken({ caller: { token }, hooks }: ServerCall): void {
+    const release = token === undefined ? undefined : this.#auth.tokens.hold(token);
+    if (release !== undefined) hooks.observe({ serving() {}, sent() {}, ended: release });
   }
 
   rightsOf(caller: Caller): Rights {
