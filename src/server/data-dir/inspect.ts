@@ -39,6 +39,8 @@ export interface Inspection {
   readonly version: string;
   /** The members by raft's configuration; those of the page file if the directory is refused. */
   readonly members: readonly ClusterMember[];
+  /** Whether the page file has authentication on. */
+  readonly isAuthEnabled: boolean;
   /** The faults in the page file's member list that a start corrects, as sentences. */
   readonly corrections: readonly string[];
   /** The reason for which a start would fail, with what to do about it; empty if there is none. */
@@ -73,7 +75,14 @@ async function inspect(
   { isGrowing }: { readonly isGrowing: boolean },
 ): Promise<Inspection | undefined> {
   const dir = dataDirPaths(config);
-  let found: Inspection = { ...NO_IDS, version: "", members: [], corrections: [], refusals: [] };
+  let found: Inspection = {
+    ...NO_IDS,
+    version: "",
+    members: [],
+    isAuthEnabled: false,
+    corrections: [],
+    refusals: [],
+  };
   try {
     refuseUnfinishedRestore(dir.path);
     const path = join(dir.snap, "db");
@@ -92,7 +101,8 @@ async function inspect(
     const { nodeId: memberId, clusterId } = log.metadata;
     const stored = state.members.roster();
     const { version } = state.members;
-    found = { ...found, memberId, clusterId, version, members: stored.members };
+    const isAuthEnabled = state.auth.isEnabled;
+    found = { ...found, memberId, clusterId, version, members: stored.members, isAuthEnabled };
     const recorded = await readRecord(io, dir);
     if (recorded !== undefined) throw new DamagedError(recorded);
     refuseVersions(state, config);

@@ -6,6 +6,7 @@ import { SEE_GUIDE } from "../../../state/cluster/index.ts";
 import { HelpRequest } from "../../../server/config/index.ts";
 import { inspectDirectory } from "../../../server/data-dir/index.ts";
 import { checkCertificates } from "./certificates.ts";
+import { checkClients } from "./clients.ts";
 import { checkCluster } from "./cluster.ts";
 import { checkDirectory } from "./directory.ts";
 import { type Finding, isStop, stopsOf } from "./findings.ts";
@@ -48,6 +49,9 @@ export async function preflight(
     const directory = await inspectDirectory(config);
     report("directory", await checkDirectory(config, directory).catch(stopsOf));
     report("cluster", await checkCluster(config, directory).catch(stopsOf));
+    // A member that joins cannot tell whether its cluster has users.
+    if (directory?.isAuthEnabled ?? config.initialClusterState === "existing")
+      report("clients", checkClients(config.auth.token));
   }
   const verdict = canMove ? "can move" : 'cannot move yet: fix each "stop", and check again';
   print(`\nThis member ${verdict}; ${SEE_GUIDE}\n`);

@@ -6,7 +6,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { freePort, freshDir, spawnMember } from "../../../../test/lib/processes.ts";
+import { freePort, freshDir, spawnMember, startMember } from "../../../../test/lib/processes.ts";
 import { selfSign } from "../../../wire/x509/index.ts";
 import { preflight } from "./main.ts";
 
@@ -134,6 +134,28 @@ test("a running member must not stop while the majority needs it; files stay as 
   assert.match(await check(withoutLog), /^1 .*stop .* is ahead of the log.*--wal-dir is wrong/s);
   writeFileSync(join(dir, "member/snap/db"), "damaged".repeat(4096));
   assert.match(await checkFirst(), /^1 .*directory\n +stop/s);
+});
+
+test("with users, the clients that etcd's newer checks break are named", async (t) => {
+  const member = await startMember("quord", { flags: ["--bcrypt-cost=4"] });
+  t.after(() => member.kill());
+  const flags = [`--data-dir=${member.dir}`];
+  assert.doesNotMatch(await check(flags), /Patroni/);
+  const post = (path: string, body: object): Promise<Response> =>
+    fetch(`http://${member.endpoint}/v3/auth/${path}`, {
+      method: "POST",
+      body: JSON.stringify(body),
+    });
+  await post("user/add", { name: "root", password: "secret" });
+  await post("user/grant", { user: "root", role: "root" });
+  await post("enable", {});
+  await member.stop();
+  assert.match(await check(flags), /^0 .*clients\n +note .*Patroni(?!.*jetcd)/s);
+  const key = join(freshDir(), "key");
+  writeFileSync(key, "secret");
+  const jwt = `--auth-token=jwt,sign-method=HS256,priv-key=${key}`;
+  assert.match(await check([...flags, jwt]), /^0 .*note +jetcd/s);
+  assert.match(await check(await joining(t, "3.5")), /Patroni/);
 });
 
 test("a members file is read, and its line gives the URLs that are checked", async () => {
