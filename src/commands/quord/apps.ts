@@ -1,6 +1,7 @@
 import { systemErrorText } from "../../common/base/index.ts";
 import {
   type Advice,
+  adviceText,
   boolFlag,
   calledName,
   type Command,
@@ -17,6 +18,7 @@ import {
   usageAdvice,
 } from "../../common/command-line/index.ts";
 import { errorText, isForPerson } from "./terminal/audience.ts";
+import { consulAdvice } from "./terminal/consul-flags.ts";
 
 /** The next steps after failures that all these commands can have, by a part of the error. */
 const NEXT_STEPS = {
@@ -78,6 +80,12 @@ function withAllCommands(root: Command<Output>): Command<Output> {
 /** Explains a failure if a person is reading, and returns whether it did. */
 function explain(failure: Failure, stderr: Output): boolean {
   const { message, unknownWord, argv } = failure;
+  // Such a command line often comes from a unit or a container, so a log gets this advice, too.
+  const consul = failure.isUsage ? consulAdvice(argv) : undefined;
+  if (consul !== undefined) {
+    stderr.write(adviceText("Error", consul, { out: process.stderr, env: process.env }));
+    return true;
+  }
   if ((message === "" && unknownWord === undefined) || !isForPerson(argv, [])) return false;
   const steps = Object.entries(NEXT_STEPS).flatMap(([part, step]) =>
     message.includes(part) ? [step] : [],

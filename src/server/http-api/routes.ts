@@ -1,6 +1,4 @@
-import { keyToBytes } from "../../common/base/index.ts";
 import type { RequestHead } from "../grpc-and-json/index.ts";
-import { Problem, shown } from "./calls/problem.ts";
 import { findRevision, listChanges, listDifferences } from "./handlers/history.ts";
 import { deleteKey, deletePrefix, getKey, putKey } from "./handlers/keys.ts";
 import { listKeys } from "./handlers/listing.ts";
@@ -16,6 +14,7 @@ import type { Handler } from "./handlers/request.ts";
 import { makeRollback, showRollback } from "./handlers/rollback.ts";
 import { deregister, findService, listServices, register } from "./handlers/services.ts";
 import { watchKeys } from "./handlers/watch.ts";
+import { unknownPath } from "./unknown-path.ts";
 
 export interface Operation {
   readonly handler: Handler;
@@ -123,11 +122,7 @@ export function route(head: RequestHead): { operations: Operations; parts: Uint8
   const { path, variables } = templateOf(rawPath);
   const operations = ROUTES[path];
   if (operations !== undefined) return { operations, parts: variables.map(unescapeBytes) };
-  const unknown = shown(keyToBytes(rawPath));
-  const advice = /^\/v1\/kv(?:\/|$)/.test(rawPath)
-    ? "in place of Consul's /v1/kv/, use /v1/keys/KEY for a value and /v1/keys?prefix=PREFIX for a list"
-    : "/v1/openapi.json describes all paths";
-  throw new Problem(404, `there is no path ${unknown}; ${advice}`);
+  throw unknownPath(rawPath);
 }
 
 /** Splits a path into its template, as `ROUTES` spells it, and its variable parts. */
