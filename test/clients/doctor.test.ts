@@ -22,6 +22,7 @@ import { inWaves } from "../lib/waves.ts";
 
 const PATIENT = ["--command-timeout=60s", "--dial-timeout=60s"];
 const DAY_MS = 86_400_000;
+const THREE_UNREACHED = Array(3).fill("note advertised-url").join(", ");
 
 const ctl = (endpoint: string, ...words: string[]) =>
   runCtl([`--endpoints=${endpoint}`, ...PATIENT, ...words]);
@@ -263,9 +264,11 @@ async function checkWays(kind: Kind, t: TestContext): Promise<void> {
   for (const endpoint of [tunnel, ...indirect]) {
     await eventually(async () => {
       const { brief, verdict, text } = await doctor(endpoint, "--user=u:p");
-      assert.deepEqual([brief, verdict === "unknown"], ["", false], text);
-      if (endpoint === tunnel)
-        assert.match(text, /The state of m1","cause":"the cluster says that it runs/);
+      assert.match(brief, /^(note advertised-url(, )?)*$/, text);
+      assert.notEqual(verdict, "unknown", text);
+      if (endpoint !== tunnel) return;
+      assert.equal(brief, THREE_UNREACHED);
+      assert.match(text, /The state of m1","cause":"the cluster says that it runs/);
     });
   }
   if (kind === "etcd") {
@@ -276,7 +279,7 @@ async function checkWays(kind: Kind, t: TestContext): Promise<void> {
   for (const endpoint of kind === "quord" ? [tunnel, ...indirect] : [tunnel]) {
     await eventually(async () => {
       const { brief, text } = await doctor(endpoint, "--user=u:p");
-      assert.equal(brief, "warning member", text);
+      assert.equal(brief, "warning member, note advertised-url, note advertised-url", text);
       assert.match(text, /"m2 is down/);
     });
   }
@@ -289,11 +292,11 @@ async function checkUrls(kind: Kind, t: TestContext): Promise<void> {
   ]);
   await eventually(async () => {
     const { brief, unchecked } = await doctor(members[0].endpoint);
-    assert.deepEqual([brief, unchecked], ["", []]);
+    assert.deepEqual([brief, unchecked], [THREE_UNREACHED, []]);
   });
   await eventually(async () => {
     const { brief } = await doctor(`${members[0].endpoint},${unreachable(members[1].endpoint)}`);
-    assert.equal(brief, "warning endpoint", "the user's own endpoint must work");
+    assert.equal(brief, `warning endpoint, ${THREE_UNREACHED}`, "the user's endpoint must work");
   });
   const top = await ctl(members[0].endpoint, "top", "--count=1", "--interval=100ms", "-w", "json");
   const { members: rows } = JSON.parse(String(top.out)) as Report;

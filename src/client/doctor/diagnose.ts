@@ -1,4 +1,5 @@
 import type { Examination, ExaminedMember } from "./examine.ts";
+import { advertised } from "./rules/advertised.ts";
 import { AFTER_QUORUM } from "./rules/advice.ts";
 import { type BackupReport, backupReport, backups } from "./rules/backup.ts";
 import { certificates } from "./rules/certificates.ts";
@@ -59,6 +60,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   learners,
   replicas,
   versions,
+  advertised,
   origins,
 ];
 

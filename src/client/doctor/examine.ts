@@ -57,6 +57,8 @@ export interface ExaminedMember extends Reading, Situated {
   readonly peers?: readonly bigint[] | undefined;
   /** Set if a member that has answered lists this one as a replica. */
   readonly replica?: ReplicaFacts | undefined;
+  /** Its advertised client URLs that do not lead to the cluster; see `triesAdvertised`. */
+  readonly unreachedUrls?: readonly FailedEndpoint[] | undefined;
   /** Whether its client port lets the scripts of all web pages read its answers. */
   readonly allowsAllOrigins?: boolean;
   /** Whether this client has shown it a token, or a certificate that it has asked for. */
@@ -85,6 +87,8 @@ export interface ExamineOptions {
   readonly tls: ClientTls | undefined;
   /** If set, neither metrics nor certificates are read, and this text is given as the reason. */
   readonly metricsRefusal?: string | undefined;
+  /** Whether to call all advertised client URLs. One that drops packets costs a timeout. */
+  readonly triesAdvertised?: boolean;
 }
 
 /**
@@ -94,18 +98,23 @@ export interface ExamineOptions {
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
   const { readings, failedEndpoints: failed, givenEndpoints } = await survey.look();
   const situate = (each: Reading | FailedEndpoint) => situationAt(each, survey, options);
-  const [results, situations, enforcements, resources, failedEndpoints] = await Promise.all([
-    Promise.all(readings.map((each) => examineMember(each, survey, options))),
-    Promise.all(readings.map(situate)),
-    Promise.all(readings.map((each) => enforcementOf(each, survey))),
-    Promise.all(readings.map((each) => survey.resources(each))),
-    Promise.all(failed.map(async (each) => Object.assign(each, await situate(each)))),
-  ]);
+  const [results, situations, enforcements, resources, unreached, failedEndpoints] =
+    await Promise.all([
+      Promise.all(readings.map((each) => examineMember(each, survey, options))),
+      Promise.all(readings.map(situate)),
+      Promise.all(readings.map((each) => enforcementOf(each, survey))),
+      Promise.all(readings.map((each) => survey.resources(each))),
+      Promise.all(
+        options.triesAdvertised ? readings.map((each) => survey.unreachedUrls(each)) : [],
+      ),
+      Promise.all(failed.map(async (each) => Object.assign(each, await situate(each)))),
+    ]);
   const reported = results.flatMap(({ connections }) => connections);
   const members = results.map(({ member }, at) =>
     Object.assign(member, situations[at], {
       enforcement: enforcements[at],
       resources: resources[at],
+      unreachedUrls: unreached[at],
       peers: reported.find(({ memberId }) => memberId === member.id)?.peers,
       replica: replicaFacts(member, reported),
     }),

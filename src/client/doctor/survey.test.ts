@@ -60,3 +60,32 @@ test("a member without a usable URL is read at the balancer that has led to it b
   const { readings } = await survey.look().finally(() => client.close());
   assert.equal(readings[2]!.error?.kind, "stranger");
 });
+
+test("an advertised URL is tried without credentials, and may lead to any member", async () => {
+  const clientURLs = ["http://balancer:1", "http://foreign:1", "http://closed:1"];
+  const signedInAt = new Set<string>();
+  const answerOf = (endpoint: string, path: string): Uint8Array => {
+    if (path.endsWith("/Authenticate")) {
+      signedInAt.add(endpoint);
+      return encodeMessage(api.AuthenticateResponse, { token: "token" });
+    }
+    if (path.endsWith("/MemberList"))
+      return encodeMessage(api.MemberListResponse, { members: [{ ID: 1n, clientURLs }] });
+    const memberId = endpoint === "tunnel:1" ? 1n : 2n;
+    const clusterId = endpoint === "http://foreign:1" ? 2n : 1n;
+    return encodeMessage(api.StatusResponse, { header: { memberId, clusterId } });
+  };
+  const dial = async (endpoint: string): Promise<FakeConnection> => {
+    if (endpoint === "http://closed:1") throw new StatusError(CODE.unavailable, "refused");
+    return new FakeConnection({ unary: (path) => answerOf(endpoint, path) });
+  };
+  const client = fakeClient({}, { endpoints: ["tunnel:1"], dial, username: "u", password: "p" });
+  const survey = new Survey(client, { timeoutMs: 60_000, tls: undefined });
+  const { readings } = await survey.look();
+  const unreached = await survey.unreachedUrls(readings[0]!).finally(() => client.close());
+  assert.deepEqual(
+    unreached.map(({ endpoint, error }) => `${endpoint} ${error.kind}`),
+    ["http://foreign:1 stranger", "http://closed:1 down"],
+  );
+  assert.deepEqual([...signedInAt], ["tunnel:1"]);
+});

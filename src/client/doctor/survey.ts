@@ -101,6 +101,7 @@ export class Survey {
   readonly timeoutMs: number;
   readonly #model: Client;
   readonly #connections: MemberConnections;
+  readonly #anonymous: MemberConnections;
   readonly #wholeCluster: boolean;
   readonly #tls: ClientTls | undefined;
   /**
@@ -122,7 +123,11 @@ export class Survey {
     // waiting.
     const changes = { lookUp: undefined, onFailedAttempt: undefined, leaderlessMs: Infinity };
     this.#connections = new MemberConnections(model, changes);
-    model.closed.addEventListener("abort", () => this.#connections.close());
+    this.#anonymous = new MemberConnections(model, { ...changes, ...NO_CREDENTIALS });
+    model.closed.addEventListener("abort", () => {
+      this.#connections.close();
+      this.#anonymous.close();
+    });
   }
 
   /** Finds the members. Returns those of the user's endpoints that have not answered. */
@@ -180,6 +185,24 @@ export class Survey {
     const answer = status && (await this.ask(endpoint, insight.holders, {}));
     if (answer instanceof StatusError || answer?.header?.memberId !== id) return undefined;
     return answer.resources;
+  }
+
+  /**
+   * The advertised client URLs of a member that do not lead to its cluster from here. Another
+   * member may answer, since all may advertise one load balancer. A wrong URL may lead to anybody,
+   * so these calls carry no password or token.
+   */
+  async unreachedUrls({ id, endpoint, status, error }: Reading): Promise<FailedEndpoint[]> {
+    const urls = (this.#advertised.get(id) ?? []).filter((url) => this.#mayCall(url));
+    if (error?.kind === "down" && urls.includes(endpoint)) return [{ endpoint, error }];
+    if (status === undefined) return [];
+    const tried = urls.filter((url) => !isSame(url, endpoint));
+    const answers = await Promise.all(tried.map((url) => this.#ask(url, this.#anonymous)));
+    return answers.flatMap((answer) => {
+      if ("error" in answer) return ["down", "tls"].includes(answer.error.kind) ? answer : [];
+      const isForeign = answer.status.header.clusterId !== status.header.clusterId;
+      return isForeign ? { endpoint: answer.endpoint, error: FOREIGN } : [];
+    });
   }
 
   /** Calls one member. Resolves with the error if the call fails. */
@@ -288,8 +311,8 @@ export class Survey {
     return bestOf([Promise.resolve(first), ...urls.map(read)]);
   }
 
-  #ask(endpoint: string): Promise<Answer> {
-    return this.#call(endpoint, maintenance.status).then(
+  #ask(endpoint: string, connections: MemberConnections = this.#connections): Promise<Answer> {
+    return connections.call(endpoint, maintenance.status, {}, this.timeoutMs).then(
       (status) => ({ endpoint, status }),
       (error: unknown) => ({ endpoint, error: endpointErrorOf(asStatusError(error)) }),
     );
@@ -364,6 +387,13 @@ export const hasLeader = ({ status }: Reading): boolean => (status?.leader ?? 0n
 /** A learner never campaigns, so it still names its last leader after that one is gone. */
 export const isVoterWithLeader = (member: Reading): boolean =>
   !member.isLearner && hasLeader(member);
+
+const NO_CREDENTIALS = {
+  username: undefined,
+  password: undefined,
+  token: undefined,
+  askCredentials: undefined,
+};
 
 const UNSTARTED: EndpointError = { kind: "unstarted", reason: "has not started yet" };
 const PLAIN: EndpointError = {

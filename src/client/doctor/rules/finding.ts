@@ -24,6 +24,7 @@ export type Check =
   | "leader"
   | "member"
   | "endpoint"
+  | "advertised-url"
   | "clusters"
   | "backup"
   | "lag"

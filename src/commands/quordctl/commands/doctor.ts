@@ -31,7 +31,8 @@ quordctl doctor --write-out=json`,
     const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
     const tls = (await ctl.connection()).tls?.current();
     const timeoutMs = ctl.flags["command-timeout"];
-    const look = () => examine(new Survey(client, { timeoutMs, tls }), { tls });
+    const look = () =>
+      examine(new Survey(client, { timeoutMs, tls }), { tls, triesAdvertised: true });
     let examination = await look();
     // Try once more: a load balancer may have chosen the one member that is down or empty.
     const isSilent = examination.failedEndpoints.every(({ error }) =>
