@@ -71,6 +71,7 @@ const WITH_PROGRAMS: readonly string[] = [
   "test/reliability/waits/names.test.ts",
   "test/security/policies/guide.test.ts",
   "test/security/users/advisories.test.ts",
+  "test/security/users/lost-password.test.ts",
   "test/security/users/methods.test.ts",
   "test/security/users/password-bytes.test.ts",
   "tools/mutants/mutants.test.ts",

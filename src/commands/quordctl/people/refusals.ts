@@ -33,6 +33,7 @@ const ACCESS: readonly Row[] = [
     [
       "The user's name or the password is wrong.",
       'Write only --user NAME to be asked for the password. An administrator can set a new one with "quordctl user passwd".',
+      "If root's password is lost, docs/guides/recovery.md says how to reset it at a member.",
     ],
   ],
   [
