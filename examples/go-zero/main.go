@@ -3,6 +3,7 @@ package main
 
 import (
 	"encoding/json"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"slices"
@@ -64,7 +65,9 @@ func main() {
 	// The publisher registers again after a lost lease, and deregisters on SIGTERM and SIGINT.
 	self, err := json.Marshal(record{Addr: net.JoinHostPort(c.Host, strconv.Itoa(c.Port))})
 	logx.Must(err)
-	logx.Must(discov.NewPublisher(endpoints, "services/greeter", string(self)).KeepAlive())
+	// Without an id, it adds a second record when its watch fails, and leaves the first one behind.
+	id := discov.WithId(rand.Int64())
+	logx.Must(discov.NewPublisher(endpoints, "services/greeter", string(self), id).KeepAlive())
 	server.Start()
 }
 

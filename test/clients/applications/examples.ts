@@ -36,6 +36,7 @@ const SCENARIOS: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> =
   "the leases are lost": revokeLeases,
   "the leader is killed": killLeader,
   "the cluster is down, and compacts a change before the instances return": missChange,
+  "no instance keeps taking leases": countLeases,
 };
 
 export async function checkExamples(identity: Identity): Promise<void> {
@@ -179,10 +180,17 @@ async function missChange({ cluster, instances }: Fixture): Promise<void> {
   for (const instance of instances) await instance.shows("greeting", "missed");
 }
 
+/** A client that registers again in a loop looks healthy, but takes a lease each second. */
+async function countLeases({ cluster }: Fixture): Promise<void> {
+  await sleep(EXPIRY_MS);
+  const { root } = await cluster.leader();
+  const { leases } = await root.call(Lease.method.leaseLeases, {});
+  // go-zero keeps its old lease after a failed watch, and Java's example takes one for each token.
+  assert.ok(leases.length <= 3 * EXAMPLES.length, `${leases.length} leases`);
+}
+
 /** The history tells a deregistration from an expiry, which has no author. */
 async function terminate({ cluster, instances }: Fixture): Promise<void> {
-  // Leases that were given up in the outage expire first.
-  await sleep(EXPIRY_MS);
   const records = await leasedRecords(cluster);
   assert.equal(records.length, EXAMPLES.length);
   for (const instance of instances) instance.signal("SIGTERM");
