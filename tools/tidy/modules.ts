@@ -121,6 +121,7 @@ const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports:
         "base timers points proto http1 grpc properties policy core recipes history directory policies grpc-and-json process",
+      types: "key-files",
       folders: "backends calls handlers",
     },
     bootstrap: { kind: "edge", imports: "*" },

@@ -74,6 +74,7 @@ function propertiesContract(target: () => Target): void {
     for (const [key, value, cause] of [
       ["a.0049", "other", /both set/],
       ["z", "x".repeat(140_000), /over 128 KiB/],
+      ["z", `["${"x".repeat(40_000)}"]`, /over 32 KiB/],
       ["z".repeat(900), `[${"1,".repeat(2000)}1]`, /over 1 MiB/],
     ] as const) {
       await api.put(`keys/whole/${key}`, value);

@@ -17,21 +17,25 @@ export interface Property {
 export class PropertyError extends Error {}
 
 /**
- * The properties of keys, whose names lack the prefix. They are made on demand, so a caller can work
- * in slices. Throws `PropertyError` for bytes that are not UTF-8, for a name that is empty or too
- * long, and if two keys give one property different values.
- *
- * A caller that passes its keys in several calls passes the same `taken` to each.
+ * The properties of keys, whose names lack the prefix. Throws `PropertyError` for bytes that are not
+ * UTF-8, for a name that is empty or too long, and if two keys give one property different values.
  */
-export function* propertiesOf(
-  entries: Iterable<Entry>,
-  taken = new Map<string, { readonly key: string; readonly value: string }>(),
-): Generator<Property, void> {
+export function propertiesOf(entries: readonly Entry[]): Property[] {
+  return [...propertiesInSteps(entries)].filter((step) => typeof step !== "number");
+}
+
+/** A property, or the number of bytes that were read without making one. */
+type Step = Property | number;
+
+/** As `propertiesOf`, for a caller that works in slices. The longest step checks one value. */
+export function* propertiesInSteps(entries: readonly Entry[]): Generator<Step, void> {
+  const taken = new Map<string, { readonly key: string; readonly value: string }>();
   for (const entry of entries) {
     const refuse = (problem: string): never => {
       throw new PropertyError(`the key ${quoteBytes(entry.name)} ${problem}`);
     };
     const [key, text] = [bytesToAnyText(entry.name), bytesToAnyText(entry.value)];
+    yield entry.name.length + entry.value.length;
     // Such a key only marks a folder.
     if (text === "" && (key === "" || key.endsWith("/"))) continue;
     const tooLong = `makes a name of over ${NAME_CHARACTERS_MAX} characters`;
@@ -39,13 +43,18 @@ export function* propertiesOf(
     if (!key.isWellFormed() || !text.isWellFormed()) refuse("or its value is not UTF-8");
     const ownName = propertyName(key) || refuse("has no name below the prefix");
     const read = isStructured(key, text) ? propertiesInJson : propertiesInText;
-    for (const { name, value } of read(ownName, text)) {
+    for (const step of read(ownName, text)) {
+      if (typeof step === "number") {
+        yield step;
+        continue;
+      }
+      const { name, value } = step;
       if (name.length > NAME_CHARACTERS_MAX) refuse(tooLong);
       const other = taken.get(name);
-      if (other?.value === value) continue;
-      if (other) refuse(`and the key ${quoteText(other.key)} both set ${quoteText(name)}`);
+      if (other && other.value !== value)
+        refuse(`and the key ${quoteText(other.key)} both set ${quoteText(name)}`);
       taken.set(name, { key, value });
-      yield { name, value };
+      yield other ? name.length : step;
     }
   }
 }
@@ -84,11 +93,12 @@ function* propertiesInText(name: string, value: string): Generator<Property, voi
  * Flattens valid JSON as Spring flattens YAML: null and an empty list are empty values, and an empty
  * map is nothing. It reads the tokens itself, since `JSON.parse` would round long numbers.
  */
-function* propertiesInJson(root: string, json: string): Generator<Property, void> {
+function* propertiesInJson(root: string, json: string): Generator<Step, void> {
   const open: { readonly name: string; readonly isList: boolean; items: number }[] = [];
   /** The name of the next value; undefined if a list or a map has yet to give it. */
   let name: string | undefined = root;
   for (const [, token = ""] of json.matchAll(JSON_TOKEN)) {
+    yield token.length;
     const parent = open.at(-1)!;
     if (token === "]" || token === "}") {
       if (parent.isList && parent.items === 0) yield { name: parent.name, value: "" };

@@ -6,6 +6,12 @@
  * In reading order: `names.ts` spells and compares names, `from-keys.ts` makes the properties, and
  * `write.ts` writes them as a `.properties` file.
  */
-export { isStructured, type Property, PropertyError, propertiesOf } from "./from-keys.ts";
+export {
+  isStructured,
+  type Property,
+  PropertyError,
+  propertiesInSteps,
+  propertiesOf,
+} from "./from-keys.ts";
 export { overlay, propertyName, relaxedName, segmentsOf } from "./names.ts";
 export { propertyLine, writeProperties } from "./write.ts";

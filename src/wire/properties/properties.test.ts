@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parse } from "dot-properties";
 import { anyTextToBytes } from "../../common/base/index.ts";
-import { overlay, writeProperties } from "./index.ts";
+import { overlay, propertiesInSteps, writeProperties } from "./index.ts";
 
 function linesOf(keys: Readonly<Record<string, string>>): string[] {
   const entries = Object.entries(keys).map(([name, value]) => ({
@@ -53,6 +53,11 @@ test("a key that cannot become a property is named", () => {
     [{ a: "[".repeat(400) + "]".repeat(400) }, /over 1024 characters/],
   ] as const)
     assert.throws(() => linesOf(keys), cause);
+});
+
+test("a long list is read in many steps, even if it sets no property", () => {
+  const entry = { name: anyTextToBytes("a"), value: anyTextToBytes(`[${"{},".repeat(500)}{}]`) };
+  assert.ok([...propertiesInSteps([entry])].length > 500);
 });
 
 test("a later layer replaces a list whole, a name in any spelling, and a map by members", () => {

@@ -10,7 +10,7 @@ const ESCAPED_IN_VALUE = /[^ -~]|\\|^ | $/g;
 
 /** The lines of a `.properties` file, without line feeds. Throws as `propertiesOf` does. */
 export function writeProperties(entries: readonly Entry[]): string[] {
-  return Array.from(propertiesOf(entries), (property) => [...propertyLine(property)].join(""));
+  return propertiesOf(entries).map((property) => [...propertyLine(property)].join(""));
 }
 
 /**

@@ -26,7 +26,7 @@ export interface Framework {
  * in `logging.level.com.example.Cart`. Its variable for JSON keeps them.
  */
 const spring: Framework = {
-  settingsOf: (entries, naming) => [...propertiesOf(allowedOf(entries, naming))],
+  settingsOf: (entries, naming) => propertiesOf(allowedOf(entries, naming)),
   environmentOf(layers) {
     const settings = Object.fromEntries(overlay(layers).map(({ name, value }) => [name, value]));
     return new Map([["SPRING_APPLICATION_JSON", JSON.stringify(settings)]]);
@@ -36,7 +36,7 @@ const spring: Framework = {
 /** By the rule of MicroProfile Config, `%dev.hosts[0]` is `_DEV_HOSTS_0_`. */
 const quarkus: Framework = {
   settingsOf(entries, naming) {
-    const properties = [...propertiesOf(allowedOf(entries.map(asQuarkusNests), naming))];
+    const properties = propertiesOf(allowedOf(entries.map(asQuarkusNests), naming));
     const flat = properties.map(({ name, value }) => ({
       name: anyTextToBytes(name),
       value: anyTextToBytes(value),

@@ -5,9 +5,9 @@
  * from the end of the URL. It also asks for `PREFIX/-PROFILE.properties`, and fails on an error other
  * than 404. That key is within the prefix, so the program's user gets no 403.
  */
-import { bytesToKey, textToBytes } from "../../../common/base/index.ts";
-import { PropertyError, propertiesOf, propertyLine } from "../../../wire/properties/index.ts";
-import type { api } from "../../../wire/proto/index.ts";
+import { bytesToKey } from "../../../common/base/index.ts";
+import { PropertyError, propertiesInSteps, propertyLine } from "../../../wire/properties/index.ts";
+import type { Entry } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import { Problem, shown } from "../calls/problem.ts";
 import { bytesOf, Scan } from "../calls/scan.ts";
@@ -17,8 +17,8 @@ import type { ApiRequest } from "./request.ts";
 const FILE_NAME = ".properties";
 /** The file is made before it is sent, so that no program starts with a part. More is refused. */
 const FILE_BYTES_MAX = 1024 * 1024;
-/** A longer value is refused, since a list is checked in one step. */
-const VALUE_BYTES_MAX = 128 * 1024;
+/** A longer value is refused, since it is decoded in one step, and a list is also parsed. */
+const VALUE_KIB_MAX = { text: 128, list: 32 };
 /** What a step costs beside its bytes, in the unit of `SLICE_BYTES`. */
 const STEP_BYTES = 32;
 
@@ -34,35 +34,41 @@ export async function propertiesFile(
   prefix: Uint8Array,
   revision: number,
 ): Promise<Uint8Array> {
-  const pairs = await readAll(new Scan(session, prefixRange(prefix), { revision }), prefix);
-  let file = "";
+  const entries = await readAll(new Scan(session, prefixRange(prefix), { revision }), prefix);
+  // Joining many short texts at the end would be one long step.
+  const file = Buffer.allocUnsafe(FILE_BYTES_MAX);
+  let length = 0;
   const append = ({ text }: Step): void => {
-    file += text;
-    if (file.length > FILE_BYTES_MAX) throw tooLarge(prefix);
+    if (length + text.length > FILE_BYTES_MAX) throw tooLarge(prefix);
+    length += file.write(text, length, "latin1");
   };
   try {
-    await eachInSharedSlices(stepsOf(pairs, prefix), ({ bytes }) => bytes + STEP_BYTES, append);
+    await eachInSharedSlices(stepsOf(entries), ({ bytes }) => bytes + STEP_BYTES, append);
   } catch (error) {
     if (!(error instanceof PropertyError)) throw error;
     throw new Problem(409, `below ${shown(prefix)}, ${error.message}`);
   }
-  if (file === "") throw new Problem(404, `no key below ${shown(prefix)} sets a property`);
-  return textToBytes(file);
+  if (length === 0) throw new Problem(404, `no key below ${shown(prefix)} sets a property`);
+  return Buffer.from(file.subarray(0, length));
 }
 
-async function readAll(scan: Scan, prefix: Uint8Array): Promise<api.KeyValue[]> {
-  const pairs: api.KeyValue[] = [];
+async function readAll(scan: Scan, prefix: Uint8Array): Promise<Entry[]> {
+  const entries: Entry[] = [];
   let bytes = 0;
   while (!scan.isDone) {
     for (const pair of await scan.next()) {
       bytes += bytesOf(pair);
       if (bytes > FILE_BYTES_MAX) throw tooLarge(prefix);
-      if (pair.value.length > VALUE_BYTES_MAX)
-        throw new Problem(409, `the value of ${shown(pair.key)} has over 128 KiB: ${USE_EXPORT}`);
-      pairs.push(pair);
+      const kib = VALUE_KIB_MAX[pair.value[0] === "[".charCodeAt(0) ? "list" : "text"];
+      if (pair.value.length > kib * 1024)
+        throw new Problem(
+          409,
+          `the value of ${shown(pair.key)} has over ${kib} KiB: ${USE_EXPORT}`,
+        );
+      entries.push({ name: pair.key.subarray(prefix.length), value: pair.value });
     }
   }
-  return pairs;
+  return entries;
 }
 
 /** A piece of the file, and the number of bytes that were read or written for it. */
@@ -71,15 +77,14 @@ interface Step {
   readonly bytes: number;
 }
 
-function* stepsOf(pairs: readonly api.KeyValue[], prefix: Uint8Array): Generator<Step, void> {
-  const taken = new Map();
-  for (const { key, value } of pairs) {
-    // A key that sets no property takes time, too.
-    yield { text: "", bytes: key.length + value.length };
-    for (const property of propertiesOf([{ name: key.subarray(prefix.length), value }], taken)) {
-      for (const text of propertyLine(property)) yield { text, bytes: text.length };
-      yield { text: "\n", bytes: 1 };
+function* stepsOf(entries: readonly Entry[]): Generator<Step, void> {
+  for (const step of propertiesInSteps(entries)) {
+    if (typeof step === "number") {
+      yield { text: "", bytes: step };
+      continue;
     }
+    for (const text of propertyLine(step)) yield { text, bytes: text.length };
+    yield { text: "\n", bytes: 1 };
   }
 }
 
