@@ -90,8 +90,10 @@ function* propertiesInText(name: string, value: string): Generator<Property, voi
 }
 
 /**
- * Flattens valid JSON as Spring flattens YAML: null and an empty list are empty values, and an empty
- * map is nothing. It reads the tokens itself, since `JSON.parse` would round long numbers.
+ * Flattens valid JSON as Spring flattens YAML: null and an empty list are empty values. An empty map
+ * sets nothing, since older versions of Spring Boot cannot bind an empty value to a map.
+ *
+ * It reads the tokens itself, since `JSON.parse` would round long numbers.
  */
 function* propertiesInJson(root: string, json: string): Generator<Step, void> {
   const open: { readonly name: string; readonly isList: boolean; items: number }[] = [];

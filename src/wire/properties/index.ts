@@ -4,7 +4,7 @@
  * docs/reference/spring.md has the rules.
  *
  * In reading order: `names.ts` spells and compares names, `from-keys.ts` makes the properties, and
- * `write.ts` writes them as a `.properties` file.
+ * `write.ts` writes them as a `.properties` file or as JSON.
  */
 export {
   isStructured,
@@ -14,4 +14,4 @@ export {
   propertiesOf,
 } from "./from-keys.ts";
 export { overlay, propertyName, relaxedName, segmentsOf } from "./names.ts";
-export { propertyLine, writeProperties } from "./write.ts";
+export { propertiesAsJson, propertyLine, writeProperties } from "./write.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parse } from "dot-properties";
 import { anyTextToBytes } from "../../common/base/index.ts";
-import { overlay, propertiesInSteps, writeProperties } from "./index.ts";
+import { overlay, propertiesAsJson, propertiesInSteps, writeProperties } from "./index.ts";
 
 function linesOf(keys: Readonly<Record<string, string>>): string[] {
   const entries = Object.entries(keys).map(([name, value]) => ({
@@ -53,6 +53,10 @@ test("a key that cannot become a property is named", () => {
     [{ a: "[".repeat(400) + "]".repeat(400) }, /over 1024 characters/],
   ] as const)
     assert.throws(() => linesOf(keys), cause);
+});
+
+test("the JSON for a variable does not depend on the locale", () => {
+  assert.equal(propertiesAsJson([{ name: "a[0]", value: 'é"' }]), '{"a[0]":"\\u00e9\\""}');
 });
 
 test("a long list is read in many steps, even if it sets no property", () => {

@@ -27,5 +27,15 @@ export function* propertyLine({ name, value }: Property): Generator<string, void
 function escaped(character: string): string {
   if (character === "\n") return "\\n";
   if (character > " " && character <= "~") return `\\${character}`;
+  return unicodeEscape(character);
+}
+
+/** Properties as one JSON object in ASCII, since Java decodes variables by the locale. */
+export function propertiesAsJson(properties: readonly Property[]): string {
+  const object = Object.fromEntries(properties.map(({ name, value }) => [name, value]));
+  return JSON.stringify(object).replaceAll(/[^ -~]/g, unicodeEscape);
+}
+
+function unicodeEscape(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }

@@ -144,6 +144,7 @@ function textsOf(pairs: readonly Pair[], reading: Reading): Map<string, string> 
       );
     if (isForSpring && propertyName(key) !== key) say(at, SLASH_IN_NAME);
     if (isForSpring && isStructured(key, value)) say(at, TEXT_AS_JSON);
+    if (/^"[^"]*"$/.test(value)) say(at, "the quotes are part of the value, as in Java");
     if (texts.has(key)) say(at, `${quoteText(key)} is set again, and the last value counts`);
     texts.set(key, value);
   }

@@ -68,6 +68,10 @@ test("what a file cannot decide is refused with --profile, and a warning without
   assert.match(yaml(cloud, "default"), /^a=1\n.* cloud platform/);
 });
 
+test("quotes stay in a value of .properties, with a warning", () => {
+  assert.match(properties('a="x"'), /^a="x"\n.* quotes are part/);
+});
+
 test("GBK is not taken for Latin-1", () => {
   assert.throws(() => readProperties(Buffer.from("613dc4e3bac3", "hex")), /--encoding=gbk/);
   assert.equal(readProperties(Buffer.from("a=Größe", "latin1")).get("a"), "Größe");

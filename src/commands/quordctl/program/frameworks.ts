@@ -10,6 +10,7 @@ import {
 import {
   overlay,
   type Property,
+  propertiesAsJson,
   propertiesOf,
   segmentsOf,
 } from "../../../wire/properties/index.ts";
@@ -28,8 +29,7 @@ export interface Framework {
 const spring: Framework = {
   settingsOf: (entries, naming) => propertiesOf(allowedOf(entries, naming)),
   environmentOf(layers) {
-    const settings = Object.fromEntries(overlay(layers).map(({ name, value }) => [name, value]));
-    return new Map([["SPRING_APPLICATION_JSON", JSON.stringify(settings)]]);
+    return new Map([["SPRING_APPLICATION_JSON", propertiesAsJson(overlay(layers))]]);
   },
 };
 
