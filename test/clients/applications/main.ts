@@ -1,14 +1,18 @@
 /**
- * `npm run suite -- applications [--only REGEXP]`: runs what the manual gives to programs in Java,
- * Go and Python. `--only` chooses parts by name. The first run downloads the examples' libraries.
+ * `npm run suite -- applications [--only REGEXP] [--files FOLDER]`: runs what the manual gives to
+ * programs in Java, Go and Python. `--only` chooses parts by name, and `--files` has more files for
+ * the part `spring-files`. The first run downloads the examples' libraries.
  */
 import { inspect, parseArgs } from "node:util";
 import { runCommand, say } from "../../lib/cluster/command.ts";
 import { checkBalancers, checkFixedTimeouts, checkLostMember } from "./load-balancing.ts";
 import { checkExamples } from "./examples.ts";
 import { checkGuide } from "./guide.ts";
+import { checkSpringFiles } from "./spring-files/check.ts";
 
-const { values } = parseArgs({ options: { only: { type: "string", default: "" } } });
+const { values } = parseArgs({
+  options: { only: { type: "string", default: "" }, files: { type: "string" } },
+});
 
 /** Each part rejects if it finds a fault. */
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
@@ -16,6 +20,7 @@ const PARTS: Readonly<Record<string, () => Promise<void>>> = {
   "examples-certificate": () => checkExamples("certificate"),
   "examples-simple": () => checkExamples("simple"),
   "examples-jwt": () => checkExamples("jwt"),
+  "spring-files": () => checkSpringFiles(values.files),
   "balancers-settings": checkBalancers,
   "balancers-lost-member": checkLostMember,
   "balancers-fixed-timeouts": checkFixedTimeouts,

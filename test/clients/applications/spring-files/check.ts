@@ -1,0 +1,201 @@
+/**
+ * Spring Boot must bind the same values through quord as from a file: by `spring.config.import` with
+ * TLS and a user, from `export`, and under `run`. One JVM binds them all, with the libraries of the
+ * example.
+ */
+import assert from "node:assert/strict";
+import { isUtf8 } from "node:buffer";
+import { globSync, readFileSync } from "node:fs";
+import { basename, extname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { runCtl } from "../../../../src/commands/quordctl/testkit.ts";
+import { ROOT } from "../../../lib/binaries.ts";
+import { say } from "../../../lib/cluster/command.ts";
+import { freshFile } from "../../../lib/daemon.ts";
+import { run } from "../../../lib/processes.ts";
+import { findProgram } from "../../../lib/system-programs.ts";
+import { outputOf, SecureCluster } from "../secure-cluster.ts";
+
+const PASSWORD = "spring-secret";
+const SAMPLES = join(import.meta.dirname, "samples");
+const WAYS = ["spring.config.import", "export", "run"];
+
+type Variables = Readonly<Record<string, string>>;
+/** The values by their names, or the reason for which Spring has refused them. */
+type Bound = Readonly<Record<string, unknown>> | string;
+
+interface Reading {
+  readonly file: string;
+  readonly profile: string;
+  /** The environment of a program that reads the file itself. */
+  readonly direct: Variables;
+  /** An environment for each of `WAYS`; none if quord refuses the file or finds no keys in it. */
+  readonly throughQuord: readonly Variables[];
+  /** What `import` has printed on standard error. */
+  readonly said: string;
+}
+
+/** Checks the samples, and all YAML and `.properties` files below `folder`. */
+export async function checkSpringFiles(folder?: string): Promise<void> {
+  if (findProgram("mvn") === undefined) return console.log("skipped: mvn not found");
+  const files = [...filesIn(SAMPLES), ...(folder === undefined ? [] : filesIn(folder))];
+  await using cluster = await SecureCluster.start(1);
+  await cluster.apply({
+    roles: { shop: { read: ["files/"] } },
+    users: { shop: { roles: ["shop"], passwordFile: freshFile("password", PASSWORD) } },
+  });
+  const readings: Reading[] = [];
+  for (const file of files) {
+    const text = readFileSync(file, "latin1");
+    // Spring would fetch the locations that such a file names.
+    if (/import\W*[:=[]/i.test(text)) {
+      say(`${basename(file)} is left out, since it imports other locations`);
+      continue;
+    }
+    for (const profile of profilesIn(text))
+      readings.push(await store(cluster, { file, profile, prefix: `files/${readings.length}/` }));
+  }
+  const environments = readings.flatMap((one) => [one.direct].concat(one.throughQuord));
+  judge(readings, await bind(cluster, environments));
+}
+
+function filesIn(folder: string): string[] {
+  const names = globSync("**/*.{yaml,yml,properties}", { cwd: folder }).toSorted();
+  assert.ok(names.length > 0, `${folder} has no YAML or .properties files`);
+  return names.map((name) => join(folder, name));
+}
+
+/** `default`, and the first profile of each condition. */
+function profilesIn(text: string): Set<string> {
+  const conditions = text.matchAll(/on-profile\W+(\w[\w-]*)/g);
+  return new Set(["default", ...Array.from(conditions, ([, profile]) => profile!)]);
+}
+
+async function store(
+  cluster: SecureCluster,
+  { file, profile, prefix }: { file: string; profile: string; prefix: string },
+): Promise<Reading> {
+  const endpoint = cluster.endpoints[0]!;
+  const access = [`--certs=${cluster.certs}`, `--endpoints=${endpoint}`, "--command-timeout=1m"];
+  const ctl = (...args: string[]) => runCtl([...access, "--dial-timeout=1m", ...args]);
+  const active = profile === "default" ? {} : { SPRING_PROFILES_ACTIVE: profile };
+  const direct = { SPRING_CONFIG_IMPORT: `file:${copyOf(file)}`, ...active };
+  const { err: said } = await ctl("import", file, `--prefix=${prefix}`, `--profile=${profile}`);
+  const exported = String((await ctl("export", prefix, "--format=properties")).out);
+  if (exported === "") return { file, profile, direct, said, throughQuord: [] };
+  const url = `${endpoint.replace("//", `//shop:${PASSWORD}@`)}/v1/keys/${prefix}.properties`;
+  const line = `run --dial-timeout=1m --for=spring --env=${prefix} printenv SPRING_APPLICATION_JSON`;
+  const throughQuord = [
+    { SPRING_CONFIG_IMPORT: url, ...active },
+    { SPRING_CONFIG_IMPORT: `file:${freshFile("export.properties", exported)}` },
+    { SPRING_APPLICATION_JSON: await cluster.ctl(...line.split(" ")) },
+  ];
+  return { file, profile, direct, said, throughQuord };
+}
+
+/**
+ * A copy of a file, away from the files of its profiles. Spring would read a `.properties` file in
+ * UTF-8 as Latin-1, so that gets escapes.
+ */
+function copyOf(file: string): string {
+  const bytes = readFileSync(file);
+  const text = bytes.toString(isUtf8(bytes) ? "utf8" : "latin1");
+  if (extname(file) !== ".properties") return freshFile("own.yaml", text);
+  const escape = (one: string): string => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return freshFile("own.properties", text.replaceAll(/[\u0080-\uffff]/g, escape));
+}
+
+async function bind(cluster: SecureCluster, environments: readonly Variables[]): Promise<Bound[]> {
+  const [classPath, results] = [freshFile("class-path", ""), freshFile("results.json", "")];
+  await runLong("mvn", [
+    "--quiet",
+    `--file=${join(ROOT, "examples/spring-boot/pom.xml")}`,
+    "dependency:build-classpath",
+    `-Dmdep.outputFile=${classPath}`,
+  ]);
+  await runLong("java", [
+    "-XX:TieredStopAtLevel=1",
+    `--class-path=${readFileSync(classPath, "utf8")}`,
+    ...(await tlsOptions(cluster)),
+    join(import.meta.dirname, "Bind.java"),
+    freshFile("environments.json", JSON.stringify(environments)),
+    results,
+  ]);
+  // From YAML, Spring gets `1.10` as a number, so decimals are compared as numbers.
+  return JSON.parse(readFileSync(results, "utf8"), (_, value) =>
+    typeof value === "string" && /^-?\d+\.\d+(?:E-?\d+)?$/.test(value) ? Number(value) : value,
+  );
+}
+
+/** The first run of Maven downloads the libraries, which can take minutes. */
+async function runLong(program: string, args: readonly string[]): Promise<void> {
+  const { code, stdout, stderr } = await run(program, args, { timeoutMs: 600_000 });
+  assert.equal(code, 0, `${program}: ${stdout}${stderr}`);
+}
+
+/** The certificate names no user, so only the password lets Spring read. */
+async function tlsOptions(cluster: SecureCluster): Promise<string[]> {
+  await cluster.issue("--client=nobody");
+  const keyStore = cluster.cert("java.p12");
+  const own = ["-in", cluster.cert("nobody.crt"), "-inkey", cluster.cert("nobody.key")];
+  await outputOf("openssl", [
+    "pkcs12",
+    "-export",
+    ...own,
+    "-out",
+    keyStore,
+    "-passout",
+    "pass:changeit",
+  ]);
+  const into = ["-keystore", keyStore, "-storepass", "changeit"];
+  await outputOf("keytool", ["-importcert", "-noprompt", "-file", cluster.cert("ca.crt"), ...into]);
+  return ["keyStore", "trustStore"].flatMap((kind) => [
+    `-Djavax.net.ssl.${kind}=${keyStore}`,
+    `-Djavax.net.ssl.${kind}Password=changeit`,
+  ]);
+}
+
+/** `results` has an item for each environment of `readings`, in their order. */
+function judge(readings: readonly Reading[], results: Bound[]): void {
+  const problems: string[] = [];
+  const compared = new Set<string>();
+  let values = 0;
+  for (const { file, profile, throughQuord, said } of readings) {
+    const title = `${basename(file)} with the profile ${profile}`;
+    const direct = results.shift()!;
+    const others = results.splice(0, throughQuord.length);
+    if (typeof direct === "string") {
+      assert.ok(!file.startsWith(SAMPLES), `${title}: ${direct}`);
+      say(`${title} is left out, since Spring refuses it: ${direct.split("\n")[0]}`);
+      continue;
+    }
+    const expected = expectedOf(direct, profile);
+    if (Object.keys(expected).length === 0 && others.length === 0) continue;
+    if (others.length === 0) problems.push(`${title}: quord has no properties: ${said}`);
+    for (const [at, bound] of others.entries())
+      problems.push(...differences(expected, bound).map((one) => `${title}, ${WAYS[at]}: ${one}`));
+    compared.add(file);
+    values += Object.keys(expected).length;
+  }
+  say(`compared ${values} values and lists of ${compared.size} files, in ${WAYS.length} ways`);
+  assert.ok(problems.length === 0, problems.join("\n"));
+}
+
+/** quord stores no conditions, and stores the chosen profile in place of the file's own. */
+function expectedOf(direct: Exclude<Bound, string>, profile: string): Record<string, unknown> {
+  const expected = Object.fromEntries(
+    Object.entries(direct).filter(([name]) => !name.startsWith("spring.config.activate.")),
+  );
+  if (profile !== "default" && "spring.profiles.active" in expected)
+    expected["spring.profiles.active"] = profile;
+  return expected;
+}
+
+function differences(expected: Readonly<Record<string, unknown>>, bound: Bound): string[] {
+  if (typeof bound === "string") return [bound];
+  return Object.keys({ ...expected, ...bound })
+    .filter((name) => !isDeepStrictEqual(expected[name], bound[name]))
+    .map(
+      (name) => `${name} is ${JSON.stringify(bound[name])}, not ${JSON.stringify(expected[name])}`,
+    );
+}
