@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { createWal, nodeFileIo } from "../../storage/disk/index.ts";
+import { createWal, nodeFileIo, openWal } from "../../storage/disk/index.ts";
 import { freshDir, type Member, spawnMember, startMember } from "../../../test/lib/processes.ts";
 import { databasePath } from "./database.ts";
 import { runUtl } from "./testkit.ts";
@@ -75,6 +75,27 @@ test("damage to entries that the database file has loses nothing", async () => {
     assert.equal(keys, 20, err);
     assert.doesNotMatch(err, /Warning/);
   }
+});
+
+test("the later entries are found in all segments, wherever those begin", async () => {
+  const old = await openWal({ directory: join(copyWith(), "member/wal") });
+  // These sizes give a segment to each entry, and to each four puts.
+  for (const segmentBytes of [1, 4096]) {
+    const directory = freshDir();
+    const wal = await createWal({ directory, segmentBytes }, old.metadata);
+    for await (const entries of old.entries()) {
+      for (const entry of entries) {
+        const hardState = { ...old.hardState!, term: entry.term, commit: entry.index };
+        await wal.append({ entries: [entry], hardState, mustSync: true });
+      }
+    }
+    await wal.close();
+    assert.ok(fs.readdirSync(directory).length >= 5, "the log has many segments");
+    const { keys, err } = await restore(killed, `--replay-wal=${directory}`);
+    assert.equal(keys, 20, err);
+    assert.doesNotMatch(err, /Warning/);
+  }
+  await old.wal.close();
 });
 
 test("an unreadable block is damage like any other", async (t) => {

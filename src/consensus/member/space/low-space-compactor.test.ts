@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Cluster, testWith } from "../../../../test/reliability/sim/scripted/cluster.ts";
 import { textToBytes } from "../../../common/base/index.ts";
 import { prefixRange, RPC } from "../../../wire/proto/index.ts";
-import { put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
+import { compact, put, QUOTA_BYTES, QUOTA_FLAG, write } from "./testkit.ts";
 
 const FLAG = "--compact-on-low-space";
 const COMPACTED = "space is short; compacted the oldest revisions";
@@ -52,6 +52,26 @@ spaceTest("keys that fill the store cost no history, until some are deleted", as
   for (const prefix of ["key 2", "key 3"]) {
     await leader.call(RPC.KV.DeleteRange, prefixRange(textToBytes(prefix)));
   }
+  await until(() => !isAlarmed(cluster));
+  assert.equal(await put(leader, "more"), "ok");
+});
+
+spaceTest("a store that fills during a slow compaction recovers after it", async (cluster, t) => {
+  const { leader, sleep, until } = cluster;
+  const { store } = leader.member.state;
+  const olderRead = { isOver: false };
+  const runCompaction = store.runCompaction.bind(store);
+  t.mock.method(store, "runCompaction", function* (...args: Parameters<typeof runCompaction>) {
+    while (!olderRead.isOver) yield "pinned";
+    return yield* runCompaction(...args);
+  });
+  await write(cluster, 2);
+  await compact(leader, false);
+  await write(cluster, 200);
+  await sleep(1000);
+  assert.deepEqual([isAlarmed(cluster), store.compactionsPending], [true, 1]);
+  assert.equal(leader.logged(IN_VAIN).length, 0);
+  olderRead.isOver = true;
   await until(() => !isAlarmed(cluster));
   assert.equal(await put(leader, "more"), "ok");
 });

@@ -86,18 +86,23 @@ for (const way of ["a defragmentation", "the background"]) {
     `nor does one that began after the compaction, and holds up ${way}`,
     async (cluster, t) => {
       const { leader, until } = cluster;
-      await write(cluster, 200);
       const { db, state } = leader.member;
-      // The file must not shrink before the snapshot has begun.
-      const { mock } = t.mock.method(db, "shrink", function* () {});
-      await disarm(leader);
-      await compact(leader, true);
-      const { finish } = await stall(cluster, Snapshot, {});
-      mock.restore();
-      if (way === "a defragmentation") await leader.call(Defragment, {});
-      else assert.equal(await put(leader, "more"), "noSpace");
-      await until(() => state.quota.usedBytes < QUOTA_BYTES / 2);
-      assert.equal(await finish(), CANCELLED);
+      // The background cancels only once for a full file, and must do so again for the next.
+      const rounds = way === "the background" ? 2 : 1;
+      for (let round = 0; round < rounds; round++) {
+        await write(cluster, 200);
+        // The file must not shrink before the snapshot has begun.
+        const { mock } = t.mock.method(db, "shrink", function* () {});
+        await disarm(leader);
+        await compact(leader, true);
+        const { finish } = await stall(cluster, Snapshot, {});
+        mock.restore();
+        if (way === "a defragmentation") await leader.call(Defragment, {});
+        else assert.equal(await put(leader, "more"), "noSpace");
+        await until(() => state.quota.usedBytes < QUOTA_BYTES / 2);
+        assert.equal(await finish(), CANCELLED);
+        await disarm(leader);
+      }
     },
   );
 }

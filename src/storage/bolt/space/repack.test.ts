@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { withSliceOf } from "../../../common/base/testkit.ts";
+import { countOf } from "../node.ts";
+import { finish } from "../testkit.ts";
 import { type LeafSize, nextGroup } from "./repack.ts";
+import { filled, PAGES_MAX } from "./testkit.ts";
 
 /** A digit is a leaf of one page that would gain so many tenths of it; x is being changed. */
 function leavesOf(text: string): (LeafSize | undefined)[] {
@@ -22,3 +26,23 @@ for (const [claim, text, room, expected] of GROUPS) {
     assert.equal(group && text.slice(group.from, group.to), expected);
   });
 }
+
+test("each merge of leaves invalidates the cursors, which would otherwise skip keys", () => {
+  const store = filled(600, 300);
+  store.thin((number) => number % 3 === 0);
+  const { db, source } = store;
+  const bucket = db.bucket("key");
+  const cursor = bucket.cursor();
+  const countLeaves = (): number => countOf(bucket.tree.rootLevel());
+  const leavesAtFirst = countLeaves();
+  let leaves = leavesAtFirst;
+  const betweenSlices = (): void => {
+    if (countLeaves() < leaves) assert.throws(() => cursor.next(), /must be placed again/);
+    leaves = countLeaves();
+    cursor.first();
+  };
+  cursor.first();
+  db.defragment();
+  withSliceOf(1, () => finish(source, db.shrink(PAGES_MAX, "ample"), betweenSlices));
+  assert.ok(leaves < leavesAtFirst, "leaves were merged");
+});
