@@ -1,18 +1,24 @@
 /**
- * quord and etcd on the same files: one directory handed back and forth, snapshots both ways, a
+ * quord and etcd on the same files: random histories in turns (`turns/`), snapshots both ways, a
  * directory and a snapshot written by real etcd, and never two servers on one directory.
  *
- *   npm run suite -- files [--only REGEXP]
+ *   npm run suite -- files [--seed N] [--only REGEXP]
+ *   npm run suite -- files --rounds 5             each etcd gets each directory five times
+ *   npm run suite -- files --quick                has only the first of the random histories
+ *   npm run suite -- files --planted [NAME ...]   etcd finds the bugs of turns/planted.ts
  */
+import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import { peer } from "../../lib/binaries.ts";
 import { freshDir } from "../../lib/processes.ts";
-import { etcdGoesOnAfter, etcdGoesOnAfterToday, REMEDIES } from "./compacted.ts";
-import { handedBackAndForth } from "./handover.ts";
 import { keepsOthersOut } from "./lock.ts";
+import { etcdGoesOnAfter, REMEDIES } from "./mended.ts";
 import { etcdOpensShrunkFile } from "./shrunk.ts";
 import { opensStoredDirectory, readsStoredSnapshot } from "./stored.ts";
 import { snapshotToEtcd, snapshotToQuord } from "./snapshots.ts";
+import { playHistory } from "./turns/history.ts";
+import { findPlants } from "./turns/planted.ts";
+import { MIXED, PROFILES } from "./turns/workload.ts";
 import { bothOpenBumped, etcdOpensMigrated } from "./utl.ts";
 
 interface Check {
@@ -21,23 +27,33 @@ interface Check {
   readonly run: (dir: string) => Promise<void>;
 }
 
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    seed: { type: "string", default: `${Date.now() % 1_000_000}` },
+    rounds: { type: "string", default: "1" },
+    only: { type: "string", default: "" },
+    quick: { type: "boolean", default: false },
+    planted: { type: "boolean", default: false },
+  },
+});
+const [seed, rounds] = [Number(values.seed), Number(values.rounds)];
+assert.ok(Number.isInteger(seed), "--seed takes a whole number");
+assert.ok(rounds >= 1, "--rounds takes a number from 1 on");
+const report = (line: string): void => console.log(`           ${line}`);
+
 const CHECKS: readonly Check[] = [
   { name: "opens a directory that etcd left", needsEtcd: false, run: opensStoredDirectory },
   { name: "reads a snapshot that etcd saved", needsEtcd: false, run: readsStoredSnapshot },
-  {
-    name: "etcd, quord, etcd on one directory under load",
+  ...(values.quick ? [MIXED] : PROFILES).map((profile) => ({
+    name: `quord and etcd take turns with ${profile.name}`,
     needsEtcd: true,
-    run: handedBackAndForth,
-  },
+    run: (dir: string) => playHistory(dir, { profile, seed, rounds, report }),
+  })),
   {
     name: "etcd opens a file that became small by itself",
     needsEtcd: true,
     run: etcdOpensShrunkFile,
-  },
-  {
-    name: "etcd writes to a file that quord compacted",
-    needsEtcd: true,
-    run: etcdGoesOnAfterToday,
   },
   ...Object.entries(REMEDIES).map(([name, remedy]) => ({
     name: `etcd writes to a file of 1.1.0 after ${name}`,
@@ -65,8 +81,7 @@ const CHECKS: readonly Check[] = [
   },
 ];
 
-async function main(): Promise<number> {
-  const { values } = parseArgs({ options: { only: { type: "string", default: "" } } });
+async function runChecks(): Promise<boolean> {
   const checks = CHECKS.filter(({ name }) => new RegExp(values.only).test(name));
   let failed = 0;
   let skipped = 0;
@@ -84,8 +99,11 @@ async function main(): Promise<number> {
       console.log(`FAILED   ${name}: ${error instanceof Error ? error.message : error}`);
     }
   }
-  console.log(`files: ${checks.length} checks, ${failed} failed, ${skipped} skipped`);
-  return failed === 0 ? 0 : 1;
+  console.log(
+    `files: ${checks.length} checks, ${failed} failed, ${skipped} skipped (seed ${seed})`,
+  );
+  return failed === 0 && checks.length > 0;
 }
 
-process.exit(await main());
+const hasPassed = await (values.planted ? findPlants(positionals) : runChecks());
+process.exit(hasPassed ? 0 : 1);

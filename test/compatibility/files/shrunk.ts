@@ -5,10 +5,10 @@ import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { KV, Maintenance } from "../../lib/api.ts";
-import { needPeer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
-import { freePort, run, startMember } from "../../lib/processes.ts";
+import { freePort, startMember } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
+import { checkWithBbolt, databaseOf } from "./database.ts";
 
 const MIB = 1024 * 1024;
 const KEYS = 1200;
@@ -47,16 +47,10 @@ async function contents(client: Client): Promise<unknown> {
   return { hash, hashRevision, keys: kvs.map(({ key }) => Buffer.from(key).toString()) };
 }
 
-async function checkPages(path: string): Promise<void> {
-  const { code, stdout, stderr } = await run(needPeer("bbolt"), ["check", path]);
-  assert.equal(code, 0, `bbolt check: ${stdout}${stderr}`);
-}
-
 export async function etcdOpensShrunkFile(parent: string): Promise<void> {
   const dir = join(parent, "data");
-  const path = join(dir, "member", "snap", "db");
   const ports = { client: await freePort(), peer: await freePort() };
-  const fileBytes = () => statSync(path).size;
+  const fileBytes = () => statSync(databaseOf(dir)).size;
   let member = await startMember("quord", { dir, ports });
   let client = new Client(member.endpoint);
   await fill(client);
@@ -66,12 +60,12 @@ export async function etcdOpensShrunkFile(parent: string): Promise<void> {
   await until(() => fileBytes() <= KILLED_AT_BYTES);
   client.close();
   await member.kill();
-  await checkPages(path);
+  await checkWithBbolt(dir);
 
   member = await startMember("quord", { dir, ports });
   await until(() => fileBytes() <= SMALL_BYTES);
   await member.stop();
-  await checkPages(path);
+  await checkWithBbolt(dir);
 
   member = await startMember("etcd", { dir, ports });
   client = new Client(member.endpoint);
@@ -79,5 +73,5 @@ export async function etcdOpensShrunkFile(parent: string): Promise<void> {
   await client.call(KV.method.put, { key: keyOf(1), value: VALUE });
   client.close();
   await member.stop();
-  await checkPages(path);
+  await checkWithBbolt(dir);
 }

@@ -13,7 +13,8 @@ import { Prng } from "../../../src/common/base/index.ts";
 import { KV, Maintenance } from "../../lib/api.ts";
 import { type Kind, needPeer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
-import { dropDir, freshDir, run, startMember } from "../../lib/processes.ts";
+import { dropDir, freshDir, startMember } from "../../lib/processes.ts";
+import { checkWithBbolt, databaseOf } from "./database.ts";
 import { drawHistory, type Profile, PROFILES, type Step } from "./space-histories.ts";
 
 const RATIO_MAX = 1.1;
@@ -63,8 +64,6 @@ async function play(client: Client, history: readonly Step[]): Promise<void> {
   }
 }
 
-const fileOf = (dir: string): string => join(dir, "member", "snap", "db");
-
 async function hashOf(client: Client): Promise<number> {
   return (await client.call(Maintenance.method.hashKV, {})).hash;
 }
@@ -77,7 +76,7 @@ async function defragment(client: Client, dir: string): Promise<Defragmented> {
     before: Number(before.dbSize),
     promised: Number(before.dbSizeInUse),
     after: Number(after.dbSize),
-    length: statSync(fileOf(dir)).size,
+    length: statSync(databaseOf(dir)).size,
     hash: await hashOf(client),
   };
 }
@@ -89,8 +88,7 @@ async function judge(dir: string, ours: Defragmented, theirs: Defragmented): Pro
   assert.ok(ours.length <= RATIO_MAX * theirs.length, `the file is too long: ${sizes}`);
   const error = Math.abs(ours.after / ours.promised - 1);
   assert.ok(error <= PROMISE_ERROR_MAX, `the size in use was wrong: ${sizes}`);
-  const { code, stdout, stderr } = await run(needPeer("bbolt"), ["check", fileOf(dir)]);
-  assert.equal(code, 0, `bbolt check: ${stdout}${stderr}`);
+  await checkWithBbolt(dir);
   const hashes = [
     ours.hash,
     await serving("quord", dir, hashOf),

@@ -1,4 +1,4 @@
-/** etcd must be able to go on writing and compacting where quord has deleted and compacted. */
+/** etcd must be able to write to a flawed file of quord 1.1.0, after each way of mending it. */
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
@@ -6,8 +6,9 @@ import { Prng } from "../../../src/common/base/index.ts";
 import { KV, Maintenance } from "../../lib/api.ts";
 import { needPeer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
-import { freshDir, run, startMember } from "../../lib/processes.ts";
+import { freshDir, startMember } from "../../lib/processes.ts";
 import { buildOf } from "../releases/releases.ts";
+import { checkWithBbolt, databaseOf, isSafeForEtcd, succeed } from "./database.ts";
 
 /** Each value takes a leaf, so that few keys need many branches. */
 const KEYS = Array.from({ length: 4000 }, (_, number) => Buffer.from(`key/${number}`));
@@ -15,9 +16,7 @@ const VALUE = Buffer.alloc(3700, "v");
 const TXN_OPERATIONS = 100;
 const TODAY = buildOf("today");
 /** The last release that wrote flawed files. */
-const FLAWED = "d201de1a";
-
-const databaseOf = (dir: string): string => join(dir, "member", "snap", "db");
+export const FLAWED = "d201de1a";
 
 /** Runs a server for the time of `work`. Resolves to the hashes before and after it. */
 async function serve(
@@ -62,17 +61,6 @@ async function fillAndThin(client: Client): Promise<void> {
   }
 }
 
-async function succeed(program: string, ...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await run(program, args);
-  assert.equal(code, 0, `${program} ${args.join(" ")}: ${stdout}${stderr}`);
-  return stdout;
-}
-
-async function isSafeForEtcd(dir: string): Promise<boolean> {
-  const report = await succeed(TODAY.quordutl, "verify", dir, "--write-out=json");
-  return JSON.parse(report).database.isSafeForEtcd;
-}
-
 /** etcd replaces a third of the keys before each compaction, and so changes every leaf. */
 async function etcdGoesOn(dir: string, hash: number): Promise<void> {
   assert.ok(await isSafeForEtcd(dir), "verify finds no flaw");
@@ -83,12 +71,8 @@ async function etcdGoesOn(dir: string, hash: number): Promise<void> {
     }
   });
   assert.equal(before, hash);
-  await succeed(needPeer("bbolt"), "check", databaseOf(dir));
+  await checkWithBbolt(dir);
   assert.ok(await isSafeForEtcd(dir), "the rules hold for what bbolt itself writes");
-}
-
-export async function etcdGoesOnAfterToday(dir: string): Promise<void> {
-  await etcdGoesOn(dir, (await serve(TODAY.quord, dir, fillAndThin)).after);
 }
 
 /** Makes the directory `to`, which etcd can write to, of the flawed directory `from`. */
