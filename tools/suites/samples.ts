@@ -12,7 +12,7 @@ export const SAMPLES: readonly string[] = [
   "releases --quick --seed 1",
   "install-check",
   "cases --sample",
-  "files",
+  "files --quick --seed 1",
   "space --seed 1 --mb 8 --only ^20.B.to.100",
   "sim --seeds 10",
   "console --quick --server quord --only ^(safety|keys|folder):",

@@ -41,7 +41,7 @@ export const SUITES: Groups = {
     ["traces", "traces/main.ts", 1, "etcd", "spans that a collector receives"],
     ["bounds", "bounds/main.ts", 10, "etcd, haproxy", "the largest bursts of an ordinary client"],
     ["stories", "story/main.ts", 1, "etcd", "the stories of raft, in etcd's library"],
-    ["files", "files/main.ts", 1, "etcd", "directories and snapshots, both ways"],
+    ["files", "files/main.ts", 5, "etcd, git", "both programs take turns on the same files"],
     ["space", "files/space.ts", 3, "etcd", "file sizes after the same random histories"],
     ["peers", "peer/endpoints.ts", 1, "etcd", "answers of the peer port"],
     ["learner", "peer/learner.ts", 1, "etcd", "a learner follows a cluster of etcd"],
