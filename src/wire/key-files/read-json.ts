@@ -115,6 +115,8 @@ class JsonReader {
   #expected(what: string): never {
     const next = this.#peek();
     this.#source.refusePastedSpace(this.#at);
+    if (this.#source.match(/NaN|-?Infinity/y, this.#at))
+      this.#source.fail(this.#at, "JSON has no NaN or Infinity: put it in quotes");
     const hint = next === "/" || next === "#" ? "; JSON has no comments" : "";
     return this.#source.fail(this.#at, `expected ${what}${next ? hint : ", but the file ends"}`);
   }

@@ -50,6 +50,9 @@ export class Source {
 
   /** Throws `KeyFileError` for an index of the text. */
   fail(at: number, problem: string): never {
+    // No format has such a first line, and each parser would blame something else.
+    if (this.text.startsWith("```"))
+      throw new KeyFileError(`${this.#placeOf(0)}: remove the code fence of Markdown`);
     throw new KeyFileError(`${this.#placeOf(at)}: ${problem}`);
   }
 
