@@ -53,7 +53,6 @@ export class Tracker {
   progress: ProgressMap = EMPTY_MEMBERSHIP.progress;
   readonly votes = new Map<bigint, boolean>();
   readonly limits: InflightLimits;
-  readonly #match = (id: bigint) => this.progress.get(id)?.match;
 
   constructor(limits: InflightLimits) {
     this.limits = limits;
@@ -101,7 +100,7 @@ export class Tracker {
 
   /** The highest index that a quorum has. */
   committed(): number {
-    return committedIndex(this.configuration.voters, this.#match);
+    return committedIndex(this.configuration.voters, (id) => this.progress.get(id)?.match);
   }
 
   /** Whether a quorum has answered since the last check. */
