@@ -27,6 +27,7 @@ export const SAMPLES: readonly string[] = [
   "readme",
   "sim --copies --seeds 30",
   "sim-members --seeds 150",
+  "explore grow shrink grow-snapshot replica file-removal",
   "http --quick --seed 1",
   "history --quick",
   "chains",

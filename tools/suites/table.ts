@@ -68,6 +68,7 @@ export const SUITES: Groups = {
     ["sim-backup", "sim/backup/main.ts", 7, "", "a simulated backup in a failing store"],
     ["sim-members", "sim/members-file/main.ts", 2, "", "simulated clusters that follow a list"],
     ["robustness", "robustness/main.ts", 18, "etcd, curl", "etcd's own tests, with failpoints"],
+    ["explore", "explore/main.ts", 3, "", "every order of a few faults in small clusters"],
     ["crash", "crash/main.ts", 10, "", "kill -9 under load"],
     ["power", "power/main.ts", 20, "root", "1,000 power cuts on ext4, xfs and btrfs"],
     ["faults", "faults/main.ts", 2, "strace", "system calls fail under load"],
