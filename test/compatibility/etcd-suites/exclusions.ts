@@ -7,6 +7,7 @@ const FAILPOINT = "needs a failpoint in the test's own process";
 const DISABLED = "etcd has disabled it";
 const EMBEDS = "embeds etcd without the framework";
 const HASH_CHECK = "calls the hash check inside the server";
+const NO_QUORUM = "reads from a member that has had no quorum since its start";
 const WRONG_DATA = "wants wrong data from a damaged member; quord halts that member";
 const TEN_MIB = "wants ten revisions of 1 MiB in one response; quord ends one after 512 KiB";
 
@@ -23,6 +24,7 @@ export const EXCLUSIONS: Readonly<Record<"e2e" | "integration" | "robustness", R
     TestWatchFragmentEnable: TEN_MIB,
     TestWatchFragmentEnableWithGRPCLimit: TEN_MIB,
     TestWatchFragmentDisableWithGRPCLimit: "wants a watch to fail on that response of 10 MiB",
+    TestDropReadUnderNetworkPartition: "wants a read to fail; quord asks the new leader for it",
     TestRestartRemoved: "wants a removed member to start and then exit; quord refuses the start",
     TestV3CorruptAlarm: WRONG_DATA,
     TestV3CorruptAlarmWithLeaseCorrupted: WRONG_DATA,
@@ -33,6 +35,9 @@ export const EXCLUSIONS: Readonly<Record<"e2e" | "integration" | "robustness", R
     TestCompactHashCheckDetectMultipleCorruption: HASH_CHECK,
     TestPeriodicCheck: HASH_CHECK,
     TestPeriodicCheckDetectsCorruption: HASH_CHECK,
+    TestDetectKvOrderViolation: NO_QUORUM,
+    TestDetectTxnOrderViolation: NO_QUORUM,
+    TestUnresolvableOrderViolation: NO_QUORUM,
     TestFirstCommitNotification: "waits on a channel inside the server",
     TestRemoveMember: "reads the open database inside the server",
     TestMaintenanceSnapshotFromServerClient: "uses the client inside the server",

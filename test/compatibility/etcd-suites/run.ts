@@ -37,12 +37,18 @@ export function folderOf(kind: Kind): string {
 /** Runs tests of a suite that starts commands. Resolves with the output of `go test -v`. */
 export function runSuite(run: SuiteRun): Promise<Finished> {
   const fixtures = moduleFolder("fixtures")!;
+  // The suites look for two files of etcd's checkout by relative paths.
+  const checkout = freshDir();
+  const cwd = join(checkout, "tests", "suite");
+  mkdirSync(cwd, { recursive: true });
+  symlinkSync(fixtures, join(cwd, "../fixtures"));
+  writeFileSync(join(checkout, "etcd.conf.yml.sample"), "name: default\n");
   const argv = [
     [run.suite],
     ["-bin-dir", run.programs, "-bin-last-release", run.lastRelease, "-cert-dir", fixtures],
     ["-test.v", "-test.timeout", `${run.timeoutMs}ms`, "-test.run", run.only],
   ].flat();
-  return runIsolated(argv);
+  return runIsolated(argv, cwd).finally(() => dropDir(checkout));
 }
 
 /**
@@ -51,16 +57,9 @@ export function runSuite(run: SuiteRun): Promise<Finished> {
  */
 export async function runIsolated(
   argv: readonly string[],
+  cwd: string,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<Finished> {
-  const fixtures = moduleFolder("fixtures")!;
-  // The suites look for these files of etcd's checkout by relative paths.
-  const checkout = freshDir();
-  const cwd = join(checkout, "tests", "suite");
-  mkdirSync(cwd, { recursive: true });
-  symlinkSync(fixtures, join(cwd, "../fixtures"));
-  symlinkSync(join(fixtures, "../integration/fixtures-expired"), join(cwd, "fixtures-expired"));
-  writeFileSync(join(checkout, "etcd.conf.yml.sample"), "name: default\n");
   const args = [
     ["--map-root-user", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"],
     ["sh", "-c", 'ip link set lo up && "$@" 2>&1', "sh", ...argv],
@@ -69,6 +68,5 @@ export async function runIsolated(
   const child = spawn("unshare", args, { cwd, env, stdio: ["ignore", "pipe", "inherit"] });
   endWithUs(child);
   const [output, [code]] = await Promise.all([text(child.stdout), once(child, "close")]);
-  dropDir(checkout);
   return { code: code ?? 1, output };
 }

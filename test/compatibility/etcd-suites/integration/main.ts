@@ -10,10 +10,10 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { INTEGRATION_PACKAGES } from "../../../../tools/interop/integration/adaptation.ts";
-import { needPeer, serverProgram } from "../../../lib/binaries.ts";
+import { moduleFolder, needPeer, serverProgram } from "../../../lib/binaries.ts";
 import { buildEditedServer } from "../../../lib/edited-server.ts";
 import { dropDir, freshDir } from "../../../lib/processes.ts";
 import { EXCLUSIONS } from "../exclusions.ts";
@@ -44,6 +44,8 @@ interface Test {
   readonly name: string;
   /** Path of the compiled package. */
   readonly binary: string;
+  /** The folder of the package in etcd's module, from which tests find their certificates. */
+  readonly folder: string;
 }
 
 const { values } = parseArgs({
@@ -63,13 +65,15 @@ if (!/^[1-9]\d*$/.test(values.lanes)) throw new Error("--lanes must be a whole n
 if (values.logs !== undefined) mkdirSync(values.logs, { recursive: true });
 
 const program = serverProgram(values.program);
-const all = Object.keys(INTEGRATION_PACKAGES).map(needPeer).flatMap(testsOf);
+const all = Object.entries(INTEGRATION_PACKAGES).flatMap(testsOf);
 const exclusions = values.excluded ? {} : EXCLUSIONS.integration;
 process.exitCode = (await (values.planted ? findPlants() : runAll(chosenTests()))) ? 0 : 1;
 
-function testsOf(binary: string): Test[] {
+function testsOf([peer, path]: [string, string]): Test[] {
+  const binary = needPeer(peer);
+  const folder = join(moduleFolder("fixtures")!, "..", path);
   const listed = execFileSync(binary, ["-test.list", "."], { encoding: "utf8", stdio: "pipe" });
-  return (listed.match(/^(Test|Example)\w*/gm) ?? []).map((name) => ({ name, binary }));
+  return (listed.match(/^(Test|Example)\w*/gm) ?? []).map((name) => ({ name, binary, folder }));
 }
 
 /** The test with this name, or with this subtest. Throws if there is none, so no list goes stale. */
@@ -116,7 +120,7 @@ async function findPlants(): Promise<boolean> {
 }
 
 /** Prints the verdict. Each test has its own process, so that a panic or a hang ends no other. */
-async function runTest({ name, binary }: Test, server: string): Promise<Verdict> {
+async function runTest({ name, binary, folder }: Test, server: string): Promise<Verdict> {
   const subtests = Object.keys(exclusions).filter((path) => path.startsWith(`${name}/`));
   const argv = [
     [binary, "-test.v", "-test.timeout", TEST_TIMEOUT],
@@ -124,10 +128,10 @@ async function runTest({ name, binary }: Test, server: string): Promise<Verdict>
   ].flat();
   const startedAt = performance.now();
   const dir = freshDir();
-  const { code, output } = await runIsolated(argv, { INTEGRATION_SERVER: server, TMPDIR: dir });
+  const variables = { INTEGRATION_SERVER: server, TMPDIR: dir };
+  const { code, output } = await runIsolated(argv, folder, variables);
   dropDir(dir);
-  if (values.logs !== undefined)
-    writeFileSync(join(values.logs, `${name}.${basename(binary, ".test")}.log`), output);
+  if (values.logs !== undefined) writeFileSync(join(values.logs, `${name}.log`), output);
   const verdict = verdictOf(code, output);
   if (verdict.outcome !== "passed") console.log(withoutLogs(output).slice(0, SHOWN_CHARACTERS));
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);

@@ -17,3 +17,9 @@ test("a panic is not taken for a failed assertion", () => {
   assert.equal(verdictOf(1, STARTED + FAILED).reason, FAILED_ASSERTION);
   assert.equal(verdictOf(2, `${STARTED}${FAILED}panic: nil\n`).reason, "panic: nil");
 });
+
+test("a member's crash fails a test that has not noticed it, but a refused start does not", () => {
+  const withFatal = (msg: string) => `${STARTED}{"level":"fatal","msg":"${msg}"}\n${PASSED}`;
+  assert.equal(verdictOf(0, withFatal("a bug")).outcome, "failed");
+  assert.equal(verdictOf(0, withFatal("discovery failed")).outcome, "passed");
+});
