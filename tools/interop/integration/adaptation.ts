@@ -22,6 +22,8 @@ export const INTEGRATION: Adaptation = {
     { file: CLUSTER, find: "*etcdserver.EtcdServer", replace: "*Process" },
     { file: CLUSTER, find: "*Member) Launch(", replace: "embeddedMember) Launch(" },
     { file: CLUSTER, find: "NewClientV3(m)", replace: "NewClientV3(m.Member)" },
+    // This busy loop would take a core from the members while they elect a leader.
+    { file: CLUSTER, find: "!possibleLead[lead] {", replace: "$& time.Sleep(pollInterval)" },
     // An election timeout of 100 ms is too short for processes that share two cores.
     {
       file: "framework/config/cluster.go",

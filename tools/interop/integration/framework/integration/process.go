@@ -67,8 +67,9 @@ type Process struct {
 	version atomic.Pointer[string]
 	ready   chan struct{}
 	ended   chan struct{}
-	// lastLine may be read after ended is closed.
-	lastLine string
+	// These may be read after ended is closed.
+	lastLine       string
+	hasClosedFiles bool
 }
 
 // Launch starts the member's process. The framework's listeners stay open, and relay to it.
@@ -148,21 +149,18 @@ func (p *Process) follow(log io.Reader) {
 			p.version.Store(&found[1])
 		} else if strings.Contains(line, "ready to serve client requests") {
 			markReady()
+		} else if strings.Contains(line, "closed etcd server") {
+			p.hasClosedFiles = true
 		}
 	}
 }
 
 func (p *Process) MemberID() types.ID           { return types.ID(p.id.Load()) }
+func (p *Process) Lead() uint64                 { return p.leader.Load() }
 func (p *Process) Leader() types.ID             { return types.ID(p.Lead()) }
 func (p *Process) ClusterVersion() *string      { return p.version.Load() }
 func (p *Process) ReadyNotify() <-chan struct{} { return p.ready }
 func (p *Process) StopNotify() <-chan struct{}  { return p.ended }
-
-// Lead pauses, because the framework calls it in a busy loop.
-func (p *Process) Lead() uint64 {
-	time.Sleep(pollInterval)
-	return p.leader.Load()
-}
 
 func (p *Process) Alarm(ctx context.Context, request *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	return ToGRPC(p.member.Client).Maintenance.Alarm(ctx, request)
@@ -182,14 +180,15 @@ func (p *Process) HardStop() {
 		p.command.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-p.ended:
-			return
 		case <-time.After(stopTimeout):
 		}
 	}
 	p.command.Process.Kill()
 	<-p.ended
-	// This skips the framework's check of the data directory, which assumes closed files.
-	p.member.Closed = true
+	if !p.hasClosedFiles {
+		// This skips the framework's check of the data directory, which assumes a clean stop.
+		p.member.Closed = true
+	}
 }
 
 func (p *Process) hasEnded() bool {
