@@ -47,6 +47,7 @@ test("Consul's folders keep their slash, and its flags are counted", () => {
   ];
   const dump = readDump(json(pairs), "consul");
   assert.deepEqual([shown(dump), dump.flagged, dump.lacksValues], [["a/=", "a/b="], 1, false]);
+  assert.equal(readDump(Buffer.from('[{"key": "a", "flags": 0.0}]'), "consul").flagged, 0);
 });
 
 test("a damaged dump is refused", () => {

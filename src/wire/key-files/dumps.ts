@@ -142,7 +142,7 @@ function asExported(pair: Tree): Tree {
 }
 
 function isSet(pair: Tree, name: string): boolean {
-  return (scalar(pair, name) || "0") !== "0";
+  return Number(scalar(pair, name) ?? 0) !== 0;
 }
 
 function entryOf(source: Source, pair: Tree, format: DumpFormat): Entry {
