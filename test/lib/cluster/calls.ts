@@ -3,7 +3,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { Compare_CompareResult, Compare_CompareTarget, CompareSchema, KV, Lease } from "../api.ts";
 import { type Client, pathOf } from "../grpc.ts";
-import type { Answer, Compare, Pair, Request, Write } from "../history/index.ts";
+import type { Answer, Compare, Pair, Read, Request, Step, Write } from "../history/index.ts";
 
 /** Longer than a member's own timeout (7 s), so that the member's error arrives first. */
 export const CALL_MS = 9_000;
@@ -46,11 +46,8 @@ export async function perform(client: Client, request: Request): Promise<Outcome
   }
 }
 
-function range(client: Client, request: Request & { kind: "range" }): Promise<Outcome> {
-  const serializable = request.isSerializable ?? false;
-  const revision = BigInt(request.revision ?? 0);
-  const message = { ...spanOf(request), serializable, revision };
-  return ask(client, KV.method.range, message, ({ header, kvs }) => ({
+function range(client: Client, request: Read): Promise<Outcome> {
+  return ask(client, KV.method.range, rangeOf(request), ({ header, kvs }) => ({
     revision: Number(header!.revision),
     pairs: kvs.map(pairOf),
   }));
@@ -68,7 +65,10 @@ function txn(client: Client, request: Request & { kind: "txn" }): Promise<Outcom
         sum + (response.case === "responseDeleteRange" ? Number(response.value.deleted) : 0),
       0,
     );
-    return { revision: Number(header!.revision), succeeded, deleted };
+    const ranges = responses.flatMap(({ response }) =>
+      response.case === "responseRange" ? [response.value.kvs.map(pairOf)] : [],
+    );
+    return { revision: Number(header!.revision), succeeded, deleted, ranges };
   });
 }
 
@@ -139,6 +139,12 @@ const spanOf = ({ key, end }: { readonly key: string; readonly end?: string }) =
   rangeEnd: endOf(end),
 });
 
+const rangeOf = (read: Read) => ({
+  ...spanOf(read),
+  serializable: read.isSerializable ?? false,
+  revision: BigInt(read.revision ?? 0),
+});
+
 const putOf = ({ key, value, lease }: Write & { kind: "put" }) => ({
   key: bytesOf(key),
   value: bytesOf(value),
@@ -153,10 +159,16 @@ const compareOf = ({ key, modRevision }: Compare) =>
     targetUnion: { case: "modRevision", value: BigInt(modRevision) },
   });
 
-const operationOf = (write: Write) =>
-  write.kind === "put"
-    ? { request: { case: "requestPut" as const, value: putOf(write) } }
-    : { request: { case: "requestDeleteRange" as const, value: spanOf(write) } };
+function operationOf(step: Step) {
+  switch (step.kind) {
+    case "put":
+      return { request: { case: "requestPut" as const, value: putOf(step) } };
+    case "delete":
+      return { request: { case: "requestDeleteRange" as const, value: spanOf(step) } };
+    case "range":
+      return { request: { case: "requestRange" as const, value: rangeOf(step) } };
+  }
+}
 
 interface KeyValue {
   readonly key: Uint8Array;

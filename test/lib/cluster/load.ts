@@ -2,7 +2,15 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import { Prng } from "../../../src/common/base/index.ts";
 import { KV } from "../api.ts";
-import type { Operation, Request } from "../history/index.ts";
+import {
+  type Compare,
+  drawReadOnlyTxn,
+  type Operation,
+  possibleWrites,
+  type Read,
+  type Request,
+  withReads,
+} from "../history/index.ts";
 import { END, type Failure, perform } from "./calls.ts";
 import { Observer } from "./observer.ts";
 import type { Target } from "./node.ts";
@@ -151,7 +159,8 @@ export class Load {
 
   #learn({ request, answer, endedAt }: Operation): void {
     this.revision = Math.max(this.revision, answer!.revision);
-    if (request.kind === "put" || request.kind === "txn") this.acknowledgedAt.push(endedAt!);
+    const mayPut = possibleWrites(request).some(({ kind }) => kind === "put");
+    if (mayPut) this.acknowledgedAt.push(endedAt!);
     if (request.kind === "put") this.#known.set(request.key, answer!.revision);
     if (request.kind === "renew" && answer!.ttlSeconds! <= 0) this.#forgetLease(request);
   }
@@ -165,7 +174,8 @@ export class Load {
   #draw(): Request {
     const dice = this.#prng.below(100);
     if (dice < 45) return this.#put();
-    if (dice < 62) return { kind: "range", key: this.#key() };
+    if (dice < 57) return { kind: "range", key: this.#key() };
+    if (dice < 62) return drawReadOnlyTxn(this.#compare(), this.#prng, () => this.#read());
     if (dice < 72) return { kind: "range", key: this.#key(), isSerializable: true };
     if (dice < 74) return { kind: "range", key: "k/1", end: "k/2" };
     if (dice < 86) return this.#txn();
@@ -186,16 +196,35 @@ export class Load {
     return { kind: "put", key: this.#key(), value: this.#value() };
   }
 
-  /** A transaction that compares with the key's last known revision, which is often out of date. */
-  #txn(): Request {
+  /** Compares with a key's last known revision, which is often out of date. */
+  #compare(): Compare {
     const key = this.#key();
+    return { key, modRevision: this.#known.get(key) ?? 0 };
+  }
+
+  /**
+   * Reads a key or a few in a transaction. It names no revision, because a compacted one makes
+   * members of etcd disagree (etcd #18667).
+   */
+  #read(): Read {
+    if (this.#prng.oneIn(4)) return { kind: "range", key: "k/10", end: "k/11" };
+    return { kind: "range", key: this.#key() };
+  }
+
+  #txn(): Request {
+    const compare = this.#compare();
+    const { key } = compare;
     const value = this.#value();
-    const compares = [{ key, modRevision: this.#known.get(key) ?? 0 }];
     const failure = this.#prng.oneIn(2) ? [] : [{ kind: "put", key: "t", value } as const];
     const put = { kind: "put", key, value: `${value}+` } as const;
     const other = this.#key();
     const more = other === key ? [] : [{ kind: "delete", key: other } as const];
-    return { kind: "txn", compares, success: [put, ...more], failure };
+    return {
+      kind: "txn",
+      compares: [compare],
+      success: withReads([put, ...more], this.#prng, () => this.#read()),
+      failure: withReads(failure, this.#prng, () => this.#read()),
+    };
   }
 
   /** Leases have keys of their own, which nothing else deletes. */

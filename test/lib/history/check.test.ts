@@ -6,7 +6,9 @@ import {
   checkHistory,
   type History,
   type Operation,
+  type Pair,
   type Request,
+  type Step,
   type Watched,
 } from "./index.ts";
 
@@ -160,6 +162,45 @@ test("a transaction that took the wrong branch is reported", () => {
   );
   const log = watch(pair("a", "1", 2), pair("a", "2", 3, 2));
   assert.match(violations([put("a", "1", 2), wrong], log), /asked was/);
+});
+
+const READ = { kind: "range", key: "a" } as const;
+const [OLD, NEW] = [pair("a", "1", 2), pair("a", "2", 3, 2)];
+
+/** A transaction without compares, whose reads have found `ranges`. */
+function txnOf(success: readonly Step[], revision: number, ranges: readonly Pair[][]): Operation {
+  const deleted = success.filter(({ kind }) => kind === "delete").length;
+  const answer = { revision, succeeded: true, deleted, ranges };
+  return call({ kind: "txn", compares: [], success, failure: [] }, answer);
+}
+
+test("a read in a transaction sees exactly the writes before it, unless it reads the past", () => {
+  const before = [OLD.pair!];
+  const cases: readonly (readonly [Step, Change, Pair[]])[] = [
+    [{ kind: "put", key: "a", value: "2" }, NEW, [NEW.pair!]],
+    [{ kind: "delete", key: "", end: "b" }, gone("a", 3), []],
+  ];
+  for (const [write, change, after] of cases) {
+    const steps = [READ, write, READ, { ...READ, revision: 2 }];
+    const check = (...ranges: Pair[][]): string =>
+      violations([put("a", "1", 2), txnOf(steps, 3, ranges)], watch(OLD, change));
+    assert.equal(check(before, after, before), "");
+    assert.match(check(after, after, before), /wrong read/);
+    assert.match(check(before, before, before), /wrong read/);
+    assert.match(check(before, after, after), /wrong read/);
+    assert.match(check(before, after), /wrong read/);
+  }
+});
+
+test("a transaction reads one revision, which is stale only if all its reads allow that", () => {
+  const local = { ...READ, isSerializable: true };
+  const check = (steps: readonly Step[], second: Change): string => {
+    const puts = [put("a", "1", 2), put("a", "2", 3)];
+    return violations([...puts, txnOf(steps, 2, [[OLD.pair!], [second.pair!]])], watch(OLD, NEW));
+  };
+  assert.equal(check([local, local], OLD), "");
+  assert.match(check([local, local], NEW), /wrong read/);
+  assert.match(check([local, READ], OLD), /stale/);
 });
 
 test("a watch that leaves out, repeats, reorders or splits a revision is reported", () => {

@@ -11,11 +11,15 @@ import {
   type Change,
   type History,
   isIn,
+  isWriteStep,
   type Operation,
   type Pair,
+  possibleSteps,
+  possibleWrites,
+  type Read,
   type Request,
+  stepsOf,
   type Write,
-  writesOf,
 } from "./types.ts";
 
 const VIOLATIONS_MAX = 50;
@@ -25,6 +29,16 @@ interface Placed {
   readonly operation: Operation;
   readonly revision: number;
   readonly isWrite: boolean;
+}
+
+/** One answered read, alone or in a transaction. */
+interface Reading {
+  readonly operation: Operation;
+  readonly read: Read;
+  /** Undefined if the answer lacks this read. */
+  readonly found: readonly Pair[] | undefined;
+  /** The writes that precede it in its transaction. */
+  readonly earlier: readonly Write[];
 }
 
 /** Everything that is wrong with a history, as sentences; empty when nothing is. */
@@ -51,7 +65,7 @@ class Check {
   readonly #senders = new Map<string, Operation>();
   readonly #lostDeletes: Operation[];
   /** Reads of the past, by the revision that was asked for. */
-  readonly #oldReads = new Map<number, Operation[]>();
+  readonly #oldReads: ReadonlyMap<number | undefined, readonly Reading[]>;
 
   constructor({ operations, foreign }: History, log: ChangeLog, say: Say) {
     this.#isForeign = ({ key }) => foreign !== undefined && isIn(key, foreign);
@@ -59,6 +73,10 @@ class Check {
     this.#say = say;
     this.#operations = operations;
     this.#leases = new LeaseRules(operations, say);
+    this.#oldReads = Map.groupBy(
+      operations.flatMap(readingsOf).filter(({ read }) => read.revision !== undefined),
+      ({ read }) => read.revision,
+    );
     this.#lostDeletes = operations.filter(
       ({ request, answer, isVoid }) =>
         request.kind === "delete" && answer === undefined && isVoid !== true,
@@ -85,7 +103,7 @@ class Check {
   /** Indexes an answered operation by its revision: writes in `#writeAt`, all others in `reads`. */
   #sort(operation: Operation, reads: Map<number, Operation[]>): void {
     const { request, answer } = operation;
-    for (const write of allWrites(request)) {
+    for (const write of possibleWrites(request)) {
       if (write.kind === "put") this.#senders.set(write.value, operation);
     }
     if (answer === undefined || !hasRevision(request)) return;
@@ -100,15 +118,11 @@ class Check {
     const group = reads.get(answer.revision);
     if (group === undefined) reads.set(answer.revision, [operation]);
     else group.push(operation);
-    if (request.kind !== "range" || request.revision === undefined) return;
-    const old = this.#oldReads.get(request.revision);
-    if (old === undefined) this.#oldReads.set(request.revision, [operation]);
-    else old.push(operation);
   }
 
   #checkReads(revision: number, reads: ReadonlyMap<number, Operation[]>): void {
     for (const operation of reads.get(revision) ?? []) this.#checkRead(operation);
-    for (const operation of this.#oldReads.get(revision) ?? []) this.#checkPairs(operation);
+    for (const reading of this.#oldReads.get(revision) ?? []) this.#checkPairs(reading, []);
   }
 
   /**
@@ -135,6 +149,7 @@ class Check {
     if (!this.#fits(operation, changes)) {
       this.#say(`revision ${revision} is ${JSON.stringify(changes)}, asked was ${show(operation)}`);
     }
+    this.#checkPresent(operation, changes);
     this.#place(operation, revision, true);
   }
 
@@ -159,12 +174,12 @@ class Check {
 
   /** Whether an operation, carried out on the state before, makes exactly these changes. */
   #fits({ request, answer }: Operation, changes: readonly Change[]): boolean {
-    if (request.kind !== "txn") return this.#makes(writesOf(request, answer), changes);
+    if (request.kind !== "txn") return this.#makes(possibleWrites(request), changes);
     const holds = request.compares.every(
       ({ key, modRevision }) => (this.#state.get(key)?.modRevision ?? 0) === modRevision,
     );
     if (answer !== undefined && answer.succeeded !== holds) return false;
-    return this.#makes(holds ? request.success : request.failure, changes);
+    return this.#makes((holds ? request.success : request.failure).filter(isWriteStep), changes);
   }
 
   #makes(writes: readonly Write[], changes: readonly Change[]): boolean {
@@ -212,24 +227,30 @@ class Check {
     } else if (request.kind === "delete") {
       if (this.#keysIn(request).length > 0)
         this.#say(`found nothing to delete: ${show(operation)}`);
-    } else if (request.kind === "range") {
-      if (request.revision === undefined) this.#checkPairs(operation);
-      if (request.isSerializable === true) return;
     }
-    this.#place(operation, revision, false);
+    this.#checkPresent(operation, []);
+    if (!mayBeStale(request)) this.#place(operation, revision, false);
   }
 
-  #checkPairs(operation: Operation): void {
-    const { request, answer } = operation;
-    if (request.kind !== "range") return;
-    const expected = this.#keysIn(request)
-      .sort()
-      .map((key) => this.#state.get(key)!);
+  /** Checks the reads that name no revision. The operation's own `changes` are not applied yet. */
+  #checkPresent(operation: Operation, changes: readonly Change[]): void {
+    for (const reading of readingsOf(operation)) {
+      if (reading.read.revision !== undefined) continue;
+      const visible = changes.filter(({ key }) => reading.earlier.some((one) => isIn(key, one)));
+      this.#checkPairs(reading, visible);
+    }
+  }
+
+  /** The read must have found the state, with the `visible` changes on top. */
+  #checkPairs({ operation, read, found }: Reading, visible: readonly Change[]): void {
+    const pairs = new Map(this.#keysIn(read).map((key) => [key, this.#state.get(key)]));
+    for (const { key, pair } of visible) if (isIn(key, read)) pairs.set(key, pair);
+    const expected = [...pairs.keys()].sort().flatMap((key) => pairs.get(key) ?? []);
     const same =
-      expected.length === answer!.pairs!.length &&
-      expected.every((pair, i) => samePair(pair, answer!.pairs![i]!));
+      expected.length === found?.length && expected.every((pair, i) => samePair(pair, found[i]!));
     if (!same) {
-      this.#say(`read ${show(operation)}; at that revision it was ${JSON.stringify(expected)}`);
+      const truth = `at that revision it was ${JSON.stringify(expected)}`;
+      this.#say(`wrong read from ${read.key} in ${show(operation)}; ${truth}`);
     }
   }
 
@@ -298,15 +319,27 @@ function hasRevision({ kind }: Request): boolean {
 }
 
 function changesSomething({ request, answer }: Operation): boolean {
-  if (request.kind === "put") return true;
-  if (request.kind === "delete") return answer!.deleted! > 0;
-  const writes = writesOf(request, answer);
-  return writes.some(({ kind }) => kind === "put") || (answer!.deleted ?? 0) > 0;
+  const steps = stepsOf(request, answer!);
+  return steps.some(({ kind }) => kind === "put") || (answer!.deleted ?? 0) > 0;
 }
 
-function allWrites(request: Request): readonly Write[] {
-  if (request.kind === "txn") return [...request.success, ...request.failure];
-  return writesOf(request, undefined);
+/** One write or one linearizable read, in either branch, makes a transaction linearizable. */
+function mayBeStale(request: Request): boolean {
+  return possibleSteps(request).every((step) => step.kind === "range" && step.isSerializable);
+}
+
+function readingsOf(operation: Operation): Reading[] {
+  const { request, answer } = operation;
+  if (answer === undefined) return [];
+  const ranges = request.kind === "txn" ? answer.ranges : [answer.pairs];
+  const steps = stepsOf(request, answer);
+  const readings: Reading[] = [];
+  for (const [at, read] of steps.entries()) {
+    if (isWriteStep(read)) continue;
+    const earlier = steps.slice(0, at).filter(isWriteStep);
+    readings.push({ operation, read, found: ranges?.[readings.length], earlier });
+  }
+  return readings;
 }
 
 function samePair(a: Pair, b: Pair): boolean {

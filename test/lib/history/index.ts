@@ -3,6 +3,7 @@
  * operations and watches, and returns the violations.
  */
 export { checkHistory } from "./check.ts";
+export { drawReadOnlyTxn, withReads } from "./draw.ts";
 export { mergeWatches } from "./log.ts";
 export {
   type Answer,
@@ -11,8 +12,11 @@ export {
   type History,
   type Operation,
   type Pair,
+  possibleWrites,
+  type Read,
   type Request,
   type Span,
+  type Step,
   type WatchMessage,
   type Watched,
   type Write,

@@ -29,6 +29,16 @@ export type Write =
   | { readonly kind: "put"; readonly key: string; readonly value: string; readonly lease?: string }
   | ({ readonly kind: "delete" } & Span);
 
+export interface Read extends Span {
+  readonly kind: "range";
+  readonly isSerializable?: boolean;
+  /** A past revision to read at. */
+  readonly revision?: number;
+}
+
+/** One operation in a branch of a transaction. */
+export type Step = Write | Read;
+
 /** Holds when the key was last written at this revision; 0: when there is no such key. */
 export interface Compare {
   readonly key: string;
@@ -36,18 +46,13 @@ export interface Compare {
 }
 
 export type Request =
-  | Write
-  | ({
-      readonly kind: "range";
-      readonly isSerializable?: boolean;
-      readonly revision?: number;
-    } & Span)
+  | Step
   | {
       readonly kind: "txn";
       readonly compares: readonly Compare[];
-      /** Either branch may be empty. */
-      readonly success: readonly Write[];
-      readonly failure: readonly Write[];
+      /** Either branch may be empty, and writes no key twice. */
+      readonly success: readonly Step[];
+      readonly failure: readonly Step[];
     }
   | { readonly kind: "grant"; readonly lease: string; readonly ttlSeconds: number }
   | { readonly kind: "renew"; readonly lease: string }
@@ -60,6 +65,8 @@ export interface Answer {
   /** The revision in the header. */
   readonly revision: number;
   readonly pairs?: readonly Pair[];
+  /** What each read of a transaction found, in their order. */
+  readonly ranges?: readonly (readonly Pair[])[];
   readonly deleted?: number;
   readonly succeeded?: boolean;
   /** The TTL of a grant or a renewal. 0 or less means that the lease does not exist. */
@@ -108,8 +115,22 @@ export function isIn(key: string, span: Span): boolean {
   return span.end === undefined ? key === span.key : key >= span.key && key < span.end;
 }
 
-export function writesOf(request: Request, answer: Answer | undefined): readonly Write[] {
-  if (request.kind === "put" || request.kind === "delete") return [request];
-  if (request.kind !== "txn" || answer === undefined) return [];
+export function isWriteStep(step: Step): step is Write {
+  return step.kind !== "range";
+}
+
+/** All that a request may do with keys, in either branch. */
+export function possibleSteps(request: Request): readonly Step[] {
+  if (request.kind === "txn") return [...request.success, ...request.failure];
+  return "key" in request ? [request] : [];
+}
+
+export function possibleWrites(request: Request): readonly Write[] {
+  return possibleSteps(request).filter(isWriteStep);
+}
+
+/** What an answered request has done with keys. */
+export function stepsOf(request: Request, answer: Answer): readonly Step[] {
+  if (request.kind !== "txn") return possibleSteps(request);
   return answer.succeeded === true ? request.success : request.failure;
 }

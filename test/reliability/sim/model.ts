@@ -103,9 +103,8 @@ export class Model {
   }
 
   #txn(steps: readonly RequestOp[]): string {
-    const isRefused = (step: RequestOp) =>
-      step.kind === "put" && step.put.lease !== 0n && !this.leases.has(step.put.lease);
-    if (steps.some(isRefused)) return "leaseNotFound";
+    const refusal = steps.map((step) => this.#refusalOf(step)).find(Boolean);
+    if (refusal !== undefined) return refusal;
     this.#sub = 0;
     for (const step of steps) {
       if (step.kind === "put") {
@@ -117,6 +116,14 @@ export class Model {
       }
     }
     return this.#end();
+  }
+
+  #refusalOf(step: RequestOp): string | undefined {
+    if (step.kind === "put" && step.put.lease !== 0n && !this.leases.has(step.put.lease))
+      return "leaseNotFound";
+    if (step.kind !== "range" || step.range.revision === 0) return undefined;
+    if (step.range.revision > this.revision) return "futureRev";
+    return step.range.revision < this.compacted ? "compacted" : undefined;
   }
 
   #end(): string {

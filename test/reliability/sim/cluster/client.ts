@@ -1,6 +1,15 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage, fail } from "../../../../src/wire/proto/index.ts";
-import type { Answer, Operation, Request, Write } from "../../../lib/history/index.ts";
+import {
+  type Answer,
+  type Compare,
+  drawReadOnlyTxn,
+  type Operation,
+  type Read,
+  type Request,
+  withReads,
+  type Write,
+} from "../../../lib/history/index.ts";
 import type { Cluster } from "./cluster.ts";
 import { Dialer, type Reply, type World } from "./dialer.ts";
 import { encode, type Encoded, leaseOf, revisionOf } from "./encode.ts";
@@ -125,7 +134,8 @@ export class Client {
     const random = this.#random;
     const dice = random.below(100);
     if (dice < 38) return { kind: "put", key: this.#key(), value: this.#value() };
-    if (dice < 52) return { kind: "range", key: this.#key() };
+    if (dice < 49) return { kind: "range", key: this.#key() };
+    if (dice < 54) return this.#readOnlyTxn();
     if (dice < 58) return { kind: "range", key: this.#key(), isSerializable: true };
     if (dice < 61) return { kind: "range", key: "k/", end: "k0" };
     if (dice < 65) return this.#oldRange();
@@ -135,7 +145,7 @@ export class Client {
     return this.#lease(dice);
   }
 
-  #oldRange(): Request {
+  #oldRange(): Read {
     const revision = Math.max(1, this.#load.revision - this.#random.below(60));
     return { kind: "range", key: "k/", end: "k0", revision };
   }
@@ -151,9 +161,25 @@ export class Client {
   }
 
   /** Compares with the latest known revision, which another client may have changed since. */
-  #txn(): Request {
+  #compare(): Compare {
     const key = this.#key();
-    const compares = [{ key, modRevision: this.#load.known(key) }];
+    return { key, modRevision: this.#load.known(key) };
+  }
+
+  /** A read in a transaction. If its revision is compacted, the transaction must write nothing. */
+  #read(): Read {
+    if (this.#random.oneIn(8)) return this.#oldRange();
+    if (this.#random.oneIn(3)) return { kind: "range", key: "k/", end: "k0" };
+    return { kind: "range", key: this.#key() };
+  }
+
+  #readOnlyTxn(): Request {
+    return drawReadOnlyTxn(this.#compare(), this.#random, () => this.#read());
+  }
+
+  #txn(): Request {
+    const compare = this.#compare();
+    const { key } = compare;
     const others = new Set([this.#key(), this.#key()]);
     others.delete(key);
     const success: Write[] = [{ kind: "put", key, value: this.#value() }];
@@ -164,7 +190,12 @@ export class Client {
     const failure: Write[] = this.#random.oneIn(2)
       ? []
       : [{ kind: "put", key: "k/t", value: this.#value() }];
-    return { kind: "txn", compares, success, failure };
+    return {
+      kind: "txn",
+      compares: [compare],
+      success: withReads(success, this.#random, () => this.#read()),
+      failure: withReads(failure, this.#random, () => this.#read()),
+    };
   }
 
   /** Keys with a lease are deleted together with the lease only. */
@@ -194,7 +225,7 @@ export class Client {
     if (revision > this.#load.compacted) await this.#compactAt(revision);
   }
 
-  /** Compacts while ranges read the same revisions. */
+  /** Compacts while ranges and a transaction read the same revisions. */
   async #race(): Promise<void> {
     const { revision } = this.#load;
     const reads = [1, 2, 3].map(() =>
@@ -203,7 +234,8 @@ export class Client {
     const puts = Array.from({ length: 8 }, () =>
       this.#perform({ kind: "put", key: this.#key(), value: this.#value() }),
     );
-    await Promise.all([...puts, ...reads, this.#compactAt(revision + 4)]);
+    const txn = this.#perform(this.#readOnlyTxn());
+    await Promise.all([...puts, ...reads, txn, this.#compactAt(revision + 4)]);
   }
 
   /**
@@ -306,5 +338,6 @@ function renewalOf(reply: Reply): Answer | Reply {
 function isVoid({ message }: Reply): boolean {
   const known = /too many requests|not supported for learner|lease not found|connection refused/;
   const isLimited = /^quord: (policy|share)/.test(message);
-  return known.test(message) || isLimited || message === fail("diskStalled").message;
+  const errors = [fail("diskStalled"), fail("compacted"), fail("futureRev")];
+  return known.test(message) || isLimited || errors.some((error) => error.message === message);
 }

@@ -1,7 +1,16 @@
 /** Turns requests of a history into messages of the API, and replies back into answers. */
 import { bytesToKey, keyToBytes } from "../../../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage, type Init } from "../../../../src/wire/proto/index.ts";
-import type { Answer, Change, Pair, Request, Span, Write } from "../../../lib/history/index.ts";
+import type {
+  Answer,
+  Change,
+  Pair,
+  Read,
+  Request,
+  Span,
+  Step,
+  Write,
+} from "../../../lib/history/index.ts";
 
 /** The range end that stands for all keys from the first one on. */
 export const END = "\uffff";
@@ -56,11 +65,10 @@ export function encode(request: Exclude<Request, { kind: "renew" }>): Encoded {
   }
 }
 
-function encodeRange(request: Request & { kind: "range" }): Encoded {
-  const { isSerializable: serializable = false, revision = 0 } = request;
+function encodeRange(request: Read): Encoded {
   return {
     path: "/etcdserverpb.KV/Range",
-    bytes: encodeMessage(api.RangeRequest, { ...spanOf(request), serializable, revision }),
+    bytes: encodeMessage(api.RangeRequest, rangeOf(request)),
     decode: (bytes) => {
       const answer = decodeMessage(api.RangeResponse, bytes);
       return { revision: revisionOf(answer), pairs: answer.kvs.map(pairOf) };
@@ -87,7 +95,10 @@ function encodeTxn(request: Request & { kind: "txn" }): Encoded {
         (sum, { responseDeleteRange }) => sum + (responseDeleteRange?.deleted ?? 0),
         0,
       );
-      return { revision: revisionOf(answer), succeeded: answer.succeeded, deleted };
+      const ranges = answer.responses.flatMap(({ responseRange }) =>
+        responseRange === undefined ? [] : [responseRange.kvs.map(pairOf)],
+      );
+      return { revision: revisionOf(answer), succeeded: answer.succeeded, deleted, ranges };
     },
   };
 }
@@ -95,8 +106,15 @@ function encodeTxn(request: Request & { kind: "txn" }): Encoded {
 /** Compare.CompareTarget. */
 const MOD = 2;
 
-const opOf = (write: Write): Init<api.RequestOp> =>
-  write.kind === "put" ? { requestPut: putOf(write) } : { requestDeleteRange: spanOf(write) };
+function opOf(step: Step): Init<api.RequestOp> {
+  if (step.kind === "range") return { requestRange: rangeOf(step) };
+  return step.kind === "put" ? { requestPut: putOf(step) } : { requestDeleteRange: spanOf(step) };
+}
+
+function rangeOf(read: Read): Init<api.RangeRequest> {
+  const { isSerializable: serializable = false, revision = 0 } = read;
+  return { ...spanOf(read), serializable, revision };
+}
 
 const putOf = ({ key, value, lease }: Write & { kind: "put" }) => ({
   key: keyToBytes(key),
