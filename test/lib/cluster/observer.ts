@@ -1,4 +1,8 @@
-/** A watch that resumes after every broken stream, and records all messages that it receives. */
+/**
+ * A watch that resumes after every broken stream, and records all messages that it receives. Where
+ * the server allows it, the watch resumes after the revision in the last header, as APISIX does.
+ * Each such header is recorded as a bookmark, so a wrong one is found even if the stream holds.
+ */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Event_EventType, Watch, type WatchResponse } from "../api.ts";
 import { type Duplex, pathOf } from "../grpc.ts";
@@ -15,6 +19,8 @@ export interface ObserverOptions extends Span {
   /** Returns the node to watch. It is called for each new stream. */
   readonly node: () => Target | undefined;
   readonly from: number;
+  /** Whether the node's present program never sends a header that is ahead of its events. */
+  readonly hasExactHeaders: (node: Target) => boolean;
   /** Called when a stream fails, or when the server cancels the watch without a compaction. */
   readonly failed: (failure: Failure, node: Target) => void;
 }
@@ -56,8 +62,11 @@ export class Observer {
     const node = this.#options.node();
     if (node === undefined) return this.#connectLater();
     this.#node = node;
+    // A node may get another program while the stream connects, or before its last message is read.
+    const { hasExactHeaders } = this.#options;
+    const wasExact = hasExactHeaders(node);
     const receive = (bytes: Uint8Array) => {
-      if (this.#stream === stream) this.#receive(bytes);
+      if (this.#stream === stream) this.#receive(bytes, wasExact && hasExactHeaders(node));
     };
     const stream = node.client.duplex(pathOf(Watch.method.watch), receive, {
       metadata: { hasleader: "true" },
@@ -93,30 +102,20 @@ export class Observer {
     this.#send({ case: "progressRequest", value: {} });
   }
 
-  #receive(bytes: Uint8Array): void {
+  #receive(bytes: Uint8Array, isHeaderExact: boolean): void {
     const answer = fromBinary(Watch.method.watch.output, bytes);
     if (answer.canceled) return this.#canceled(answer);
     if (answer.created) return;
-    const at = performance.now();
-    const { messages } = this.watched.at(-1)!;
-    if (answer.events.length === 0) {
-      const bookmark = Number(answer.header!.revision);
-      messages.push({ at, changes: [], bookmark });
-      this.#tell(bookmark);
-      return;
-    }
     const changes = answer.events.map(({ type, kv }): Change => {
       const revision = Number(kv!.modRevision);
       const isDelete = type === Event_EventType.DELETE;
       return { revision, key: textOf(kv!.key), pair: isDelete ? undefined : pairOf(kv!) };
     });
-    messages.push({ at, changes });
-    this.#tell(changes.at(-1)!.revision);
-  }
-
-  #tell(revision: number): void {
-    this.reached = Math.max(this.reached, revision);
-    this.#next = Math.max(this.#next, revision + 1);
+    const isByHeader = isHeaderExact || changes.length === 0;
+    const bookmark = isByHeader ? Number(answer.header!.revision) : changes.at(-1)!.revision;
+    this.watched.at(-1)!.messages.push({ at: performance.now(), changes, bookmark });
+    this.reached = Math.max(this.reached, bookmark);
+    this.#next = Math.max(this.#next, bookmark + 1);
   }
 
   /** Compacted events are lost, so a new watch begins at the revision of the compaction. */

@@ -215,6 +215,16 @@ test("a watch that leaves out, repeats, reorders or splits a revision is reporte
   assert.match(check(all[0], 4, all[2]), /overtook/);
 });
 
+test("a header after which a watcher would miss or repeat an event is reported", () => {
+  const check = (bookmark: number): string => {
+    const broken = { ...watch(), messages: [{ at: ++clock, changes: [OLD], bookmark }] };
+    return violations([put("a", "1", 2), put("a", "2", 3)], watch(OLD, NEW), broken);
+  };
+  assert.equal(check(2), "");
+  assert.match(check(3), /bookmark 3 overtook 3/);
+  assert.match(check(1), /behind its events/);
+});
+
 test("a lease ends neither early nor in parts", () => {
   const grant = call({ kind: "grant", lease: "7", ttlSeconds: 5 }, { revision: 1, ttlSeconds: 5 });
   const writes = ["a", "b"].map((key, i) =>

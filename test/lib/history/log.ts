@@ -54,7 +54,7 @@ function byRevision(changes: readonly Change[]): Map<number, Change[]> {
 
 /**
  * Checks etcd's guarantees for watches: ordered, unique, atomic, reliable and resumable. A bookmark
- * must not overtake an event.
+ * must neither overtake an event nor lie before one of its own message.
  */
 function checkWatch(watched: Watched, log: ChangeLog, say: Say): void {
   const { by } = watched;
@@ -72,6 +72,9 @@ function checkWatch(watched: Watched, log: ChangeLog, say: Say): void {
       told = revision;
     }
     if (bookmark === undefined) continue;
+    if (changes.some(({ revision }) => revision > bookmark)) {
+      say(`${by}: bookmark ${bookmark} is behind its events`);
+    }
     for (let missed = told + 1; missed <= Math.min(bookmark, log.last); missed++) {
       if (concerns(log, missed, watched)) say(`${by}: bookmark ${bookmark} overtook ${missed}`);
     }

@@ -116,6 +116,7 @@ export const CUTS: readonly Scenario[] = [
       const sent = () => metric(leader.endpoint, "etcd_network_snapshot_send_success");
       const before = await sent();
       fixture.network!.isolate(at.follower);
+      // The follower's watcher then needs several responses to catch up, each with its own header.
       await awaitMoreWrites(fixture.load.acknowledgedAt, 1_300);
       fixture.network!.healAll();
       const problems = await stillLeads(fixture, leader, term);

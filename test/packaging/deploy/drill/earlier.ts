@@ -20,7 +20,12 @@ export async function upgradeFirstChart(release: Release, seed: number): Promise
   const before = await settle(release);
   assertTag(FIRST.tag);
   const certificate = release.certificate("admin");
-  const load = new Load({ nodes: () => release.targets("admin"), seed, perSecond: 10 });
+  const load = new Load({
+    nodes: () => release.targets("admin"),
+    seed,
+    perSecond: 10,
+    hidesReleases: true,
+  });
   load.start();
   await awaitWrites(release, load);
 

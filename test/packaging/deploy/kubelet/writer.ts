@@ -27,7 +27,13 @@ export class Writer {
     const targets = this.clients.map((client, i) => {
       return { name: `connection ${i}`, program: "quord", isServing: true, client } as const;
     });
-    this.load = new Load({ nodes: () => targets, seed: 1, perSecond: 30, from });
+    this.load = new Load({
+      nodes: () => targets,
+      seed: 1,
+      perSecond: 30,
+      from,
+      hidesReleases: true,
+    });
     this.load.start();
   }
 
