@@ -251,7 +251,25 @@ function link(name: string, settings: Partial<LinkConditions>, isLong = false): 
   };
 }
 
+/** The delay of each member's messages. The round trips take 35, 75 and 100 ms. */
+const DISTANCES_MS = [5, 30, 70];
+
 export const BAD_LINKS: readonly Scenario[] = [
+  {
+    name: "distant members, of which each leads and is killed",
+    run: async ({ cluster, proxies, load }) => {
+      for (const [at, proxy] of proxies.entries()) proxy.set({ delayMs: DISTANCES_MS[at]! });
+      for (const node of cluster.nodes) {
+        await cluster.lead(node);
+        await awaitMoreWrites(load.acknowledgedAt, 200);
+        await node.kill();
+        await awaitMoreWrites(load.acknowledgedAt, 200);
+        node.start(node.program);
+        await node.serving();
+      }
+      return [];
+    },
+  },
   link("20 % loss", { loss: 0.2 }),
   link("200 ms delay, 100 ms jitter", { delayMs: 200, jitterMs: 100 }),
   link("little delay, much jitter: reordering", { delayMs: 20, jitterMs: 20 }, true),

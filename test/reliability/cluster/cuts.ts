@@ -1,7 +1,7 @@
 /**
  * Cuts and degrades the network of three members while clients work. The real processes run in
- * network namespaces for cuts, and behind a proxy for delay, loss and reordering. Clusters of etcd,
- * of quord and of both go through the same scenarios, and the answers of isolated members are
+ * network namespaces for cuts, and behind a proxy for distance, loss and reordering. Clusters of
+ * etcd, of quord and of both go through the same scenarios, and the answers of isolated members are
  * compared.
  *
  *   npm run suite -- cuts [--quick] [--seed N] [--programs etcd,quord,both] [--only REGEXP]

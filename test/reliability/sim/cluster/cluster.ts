@@ -130,7 +130,8 @@ export class Cluster {
   gone(machine: Machine, id: bigint): void {
     for (const { name, life } of this.machines) {
       if (life === undefined || this.network.openSince(name, machine.name) === undefined) continue;
-      this.clock.after(2 * this.network.delay(), () => {
+      const oneWayMs = this.network.delay() + this.network.distanceMs(name, machine.name);
+      this.clock.after(2 * oneWayMs, () => {
         const isBack = machine.life?.isReachable === true;
         if (!isBack && life.isReachable) life.arrive(() => life.inbox.reportGone(id));
       });

@@ -37,6 +37,8 @@ export class Network {
   readonly #lastArrival = new Map<string, number>();
   /** Machines whose links to other members are slow, or hang until some time. */
   readonly lags = new Map<string, { readonly leastMs: number; readonly until: number }>();
+  /** Each machine's one-way delay to a central site, through which the members' links lead. */
+  readonly distancesMs = new Map<string, number>();
   /** Machines whose append messages are lost, unless they are empty. */
   readonly losingEntries = new Set<string>();
   /** Called when a direction is cut. */
@@ -107,7 +109,18 @@ export class Network {
   delayBetween(from: string, to: string): number {
     const lags = [from, to].flatMap((name) => this.lags.get(name) ?? []);
     const lagsMs = lags.map(({ leastMs, until }) => Math.max(leastMs, until - this.#clock.now));
-    return this.delay() + Math.max(0, ...lagsMs);
+    return this.delay() + this.distanceMs(from, to) + Math.max(0, ...lagsMs);
+  }
+
+  /** The part of the one-way delay between two members that never changes. */
+  distanceMs(from: string, to: string): number {
+    return (this.distancesMs.get(from) ?? 0) + (this.distancesMs.get(to) ?? 0);
+  }
+
+  /** The round trip between the two most distant machines, by their distances alone. */
+  get longestRoundTripMs(): number {
+    const [first = 0, second = 0] = [...this.distancesMs.values()].sort((a, b) => b - a);
+    return 2 * (first + second);
   }
 
   #inOrder(from: string, to: string, delay: number): number {

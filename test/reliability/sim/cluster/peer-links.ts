@@ -184,13 +184,13 @@ export class PeerLinks implements NetworkPort {
     host: string,
     { peer, sink }: { readonly peer: Peer; readonly sink: SnapshotSink },
   ): Promise<boolean> {
-    const there = (work: () => Promise<void>) =>
-      this.#over(host, peer, () => work().then(() => true));
+    const there = (work: () => Promise<void>, options?: { isStreamed: boolean }) =>
+      this.#over(host, peer, () => work().then(() => true), options);
     for (let at = 0; at < image.sizeBytes; ) {
       const part = new Uint8Array(Math.min(PART_BYTES, image.sizeBytes - at));
       await image.read(at, part);
       at += part.length;
-      if ((await there(() => sink.write(part))) === true) continue;
+      if ((await there(() => sink.write(part), { isStreamed: true })) === true) continue;
       peer.arrive(() => void sink.abort());
       return false;
     }
@@ -209,10 +209,17 @@ export class PeerLinks implements NetworkPort {
 
   /**
    * Runs `work` at another member and brings back the result. Resolves to undefined if the network
-   * is cut or one of the two processes ends.
+   * is cut or one of the two processes ends. Distance does not slow down the parts of a stream,
+   * because a real sender does not wait for each one.
    */
-  #over<T>(host: string, peer: Peer, work: () => Promise<T>): Promise<T | undefined> {
+  #over<T>(
+    host: string,
+    peer: Peer,
+    work: () => Promise<T>,
+    { isStreamed = false } = {},
+  ): Promise<T | undefined> {
     const { network, name } = this.#around;
+    const savedMs = isStreamed ? network.distanceMs(name, host) : 0;
     return new Promise((resolve) => {
       const fail = () => resolve(undefined);
       this.#around.after(SNAPSHOT_MS_MAX, fail);
@@ -221,12 +228,12 @@ export class PeerLinks implements NetworkPort {
         peer.arrive(() => {
           const back = (value: T) => {
             if (network.isOpen(host, name))
-              this.#around.after(network.delayBetween(host, name), () => resolve(value));
+              this.#around.after(network.delayBetween(host, name) - savedMs, () => resolve(value));
           };
           work().then(back, () => this.#around.after(network.delay(), fail));
         });
       };
-      this.#around.after(network.delayBetween(name, host), begin);
+      this.#around.after(network.delayBetween(name, host) - savedMs, begin);
     });
   }
 

@@ -107,6 +107,8 @@ export interface Plan {
   readonly hasBacklog?: boolean;
   /** Whether members defragment files with sparse leaves, see `repack`. */
   readonly hasRepacking?: boolean;
+  /** Whether the members are far apart, see `spreadMachines`. */
+  readonly hasDistance?: boolean;
   /** Whether disks go back after all other checks, see `endWithCopies`. */
   readonly endsWithCopies?: boolean;
   /** The names that `withFeatures` was given, for the report. */

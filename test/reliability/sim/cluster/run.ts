@@ -8,6 +8,7 @@ import { Damages } from "../damage/damages.ts";
 import { watchRetention } from "../features/auto-compaction.ts";
 import { repack } from "../features/repacking.ts";
 import { writeBacklog } from "../features/backlog.ts";
+import { spreadMachines } from "../features/distance.ts";
 import { FullShare } from "../features/full-share.ts";
 import { Policy } from "../features/policy.ts";
 import { Schema } from "../features/schema.ts";
@@ -117,6 +118,7 @@ class Run {
     const { cluster, load } = this;
     const { clock } = cluster;
     const random = new Prng(this.#plan.seed ^ 0xc11e);
+    if (this.#plan.hasDistance) spreadMachines(cluster);
     cluster.boot();
     const operator = new Operator(cluster, random.next());
     if (cluster.replica !== undefined) operator.keep(cluster.replica);
@@ -156,6 +158,8 @@ class Run {
     // A last put may wait for seconds, and would change what the checks below count.
     await Promise.all(clients);
     await this.#compare();
+    // The bounds of the remaining checks are those of one site.
+    cluster.network.distancesMs.clear();
     for (const machine of cluster.machines) await this.#compareStamps(machine);
     await users.check();
     rollbacks.check();

@@ -23,6 +23,7 @@ const FEATURES = {
   fullShare: (plan) => ({ ...plan, hasUsers: true, hasFullShare: true }),
   autoCompaction: (plan) => ({ ...plan, hasAutoCompaction: true }),
   repacking: (plan) => ({ ...plan, hasRepacking: true }),
+  distance: (plan) => ({ ...plan, hasDistance: true }),
 } as const satisfies Record<string, (plan: Plan) => Plan>;
 
 export type Feature = keyof typeof FEATURES;

@@ -12,6 +12,11 @@ import type { Incident } from "./health.ts";
 
 /** What one fault may cost a call. With the default timing that is three seconds. */
 const FAULT_COSTS_MS = 3 * ELECTION_MS;
+/**
+ * Between distant members, a fault also costs these round trips: three for the election and its
+ * first commit, one to find the leader, and two for each of the three renewals of one call.
+ */
+const FAULT_ROUND_TRIPS = 10;
 /** Only after this time can a member tell a disk or a link that hangs from a slow one. */
 const OVERDUE_MS = requestTimeoutMs(ELECTION_MS);
 /** The founders have elected their first leader by then. */
@@ -275,11 +280,12 @@ export class Progress {
   }
 }
 
-function costMs(incidents: readonly Incident[], { plan }: Cluster): number {
+function costMs(incidents: readonly Incident[], { plan, network }: Cluster): number {
   const late = incidents.filter(({ fault }) => fault.kind === "lostEntries");
   // A leader counts this timeout in ticks, and has none while its machine stands still.
   const runningShare = plan.hasSlowProcessor ? 1 - THROTTLE.pauseMsMax / 2 / THROTTLE.periodMs : 1;
-  return incidents.length * FAULT_COSTS_MS + (late.length * OVERDUE_MS) / runningShare;
+  const faultMs = FAULT_COSTS_MS + FAULT_ROUND_TRIPS * network.longestRoundTripMs;
+  return incidents.length * faultMs + (late.length * OVERDUE_MS) / runningShare;
 }
 
 const PREFIX = "p/";
