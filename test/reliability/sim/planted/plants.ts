@@ -10,6 +10,7 @@ import { FILE_PLANT_TESTS, FILE_PLANTS } from "./file-plants.ts";
 import { DAMAGE_FOCUS, DAMAGE_PLANTS } from "./damage-plants.ts";
 import { type Plant, plant } from "./plant.ts";
 import { PROGRESS_PLANTS } from "./progress-plants.ts";
+import { READ_FOCUS, READ_PLANTS } from "./read-plants.ts";
 
 const RAFT_PLANTS: readonly Plant[] = [
   plant(
@@ -527,6 +528,7 @@ const ROLLBACK_PLANTS: readonly Plant[] = [
 export const PLANTS: readonly Plant[] = [
   ...RAFT_PLANTS,
   ...PAIR_PLANTS,
+  ...READ_PLANTS,
   ...STATE_PLANTS,
   ...SNAPSHOT_PLANTS,
   ...API_PLANTS,
@@ -544,6 +546,7 @@ export const PLANTS: readonly Plant[] = [
 /** The faults that expose each bug in the simulation, and further options. The default is kills. */
 export const FOCUS: Readonly<Record<string, string>> = {
   ...DAMAGE_FOCUS,
+  ...READ_FOCUS,
   "vote-before-sync": "crashAt,isolate",
   "ack-before-sync": "crashAt",
   "pages-before-log": "slowLog,power",
