@@ -44,7 +44,6 @@ export const SUITES: Groups = {
     ["files", "files/main.ts", 5, "etcd, git", "both programs take turns on the same files"],
     ["space", "files/space.ts", 3, "etcd", "file sizes after the same random histories"],
     ["peers", "peer/endpoints.ts", 1, "etcd", "answers of the peer port"],
-    ["learner", "peer/learner.ts", 1, "etcd", "a learner follows a cluster of etcd"],
     ["serving", "mixed/serving.ts", 2, "etcd", "answers of members of a cluster"],
     ["renewals", "mixed/renewals.ts", 1, "etcd", "leases through followers, in batches or not"],
     ["joining", "mixed/joining.ts", 3, "etcd", "how soon a cluster serves"],

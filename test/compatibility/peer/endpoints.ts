@@ -4,10 +4,13 @@
  *
  *   node test/compatibility/peer/endpoints.ts [--only REGEXP]
  */
+import { once } from "node:events";
 import { connect } from "node:net";
 import { parseArgs } from "node:util";
 import type { PeerHash, PeerReply } from "../../../src/consensus/member/index.ts";
-import type { FakeInbox } from "../../../src/consensus/peer/testkit.ts";
+import { createPeerServer, Transport } from "../../../src/consensus/peer/index.ts";
+import { FakeInbox, transportOptions } from "../../../src/consensus/peer/testkit.ts";
+import { SERVER_VERSION } from "../../../src/state/cluster/index.ts";
 import { fail } from "../../../src/wire/proto/index.ts";
 import { parse } from "../endpoints/wire.ts";
 import { Cluster as ClusterApi, KV, Lease, Maintenance } from "../../lib/api.ts";
@@ -15,7 +18,6 @@ import { needPeer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
 import { freePort, startMember } from "../../lib/processes.ts";
 import { type Ask, type Facts, peerCases } from "./endpoints-cases.ts";
-import { ScriptedMember } from "./scripted-member.ts";
 
 const { only = "" } = parseArgs({ options: { only: { type: "string" } } }).values;
 const wanted = new RegExp(only);
@@ -116,19 +118,22 @@ async function main(): Promise<void> {
   await client.call(ClusterApi.method.memberRemove, { ID: removed });
   const learner = await add(await freePort());
   const ours = await freePort();
-  const peers = [{ id: learner, urls: ["http://127.0.0.1:1"] }];
-  const member = new ScriptedMember({ memberId, clusterId, port: ours, peers });
-  member.inbox.removed.add(removed);
+  const inbox = new FakeInbox({ memberId, clusterId });
+  inbox.removed.add(removed);
   const list = await fetch(`http://127.0.0.1:${etcd.ports.peer}/members`);
-  member.inbox.members = await list.text();
-  member.inbox.hash = (revision) => hashAt(client, revision);
-  await member.listen();
+  inbox.members = await list.text();
+  inbox.hash = (revision) => hashAt(client, revision);
+  inbox.sink = { write: async () => {}, finish: async () => {}, abort: async () => {} };
+  const options = transportOptions([`http://127.0.0.1:${ours}`], { version: SERVER_VERSION });
+  const transport = new Transport(options, inbox);
+  transport.setPeer(learner, [`http://127.0.0.1:${await freePort()}`]);
+  await once(createPeerServer(Promise.resolve(transport)).listen(ours, "127.0.0.1"), "listening");
   const facts: Facts = { memberId, clusterId, learner, removed };
   let compared = 0;
   let different = 0;
   for (const ask of peerCases(facts)) {
     if (!wanted.test(ask.name)) continue;
-    Object.assign(member.inbox, REFUSALS, ask.answer);
+    Object.assign(inbox, REFUSALS, ask.answer);
     const [a, b] = await Promise.all([answerOf(etcd.ports.peer, ask), answerOf(ours, ask)]);
     compared++;
     if (a === b) continue;
@@ -136,7 +141,7 @@ async function main(): Promise<void> {
     console.log(`DIFFERENT ${ask.name}\n  etcd:  ${a}\n  quord: ${b}`);
   }
   console.log(`${compared} compared, ${different} different`);
-  await member.stop();
+  await transport.stop();
   client.close();
   await etcd.stop();
   process.exit(different === 0 ? 0 : 1);
