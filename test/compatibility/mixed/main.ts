@@ -1,23 +1,28 @@
 /**
- * In a walk, three members of etcd are replaced by quord under load, one after the other, and then
- * by etcd again. There are three methods of replacing a member. Afterwards snapshots are sent in
- * both directions, and a member joins and leaves a cluster of etcd 3.6.
+ * Members of quord and of etcd in one cluster. In a walk, three members of etcd are replaced by
+ * quord under load, one after the other, and then by etcd again. There are three methods of
+ * replacing a member. `PARTS` lists what follows the walks.
  *
  *   npm run suite -- mixed [--quick] [--seed N] [--walks 3] [--rate 250] [--to quord|etcd]
- *                    [--controls 1]
+ *                    [--controls 1] [--only REGEXP]
  *
  * `--controls` says how often the same walks are made with etcd in quord's place. A client of quord
  * may get only the failures that clients get there, or that known-failures.ts lists. `--to etcd`
- * makes only the walks with etcd, which tests the command itself.
+ * puts etcd in quord's place in the first four parts, which tests the command itself. `--quick`
+ * runs only the first two.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import { hashChecks } from "./hash-checks.ts";
 import { KNOWN_FAILURES, WALKS } from "./known-failures.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { emptyLearners } from "./snapshots.ts";
 import { oddEntries } from "./odd-entries.ts";
 import { olderCluster, olderDirectory } from "./older.ts";
+import { renewals } from "./renewals.ts";
+import { rollbacks } from "./rollback.ts";
+import { users } from "./users.ts";
 import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 
@@ -28,7 +33,7 @@ const FLAGS = ["--snapshot-count", "1000", "--snapshot-catchup-entries", "200"];
 const METHODS = ["on the same directory", "removed and added", "through a learner"] as const;
 type Method = (typeof METHODS)[number];
 
-const args = readArguments(["walks", "rate", "to", "dwell", "controls"]);
+const args = readArguments(["walks", "rate", "to", "dwell", "controls", "only"]);
 const perSecond = args.number("rate", { full: 250, quick: 250 });
 const walks = args.number("walks", { full: 3, quick: 1 });
 const controls = args.number("controls", { full: 1, quick: 1 });
@@ -105,9 +110,7 @@ function unusual(ours: Walked, usual: readonly Walked[]): string[] {
   return problems;
 }
 
-async function main(): Promise<string[]> {
-  say(`seed ${args.seed}`);
-  const to = (args.text("to") ?? "quord") as Program;
+async function compareWalks(to: Program): Promise<string[]> {
   const usual: Walked[] = [];
   for (let done = 0; done < controls; done++) usual.push(await walk("etcd"));
   const problems = usual.flatMap((one) => one.problems);
@@ -115,10 +118,32 @@ async function main(): Promise<string[]> {
     const ours = await walk(to);
     problems.push(...ours.problems, ...unusual(ours, usual));
   }
-  problems.push(...(await emptyLearners(to)));
-  if (!args.isQuick) {
-    problems.push(...(await olderCluster(to)), ...(await olderDirectory(to)));
-    if (to === "quord") await oddEntries();
+  return problems;
+}
+
+/** A part resolves with its problems, or rejects at the first one. */
+const PARTS: Readonly<Record<string, (to: Program) => Promise<string[] | void>>> = {
+  walks: compareWalks,
+  snapshots: emptyLearners,
+  "older-cluster": olderCluster,
+  "older-directory": olderDirectory,
+  "odd-entries": oddEntries,
+  renewals,
+  rollbacks,
+  users,
+  "hash-checks": hashChecks,
+};
+
+async function main(): Promise<string[]> {
+  say(`seed ${args.seed}`);
+  const to = (args.text("to") ?? "quord") as Program;
+  const only = new RegExp(args.text("only") ?? (args.isQuick ? "walks|snapshots" : ""));
+  const chosen = Object.entries(PARTS).filter(([name]) => only.test(name));
+  if (chosen.length === 0) return [`the parts are ${Object.keys(PARTS).join(", ")}`];
+  const problems: string[] = [];
+  for (const [name, part] of chosen) {
+    const found = await part(to).catch((error: Error) => [`${error.stack}`]);
+    for (const problem of found ?? []) problems.push(`${name}: ${problem}`);
   }
   return problems;
 }

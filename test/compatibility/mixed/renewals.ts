@@ -1,8 +1,6 @@
 /**
  * Renewals through followers while the leader's node goes from quord to etcd and back: the answers
  * are right and in order, and the leader gets batches exactly when it is quord.
- *
- *   npm run suite -- renewals
  */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
@@ -10,7 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Lease } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import { runCommand, say } from "../../lib/cluster/command.ts";
+import { say } from "../../lib/cluster/command.ts";
 import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { pathOf } from "../../lib/grpc.ts";
 
@@ -65,7 +63,7 @@ async function problemsAt(follower: ClusterNode, leader: ClusterNode): Promise<s
   return isWayRight ? [] : [what];
 }
 
-await runCommand("renewals", async () => {
+export async function renewals(): Promise<string[]> {
   const cluster = await Cluster.start({
     programs: ["quord", "quord", "etcd"],
     node: (number) => (number === 0 ? { advertisedPeerPort: counterBefore } : {}),
@@ -86,4 +84,4 @@ await runCommand("renewals", async () => {
   }
   await cluster.stop();
   return problems;
-});
+}

@@ -1,20 +1,16 @@
 /**
  * The largest rollbacks, in a cluster of quord and etcd with the usual election timeout: under each
- * kind of leader, and then from the logs of killed members. `--quick` leaves the restarts out, and
- * gives elections more time.
- *
- *   npm run suite -- rollback [--quick]
+ * kind of leader, and then from the logs of killed members.
  */
 import assert from "node:assert/strict";
 import { type Client, connect, op } from "../../../src/client/sdk/index.ts";
 import { api } from "../../../src/wire/proto/index.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import { say } from "../../lib/cluster/command.ts";
 import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { longestWait } from "../../lib/waits.ts";
 
-const { isQuick } = readArguments([]);
 const LIMITS = api.ROLLBACK_LIMITS;
 const TXN_PUTS = 125;
 
@@ -23,7 +19,7 @@ const SHAPES = [
   { prefix: "small/", deleted: 10_000, same: 0, valueBytes: 100 },
   { prefix: "large/", deleted: 10_000, same: 0, valueBytes: 750 },
   { prefix: "wide/", deleted: LIMITS.writes, same: LIMITS.keys - LIMITS.writes, valueBytes: 10 },
-].slice(0, isQuick ? 1 : undefined);
+];
 
 type Shape = (typeof SHAPES)[number];
 
@@ -65,9 +61,8 @@ async function rollBack(
   );
 }
 
-await runCommand("rollback", async () => {
-  const flags = isQuick ? ["--election-timeout=5000"] : [];
-  const cluster = await Cluster.start({ programs: ["quord", "etcd", "quord"], flags });
+export async function rollbacks(): Promise<void> {
+  const cluster = await Cluster.start({ programs: ["quord", "etcd", "quord"] });
   const [own, etcd] = cluster.nodes as [ClusterNode, ClusterNode];
   try {
     await using client = connect({ endpoints: [own.endpoint], timeoutMs: 60_000 });
@@ -79,14 +74,12 @@ await runCommand("rollback", async () => {
         await rollBack(cluster, own, client, shape, to);
       }
     }
-    if (isQuick) return [];
     await assert.rejects(client.rollback({ prefix: "" }, { to: 1 }), /has more than 50000 keys/);
     for (const node of cluster.nodes) await node.kill();
     for (const node of cluster.nodes) node.start(node.program === "etcd" ? "quord" : "etcd");
     await cluster.serving();
     say(`each has read the other's log: ${await equalHashes(cluster)}`);
-    return [];
   } finally {
     await cluster.stop();
   }
-});
+}

@@ -1,10 +1,6 @@
 /**
  * Users between quord and etcd: in clusters of both, in snapshots and directories that move from
  * one to the other, and in JWTs that one signs and the other verifies.
- *
- *   npm run suite -- users [--quick]
- *
- * `--quick` tries one size of each method of signing.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -15,7 +11,7 @@ import { Auth, Cluster as Members, KV, Maintenance } from "../../lib/api.ts";
 import { ctlProgram, type Kind, utlProgram } from "../../lib/binaries.ts";
 import { freshDir, run } from "../../lib/processes.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import { say } from "../../lib/cluster/command.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
 import { type Program, ClusterNode } from "../../lib/cluster/node.ts";
 
@@ -157,13 +153,10 @@ async function signedTokens(method: string): Promise<void> {
   say(`${method}: each verifies the tokens of the other`);
 }
 
-const { isQuick } = readArguments([]);
-const methods = [...JWT_METHODS.keys()].filter((name) => !isQuick || !/384|512/.test(name));
-await runCommand("users", async () => {
+export async function users(): Promise<void> {
   await mixedCluster("etcd", "quord");
   await mixedCluster("quord", "etcd");
-  for (const method of methods) await signedTokens(method);
+  for (const method of JWT_METHODS.keys()) await signedTokens(method);
   await handOver("quord", "etcd");
   for (const from of ["etcd", "etcd-3.6", "etcd-3.5"] as const) await handOver(from, "quord");
-  return [];
-});
+}

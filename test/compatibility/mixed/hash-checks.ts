@@ -1,16 +1,14 @@
 /**
  * Checks that a member with a modified page file is detected: at its start, by the leader's
  * periodic check, and by the hashes of compactions. Also checks that no healthy member gets an
- * alarm.
- *
- *   npm run suite -- hash-checks [--programs quord,etcd]    the leader's program, then the others'
+ * alarm. The member and the leader run different programs; etcd's suite `e2e` has quord alone.
  */
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { KV, Maintenance } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import { say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
@@ -19,8 +17,6 @@ const VALUE = "the value as it was written";
 const FOUND_MS_MAX = 20_000;
 /** Seconds of load, with a compaction after each. */
 const CALM_ROUNDS = 12;
-
-const args = readArguments(["programs"]);
 
 /** Where quord has its checksum in each meta page, and etcd has zeros. */
 const CHECKSUM = { offset: 80, bytes: 432 };
@@ -145,29 +141,20 @@ async function refuses(node: ClusterNode): Promise<string[]> {
     .map((text) => `it does not say: ${text}`);
 }
 
-async function main(): Promise<string[]> {
-  const chosen = args.text("programs")?.split(",") as Program[] | undefined;
-  const pairs = chosen
-    ? [chosen]
-    : [
-        ["quord", "quord"],
-        ["quord", "etcd"],
-        ["etcd", "quord"],
-      ];
+export async function hashChecks(): Promise<string[]> {
   const problems: string[] = [];
-  for (const [leader, other] of pairs as [Program, Program][]) {
-    const found = await accuseNobody([leader, leader, other]);
-    say(`nobody damaged, ${leader} leads and ${other} follows: ${found.length} problems`);
-    problems.push(...blame([leader, other], found));
-  }
-  for (const [leader, other] of pairs as [Program, Program][]) {
+  for (const [leader, other] of [
+    ["quord", "etcd"],
+    ["etcd", "quord"],
+  ] as const) {
+    const accused = await accuseNobody([leader, leader, other]);
+    say(`nobody damaged, ${leader} leads and ${other} follows: ${accused.length} problems`);
+    problems.push(...accused);
     for (const way of Object.keys(FLAGS) as Way[]) {
       const found = await findOut(way, [leader, leader, other]);
       say(`${other} damaged, found out ${way} by ${leader}: ${found.length === 0 ? "yes" : "no"}`);
-      problems.push(...blame([leader, other], found));
+      problems.push(...found);
     }
   }
   return problems;
 }
-
-await runCommand("hash-checks", main);
