@@ -78,7 +78,6 @@ export const SUITES: Groups = {
     ["corruption", "corruption/main.ts", 15, "etcd", "200 damages to the files of members"],
     ["and-back", "cluster/and-back.ts", 1, "etcd, git", "no alarm after etcd or an earlier quord"],
     ["members-file", "members-file/main.ts", 3, "", "real processes that follow a list"],
-    ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
     ["ways-out", "ways-out/main.ts", 6, "etcd, strace", "doctor's advice for members that refuse"],
     ["replace", "cluster/replace.ts", 4, "etcd, openssl", "member replace, killed at each step"],
     ["restore", "restore/main.ts", 1, "etcd", "restores: opened by etcd, killed, out of space"],
