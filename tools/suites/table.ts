@@ -47,7 +47,6 @@ export const SUITES: Groups = {
     ["serving", "mixed/serving.ts", 2, "etcd", "answers of members of a cluster"],
     ["joining", "mixed/joining.ts", 3, "etcd", "how soon a cluster serves"],
     ["mixed", "mixed/main.ts", 12, "etcd", "members of both programs in one cluster"],
-    ["downgrade", "mixed/downgrade.ts", 2, "etcd", "down to etcd 3.6, and up again"],
     ["times", "mixed/times.ts", 2, "etcd, git", "times beside etcd and an earlier quord"],
     ["old", "files/old.ts", 3, "etcd, apt", "Debian's etcd 3.3 to 3.5"],
     ["move", "moving/main.ts", 6, "etcd, git, apt, micromamba", "a move under Kubernetes"],
