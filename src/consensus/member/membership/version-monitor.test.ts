@@ -156,11 +156,11 @@ test("storage does not go below what the log needs to be read", async () => {
   assert.ok(said.includes("failed to update storage version"));
 });
 
-test("at the highest version, the leader asks every eighth time, unless a member is gone", async () => {
+test("at the highest version, the leader still asks each time, and warns", async () => {
   const { servers, members, said, check } = world();
   members.version = members.storageVersion = "3.7.0";
   servers.set(2n, "3.8.0");
-  for (let look = 0; look < 16; look++) await check();
+  for (let look = 0; look < 2; look++) await check();
   assert.deepEqual(said.splice(0), Array(2).fill("leader found higher-versioned member"));
   servers.delete(2n);
   await check();

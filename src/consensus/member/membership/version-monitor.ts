@@ -22,8 +22,6 @@ import type { ErrorLogger, NetworkPort, TimePort } from "../ports.ts";
 
 /** How often the leader compares versions (etcd: `monitorVersionInterval`). */
 const LOOK_MS = 4000;
-/** While the answers can only lead to a warning, the leader asks at one of this many looks. */
-const SETTLED_LOOKS = 8;
 
 /** Bytes of entries that are scanned in a turn before the storage version is lowered. */
 const SCAN_BYTES = 1024 * 1024;
@@ -73,9 +71,8 @@ export class VersionMonitor {
 
   start(): void {
     const { every, spawn, downgradeCheckMs } = this.#options;
-    let looks = 0;
     every(LOOK_MS, () => {
-      if (++looks % SETTLED_LOOKS === 0 || !this.#isSettled) this.check();
+      this.check();
       spawn(this.#moveStorage());
     });
     if (downgradeCheckMs !== 0) every(downgradeCheckMs, () => spawn(this.#endDowngrade()));
@@ -103,13 +100,6 @@ export class VersionMonitor {
   }
 
   // ---- on the leader
-
-  /** Whether the cluster version can neither rise nor fall, and all members are connected. */
-  get #isSettled(): boolean {
-    const { version, downgrade } = this.#options.state.members;
-    if (isBelow(version, SERVER_VERSION) || downgrade.enabled) return false;
-    return this.#counted().every((id) => this.#isConnected(id));
-  }
 
   /** The members whose versions count. A replica may be absent for long, and nothing waits for it. */
   #counted(): bigint[] {
