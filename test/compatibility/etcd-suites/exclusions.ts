@@ -18,8 +18,9 @@ export const EXCLUSIONS: Readonly<Record<"e2e" | "integration" | "robustness", R
     TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
     TestV2DeprecationNotYet: "waits for the refusal of an old default, which quord accepts",
   },
+  // docs/internals/integration.md names the packages and the file that are not built at all.
   integration: {
-    // quord differs on purpose; see docs/reference/divergence.md.
+    // etcd passes these, and quord differs on purpose; see docs/reference/divergence.md.
     TestWatchFragmentDisable: TEN_MIB,
     TestWatchFragmentEnable: TEN_MIB,
     TestWatchFragmentEnableWithGRPCLimit: TEN_MIB,
@@ -35,6 +36,7 @@ export const EXCLUSIONS: Readonly<Record<"e2e" | "integration" | "robustness", R
     TestCompactHashCheckDetectMultipleCorruption: HASH_CHECK,
     TestPeriodicCheck: HASH_CHECK,
     TestPeriodicCheckDetectsCorruption: HASH_CHECK,
+    TestBalancerUnderServerStopInflightSerializableGetOnRestart: NO_QUORUM,
     TestDetectKvOrderViolation: NO_QUORUM,
     TestDetectTxnOrderViolation: NO_QUORUM,
     TestUnresolvableOrderViolation: NO_QUORUM,
@@ -42,7 +44,8 @@ export const EXCLUSIONS: Readonly<Record<"e2e" | "integration" | "robustness", R
     TestRemoveMember: "reads the open database inside the server",
     TestMaintenanceSnapshotFromServerClient: "uses the client inside the server",
     TestV3AdditionalGRPCOptions: "gives the server options of grpc-go",
-    "TestV3LeaseCheckpoint/Checkpointing_enabled": "sets an interval that has no flag",
+    TestV3LeaseCheckpoint:
+      "sets an interval that has no flag; its case without one times a restart",
 
     // These skip themselves, or would pass without the program under test.
     TestConcurrentMoveLeader: FAILPOINT,

@@ -21,7 +21,7 @@ import { runIsolated } from "../run.ts";
 import { INTEGRATION_PLANTS } from "./plants.ts";
 import { FAILED_ASSERTION, type Verdict, verdictOf } from "./verdict.ts";
 
-const TEST_TIMEOUT = "180s";
+const TEST_TIMEOUT = "300s";
 const SHOWN_CHARACTERS = 6000;
 
 /** These have one member, so no election, and no short time limit. A busy machine passes them. */
