@@ -17,7 +17,7 @@ export interface Property {
 export class PropertyError extends Error {}
 
 /**
- * The properties of keys, whose names lack the prefix. Throws `PropertyError` for bytes that are not
+ * The properties of keys without their prefix. Throws `PropertyError` for bytes that are not
  * UTF-8, for a name that is empty or too long, and if two keys give one property different values.
  */
 export function propertiesOf(entries: readonly Entry[]): Property[] {
@@ -90,8 +90,8 @@ function* propertiesInText(name: string, value: string): Generator<Property, voi
 }
 
 /**
- * Flattens valid JSON as Spring flattens YAML: null and an empty list are empty values. An empty map
- * sets nothing, since older versions of Spring Boot cannot bind an empty value to a map.
+ * Flattens valid JSON as Spring flattens YAML: null and an empty list are empty values. An empty
+ * map sets nothing, since older versions of Spring Boot cannot bind an empty value to a map.
  *
  * It reads the tokens itself, since `JSON.parse` would round long numbers.
  */

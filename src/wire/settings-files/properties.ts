@@ -33,7 +33,7 @@ export interface PropertiesChoice {
 }
 
 /**
- * Returns the values by their names. Without a choice, documents are joined as Spring does if one of
+ * Returns the values by name. Without a choice, documents are joined as Spring does if one of
  * them has a condition, and otherwise as Java does. A file that is not in UTF-8 is read as Latin-1,
  * as Java's resource bundles are. Throws `KeyFileError`.
  */
@@ -74,7 +74,7 @@ function joinedWithoutChoice(documents: readonly Document[], say: Tell): Map<str
 
 /** The lines of one document. */
 interface Section {
-  readonly pairs: Pair[];
+  readonly pairs: Required<Pair>[];
   /** The index of a comment between its pairs that resembles a separator. */
   nearMiss?: number | undefined;
 }
@@ -117,7 +117,7 @@ interface Reading {
   readonly isForSpring: boolean;
 }
 
-function textsOf(pairs: readonly Pair[], reading: Reading): Map<string, string> {
+function textsOf(pairs: readonly Required<Pair>[], reading: Reading): Map<string, string> {
   const { source, say, isLatin1, isForSpring } = reading;
   const texts = new Map<string, string>();
   for (const line of pairs) {

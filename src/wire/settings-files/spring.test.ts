@@ -72,6 +72,10 @@ test("quotes stay in a value of .properties, with a warning", () => {
   assert.match(properties('a="x"'), /^a="x"\n.* quotes are part/);
 });
 
+test("YAML in a code fence is refused with that cause", () => {
+  assert.throws(() => yaml("```yaml\na: 1\n```", "x"), /code fence/);
+});
+
 test("GBK is not taken for Latin-1", () => {
   assert.throws(() => readProperties(Buffer.from("613dc4e3bac3", "hex")), /--encoding=gbk/);
   assert.equal(readProperties(Buffer.from("a=Größe", "latin1")).get("a"), "Größe");

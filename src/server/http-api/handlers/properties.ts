@@ -2,8 +2,8 @@
  * The keys below a prefix as one `.properties` file, for Spring's `spring.config.import`.
  *
  * The file is `PREFIX/.properties`, and no parameter asks for it, because Spring takes the format
- * from the end of the URL. It also asks for `PREFIX/-PROFILE.properties`, and fails on an error other
- * than 404. That key is within the prefix, so the program's user gets no 403.
+ * from the end of the URL. It also asks for `PREFIX/-PROFILE.properties`, and fails on any error
+ * but 404. That key is within the prefix, so the program's user gets no 403.
  */
 import { bytesToKey } from "../../../common/base/index.ts";
 import { PropertyError, propertiesInSteps, propertyLine } from "../../../wire/properties/index.ts";

@@ -1,5 +1,5 @@
 /**
- * Spring Boot must bind the same values through quord as from a file: by `spring.config.import` with
+ * Spring must bind the same values through quord as from a file: by `spring.config.import` with
  * TLS and a user, from `export`, and under `run`. One JVM binds them all, with the libraries of the
  * example.
  */
