@@ -50,8 +50,6 @@ function filledDocuments(source: Source): Document.Parsed[] {
   });
   const [error] = "empty" in documents ? documents.errors : documents.flatMap((one) => one.errors);
   if (error?.code === "RESOURCE_EXHAUSTION") source.fail(error.pos[0], TOO_DEEP);
-  if (error !== undefined && source.text.startsWith("```"))
-    source.fail(0, "this is a code fence of Markdown: remove it, and the one at the end");
   // Cut the message short: some quote the file, which may hold secrets or terminal escapes.
   if (error !== undefined) source.fail(error.pos[0], error.message.split(/: |[^ -~]/)[0]!);
   return documents.filter(({ contents }) => !isNothing(contents));
