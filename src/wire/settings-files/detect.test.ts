@@ -15,7 +15,7 @@ test("a piped file that Java would read differently keeps its values, with a war
     ["a.dir=C:\\\\tmp", "a.dir=C:\\\\tmp"],
     ["a.town: K\\u00f6ln", "a.town=K\\u00f6ln"],
     ["a[0]=b: c", "a[0]=b=c"],
-    ["a=1\n#---\nspring.config.activate.on-profile=test\nb=2", "a=1"],
+    ["a: 1\n#---\nspring.config.activate.on-profile: test\nb: 2", "a=1"],
   ] as const) {
     const lines = read({}, file);
     assert.equal(lines[0], expected);
@@ -66,4 +66,20 @@ test("a dump is read and checked beyond the pairs that show its format", () => {
   const pairs = Array.from({ length: 1100 }, (_, n) => ({ key: `${n}`, flags: 0, value: "" }));
   assert.equal(read({}, JSON.stringify(pairs)).length, 1100);
   assert.throws(() => read({}, JSON.stringify([...pairs, {}])), /expected a text as "key"/);
+});
+
+test("no value of a piped .env file with quotes makes it .properties", () => {
+  for (const value of ["\ndb.url=jdbc\\:h2\n", "\n#---\nspring.profiles=test\n"]) {
+    for (const quote of "'\"`")
+      assert.equal(read({}, `FILE=${quote}${value}${quote}`)[0], `FILE=${value}`);
+  }
+  assert.deepEqual(read({}, 'A="1"\nb.pattern=x\\:y').slice(0, 2), ["A=1", "b.pattern=x\\:y"]);
+});
+
+test("the profiles of a piped file are not merged", () => {
+  for (const separator of ["#---", "!---"]) {
+    const file = `a=live\n${separator}\nspring.config.activate.on-profile=test\na=memory\nb=drop`;
+    assert.match(read({}, file).join(), /^a=live,line 3.*--profile/);
+    assert.match(read({ profiles: ["test"] }, file).join(), /^a=memory,b=drop/);
+  }
 });

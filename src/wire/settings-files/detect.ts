@@ -25,6 +25,8 @@ const ENDINGS: readonly (readonly [RegExp, ImportFormat])[] = [
 const UNQUOTED = /^([\w.-]+)[ \t]*[=:](?![ \t]*["'`])(.*)/gm;
 /** What `Properties.store` writes, and no writer of `.env` does. */
 const JAVA_ESCAPE = /\\(?:[:=]|u[\dA-Fa-f]{4})/;
+/** A value of `.env` in quotes. It may have many lines, such as those of another file. */
+const QUOTED = /^[ \t]*[\w.-]+[ \t]*=[ \t]*(?:"[^"\\]*(?:\\.[^"\\]*)*"|'[^']*'|`[^`]*`)/gms;
 
 /** The format of a dump; undefined if the file holds settings. Throws if that is unclear. */
 export function formatOfDump(bytes: Uint8Array): ImportFormat | undefined {
@@ -57,12 +59,15 @@ export function formatOfFileName(name: string, bytes: Uint8Array): ImportFormat 
 }
 
 /**
- * Most lines of `.properties` are also valid in `.env`. Only an escape of Java in the value of a
- * dotted name tells them apart, since a variable has no dots.
+ * Most lines of `.properties` are also valid in `.env`. Two things tell them apart: Spring's
+ * profiles, and in a file without quoted values, an escape of Java in the value of a dotted name.
  */
 export function guessFormat({ text }: Source): ImportFormat {
   const format = formatOfText(text);
   if (format !== "env" || hasMarksOfDotenv(text) || hasSections(text)) return format;
+  const unquoted = text.replaceAll(QUOTED, "");
+  if (hasProfiles(unquoted)) return "properties";
+  if (unquoted !== text) return format;
   const isJava = [...text.matchAll(UNQUOTED)].some(
     ([, name, value]) => name!.includes(".") && JAVA_ESCAPE.test(value!),
   );
@@ -95,6 +100,12 @@ function adviceForSections(source: Source): string | undefined {
 
 function hasSections(text: string): boolean {
   return /^\[+[\p{L}*]/mu.test(text);
+}
+
+function hasProfiles(text: string): boolean {
+  return (
+    /^[#!]---/m.test(text) && /^spring\.(?:config\.activate\.|profiles[ \t]*[=:[])/m.test(text)
+  );
 }
 
 function hasMarksOfDotenv(text: string): boolean {

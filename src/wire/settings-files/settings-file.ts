@@ -111,7 +111,9 @@ function readByGuess(bytes: Uint8Array, options: ImportOptions, warn: Warn): Set
     throw error;
   }
   if (guess === "properties") {
-    warn("the file has escapes of Java, so it is read with --format=properties, and not as .env");
+    warn(
+      "the file has Java's escapes or Spring's profiles, so it is read with --format=properties",
+    );
   } else if (mayBeProperties(source, guess)) {
     const java = unlessInvalid(() => readAs("properties", bytes, options));
     const name = java && firstDifference(file.entries, java.entries);
