@@ -22,8 +22,8 @@ const ADVICE = "name the active profiles with --profile, or choose one with --do
 const NO_SEPARATOR =
   "this line separates no documents: Spring needs exactly #--- with no comment above or below";
 
-/** A control character, or two Chinese characters in GBK: no Latin word has such a run. */
-const NOT_LATIN_1 = /[\x80-\x9f]|([\xb0-\xff])(?!\1)[\xa1-\xff]{3}/;
+/** Two or more of the common Chinese characters in GBK. */
+const CHINESE_RUN = /(?:[\xb0-\xd7][\xa1-\xfe]){2,}/g;
 
 export interface PropertiesChoice {
   /** One of several documents, from 1 on. */
@@ -132,7 +132,7 @@ function textsOf(pairs: readonly Required<Pair>[], reading: Reading): Map<string
     const { key, value } = parseLines(joined, true)[0] as Pair;
     if (!key.isWellFormed() || !value.isWellFormed())
       source.fail(at, "an escape is half a surrogate pair");
-    if (isLatin1 && NOT_LATIN_1.test(typed))
+    if (isLatin1 && !mayBeLatin1(typed))
       source.fail(
         at,
         "the file is neither in UTF-8 nor in Latin-1: name its encoding, as in --encoding=gbk",
@@ -155,6 +155,15 @@ function isInLatin1(bytes: Uint8Array): boolean {
   if (encodingOf(bytes) !== "utf-8") return false;
   const text = bytesToAnyText(bytes);
   return !text.startsWith("\uFEFF") && !text.isWellFormed();
+}
+
+/**
+ * False for control characters, and for most text in GBK. Read as Latin-1, that mixes letters with
+ * signs or `Ð`, unlike a list of letters such as `ÄäÖö`.
+ */
+function mayBeLatin1(line: string): boolean {
+  const isMixed = (run: string): boolean => /[À-ÿ]/.test(run) && /[¡-¿×Ð]/.test(run);
+  return !/[\x80-\x9f]/.test(line) && !line.match(CHINESE_RUN)?.some(isMixed);
 }
 
 /** Java refuses `C:\users`, where the library would drop the backslash. */

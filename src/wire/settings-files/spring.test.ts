@@ -102,3 +102,8 @@ test("with a profile, a setting that will not come back as it was gets a warning
   assert.match(yaml("a: '[1]'", "x"), /read as JSON/);
   assert.match(properties("a.b/c=1\nd.e=[1]", { profiles: ["x"] }), /brackets.*\n.* read as JSON/);
 });
+
+test("a run of Latin-1 letters or signs is not taken for GBK", () => {
+  for (const text of ["[a-zäöüß]", "ÄäÖöÜü", "ÁÉÍÓÚÑ", "óþýður", "äöüß§°", "¼½¾°", "····"])
+    assert.equal(readProperties(Buffer.from(`a=${text}`, "latin1")).get("a"), text);
+});
