@@ -141,8 +141,7 @@ function listsIn(settings: readonly Setting[]): (name: string) => string[] {
   const lists = Map.groupBy(settings, ({ name }) => listName(name));
   return (name) =>
     (lists.get(listName(name)) ?? []).flatMap(({ key, value }) => {
-      const isList = value.startsWith("[") && isStructured(key, value);
-      const items = isList ? (JSON.parse(value) as unknown[]) : [value];
+      const items: unknown[] = isStructured(key, value) ? [JSON.parse(value)].flat() : [value];
       return itemsOf(items.filter((item) => typeof item !== "object").map(String));
     });
 }

@@ -107,3 +107,10 @@ test("a run of Latin-1 letters or signs is not taken for GBK", () => {
   for (const text of ["[a-zäöüß]", "ÄäÖöÜü", "ÁÉÍÓÚÑ", "óþýður", "äöüß§°", "¼½¾°", "····"])
     assert.equal(readProperties(Buffer.from(`a=${text}`, "latin1")).get("a"), text);
 });
+
+test("an empty entry for profiles names no profile", () => {
+  for (const empty of ["# active: dev", "~", "{}"])
+    assert.equal(yaml(`a: 1\nspring:\n  profiles:\n    ${empty}`, "default"), "a=1");
+  const file = `spring:\n  profiles:\n    active:\n---\n${ON}: default\na: 1`;
+  assert.match(yaml(file, "default"), /^a=1 /);
+});
