@@ -94,7 +94,7 @@ function sectionsOf({ text }: Source): Section[] {
       const isAtStart = at === 0 || text[at - 1] === "\n";
       isSeparated = isAtStart && text[at] !== markAbove && /^[#!]---[ \t\f]*$/.test(line.comment);
       if (!isSeparated) markAbove = text[at];
-      if (/^[#!] ?---{1,2}\s*$/.test(line.comment)) nearMiss = at;
+      if (/^[#! \t]+---/.test(line.comment)) nearMiss = at;
       continue;
     }
     markAbove = undefined;

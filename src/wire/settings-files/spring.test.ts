@@ -114,3 +114,8 @@ test("an empty entry for profiles names no profile", () => {
   const file = `spring:\n  profiles:\n    active:\n---\n${ON}: default\na: 1`;
   assert.match(yaml(file, "default"), /^a=1 /);
 });
+
+test("a longer line of dashes, or one with a title, does not merge a profile in silence", () => {
+  for (const separator of ["#----------", "#--- test", "# --- test ---", "##---"])
+    assert.match(properties(`a=1\n${separator}\n${ON}=test`), /\nline 2.* separates no documents/);
+});
